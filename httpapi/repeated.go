@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"bytes"
 	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -15,38 +17,61 @@ import (
 
 const authenticatePath = "/_security/_authenticate"
 
-// sent is a response that can be sent again as it is, but for the request's id.
+// sent is a response that can be sent again as it is, but for its date and the request's id.
 type sent struct {
 	header      http.Header
+	head        []byte // status line and header in HTTP/1.1, without the empty line
 	body        []byte
 	observation Observation
 }
 
-// repeat answers a request that an earlier one has asked in the same words. All others go to next.
-func (s *server) repeat(next http.Handler) http.HandlerFunc {
-	return func(w http.ResponseWriter, hr *http.Request) {
-		start := time.Now()
-		if !repeatable(hr) || s.log.Enabled(hr.Context(), slog.LevelDebug) {
-			next.ServeHTTP(w, hr)
-			return
-		}
-		again, ok := s.security.Recall(hr.RequestURI, hr.Header.Get("Accept"), hr.Header.Get("Authorization")).(*sent)
-		if !ok {
-			next.ServeHTTP(w, hr)
-			return
-		}
-		h := w.Header()
-		maps.Copy(h, again.header)
-		h[requestIDHeader] = []string{requestID(hr.Header)}
-		if len(again.body) == 0 {
-			w.WriteHeader(http.StatusOK)
-		} else {
-			_, _ = w.Write(again.body) // an error means that the client has disconnected
-		}
-		o := again.observation
-		o.Took = time.Since(start)
-		s.observe(o)
+// maxKept bounds a kept response, in bytes: thousands are kept, and a user's metadata may be large.
+const maxKept = 8 << 10
+
+// recall returns the response to an earlier request in the same words, and counts this request.
+// It returns nil if there is none that is still valid.
+func (s *server) recall(hr *http.Request, start time.Time) *sent {
+	if !repeatable(hr) || s.log.Enabled(hr.Context(), slog.LevelDebug) {
+		return nil
 	}
+	again, ok := s.security.Recall(hr.RequestURI, hr.Header.Get("Accept"), hr.Header.Get("Authorization")).(*sent)
+	if !ok {
+		return nil
+	}
+	o := again.observation
+	o.Took = time.Since(start)
+	s.observe(o)
+	return again
+}
+
+// ServeHTTP implements http.Handler.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
+	again := h.server.recall(hr, time.Now())
+	if again == nil {
+		h.router.ServeHTTP(w, hr)
+		return
+	}
+	maps.Copy(w.Header(), again.header)
+	w.Header()[requestIDHeader] = []string{requestID(hr.Header)}
+	if len(again.body) == 0 {
+		w.WriteHeader(http.StatusOK)
+	} else {
+		_, _ = w.Write(again.body) // an error means that the client has disconnected
+	}
+}
+
+// AppendRepeated appends the response of ServeHTTP in HTTP/1.1, if the request repeats an earlier
+// one whose response is still valid. Otherwise it returns nil. It never blocks.
+func (h *Handler) AppendRepeated(b []byte, hr *http.Request) []byte {
+	now := time.Now()
+	again := h.server.recall(hr, now)
+	if again == nil {
+		return nil
+	}
+	b = append(b, again.head...)
+	b = append(append(b, requestIDHeader+": "...), requestID(hr.Header)...)
+	b = now.UTC().AppendFormat(append(b, "\r\nDate: "...), http.TimeFormat)
+	return append(append(b, "\r\n\r\n"...), again.body...)
 }
 
 // repeatable reports whether the answer depends only on the credential, the URI and Accept.
@@ -66,7 +91,7 @@ func repeatable(hr *http.Request) bool {
 
 var canonicalRunAs = http.CanonicalHeaderKey(runAsHeader)
 
-// remember keeps a response for repeat. basis is from before the request was looked at.
+// remember keeps a response for recall. basis is from before the request was looked at.
 func (s *server) remember(c echo.Context, r *request, basis security.Basis, o Observation) {
 	hr, response := c.Request(), c.Response()
 	// Whether a user of the node's own file may pass a gateway also depends on the lease.
@@ -77,5 +102,11 @@ func (s *server) remember(c echo.Context, r *request, basis security.Basis, o Ob
 	header := response.Header().Clone()
 	delete(header, requestIDHeader)
 	delete(header, "Connection") // the node may be stopping
-	s.security.Remember(basis, r.who, &sent{header, r.sent, o}, hr.RequestURI, hr.Header.Get("Accept"), hr.Header.Get("Authorization"))
+	header.Set("Content-Length", strconv.Itoa(len(r.sent)))
+	head := bytes.NewBufferString("HTTP/1.1 200 OK\r\n")
+	_ = header.Write(head) // a buffer takes everything
+	if head.Len()+len(r.sent) > maxKept {
+		return
+	}
+	s.security.Remember(basis, r.who, &sent{header, head.Bytes(), r.sent, o}, hr.RequestURI, hr.Header.Get("Accept"), hr.Header.Get("Authorization"))
 }

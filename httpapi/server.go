@@ -30,8 +30,8 @@ type Config struct {
 	// Metrics returns the node's metrics in a format that the Accept header names, or in a
 	// default format. Default: no metrics.
 	Metrics func(accept string) (contentType string, body []byte, err error)
-	// Observe is called after each request, while the client may still be waiting for the end of
-	// the response. Default: not called.
+	// Observe is called for each request, while the client may still be waiting for the
+	// response. Default: not called.
 	Observe func(Observation)
 	// Stopping reports whether the node is about to stop. It then still answers requests, but it
 	// is not ready. Default: never.
@@ -58,10 +58,16 @@ type server struct {
 	refusals         logthrottle.Each // of gateways' requests, by reason
 }
 
+// Handler serves the API.
+type Handler struct {
+	server *server
+	router *echo.Echo
+}
+
 // New returns the handler of the client port. It does not limit headers, idle or slow
 // connections, or the number of requests. The http.Server around it must do that, and its
 // WriteTimeout must be 0 or above MaxTimeout.
-func New(cfg Config) http.Handler { return newServer(cfg).handler() }
+func New(cfg Config) *Handler { return newServer(cfg).handler() }
 
 func newServer(cfg Config) *server {
 	s := &server{
@@ -102,7 +108,7 @@ func newServer(cfg Config) *server {
 	return s
 }
 
-func (s *server) handler() http.Handler {
+func (s *server) handler() *Handler {
 	e := echo.New()
 	e.HTTPErrorHandler = s.fail
 	e.Pre(s.accept)
@@ -111,5 +117,5 @@ func (s *server) handler() http.Handler {
 		rt := &routes[i]
 		e.Match(strings.Fields(rt.methods), rt.path, s.handle(rt))
 	}
-	return s.repeat(e)
+	return &Handler{s, e}
 }

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -75,17 +74,27 @@ type clientConnKey struct{}
 
 // connContext makes the connection available to its requests.
 func connContext(ctx context.Context, conn net.Conn) context.Context {
-	if secure, ok := conn.(*tls.Conn); ok {
-		conn = secure.NetConn()
+	return context.WithValue(ctx, clientConnKey{}, accepted(conn))
+}
+
+// clientConn returns the connection of a request.
+func clientConn(ctx context.Context) *connlimit.Conn {
+	return ctx.Value(clientConnKey{}).(*connlimit.Conn)
+}
+
+// accepted returns the connection as the listener accepted it, below TLS and the fast path.
+func accepted(conn net.Conn) net.Conn {
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return accepted(wrapper.NetConn())
 	}
-	return context.WithValue(ctx, clientConnKey{}, conn)
+	return conn
 }
 
 // limit applies the request limit. A request counts until its client has received the
 // answer.
 func (l *clientLimits) limit(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		conn := r.Context().Value(clientConnKey{}).(*connlimit.Conn)
+		conn := clientConn(r.Context())
 		a := &answer{ResponseWriter: w, multiplexed: r.ProtoMajor > 1, conn: conn.Conn}
 		l.requests.Fill(&a.place, conn.Source(), func() { go a.abort() })
 		defer a.end()

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"jeton/httpapi"
+	"jeton/internal/fastpath"
 	"jeton/node/settings"
 )
 
@@ -46,7 +47,7 @@ func (p *clientPort) url() string {
 }
 
 // serve starts to serve clients.
-func (p *clientPort) serve(handler http.Handler, own *certificates, log *slog.Logger) error {
+func (p *clientPort) serve(handler *httpapi.Handler, own *certificates, log *slog.Logger) error {
 	p.server = &http.Server{
 		Handler:           p.limits.limit(p.drain.last(handler)),
 		ReadHeaderTimeout: p.settings.HTTPReadHeaderTimeout,
@@ -63,6 +64,15 @@ func (p *clientPort) serve(handler http.Handler, own *certificates, log *slog.Lo
 		ConnState:   p.drain.track,
 		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
+	// The request limit does not apply here: such a request waits only for its client, and
+	// meanwhile its connection can be evicted.
+	fastpath.Install(p.server, answerTime, func(ctx context.Context, b []byte, r *http.Request) []byte {
+		if p.drain.stopping.Load() {
+			return nil // the response must say that the connection closes
+		}
+		clientConn(ctx).Touch()
+		return handler.AppendRepeated(b, r)
+	})
 	listener := limitedListener{p.listener, p.limits.connections}
 	if !p.settings.HTTPTLS() {
 		go func() { _ = p.server.Serve(listener) }()
@@ -193,18 +203,19 @@ type drain struct {
 	open     map[net.Conn]http.ConnState
 }
 
-// track is the server's ConnState hook.
+// track is the server's ConnState hook. A connection on the fast path is hijacked, and counts as
+// idle.
 func (d *drain) track(c net.Conn, s http.ConnState) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch s {
-	case http.StateNew, http.StateActive, http.StateIdle:
+	case http.StateNew, http.StateActive, http.StateIdle, http.StateHijacked:
 		if d.open == nil {
 			d.open = map[net.Conn]http.ConnState{}
 		}
-		d.open[c] = s
+		d.open[accepted(c)] = s
 	default:
-		delete(d.open, c)
+		delete(d.open, accepted(c))
 	}
 }
 

@@ -33,7 +33,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit"},
+		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -126,6 +126,10 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/connlimit",
+	},
+	{
+		pkg:     "internal/fastpath",
+		foreign: []string{"golang.org/x/net"},
 	},
 	{
 		pkg:     "internal/localfile",
