@@ -102,9 +102,8 @@ func (s *server) remember(c echo.Context, r *request, basis security.Basis, o Ob
 	header := response.Header().Clone()
 	delete(header, requestIDHeader)
 	delete(header, "Connection") // the node may be stopping
-	header.Set("Content-Length", strconv.Itoa(len(r.sent)))
-	head := bytes.NewBufferString("HTTP/1.1 200 OK\r\n")
-	_ = header.Write(head) // a buffer takes everything
+	head := bytes.NewBufferString("HTTP/1.1 200 OK\r\nContent-Length: " + strconv.Itoa(len(r.sent)) + "\r\n")
+	_ = header.WriteSubset(head, map[string]bool{"Content-Length": true}) // a buffer takes everything
 	if head.Len()+len(r.sent) > maxKept {
 		return
 	}

@@ -1,6 +1,9 @@
 package httpapi
 
 import (
+	"bufio"
+	"bytes"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"reflect"
@@ -63,6 +66,35 @@ func TestARepeatedRequestIsAnsweredTheSame(t *testing.T) {
 		}
 		if !reflect.DeepEqual(seen[0], seen[1]) {
 			t.Errorf("%q: observed as %+v, then as %+v", c.request, seen[0], seen[1])
+		}
+	}
+}
+
+func TestAnAppendedResponseIsThatOfAServer(t *testing.T) {
+	w := newWorld()
+	h := New(Config{Security: w.Service, Admin: w.admin})
+	server := httptest.NewServer(h)
+	defer server.Close()
+	read := func(res *http.Response, err error) []any {
+		must(err)
+		defer res.Body.Close()
+		body, err := io.ReadAll(res.Body)
+		must(err)
+		_, err = http.ParseTime(res.Header.Get("Date"))
+		must(err)
+		res.Header.Del("Date")
+		return []any{res.Status, res.Header, string(body)}
+	}
+	for _, uri := range []string{authenticatePath, gatewayPath + "?account=elastic/*"} {
+		request, err := http.NewRequest(http.MethodGet, server.URL+uri, nil)
+		must(err)
+		request.Header = http.Header{"Authorization": {known(asFleet)}, requestIDHeader: {"mine"}}
+		want := read(server.Client().Do(request))
+		again := httptest.NewRequest(http.MethodGet, uri, nil)
+		again.Header = request.Header
+		got := read(http.ReadResponse(bufio.NewReader(bytes.NewReader(h.AppendRepeated(nil, again))), nil))
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s:\ngot  %v\nwant %v", uri, got, want)
 		}
 	}
 }
