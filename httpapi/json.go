@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"strings"
 )
 
 // object is a JSON object whose keys keep their order.
@@ -33,21 +34,40 @@ func (o object) write(w writer) error {
 		if i > 0 {
 			_ = w.WriteByte(',')
 		}
-		_, _ = w.Write(quote(m.key))
+		writeString(w, m.key)
 		_ = w.WriteByte(':')
-		if long, ok := m.value.(part); ok {
-			if err := long(w); err != nil {
-				return err
-			}
-			continue
-		}
-		value, err := encode(m.value)
-		if err != nil {
+		if err := writeValue(w, m.value); err != nil {
 			return err
 		}
-		_, _ = w.Write(value)
 	}
 	return w.WriteByte('}')
+}
+
+// writeValue writes objects and strings itself: encoding/json would parse an object again at each
+// level around it, which was a quarter of what a 401 costs.
+func writeValue(w writer, v any) error {
+	switch v := v.(type) {
+	case part:
+		return v(w)
+	case object:
+		return v.write(w)
+	case string:
+		writeString(w, v)
+		return nil
+	}
+	value, err := encode(v)
+	_, _ = w.Write(value)
+	return err
+}
+
+func writeString(w writer, s string) {
+	if strings.ContainsFunc(s, func(r rune) bool { return r < ' ' || r > '~' || r == '"' || r == '\\' }) {
+		_, _ = w.Write(quote(s))
+		return
+	}
+	_ = w.WriteByte('"')
+	_, _ = w.WriteString(s)
+	_ = w.WriteByte('"')
 }
 
 // send writes a long object without holding it in memory.
@@ -68,6 +88,9 @@ func (o object) MarshalJSON() ([]byte, error) {
 
 // encode returns compact JSON. Like Elasticsearch, it does not escape <, > and &.
 func encode(v any) ([]byte, error) {
+	if o, ok := v.(object); ok {
+		return o.MarshalJSON()
+	}
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
