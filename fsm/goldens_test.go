@@ -237,7 +237,7 @@ func goldenCluster() *snapshot {
 	s.removed = put(s.removed, removed, &removed)
 	s.joinTokens = put(put(s.joinTokens, used.ID, &used), unused.ID, &unused)
 	for _, t := range []*ServiceToken{&token, &second} {
-		s.tokens = put(s.tokens, tokenKey(t.Account, t.Name), t)
+		s.putServiceToken(t)
 	}
 	codes := []Code{OK, Exists, NotFound, NameTaken, TokenUsed, TokenExpired, Removed, Forgotten}
 	var outcomes []Outcome
@@ -273,7 +273,7 @@ func addSettings(golden *snapshot) {
 // addSecurity adds users, roles and tokens of each kind.
 func addSecurity(golden *snapshot) {
 	s := golden.state
-	s.tokens = put(s.tokens, tokenKey(goldenServiceToken.Account, goldenServiceToken.Name), &goldenServiceToken)
+	s.putServiceToken(&goldenServiceToken)
 	kibana := User{Name: "kibana", ID: "u-2", Disabled: true}
 	s.users = put(put(s.users, goldenUser.Name, &goldenUser), kibana.Name, &kibana)
 	s.roles = put(s.roles, goldenRole.Name, &goldenRole)

@@ -75,18 +75,18 @@ type planner struct {
 }
 
 func (p *planner) credentials(after *State) {
-	after.tokens = merged(&p.report, p.present.tokens, p.backup.tokens, merge[ServiceToken]{
-		kind: KindServiceToken, name: func(t *ServiceToken) string { return t.Account + "/" + t.Name },
+	after.tokens = merged(&p.report, p.present.tokens, p.backup.tokens, merge[PackedToken]{
+		kind: KindServiceToken, name: PackedToken.key,
 		both: p.bothTokens,
-		gone: func(t *ServiceToken) (*ServiceToken, string) { return goneCredential(p, t, t.Expires) },
+		gone: func(t PackedToken) (PackedToken, string) { return goneCredential(p, t, t.unpack().Expires) },
 	})
-	after.users = merged(&p.report, p.present.users, p.backup.users, merge[User]{
+	after.users = merged(&p.report, p.present.users, p.backup.users, merge[*User]{
 		kind: KindUser, name: func(u *User) string { return u.Name },
 		both:  p.bothUsers,
 		gone:  func(u *User) (*User, string) { return goneCredential(p, u, 0) },
 		stays: func(u *User) bool { return u.Name == p.Reserved },
 	})
-	after.oauthTokens = merged(&p.report, p.present.oauthTokens, p.backup.oauthTokens, merge[OAuthToken]{
+	after.oauthTokens = merged(&p.report, p.present.oauthTokens, p.backup.oauthTokens, merge[*OAuthToken]{
 		kind: KindOAuthToken, name: func(t *OAuthToken) string { return t.Owner.Realm + "/" + t.Owner.Username + "/" + t.ID },
 		both: p.bothOAuthTokens,
 		gone: func(t *OAuthToken) (*OAuthToken, string) { return goneCredential(p, t, t.Until) },
@@ -100,23 +100,24 @@ func (p *planner) credentials(after *State) {
 
 // goneCredential decides about a credential that only the backup has. An expired one is
 // not reported.
-func goneCredential[T any](p *planner, record *T, until int64) (*T, string) {
+func goneCredential[T any](p *planner, record T, until int64) (T, string) {
+	var none T
 	switch {
 	case p.asBackup:
 		return record, Returned
 	case until != 0 && until <= p.Now:
-		return nil, ""
+		return none, ""
 	default:
-		return nil, StaysRevoked
+		return none, StaysRevoked
 	}
 }
 
-func (p *planner) bothTokens(present, backup *ServiceToken) (*ServiceToken, string) {
+func (p *planner) bothTokens(present, backup PackedToken) (PackedToken, string) {
 	switch {
-	case p.accountWasGone(present.Account) && !p.asBackup:
+	case p.accountWasGone(present.unpack().Account) && !p.asBackup:
 		// Its account was deleted, which ended the token, and is restored.
-		return nil, StaysRevoked
-	case sameSecret(present, backup):
+		return PackedToken{}, StaysRevoked
+	case sameSecret(present.unpack(), backup.unpack()):
 		return present, "" // its LastUsed is newer
 	case p.asBackup:
 		return backup, Overwritten
@@ -131,7 +132,7 @@ func (p *planner) accountWasGone(name string) bool {
 	return backup && !present
 }
 
-func sameSecret(a, b *ServiceToken) bool {
+func sameSecret(a, b ServiceToken) bool {
 	if a.ID != b.ID || a.Hash != b.Hash || a.Expires != b.Expires || (a.Previous == nil) != (b.Previous == nil) {
 		return false
 	}
@@ -190,7 +191,7 @@ func (p *planner) bothOAuthTokens(present, backup *OAuthToken) (*OAuthToken, str
 }
 
 // replacementPairs keeps the pairs of the remaining tokens.
-func (p *planner) replacementPairs(after *State) *tree[ReplacementPair] {
+func (p *planner) replacementPairs(after *State) *tree[*ReplacementPair] {
 	if p.asBackup {
 		return p.backup.replacementPairs
 	}
@@ -206,7 +207,7 @@ func (p *planner) replacementPairs(after *State) *tree[ReplacementPair] {
 // contents restores roles, privileges and accounts. An account that was disabled since the
 // backup stays disabled.
 func (p *planner) contents(after *State) {
-	after.serviceAccounts = merged(&p.report, p.present.serviceAccounts, p.backup.serviceAccounts, merge[ServiceAccount]{
+	after.serviceAccounts = merged(&p.report, p.present.serviceAccounts, p.backup.serviceAccounts, merge[*ServiceAccount]{
 		kind: KindServiceAccount, name: func(a *ServiceAccount) string { return a.Name },
 		both: func(present, backup *ServiceAccount) (*ServiceAccount, string) {
 			account, what := *backup, ""
@@ -217,10 +218,10 @@ func (p *planner) contents(after *State) {
 		},
 		gone: returned[ServiceAccount],
 	})
-	after.roles = merged(&p.report, p.present.roles, p.backup.roles, merge[Role]{
+	after.roles = merged(&p.report, p.present.roles, p.backup.roles, merge[*Role]{
 		kind: KindRole, name: func(r *Role) string { return r.Name }, both: asInBackup[Role], gone: returned[Role],
 	})
-	after.privileges = merged(&p.report, p.present.privileges, p.backup.privileges, merge[ApplicationPrivilege]{
+	after.privileges = merged(&p.report, p.present.privileges, p.backup.privileges, merge[*ApplicationPrivilege]{
 		kind: KindApplicationPrivilege, name: func(r *ApplicationPrivilege) string { return r.Application + "/" + r.Name },
 		both: asInBackup[ApplicationPrivilege], gone: returned[ApplicationPrivilege],
 	})
@@ -246,23 +247,24 @@ func passwordOf(s *State, name string) Sensitive {
 }
 
 // merge decides about the records of one kind. Its functions return the restored record,
-// nil for none, and what to report about it, "" for nothing.
-type merge[T any] struct {
+// the zero value for none, and what to report about it, "" for nothing.
+type merge[T comparable] struct {
 	kind string
-	name func(*T) string
-	both func(present, backup *T) (*T, string)
-	gone func(backup *T) (*T, string)
+	name func(T) string
+	both func(present, backup T) (T, string)
+	gone func(backup T) (T, string)
 	// stays, if set, reports whether to keep a record that the backup does not have.
-	stays func(present *T) bool
+	stays func(present T) bool
 }
 
 // merged returns the restored tree. It shares all unchanged records with the present
 // tree.
-func merged[T any](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
+func merged[T comparable](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
+	var none T
 	after := present
 	for key, was := range entries(backup, "") {
 		now, there := get(present, key)
-		record, what := (*T)(nil), ""
+		record, what := none, ""
 		if there {
 			record, what = m.both(now, was)
 		} else {
@@ -272,7 +274,7 @@ func merged[T any](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
 			r.add(m.kind, what, m.name(was))
 		}
 		switch {
-		case record == nil:
+		case record == none:
 			after = remove(after, key)
 		case record != now:
 			after = put(after, key, record)
@@ -289,7 +291,7 @@ func merged[T any](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
 }
 
 // ownersOf returns the index of the tokens by owner.
-func ownersOf(tokens *tree[OAuthToken]) (byOwner *tree[OAuthToken]) {
+func ownersOf(tokens *tree[*OAuthToken]) (byOwner *tree[*OAuthToken]) {
 	for t := range walk(tokens, "") {
 		byOwner = put(byOwner, ownerKey(t), t)
 	}

@@ -73,7 +73,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, s.state.removed, func(r *string) line { return line{Removed: r} })
 	writeAll(out, s.state.joinTokens, func(r *JoinToken) line { return line{JoinToken: r} })
 	for t := range s.state.AllServiceTokens() {
-		out.serviceToken(t)
+		out.serviceToken(&t)
 	}
 	writeAll(out, s.state.roles, func(r *Role) Restorable { return Restorable{Role: r} })
 	writeAll(out, s.state.privileges, func(r *ApplicationPrivilege) Restorable { return Restorable{ApplicationPrivilege: r} })
@@ -103,7 +103,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	return out.finish()
 }
 
-func writeAll[T, L any](out *lineWriter, t *tree[T], wrap func(*T) L) {
+func writeAll[T, L any](out *lineWriter, t *tree[*T], wrap func(*T) L) {
 	for r := range walk(t, "") {
 		out.line(wrap(r))
 	}
@@ -145,7 +145,7 @@ func (w *lineWriter) line(record any) {
 func (w *lineWriter) serviceToken(t *ServiceToken) {
 	data := appendServiceToken(append(w.short[:0], `{"service_token":`...), t)
 	if data == nil {
-		w.line(Restorable{ServiceToken: t})
+		w.line(Restorable{ServiceToken: new(*t)}) // a copy, so that t need not be allocated
 		return
 	}
 	w.short = append(data, "}\n"...)
@@ -179,7 +179,7 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 	digest.Write(header)
 	var (
 		keys   []string
-		tokens []*ServiceToken
+		tokens []PackedToken
 	)
 	for {
 		raw, err := readLine(in)
@@ -199,7 +199,8 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 		}
 		digest.Write(raw)
 		if l.ServiceToken != nil {
-			keys, tokens = append(keys, l.ServiceToken.compact()), append(tokens, l.ServiceToken)
+			packed := pack(l.ServiceToken)
+			keys, tokens = append(keys, packed.key()), append(tokens, packed)
 			continue
 		}
 		if err := l.into(state, memory); err != nil {

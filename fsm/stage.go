@@ -76,12 +76,12 @@ func (s *State) Restorables(yield func(Restorable) bool) {
 		each(s.roles, yield, func(r *Role) Restorable { return Restorable{Role: r} }) &&
 		each(s.privileges, yield, func(r *ApplicationPrivilege) Restorable { return Restorable{ApplicationPrivilege: r} }) &&
 		each(s.serviceAccounts, yield, func(r *ServiceAccount) Restorable { return Restorable{ServiceAccount: r} }) &&
-		each(s.tokens, yield, func(r *ServiceToken) Restorable { return Restorable{ServiceToken: r} }) &&
+		each(s.tokens, yield, func(r PackedToken) Restorable { return Restorable{ServiceToken: new(r.unpack())} }) &&
 		each(s.oauthTokens, yield, func(r *OAuthToken) Restorable { return Restorable{OAuthToken: r} }) &&
 		each(s.replacementPairs, yield, func(r *ReplacementPair) Restorable { return Restorable{ReplacementPair: r} })
 }
 
-func each[T any](t *tree[T], yield func(Restorable) bool, wrap func(*T) Restorable) bool {
+func each[T any](t *tree[T], yield func(Restorable) bool, wrap func(T) Restorable) bool {
 	for r := range walk(t, "") {
 		if !yield(wrap(r)) {
 			return false

@@ -3,7 +3,6 @@ package fsm
 import (
 	"iter"
 	"strconv"
-	"unique"
 )
 
 // State is the whole replicated state after one command. It never changes, so it needs no
@@ -15,20 +14,20 @@ type State struct {
 
 	cluster    *Cluster
 	ca         *CA
-	users      *tree[User]
-	tokens     *tree[ServiceToken]
-	members    *tree[Member]
-	joinTokens *tree[JoinToken]
-	removed    *tree[string] // ids of members that were removed
+	users      *tree[*User]
+	tokens     *tree[PackedToken]
+	members    *tree[*Member]
+	joinTokens *tree[*JoinToken]
+	removed    *tree[*string] // ids of members that were removed
 
-	roles           *tree[Role]
-	privileges      *tree[ApplicationPrivilege]
-	serviceAccounts *tree[ServiceAccount]
+	roles           *tree[*Role]
+	privileges      *tree[*ApplicationPrivilege]
+	serviceAccounts *tree[*ServiceAccount]
 
-	oauthTokens *tree[OAuthToken]
+	oauthTokens *tree[*OAuthToken]
 	// byOwner has the same tokens, indexed by realm and name of the owner.
-	byOwner          *tree[OAuthToken]
-	replacementPairs *tree[ReplacementPair]
+	byOwner          *tree[*OAuthToken]
+	replacementPairs *tree[*ReplacementPair]
 	// oauthSince is when the first OAuth token was created, in Unix milliseconds; 0 if
 	// there was none.
 	oauthSince int64
@@ -36,7 +35,7 @@ type State struct {
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised
 
-	replicas  *tree[string]      // ids of read replicas
+	replicas  *tree[*string]     // ids of read replicas
 	autopilot *AutopilotSettings // nil before the first change
 	rotation  *CARotation        // nil before the first
 	restored  *Restored          // nil before the first restore
@@ -106,10 +105,10 @@ func (s *State) ServiceAccounts() iter.Seq[*ServiceAccount] { return walk(s.serv
 // Rights identifies all users, roles, application privileges and service accounts of a state.
 // Two states with equal Rights have the same ones.
 type Rights struct {
-	users           *tree[User]
-	roles           *tree[Role]
-	privileges      *tree[ApplicationPrivilege]
-	serviceAccounts *tree[ServiceAccount]
+	users           *tree[*User]
+	roles           *tree[*Role]
+	privileges      *tree[*ApplicationPrivilege]
+	serviceAccounts *tree[*ServiceAccount]
 }
 
 // Rights returns the state's.
@@ -164,16 +163,32 @@ func (s *State) Replica(id string) bool {
 
 // ServiceToken returns the token of that account (NAMESPACE/SERVICE) and name.
 func (s *State) ServiceToken(account, name string) (*ServiceToken, bool) {
-	return get(s.tokens, tokenKey(account, name))
+	packed, there := get(s.tokens, tokenKey(account, name))
+	if !there {
+		return nil, false
+	}
+	return new(packed.unpack()), true
+}
+
+// PackedToken is ServiceToken in the form that Holds takes.
+func (s *State) PackedToken(account, name string) PackedToken {
+	packed, _ := get(s.tokens, tokenKey(account, name))
+	return packed
+}
+
+// Holds reports whether the state has the token, unchanged.
+func (s *State) Holds(t PackedToken) bool {
+	own, _ := get(s.tokens, t.key())
+	return own == t
 }
 
 // ServiceTokens yields an account's tokens in the order of their names.
-func (s *State) ServiceTokens(account string) iter.Seq[*ServiceToken] {
-	return walk(s.tokens, account+"/")
+func (s *State) ServiceTokens(account string) iter.Seq[ServiceToken] {
+	return unpacked(s.tokens, account+"/")
 }
 
 // AllServiceTokens yields every account's tokens in the order of ACCOUNT/NAME.
-func (s *State) AllServiceTokens() iter.Seq[*ServiceToken] { return walk(s.tokens, "") }
+func (s *State) AllServiceTokens() iter.Seq[ServiceToken] { return unpacked(s.tokens, "") }
 
 // Member returns the member of that id.
 func (s *State) Member(id string) (*Member, bool) { return get(s.members, id) }
@@ -203,18 +218,9 @@ func (s *State) RemovedMembers() iter.Seq[*string] { return walk(s.removed, "") 
 // JoinToken returns the join token of that id.
 func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinTokens, id) }
 
-// putServiceToken stores the token, which nothing else may use yet.
-func (s *State) putServiceToken(t *ServiceToken) { s.tokens = put(s.tokens, t.compact(), t) }
-
-// compact returns the token's key. There may be a million tokens, so the texts of one share
-// an allocation with its key, and tokens of the same creator share the creator's name.
-func (t *ServiceToken) compact() (key string) {
-	text := t.Account + "/" + t.Name + t.ID + string(t.Hash)
-	account, name := len(t.Account), len(t.Account)+1+len(t.Name)
-	id := name + len(t.ID)
-	t.Account, t.Name, t.ID, t.Hash = text[:account], text[account+1:name], text[name:id], Sensitive(text[id:])
-	t.Creator = unique.Make(t.Creator).Value()
-	return text[:name]
+func (s *State) putServiceToken(t *ServiceToken) {
+	packed := pack(t)
+	s.tokens = put(s.tokens, packed.key(), packed)
 }
 
 func tokenKey(account, name string) string { return account + "/" + name }

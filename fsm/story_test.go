@@ -112,7 +112,7 @@ func contentsOf(s *State) contents {
 		Members:    values(s.members),
 		Removed:    values(s.removed),
 		JoinTokens: values(s.joinTokens),
-		Tokens:     values(s.tokens),
+		Tokens:     slices.Collect(s.AllServiceTokens()),
 
 		Roles:            values(s.roles),
 		Privileges:       values(s.privileges),
@@ -141,7 +141,7 @@ func normalRestored(r *Restored) *Restored {
 }
 
 // values is nil for an empty tree.
-func values[T any](t *tree[T]) []T {
+func values[T any](t *tree[*T]) []T {
 	var list []T
 	for r := range walk(t, "") {
 		list = append(list, *r)

@@ -11,11 +11,11 @@ import (
 // the empty tree.
 //
 // It is a B-tree with all records in its leaves. For each record it needs little more than
-// the key and the pointer, and a key that is part of the record's own text is not copied.
+// the key and the T, and a key that is part of the record's own text is not copied.
 type tree[T any] struct {
 	size     int        // records in the whole tree
 	keys     []string   // in a leaf those of its records, elsewhere the first one of each child
-	records  []*T       // in a leaf
+	records  []T        // in a leaf
 	children []*tree[T] // elsewhere
 }
 
@@ -40,48 +40,57 @@ func (t *tree[T]) child(key string) int {
 	return i
 }
 
-func get[T any](t *tree[T], key string) (*T, bool) {
+func get[T any](t *tree[T], key string) (T, bool) {
+	var none T
 	if t == nil {
-		return nil, false
+		return none, false
 	}
 	for t.children != nil {
 		t = t.children[t.child(key)]
 	}
 	i, there := slices.BinarySearch(t.keys, key)
 	if !there {
-		return nil, false
+		return none, false
 	}
 	return t.records[i], true
 }
 
-func put[T any](t *tree[T], key string, record *T) *tree[T] {
+func put[T any](t *tree[T], key string, record T) *tree[T] {
 	if t == nil {
-		return &tree[T]{size: 1, keys: []string{key}, records: []*T{record}}
+		return &tree[T]{size: 1, keys: []string{key}, records: []T{record}}
 	}
-	parts := t.put(key, record)
-	if len(parts) == 1 {
-		return parts[0]
+	if t = t.put(key, record); len(t.keys) > maxWidth {
+		return parent(t.split())
 	}
-	return parent(parts)
+	return t
 }
 
-// put returns what replaces this node: one node, or two if it became too wide.
-func (t *tree[T]) put(key string, record *T) []*tree[T] {
+// put returns what replaces this node. The caller splits it if it is too wide.
+func (t *tree[T]) put(key string, record T) *tree[T] {
 	if t.children != nil {
 		i := t.child(key)
-		return parent(replace(t.children, i, i+1, t.children[i].put(key, record)...)).split()
+		child := t.children[i].put(key, record)
+		switch {
+		case len(child.keys) > maxWidth:
+			return parent(replace(t.children, i, i+1, child.split()...))
+		case key <= t.keys[i]:
+			return parent(replace(t.children, i, i+1, child))
+		}
+		// The usual case: the keys stay as they are, and need no copy.
+		size := t.size - t.children[i].size + child.size
+		return &tree[T]{size: size, keys: t.keys, children: replace(t.children, i, i+1, child)}
 	}
 	i, there := slices.BinarySearch(t.keys, key)
 	end := i
 	if there {
 		end++
 	}
-	return leaf(replace(t.keys, i, end, key), replace(t.records, i, end, record)).split()
+	return leaf(replace(t.keys, i, end, key), replace(t.records, i, end, record))
 }
 
 // treeOf returns the tree of the records. It is much quicker than put if the keys are in
 // order.
-func treeOf[T any](keys []string, records []*T) (t *tree[T]) {
+func treeOf[T any](keys []string, records []T) (t *tree[T]) {
 	for i := 1; i < len(keys); i++ {
 		if keys[i-1] >= keys[i] {
 			for i, key := range keys {
@@ -136,7 +145,7 @@ func (t *tree[T]) remove(key string) *tree[T] {
 	return parent(replace(t.children, i, i+1))
 }
 
-func leaf[T any](keys []string, records []*T) *tree[T] {
+func leaf[T any](keys []string, records []T) *tree[T] {
 	return &tree[T]{size: len(keys), keys: keys, records: records}
 }
 
@@ -151,16 +160,12 @@ func parent[T any](children []*tree[T]) *tree[T] {
 
 func (t *tree[T]) split() []*tree[T] {
 	half := len(t.keys) / 2
-	switch {
-	case len(t.keys) <= maxWidth:
-		return []*tree[T]{t}
-	case t.children != nil:
+	if t.children != nil {
 		return []*tree[T]{parent(slices.Clone(t.children[:half])), parent(slices.Clone(t.children[half:]))}
-	default:
-		return []*tree[T]{
-			leaf(slices.Clone(t.keys[:half]), slices.Clone(t.records[:half])),
-			leaf(slices.Clone(t.keys[half:]), slices.Clone(t.records[half:])),
-		}
+	}
+	return []*tree[T]{
+		leaf(slices.Clone(t.keys[:half]), slices.Clone(t.records[:half])),
+		leaf(slices.Clone(t.keys[half:]), slices.Clone(t.records[half:])),
 	}
 }
 
@@ -170,10 +175,10 @@ func replace[E any](list []E, i, end int, by ...E) []E {
 }
 
 // entries yields the keys that begin with prefix, with their records, in order.
-func entries[T any](t *tree[T], prefix string) iter.Seq2[string, *T] {
-	return func(yield func(string, *T) bool) {
+func entries[T any](t *tree[T], prefix string) iter.Seq2[string, T] {
+	return func(yield func(string, T) bool) {
 		if t != nil {
-			t.ascend(prefix, func(key string, record *T) bool {
+			t.ascend(prefix, func(key string, record T) bool {
 				return strings.HasPrefix(key, prefix) && yield(key, record)
 			})
 		}
@@ -181,7 +186,7 @@ func entries[T any](t *tree[T], prefix string) iter.Seq2[string, *T] {
 }
 
 // ascend yields everything from the first key on, until yield returns false.
-func (t *tree[T]) ascend(first string, yield func(string, *T) bool) bool {
+func (t *tree[T]) ascend(first string, yield func(string, T) bool) bool {
 	if t.children != nil {
 		for _, c := range t.children[t.child(first):] {
 			if !c.ascend(first, yield) {
@@ -200,8 +205,8 @@ func (t *tree[T]) ascend(first string, yield func(string, *T) bool) bool {
 }
 
 // walk yields the records whose keys begin with prefix, in key order.
-func walk[T any](t *tree[T], prefix string) iter.Seq[*T] {
-	return func(yield func(*T) bool) {
+func walk[T any](t *tree[T], prefix string) iter.Seq[T] {
+	return func(yield func(T) bool) {
 		for _, record := range entries(t, prefix) {
 			if !yield(record) {
 				return
@@ -210,4 +215,4 @@ func walk[T any](t *tree[T], prefix string) iter.Seq[*T] {
 	}
 }
 
-func all[T any](t *tree[T]) []*T { return slices.AppendSeq(make([]*T, 0, t.Len()), walk(t, "")) }
+func all[T any](t *tree[T]) []T { return slices.AppendSeq(make([]T, 0, t.Len()), walk(t, "")) }

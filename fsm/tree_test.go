@@ -11,7 +11,7 @@ import (
 
 func TestATreeIsASortedMapThatNeverChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var now *tree[string]
+		var now *tree[*string]
 		model := map[string]*string{}
 		keys := rapid.StringMatching(`[ab]{0,10}`) // few enough to meet again
 		for range rapid.IntRange(0, 500).Draw(t, "changes") {

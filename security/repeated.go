@@ -57,6 +57,7 @@ type places [8]atomic.Pointer[keptAnswer]
 type keptAnswer struct {
 	request [sha256.Size]byte
 	token   *fsm.ServiceToken // nil: the credential is among the rights and files
+	packed  fsm.PackedToken   // the same token
 	expires int64             // in Unix milliseconds; 0: never
 	answer  any
 }
@@ -117,6 +118,7 @@ func (s *Service) Remember(basis Basis, who Identity, answer any, request ...str
 		if kept.token, ok = basis.state.ServiceToken(who.Username, who.Token.Name); !ok {
 			return
 		}
+		kept.packed = basis.state.PackedToken(who.Username, who.Token.Name)
 	}
 	all := s.repeated.latest.Load()
 	if all == nil || all.rights != basis.state.Rights() || all.files != basis.files {
@@ -146,8 +148,7 @@ func (s *Service) Recall(request ...string) any {
 		if kept.token == nil {
 			return true, nil
 		}
-		token, _ := v.ServiceToken(kept.token.Account, kept.token.Name)
-		return token == kept.token, nil
+		return v.Holds(kept.packed), nil
 	})
 	if read != freshness.ByLease {
 		return nil

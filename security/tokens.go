@@ -206,7 +206,7 @@ func (s *Service) Credentials(ctx context.Context, who Identity, namespace, serv
 	now := s.now()
 	c.Tokens = func(yield func(TokenInfo) bool) {
 		for t := range state.ServiceTokens(principal) {
-			if !yield(tokenInfo(t, now)) {
+			if !yield(tokenInfo(&t, now)) {
 				return
 			}
 		}
@@ -285,8 +285,8 @@ func (s *Service) AllCredentials(ctx context.Context, who Identity, unusedFor ti
 	since := s.now().Add(-unusedFor).UnixMilli()
 	list := []TokenInfo{}
 	for t := range state.AllServiceTokens() {
-		if unusedFor == 0 || lastTouched(t) <= since {
-			list = append(list, tokenInfo(t, s.now()))
+		if unusedFor == 0 || lastTouched(&t) <= since {
+			list = append(list, tokenInfo(&t, s.now()))
 		}
 	}
 	slices.SortFunc(list, func(a, b TokenInfo) int {

@@ -40,18 +40,23 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		all = state.ServiceTokens(q.Account)
 	}
 	now := s.now()
-	var found []*fsm.ServiceToken
+	type match struct {
+		account, name string
+		expires       int64
+	}
+	var found []match
 	for t := range all {
-		if q.selects(t, now) {
-			found = append(found, t)
+		if q.selects(&t, now) {
+			found = append(found, match{t.Account, t.Name, t.Expires})
 		}
 	}
 	if q.ExpiresWithin > 0 {
-		slices.SortStableFunc(found, func(a, b *fsm.ServiceToken) int { return cmp.Compare(a.Expires, b.Expires) })
+		slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.expires, b.expires) })
 	}
 	page := TokenPage{Total: len(found)}
 	from := max(0, min(q.Offset, len(found)))
-	for _, t := range found[from:min(from+q.Limit, len(found))] {
+	for _, m := range found[from:min(from+q.Limit, len(found))] {
+		t, _ := state.ServiceToken(m.account, m.name)
 		page.Tokens = append(page.Tokens, tokenInfo(t, now))
 	}
 	return page, nil

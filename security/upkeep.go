@@ -133,7 +133,7 @@ func overdue(state *fsm.State, now time.Time) *fsm.PurgeExpired {
 	for t := range first(&room, state.ReplacementPairs(), func(t *fsm.ReplacementPair) bool { return t.At < c.ReplacementPairsBefore }) {
 		c.ReplacementPairs = append(c.ReplacementPairs, t.ID)
 	}
-	for t := range first(&room, state.AllServiceTokens(), func(t *fsm.ServiceToken) bool {
+	for t := range first(&room, state.AllServiceTokens(), func(t fsm.ServiceToken) bool {
 		return t.Expires != 0 && t.Expires < c.ServiceTokensBefore
 	}) {
 		c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
@@ -143,8 +143,8 @@ func overdue(state *fsm.State, now time.Time) *fsm.PurgeExpired {
 
 // first yields up to room of the records for which over is true, and reduces room by
 // their number.
-func first[T any](room *int, records iter.Seq[*T], over func(*T) bool) iter.Seq[*T] {
-	return func(yield func(*T) bool) {
+func first[T any](room *int, records iter.Seq[T], over func(T) bool) iter.Seq[T] {
+	return func(yield func(T) bool) {
 		for t := range records {
 			if *room == 0 {
 				return

@@ -72,15 +72,15 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 	return cmd
 }
 
-// tuneGC lets the heap grow by 30 % of its size and of untouched before it is collected. By
-// default it may double. Then a node with a million tokens needs 180 MiB more, and one with
+// tuneGC lets the heap grow by 50 % of its size and of untouched before it is collected. By
+// default it may double. Then a node with a million tokens needs 100 MiB more, and one with
 // few tokens collects its heap after every few hundred requests.
 //
 // The caller must keep untouched. It counts as heap, but nobody writes to it, so the system
 // never provides it.
 func tuneGC() (untouched []byte) {
-	debug.SetGCPercent(30)
-	return make([]byte, 40<<20)
+	debug.SetGCPercent(50)
+	return make([]byte, 32<<20)
 }
 
 func (p *program) nodeOptions(o startOptions) (node.Options, error) {

@@ -1,0 +1,83 @@
+package fsm
+
+import (
+	"encoding/binary"
+	"iter"
+)
+
+// PackedToken is a ServiceToken as the state holds it. There may be a million, so each is one
+// allocation without pointers, which the garbage collector need not read. The form exists only in
+// memory. Two are equal exactly if their tokens are; the zero value is no token.
+type PackedToken struct {
+	Fields Sensitive // exported, or fmt would print it
+}
+
+func pack(t *ServiceToken) PackedToken {
+	b := appendText(make([]byte, 0, 512), tokenKey(t.Account, t.Name))
+	for _, text := range []string{t.ID, string(t.Hash), t.Creator.Principal, t.Creator.Realm, string(t.Metadata)} {
+		b = appendText(b, text)
+	}
+	for _, n := range []int64{int64(len(t.Account)), t.Created, t.Expires, t.LastUsed} {
+		b = appendNumber(b, n)
+	}
+	if t.Previous != nil {
+		b = appendNumber(appendText(b, string(t.Previous.Hash)), t.Previous.Until)
+	}
+	return PackedToken{Sensitive(b)}
+}
+
+// key returns the token's key in the tree, without a copy.
+func (p PackedToken) key() string {
+	f := fields(p.Fields)
+	return f.text()
+}
+
+// unpack returns the token. Its texts are not copied.
+func (p PackedToken) unpack() (t ServiceToken) {
+	f := fields(p.Fields)
+	key := f.text()
+	t.ID, t.Hash, t.Creator.Principal, t.Creator.Realm = f.text(), Sensitive(f.text()), f.text(), f.text()
+	if metadata := f.text(); metadata != "" {
+		t.Metadata = []byte(metadata)
+	}
+	slash := f.number()
+	t.Account, t.Name = key[:slash], key[slash+1:]
+	t.Created, t.Expires, t.LastUsed = f.number(), f.number(), f.number()
+	if f != "" {
+		t.Previous = &PreviousSecret{Hash: Sensitive(f.text()), Until: f.number()}
+	}
+	return t
+}
+
+// unpacked yields the tokens whose keys begin with prefix, in key order.
+func unpacked(tokens *tree[PackedToken], prefix string) iter.Seq[ServiceToken] {
+	return func(yield func(ServiceToken) bool) {
+		for p := range walk(tokens, prefix) {
+			if !yield(p.unpack()) {
+				return
+			}
+		}
+	}
+}
+
+func appendNumber(b []byte, n int64) []byte { return binary.AppendUvarint(b, uint64(n)) }
+
+func appendText(b []byte, text string) []byte {
+	return append(appendNumber(b, int64(len(text))), text...)
+}
+
+// fields is what is left to read of a PackedToken.
+type fields string
+
+func (f *fields) number() int64 {
+	n, size := binary.Uvarint([]byte((*f)[:min(len(*f), binary.MaxVarintLen64)]))
+	*f = (*f)[size:]
+	return int64(n)
+}
+
+func (f *fields) text() string {
+	size := f.number()
+	text := (*f)[:size]
+	*f = (*f)[size:]
+	return string(text)
+}
