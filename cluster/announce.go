@@ -75,7 +75,7 @@ func (a *announcer) noticeMove() {
 	if a.c.cfg.Moved == nil {
 		return
 	}
-	sleep(a.c.ctx, 2*a.c.timing.Heartbeat)
+	a.c.sleepAbout(2 * a.c.timing.Heartbeat)
 	before := a.c.Self()
 	if self := a.c.cfg.Moved(before); self != before {
 		a.c.log.Warn("the address of this node has changed; announcing it to the other nodes", "before", before.TransportAddress, "address", self.TransportAddress, "http", self.HTTPAddress)

@@ -33,7 +33,6 @@ type pilot struct {
 	survey      *survey
 	auto        *autopilot.Autopilot
 	unreachable map[string]bool // members that were reported as unreachable
-	skipped     bool            // the latest survey: members of a healthy cluster are asked half as often
 	cleaning    atomic.Bool
 	yielding    atomic.Bool
 	cleanups    sync.WaitGroup
@@ -58,14 +57,13 @@ func newPilot(c *Cluster, r *leaderTerm) *pilot {
 
 // runAutopilot runs autopilot whenever this node leads.
 func (c *Cluster) runAutopilot() {
-	tick := time.NewTicker(c.timing.Heartbeat)
-	defer tick.Stop()
 	changed := c.leadership.wait()
 	next := func() bool {
 		select {
 		case <-changed:
 			changed = c.leadership.wait()
-		case <-tick.C:
+		case <-c.surveyed.wait():
+		case <-time.After(c.timing.Heartbeat):
 		case <-c.ctx.Done():
 		}
 		return c.ctx.Err() == nil
@@ -131,11 +129,7 @@ func (p *pilot) FetchServerStats(ctx context.Context, servers map[raft.ServerID]
 	for id := range servers {
 		ids = append(ids, string(id))
 	}
-	state := p.auto.GetState()
-	p.skipped = state != nil && state.Healthy && !p.skipped
-	if !p.skipped {
-		p.survey.ask(ctx, ids)
-	}
+	p.survey.ask(ctx, ids)
 	stats := map[raft.ServerID]*autopilot.ServerStats{}
 	for id := range servers {
 		stats[id] = p.survey.stats(string(id))

@@ -63,25 +63,18 @@ func (a autopilotRaft) Leader() raft.ServerAddress { return raft.ServerAddress(a
 // State implements autopilot.Raft.
 func (a autopilotRaft) State() raft.RaftState { return a.c.raft.State() }
 
-// Stats implements autopilot.Raft.
-func (a autopilotRaft) Stats() map[string]string { return a.c.raft.Stats() }
-
-// lastLogTerm is the term of the last entry of this node's log.
-func (c *Cluster) lastLogTerm() uint64 {
-	return lastTerm(c.raft.Stats())
+// Stats implements autopilot.Raft. Autopilot reads only this one of Raft's figures.
+func (a autopilotRaft) Stats() map[string]string {
+	return map[string]string{"last_log_term": strconv.FormatUint(a.c.lastLogTerm(), 10)}
 }
 
-// lastTerm returns the term of the last entry, in the log or at the end of a snapshot: a
-// new node of an idle cluster may have a snapshot and no log.
-func lastTerm(stats map[string]string) uint64 {
-	number := func(key string) uint64 {
-		n, _ := strconv.ParseUint(stats[key], 10, 64)
-		return n
-	}
-	if number("last_snapshot_index") > number("last_log_index") {
-		return number("last_snapshot_term")
-	}
-	return number("last_log_term")
+// lastLogTerm is the term of the last entry, in the log or at the end of a snapshot: a new node
+// of an idle cluster may have a snapshot and no log. It is 0 if there is neither, and while the
+// entry is being replaced.
+func (c *Cluster) lastLogTerm() uint64 {
+	var last raft.Log
+	_ = c.store.Log.GetLog(c.raft.LastIndex(), &last)
+	return last.Term
 }
 
 // doneFuture is a future that has completed.

@@ -79,6 +79,7 @@ type Cluster struct {
 	rpcWaits    atomic.Bool   // Raft has not taken the latest message of another node yet
 	// disconnected: a member has no connection for Raft to this node any longer.
 	disconnected broadcast
+	surveyed     broadcast                    // an overview was made or has arrived
 	overview     atomic.Pointer[heldOverview] // nil before the first
 
 	busy       struct{ ready, settle, removals, removal, members, addresses, level, leader, election, seeds, move, others, report, disk, stall, copy atomic.Bool }
@@ -201,7 +202,7 @@ func (c *Cluster) run(conf *raft.Config) error {
 	c.background.Go(c.runAutopilot)
 	c.background.Go(c.keepLease)
 	c.background.Go(c.leases.run)
-	c.background.Go(c.spaceSnapshots)
+	c.background.Go(c.takeSnapshots)
 	return nil
 }
 

@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"time"
@@ -10,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/cluster/raftstore"
 )
 
 // Commit has the leader commit the entry. It returns nil once a leader has applied the
@@ -39,14 +39,11 @@ func (c *Cluster) submit(ctx context.Context, how string, term uint64, entry []b
 	if err := c.cfg.Machine.Check(entry); err != nil {
 		return peer.Confirmation{}, fmt.Errorf("cluster: entry refused: %w", err)
 	}
-	ctx, cancel := c.whileOpen(ctx)
-	defer cancel()
 	var (
 		answer  commitAnswer
 		unknown bool // an attempt may have been carried out
 	)
-	err := c.toLeader(ctx, how, term, func(ctx context.Context, leader string) error {
-		var err error
+	err := c.toLeader(ctx, term, func(leader string) (err error) {
 		if how == rpcPropose && term == peer.AnyTerm {
 			answer, err = c.proposalsTo(leader).add(ctx, entry)
 		} else {
@@ -61,36 +58,42 @@ func (c *Cluster) submit(ctx context.Context, how string, term uint64, entry []b
 	if err != nil {
 		return peer.Confirmation{}, err
 	}
+	if c.index() >= answer.Index {
+		return answer.Confirmation, nil
+	}
+	ctx, cancel := c.whileOpen(ctx)
+	defer cancel()
 	if err := c.cfg.Machine.Wait(ctx, answer.Index); err != nil {
 		return peer.Confirmation{}, peer.ErrOutcomeUnknown
 	}
 	return answer.Confirmation, nil
 }
 
-// send has the leader commit the entries in one message.
+// send is one attempt to have the leader commit the entries, in one message.
 func (c *Cluster) send(ctx context.Context, leader, how string, entries [][]byte) (answer commitAnswer, err error) {
+	if c.leaderID() != leader { // the entries have waited for an earlier message
+		return answer, peer.ErrNotLeader
+	}
+	ctx, cancel := c.whileLeader(ctx, leader, c.attempt(how))
+	defer cancel()
 	if leader == c.cfg.Self.ID {
 		return c.commitHere(ctx, how, entries)
 	}
-	body, err := json.Marshal(entries)
-	if err != nil {
-		return answer, err
-	}
-	err = c.wire.call(ctx, leader, how, body, &answer)
+	err = c.wire.call(ctx, leader, how, raftstore.Pack(entries), &answer)
 	c.commits.learn(leader, answer.logPosition)
 	return answer, err
 }
 
 // toLeader calls try with the current leader until it succeeds. For a given term it tries
 // once, and only at this node.
-func (c *Cluster) toLeader(ctx context.Context, how string, term uint64, try func(ctx context.Context, leader string) error) error {
+func (c *Cluster) toLeader(ctx context.Context, term uint64, try func(leader string) error) error {
 	if term == peer.AnyTerm {
-		return c.retry(ctx, c.attempt(how), try)
+		return c.retry(ctx, try)
 	}
 	if !c.leadsIn(term) {
 		return peer.ErrNoLeader
 	}
-	err := try(ctx, c.cfg.Self.ID)
+	err := try(c.cfg.Self.ID)
 	if errors.Is(err, peer.ErrNotLeader) {
 		return peer.ErrNoLeader
 	}
@@ -132,9 +135,9 @@ func (c *Cluster) handleSubmit(ctx context.Context, how, from string, body []byt
 	if err := c.requireMember(from); err != nil {
 		return nil, err
 	}
-	entries, err := peer.Decode[[][]byte](body)
+	entries, err := raftstore.Unpack(body)
 	if err != nil {
-		return nil, err
+		return nil, &peer.Refusal{Reason: err.Error()}
 	}
 	for _, entry := range entries {
 		if err := c.cfg.Machine.Check(entry); err != nil {
@@ -165,13 +168,33 @@ func (c *Cluster) commitHere(ctx context.Context, how string, entries [][]byte) 
 	return a, err
 }
 
+// maxBatch bounds the entries that share a record of Raft's log, in bytes. Raft counts only
+// records where it limits its cache, its messages and the log behind a snapshot.
+const maxBatch = 8000
+
+// fitting returns how many of the first items fit into the limit together; at least one, if
+// there is any.
+func fitting[T any](items []T, limit int, size func(T) int) int {
+	for i, item := range items {
+		if limit -= size(item); limit < 0 {
+			return max(1, i)
+		}
+	}
+	return len(items)
+}
+
 // apply appends entries to the log of this leader, waits until they are applied, and returns
 // the index of the last one. ErrNotLeader means that none was appended, ErrOutcomeUnknown
 // that some may have been.
 func (c *Cluster) apply(ctx context.Context, entries [][]byte) (index uint64, err error) {
-	futures, until := make([]raft.ApplyFuture, len(entries)), time.Now().Add(c.timing.Attempt)
-	for i, entry := range entries {
-		futures[i] = c.raft.Apply(entry, max(1, time.Until(until))) // 0 would be without limit
+	var records [][]byte // all of them first, so that Raft writes them together
+	for len(entries) > 0 {
+		n := fitting(entries, maxBatch, func(entry []byte) int { return len(entry) })
+		records, entries = append(records, raftstore.Pack(entries[:n])), entries[n:]
+	}
+	futures, until := make([]raft.ApplyFuture, len(records)), time.Now().Add(c.timing.Attempt)
+	for i, record := range records {
+		futures[i] = c.raft.Apply(record, max(1, time.Until(until))) // 0 would be without limit
 	}
 	return outcomeOf(ctx, futures)
 }

@@ -51,8 +51,11 @@ func (cs *commits) learn(leader string, p logPosition) {
 func (cs *commits) wrote(entry *raft.Log) {
 	cs.mu.Lock()
 	cs.newest = logPosition{entry.Index, entry.Term}
+	awaited := cs.committed.Index > cs.c.index()
 	cs.mu.Unlock()
-	cs.changed.notify()
+	if awaited { // usually the entry is written before it is committed
+		cs.changed.notify()
+	}
 }
 
 // next returns the message by which the leader would report its commits once this log has

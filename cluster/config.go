@@ -142,7 +142,7 @@ type Timing struct {
 	Attempt time.Duration // one try to reach the leader; default 5 s
 	Tick    time.Duration // membership housekeeping; default 200 ms
 	Grain   time.Duration // the part of a lease's margin that is for timers; default 100 ms
-	// Survey is how often a leader asks the members how they are; default 250 ms.
+	// Survey is how often a leader asks the members how they are; default 500 ms.
 	Survey time.Duration
 	// Stabilization and DeadAfter take the place of the replicated settings; 0: the
 	// settings count.
@@ -155,7 +155,7 @@ type Timing struct {
 	// place; default 10 min.
 	Replacement time.Duration
 	// Snapshots are taken after this many entries, or more if the state is large; default
-	// 8192. Raft counts them once in one to two SnapshotIntervals; default 2 s.
+	// 8192. They are counted once in one to two SnapshotIntervals; default 2 s.
 	// TrailingLogs are kept behind a snapshot; default 10240.
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
@@ -167,7 +167,7 @@ func (t Timing) withDefaults() Timing {
 	t.Commit = cmp.Or(t.Commit, 500*time.Millisecond)
 	t.Attempt = cmp.Or(t.Attempt, 5*time.Second)
 	t.Tick = cmp.Or(t.Tick, 200*time.Millisecond)
-	t.Survey = cmp.Or(t.Survey, 250*time.Millisecond)
+	t.Survey = cmp.Or(t.Survey, 500*time.Millisecond)
 	t.Grain = cmp.Or(t.Grain, 100*time.Millisecond)
 	t.Unreachable = cmp.Or(t.Unreachable, 5*time.Second)
 	t.Replacement = cmp.Or(t.Replacement, 10*time.Minute)

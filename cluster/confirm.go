@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -15,9 +16,10 @@ import (
 // this node leads. Each answer needs a majority that confirms, after the question has
 // arrived, that no other leader has replaced this one.
 type confirmer struct {
-	c      *Cluster
-	rounds *rounds[confirmation]
-	asking sync.Map // ids of voters that are being asked for their term
+	c        *Cluster
+	rounds   *rounds[confirmation]
+	asking   sync.Map     // ids of voters that are being asked for their term
+	quickest atomic.Value // []string: ids of the last majority
 }
 
 // readQuestion asks the leader for a round.
@@ -96,37 +98,61 @@ func (cf *confirmer) confirm(context.Context) (confirmation, error) {
 	return confirmation{r.term, index}, nil
 }
 
-// majority asks every voter for its term, and reports whether more than half of them are
-// in none later than term. The leader counts only if it votes.
+// hedgeAfter is how long a round waits for the quickest voters before it asks all.
+const hedgeAfter = 2 * time.Millisecond
+
+// majority reports whether more than half of the voters are in no later term than the given
+// one. The leader counts only if it votes. It first asks only those that made the last majority.
 func (cf *confirmer) majority(servers []raft.Server, term uint64) bool {
 	voters := 0
-	answers := make(chan bool, len(servers))
+	var confirmed, first, rest []string
+	quickest, _ := cf.quickest.Load().([]string)
 	for _, s := range servers {
 		if s.Suffrage != raft.Voter {
 			continue
 		}
 		voters++
-		if id := string(s.ID); id == cf.c.cfg.Self.ID {
-			answers <- true // confirm tests its own term at the end
-		} else {
-			go func() { answers <- cf.confirmsTerm(id, term) }()
+		switch id := string(s.ID); {
+		case id == cf.c.cfg.Self.ID:
+			confirmed = append(confirmed, id) // confirm tests its own term at the end
+		case slices.Contains(quickest, id):
+			first = append(first, id)
+		default:
+			rest = append(rest, id)
 		}
 	}
-	yes, no := 0, 0
-	for range voters {
-		if <-answers {
-			yes++
-		} else {
-			no++
+	answers, open := make(chan string, voters), 0 // ids; "" for a voter that does not confirm
+	ask := func(ids []string) {
+		open += len(ids)
+		for _, id := range ids {
+			go func() {
+				if !cf.confirmsTerm(id, term) {
+					id = ""
+				}
+				answers <- id
+			}()
 		}
-		if 2*yes > voters {
-			return true
-		}
-		if 2*no >= voters {
+	}
+	ask(first)
+	for slow := time.After(hedgeAfter); 2*len(confirmed) <= voters; {
+		if 2*(len(confirmed)+open+len(rest)) <= voters {
 			return false
 		}
+		if slow == nil || 2*(len(confirmed)+open) <= voters {
+			ask(rest)
+			rest = nil
+		}
+		select {
+		case <-slow:
+			slow = nil
+		case id := <-answers:
+			if open--; id != "" {
+				confirmed = append(confirmed, id)
+			}
+		}
 	}
-	return false
+	cf.quickest.Store(confirmed)
+	return true
 }
 
 // confirmsTerm asks a voter. Once a majority has answered, the remaining questions are

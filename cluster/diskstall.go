@@ -41,6 +41,9 @@ type diskWatch struct {
 	undone atomic.Pointer[undoneWrite]
 	// refused is when entries could not be stored; nil: the latest ones were.
 	refused atomic.Pointer[refusedEntries]
+	// writtenAt is when entries were last stored, and written reports each time.
+	writtenAt atomic.Pointer[time.Time]
+	written   broadcast
 }
 
 // refusedEntries are the times of the first and the latest error.
@@ -84,6 +87,8 @@ func (d *diskWatch) stalled() time.Duration {
 func (d *diskWatch) stored(err error) {
 	if err == nil {
 		d.refused.Store(nil)
+		d.writtenAt.Store(new(time.Now()))
+		d.written.notify()
 		return
 	}
 	first := time.Now()
@@ -187,7 +192,7 @@ var diskCheckKey = []byte("DiskCheck")
 
 // checkDisk writes to the log's file, to learn whether that is possible.
 func (c *Cluster) checkDisk() {
-	sleep(c.ctx, diskCheckEvery*c.timing.Heartbeat)
+	c.sleepAbout(diskCheckEvery * c.timing.Heartbeat)
 	if c.ctx.Err() == nil {
 		_ = watchedStable{c.store.Stable, &c.disk}.SetUint64(diskCheckKey, 0) // reportStall logs it
 	}

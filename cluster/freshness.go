@@ -43,7 +43,9 @@ func (c *Cluster) askIndex(ctx context.Context) (uint64, error) {
 	defer cancel()
 	began := c.cfg.Clock().Boot
 	var p promise
-	err := c.retry(ctx, c.timing.Attempt, func(ctx context.Context, leader string) (err error) {
+	err := c.retry(ctx, func(leader string) (err error) {
+		ctx, cancel := c.whileLeader(ctx, leader, c.timing.Attempt)
+		defer cancel()
 		p = promise{request: c.leases.request()}
 		if leader == c.cfg.Self.ID {
 			p.answer, err = c.confirmer.answerRound(ctx, leader, p.wanted)
@@ -55,6 +57,9 @@ func (c *Cluster) askIndex(ctx context.Context) (uint64, error) {
 		}
 		err = c.wire.call(ctx, leader, rpcReadIndex, body, &p.answer)
 		c.commits.learn(leader, p.answer.logPosition)
+		if err == nil {
+			c.reachability.noteReached(leader)
+		}
 		return err
 	})
 	c.counters.roundEnded(c.cfg.Clock().Boot-began, err)
@@ -64,24 +69,14 @@ func (c *Cluster) askIndex(ctx context.Context) (uint64, error) {
 	return p.answer.Index, err
 }
 
-// retry calls try with the current leader until it succeeds, fails with a definite error,
-// or ctx ends (ErrNoLeader). Each attempt may take that long, and is cancelled when
-// another leader appears, because the first one may be frozen.
-func (c *Cluster) retry(ctx context.Context, each time.Duration, try func(ctx context.Context, leader string) error) error {
+// retry calls try with the current leader until it succeeds or fails with a definite error. It
+// returns ErrNoLeader when ctx ends or the cluster is closed.
+func (c *Cluster) retry(ctx context.Context, try func(leader string) error) error {
 	wait := retryMin
 	for {
 		changed := c.leadership.wait()
 		if leader := c.leaderID(); leader != "" {
-			attempt, cancel := context.WithTimeout(ctx, each)
-			stop := onEither(changed, attempt.Done(), func() {
-				if c.leaderID() != leader {
-					cancel()
-				}
-			})
-			err := try(attempt, leader)
-			stop()
-			cancel()
-			if err == nil || definite(err) {
+			if err := try(leader); err == nil || definite(err) {
 				return err
 			}
 		}
@@ -91,8 +86,29 @@ func (c *Cluster) retry(ctx context.Context, each time.Duration, try func(ctx co
 			wait = min(2*wait, retryMax)
 		case <-ctx.Done():
 			return peer.ErrNoLeader
+		case <-c.ctx.Done():
+			return peer.ErrNoLeader
 		}
 	}
+}
+
+// whileLeader returns the context for one attempt to ask the leader. It ends after the limit,
+// when the cluster is closed, and when the leader changes, because the first one may be frozen.
+func (c *Cluster) whileLeader(ctx context.Context, leader string, limit time.Duration) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	go func() {
+		defer cancel()
+		for changed := c.leadership.wait(); c.leaderID() == leader; changed = c.leadership.wait() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return
+			case <-c.ctx.Done():
+				return
+			}
+		}
+	}()
+	return ctx, cancel
 }
 
 // whileOpen returns a ctx that also ends when the cluster is closed.
@@ -108,20 +124,6 @@ func definite(err error) bool {
 	var refusal *peer.Refusal
 	var notYet *peer.NotYet
 	return errors.As(err, &refusal) || errors.As(err, &notYet) || errors.Is(err, peer.ErrNotMember) || errors.Is(err, peer.ErrOverloaded)
-}
-
-// onEither calls f when event happens before done; stop ends the watch.
-func onEither(event, done <-chan struct{}, f func()) (stop func()) {
-	stopped := make(chan struct{})
-	go func() {
-		select {
-		case <-event:
-			f()
-		case <-done:
-		case <-stopped:
-		}
-	}()
-	return func() { close(stopped) }
 }
 
 // rounds runs one round at a time for all callers that wait for one.

@@ -26,14 +26,15 @@ func (c *Cluster) housekeep() {
 	c.raft.RegisterObserver(observer)
 	defer c.raft.DeregisterObserver(observer)
 	// Events may coalesce or be dropped; the tick looks again in any case.
-	tick := time.NewTicker(c.timing.Tick)
-	defer tick.Stop()
 	disconnected := c.disconnected.wait()
 	for {
+		tick, written, surveyed := c.pace()
 		select {
 		case <-events:
 			c.leadership.notify()
-		case <-tick.C:
+		case <-time.After(tick):
+		case <-written:
+		case <-surveyed:
 		case <-disconnected:
 			disconnected = c.disconnected.wait()
 		case <-c.ctx.Done():
@@ -120,6 +121,7 @@ func (c *Cluster) findOthers() {
 		return
 	}
 	hosts := c.seedHosts()
+	hosts.Skip = c.healthyAt // a probe costs a TLS handshake
 	others := slices.DeleteFunc(hosts.Members(c.ctx), func(m formation.Member) bool {
 		return m.Cluster == "" || m.Cluster == c.clusterName()
 	})
@@ -131,6 +133,14 @@ func (c *Cluster) findOthers() {
 	} else {
 		sleep(c.ctx, findOthersEvery)
 	}
+}
+
+// healthyAt reports whether the address is that of a healthy member.
+func (c *Cluster) healthyAt(address string) bool {
+	o, ok := c.Overview()
+	return ok && slices.ContainsFunc(c.cfg.Registry.Nodes(), func(n peer.Node) bool {
+		return n.TransportAddress == address && o.Members[n.ID].Healthy
+	})
 }
 
 func (c *Cluster) clusterName() string {

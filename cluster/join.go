@@ -48,7 +48,9 @@ func forwardJoin[Q any](c *Cluster, rpc string, admit func(context.Context, Q) (
 		ctx, stop := c.whileOpen(ctx)
 		defer stop()
 		var joined peer.Joined
-		err = c.retry(ctx, c.attempt(rpc), func(ctx context.Context, leader string) (err error) {
+		err = c.retry(ctx, func(leader string) (err error) {
+			ctx, cancel := c.whileLeader(ctx, leader, c.attempt(rpc))
+			defer cancel()
 			if leader == c.cfg.Self.ID {
 				joined, err = admit(ctx, req)
 				return err

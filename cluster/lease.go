@@ -201,7 +201,7 @@ func (ls *leases) install(l *lease, generation uint64) bool {
 	return true
 }
 
-// renewals is how many times a lease is renewed within its length.
+// renewals is about how many times a lease is renewed within its length.
 const renewals = 5
 
 // keepLease renews this node's lease early enough, even without requests: an election
@@ -215,6 +215,6 @@ func (c *Cluster) keepLease() {
 			_, _ = c.catchUps.join(ctx) // a round renews it; if it fails, the next one will
 			cancel()
 		}
-		sleep(c.ctx, every)
+		c.sleepAbout(every)
 	}
 }

@@ -248,8 +248,8 @@ func TestALeaseIsRenewedFiveTimesPerLength(t *testing.T) {
 		wait(t.Context(), 10*term5-1)
 		l.cancel()
 		synctest.Wait()
-		if n := rounds.Load(); n != 50 {
-			t.Errorf("%d rounds in the time of ten leases, want 50", n)
+		if n := rounds.Load(); n < 45 || n > 50 {
+			t.Errorf("%d rounds in the time of ten leases, want 45 to 50", n)
 		}
 	})
 }

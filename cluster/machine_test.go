@@ -133,11 +133,7 @@ func (m *machine) Check(entry []byte) error {
 	return nil
 }
 
-func (m *machine) Apply(index uint64, entry []byte) error {
-	var c command
-	if err := json.Unmarshal(entry, &c); err != nil {
-		return err
-	}
+func (m *machine) Apply(index uint64, entries ...[]byte) error {
 	m.mu.Lock()
 	held := m.held
 	m.mu.Unlock()
@@ -146,12 +142,18 @@ func (m *machine) Apply(index uint64, entry []byte) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if c.Op == opPoison && m.fails != nil {
-		return m.fails
-	}
-	if _, again := m.ledger.Outcomes[c.ID]; !again {
-		m.ledger.Outcomes[c.ID] = m.ledger.do(c)
-		m.ledger.Applied = append(m.ledger.Applied, c.ID)
+	for _, entry := range entries {
+		var c command
+		if err := json.Unmarshal(entry, &c); err != nil {
+			return err
+		}
+		if c.Op == opPoison && m.fails != nil {
+			return m.fails
+		}
+		if _, again := m.ledger.Outcomes[c.ID]; !again {
+			m.ledger.Outcomes[c.ID] = m.ledger.do(c)
+			m.ledger.Applied = append(m.ledger.Applied, c.ID)
+		}
 	}
 	m.ledger.Index = index
 	m.changed.notify()

@@ -108,7 +108,9 @@ func (c *Cluster) onLeader(ctx context.Context, try func(ctx context.Context, le
 	ctx, cancel := c.whileOpen(ctx)
 	defer cancel()
 	unknown := false
-	err := c.retry(ctx, c.attempt(rpcRevoke), func(ctx context.Context, leader string) error {
+	err := c.retry(ctx, func(leader string) error {
+		ctx, cancel := c.whileLeader(ctx, leader, c.attempt(rpcRevoke))
+		defer cancel()
 		err := try(ctx, leader)
 		unknown = unknown || mayBeDone(err)
 		return err

@@ -39,9 +39,7 @@ func (c *Cluster) proposalsTo(leader string) *proposals {
 		return p.(*proposals)
 	}
 	p, _ := c.proposals.LoadOrStore(leader, &proposals{patience: c.timing.Heartbeat, send: func(entries [][]byte) (commitAnswer, error) {
-		ctx, cancel := context.WithTimeout(c.ctx, c.timing.Attempt)
-		defer cancel()
-		return c.send(ctx, leader, rpcPropose, entries)
+		return c.send(c.ctx, leader, rpcPropose, entries)
 	}})
 	return p.(*proposals)
 }
@@ -73,14 +71,10 @@ func (p *proposals) add(ctx context.Context, entry []byte) (commitAnswer, error)
 
 func (p *proposals) run() {
 	for next := p.next(); len(next) > 0; next = p.next() {
-		answered := make(chan struct{})
-		go func() {
-			defer close(answered)
-			p.propose(next)
-		}()
-		select {
-		case <-answered:
-		case <-time.After(p.patience):
+		impatient := time.AfterFunc(p.patience, p.run)
+		p.propose(next)
+		if !impatient.Stop() {
+			return // another run has taken over
 		}
 	}
 }
@@ -105,13 +99,7 @@ func (p *proposals) propose(together []*proposal) {
 func (p *proposals) next() []*proposal {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	count, size := 0, 0
-	for _, one := range p.waiting {
-		if size += len(one.entry); count > 0 && size > maxShared {
-			break
-		}
-		count++
-	}
+	count := fitting(p.waiting, maxShared, func(one *proposal) int { return len(one.entry) })
 	next := p.waiting[:count:count]
 	p.waiting = p.waiting[count:]
 	p.sending = count > 0

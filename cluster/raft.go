@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 
 	"github.com/hashicorp/raft"
 
@@ -26,11 +27,10 @@ func (c *Cluster) raftConfig(logger *raftstore.Logger) *raft.Config {
 	conf.LocalID = raft.ServerID(c.cfg.Self.ID)
 	conf.HeartbeatTimeout = c.timing.Heartbeat
 	conf.ElectionTimeout = c.timing.Heartbeat
-	conf.LeaderLeaseTimeout = c.timing.Heartbeat / 2
+	conf.LeaderLeaseTimeout = c.timing.Heartbeat * 3 / 4
 	conf.CommitTimeout = c.timing.Commit
-	conf.SnapshotThreshold = c.timing.SnapshotThreshold
+	conf.SnapshotThreshold = math.MaxUint64 // takeSnapshots decides
 	conf.TrailingLogs = c.timing.TrailingLogs
-	conf.SnapshotInterval = c.timing.SnapshotInterval
 	conf.MaxAppendEntries = 512
 	conf.BatchApplyCh = true
 	conf.NoLegacyTelemetry = true
@@ -67,8 +67,9 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	}
 	var err error
 	c.fsm = raftstore.NewFSM(c.cfg.Machine, c.cfg.Fatal)
-	voting := votingTransport{stallTransport{raftstore.WithoutBoundary(transport), c}, c.toRaft}
-	log := watchedLog{c.store.Log, &c.disk, c.commits.wrote}
+	early := newEarlyTransport(stallTransport{raftstore.WithoutBoundary(transport), c})
+	voting := votingTransport{early, c.toRaft}
+	log := earlyLog{watchedLog{c.store.Log, &c.disk, c.commits.wrote}, early, c}
 	stable := watchedStable{c.store.Stable, &c.disk}
 	if c.raft, err = raft.NewRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting); err != nil {
 		return fmt.Errorf("open Raft: %w", err)
@@ -78,47 +79,11 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	return nil
 }
 
-// snapshotPerEntry is how many bytes of snapshots an entry may cost.
-const snapshotPerEntry = 2 << 10
+// futureFunc is a raft.Future that is done when the function returns.
+type futureFunc func() error
 
-// spaceSnapshots makes snapshots of a large state rarer, because each has all of it.
-func (c *Cluster) spaceSnapshots() {
-	for c.ctx.Err() == nil {
-		held, err := c.store.Snapshots.List()
-		if err == nil && len(held) > 0 {
-			conf := c.raft.ReloadableConfig()
-			conf.SnapshotThreshold = max(c.timing.SnapshotThreshold, uint64(held[0].Size)/snapshotPerEntry)
-			err = c.raft.ReloadConfig(conf)
-		}
-		if err != nil {
-			c.log.Debug("the time of the next snapshot could not be set; trying again", "error", err)
-		}
-		sleep(c.ctx, c.timing.SnapshotInterval)
-	}
-}
-
-// Snapshot writes a snapshot before an orderly stop, so that the next start need not
-// replay the log. It does nothing if there is little to replay, or the disk is stalled.
-func (c *Cluster) Snapshot(ctx context.Context) {
-	last := uint64(0)
-	held, err := c.store.Snapshots.List()
-	if len(held) > 0 {
-		last = held[0].Index
-	}
-	if c.disk.stalled() > 0 || err == nil && c.index() < last+c.raft.ReloadableConfig().SnapshotThreshold/8 {
-		return
-	}
-	done := make(chan error, 1)
-	go func() { done <- c.raft.Snapshot().Error() }() // waits for one that is being written
-	select {
-	case err = <-done:
-	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	if err != nil {
-		c.log.Info("no snapshot was written before the stop; the next start replays the log", "error", err)
-	}
-}
+// Error implements raft.Future.
+func (f futureFunc) Error() error { return f() }
 
 // await returns the error of the future, or that of ctx: Raft never answers some futures
 // that are open when it shuts down.

@@ -38,6 +38,7 @@ type reachability struct {
 	mu         sync.Mutex
 	uncallable spans       // members that this node could not call the last time
 	announced  spans       // members that have announced themselves to this node
+	reached    string      // see takeReached
 	calling    atomic.Bool // a candidate that was refused
 }
 
@@ -72,13 +73,29 @@ func (s spans) lasts(id string, now time.Duration) time.Duration {
 	return was.until - was.since
 }
 
-// callLeader tests whether this node can call its leader.
+// callLeader tests whether this node can call its leader, unless a round has just shown it.
 func (r *reachability) callLeader() {
 	leader := r.c.leaderID()
-	if leader != "" && leader != r.c.cfg.Self.ID && r.call(leader) {
+	if leader != "" && leader != r.c.cfg.Self.ID && (r.takeReached() == leader || r.call(leader)) {
 		r.callAgain()
-		sleep(r.c.ctx, r.c.timing.Heartbeat)
+		r.c.sleepAbout(r.c.timing.Heartbeat)
 	}
+}
+
+// noteReached records that the leader has answered a round.
+func (r *reachability) noteReached(leader string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.reached = leader
+	delete(r.uncallable, leader)
+}
+
+// takeReached returns the leader that has answered a round since the last call, or "".
+func (r *reachability) takeReached() (leader string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	leader, r.reached = r.reached, ""
+	return leader
 }
 
 // callAgain calls the members that this node could not call: a leader that was restarted

@@ -142,14 +142,18 @@ func (m *simMachine) Check(entry []byte) error {
 	return nil
 }
 
-func (m *simMachine) Apply(index uint64, entry []byte) error {
-	var c simCommand
-	if err := json.Unmarshal(entry, &c); err != nil {
-		return err
-	}
+func (m *simMachine) Apply(index uint64, entries ...[]byte) error {
 	m.slow()
-	m.apply(index, c.ID)
-	m.publish(m.current.Load().do(index, c))
+	next, ids := m.current.Load(), ""
+	for _, entry := range entries {
+		var c simCommand
+		if err := json.Unmarshal(entry, &c); err != nil {
+			return err
+		}
+		next, ids = next.do(index, c), ids+c.ID+";"
+	}
+	m.apply(index, ids)
+	m.publish(next)
 	return nil
 }
 

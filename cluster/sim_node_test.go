@@ -132,6 +132,10 @@ func (l *simLife) pause(point string) {
 		l.linger()
 		return
 	}
+	// After a slow write, a leader's followers have entries before it. A start must not wait.
+	if net := l.node.world.net; l.node.alive() == l && net.chance(8) == 0 {
+		sleepUntil(l.wire.ctx.Done(), net.chance(20*time.Millisecond))
+	}
 	for l.node.diskStalled() && !l.wire.dead() {
 		time.Sleep(5 * time.Millisecond)
 	}

@@ -114,7 +114,10 @@ func TestALargeStateGetsFewerSnapshots(t *testing.T) {
 	for i := range 16 {
 		m.commit(command{ID: fmt.Sprint("entry ", i)})
 	}
-	tm.eventually("the next snapshot to wait for 100 entries", func() bool { return m.raft.ReloadableConfig().SnapshotThreshold >= 100 })
+	tm.eventually("the next snapshot to wait for 100 entries", func() bool {
+		_, due := m.backlog()
+		return due >= 100
+	})
 }
 
 func TestFilesArePrivate(t *testing.T) {
@@ -129,4 +132,18 @@ func TestFilesArePrivate(t *testing.T) {
 			t.Errorf("%s has mode %v", name, mode)
 		}
 	}
+}
+
+func TestEntriesThatShareARecordCountTowardASnapshot(t *testing.T) {
+	t.Parallel()
+	tm := newTeam(t, 1, smallSnapshots)
+	m := tm.leader()
+	var entries [][]byte
+	for i := range 64 {
+		entries = append(entries, command{ID: fmt.Sprint(i)}.entry())
+	}
+	if index, err := m.apply(t.Context(), entries); err != nil || index >= tm.timing.SnapshotThreshold {
+		t.Fatalf("index %d, %v; want so few records that they alone need no snapshot", index, err)
+	}
+	tm.eventually("a snapshot", func() bool { return m.snapshots() > 0 })
 }

@@ -55,6 +55,7 @@ func (c *Cluster) expect(o *peer.Overview, tolerance int) {
 
 func (c *Cluster) takeOverview(o peer.Overview) {
 	c.overview.Store(&heldOverview{o, c.cfg.Clock().Boot})
+	c.surveyed.notify()
 }
 
 // Status is what a node reports about its Raft and machine.

@@ -64,19 +64,25 @@ func (m *Machine) Check(data []byte) error {
 	return m.Current().reached(p.Command)
 }
 
-// Apply applies the entry at the given log index and publishes the next state. An error
-// (ErrUnreadable) means that the node must stop: its state is unchanged and can no longer
-// follow the log.
-func (m *Machine) Apply(index uint64, data []byte) error {
-	p, err := m.decode(data)
-	if err != nil {
-		return fmt.Errorf("log index %d: %w", index, err)
+// Apply applies the entries at the given log index, in their order, and publishes one state with
+// all of them. An error (ErrUnreadable) means that the node must stop: its state is unchanged and
+// can no longer follow the log.
+func (m *Machine) Apply(index uint64, entries ...[]byte) error {
+	proposals := make([]Proposal, len(entries))
+	for i, data := range entries {
+		var err error
+		if proposals[i], err = m.decode(data); err != nil {
+			return fmt.Errorf("log index %d: %w", index, err)
+		}
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	next := *m.Current()
 	next.index = index
-	if _, again := m.memory.outcomes[p.ID]; !again {
+	for _, p := range proposals {
+		if _, again := m.memory.outcomes[p.ID]; again {
+			continue
+		}
 		code := Forgotten
 		if p.Seen >= m.memory.horizon {
 			code = p.Command.apply(&next)

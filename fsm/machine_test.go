@@ -321,3 +321,22 @@ func TestACancelledWaiterLeavesNothingBehind(t *testing.T) {
 		want(t, "waiters left", len(s.waiters), 0)
 	})
 }
+
+func TestEntriesAtOneIndexHaveOutcomesOfTheirOwn(t *testing.T) {
+	s, create := newStory(t), &CreateServiceToken{Token: token(fleet, "a")}
+	first, second := encode(t, Proposal{ID: "first", Command: create}), encode(t, Proposal{ID: "second", Command: create})
+	want(t, "error", s.Apply(5, first, second, first), nil)
+	for id, code := range map[string]Code{"first": OK, "second": Exists} {
+		got, _ := s.Outcome(id)
+		want(t, id, got, Outcome{ID: id, Index: 5, Code: code})
+	}
+}
+
+func TestNoEntryAtAnIndexIsAppliedIfOneIsUnreadable(t *testing.T) {
+	s := newStory(t)
+	before := string(saved(t, s.Machine))
+	if s.Apply(1, encode(t, Proposal{ID: "good", Command: &CreateServiceToken{Token: token(fleet, "a")}}), []byte("bad")) == nil {
+		t.Error("no error")
+	}
+	want(t, "state", string(saved(t, s.Machine)), before)
+}

@@ -58,7 +58,7 @@ func Run(ctx context.Context, cfg Config) (joined *peer.Joined, err error) {
 	if cfg.Dial == nil {
 		cfg.Dial = new(net.Dialer).DialContext
 	}
-	d := &discoverer{Config: cfg, seeds: Seeds{cfg.Hosts, cfg.Secret, cfg.Dial, cfg.Lookup}, rank: slices.Index(cfg.List, cfg.Self.Name)}
+	d := &discoverer{Config: cfg, seeds: Seeds{Hosts: cfg.Hosts, Secret: cfg.Secret, Dial: cfg.Dial, Lookup: cfg.Lookup}, rank: slices.Index(cfg.List, cfg.Self.Name)}
 	if d.server, err = openPreJoinServer(&cfg); err != nil {
 		return nil, err
 	}

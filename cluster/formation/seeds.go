@@ -48,6 +48,7 @@ type Seeds struct {
 	Secret *peer.JoinSecret
 	Dial   peer.DialFunc
 	Lookup func(ctx context.Context, host string) ([]string, error) // nil is net.Resolver's
+	Skip   func(address string) bool                                // leaves addresses out; may be nil
 }
 
 // Member is a member of a cluster, found at a seed host.
@@ -116,6 +117,9 @@ func (s *Seeds) resolveAll(ctx context.Context) []probeResult {
 	asking.Wait()
 	var all []probeResult
 	for _, at := range slices.Concat(found...) {
+		if s.Skip != nil && s.Skip(at.address) {
+			continue
+		}
 		if len(all) < maxAddresses && !slices.ContainsFunc(all, func(o probeResult) bool { return o.address == at.address }) {
 			all = append(all, at)
 		}

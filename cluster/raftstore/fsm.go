@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"fmt"
 	"io"
 	"sync/atomic"
 
@@ -11,9 +12,9 @@ import (
 //
 // Apply and Restore are called from one goroutine and in log order.
 type Machine interface {
-	// Apply applies an entry. After an error the node stops, because it can no longer
-	// follow the log.
-	Apply(index uint64, entry []byte) error
+	// Apply applies the entries at an index, in their order, and publishes one state with all
+	// of them. After an error the node stops, because it can no longer follow the log.
+	Apply(index uint64, entries ...[]byte) error
 	// Position returns the log index of the last entry in the published state, and that
 	// state's epoch, which grows with each Restore. Raft's own AppliedIndex is what was
 	// sent to the machine, not what it holds.
@@ -31,6 +32,7 @@ type FSM struct {
 	machine Machine
 	fatal   func(error)
 	failed  atomic.Pointer[error]
+	batched atomic.Uint64
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
@@ -45,19 +47,34 @@ func (f *FSM) Apply(l *raft.Log) any {
 	if err := f.failed.Load(); err != nil {
 		return *err
 	}
-	if err := f.machine.Apply(l.Index, l.Data); err != nil {
+	entries, err := apply(f.machine, l)
+	if err != nil {
 		f.failed.Store(&err)
 		f.fatal(err)
 		return err
 	}
+	f.batched.Add(uint64(entries - 1))
 	return nil
 }
+
+// apply applies a record of the log, and returns how many entries it has.
+func apply(m Machine, l *raft.Log) (int, error) {
+	entries, err := Unpack(l.Data)
+	if err != nil {
+		return 0, fmt.Errorf("log index %d: %w", l.Index, err)
+	}
+	return len(entries), m.Apply(l.Index, entries...)
+}
+
+// Batched returns how many more entries than records were applied since the last snapshot began.
+func (f *FSM) Batched() uint64 { return f.batched.Load() }
 
 // Snapshot implements raft.FSM.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failed.Load(); err != nil {
 		return nil, *err
 	}
+	f.batched.Store(0)
 	return snapshot{f.machine.Snapshot()}, nil
 }
 
@@ -65,6 +82,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 // entry that cannot be applied.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	f.batched.Store(0)
 	err := f.machine.Restore(r)
 	if err != nil {
 		f.failed.Store(&err)

@@ -21,11 +21,13 @@ type words struct {
 // errPoison is what words returns for an entry "poison".
 var errPoison = errors.New("unknown kind of entry")
 
-func (w *words) Apply(index uint64, entry []byte) error {
-	if string(entry) == "poison" {
-		return errPoison
+func (w *words) Apply(index uint64, entries ...[]byte) error {
+	for _, entry := range entries {
+		if string(entry) == "poison" {
+			return errPoison
+		}
+		w.Index, w.Entries = index, append(w.Entries, string(entry))
 	}
-	w.Index, w.Entries = index, append(w.Entries, string(entry))
 	return nil
 }
 

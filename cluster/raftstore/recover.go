@@ -72,7 +72,7 @@ func (s *Store) Read(m Machine) (Contents, error) {
 		}
 		switch entry.Type {
 		case raft.LogCommand:
-			if err := m.Apply(index, entry.Data); err != nil {
+			if _, err := apply(m, &entry); err != nil {
 				return d, err
 			}
 		case raft.LogConfiguration:
@@ -134,7 +134,7 @@ type recoveringFSM struct {
 // Apply implements raft.FSM.
 func (f *recoveringFSM) Apply(l *raft.Log) any {
 	if f.err == nil {
-		f.err = f.machine.Apply(l.Index, l.Data)
+		_, f.err = apply(f.machine, l)
 	}
 	return f.err
 }

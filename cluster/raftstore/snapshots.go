@@ -3,6 +3,7 @@ package raftstore
 import (
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"github.com/hashicorp/raft"
@@ -25,16 +26,36 @@ func (s syncedSnapshots) Create(version raft.SnapshotVersion, index, term uint64
 	if err != nil {
 		return nil, err
 	}
-	return syncedSink{sink, filepath.Join(s.dir, sink.ID()+".tmp")}, nil
+	return &syncedSink{SnapshotSink: sink, dir: filepath.Join(s.dir, sink.ID()+".tmp")}, nil
 }
 
 type syncedSink struct {
 	raft.SnapshotSink
-	dir string // until it is closed
+	dir      string // until it is closed
+	unsynced int    // bytes
+}
+
+// syncEvery is how many bytes of a snapshot are synced at a time. While a disk syncs a whole
+// snapshot, the log's writes wait.
+const syncEvery = 1 << 20
+
+// Write implements raft.SnapshotSink.
+func (s *syncedSink) Write(p []byte) (int, error) {
+	n, err := s.SnapshotSink.Write(p)
+	if s.unsynced += n; err != nil || s.unsynced < syncEvery {
+		return n, err
+	}
+	s.unsynced = 0
+	// FileSnapshotSink does not show its file.
+	file, err := os.OpenFile(filepath.Join(s.dir, "state.bin"), os.O_WRONLY, 0)
+	if err != nil {
+		return n, err
+	}
+	return n, errors.Join(file.Sync(), file.Close())
 }
 
 // Close implements raft.SnapshotSink.
-func (s syncedSink) Close() error {
+func (s *syncedSink) Close() error {
 	if err := localfile.SyncDir(s.dir); err != nil {
 		return errors.Join(err, s.Cancel())
 	}

@@ -93,6 +93,9 @@ func (f *Follower) run(w *watch, pace pace) {
 			}
 		case <-tick.C:
 			w.renew()
+			if settled == nil && !f.look() {
+				continue
+			}
 		case <-w.events:
 		case <-w.errors: // events may have been lost
 		}

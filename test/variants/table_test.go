@@ -132,11 +132,14 @@ var variants = []variant{
 	{"the log is not synced before it is acknowledged", "crashes", []change{
 		{"cluster/sim_disk_test.go", "last, _ := d.LastIndex()\n", "last, _ := d.LastIndex()\n last -= min(last, 4)\n"},
 	}},
+	{"an entry that was sent early counts before the follower has answered", "deposed", []change{
+		{"cluster/early.go", "<-a.done\n\t\t*resp, err = a.response, a.err", "resp.Success = true"},
+	}},
 	{"a follower takes its own entries for the leader's", "deposed", []change{
 		{"cluster/commits.go", "cs.committed.Term != cs.newest.Term || ", ""},
 	}},
 	{"a create is answered before the answering node holds it", "behind", []change{
-		{"cluster/commit.go", "if err := c.cfg.Machine.Wait(", "return answer.Confirmation, nil\n if err := c.cfg.Machine.Wait("},
+		{"cluster/commit.go", "c.index() >= answer.Index", "true"},
 		{"cluster/sim_clients_test.go", "\t}\n\treturn history.Unknown\n", "\t}\n\treturn history.OK\n"},
 	}},
 }

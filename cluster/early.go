@@ -1,0 +1,109 @@
+package cluster
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/raftstore"
+)
+
+// earlyTransport sends a leader's entries to its followers while it writes them to its own disk,
+// so that a change waits for one sync instead of two (Raft's dissertation, 10.2.1).
+//
+// hashicorp/raft sends entries only after it has written them. So this transport sends the message
+// that Raft is about to send, and gives Raft the answer when it does. Raft still counts no follower,
+// and commits nothing, before its own disk has the entries. If that write fails, the node never
+// leads in this term again, and the followers have entries that a later leader keeps or replaces.
+type earlyTransport struct {
+	raftstore.Transport
+
+	mu   sync.Mutex
+	idle map[raft.ServerID]*raft.AppendEntriesRequest // the last message of a follower that took it
+	sent map[raft.ServerID]*earlyAppend
+}
+
+// earlyAppend is a message that was sent before Raft asked for it.
+type earlyAppend struct {
+	request  raft.AppendEntriesRequest
+	done     chan struct{} // closed once response and err are set
+	response raft.AppendEntriesResponse
+	err      error
+}
+
+func newEarlyTransport(t raftstore.Transport) *earlyTransport {
+	return &earlyTransport{Transport: t, idle: map[raft.ServerID]*raft.AppendEntriesRequest{}, sent: map[raft.ServerID]*earlyAppend{}}
+}
+
+// earlyLog is a raft.LogStore that has a leader's entries sent before it writes them.
+type earlyLog struct {
+	raft.LogStore
+	transport *earlyTransport
+	c         *Cluster
+}
+
+// StoreLogs implements raft.LogStore.
+func (l earlyLog) StoreLogs(entries []*raft.Log) error {
+	if len(entries) > 0 && l.c.leadsIn(entries[0].Term) {
+		l.transport.send(entries, l.c.raft.CommitIndex())
+	}
+	return l.LogStore.StoreLogs(entries)
+}
+
+// send sends entries that this leader is about to write, to the idle followers that have all
+// earlier ones. Changes of the configuration take Raft's own way.
+func (t *earlyTransport) send(entries []*raft.Log, committed uint64) {
+	if slices.ContainsFunc(entries, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for id, last := range t.idle {
+		end := endOf(last)
+		if last.Term != entries[0].Term || end.Index+1 != entries[0].Index {
+			continue
+		}
+		a := &earlyAppend{request: *last, done: make(chan struct{})}
+		a.request.PrevLogEntry, a.request.PrevLogTerm = end.Index, end.Term
+		a.request.Entries, a.request.LeaderCommitIndex = entries, committed
+		t.sent[id] = a
+		go func() {
+			defer close(a.done)
+			a.err = t.Transport.AppendEntries(id, raft.ServerAddress(id), &a.request, &a.response)
+		}()
+	}
+	clear(t.idle)
+}
+
+// AppendEntries implements raft.Transport.
+func (t *earlyTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
+	if endOf(args).Index == 0 { // a heartbeat
+		return t.Transport.AppendEntries(id, to, args, resp)
+	}
+	t.mu.Lock()
+	a := t.sent[id]
+	delete(t.sent, id)
+	delete(t.idle, id)
+	t.mu.Unlock()
+	if a != nil && a.request.Term == args.Term && a.request.PrevLogEntry == args.PrevLogEntry && endOf(&a.request) == endOf(args) {
+		<-a.done
+		*resp, err = a.response, a.err
+	} else {
+		err = t.Transport.AppendEntries(id, to, args, resp)
+	}
+	if err == nil && resp.Success {
+		t.mu.Lock()
+		t.idle[id] = new(*args)
+		t.mu.Unlock()
+	}
+	return err
+}
+
+// endOf returns the last entry that a follower has once it has taken the message.
+func endOf(m *raft.AppendEntriesRequest) logPosition {
+	if n := len(m.Entries); n > 0 {
+		return logPosition{m.Entries[n-1].Index, m.Entries[n-1].Term}
+	}
+	return logPosition{m.PrevLogEntry, m.PrevLogTerm}
+}
