@@ -126,7 +126,7 @@ faults: ## whole nodes that are broken while clients use them: stories in five m
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)
 
-# ETCD=v3.7.3 measures that release of etcd too. LOAD='-turns 0 -tokens 1000000' and other
+# ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
 load: build ## three processes beside an empty handler, bare Raft and etcd: rates, memory, restarts, failover
 	cd test && $(GO) build -o ../bin/load ./load

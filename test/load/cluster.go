@@ -22,8 +22,10 @@ const password = "correct-horse-battery"
 
 // cluster is a cluster of processes on this machine.
 type cluster struct {
-	nodes  []*process
-	client *http.Client
+	dir        string
+	nodes      []*process
+	client     *http.Client
+	mostMemory int // that report has seen at a node, in MiB
 }
 
 type process struct {
@@ -34,7 +36,7 @@ type process struct {
 }
 
 func newCluster(dir string, n int) *cluster {
-	c := &cluster{client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}}
+	c := &cluster{dir: dir, client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}}
 	var names, hosts []string
 	for i := range n {
 		names, hosts = append(names, fmt.Sprintf("node%d", i)), append(hosts, freeAddress())
@@ -154,6 +156,7 @@ func (c *cluster) report(what string, took time.Duration) {
 	for _, p := range c.nodes {
 		if p.cmd != nil {
 			fmt.Printf(" %5d MiB", p.memory())
+			c.mostMemory = max(c.mostMemory, p.memory())
 		}
 	}
 	fmt.Println()

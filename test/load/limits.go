@@ -129,7 +129,11 @@ func startEmptyHandler(dir string) (*processes, error) {
 		return nil, err
 	}
 	address, p := freeAddress(), new(processes)
-	return p, p.run("http://"+address, filepath.Join(dir, "empty.log"), self, emptyHandler, address)
+	if err := p.run("http://"+address, filepath.Join(dir, "empty.log"), self, emptyHandler, address); err != nil {
+		return nil, err
+	}
+	_, err = firstThatWorks(p, func(url string) func() (client, error) { return logins(url, []string{"any"}, "") })
+	return p, err
 }
 
 func startBareRaft(dir string, n int) (*processes, error) {

@@ -11,21 +11,26 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"time"
 )
 
+// parts are measured in this order, on one cluster.
+var parts = []string{"state", "idle", "authenticate", "flood", "create", "snapshot", "failover"}
+
 var (
 	program = flag.String("program", "bin/jeton", "measure this `program`")
 	nodes   = flag.Int("nodes", 3, "how many processes")
 	clients = numbersFlag("clients", []int{1, 16, 64, 256}, "how many clients send requests, in turn")
-	fill    = flag.Int("tokens", 100_000, "how many tokens to create for the figures of memory and restarts; 0 leaves them out")
-	idle    = flag.Duration("idle", 10*time.Second, "for how long to measure the cluster without requests; 0 leaves it out")
-	kills   = flag.Int("kills", 5, "how often to kill the leader; 0 leaves it out")
-	turns   = flag.Int("turns", 3, "how many turns each measurement of a rate gets; 0 leaves them out")
-	lasts   = flag.Duration("time", 2*time.Second, "how long a turn lasts")
+	only    = flag.String("only", strings.Join(parts, ","), "measure only these `parts`")
+	fill    = flag.Int("tokens", 100_000, "how many tokens the part state creates")
+	idle    = flag.Duration("idle", 20*time.Second, "for how long to measure the cluster without requests")
+	kills   = flag.Int("kills", 5, "how often to kill the leader, and to stop it")
+	turns   = flag.Int("turns", 7, "how many turns each measurement of a rate gets")
+	lasts   = flag.Duration("time", time.Second, "how long a turn lasts")
 	etcd    = flag.String("etcd", "", "measure this `program` too")
 )
 
@@ -44,17 +49,24 @@ func main() {
 }
 
 func measure(dir string) error {
+	if err := checkFlags(); err != nil {
+		return err
+	}
 	c := newCluster(dir, *nodes)
 	defer c.stop(syscall.SIGKILL)
 	if _, err := c.start(); err != nil {
 		return err
 	}
-	if *fill > 0 {
+	if wanted("state") {
 		if err := measureState(c); err != nil {
 			return err
 		}
 	}
 	tokens, err := c.newTokens(1000)
+	if err != nil {
+		return err
+	}
+	empty, err := startEmptyHandler(dir)
 	if err != nil {
 		return err
 	}
@@ -64,18 +76,38 @@ func measure(dir string) error {
 			return err
 		}
 	}
-	if *idle > 0 {
-		if err := measureIdle(c, other); err != nil {
-			return err
+	for _, part := range []struct {
+		name    string
+		measure func() error
+	}{
+		{"idle", func() error { return measureIdle(c, other) }},
+		{"authenticate", func() error { return measureLogins(c, empty, tokens) }},
+		{"flood", func() error { return measureFlood(c, empty, tokens) }},
+		{"create", func() error { return measureWrites(c, other, dir) }},
+		{"snapshot", func() error { return measureSnapshots(c) }},
+		{"failover", func() error { return measureFailover(c, tokens[0]) }},
+	} {
+		if !wanted(part.name) {
+			continue
+		}
+		if err := part.measure(); err != nil {
+			return fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
-	if *turns > 0 {
-		if err := measureRates(c, other, tokens, dir); err != nil {
-			return err
+	printAims()
+	return nil
+}
+
+func wanted(part string) bool { return slices.Contains(strings.Split(*only, ","), part) }
+
+func checkFlags() error {
+	for part := range strings.SplitSeq(*only, ",") {
+		if !slices.Contains(parts, part) {
+			return fmt.Errorf("-only: there is no part %q; choose from %s", part, strings.Join(parts, ","))
 		}
 	}
-	if *kills > 0 {
-		return measureFailover(c, tokens[0])
+	if min(*nodes, *fill, *kills, *turns) < 1 || min(*idle, *lasts) <= 0 {
+		return errors.New("numbers and times must be positive; use -only to leave parts out")
 	}
 	return nil
 }

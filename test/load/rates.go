@@ -5,13 +5,13 @@ package main
 import (
 	"cmp"
 	"fmt"
-	"os"
+	"math/rand/v2"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // subject is something whose speed is measured.
@@ -32,6 +32,20 @@ type row struct {
 }
 
 func (r *row) rate() float64 { return slices.Sorted(slices.Values(r.rates))[len(r.rates)/2] }
+
+// cpu is the servers' processor time for one operation, in microseconds.
+func (r *row) cpu() float64 { return float64(r.processor.Microseconds()) / float64(len(r.took)) }
+
+// ratio divides the subject's rate by the other's.
+func (s *subject) ratio(other *subject, clients int) float64 {
+	return s.rows[clients].rate() / other.rows[clients].rate()
+}
+
+// percentile sorts the times, and returns the one at that percentage, in milliseconds.
+func percentile(took []time.Duration, percent int) float64 {
+	slices.Sort(took)
+	return took[(len(took)-1)*percent/100].Seconds() * 1000
+}
 
 // turn lets the clients send their requests for a while, each the next one when the last one
 // is answered.
@@ -87,23 +101,21 @@ func (s *subject) turn(clients int, lasts time.Duration) error {
 // processorTime is what the processes have used so far.
 func processorTime(pids []int) (total time.Duration) {
 	for _, pid := range pids {
-		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
-		for _, ticks := range fields[11:13] { // utime and stime, in hundredths of a second
-			n, _ := strconv.Atoi(ticks)
-			total += time.Duration(n) * 10 * time.Millisecond
-		}
+		var used unix.Timespec
+		_ = unix.ClockGettime(int32(^pid<<3|2), &used) // the clock of clock_getcpuclockid(3)
+		total += time.Duration(used.Nano())
 	}
 	return total
 }
 
 // compare gives the subjects turns one after the other, so that what else happens on the
-// machine meets all of them, and prints a table.
-func compare(subjects []*subject) error {
+// machine meets all of them, and prints a table. The order is random, because a turn leaves work
+// to the next one, such as a snapshot.
+func compare(subjects ...*subject) error {
 	for range *turns {
 		for _, n := range *clients {
-			for _, s := range subjects {
-				if err := s.turn(n, *lasts); err != nil {
+			for _, i := range rand.Perm(len(subjects)) {
+				if err := subjects[i].turn(n, *lasts); err != nil {
 					return err
 				}
 			}
@@ -113,11 +125,9 @@ func compare(subjects []*subject) error {
 	for _, s := range subjects {
 		for _, n := range *clients {
 			r := s.rows[n]
-			slices.Sort(r.took)
-			at := func(share float64) float64 { return r.took[int(share*float64(len(r.took)-1))].Seconds() * 1000 }
-			fmt.Printf("%-34s %8d %12.0f %8.2f %8.2f %10.0f", s.name, n, r.rate(), at(0.5), at(0.99), float64(r.processor.Microseconds())/float64(len(r.took)))
+			fmt.Printf("%-34s %8d %12.0f %8.2f %8.2f %10.0f", s.name, n, r.rate(), percentile(r.took, 50), percentile(r.took, 99), r.cpu())
 			if s.limit != nil {
-				fmt.Printf(" %9.2f", r.rate()/s.limit.rows[n].rate())
+				fmt.Printf(" %9.2f", s.ratio(s.limit, n))
 			}
 			fmt.Println()
 		}

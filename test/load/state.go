@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // measureIdle prints what a cluster costs while nobody uses it.
@@ -39,11 +41,18 @@ func measureIdle(c *cluster, etcd *processes) error {
 			used[i] = processorTime([]int{pid})
 		}
 		time.Sleep(*idle)
-		fmt.Printf("%-34s %9.1f  ", s.name, (sent(s.pids[0])-bytes)/1000/idle.Seconds())
+		traffic, busiest := (sent(s.pids[0])-bytes)/1000/idle.Seconds(), 0.0
+		fmt.Printf("%-34s %9.1f  ", s.name, traffic)
 		for i, pid := range s.pids {
-			fmt.Printf(" %5.1f", 100*(processorTime([]int{pid})-used[i]).Seconds()/idle.Seconds())
+			percent := 100 * (processorTime([]int{pid}) - used[i]).Seconds() / idle.Seconds()
+			busiest = max(busiest, percent)
+			fmt.Printf(" %5.2f", percent)
 		}
 		fmt.Println()
+		if s == subjects[0] {
+			atMost(1, busiest, "idle: %% of a core at the busiest node")
+			atMost(10, traffic, "idle: kB/s sent by the leader")
+		}
 	}
 	return nil
 }
@@ -65,6 +74,9 @@ func sent(pid int) (bytes float64) {
 	return bytes
 }
 
+// stateAims are in seconds and MiB, by number of tokens.
+var stateAims = map[int]struct{ start, memory float64 }{100_000: {2, 80}, 1_000_000: {5, 450}}
+
 // measureState creates many tokens in one account, and prints what they cost: memory, the time
 // to list them, and the time until all nodes are ready again after a stop.
 func measureState(c *cluster) error {
@@ -79,14 +91,21 @@ func measureState(c *cluster) error {
 	if _, err := c.do(http.MethodGet, c.nodes[0].url+strings.TrimSuffix(tokenPath, "/token/"), ""); err != nil {
 		return err
 	}
-	c.report("list them", time.Since(began))
-	for _, s := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+	listed, started := time.Since(began), time.Duration(0)
+	c.report("list them", listed)
+	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} { // the second one shortens the log
 		c.report(fmt.Sprintf("stop all nodes (%s)", s), c.stop(s))
 		ready, err := c.start()
 		if err != nil {
 			return err
 		}
 		c.report("start them, until all are ready", ready)
+		started = ready
+	}
+	if aim, ok := stateAims[*fill]; ok {
+		atMost(aim.start, started.Seconds(), "%d tokens: seconds to start after an orderly stop", *fill)
+		atMost(aim.memory, float64(c.mostMemory), "%d tokens: MiB of memory", *fill)
+		atMost(0.2, listed.Seconds()*100_000/float64(*fill), "%d tokens: seconds to list 100000", *fill)
 	}
 	return nil
 }
@@ -115,30 +134,34 @@ func (c *cluster) fill(tokens int) error {
 	return nil
 }
 
-// measureFailover kills the leader several times, and prints how long the others create no
-// token, and the longest time for which one of them accepts no token.
+// measureFailover kills the leader several times, and stops it as if its machine had vanished. It
+// prints how long the others create no token, and for how long one of them accepts none.
 func measureFailover(c *cluster, bearer string) error {
-	var creates, gaps []time.Duration
-	for i := range *kills {
-		create, gap, err := c.failover(bearer, i)
-		if err != nil {
-			return err
-		}
-		creates, gaps = append(creates, create), append(gaps, gap)
+	if len(c.nodes) < 3 {
+		return nil // no majority would be left
 	}
-	fmt.Printf("\n%-44s %9s %9s\n", fmt.Sprintf("kill -9 of the leader, %d times; ms", *kills), "median", "max")
-	for _, row := range []struct {
-		name string
-		took []time.Duration
-	}{{"until the next token is created", creates}, {"longest gap between accepted logins", gaps}} {
-		slices.Sort(row.took)
-		fmt.Printf("%-44s %9d %9d\n", row.name, row.took[len(row.took)/2].Milliseconds(), row.took[len(row.took)-1].Milliseconds())
+	fmt.Printf("\n%-34s %28s %28s\n", fmt.Sprintf("%d times each; ms", *kills), "next create: median, max", "longest gap between logins")
+	for _, fault := range []struct {
+		name   string
+		signal syscall.Signal
+		aim    float64 // seconds
+	}{{"kill -9 of the leader", syscall.SIGKILL, 0.3}, {"kill -STOP of the leader", syscall.SIGSTOP, 1.5}} {
+		var took, gaps []time.Duration
+		for range *kills {
+			create, gap, err := c.failover(bearer, fault.signal)
+			if err != nil {
+				return err
+			}
+			took, gaps = append(took, create), append(gaps, gap)
+		}
+		fmt.Printf("%-34s %22.0f %5.0f %28.0f\n", fault.name, percentile(took, 50), percentile(took, 100), percentile(gaps, 100))
+		atMost(fault.aim, percentile(took, 50)/1000, "%s: seconds to the next create, median", fault.name)
 	}
 	return nil
 }
 
-// failover kills the leader, and starts it again afterwards.
-func (c *cluster) failover(bearer string, trial int) (create, gap time.Duration, err error) {
+// failover sends the leader the signal, and restarts it afterwards.
+func (c *cluster) failover(bearer string, signal syscall.Signal) (create, gap time.Duration, err error) {
 	leader, _, err := c.roles()
 	if err != nil {
 		return 0, 0, err
@@ -154,7 +177,7 @@ func (c *cluster) failover(bearer string, trial int) (create, gap time.Duration,
 	for i, p := range others {
 		working.Go(func() {
 			last := time.Now()
-			untilOver(&over, p, func(int) []byte { return login }, func() {
+			untilOver(&over, p, func() []byte { return login }, func() {
 				longest[i], last = max(longest[i], time.Since(last)), time.Now()
 			})
 			longest[i] = max(longest[i], time.Since(last))
@@ -162,12 +185,13 @@ func (c *cluster) failover(bearer string, trial int) (create, gap time.Duration,
 	}
 	time.Sleep(500 * time.Millisecond)
 	killed := time.Now()
-	_ = leader.cmd.Process.Kill()
-	_ = leader.cmd.Wait()
-	for i, p := range others {
+	_ = leader.cmd.Process.Signal(signal)
+	// Wait until it has ended or stopped, so that it cannot create one more token.
+	_ = unix.Waitid(unix.P_PID, leader.cmd.Process.Pid, new(unix.Siginfo), unix.WEXITED|unix.WSTOPPED|unix.WNOWAIT, nil)
+	for _, p := range others {
 		working.Go(func() {
-			untilOver(&over, p, func(n int) []byte {
-				return request(http.MethodPost, fmt.Sprintf("%sfailover-%d-%d-%d", tokenPath, trial, i, n), asElastic)
+			untilOver(&over, p, func() []byte {
+				return request(http.MethodPost, fmt.Sprintf("%sfailover-%d", tokenPath, numbers.Add(1)), asElastic)
 			}, func() {
 				select {
 				case created <- time.Now():
@@ -179,6 +203,8 @@ func (c *cluster) failover(bearer string, trial int) (create, gap time.Duration,
 	create = (<-created).Sub(killed)
 	over.Store(true)
 	working.Wait()
+	_ = leader.cmd.Process.Kill()
+	_ = leader.cmd.Wait()
 	if _, err := c.start(); err != nil {
 		return 0, 0, err
 	}
@@ -187,15 +213,15 @@ func (c *cluster) failover(bearer string, trial int) (create, gap time.Duration,
 }
 
 // untilOver sends requests to a node, and calls ok after each that succeeds.
-func untilOver(over *atomic.Bool, p *process, next func(n int) []byte, ok func()) {
+func untilOver(over *atomic.Bool, p *process, next func() []byte, ok func()) {
 	var conn *connection
-	for n := 0; !over.Load(); n++ {
+	for !over.Load() {
 		var err error
 		if conn == nil {
 			conn, err = dial(p.url)
 		}
 		if err == nil {
-			err = conn.do(next(n))
+			err = conn.do(next())
 		}
 		if err == nil {
 			ok()

@@ -3,11 +3,11 @@
 package main
 
 import (
-	"bufio"
-	"bytes"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -21,6 +21,11 @@ func pace(url string, request []byte, perSecond int, over *atomic.Bool) {
 	for range senders {
 		sending.Go(func() {
 			var conn *connection
+			defer func() {
+				if conn != nil {
+					_ = conn.Close()
+				}
+			}()
 			for next := time.Now(); !over.Load(); next = next.Add(senders * time.Second / time.Duration(perSecond)) {
 				time.Sleep(time.Until(next))
 				if conn == nil {
@@ -41,90 +46,97 @@ func pace(url string, request []byte, perSecond int, over *atomic.Bool) {
 
 // measureFlood compares logins during a flood of wrong secrets with logins while as many
 // requests go to an empty handler.
-func measureFlood(c *cluster, empty, bearer string, login func() (client, error), at string) error {
+func measureFlood(c *cluster, empty *processes, tokens []string) error {
 	const perSecond = 2000
-	wrong, err := base64.RawStdEncoding.DecodeString(bearer)
+	leader, _, err := c.roles()
+	if err != nil {
+		return err
+	}
+	wrong, err := base64.RawStdEncoding.DecodeString(tokens[0])
 	if err != nil {
 		return err
 	}
 	wrong[len(wrong)-5] ^= 1
 	flood := request(http.MethodGet, "/_security/_authenticate", "Bearer "+base64.RawStdEncoding.EncodeToString(wrong))
 	beside := func(name, url string, limit *subject) *subject {
-		s := newSubject(name, limit, c.pids(), login)
+		s := newSubject(name, limit, c.pids(), logins(leader.url, tokens, ""))
 		s.beside = func(over *atomic.Bool) { pace(url, flood, perSecond, over) }
 		return s
 	}
-	limit := beside("others ask the empty handler", empty, nil)
+	limit := beside("others ask the empty handler", empty.urls[0], nil)
+	flooded := beside("others have wrong secrets", leader.url, limit)
 	fmt.Printf("\nauthenticate while %d other requests come each second:", perSecond)
-	return compare([]*subject{limit, beside("others have wrong secrets", at, limit)})
+	if err := compare(limit, flooded); err != nil {
+		return err
+	}
+	for _, n := range *clients {
+		atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 of authenticate in a flood / beside one, clients: %d", n)
+	}
+	return nil
 }
 
-// measureSnapshots compares creates while the leader writes a snapshot with all others.
-func measureSnapshots(c *cluster, leader *process, create func() (client, error)) error {
-	type span struct{ from, to time.Time }
+type span struct{ from, to time.Time }
+
+func (s span) overlaps(other span) bool { return s.from.Before(other.to) && s.to.After(other.from) }
+
+// measureSnapshots compares creates while any node takes a snapshot with those while none does.
+func measureSnapshots(c *cluster) error {
+	leader, _, err := c.roles()
+	if err != nil {
+		return err
+	}
 	var (
 		over    atomic.Bool
 		working sync.WaitGroup
-		creates = make([][]span, 16)
-		written []span // the snapshots
+		created = make([][]span, 16)
+		errs    = make([]error, len(created))
 	)
-	defer working.Wait()
 	defer over.Store(true)
-	for i := range creates {
-		client, err := create()
+	for i := range created {
+		client, err := creates(leader.url)()
 		if err != nil {
 			return err
 		}
 		working.Go(func() {
 			defer client.close()
-			for !over.Load() {
+			for !over.Load() && errs[i] == nil {
 				sent := time.Now()
-				if client.do() == nil {
-					creates[i] = append(creates[i], span{sent, time.Now()})
-				}
+				errs[i] = client.do()
+				created[i] = append(created[i], span{sent, time.Now()})
 			}
 		})
 	}
-	count, sum, err := c.snapshots(leader)
-	for began := time.Now(); err == nil && len(written) < 3 && time.Since(began) < 2*time.Minute; time.Sleep(20 * time.Millisecond) {
-		n, total, e := c.snapshots(leader)
-		if n > count {
-			now := time.Now()
-			written = append(written, span{now.Add(-time.Duration((total - sum) * float64(time.Millisecond))), now})
-		}
-		count, sum, err = n, total, e
-	}
-	if err != nil {
-		return err
-	}
+	snapshots := c.watchSnapshots(time.Minute)
 	over.Store(true)
 	working.Wait()
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
 	var during, others []time.Duration
-	for _, a := range slices.Concat(creates...) {
-		if slices.ContainsFunc(written, func(s span) bool { return a.from.Before(s.to) && a.to.After(s.from) }) {
-			during = append(during, a.to.Sub(a.from))
+	for _, create := range slices.Concat(created...) {
+		if slices.ContainsFunc(snapshots, create.overlaps) {
+			during = append(during, create.to.Sub(create.from))
 		} else {
-			others = append(others, a.to.Sub(a.from))
+			others = append(others, create.to.Sub(create.from))
 		}
 	}
-	if len(during) == 0 {
-		return fmt.Errorf("no create was spaned while a snapshot was written")
+	if len(during) == 0 || len(others) == 0 {
+		return errors.New("within a minute, the nodes took snapshots always or never; try fewer -tokens")
 	}
-	p99 := func(all []time.Duration) float64 {
-		slices.Sort(all)
-		return all[len(all)*99/100].Seconds() * 1000
-	}
-	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms while the leader writes one of %d snapshots, %.1f ms otherwise\n", p99(during), len(written), p99(others))
+	with, without := percentile(during, 99), percentile(others, 99)
+	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms of %d while a node takes a snapshot, %.1f ms of %d otherwise\n", with, len(during), without, len(others))
+	atMost(2, with/without, "p99 of create during a snapshot / otherwise")
 	return nil
 }
 
-// snapshots returns how many snapshots the node has written, and the milliseconds that took.
-func (c *cluster) snapshots(p *process) (count int, sum float64, err error) {
-	text, err := c.do(http.MethodGet, p.url+"/metrics", "")
-	lines := bufio.NewScanner(bytes.NewReader(text))
-	for lines.Scan() {
-		_, _ = fmt.Sscanf(lines.Text(), "raft_snapshot_persist_sum %g", &sum)
-		_, _ = fmt.Sscanf(lines.Text(), "raft_snapshot_persist_count %d", &count)
+// watchSnapshots returns when nodes had an unfinished snapshot on their disks. Each span includes
+// the moments afterwards, in which the node deletes what the snapshot replaces.
+func (c *cluster) watchSnapshots(limit time.Duration) (spans []span) {
+	const poll, afterwards = 20 * time.Millisecond, 200 * time.Millisecond
+	for began := time.Now(); time.Since(began) < limit; time.Sleep(poll) {
+		if unfinished, _ := filepath.Glob(filepath.Join(c.dir, "node?", "raft", "snapshots", "*.tmp")); len(unfinished) > 0 {
+			spans = append(spans, span{time.Now().Add(-poll), time.Now().Add(afterwards)})
+		}
 	}
-	return count, sum, err
+	return spans
 }

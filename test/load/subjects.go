@@ -19,13 +19,44 @@ const (
 	userPath  = "/_security/user/load"
 )
 
-// measureRates compares logins with an empty handler, and changes with bare Raft and, unless
-// it is nil, etcd.
-func measureRates(c *cluster, etcd *processes, tokens []string, dir string) error {
-	empty, err := startEmptyHandler(dir)
+// logins prepares clients that authenticate with each token in turn. more is appended to the
+// header Authorization.
+func logins(url string, tokens []string, more string) func() (client, error) {
+	return requests(url, func(i int64) []byte {
+		return request(http.MethodGet, "/_security/_authenticate", "Bearer "+tokens[i%int64(len(tokens))]+more)
+	})
+}
+
+// creates prepares clients that create tokens.
+func creates(url string) func() (client, error) {
+	return requests(url, func(i int64) []byte {
+		return request(http.MethodPost, fmt.Sprintf("%srate-%d", tokenPath, i), asElastic)
+	})
+}
+
+// measureLogins compares authentications with an empty handler.
+func measureLogins(c *cluster, empty *processes, tokens []string) error {
+	leader, follower, err := c.roles()
 	if err != nil {
 		return err
 	}
+	limit := newSubject("limit: an empty handler", nil, empty.pids, logins(empty.urls[0], tokens, ""))
+	login := newSubject("authenticate, leader", limit, c.pids(), logins(leader.url, tokens, ""))
+	if err := compare(limit, login,
+		newSubject("authenticate, follower", limit, c.pids(), logins(follower.url, tokens, "")),
+		newSubject("authenticate, no kept response", limit, c.pids(), logins(leader.url, tokens, "\r\nX-Opaque-Id: load")),
+	); err != nil {
+		return err
+	}
+	for _, n := range *clients {
+		atLeast(0.9, login.ratio(limit, n), "authenticate / empty handler, clients: %d", n)
+		atMost(5, login.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it")
+	}
+	return nil
+}
+
+// measureWrites compares changes with bare Raft and, unless it is nil, etcd.
+func measureWrites(c *cluster, etcd *processes, dir string) error {
 	bare, err := startBareRaft(dir, len(c.nodes))
 	if err != nil {
 		return err
@@ -34,60 +65,41 @@ func measureRates(c *cluster, etcd *processes, tokens []string, dir string) erro
 	if err != nil {
 		return err
 	}
-	login := func(url string) func() (client, error) {
-		return requests(url, func(i int64) []byte {
-			return request(http.MethodGet, "/_security/_authenticate", "Bearer "+tokens[i%int64(len(tokens))])
-		})
-	}
-	create := func(url string) func() (client, error) {
-		return requests(url, func(i int64) []byte {
-			return request(http.MethodPost, fmt.Sprintf("%srate-%d", tokenPath, i), asElastic)
-		})
-	}
-
-	limit := newSubject("limit: an empty handler", nil, empty.pids, nil)
-	if limit.dial, err = firstThatWorks(empty, login); err != nil {
-		return err
-	}
-	if err := compare([]*subject{
-		limit,
-		newSubject("authenticate, leader", limit, c.pids(), login(leader.url)),
-		newSubject("authenticate, follower", limit, c.pids(), login(follower.url)),
-	}); err != nil {
-		return err
-	}
-	if err := measureFlood(c, empty.urls[0], tokens[0], login(leader.url), leader.url); err != nil {
-		return err
-	}
-
 	if _, err := c.do(http.MethodPut, leader.url+userPath, `{"password":"`+password+`","roles":[]}`); err != nil {
 		return err
 	}
 	entry := make([]byte, 400) // as long as that of a create
 	apply := fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: raft\r\nContent-Length: %d\r\n\r\n%s", len(entry), entry)
-	limit = newSubject("limit: bare Raft", nil, bare.pids, nil)
+	limit := newSubject("limit: bare Raft", nil, bare.pids, nil)
 	if limit.dial, err = firstThatWorks(bare, func(url string) func() (client, error) {
 		return requests(url, func(int64) []byte { return apply })
 	}); err != nil {
 		return err
 	}
+	create := newSubject("create, leader", limit, c.pids(), creates(leader.url))
+	forwarded := newSubject("create, follower", limit, c.pids(), creates(follower.url))
 	writes := []*subject{
-		limit,
-		newSubject("create, leader", limit, c.pids(), create(leader.url)),
-		newSubject("create, follower", limit, c.pids(), create(follower.url)),
+		limit, create, forwarded,
 		newSubject("disable a user, leader", limit, c.pids(), requests(leader.url, func(int64) []byte {
 			return request(http.MethodPut, userPath+"/_disable", asElastic)
 		})),
 	}
+	var put *subject
 	if etcd != nil {
-		writes = append(writes,
-			newSubject("etcd: put, leader", limit, etcd.pids, etcdPut(etcd.urls[0])),
-			newSubject("etcd: put, follower", limit, etcd.pids, etcdPut(etcd.urls[1%len(etcd.urls)])))
+		put = newSubject("etcd: put, leader", limit, etcd.pids, etcdPut(etcd.urls[0]))
+		writes = append(writes, put, newSubject("etcd: put, follower", limit, etcd.pids, etcdPut(etcd.urls[1%len(etcd.urls)])))
 	}
-	if err := compare(writes); err != nil {
+	if err := compare(writes...); err != nil {
 		return err
 	}
-	return measureSnapshots(c, leader, create(leader.url))
+	for _, n := range *clients {
+		atLeast(0.9, create.ratio(limit, n), "create / bare Raft, clients: %d", n)
+		if put != nil && n >= 16 {
+			atLeast(1, create.ratio(put, n), "  create / etcd's put")
+		}
+		atLeast(0.8, forwarded.ratio(create, n), "  at a follower / at the leader")
+	}
+	return nil
 }
 
 func newSubject(name string, limit *subject, pids []int, dial func() (client, error)) *subject {

@@ -1,0 +1,32 @@
+//go:build linux
+
+package main
+
+import "fmt"
+
+// aims has a line for each figure that has an aim. A missed aim is no error: on a shared
+// machine, any figure can be bad once.
+var aims []string
+
+func atLeast(aim, got float64, format string, args ...any) {
+	noteAim(fmt.Sprintf(format, args...), got, "≥", aim, got >= aim)
+}
+
+func atMost(aim, got float64, format string, args ...any) {
+	noteAim(fmt.Sprintf(format, args...), got, "≤", aim, got <= aim)
+}
+
+func noteAim(what string, got float64, relation string, aim float64, met bool) {
+	result := "MISSED"
+	if met {
+		result = "met"
+	}
+	aims = append(aims, fmt.Sprintf("%-66s %8.2f   %s %-5g %s", what, got, relation, aim, result))
+}
+
+func printAims() {
+	fmt.Printf("\n%-66s %8s   aim\n", "", "measured")
+	for _, line := range aims {
+		fmt.Println(line)
+	}
+}
