@@ -68,13 +68,25 @@ func (a autopilotRaft) Stats() map[string]string {
 	return map[string]string{"last_log_term": strconv.FormatUint(a.c.lastLogTerm(), 10)}
 }
 
-// lastLogTerm is the term of the last entry, in the log or at the end of a snapshot: a new node
-// of an idle cluster may have a snapshot and no log. It is 0 if there is neither, and while the
-// entry is being replaced.
+// lastLogTerm is the term of the last entry of this node's log.
 func (c *Cluster) lastLogTerm() uint64 {
-	var last raft.Log
-	_ = c.store.Log.GetLog(c.raft.LastIndex(), &last)
-	return last.Term
+	if term := c.raft.CurrentTerm(); c.commits.newestTerm() == term {
+		return term // the usual case; Stats formats all of Raft's figures
+	}
+	return lastTerm(c.raft.Stats())
+}
+
+// lastTerm returns the term of the last entry, in the log or at the end of a snapshot: a
+// new node of an idle cluster may have a snapshot and no log.
+func lastTerm(stats map[string]string) uint64 {
+	number := func(key string) uint64 {
+		n, _ := strconv.ParseUint(stats[key], 10, 64)
+		return n
+	}
+	if number("last_snapshot_index") > number("last_log_index") {
+		return number("last_snapshot_term")
+	}
+	return number("last_log_term")
 }
 
 // doneFuture is a future that has completed.

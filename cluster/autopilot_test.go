@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -193,13 +192,12 @@ func TestACutOffMemberDelaysOnlyOneQuestion(t *testing.T) {
 
 // Otherwise autopilot would wait for ever for a new node of an idle cluster to catch up.
 func TestTheLastTermMayBeThatOfASnapshot(t *testing.T) {
-	t.Parallel()
-	m := newTeam(t, 1).leader()
-	m.commit(command{ID: "last"})
-	if err := errors.Join(m.snapshot(t.Context()), m.store.Log.DeleteRange(1, m.raft.LastIndex())); err != nil {
-		t.Fatal(err)
+	snapshot := map[string]string{"last_log_index": "0", "last_log_term": "0", "last_snapshot_index": "15", "last_snapshot_term": "2"}
+	if got := lastTerm(snapshot); got != 2 {
+		t.Errorf("term %d after a snapshot of term 2", got)
 	}
-	if got, want := m.lastLogTerm(), m.raft.CurrentTerm(); got != want {
-		t.Errorf("term %d after a snapshot of term %d", got, want)
+	after := map[string]string{"last_log_index": "16", "last_log_term": "3", "last_snapshot_index": "15", "last_snapshot_term": "2"}
+	if got := lastTerm(after); got != 3 {
+		t.Errorf("term %d after an entry of term 3", got)
 	}
 }

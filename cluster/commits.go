@@ -58,6 +58,13 @@ func (cs *commits) wrote(entry *raft.Log) {
 	}
 }
 
+// newestTerm is that of the latest entry that was written since this node started, or 0.
+func (cs *commits) newestTerm() uint64 {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	return cs.newest.Term
+}
+
 // next returns the message by which the leader would report its commits once this log has
 // the entries, or nil if Raft knows of them. An entry of the leader's term shows that the
 // log is the leader's up to there.

@@ -19,9 +19,9 @@ import (
 type earlyTransport struct {
 	raftstore.Transport
 
-	mu   sync.Mutex
-	idle map[raft.ServerID]*raft.AppendEntriesRequest // the last message of a follower that took it
-	sent map[raft.ServerID]*earlyAppend
+	mu    sync.Mutex
+	ready map[raft.ServerID]*raft.AppendEntriesRequest // followers without an open request, and the last one that each accepted
+	sent  map[raft.ServerID]*earlyAppend
 }
 
 // earlyAppend is a message that was sent before Raft asked for it.
@@ -33,7 +33,7 @@ type earlyAppend struct {
 }
 
 func newEarlyTransport(t raftstore.Transport) *earlyTransport {
-	return &earlyTransport{Transport: t, idle: map[raft.ServerID]*raft.AppendEntriesRequest{}, sent: map[raft.ServerID]*earlyAppend{}}
+	return &earlyTransport{Transport: t, ready: map[raft.ServerID]*raft.AppendEntriesRequest{}, sent: map[raft.ServerID]*earlyAppend{}}
 }
 
 // earlyLog is a raft.LogStore that has a leader's entries sent before it writes them.
@@ -43,25 +43,25 @@ type earlyLog struct {
 	c         *Cluster
 }
 
-// StoreLogs implements raft.LogStore.
+// StoreLogs implements raft.LogStore. A leader never calls StoreLog.
 func (l earlyLog) StoreLogs(entries []*raft.Log) error {
 	if len(entries) > 0 && l.c.leadsIn(entries[0].Term) {
-		l.transport.send(entries, l.c.raft.CommitIndex())
+		l.transport.send(entries, l.c.raft.CommitIndex(), l.c.configuration())
 	}
 	return l.LogStore.StoreLogs(entries)
 }
 
-// send sends entries that this leader is about to write, to the idle followers that have all
-// earlier ones. Changes of the configuration take Raft's own way.
-func (t *earlyTransport) send(entries []*raft.Log, committed uint64) {
+// send sends entries that this leader is about to write, to the ready followers that have all
+// earlier ones. It sends only commands, and only to servers of the configuration.
+func (t *earlyTransport) send(entries []*raft.Log, committed uint64, servers []raft.Server) {
 	if slices.ContainsFunc(entries, func(l *raft.Log) bool { return l.Type != raft.LogCommand }) {
 		return
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for id, last := range t.idle {
+	for id, last := range t.ready {
 		end := endOf(last)
-		if last.Term != entries[0].Term || end.Index+1 != entries[0].Index {
+		if last.Term != entries[0].Term || end.Index+1 != entries[0].Index || !hasServer(servers, string(id)) {
 			continue
 		}
 		a := &earlyAppend{request: *last, done: make(chan struct{})}
@@ -73,7 +73,7 @@ func (t *earlyTransport) send(entries []*raft.Log, committed uint64) {
 			a.err = t.Transport.AppendEntries(id, raft.ServerAddress(id), &a.request, &a.response)
 		}()
 	}
-	clear(t.idle)
+	clear(t.ready)
 }
 
 // AppendEntries implements raft.Transport.
@@ -84,7 +84,7 @@ func (t *earlyTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, 
 	t.mu.Lock()
 	a := t.sent[id]
 	delete(t.sent, id)
-	delete(t.idle, id)
+	delete(t.ready, id)
 	t.mu.Unlock()
 	if a != nil && a.request.Term == args.Term && a.request.PrevLogEntry == args.PrevLogEntry && endOf(&a.request) == endOf(args) {
 		<-a.done
@@ -94,13 +94,13 @@ func (t *earlyTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, 
 	}
 	if err == nil && resp.Success {
 		t.mu.Lock()
-		t.idle[id] = new(*args)
+		t.ready[id] = new(*args)
 		t.mu.Unlock()
 	}
 	return err
 }
 
-// endOf returns the last entry that a follower has once it has taken the message.
+// endOf returns the last entry that a follower has once it has accepted the message.
 func endOf(m *raft.AppendEntriesRequest) logPosition {
 	if n := len(m.Entries); n > 0 {
 		return logPosition{m.Entries[n-1].Index, m.Entries[n-1].Term}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"pgregory.net/rapid"
@@ -94,6 +95,27 @@ func TestNonVotersDoNotCount(t *testing.T) {
 			t.Errorf("%s: confirmed is %v", c.about, got)
 		}
 	}
+}
+
+func TestARoundAsksFurtherVotersOnlyIfTheQuickestAreSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, members := newLone(), newFakeMembers()
+		defer l.cancel()
+		l.wire = members
+		members.confirm("answers")
+		servers := []raft.Server{{ID: raft.ServerID(l.cfg.Self.ID)}, {ID: "hangs"}, {ID: "answers"}}
+		l.confirmer.quickest.Store([]string{"hangs"})
+		for _, want := range []time.Duration{hedgeAfter, 0} {
+			began := time.Now()
+			if ok := l.confirmer.majority(servers, 1); !ok || time.Since(began) != want {
+				t.Errorf("confirmed %t after %s, want it after %s", ok, time.Since(began), want)
+			}
+			time.Sleep(2 * askLimit)
+		}
+		if n := members.questions("hangs"); n != 1 {
+			t.Errorf("the slow voter was asked %d times, want once", n)
+		}
+	})
 }
 
 // conductor lets the test end each round. Its clock counts events, and the result of a

@@ -27,8 +27,11 @@ func (c *Cluster) housekeep() {
 	defer c.raft.DeregisterObserver(observer)
 	// Events may coalesce or be dropped; the tick looks again in any case.
 	disconnected := c.disconnected.wait()
+	var lost time.Time // when a member last closed its connections
 	for {
 		tick, written, surveyed := c.pace()
+		// A dying process may close its connections before its port, so look again soon.
+		tick = min(tick, max(time.Since(lost), c.timing.Heartbeat/askAgain))
 		select {
 		case <-events:
 			c.leadership.notify()
@@ -36,7 +39,7 @@ func (c *Cluster) housekeep() {
 		case <-written:
 		case <-surveyed:
 		case <-disconnected:
-			disconnected = c.disconnected.wait()
+			disconnected, lost = c.disconnected.wait(), time.Now()
 		case <-c.ctx.Done():
 			return
 		}

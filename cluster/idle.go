@@ -20,7 +20,7 @@ func (c *Cluster) pace() (tick time.Duration, written, surveyed <-chan struct{})
 	written = c.disk.written.wait()
 	idle, timeout := c.idle(), c.timing.Heartbeat
 	if idle && c.Leads() {
-		timeout *= 2 // a leader uses it only to send a heartbeat after one or two tenths of it
+		timeout *= 2 // a leader sends a heartbeat after one or two tenths of it, later if the last one failed
 	}
 	if conf := c.raft.ReloadableConfig(); conf.HeartbeatTimeout != timeout {
 		conf.HeartbeatTimeout, conf.ElectionTimeout = timeout, timeout

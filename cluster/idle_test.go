@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -17,4 +18,17 @@ func TestOnlyAnIdleLeaderHasALongerHeartbeatTimeout(t *testing.T) {
 	})
 	tm.split([]*member{leader}, tm.others(leader))
 	tm.eventually("its usual timeout", func() bool { return timeoutOf(leader) == tm.timing.Heartbeat })
+}
+
+func TestASleepEndsWithASurveyNearItsEnd(t *testing.T) {
+	for survey, want := range map[time.Duration]time.Duration{500: 1100, 900: 900, 1050: 1050, 1500: 1100} {
+		synctest.Test(t, func(t *testing.T) {
+			l, began := newLone(), time.Now()
+			time.AfterFunc(survey, l.surveyed.notify)
+			l.sleepAbout(1000)
+			if slept := time.Since(began); slept != want {
+				t.Errorf("with a survey after %d it slept %d, want %d", survey, slept, want)
+			}
+		})
+	}
 }

@@ -194,6 +194,9 @@ func (p *fakeMembers) call(ctx context.Context, id, name string, body []byte, an
 	p.asked[id]++
 	part := p.plays[id]
 	p.mu.Unlock()
+	if part != nil && name == rpcTerm {
+		return nil // term 0
+	}
 	if part == nil || name != rpcHolds {
 		<-ctx.Done()
 		return peer.ErrLost

@@ -27,11 +27,11 @@ func (c *Cluster) raftConfig(logger *raftstore.Logger) *raft.Config {
 	conf.LocalID = raft.ServerID(c.cfg.Self.ID)
 	conf.HeartbeatTimeout = c.timing.Heartbeat
 	conf.ElectionTimeout = c.timing.Heartbeat
-	conf.LeaderLeaseTimeout = c.timing.Heartbeat * 3 / 4
+	conf.LeaderLeaseTimeout = c.timing.Heartbeat * 3 / 4 // well above the time between an idle leader's heartbeats
 	conf.CommitTimeout = c.timing.Commit
 	conf.SnapshotThreshold = math.MaxUint64 // takeSnapshots decides
 	conf.TrailingLogs = c.timing.TrailingLogs
-	conf.MaxAppendEntries = 512
+	conf.MaxAppendEntries = 128 // with maxBatch, 1 MB in a message
 	conf.BatchApplyCh = true
 	conf.NoLegacyTelemetry = true
 	conf.Logger = logger

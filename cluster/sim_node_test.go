@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
@@ -89,7 +90,7 @@ func (n *simNode) start() {
 	wire := l.wire
 	c.wire, c.book = wire, &peer.AddressBook{}
 	var err error
-	if c.store, err = raftstore.New(n.disk, n.disk, n.disk); err != nil {
+	if c.store, err = raftstore.New(failingLog{n.disk, l}, n.disk, n.disk); err != nil {
 		n.world.fail("open the disk of %s: %v", n.id, err)
 		return
 	}
@@ -108,6 +109,19 @@ func (n *simNode) start() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.life = l
+}
+
+// failingLog sometimes fails a write of a leader, whose followers may have the entries already.
+type failingLog struct {
+	raft.LogStore
+	life *simLife
+}
+
+func (f failingLog) StoreLogs(entries []*raft.Log) error {
+	if f.life.cluster.leadsIn(entries[0].Term) && f.life.node.world.net.chance(200) == 0 {
+		return errors.New("the disk is full")
+	}
+	return f.LogStore.StoreLogs(entries)
 }
 
 // applied records what the node applies. After a crash, parts of the node may still run until

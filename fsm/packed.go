@@ -3,6 +3,7 @@ package fsm
 import (
 	"encoding/binary"
 	"iter"
+	"unsafe"
 )
 
 // PackedToken is a ServiceToken as the state holds it. There may be a million, so each is one
@@ -38,7 +39,8 @@ func (p PackedToken) unpack() (t ServiceToken) {
 	key := f.text()
 	t.ID, t.Hash, t.Creator.Principal, t.Creator.Realm = f.text(), Sensitive(f.text()), f.text(), f.text()
 	if metadata := f.text(); metadata != "" {
-		t.Metadata = []byte(metadata)
+		// Callers must not modify records. A copy would cost each walk up to 16 KiB a token.
+		t.Metadata = unsafe.Slice(unsafe.StringData(metadata), len(metadata))
 	}
 	slash := f.number()
 	t.Account, t.Name = key[:slash], key[slash+1:]

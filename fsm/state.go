@@ -5,7 +5,7 @@ import (
 	"strconv"
 )
 
-// State is the whole replicated state after one command. It never changes, so it needs no
+// State is the whole replicated state at one log index. It never changes, so it needs no
 // lock, and everything that is read from one State is consistent. Callers must not modify
 // the records that it returns.
 type State struct {
@@ -178,8 +178,8 @@ func (s *State) PackedToken(account, name string) PackedToken {
 
 // Holds reports whether the state has the token, unchanged.
 func (s *State) Holds(t PackedToken) bool {
-	own, _ := get(s.tokens, t.key())
-	return own == t
+	own, there := get(s.tokens, t.key())
+	return there && own == t
 }
 
 // ServiceTokens yields an account's tokens in the order of their names.

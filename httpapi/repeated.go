@@ -28,7 +28,7 @@ type sent struct {
 // maxKept bounds a kept response, in bytes: thousands are kept, and a user's metadata may be large.
 const maxKept = 8 << 10
 
-// recall returns the response to an earlier request in the same words, and counts this request.
+// recall returns the response to an identical earlier request, and counts this request.
 // It returns nil if there is none that is still valid.
 func (s *server) recall(hr *http.Request, start time.Time) *sent {
 	if !repeatable(hr) || s.log.Enabled(hr.Context(), slog.LevelDebug) {

@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 )
 
@@ -38,5 +40,26 @@ func TestADamagedBatchStopsTheNode(t *testing.T) {
 		if !errors.Is(reported, errBatch) || len(m.Entries) > 0 {
 			t.Errorf("%q: applied %q, reported %v", record, m.Entries, reported)
 		}
+	}
+}
+
+// The snapshot is so large that it is synced in parts.
+func TestBatchedEntriesCountUntilASnapshotIsOnTheDisk(t *testing.T) {
+	store, err := Open(t.TempDir(), hclog.NewNullLogger())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer store.Close()
+	f := NewFSM(&words{Entries: []string{strings.Repeat("x", 2*syncEvery)}}, func(err error) { t.Error(err) })
+	f.Apply(entry(1, "\x00\x01a\x01b\x01c"))
+	snapshot, _ := f.Snapshot()
+	f.Apply(entry(2, "\x00\x01d\x01e"))
+	before := f.Batched()
+	sink, err := store.Snapshots.Create(1, 1, 1, raft.Configuration{}, 1, nil)
+	if err == nil {
+		err = snapshot.Persist(sink)
+	}
+	if err != nil || before != 3 || f.Batched() != 1 {
+		t.Errorf("%d before and %d after it, want 3 and 1; error: %v", before, f.Batched(), err)
 	}
 }

@@ -32,7 +32,8 @@ type FSM struct {
 	machine Machine
 	fatal   func(error)
 	failed  atomic.Pointer[error]
-	batched atomic.Uint64
+	// batched counts the entries of batches but their first; saved is that count at the last snapshot.
+	batched, saved atomic.Uint64
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
@@ -66,23 +67,26 @@ func apply(m Machine, l *raft.Log) (int, error) {
 	return len(entries), m.Apply(l.Index, entries...)
 }
 
-// Batched returns how many more entries than records were applied since the last snapshot began.
-func (f *FSM) Batched() uint64 { return f.batched.Load() }
+// Batched returns how many more entries than records were applied since the last snapshot.
+func (f *FSM) Batched() uint64 {
+	saved := f.saved.Load() // first, because both grow
+	return f.batched.Load() - saved
+}
 
 // Snapshot implements raft.FSM.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failed.Load(); err != nil {
 		return nil, *err
 	}
-	f.batched.Store(0)
-	return snapshot{f.machine.Snapshot()}, nil
+	batched := f.batched.Load()
+	return snapshot{f.machine.Snapshot(), func() { f.saved.Store(batched) }}, nil
 }
 
 // Restore implements raft.FSM. A snapshot that cannot be read stops the node, like an
 // entry that cannot be applied.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
-	f.batched.Store(0)
+	f.saved.Store(f.batched.Load())
 	err := f.machine.Restore(r)
 	if err != nil {
 		f.failed.Store(&err)
@@ -91,7 +95,10 @@ func (f *FSM) Restore(r io.ReadCloser) error {
 	return err
 }
 
-type snapshot struct{ io.WriterTo }
+type snapshot struct {
+	io.WriterTo
+	persisted func()
+}
 
 // Persist implements raft.FSMSnapshot.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
@@ -99,7 +106,11 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 		_ = sink.Cancel()
 		return err
 	}
-	return sink.Close()
+	if err := sink.Close(); err != nil {
+		return err
+	}
+	s.persisted()
+	return nil
 }
 
 // Release implements raft.FSMSnapshot.

@@ -106,7 +106,7 @@ func TestASnapshotThatCannotBeReadStopsTheNode(t *testing.T) {
 func TestASnapshotThatCannotBeWrittenIsCancelled(t *testing.T) {
 	full := errors.New("disk full")
 	s := &sink{err: full}
-	if err := (snapshot{new(words).Snapshot()}).Persist(s); !errors.Is(err, full) || !s.cancelled || s.closed {
+	if err := (snapshot{WriterTo: new(words).Snapshot()}).Persist(s); !errors.Is(err, full) || !s.cancelled || s.closed {
 		t.Errorf("%v, %+v", err, s)
 	}
 }

@@ -38,8 +38,17 @@ type AppendFunc func(ctx context.Context, b []byte, r *http.Request) []byte
 func Install(server *http.Server, writeTimeout time.Duration, prepared AppendFunc) {
 	running, stop := context.WithCancel(context.Background())
 	server.RegisterOnShutdown(stop)
+	connContext := server.ConnContext
+	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		if connContext != nil {
+			ctx = connContext(ctx, c)
+		}
+		return context.WithValue(ctx, connKey{}, wrap(c))
+	}
 	server.Handler = &handler{server, server.Handler, prepared, writeTimeout, running}
 }
+
+type connKey struct{}
 
 type handler struct {
 	server       *http.Server
@@ -55,20 +64,30 @@ const (
 	// yieldEvery is how many requests a connection may send before others get the CPU. A client
 	// that does not wait for responses could otherwise keep it for 10 ms at a time.
 	yieldEvery = 64
+	// Hijacking a connection and giving it back pays only for minStay responses or more. After
+	// fewer, the server handles the next backOff requests of the connection.
+	minStay, backOff = 4, 64
 )
 
 // ServeHTTP implements http.Handler.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	response := h.appendResponse(r.Context(), nil, r)
+	c := r.Context().Value(connKey{}).(*conn)
+	var response []byte
+	if c.backOff > 0 {
+		c.backOff--
+	} else {
+		response = h.appendResponse(r.Context(), nil, r)
+	}
 	if response == nil {
 		h.next.ServeHTTP(w, r)
 		return
 	}
-	hijacked, buffers, err := http.NewResponseController(w).Hijack()
+	_, buffers, err := http.NewResponseController(w).Hijack()
 	if err != nil {
 		panic(http.ErrAbortHandler) // the connection is broken
 	}
-	c := wrap(hijacked, buffers.Reader)
+	readAhead, _ := buffers.Peek(buffers.Reader.Buffered())
+	c.unread, c.backOff = slices.Concat(readAhead, c.unread), backOff
 	returned := false
 	defer func() {
 		if !returned {
@@ -90,6 +109,9 @@ func (h *handler) serve(ctx context.Context, c *conn, parser *bufio.Reader, resp
 		_ = c.SetWriteDeadline(now.Add(h.writeTimeout))
 		if _, err := c.Write(response); err != nil {
 			return err
+		}
+		if sent == minStay {
+			c.backOff = 0
 		}
 		if sent%yieldEvery == 0 {
 			runtime.Gosched()
@@ -155,22 +177,19 @@ func (h *handler) close(c *conn) {
 // conn is a connection with the bytes that were received and not yet consumed.
 type conn struct {
 	net.Conn
-	unread []byte
+	unread  []byte
+	backOff int // requests that the server handles before the fast path is tried again
 }
 
-// wrap joins a hijacked connection with what the server has read ahead. However often a
-// connection is hijacked, it has only one wrapper.
-func wrap(hijacked net.Conn, readAhead *bufio.Reader) *conn {
-	c := &conn{Conn: hijacked}
-	switch wrapped := hijacked.(type) {
+// wrap returns the one wrapper of a connection, however often the server has accepted it.
+func wrap(c net.Conn) *conn {
+	switch c := c.(type) {
 	case *conn:
-		c = wrapped
+		return c
 	case tlsConn:
-		c = wrapped.conn
+		return c.conn
 	}
-	buffered, _ := readAhead.Peek(readAhead.Buffered())
-	c.unread = slices.Concat(buffered, c.unread)
-	return c
+	return &conn{Conn: c}
 }
 
 // Read implements net.Conn.

@@ -90,7 +90,7 @@ func TestOneConnectionChangesBetweenTheFastPathAndTheHandler(t *testing.T) {
 			return net.Dial(network, address)
 		}
 		by := map[string]string{"/prepared": "fast path", "/other": fmt.Sprint("handler, TLS ", secure)}
-		for _, path := range slices.Repeat([]string{"/prepared", "/prepared", "/other"}, 3) {
+		for _, path := range slices.Repeat(append(slices.Repeat([]string{"/prepared"}, minStay), "/other"), 3) {
 			res, err := s.Client().Get(s.URL + path)
 			if err != nil {
 				t.Fatal(err)
@@ -105,12 +105,26 @@ func TestOneConnectionChangesBetweenTheFastPathAndTheHandler(t *testing.T) {
 	}
 }
 
+func TestAConnectionWithMixedRequestsIsSeldomHijacked(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, hijacks := fastServer(), 0
+		s.ConnState = func(_ net.Conn, state http.ConnState) {
+			if state == http.StateHijacked {
+				hijacks++
+			}
+		}
+		if got := responses(connect(s, strings.Repeat(prepared+other, backOff))); len(got) != 2*backOff || hijacks != 2 {
+			t.Errorf("%d responses with %d hijacks, want %d with 2", len(got), hijacks, 2*backOff)
+		}
+	})
+}
+
 // Whatever a client sends, in whatever pieces, it gets the responses of a server without the fast
 // path. So no request can be smuggled in another.
 func FuzzTheFastPathChangesNoResponse(f *testing.F) {
 	with := func(header string) string { return strings.Replace(prepared, "Host: a", "Host: a\r\n"+header, 1) }
 	for _, text := range []string{
-		prepared, other, "\r\n", strings.Repeat(prepared+other+prepared, 100),
+		prepared, other, "\r\n", strings.Repeat(strings.Repeat(prepared, minStay)+other, 50),
 		with(fmt.Sprint("Content-Length: ", len(other))) + other,
 		with(fmt.Sprint("Content-Length : ", len(other))) + other,
 		with("Transfer-Encoding: chunked") + "1\r\na\r\n0\r\n\r\n",
@@ -132,7 +146,7 @@ func FuzzTheFastPathChangesNoResponse(f *testing.F) {
 			t.Skip("responses would read the next response as the body")
 		}
 		synctest.Test(t, func(t *testing.T) {
-			parts := []string{prepared, first, second, prepared}
+			parts := []string{strings.Repeat(prepared, minStay), first, second, prepared}
 			got, want := responses(connect(fastServer(), parts...)), responses(connect(plainServer(), parts...))
 			if !slices.Equal(got, want) {
 				t.Errorf("got  %q\nwant %q", got, want)

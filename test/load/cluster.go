@@ -22,7 +22,6 @@ const password = "correct-horse-battery"
 
 // cluster is a cluster of processes on this machine.
 type cluster struct {
-	dir        string
 	nodes      []*process
 	client     *http.Client
 	mostMemory int // that report has seen at a node, in MiB
@@ -32,20 +31,21 @@ type process struct {
 	url  string
 	args []string
 	log  string
+	data string    // path.data
 	cmd  *exec.Cmd // nil while it is stopped
 }
 
 func newCluster(dir string, n int) *cluster {
-	c := &cluster{dir: dir, client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}}
+	c := &cluster{client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}}
 	var names, hosts []string
 	for i := range n {
 		names, hosts = append(names, fmt.Sprintf("node%d", i)), append(hosts, freeAddress())
 	}
 	for i, name := range names {
 		http := freeAddress()
-		p := &process{url: "http://" + http, log: filepath.Join(dir, name+".log"), args: []string{"start", "--config", dir}}
+		p := &process{url: "http://" + http, data: filepath.Join(dir, name), log: filepath.Join(dir, name+".log"), args: []string{"start", "--config", dir}}
 		for _, setting := range []string{
-			"node.name=" + name, "path.data=" + filepath.Join(dir, name),
+			"node.name=" + name, "path.data=" + p.data,
 			"http.port=" + port(http), "transport.port=" + port(hosts[i]),
 			"cluster.initial_master_nodes=" + strings.Join(names, ","), "discovery.seed_hosts=" + strings.Join(hosts, ","),
 			"cluster.join_secret=correct-horse-battery-staple-" + strconv.Itoa(os.Getpid()),

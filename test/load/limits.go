@@ -50,8 +50,8 @@ func serveLimit(args []string) {
 	os.Exit(1)
 }
 
-// serveRaft commits the body of each request. It has Jeton's log store and the settings of
-// raftConfig in package cluster.
+// serveRaft commits the body of each request. It has Jeton's log store and batches as many
+// entries as there are clients.
 func serveRaft(dir, address string, members []string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err

@@ -102,7 +102,9 @@ func (s *subject) turn(clients int, lasts time.Duration) error {
 func processorTime(pids []int) (total time.Duration) {
 	for _, pid := range pids {
 		var used unix.Timespec
-		_ = unix.ClockGettime(int32(^pid<<3|2), &used) // the clock of clock_getcpuclockid(3)
+		if err := unix.ClockGettime(int32(^pid<<3|2), &used); err != nil { // as clock_getcpuclockid(3)
+			panic(fmt.Sprintf("process %d has ended: %v", pid, err))
+		}
 		total += time.Duration(used.Nano())
 	}
 	return total

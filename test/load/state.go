@@ -156,6 +156,7 @@ func measureFailover(c *cluster, bearer string) error {
 		}
 		fmt.Printf("%-34s %22.0f %5.0f %28.0f\n", fault.name, percentile(took, 50), percentile(took, 100), percentile(gaps, 100))
 		atMost(fault.aim, percentile(took, 50)/1000, "%s: seconds to the next create, median", fault.name)
+		atMost(0.1, percentile(gaps, 100)/1000, "  longest gap between accepted logins, seconds")
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func measureFlood(c *cluster, empty *processes, tokens []string) error {
 		return err
 	}
 	for _, n := range *clients {
-		atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 of authenticate in a flood / beside one, clients: %d", n)
+		atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 of authenticate with / without a flood, clients: %d", n)
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ type span struct{ from, to time.Time }
 
 func (s span) overlaps(other span) bool { return s.from.Before(other.to) && s.to.After(other.from) }
 
-// measureSnapshots compares creates while any node takes a snapshot with those while none does.
+// measureSnapshots compares creates while the leader takes a snapshot with those while no node does.
 func measureSnapshots(c *cluster) error {
 	leader, _, err := c.roles()
 	if err != nil {
@@ -106,7 +106,7 @@ func measureSnapshots(c *cluster) error {
 			}
 		})
 	}
-	snapshots := c.watchSnapshots(time.Minute)
+	leaders, all := c.watchSnapshots(leader, 2*time.Minute)
 	over.Store(true)
 	working.Wait()
 	if err := errors.Join(errs...); err != nil {
@@ -114,29 +114,34 @@ func measureSnapshots(c *cluster) error {
 	}
 	var during, others []time.Duration
 	for _, create := range slices.Concat(created...) {
-		if slices.ContainsFunc(snapshots, create.overlaps) {
+		if slices.ContainsFunc(leaders, create.overlaps) {
 			during = append(during, create.to.Sub(create.from))
-		} else {
+		} else if !slices.ContainsFunc(all, create.overlaps) {
 			others = append(others, create.to.Sub(create.from))
 		}
 	}
 	if len(during) == 0 || len(others) == 0 {
-		return errors.New("within a minute, the nodes took snapshots always or never; try fewer -tokens")
+		return errors.New("within two minutes, the nodes took snapshots always or never; try fewer -tokens")
 	}
 	with, without := percentile(during, 99), percentile(others, 99)
-	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms of %d while a node takes a snapshot, %.1f ms of %d otherwise\n", with, len(during), without, len(others))
+	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms of %d while the leader takes a snapshot (max %.0f ms), %.1f ms of %d otherwise\n", with, len(during), percentile(during, 100), without, len(others))
 	atMost(2, with/without, "p99 of create during a snapshot / otherwise")
 	return nil
 }
 
-// watchSnapshots returns when nodes had an unfinished snapshot on their disks. Each span includes
-// the moments afterwards, in which the node deletes what the snapshot replaces.
-func (c *cluster) watchSnapshots(limit time.Duration) (spans []span) {
-	const poll, afterwards = 20 * time.Millisecond, 200 * time.Millisecond
+// watchSnapshots returns when the leader, and when any node, had an unfinished snapshot on its disk.
+func (c *cluster) watchSnapshots(leader *process, limit time.Duration) (leaders, all []span) {
+	const poll = 20 * time.Millisecond
 	for began := time.Now(); time.Since(began) < limit; time.Sleep(poll) {
-		if unfinished, _ := filepath.Glob(filepath.Join(c.dir, "node?", "raft", "snapshots", "*.tmp")); len(unfinished) > 0 {
-			spans = append(spans, span{time.Now().Add(-poll), time.Now().Add(afterwards)})
+		for _, p := range c.nodes {
+			if unfinished, _ := filepath.Glob(filepath.Join(p.data, "raft", "snapshots", "*.tmp")); len(unfinished) == 0 {
+				continue
+			}
+			now := span{time.Now(), time.Now().Add(poll)}
+			if all = append(all, now); p == leader {
+				leaders = append(leaders, now)
+			}
 		}
 	}
-	return spans
+	return leaders, all
 }
