@@ -73,7 +73,7 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 }
 
 // tuneGC lets the heap grow by 50 % of its size and of untouched before it is collected. By
-// default it may double. Then a node with a million tokens needs 100 MiB more, and one with
+// default it may double. Then a node with a million tokens needs far more memory, and one with
 // few tokens collects its heap after every few hundred requests.
 //
 // The caller must keep untouched. It counts as heap, but nobody writes to it, so the system
