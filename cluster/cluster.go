@@ -114,6 +114,7 @@ func newCluster(cfg Config) *Cluster {
 		c.cfg.Pause = func(string) {}
 	}
 	c.disk = diskWatch{limit: stalledAfter * c.timing.Heartbeat, pause: c.cfg.Pause, turn: make(chan struct{}, 1)}
+	c.disk.writtenAt.Store(new(time.Now())) // a node that starts is not idle
 	c.admission = &admission{c: c}
 	c.membership = &membership{c: c, turn: make(chan struct{}, 1)}
 	c.barriers = &barriers{c: c}

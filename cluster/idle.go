@@ -10,8 +10,7 @@ const idleAfter = 3
 
 // idle reports whether this node has a leader, and its log does not grow.
 func (c *Cluster) idle() bool {
-	at := c.disk.writtenAt.Load()
-	return c.leaderID() != "" && (at == nil || time.Since(*at) > idleAfter*c.timing.Heartbeat)
+	return c.leaderID() != "" && time.Since(*c.disk.writtenAt.Load()) > idleAfter*c.timing.Heartbeat
 }
 
 // pace returns how long housekeep may wait, and the events that end its wait sooner. It also makes

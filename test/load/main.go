@@ -113,7 +113,7 @@ func checkFlags() error {
 }
 
 func numbersFlag(name string, value []int, usage string) *[]int {
-	flag.Func(name, usage+" (default "+fmt.Sprint(value)+")", func(text string) error {
+	flag.Func(name, usage+" (default "+strings.ReplaceAll(strings.Trim(fmt.Sprint(value), "[]"), " ", ",")+")", func(text string) error {
 		value = nil
 		for word := range strings.SplitSeq(text, ",") {
 			n, err := strconv.Atoi(word)
