@@ -264,7 +264,8 @@ func merged[T comparable](r *report, present, backup *tree[T], m merge[T]) *tree
 	after := present
 	for key, was := range entries(backup, "") {
 		now, there := get(present, key)
-		record, what := none, ""
+		var record T
+		var what string
 		if there {
 			record, what = m.both(now, was)
 		} else {
