@@ -3,6 +3,7 @@ package fastpath
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"net"
@@ -74,16 +75,19 @@ func responses(conn net.Conn) (all []string) {
 }
 
 func TestOneConnectionChangesBetweenTheFastPathAndTheHandler(t *testing.T) {
+	s := httptest.NewTLSServer(nil) // for its certificate and its client
+	defer s.Close()
 	for _, secure := range []bool{false, true} {
-		s := httptest.NewUnstartedServer(nil)
-		s.Config = fastServer()
-		if secure {
-			s.StartTLS()
-		} else {
-			s.Start()
+		l, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
 		}
-		s.Config.ConnState = nil // that of httptest knows no wrappers
-		defer s.Config.Close()
+		server, url := fastServer(), "http://"+l.Addr().String()
+		if secure {
+			l, url = tls.NewListener(l, s.TLS), "https://"+l.Addr().String()
+		}
+		go func() { _ = server.Serve(l) }()
+		defer server.Close()
 		var dials atomic.Int32
 		s.Client().Transport.(*http.Transport).DialContext = func(_ context.Context, network, address string) (net.Conn, error) {
 			dials.Add(1)
@@ -91,7 +95,7 @@ func TestOneConnectionChangesBetweenTheFastPathAndTheHandler(t *testing.T) {
 		}
 		by := map[string]string{"/prepared": "fast path", "/other": fmt.Sprint("handler, TLS ", secure)}
 		for _, path := range slices.Repeat(append(slices.Repeat([]string{"/prepared"}, minStay), "/other"), 3) {
-			res, err := s.Client().Get(s.URL + path)
+			res, err := s.Client().Get(url + path)
 			if err != nil {
 				t.Fatal(err)
 			}
