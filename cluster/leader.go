@@ -113,6 +113,7 @@ func (c *Cluster) becomeReady() {
 		return // this node no longer leads, or tries again at the next tick
 	}
 	if c.raft.State() == raft.Leader && c.raft.CurrentTerm() == term {
+		c.expectVoters(servers)
 		c.leaderTerm.Store(&leaderTerm{term: term, since: c.cfg.Clock().Boot, settled: servers, grants: map[string]grant{}})
 		c.leadership.notify()
 		c.log.Info("this node leads the cluster", "term", term)

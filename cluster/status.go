@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"jeton/cluster/peer"
 )
 
@@ -50,6 +52,23 @@ func (c *Cluster) expect(o *peer.Overview, tolerance int) {
 	short := before.Short + (c.cfg.Clock().Boot - before.at).Milliseconds()
 	if short < c.timing.Replacement.Milliseconds() {
 		o.Expected, o.Short = before.Expected, short
+	}
+}
+
+// expectVoters makes a new leader expect the failure tolerance of the voters that it finds. The
+// previous leader may not have reported the latest of them, and this one may remove a voter before
+// its own first survey.
+func (c *Cluster) expectVoters(servers []raft.Server) {
+	voters := 0
+	for _, s := range servers {
+		if s.Suffrage == raft.Voter && c.meantToVote(string(s.ID)) {
+			voters++
+		}
+	}
+	held := *cmp.Or(c.overview.Load(), &heldOverview{at: c.cfg.Clock().Boot})
+	if tolerance := (voters - 1) / 2; held.Expected < tolerance {
+		held.Expected, held.Short = tolerance, 0
+		c.overview.Store(&held)
 	}
 }
 

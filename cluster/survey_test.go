@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
 	"jeton/internal/testkit"
@@ -157,4 +160,16 @@ func TestDecisionsAreValidOnlyInTheirTerm(t *testing.T) {
 	if err := previous.Remove(within(t, patience), id); err != nil {
 		t.Errorf("a request through the previous leader: %v", err)
 	}
+}
+
+// Otherwise the cluster would be green with two voters while the third is being replaced.
+func TestANewLeaderExpectsItsVotersBeforeItsFirstSurvey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLone()
+		l.expectVoters([]raft.Server{{ID: "a"}, {ID: "b"}, {ID: "c"}})
+		var afterRemoval peer.Overview
+		if l.expect(&afterRemoval, 0); afterRemoval.Expected != 1 {
+			t.Errorf("it expects a failure tolerance of %d, want 1", afterRemoval.Expected)
+		}
+	})
 }
