@@ -110,7 +110,7 @@ func TestARoundAsksFurtherVotersOnlyIfTheQuickestAreSlow(t *testing.T) {
 			if ok := l.confirmer.majority(servers, 1); !ok || time.Since(began) != want {
 				t.Errorf("confirmed %t after %s, want it after %s", ok, time.Since(began), want)
 			}
-			time.Sleep(2 * askLimit)
+			time.Sleep(2 * askLimit) // until the open question has timed out
 		}
 		if n := members.questions("hangs"); n != 1 {
 			t.Errorf("the slow voter was asked %d times, want once", n)

@@ -32,7 +32,7 @@ func (c *Cluster) pace() (tick time.Duration, written, surveyed <-chan struct{})
 	return max(c.timing.Tick, c.timing.Heartbeat*6/10), written, c.surveyed.wait()
 }
 
-// sleepAbout waits for 0.8 to 1.1 times that long: until a survey, if there is one then.
+// sleepAbout sleeps for 0.8 to 1.1 times d. The first survey in that window ends the sleep.
 func (c *Cluster) sleepAbout(d time.Duration) {
 	began, latest := time.Now(), time.After(d*11/10)
 	for time.Since(began) < d*8/10 {

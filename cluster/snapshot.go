@@ -46,7 +46,7 @@ func (c *Cluster) Snapshot(ctx context.Context) {
 	}
 }
 
-// snapshot first waits for a snapshot that is being written.
+// snapshot writes a snapshot, after any that is already being written.
 func (c *Cluster) snapshot(ctx context.Context) error {
 	return await(ctx, futureFunc(func() error { return c.raft.Snapshot().Error() }))
 }

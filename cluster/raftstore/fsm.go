@@ -32,7 +32,7 @@ type FSM struct {
 	machine Machine
 	fatal   func(error)
 	failed  atomic.Pointer[error]
-	// batched counts the entries of batches but their first; saved is that count at the last snapshot.
+	// batched counts every entry after the first of a batch. saved is its value at the last snapshot.
 	batched, saved atomic.Uint64
 }
 

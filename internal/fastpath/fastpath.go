@@ -1,7 +1,7 @@
 // Package fastpath sends prepared responses over the HTTP/1.1 connections of an http.Server.
 //
 // For each request, http.Server starts a goroutine, makes a context, and copies and sorts the
-// headers of the response. That takes longer than to authenticate a token. So this package
+// headers of the response. That takes longer than authenticating a token. So this package
 // hijacks a connection when a request has a prepared response, and gives it back to the server
 // with the first request that has none. The client cannot tell the difference.
 //
