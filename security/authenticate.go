@@ -131,7 +131,7 @@ func (a *authenticator) byServiceToken(ctx context.Context, b token.Bearer) (Ide
 		}
 		overloaded = err
 	}
-	err := a.replica.decide(ctx, look)
+	err := a.replica.authenticate(ctx, look)
 	switch {
 	case errors.Is(err, errMiss) && overloaded != nil:
 		return Identity{}, overloaded

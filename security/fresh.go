@@ -18,6 +18,7 @@ type replica struct {
 	state     *fsm.Machine
 	timeout   time.Duration             // auth.timeout
 	confirmed atomic.Pointer[time.Time] // when the latest successful round began; nil: there was none
+	flood     flood
 }
 
 // decide is where replicated state leads to a yes or a no; Recall repeats a yes. A yes from this
@@ -26,7 +27,11 @@ type replica struct {
 // its creation. Errors: errMiss; ErrNoLeader or ErrNotMember if the node cannot decide;
 // those of look.
 func (r *replica) decide(ctx context.Context, look func(*fsm.State) (bool, error)) error {
-	read, err := freshness.Decide(ctx, r, func(v view) (bool, error) { return look(v.State) })
+	return decideFrom(ctx, r, look)
+}
+
+func decideFrom(ctx context.Context, from freshness.Source[view], look func(*fsm.State) (bool, error)) error {
+	read, err := freshness.Decide(ctx, from, func(v view) (bool, error) { return look(v.State) })
 	if err == nil {
 		reportOf(ctx).readBy(string(read))
 	}

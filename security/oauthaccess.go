@@ -34,7 +34,7 @@ func (o *oauthServer) authenticate(ctx context.Context, value string, accepts fu
 		return who, ok, nil
 	}
 	var who Identity
-	err := o.replica.decide(ctx, func(state *fsm.State) (yes bool, err error) {
+	err := o.replica.authenticate(ctx, func(state *fsm.State) (yes bool, err error) {
 		who, yes, err = look(state)
 		return yes, err
 	})

@@ -62,8 +62,9 @@ var rules = []rule{
 		ours: []string{"admin/backup", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer"},
 	},
 	{
-		pkg:  "security",
-		ours: []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer"},
+		pkg:     "security",
+		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer"},
+		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
 		pkg:     "admin/backup",
