@@ -28,11 +28,12 @@ type cluster struct {
 }
 
 type process struct {
-	url  string
-	args []string
-	log  string
-	data string    // path.data
-	cmd  *exec.Cmd // nil while it is stopped
+	url       string
+	transport string // address of its cluster port
+	args      []string
+	log       string
+	data      string    // path.data
+	cmd       *exec.Cmd // nil while it is stopped
 }
 
 func newCluster(dir string, n int) *cluster {
@@ -43,7 +44,7 @@ func newCluster(dir string, n int) *cluster {
 	}
 	for i, name := range names {
 		http := freeAddress()
-		p := &process{url: "http://" + http, data: filepath.Join(dir, name), log: filepath.Join(dir, name+".log"), args: []string{"start", "--config", dir}}
+		p := &process{url: "http://" + http, transport: hosts[i], data: filepath.Join(dir, name), log: filepath.Join(dir, name+".log"), args: []string{"start", "--config", dir}}
 		for _, setting := range []string{
 			"node.name=" + name, "path.data=" + p.data,
 			"http.port=" + port(http), "transport.port=" + port(hosts[i]),
@@ -160,6 +161,21 @@ func (c *cluster) report(what string, took time.Duration) {
 		}
 	}
 	fmt.Println()
+}
+
+// peakMemory returns the most memory that the process had while f ran, in MiB. The kernel's own
+// peak includes mapped files.
+func (p *process) peakMemory(f func() error) (mib int, err error) {
+	done := make(chan error)
+	go func() { done <- f() }()
+	for {
+		select {
+		case err := <-done:
+			return max(mib, p.memory()), err
+		case <-time.After(2 * time.Millisecond):
+			mib = max(mib, p.memory())
+		}
+	}
 }
 
 // memory is the process's own memory, without mapped files, in MiB.

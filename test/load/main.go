@@ -11,6 +11,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, on one cluster.
-var parts = []string{"state", "idle", "authenticate", "flood", "create", "snapshot", "failover"}
+// parts are measured in this order, all but the last on one cluster.
+var parts = []string{"state", "idle", "authenticate", "flood", "create", "snapshot", "failover", "distance"}
 
 var (
 	program = flag.String("program", "bin/jeton", "measure this `program`")
@@ -28,6 +29,7 @@ var (
 	only    = flag.String("only", strings.Join(parts, ","), "measure only these `parts`")
 	fill    = flag.Int("tokens", 100_000, "how many tokens the part state creates")
 	idle    = flag.Duration("idle", 20*time.Second, "for how long to measure the cluster without requests")
+	guesses = flag.Int("guesses", 2000, "how many wrong secrets a flood has each second")
 	kills   = flag.Int("kills", 5, "how often to kill the leader, and to stop it")
 	turns   = flag.Int("turns", 7, "how many turns each measurement of a rate gets")
 	lasts   = flag.Duration("time", time.Second, "how long a turn lasts")
@@ -86,6 +88,7 @@ func measure(dir string) error {
 		{"create", func() error { return measureWrites(c, other, dir) }},
 		{"snapshot", func() error { return measureSnapshots(c) }},
 		{"failover", func() error { return measureFailover(c, tokens[0]) }},
+		{"distance", func() error { return measureDistance(filepath.Join(dir, "distance")) }},
 	} {
 		if !wanted(part.name) {
 			continue
@@ -106,7 +109,7 @@ func checkFlags() error {
 			return fmt.Errorf("-only: there is no part %q; choose from %s", part, strings.Join(parts, ","))
 		}
 	}
-	if min(*nodes, *fill, *kills, *turns) < 1 || min(*idle, *lasts) <= 0 {
+	if min(*nodes, *fill, *guesses, *kills, *turns) < 1 || min(*idle, *lasts) <= 0 {
 		return errors.New("numbers and times must be positive; use -only to leave parts out")
 	}
 	return nil

@@ -17,11 +17,11 @@ import (
 // subject is something whose speed is measured.
 type subject struct {
 	name   string
-	pids   []int                   // its servers
-	dial   func() (client, error)  // prepares one client
-	limit  *subject                // what it is compared with; nil for a limit
-	beside func(over *atomic.Bool) // runs at the same time, until over; may be nil
-	rows   map[int]*row            // by number of clients
+	pids   []int                         // its servers
+	dial   func() (client, error)        // prepares one client
+	limit  *subject                      // what it is compared with; nil for a limit
+	beside func(over *atomic.Bool) int64 // sends other requests until over, and counts them; may be nil
+	rows   map[int]*row                  // by number of clients
 }
 
 // row adds up the turns of one subject with one number of clients.
@@ -29,6 +29,7 @@ type row struct {
 	took      []time.Duration // of each operation
 	rates     []float64       // operations per second, of each turn
 	processor time.Duration   // that the servers used
+	others    int64           // requests of beside
 }
 
 func (r *row) rate() float64 { return slices.Sorted(slices.Values(r.rates))[len(r.rates)/2] }
@@ -63,12 +64,13 @@ func (s *subject) turn(clients int, lasts time.Duration) error {
 	}
 	var (
 		over    atomic.Bool
+		others  int64
 		working sync.WaitGroup
 		took    = make([][]time.Duration, clients)
 		errs    = make([]error, clients)
 	)
 	if s.beside != nil {
-		working.Go(func() { s.beside(&over) })
+		working.Go(func() { others = s.beside(&over) })
 	}
 	before, began := processorTime(s.pids), time.Now()
 	time.AfterFunc(lasts, func() { over.Store(true) })
@@ -88,6 +90,7 @@ func (s *subject) turn(clients int, lasts time.Duration) error {
 		r = new(row)
 		s.rows[clients] = r
 	}
+	r.others += others
 	r.processor += processorTime(s.pids) - before
 	all := slices.Concat(took...)
 	r.took = append(r.took, all...)

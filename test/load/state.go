@@ -41,7 +41,7 @@ func measureIdle(c *cluster, etcd *processes) error {
 			used[i] = processorTime([]int{pid})
 		}
 		time.Sleep(*idle)
-		traffic, busiest := (sent(s.pids[0])-bytes)/1000/idle.Seconds(), 0.0
+		traffic, busiest := sentSince(s.pids[0], bytes)/1000/idle.Seconds(), 0.0
 		fmt.Printf("%-34s %9.1f  ", s.name, traffic)
 		for i, pid := range s.pids {
 			percent := 100 * (processorTime([]int{pid}) - used[i]).Seconds() / idle.Seconds()
@@ -57,19 +57,32 @@ func measureIdle(c *cluster, etcd *processes) error {
 	return nil
 }
 
-// sent returns how many bytes the process has sent over its open connections. It needs ss,
+// sent returns how many bytes the process has sent over each open connection, or nil without ss,
 // which is a part of iproute2.
-func sent(pid int) (bytes float64) {
+func sent(pid int) map[string]float64 {
 	sockets, err := exec.Command("ss", "-tinpOH").Output()
 	if err != nil {
-		return math.NaN()
+		return nil
 	}
+	bytes := map[string]float64{}
 	for socket := range strings.Lines(string(sockets)) {
 		if _, after, ok := strings.Cut(socket, "bytes_sent:"); ok && strings.Contains(socket, fmt.Sprintf("pid=%d,", pid)) {
-			n := 0.0
+			n, addresses := 0.0, strings.Fields(socket)[3:5]
 			_, _ = fmt.Sscan(after, &n)
-			bytes += n
+			bytes[strings.Join(addresses, " ")] = n
 		}
+	}
+	return bytes
+}
+
+// sentSince returns how many bytes the process has sent since before. It compares each connection,
+// because unused ones are closed meanwhile.
+func sentSince(pid int, before map[string]float64) (bytes float64) {
+	if before == nil {
+		return math.NaN()
+	}
+	for connection, n := range sent(pid) {
+		bytes += n - before[connection]
 	}
 	return bytes
 }
@@ -87,12 +100,7 @@ func measureState(c *cluster) error {
 		return err
 	}
 	c.report(fmt.Sprintf("create %d tokens", *fill), time.Since(began))
-	began = time.Now()
-	if _, err := c.do(http.MethodGet, c.nodes[0].url+strings.TrimSuffix(tokenPath, "/token/"), ""); err != nil {
-		return err
-	}
-	listed, started := time.Since(began), time.Duration(0)
-	c.report("list them", listed)
+	var started time.Duration
 	for _, s := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} { // the second one shortens the log
 		c.report(fmt.Sprintf("stop all nodes (%s)", s), c.stop(s))
 		ready, err := c.start()
@@ -102,12 +110,35 @@ func measureState(c *cluster) error {
 		c.report("start them, until all are ready", ready)
 		started = ready
 	}
+	// After a start, a node has the least free memory in which a spike could hide.
+	listed, grown, err := c.list()
+	if err != nil {
+		return err
+	}
 	if aim, ok := stateAims[*fill]; ok {
 		atMost(aim.start, started.Seconds(), "%d tokens: seconds to start after an orderly stop", *fill)
 		atMost(aim.memory, float64(c.mostMemory), "%d tokens: MiB of memory", *fill)
 		atMost(0.2, listed.Seconds()*100_000/float64(*fill), "%d tokens: seconds to list 100000", *fill)
+		atMost(5, float64(grown), "  MiB of additional memory meanwhile")
 	}
 	return nil
+}
+
+// list lists the account's tokens. It returns how long that took, and by how many MiB the node's
+// memory grew at most.
+func (c *cluster) list() (took time.Duration, grown int, err error) {
+	p := c.nodes[0]
+	if _, err := c.do(http.MethodGet, p.url+untilGreen, ""); err != nil { // the first use of the password is slow
+		return 0, 0, err
+	}
+	before, began := p.memory(), time.Now()
+	peak, err := p.peakMemory(func() error {
+		_, err := c.do(http.MethodGet, p.url+strings.TrimSuffix(tokenPath, "/token/"), "")
+		return err
+	})
+	took = time.Since(began)
+	c.report("list the tokens", took)
+	return took, max(0, peak-before), err
 }
 
 // fill creates service tokens, through all nodes alike.
@@ -209,7 +240,7 @@ func (c *cluster) failover(bearer string, signal syscall.Signal) (create, gap ti
 	if _, err := c.start(); err != nil {
 		return 0, 0, err
 	}
-	_, err = c.do(http.MethodGet, others[0].url+"/_cluster/health?wait_for_status=green&timeout=60s", "")
+	_, err = c.do(http.MethodGet, others[0].url+untilGreen, "")
 	return create, slices.Max(longest), err
 }
 

@@ -14,63 +14,98 @@ import (
 	"time"
 )
 
-// pace sends the request to the URL that often a second, until over.
-func pace(url string, request []byte, perSecond int, over *atomic.Bool) {
-	const senders = 20
-	var sending sync.WaitGroup
-	for range senders {
+// flood sends one request at a fixed rate. It has enough connections that slow answers do not
+// slow it down.
+type flood struct {
+	conns   []*connection
+	request []byte
+	status  int // of the expected answer
+}
+
+func (f *flood) connect(url string) error {
+	for range 200 {
+		conn, err := dial(url)
+		if err != nil {
+			return err
+		}
+		f.conns = append(f.conns, conn)
+		if _, _, err := conn.ask(f.request); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *flood) close() {
+	for _, conn := range f.conns {
+		_ = conn.Close()
+	}
+}
+
+// run sends bursts of that many requests until over, and returns the number of expected answers.
+func (f *flood) run(burst int, over *atomic.Bool) int64 {
+	var (
+		answered atomic.Int64
+		sending  sync.WaitGroup
+		due      = make(chan struct{})
+	)
+	for _, conn := range f.conns {
 		sending.Go(func() {
-			var conn *connection
-			defer func() {
-				if conn != nil {
-					_ = conn.Close()
-				}
-			}()
-			for next := time.Now(); !over.Load(); next = next.Add(senders * time.Second / time.Duration(perSecond)) {
-				time.Sleep(time.Until(next))
-				if conn == nil {
-					conn, _ = dial(url)
-				}
-				if conn == nil {
-					continue
-				}
-				if _, _, err := conn.ask(request); err != nil {
-					_ = conn.Close()
-					conn = nil
+			for range due {
+				if status, _, err := conn.ask(f.request); err == nil && status == f.status {
+					answered.Add(1)
 				}
 			}
 		})
 	}
+	interval := time.Duration(burst) * time.Second / time.Duration(*guesses)
+	for next := time.Now(); !over.Load(); next = next.Add(interval) {
+		time.Sleep(time.Until(next))
+		for range burst {
+			due <- struct{}{}
+		}
+	}
+	close(due)
 	sending.Wait()
+	return answered.Load()
 }
 
 // measureFlood compares logins during a flood of wrong secrets with logins while as many
 // requests go to an empty handler.
 func measureFlood(c *cluster, empty *processes, tokens []string) error {
-	const perSecond = 2000
 	leader, _, err := c.roles()
 	if err != nil {
 		return err
 	}
-	wrong, err := base64.RawStdEncoding.DecodeString(tokens[0])
+	secret, err := base64.RawStdEncoding.DecodeString(tokens[0])
 	if err != nil {
 		return err
 	}
-	wrong[len(wrong)-5] ^= 1
-	flood := request(http.MethodGet, "/_security/_authenticate", "Bearer "+base64.RawStdEncoding.EncodeToString(wrong))
-	beside := func(name, url string, limit *subject) *subject {
-		s := newSubject(name, limit, c.pids(), logins(leader.url, tokens, ""))
-		s.beside = func(over *atomic.Bool) { pace(url, flood, perSecond, over) }
-		return s
-	}
-	limit := beside("others ask the empty handler", empty.urls[0], nil)
-	flooded := beside("others have wrong secrets", leader.url, limit)
-	fmt.Printf("\nauthenticate while %d other requests come each second:", perSecond)
-	if err := compare(limit, flooded); err != nil {
+	secret[len(secret)-5] ^= 1
+	guess := request(http.MethodGet, "/_security/_authenticate", "Bearer "+base64.RawStdEncoding.EncodeToString(secret))
+	harmless, wrong := &flood{request: guess, status: http.StatusOK}, &flood{request: guess, status: http.StatusUnauthorized}
+	defer harmless.close()
+	defer wrong.close()
+	if err := errors.Join(harmless.connect(empty.urls[0]), wrong.connect(leader.url)); err != nil {
 		return err
 	}
-	for _, n := range *clients {
-		atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 of authenticate with / without a flood, clients: %d", n)
+	for _, burst := range []int{20, 1} {
+		beside := func(name string, f *flood, limit *subject) *subject {
+			s := newSubject(name, limit, c.pids(), logins(leader.url, tokens, ""))
+			s.beside = func(over *atomic.Bool) int64 { return f.run(burst, over) }
+			return s
+		}
+		fmt.Printf("\nauthenticate while %d other requests come each second, %d at a time:", *guesses, burst)
+		limit := beside("others ask the empty handler", harmless, nil)
+		flooded := beside("others have wrong secrets", wrong, limit)
+		if err := compare(limit, flooded); err != nil {
+			return err
+		}
+		for _, n := range *clients {
+			atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 with / without a flood, %d at a time, clients: %d", burst, n)
+			// A node that answers a flood slowly could get less of it.
+			atLeast(0.95, float64(flooded.rows[n].others)/float64(limit.rows[n].others), "  wrong secrets / requests to the empty handler")
+		}
 	}
 	return nil
 }

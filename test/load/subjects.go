@@ -15,8 +15,9 @@ import (
 )
 
 const (
-	tokenPath = "/_security/service/elastic/fleet-server/credential/token/"
-	userPath  = "/_security/user/load"
+	tokenPath  = "/_security/service/elastic/fleet-server/credential/token/"
+	userPath   = "/_security/user/load"
+	untilGreen = "/_cluster/health?wait_for_status=green&timeout=60s"
 )
 
 // logins prepares clients that authenticate with each token in turn. more is appended to the
@@ -32,6 +33,11 @@ func creates(url string) func() (client, error) {
 	return requests(url, func(i int64) []byte {
 		return request(http.MethodPost, fmt.Sprintf("%srate-%d", tokenPath, i), asElastic)
 	})
+}
+
+// revocations prepares clients that disable the user of newUser.
+func revocations(url string) func() (client, error) {
+	return requests(url, func(int64) []byte { return request(http.MethodPut, userPath+"/_disable", asElastic) })
 }
 
 // measureLogins compares authentications with an empty handler.
@@ -65,7 +71,7 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := c.do(http.MethodPut, leader.url+userPath, `{"password":"`+password+`","roles":[]}`); err != nil {
+	if err := c.newUser(); err != nil {
 		return err
 	}
 	entry := make([]byte, 400) // as long as that of a create
@@ -80,9 +86,7 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 	forwarded := newSubject("create, follower", limit, c.pids(), creates(follower.url))
 	writes := []*subject{
 		limit, create, forwarded,
-		newSubject("disable a user, leader", limit, c.pids(), requests(leader.url, func(int64) []byte {
-			return request(http.MethodPut, userPath+"/_disable", asElastic)
-		})),
+		newSubject("disable a user, leader", limit, c.pids(), revocations(leader.url)),
 	}
 	var put *subject
 	if etcd != nil {
@@ -170,6 +174,11 @@ func (c *cluster) pids() (pids []int) {
 		}
 	}
 	return pids
+}
+
+func (c *cluster) newUser() error {
+	_, err := c.do(http.MethodPut, c.nodes[0].url+userPath, `{"password":"`+password+`","roles":[]}`)
+	return err
 }
 
 // newTokens creates service tokens and returns their bearer values.
