@@ -74,9 +74,10 @@ type Cluster struct {
 	// handingOver is for becomeReady only.
 	handingOver handOver
 	counters    counters
-	polling     sync.Map      // ids of voters that replaceLeader asks
-	toRaft      chan raft.RPC // what Raft receives
-	rpcWaits    atomic.Bool   // Raft has not taken the latest message of another node yet
+	polling     sync.Map                  // ids of voters that replaceLeader asks
+	voteAsked   atomic.Pointer[time.Time] // when a candidate last asked for a vote; nil: never
+	toRaft      chan raft.RPC             // what Raft receives
+	rpcWaits    atomic.Bool               // Raft has not taken the latest message of another node yet
 	// disconnected: a member has no connection for Raft to this node any longer.
 	disconnected broadcast
 	surveyed     broadcast                    // an overview was made or has arrived

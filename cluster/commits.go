@@ -47,6 +47,15 @@ func (cs *commits) learn(leader string, p logPosition) {
 	cs.changed.notify()
 }
 
+// resume records the last entry that was written before this node started. If it cannot be read,
+// the leader's own messages report the commits.
+func (cs *commits) resume(log raft.LogStore) {
+	var last raft.Log
+	if index, err := log.LastIndex(); err == nil && log.GetLog(index, &last) == nil {
+		cs.wrote(&last)
+	}
+}
+
 // wrote records what was written to this node's log.
 func (cs *commits) wrote(entry *raft.Log) {
 	cs.mu.Lock()
@@ -58,7 +67,7 @@ func (cs *commits) wrote(entry *raft.Log) {
 	}
 }
 
-// newestTerm is that of the latest entry that was written since this node started, or 0.
+// newestTerm is that of the latest entry that was written to the log, or 0.
 func (cs *commits) newestTerm() uint64 {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()

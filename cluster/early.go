@@ -78,7 +78,7 @@ func (t *earlyTransport) send(entries []*raft.Log, committed uint64, servers []r
 
 // AppendEntries implements raft.Transport.
 func (t *earlyTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (err error) {
-	if endOf(args).Index == 0 { // a heartbeat
+	if isHeartbeat(args) {
 		return t.Transport.AppendEntries(id, to, args, resp)
 	}
 	t.mu.Lock()
@@ -99,6 +99,16 @@ func (t *earlyTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, 
 	}
 	return err
 }
+
+// repeats reports whether the message has nothing that the follower did not accept with the last one.
+func (t *earlyTransport) repeats(id raft.ServerID, m *raft.AppendEntriesRequest) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last := t.ready[id]
+	return last != nil && len(m.Entries) == 0 && m.Term == last.Term && endOf(m) == endOf(last) && m.LeaderCommitIndex == last.LeaderCommitIndex
+}
+
+func isHeartbeat(m *raft.AppendEntriesRequest) bool { return endOf(m).Index == 0 }
 
 // endOf returns the last entry that a follower has once it has accepted the message.
 func endOf(m *raft.AppendEntriesRequest) logPosition {

@@ -15,13 +15,16 @@ import (
 
 // Parts of a heartbeat.
 const (
-	// suspectedAfter is how long a leader must be silent before a voter prepares to replace it.
-	suspectedAfter = 2
 	// headStart is for a voter whose log is longer, or whose id is smaller.
 	headStart = 10
 	// askAgain is the pause between two questions to the other voters.
 	askAgain = 50
 )
+
+// suspectAfter is how long a voter must not have heard from its leader before it prepares to replace
+// it. That is longer than idleGap. An idle voter checks that often, so twice this time must be less
+// than what lostLeader waits for.
+func (t Timing) suspectAfter() time.Duration { return t.Heartbeat * 6 / 10 }
 
 // lostLeader reports whether this node has no leader to follow: its process has ended, or
 // it has been silent for a heartbeat and a quarter, because a busy machine may delay one. While
@@ -46,7 +49,7 @@ func (c *Cluster) leaderEnded(ctx context.Context) bool {
 func (c *Cluster) replaceLeader() {
 	var since time.Time // when it got the majority
 	for c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.DiskStalled() == 0 &&
-		(c.leaderSilent() > c.timing.Heartbeat/suspectedAfter || c.leaderEnded(c.ctx)) {
+		(c.leaderSilent() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
 		ahead, ok := c.backing()
 		switch {
 		case !ok:
@@ -54,12 +57,19 @@ func (c *Cluster) replaceLeader() {
 		case since.IsZero():
 			since = time.Now()
 		}
-		if ok && time.Since(since) >= time.Duration(ahead)*c.timing.Heartbeat/headStart {
+		if ok && !c.electionBegun() && time.Since(since) >= time.Duration(ahead)*c.timing.Heartbeat/headStart {
 			c.stand()
 			return
 		}
 		sleep(c.ctx, c.timing.Heartbeat/askAgain)
 	}
+}
+
+// electionBegun reports whether a candidate has just asked for this node's vote. The result of
+// backing may be older than that, and a second candidate would depose the winner.
+func (c *Cluster) electionBegun() bool {
+	asked := c.voteAsked.Load()
+	return asked != nil && time.Since(*asked) < 2*c.timing.Heartbeat/headStart
 }
 
 // backing reports whether a majority of the voters has lost the leader and has no longer
@@ -119,6 +129,10 @@ func (c *Cluster) backing() (ahead int, majority bool) {
 
 // stand makes this node a candidate, without a pre-vote.
 func (c *Cluster) stand() {
-	c.log.Info("a majority of the voters has lost the leader, and this node stands for election", "leader", c.name(c.leaderID()))
+	if leader := c.leaderID(); leader != "" {
+		c.log.Info("a majority of the voters has lost the leader, and this node stands for election", "leader", c.name(leader))
+	} else {
+		c.log.Info("a majority of the voters has no leader, and this node stands for election")
+	}
 	c.giveRaft(&raft.TimeoutNowRequest{RPCHeader: headerOf(c.cfg.Self.ID)})
 }

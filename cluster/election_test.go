@@ -65,3 +65,21 @@ func TestALeaderIsReplacedOnceAMajorityHasLostIt(t *testing.T) {
 		})
 	}
 }
+
+func TestAVoterDoesNotStandJustAfterAnotherAskedForItsVote(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := newLone()
+		defer l.cancel()
+		if l.electionBegun() {
+			t.Error("an election has begun without a candidate")
+		}
+		l.voteAsked.Store(new(time.Now()))
+		if !l.electionBegun() {
+			t.Error("the candidate gets no time to win")
+		}
+		time.Sleep(l.timing.Heartbeat / 2)
+		if l.electionBegun() {
+			t.Error("a candidate that has lost keeps this voter from standing")
+		}
+	})
+}

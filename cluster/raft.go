@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -27,7 +28,7 @@ func (c *Cluster) raftConfig(logger *raftstore.Logger) *raft.Config {
 	conf.LocalID = raft.ServerID(c.cfg.Self.ID)
 	conf.HeartbeatTimeout = c.timing.Heartbeat
 	conf.ElectionTimeout = c.timing.Heartbeat
-	conf.LeaderLeaseTimeout = c.timing.Heartbeat * 3 / 4 // well above the time between an idle leader's heartbeats
+	conf.LeaderLeaseTimeout = c.timing.Heartbeat // well above idleGap
 	conf.CommitTimeout = c.timing.Commit
 	conf.SnapshotThreshold = math.MaxUint64 // takeSnapshots decides
 	conf.TrailingLogs = c.timing.TrailingLogs
@@ -65,10 +66,11 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 			return fmt.Errorf("bootstrap the cluster: %w", err)
 		}
 	}
+	c.commits.resume(c.store.Log)
 	var err error
 	c.fsm = raftstore.NewFSM(c.cfg.Machine, c.cfg.Fatal)
 	early := newEarlyTransport(stallTransport{raftstore.WithoutBoundary(transport), c})
-	voting := votingTransport{early, c.toRaft}
+	voting := votingTransport{&idleTransport{earlyTransport: early, c: c}, c.toRaft}
 	log := earlyLog{watchedLog{c.store.Log, &c.disk, c.commits.wrote}, early, c}
 	stable := watchedStable{c.store.Stable, &c.disk}
 	if c.raft, err = raft.NewRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting); err != nil {
@@ -123,6 +125,7 @@ func (c *Cluster) deliver(t votingTransport) {
 			c.waitForDisk()
 			switch request := rpc.Command.(type) {
 			case *raft.RequestVoteRequest:
+				c.voteAsked.Store(new(time.Now()))
 				changed := *request
 				changed.ID = c.anyVoter(changed.ID)
 				rpc.Command = &changed

@@ -103,8 +103,3 @@ func (w *simWire) take(ctx context.Context, rpc raft.RPC) bool {
 		return false
 	}
 }
-
-// isHeartbeat recognises a heartbeat as Raft's own transports do.
-func isHeartbeat(a *raft.AppendEntriesRequest) bool {
-	return a.Term != 0 && len(a.RPCHeader.Addr) > 0 && a.PrevLogEntry == 0 && a.PrevLogTerm == 0 && len(a.Entries) == 0 && a.LeaderCommitIndex == 0
-}

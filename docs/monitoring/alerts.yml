@@ -223,12 +223,12 @@ groups:
             become slow. The rest is the network to the other voters.
 
       - alert: JetonLeaderLosesContact
-        expr: rate(raft_leader_lastContact_sum[5m]) / rate(raft_leader_lastContact_count[5m]) > 300
+        expr: max without (quantile) (avg_over_time(raft_leader_lastContact{quantile="0.99"}[5m])) > 650
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "The leader {{ $labels.instance }} last heard from its followers {{ $value | humanize }} ms ago on average"
+          summary: "The leader {{ $labels.instance }} often hears nothing from a follower for {{ $value | humanize }} ms"
           description: >-
             If it loses the majority, there is an election. Check the network
             between the nodes and the load of the followers.

@@ -86,8 +86,8 @@ func stories() []story {
 		{"commits are slow", "JetonCommitsSlow", []string{`raft_commitTime_sum` + node0 + ` 0+30000x30`, `raft_commitTime_count` + node0 + ` 0+100x30`}, 20 * m, []string{node0}},
 		{"commits are quick", "JetonCommitsSlow", []string{`raft_commitTime_sum` + node0 + ` 0+3000x30`, `raft_commitTime_count` + node0 + ` 0+100x30`}, 20 * m, nil},
 		{"nothing is committed", "JetonCommitsSlow", []string{`raft_commitTime_sum` + node0 + ` 5x30`, `raft_commitTime_count` + node0 + ` 1x30`}, 20 * m, nil},
-		{"the leader hears little", "JetonLeaderLosesContact", []string{`raft_leader_lastContact_sum` + node0 + ` 0+40000x30`, `raft_leader_lastContact_count` + node0 + ` 0+100x30`}, 15 * m, []string{node0}},
-		{"the leader hears enough", "JetonLeaderLosesContact", []string{`raft_leader_lastContact_sum` + node0 + ` 0+5000x30`, `raft_leader_lastContact_count` + node0 + ` 0+100x30`}, 15 * m, nil},
+		{"the leader hears little", "JetonLeaderLosesContact", []string{`raft_leader_lastContact{quantile="0.99",` + node0[1:] + ` 800x30`}, 15 * m, []string{node0}},
+		{"an idle leader hears enough", "JetonLeaderLosesContact", []string{`raft_leader_lastContact{quantile="0.99",` + node0[1:] + ` 550x30`}, 15 * m, nil},
 
 		{"clients want more connections than there are", "JetonClientsEvicted", []string{`jeton_http_evictions_total{instance="node0", job="jeton", of="connection"} 0+60x20`, `jeton_http_evictions_total{instance="node0", job="jeton", of="request"} 0x20`}, 9 * m, []string{node0}},
 		{"clients make room once", "JetonClientsEvicted", []string{`jeton_http_evictions_total{instance="node0", job="jeton", of="connection"} 0x3 9x20`}, 12 * m, nil},
