@@ -50,10 +50,11 @@ func (c *Cluster) replaceLeader() {
 	var since time.Time // when it got the majority
 	for c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.DiskStalled() == 0 &&
 		(c.leaderSilent() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
+		term := c.raft.CurrentTerm()
 		ahead, ok := c.backing()
 		switch {
-		case !ok:
-			since = time.Time{}
+		case !ok || c.raft.CurrentTerm() != term:
+			ok, since = false, time.Time{}
 		case since.IsZero():
 			since = time.Now()
 		}
@@ -129,10 +130,11 @@ func (c *Cluster) backing() (ahead int, majority bool) {
 
 // stand makes this node a candidate, without a pre-vote.
 func (c *Cluster) stand() {
-	if leader := c.leaderID(); leader != "" {
+	leader := c.leaderID()
+	c.giveRaft(&raft.TimeoutNowRequest{RPCHeader: headerOf(c.cfg.Self.ID)})
+	if leader != "" {
 		c.log.Info("a majority of the voters has lost the leader, and this node stands for election", "leader", c.name(leader))
 	} else {
 		c.log.Info("a majority of the voters has no leader, and this node stands for election")
 	}
-	c.giveRaft(&raft.TimeoutNowRequest{RPCHeader: headerOf(c.cfg.Self.ID)})
 }

@@ -64,7 +64,8 @@ func (t *idleTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 	case t.repeats(id, args):
 		if written := t.hold(gap); written {
 			// Raft sends the new entries only after this call. So it gets the follower's previous
-			// answer again, as if the network had duplicated it.
+			// answer again, as if the network had duplicated it. That may delay a step-down by one
+			// heartbeat. Leases do not depend on it: see confirm.
 			*resp = raft.AppendEntriesResponse{RPCHeader: headerOf(string(id)), Term: args.Term, LastLog: args.PrevLogEntry, Success: true}
 			return nil
 		}
@@ -87,6 +88,7 @@ func (t *idleTransport) hold(limit time.Duration) (written bool) {
 	case <-entries:
 		return true
 	case <-t.c.surveyed.wait():
+	case <-t.c.leadership.wait():
 	case <-time.After(limit):
 	case <-t.c.ctx.Done():
 	}

@@ -223,7 +223,7 @@ groups:
             become slow. The rest is the network to the other voters.
 
       - alert: JetonLeaderLosesContact
-        expr: max without (quantile) (avg_over_time(raft_leader_lastContact{quantile="0.99"}[5m])) > 650
+        expr: max without (quantile) (avg_over_time((raft_leader_lastContact{quantile="0.99"} >= 0)[5m:1m])) > 650
         for: 5m
         labels:
           severity: warning
