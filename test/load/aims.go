@@ -25,6 +25,9 @@ func noteAim(what string, got float64, relation string, aim float64, met bool) {
 }
 
 func printAims() {
+	if len(aims) == 0 {
+		return
+	}
 	fmt.Printf("\n%-66s %8s   aim\n", "", "measured")
 	for _, line := range aims {
 		fmt.Println(line)

@@ -47,8 +47,8 @@ func measureDistance(dir string) error {
 	if err := c.newUser(); err != nil {
 		return err
 	}
-	const columns = "%-34s %12v %12v %22v %12v\n"
-	fmt.Printf("\n"+columns, "round trip; median ms of a lone", "create", "revocation", "at a follower: create", "revocation")
+	const columns = "%-34s %12v %12v %18v %22v\n"
+	fmt.Printf("\n"+columns, "round trip; median ms of a lone", "create", "revocation", "create, follower", "revocation, follower")
 	for _, rtt := range []struct{ near, far time.Duration }{
 		{0, 0}, {10 * time.Millisecond, 10 * time.Millisecond}, {50 * time.Millisecond, 50 * time.Millisecond}, {0, 50 * time.Millisecond},
 	} {
