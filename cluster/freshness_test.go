@@ -85,13 +85,10 @@ func TestNonVotersDoNotCount(t *testing.T) {
 		{"a leader that does not vote, with one of two voters", []*member{others[2], others[0]}, false},
 		{"a leader that does not vote, with all voters", []*member{others[2], others[3]}, true},
 	} {
-		// A voter with an open question from the previous round is not asked again.
-		tm.eventually("all questions to be answered", func() bool {
-			open := false
-			leader.confirmer.asking.Range(func(any, any) bool { open = true; return false })
-			return !open
-		})
-		if got := leader.confirmer.majority(withVoters(c.voters...), math.MaxUint64); got != c.want {
+		// A new confirmer has no open questions, which would make voters count as unreachable.
+		cf := &confirmer{c: leader.Cluster}
+		cf.quickest.Store([]string{others[2].self.ID}) // even where it is a non-voter
+		if got := cf.majority(withVoters(c.voters...), math.MaxUint64); got != c.want {
 			t.Errorf("%s: confirmed is %v", c.about, got)
 		}
 	}

@@ -184,7 +184,7 @@ func TestConcurrentJoinsAreLimited(t *testing.T) {
 		wg.Go(func() {
 			token := peer.JoinToken{CA: tm.fingerprint(), Addresses: []string{only.self.TransportAddress}, ID: fmt.Sprint("token", i)}
 			token.Secret = secretOf(token.ID)
-			results <- tm.ask(token, peer.Node{ID: peer.NewID(), Name: fmt.Sprint("n", i)}, 1)
+			results <- tm.ask(token, peer.Node{ID: peer.NewID(), Name: fmt.Sprint("new", i)}, 1)
 		})
 	}
 	if err := <-results; !errors.Is(err, peer.ErrOverloaded) {
