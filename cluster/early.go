@@ -100,7 +100,7 @@ func (t *earlyTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, 
 	return err
 }
 
-// repeats reports whether the message has nothing that the follower did not accept with the last one.
+// repeats reports whether the message only repeats what the follower last accepted.
 func (t *earlyTransport) repeats(id raft.ServerID, m *raft.AppendEntriesRequest) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

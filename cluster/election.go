@@ -52,9 +52,10 @@ func (c *Cluster) replaceLeader() {
 		(c.leaderSilent() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
 		term := c.raft.CurrentTerm()
 		ahead, ok := c.backing()
+		ok = ok && c.raft.CurrentTerm() == term
 		switch {
-		case !ok || c.raft.CurrentTerm() != term:
-			ok, since = false, time.Time{}
+		case !ok:
+			since = time.Time{}
 		case since.IsZero():
 			since = time.Now()
 		}
@@ -130,7 +131,7 @@ func (c *Cluster) backing() (ahead int, majority bool) {
 
 // stand makes this node a candidate, without a pre-vote.
 func (c *Cluster) stand() {
-	leader := c.leaderID()
+	leader := c.leaderID() // a candidate has none
 	c.giveRaft(&raft.TimeoutNowRequest{RPCHeader: headerOf(c.cfg.Self.ID)})
 	if leader != "" {
 		c.log.Info("a majority of the voters has lost the leader, and this node stands for election", "leader", c.name(leader))

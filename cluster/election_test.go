@@ -77,7 +77,7 @@ func TestAVoterDoesNotStandJustAfterAnotherAskedForItsVote(t *testing.T) {
 		if !l.electionBegun() {
 			t.Error("the candidate gets no time to win")
 		}
-		time.Sleep(l.timing.Heartbeat / 2)
+		time.Sleep(l.timing.Heartbeat / 2) // on the fake clock, until the election must have ended
 		if l.electionBegun() {
 			t.Error("a candidate that has lost keeps this voter from standing")
 		}

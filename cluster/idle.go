@@ -44,8 +44,8 @@ func (c *Cluster) sleepAbout(d time.Duration) {
 // in time. By default that is a little more than the time between two surveys.
 func (t Timing) idleGap() time.Duration { return t.Heartbeat * 55 / 100 }
 
-// idleTransport holds back the messages of an idle leader that have no news until its next survey.
-// Raft would send each at a random time of its own.
+// idleTransport delays an idle leader's heartbeats and repeated messages until its next survey.
+// Raft would send each at a different, random time.
 type idleTransport struct {
 	*earlyTransport
 	c          *Cluster

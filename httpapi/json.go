@@ -43,7 +43,7 @@ func (o object) write(w writer) error {
 	return w.WriteByte('}')
 }
 
-// writeValue writes objects, strings and their arrays itself: encoding/json would parse an object again at each
+// writeValue writes objects and strings itself: encoding/json would parse an object again at each
 // level around it, which was a quarter of what a 401 costs.
 func writeValue(w writer, v any) error {
 	switch v := v.(type) {
@@ -51,10 +51,6 @@ func writeValue(w writer, v any) error {
 		return v(w)
 	case object:
 		return v.write(w)
-	case []object:
-		return writeArray(w, v)
-	case []string:
-		return writeArray(w, v)
 	case string:
 		writeString(w, v)
 		return nil
@@ -62,22 +58,6 @@ func writeValue(w writer, v any) error {
 	value, err := encode(v)
 	_, _ = w.Write(value)
 	return err
-}
-
-func writeArray[T any](w writer, values []T) error {
-	if values == nil {
-		return writeValue(w, nil)
-	}
-	_ = w.WriteByte('[')
-	for i, v := range values {
-		if i > 0 {
-			_ = w.WriteByte(',')
-		}
-		if err := writeValue(w, v); err != nil {
-			return err
-		}
-	}
-	return w.WriteByte(']')
 }
 
 func writeString(w writer, s string) {

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"slices"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -47,19 +48,16 @@ func measureDistance(dir string) error {
 	if err := c.newUser(); err != nil {
 		return err
 	}
+	farthest := c.nodes[slices.IndexFunc(c.nodes, func(p *process) bool { return p != leader && p != follower })]
 	const columns = "%-34s %12v %12v %18v %22v\n"
 	fmt.Printf("\n"+columns, "round trip; median ms of a lone", "create", "revocation", "create, follower", "revocation, follower")
 	for _, rtt := range []struct{ near, far time.Duration }{
 		{0, 0}, {10 * time.Millisecond, 10 * time.Millisecond}, {50 * time.Millisecond, 50 * time.Millisecond}, {0, 50 * time.Millisecond},
 	} {
-		last := rtt.far // for one node that gets no requests
-		for p, proxy := range proxies {
+		for _, proxy := range proxies {
 			proxy.rtt.Store(int64(rtt.near))
-			if p != leader && p != follower {
-				proxy.rtt.Store(int64(last))
-				last = rtt.near
-			}
 		}
+		proxies[farthest].rtt.Store(int64(rtt.far))
 		line := []any{fmt.Sprintf("%v, to the farthest node %v", rtt.near, rtt.far)}
 		for _, dial := range []func() (client, error){creates(leader.url), revocations(leader.url), creates(follower.url), revocations(follower.url)} {
 			median, err := loneMedian(dial, rtt.far)
