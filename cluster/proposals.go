@@ -18,9 +18,11 @@ type proposals struct {
 	// connection may be dead although the leader is not.
 	patience time.Duration
 
-	mu      sync.Mutex
-	waiting []*proposal
-	sending bool
+	mu       sync.Mutex
+	waiting  []*proposal
+	sending  bool
+	expected int           // how many proposals the next message lingers for
+	arrived  chan struct{} // closed when as many wait; nil if none are expected
 }
 
 type proposal struct {
@@ -32,6 +34,15 @@ type proposal struct {
 
 // maxShared bounds the entries of a message with more than one, in bytes.
 const maxShared = 1 << 20
+
+// Clients that were answered together often send their next changes at once. Those would just miss
+// the next message, and the clients would take turns in two groups, each with its own syncs. So
+// after a large message the next one lingers, about as long as it takes to serve those clients.
+const (
+	lingerFrom = 8                      // entries of the last message
+	lingerEach = 100 * time.Microsecond // for each of them
+	maxLinger  = 20 * time.Millisecond
+)
 
 // proposalsTo returns this node's proposals to the leader.
 func (c *Cluster) proposalsTo(leader string) *proposals {
@@ -50,6 +61,7 @@ func (p *proposals) add(ctx context.Context, entry []byte) (commitAnswer, error)
 	mine := &proposal{entry: entry, done: make(chan struct{})}
 	p.mu.Lock()
 	p.waiting = append(p.waiting, mine)
+	p.checkArrived()
 	if !p.sending {
 		p.sending = true
 		go p.run()
@@ -72,20 +84,48 @@ func (p *proposals) add(ctx context.Context, entry []byte) (commitAnswer, error)
 func (p *proposals) run() {
 	for next := p.next(); len(next) > 0; next = p.next() {
 		impatient := time.AfterFunc(p.patience, p.run)
-		p.propose(next)
+		waiting := p.propose(next)
 		if !impatient.Stop() {
 			return // another run has taken over
+		}
+		if n := len(next); n >= lingerFrom {
+			p.linger(waiting+n, min(time.Duration(n)*lingerEach, maxLinger))
 		}
 	}
 }
 
-// propose sends the proposals in one message, and gives each its answer.
-func (p *proposals) propose(together []*proposal) {
+// linger returns when that many proposals wait, or after the limit.
+func (p *proposals) linger(expected int, limit time.Duration) {
+	arrived := make(chan struct{})
+	p.mu.Lock()
+	p.expected, p.arrived = expected, arrived
+	p.checkArrived()
+	p.mu.Unlock()
+	select {
+	case <-arrived:
+	case <-time.After(limit):
+	}
+}
+
+// checkArrived ends linger if the expected proposals wait. p.mu is held.
+func (p *proposals) checkArrived() {
+	if p.arrived != nil && len(p.waiting) >= p.expected {
+		close(p.arrived)
+		p.arrived = nil
+	}
+}
+
+// propose sends the proposals in one message, and gives each its answer. It returns how many
+// others were waiting before that.
+func (p *proposals) propose(together []*proposal) (waiting int) {
 	entries := make([][]byte, len(together))
 	for i, one := range together {
 		entries[i] = one.entry
 	}
 	answer, err := p.send(entries)
+	p.mu.Lock()
+	waiting = len(p.waiting)
+	p.mu.Unlock()
 	for i, one := range together {
 		one.answer, one.err = answer, err
 		if definite(err) && len(together) > 1 { // perhaps because of another entry
@@ -93,6 +133,7 @@ func (p *proposals) propose(together []*proposal) {
 		}
 		close(one.done)
 	}
+	return waiting
 }
 
 // next takes the proposals of the next message. If there is none, run ends.

@@ -125,3 +125,43 @@ func TestAMessageWithoutAnAnswerDoesNotHoldUpTheNext(t *testing.T) {
 		}
 	})
 }
+
+// afterMessageOf returns a mailbox whose leader has just answered a message of n entries. One
+// proposal had to wait for that.
+func afterMessageOf(t *testing.T, n int) *mailbox {
+	m := newMailbox()
+	for range 1 + n {
+		m.add(t.Context(), "earlier")
+	}
+	m.answer <- struct{}{}
+	synctest.Wait()
+	m.add(t.Context(), "waiting")
+	m.messages = nil
+	close(m.answer)
+	synctest.Wait()
+	return m
+}
+
+func TestClientsThatWereAnsweredTogetherJoinThoseThatWait(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := afterMessageOf(t, lingerFrom)
+		for range lingerFrom {
+			m.add(t.Context(), "again")
+		}
+		if want := []string{"waiting" + strings.Repeat(" again", lingerFrom)}; !slices.Equal(m.messages, want) {
+			t.Errorf("messages: %q, want %q", m.messages, want)
+		}
+		time.Sleep(maxLinger) // until run has ended
+	})
+}
+
+func TestAMessageLingersOnlyBrieflyForClientsThatDoNotReturn(t *testing.T) {
+	for answered, want := range map[int]time.Duration{lingerFrom - 1: 0, 50: 5 * time.Millisecond, 1000: maxLinger} {
+		synctest.Test(t, func(t *testing.T) {
+			m, began := afterMessageOf(t, answered), time.Now()
+			if _, err := m.proposals.add(t.Context(), []byte("lone")); err != nil || time.Since(began) != want {
+				t.Errorf("after %d entries: %v after %v, want success after %v", answered, err, time.Since(began), want)
+			}
+		})
+	}
+}
