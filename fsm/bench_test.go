@@ -47,6 +47,24 @@ func BenchmarkApplyCreateServiceToken(b *testing.B) {
 	}
 }
 
+// A batch is as many creates as share a record of the log.
+func BenchmarkApplyBatch(b *testing.B) {
+	s := withTokens(b, 100_000)
+	base, entries := s.Current(), make([][]byte, 20)
+	for i := range entries {
+		create := &CreateServiceToken{Token: token(fleet, "new-"+tokenName(i))}
+		entries[i] = encode(b, Proposal{ID: fmt.Sprint("c", i), Seen: s.Index(), Command: create})
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		s.memory = &memory{outcomes: make(map[string]Outcome, len(entries))}
+		s.current.Store(base)
+		if err := s.Apply(s.Index()+1, entries...); err != nil {
+			b.Fatal(err)
+		}
+	}
+}
+
 func BenchmarkServiceToken(b *testing.B) {
 	for _, n := range []int{1, 100_000} {
 		b.Run(fmt.Sprintf("tokens=%d", n), func(b *testing.B) {

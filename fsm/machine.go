@@ -78,7 +78,7 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	next := *m.Current()
-	next.index = index
+	next.index, next.draft = index, new(draft)
 	for _, p := range proposals {
 		if _, again := m.memory.outcomes[p.ID]; again {
 			continue
@@ -89,6 +89,7 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 		}
 		m.memory.put(Outcome{ID: p.ID, Index: index, Code: code})
 	}
+	next.draft = nil
 	m.publish(&next)
 	return nil
 }

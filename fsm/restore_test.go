@@ -54,8 +54,8 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 	}
 	fields := slices.Sorted(maps.Keys(clear))
 	for field := range reflect.TypeFor[State]().Fields() {
-		// The epoch is local to the node, and byOwner is derived from oauthTokens.
-		if field.Name != "epoch" && field.Name != "byOwner" && !slices.Contains(fields, field.Name) {
+		// The epoch and the draft are local to the node, and byOwner is derived from oauthTokens.
+		if field.Name != "epoch" && field.Name != "draft" && field.Name != "byOwner" && !slices.Contains(fields, field.Name) {
 			t.Errorf("this test does not know %s", field.Name)
 		}
 	}

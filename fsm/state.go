@@ -11,6 +11,7 @@ import (
 type State struct {
 	index uint64
 	epoch uint64
+	draft *draft // nil except while Machine.Apply builds this state
 
 	cluster    *Cluster
 	ca         *CA
@@ -220,7 +221,7 @@ func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinToken
 
 func (s *State) putServiceToken(t *ServiceToken) {
 	packed := pack(t)
-	s.tokens = put(s.tokens, packed.key(), packed)
+	s.tokens = putIn(s.draft, s.tokens, packed.key(), packed)
 }
 
 func tokenKey(account, name string) string { return account + "/" + name }

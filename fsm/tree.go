@@ -7,8 +7,8 @@ import (
 )
 
 // tree holds immutable records in the order of their keys, and never changes itself: put
-// and remove return a new tree, which shares all but one path with the old one. nil is
-// the empty tree.
+// and remove return a new tree, which shares all but one path with the old one. Only putIn is an
+// exception. nil is the empty tree.
 //
 // It is a B-tree with all records in its leaves. For each record it needs little more than
 // the key and the T, and a key that is part of the record's own text is not copied.
@@ -17,6 +17,7 @@ type tree[T any] struct {
 	keys     []string   // in a leaf those of its records, elsewhere the first one of each child
 	records  []T        // in a leaf
 	children []*tree[T] // elsewhere
+	draft    *draft     // that made this node, if any
 }
 
 // maxWidth bounds the keys of a node. A change copies one node of each level, so wider
@@ -55,37 +56,57 @@ func get[T any](t *tree[T], key string) (T, bool) {
 	return t.records[i], true
 }
 
-func put[T any](t *tree[T], key string, record T) *tree[T] {
+func put[T any](t *tree[T], key string, record T) *tree[T] { return putIn(nil, t, key, record) }
+
+// draft identifies a series of changes of which only the last result is kept. They copy a node
+// once, and then modify the copy.
+type draft struct{ _ byte } // pointers to empty structs may be equal
+
+// putIn is put as part of a draft, unless that is nil. It may modify the trees that it has returned
+// for the same draft.
+func putIn[T any](d *draft, t *tree[T], key string, record T) *tree[T] {
 	if t == nil {
-		return &tree[T]{size: 1, keys: []string{key}, records: []T{record}}
+		return leaf([]string{key}, []T{record})
 	}
-	if t = t.put(key, record); len(t.keys) > maxWidth {
+	if t = t.put(d, key, record); len(t.keys) > maxWidth {
 		return parent(t.split())
 	}
 	return t
 }
 
 // put returns what replaces this node. The caller splits it if it is too wide.
-func (t *tree[T]) put(key string, record T) *tree[T] {
-	if t.children != nil {
-		i := t.child(key)
-		child := t.children[i].put(key, record)
-		switch {
-		case len(child.keys) > maxWidth:
-			return parent(replace(t.children, i, i+1, child.split()...))
-		case key <= t.keys[i]:
-			return parent(replace(t.children, i, i+1, child))
+func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
+	if d == nil || t.draft != d {
+		t = t.copyFor(d)
+	}
+	if t.children == nil {
+		if i, there := slices.BinarySearch(t.keys, key); there {
+			t.keys[i], t.records[i] = key, record
+		} else {
+			t.keys, t.records, t.size = slices.Insert(t.keys, i, key), slices.Insert(t.records, i, record), t.size+1
 		}
-		// The usual case: the keys stay as they are, and need no copy.
-		size := t.size - t.children[i].size + child.size
-		return &tree[T]{size: size, keys: t.keys, children: replace(t.children, i, i+1, child)}
+		return t
 	}
-	i, there := slices.BinarySearch(t.keys, key)
-	end := i
-	if there {
-		end++
+	i := t.child(key)
+	t.size -= t.children[i].size
+	t.children[i] = t.children[i].put(d, key, record)
+	t.size += t.children[i].size
+	switch {
+	case len(t.children[i].keys) > maxWidth:
+		return parent(replace(t.children, i, i+1, t.children[i].split()...))
+	case key <= t.keys[i]:
+		return parent(t.children)
 	}
-	return leaf(replace(t.keys, i, end, key), replace(t.records, i, end, record))
+	return t
+}
+
+// copyFor returns a copy of the node that put may modify. Only a leaf needs its own keys.
+func (t *tree[T]) copyFor(d *draft) *tree[T] {
+	if t.children != nil {
+		return &tree[T]{draft: d, size: t.size, keys: t.keys, children: slices.Clone(t.children)}
+	}
+	keys, records := make([]string, 0, t.size+1), make([]T, 0, t.size+1)
+	return &tree[T]{draft: d, size: t.size, keys: append(keys, t.keys...), records: append(records, t.records...)}
 }
 
 // treeOf returns the tree of the records. It is much quicker than put if the keys are in

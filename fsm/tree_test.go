@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -46,4 +48,34 @@ func TestATreeIsASortedMapThatNeverChanges(t *testing.T) {
 			t.Fatalf("%d records, %d with %q; want %d and %d", now.Len(), len(got), prefix, len(model), len(want))
 		}
 	})
+}
+
+func TestABatchEqualsItsEntriesOneByOneAndChangesNoEarlierState(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	batched, single := newStory(t), newStory(t)
+	published := map[*State][]PackedToken{}
+	for range 200 { // enough for a tree of three levels
+		var entries [][]byte
+		for range 1 + random.IntN(50) {
+			name := tokenName(random.IntN(3000))
+			c := []Command{
+				&CreateServiceToken{Token: token(fleet, name)},
+				&CreateServiceToken{Token: token(fleet, tokenName(int(single.Index())))},
+				&RotateServiceToken{Account: fleet, Name: name, ID: token(fleet, name).ID, Hash: Sensitive(fmt.Sprint(single.Index()))},
+				&DeleteServiceToken{Account: fleet, Name: name},
+			}[random.IntN(4)]
+			single.do(c)
+			entries = append(entries, encode(t, Proposal{ID: fmt.Sprint(single.Index()), Seen: batched.Index(), Command: c}))
+		}
+		if err := batched.Apply(batched.Index()+1, entries...); err != nil {
+			t.Fatal(err)
+		}
+		published[batched.Current()] = all(single.Current().tokens)
+	}
+	for state, want := range published {
+		if !slices.Equal(all(state.tokens), want) || state.tokens.Len() != len(want) ||
+			slices.ContainsFunc(want, func(p PackedToken) bool { return !state.Holds(p) }) {
+			t.Fatalf("the state at index %d has other tokens than after single entries", state.Index())
+		}
+	}
 }
