@@ -48,6 +48,7 @@ func (s *server) recall(hr *http.Request, start time.Time) *sent {
 func (h *Handler) ServeHTTP(w http.ResponseWriter, hr *http.Request) {
 	again := h.server.recall(hr, time.Now())
 	if again == nil {
+		h.server.security.Throttle(hr.Header.Get("Authorization"))
 		h.router.ServeHTTP(w, hr)
 		return
 	}

@@ -3,6 +3,7 @@ package httpapi
 import (
 	"bufio"
 	"bytes"
+	"encoding/base64"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -123,5 +124,21 @@ func TestAKeptAnswerIsOnlyForTheSameRequest(t *testing.T) {
 	get(h, gateway, "Authorization: "+asFleet)
 	if a := get(h, gateway, "Authorization: "+asFleet, "X-Forwarded-Uri: /?account=elastic/*"); a.StatusCode != http.StatusForbidden {
 		t.Errorf("a requirement that the client has written: %d", a.StatusCode)
+	}
+}
+
+func TestALargeResponseIsNotKept(t *testing.T) {
+	w := newWorld()
+	h := New(Config{Security: w.Service, Admin: w.admin})
+	for size, want := range map[int]bool{maxKept / 2: true, maxKept: false} {
+		body := `{"password":"long enough","roles":[],"metadata":{"note":"` + strings.Repeat("x", size) + `"}}`
+		put := httptest.NewRequest(http.MethodPut, "/_security/user/large", strings.NewReader(body))
+		put.Header = http.Header{"Authorization": {asElastic}, "Content-Type": {"application/json"}}
+		h.ServeHTTP(httptest.NewRecorder(), put)
+		asLarge := "Basic " + base64.StdEncoding.EncodeToString([]byte("large:long enough"))
+		res := get(h, authenticatePath, "Authorization: "+asLarge)
+		if kept := w.Recall(authenticatePath, "", asLarge) != nil; res.StatusCode != http.StatusOK || kept != want {
+			t.Errorf("%d bytes of metadata: %s, kept: %t", size, res.Status, kept)
+		}
 	}
 }

@@ -330,6 +330,7 @@ var withoutIdentity = map[string]string{
 	"Basis":               "compared with another one only",
 	"Remember":            "keeps an answer that the caller got",
 	"Recall":              "returns it for the same credential",
+	"Throttle":            "only pauses, before anybody is authenticated",
 	"Sheds":               "two counts",
 	"Ready":               "/readyz is open, and the answer is only yes or no",
 	"CatchUp":             "the program that runs the node",

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"time"
 
@@ -11,16 +12,17 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/freshness"
+	"jeton/security/token"
 )
 
 // Each wrong credential needs a round, and anybody can send them. In a flood, rounds would follow
 // each other without a pause, and each would release a burst of refusals that delays valid
-// requests. So during a flood, wrong credentials share fewer rounds, and their refusals are spread
-// out. Neither delay grows with the flood.
+// requests. So during a flood, wrong credentials share fewer rounds, and both they and their
+// refusals are spread out. No delay grows with the flood.
 const (
 	floodRate   = 100                  // refusals per second; more are a flood
 	floodGather = 5 * time.Millisecond // how long a round waits for more requests
-	floodSpread = 5 * time.Millisecond // the longest delay of a refusal after its round
+	floodSpread = 5 * time.Millisecond // the longest delay of a guess, and again of its refusal
 )
 
 // flood counts refused credentials.
@@ -49,6 +51,39 @@ func (f *flood) active() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return time.Now().Before(f.until)
+}
+
+// Throttle pauses during a flood if the Authorization header has a token that this node does not
+// know. A server calls it before any other work for a request, so that valid requests
+// overtake a burst of guesses. It decides nothing: the token may be new.
+func (s *Service) Throttle(authorization string) {
+	if s.replica.flood.active() && s.unknownToken(authorization) {
+		time.Sleep(rand.N(floodSpread))
+	}
+}
+
+// unknownToken is false for passwords, which have their own queues.
+func (s *Service) unknownToken(authorization string) bool {
+	_, value, _ := strings.Cut(authorization, " ")
+	value = strings.TrimSpace(value)
+	b, ok := token.ParseBearer(value)
+	if !ok {
+		return s.unknownAccessToken(token.SecretFrom(value))
+	}
+	if _, inFile := s.directory.fileToken(b.Account(), b.Name); inFile {
+		return false // its hash is too slow to compare here
+	}
+	t, ok := s.state.Current().ServiceToken(b.Account(), b.Name)
+	return !ok || secretThat(t, s.now(), func(hash fsm.Sensitive) bool { return matchesFast(hash, b.Secret) }) == nil
+}
+
+func (s *Service) unknownAccessToken(secret token.Secret) bool {
+	presented, ok := token.ParseOAuth(secret)
+	if !ok {
+		return false
+	}
+	t, ok := s.state.Current().OAuthToken(presented.ID)
+	return !ok || !sameHash(t.Access, secret)
 }
 
 // authenticate is decide for a credential that a client presents.

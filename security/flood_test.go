@@ -117,3 +117,38 @@ func TestATokenFromAnotherNodeIsAcceptedInAFlood(t *testing.T) {
 	}
 	here.expectRead(bearer(fleet, "new", "a secret of nobody"), "round")
 }
+
+func TestOnlyUnknownTokensAreThrottledAndOnlyInAFlood(t *testing.T) {
+	w := newWorld(t)
+	n := w.node(fileLine(w, "on-file", "the secret of the file"))
+	n.bootstrap()
+	n.role("tokens", "manage_token")
+	access := n.grant(n.user(asker, "tokens"), clientCredentials())
+	previous := kibana(n)
+	rotated(n, time.Hour)
+	for _, c := range []struct {
+		name, authorization string
+		unknown             bool
+	}{
+		{"no credentials", "", false},
+		{"password", basic(asker, "any"), false},
+		{"service token", presented(n.create("known")), false},
+		{"previous secret", previous, false},
+		{"file token", bearer(fleet, "on-file", "the secret of the file"), false},
+		{"access token", accessOf(access), false},
+		{"wrong name", bearer(fleet, "unknown", "a secret of nobody"), true},
+		{"wrong secret", bearer(fleet, "known", "a secret of nobody"), true},
+		{"wrong access token", "Bearer " + withAnotherSecret(t, access.AccessToken), true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			for _, flood := range []time.Duration{0, time.Hour} {
+				began := time.Now()
+				n.replica.flood.until = began.Add(flood)
+				n.Throttle(c.authorization)
+				if took := time.Since(began); (took > 0) != (c.unknown && flood > 0) || took > floodSpread {
+					t.Errorf("%s, flood: %t; it took %v", c.name, flood > 0, took)
+				}
+			}
+		})
+	}
+}
