@@ -32,14 +32,21 @@ type row struct {
 	others    int64           // requests of beside
 }
 
-func (r *row) rate() float64 { return slices.Sorted(slices.Values(r.rates))[len(r.rates)/2] }
+func (r *row) rate() float64 { return median(r.rates) }
+
+func median(values []float64) float64 { return slices.Sorted(slices.Values(values))[len(values)/2] }
 
 // cpu is the servers' processor time for one operation, in microseconds.
 func (r *row) cpu() float64 { return float64(r.processor.Microseconds()) / float64(len(r.took)) }
 
-// ratio divides the subject's rate by the other's.
+// ratio divides the subject's rate by the other's, turn by turn, and returns the median. The speed
+// of a shared machine drifts, so only neighbouring turns are comparable.
 func (s *subject) ratio(other *subject, clients int) float64 {
-	return s.rows[clients].rate() / other.rows[clients].rate()
+	ratios := slices.Clone(s.rows[clients].rates)
+	for i, rate := range other.rows[clients].rates {
+		ratios[i] /= rate
+	}
+	return median(ratios)
 }
 
 // percentile sorts the times, and returns the one at that percentage, in milliseconds.
