@@ -22,7 +22,7 @@ type proposals struct {
 	waiting  []*proposal
 	sending  bool
 	expected int           // how many proposals the next message lingers for
-	arrived  chan struct{} // closed when as many wait; nil if none are expected
+	arrived  chan struct{} // closed, and then nil, once they are waiting
 }
 
 type proposal struct {
@@ -39,9 +39,10 @@ const maxShared = 1 << 20
 // the next message, and the clients would take turns in two groups, each with its own syncs. So
 // after a large message the next one lingers, about as long as it takes to serve those clients.
 const (
-	lingerFrom = 8                      // entries of the last message
-	lingerEach = 100 * time.Microsecond // for each of them
-	maxLinger  = 20 * time.Millisecond
+	lingerFrom  = 8                      // entries of the last message
+	lingerEach  = 100 * time.Microsecond // for each of them
+	lingerBelow = 500                    // waiting entries; more are enough for a message
+	maxLinger   = 20 * time.Millisecond
 )
 
 // proposalsTo returns this node's proposals to the leader.
@@ -88,13 +89,13 @@ func (p *proposals) run() {
 		if !impatient.Stop() {
 			return // another run has taken over
 		}
-		if n := len(next); n >= lingerFrom {
+		if n := len(next); n >= lingerFrom && waiting < lingerBelow && next[0].err == nil {
 			p.linger(waiting+n, min(time.Duration(n)*lingerEach, maxLinger))
 		}
 	}
 }
 
-// linger returns when that many proposals wait, or after the limit.
+// linger returns once the expected number of proposals is waiting, or after the limit.
 func (p *proposals) linger(expected int, limit time.Duration) {
 	arrived := make(chan struct{})
 	p.mu.Lock()

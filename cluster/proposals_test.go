@@ -126,16 +126,18 @@ func TestAMessageWithoutAnAnswerDoesNotHoldUpTheNext(t *testing.T) {
 	})
 }
 
-// afterMessageOf returns a mailbox whose leader has just answered a message of n entries. One
-// proposal had to wait for that.
-func afterMessageOf(t *testing.T, n int) *mailbox {
+// afterMessageOf returns a mailbox whose leader has just answered a message of n entries. Other
+// proposals were waiting for that.
+func afterMessageOf(t *testing.T, n, waiting int) *mailbox {
 	m := newMailbox()
 	for range 1 + n {
 		m.add(t.Context(), "earlier")
 	}
 	m.answer <- struct{}{}
 	synctest.Wait()
-	m.add(t.Context(), "waiting")
+	for range waiting {
+		m.add(t.Context(), "waiting")
+	}
 	m.messages = nil
 	close(m.answer)
 	synctest.Wait()
@@ -144,7 +146,7 @@ func afterMessageOf(t *testing.T, n int) *mailbox {
 
 func TestClientsThatWereAnsweredTogetherJoinThoseThatWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		m := afterMessageOf(t, lingerFrom)
+		m := afterMessageOf(t, lingerFrom, 1)
 		for range lingerFrom {
 			m.add(t.Context(), "again")
 		}
@@ -158,10 +160,19 @@ func TestClientsThatWereAnsweredTogetherJoinThoseThatWait(t *testing.T) {
 func TestAMessageLingersOnlyBrieflyForClientsThatDoNotReturn(t *testing.T) {
 	for answered, want := range map[int]time.Duration{lingerFrom - 1: 0, 50: 5 * time.Millisecond, 1000: maxLinger} {
 		synctest.Test(t, func(t *testing.T) {
-			m, began := afterMessageOf(t, answered), time.Now()
+			m, began := afterMessageOf(t, answered, 1), time.Now()
 			if _, err := m.proposals.add(t.Context(), []byte("lone")); err != nil || time.Since(began) != want {
 				t.Errorf("after %d entries: %v after %v, want success after %v", answered, err, time.Since(began), want)
 			}
 		})
 	}
+}
+
+func TestALargeMessageDoesNotLinger(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if m := afterMessageOf(t, lingerFrom, lingerBelow); len(m.messages) != 1 {
+			t.Errorf("%d messages were sent at once, want 1", len(m.messages))
+		}
+		time.Sleep(maxLinger) // until run has ended
+	})
 }

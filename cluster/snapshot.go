@@ -10,19 +10,19 @@ import (
 const snapshotPerEntry = 2 << 10
 
 // backlog returns how many entries a start would have to replay, and at how many a snapshot is
-// due. Raft cannot tell, because it counts a batch as one. The further entries of a batch count an
-// eighth, because they are quicker to replay.
+// due. Raft cannot tell, because it counts a batch as one. The further entries of a batch count
+// half, because they are quicker to replay.
 func (c *Cluster) backlog() (entries, due uint64) {
 	entries, due = c.index(), c.timing.SnapshotThreshold
 	if held, err := c.store.Snapshots.List(); err == nil && len(held) > 0 {
 		entries -= min(entries, held[0].Index)
 		due = max(due, uint64(held[0].Size)/snapshotPerEntry)
 	}
-	return entries + c.fsm.Batched()/8, due
+	return entries + c.fsm.Batched()/2, due
 }
 
 // takeSnapshots writes a snapshot whenever one is due. It looks at random times, so that the
-// nodes rarely write theirs together.
+// nodes seldom write theirs together.
 func (c *Cluster) takeSnapshots() {
 	for c.ctx.Err() == nil {
 		sleep(c.ctx, c.timing.SnapshotInterval+rand.N(c.timing.SnapshotInterval))
@@ -38,7 +38,7 @@ func (c *Cluster) takeSnapshots() {
 // Snapshot writes a snapshot before an orderly stop, so that the next start need not
 // replay the log. It does nothing if there is little to replay, or the disk is stalled.
 func (c *Cluster) Snapshot(ctx context.Context) {
-	if entries, due := c.backlog(); entries < due/32 || c.disk.stalled() > 0 {
+	if entries, due := c.backlog(); entries < due/8 || c.disk.stalled() > 0 {
 		return
 	}
 	if err := c.snapshot(ctx); err != nil {

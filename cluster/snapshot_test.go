@@ -139,7 +139,7 @@ func TestEntriesThatShareARecordCountTowardASnapshot(t *testing.T) {
 	tm := newTeam(t, 1, smallSnapshots)
 	m := tm.leader()
 	var entries [][]byte
-	for i := range 256 {
+	for i := range 64 {
 		entries = append(entries, command{ID: fmt.Sprint(i)}.entry())
 	}
 	if index, err := m.apply(t.Context(), entries); err != nil || index >= tm.timing.SnapshotThreshold {

@@ -219,6 +219,8 @@ func (s *State) RemovedMembers() iter.Seq[*string] { return walk(s.removed, "") 
 // JoinToken returns the join token of that id.
 func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinTokens, id) }
 
+// putServiceToken may modify the tree in place during Machine.Apply. So a command must not call it
+// while it walks the tokens, and cannot undo it with an earlier copy of the state.
 func (s *State) putServiceToken(t *ServiceToken) {
 	packed := pack(t)
 	s.tokens = putIn(s.draft, s.tokens, packed.key(), packed)

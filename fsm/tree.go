@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// tree holds immutable records in the order of their keys, and never changes itself: put
-// and remove return a new tree, which shares all but one path with the old one. Only putIn is an
-// exception. nil is the empty tree.
+// tree holds immutable records in the order of their keys. put and remove return a new tree, which
+// shares all but one path with the old one. A tree changes only while it belongs to a draft; see
+// putIn. nil is the empty tree.
 //
 // It is a B-tree with all records in its leaves. For each record it needs little more than
 // the key and the T, and a key that is part of the record's own text is not copied.
@@ -17,7 +17,7 @@ type tree[T any] struct {
 	keys     []string   // in a leaf those of its records, elsewhere the first one of each child
 	records  []T        // in a leaf
 	children []*tree[T] // elsewhere
-	draft    *draft     // that made this node, if any
+	draft    *draft     // the draft that may modify this node; nil: none
 }
 
 // maxWidth bounds the keys of a node. A change copies one node of each level, so wider
@@ -74,7 +74,8 @@ func putIn[T any](d *draft, t *tree[T], key string, record T) *tree[T] {
 	return t
 }
 
-// put returns what replaces this node. The caller splits it if it is too wide.
+// put returns what replaces this node: the node itself, modified, if it belongs to the draft.
+// The caller splits the result if it is too wide.
 func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 	if d == nil || t.draft != d {
 		t = t.copyFor(d)

@@ -10,6 +10,10 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
+
+	"jeton/security/token"
 )
 
 // get asks without a network. Each header is "Name: value".
@@ -141,4 +145,19 @@ func TestALargeResponseIsNotKept(t *testing.T) {
 			t.Errorf("%d bytes of metadata: %s, kept: %t", size, res.Status, kept)
 		}
 	}
+}
+
+func TestAGuessInAFloodPausesBeforeItIsRouted(t *testing.T) {
+	w := newWorld()
+	h := New(Config{Security: w.Service, Admin: w.admin})
+	guess := "Authorization: Bearer " + token.Bearer{Namespace: "elastic", Service: "kibana", Name: "guess", Secret: token.NewSecret()}.Encode()
+	synctest.Test(t, func(t *testing.T) {
+		for range 200 {
+			get(h, authenticatePath, guess)
+		}
+		began := time.Now()
+		if get(h, "/no/such/path", guess); time.Since(began) == 0 {
+			t.Error("there was no pause")
+		}
+	})
 }

@@ -320,3 +320,8 @@ func serviceToken(principal, name string) []audit.Field {
 	namespace, service, _ := strings.Cut(principal, "/")
 	return []audit.Field{is("namespace", namespace), is("service", service), is("name", name)}
 }
+
+// recordsSuccess reports whether requests with valid credentials are audited.
+func (t *auditTrail) recordsSuccess() bool {
+	return t.wants(audit.AuthenticationSuccess) || t.wants(audit.AccessGranted)
+}

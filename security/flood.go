@@ -56,8 +56,11 @@ func (f *flood) active() bool {
 // Throttle pauses during a flood if the Authorization header has a token that this node does not
 // know. A server calls it before any other work for a request, so that valid requests
 // overtake a burst of guesses. It decides nothing: the token may be new.
+//
+// The pause reveals whether a token is valid, even if the request is never authenticated. So there
+// is none if the audit log must record each use of a valid token.
 func (s *Service) Throttle(authorization string) {
-	if s.replica.flood.active() && s.unknownToken(authorization) {
+	if s.replica.flood.active() && !s.audit.recordsSuccess() && s.unknownToken(authorization) {
 		time.Sleep(rand.N(floodSpread))
 	}
 }

@@ -126,6 +126,7 @@ func TestOnlyUnknownTokensAreThrottledAndOnlyInAFlood(t *testing.T) {
 	access := n.grant(n.user(asker, "tokens"), clientCredentials())
 	previous := kibana(n)
 	rotated(n, time.Hour)
+	n.audit.auditor = nil
 	for _, c := range []struct {
 		name, authorization string
 		unknown             bool
@@ -151,4 +152,16 @@ func TestOnlyUnknownTokensAreThrottledAndOnlyInAFlood(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestANodeThatAuditsEveryRequestRevealsNothingByAPause(t *testing.T) {
+	n := tokenNode(t)
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		n.replica.flood.until = began.Add(time.Hour)
+		n.Throttle(bearer(fleet, "unknown", "a secret of nobody"))
+		if took := time.Since(began); took != 0 {
+			t.Errorf("it took %v", took)
+		}
+	})
 }

@@ -9,7 +9,6 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/freshness"
-	"jeton/security/audit"
 	"jeton/security/rolefile"
 	"jeton/security/tokenfile"
 	"jeton/security/userfile"
@@ -134,7 +133,7 @@ func (s *Service) Remember(basis Basis, who Identity, answer any, request ...str
 func (s *Service) Recall(request ...string) any {
 	all := s.repeated.latest.Load()
 	sum, ok := s.repeated.digest(request)
-	if !ok || all == nil || s.audit.wants(audit.AuthenticationSuccess) || s.audit.wants(audit.AccessGranted) {
+	if !ok || all == nil || s.audit.recordsSuccess() {
 		return nil
 	}
 	kept, now := all.placesOf(sum).find(sum), s.now()
