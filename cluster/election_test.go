@@ -6,6 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/hashicorp/raft"
+
 	"jeton/cluster/peer"
 )
 
@@ -82,4 +84,29 @@ func TestAVoterDoesNotStandJustAfterAnotherAskedForItsVote(t *testing.T) {
 			t.Error("a candidate that has lost keeps this voter from standing")
 		}
 	})
+}
+
+func TestAVoterThatWasRestartedGetsTheNextRequestForItsVote(t *testing.T) {
+	t.Parallel()
+	tm := newTeam(t, 3)
+	followers := tm.others(tm.leader())
+	candidate, voter := followers[0], followers[1]
+	transport, header := candidate.wire.transport(), headerOf(candidate.cfg.Self.ID)
+	id, to := raft.ServerID(voter.cfg.Self.ID), raft.ServerAddress(voter.cfg.Self.ID)
+	for name, ask := range map[string]func() error{ // for term 0, so they change nothing
+		"vote": func() error {
+			return transport.RequestVote(id, to, &raft.RequestVoteRequest{RPCHeader: header}, new(raft.RequestVoteResponse))
+		},
+		"pre-vote": func() error {
+			return transport.RequestPreVote(id, to, &raft.RequestPreVoteRequest{RPCHeader: header}, new(raft.RequestPreVoteResponse))
+		},
+	} {
+		tm.eventually("a connection in the pool", func() bool { return ask() == nil })
+		voter.stop()
+		voter.restart()
+		voter.catchUp()
+		if err := ask(); err != nil {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
 }

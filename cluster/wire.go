@@ -51,7 +51,7 @@ func newTLSWire(c *Cluster, logger *raftstore.Logger) *tlsWire {
 	}
 	return &tlsWire{c.port, s, raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:  s,
-		MaxPool: 4,
+		MaxPool: maxPool,
 		// No pipelining: with it a leader that meets a follower of a later term
 		// can block for ever, and Shutdown with it
 		// (docs/decisions/0007-no-pipelining.md).
@@ -72,6 +72,33 @@ type queued struct{ *raft.NetworkTransport }
 
 // SetHeartbeatHandler implements raft.Transport: heartbeats take the same way as all other messages.
 func (queued) SetHeartbeatHandler(func(raft.RPC)) {}
+
+// RequestVote implements raft.Transport.
+func (t queued) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
+	return retryStale(func() error { return t.NetworkTransport.RequestVote(id, to, args, resp) })
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t queued) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
+	return retryStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, args, resp) })
+}
+
+const (
+	maxPool     = 4           // unused connections to each member
+	staleWithin = time.Second // a call that fails later has waited for an unreachable member
+)
+
+// retryStale repeats an idempotent call that fails at once. Raft's pool keeps the connections to a
+// member that has restarted, and drops each only when a call fails on it. A candidate asks each
+// voter once, so each such connection would cost an election timeout.
+func retryStale(call func() error) error {
+	began := time.Now()
+	for stale := 0; ; stale++ {
+		if err := call(); err == nil || stale == maxPool || time.Since(began) > staleWithin {
+			return err
+		}
+	}
+}
 
 func (w *tlsWire) serve(r *raft.Raft, members, newNodes, proven map[string]peer.Handler) {
 	w.stream.raft.Store(r)
