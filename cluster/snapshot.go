@@ -22,7 +22,7 @@ func (c *Cluster) backlog() (entries, due uint64) {
 }
 
 // takeSnapshots writes a snapshot whenever one is due. It looks at random times, so that the
-// nodes seldom write theirs together.
+// nodes rarely write theirs together.
 func (c *Cluster) takeSnapshots() {
 	for c.ctx.Err() == nil {
 		sleep(c.ctx, c.timing.SnapshotInterval+rand.N(c.timing.SnapshotInterval))
@@ -38,6 +38,7 @@ func (c *Cluster) takeSnapshots() {
 // Snapshot writes a snapshot before an orderly stop, so that the next start need not
 // replay the log. It does nothing if there is little to replay, or the disk is stalled.
 func (c *Cluster) Snapshot(ctx context.Context) {
+	c.fsm.Hurry()
 	if entries, due := c.backlog(); entries < due/8 || c.disk.stalled() > 0 {
 		return
 	}

@@ -34,6 +34,7 @@ type FSM struct {
 	failed  atomic.Pointer[error]
 	// batched counts every entry after the first of a batch. saved is its value at the last snapshot.
 	batched, saved atomic.Uint64
+	hurried        atomic.Bool // see Hurry
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
@@ -79,7 +80,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 		return nil, *err
 	}
 	batched := f.batched.Load()
-	return snapshot{f.machine.Snapshot(), func() { f.saved.Store(batched) }}, nil
+	return snapshot{paced{f.machine.Snapshot(), &f.hurried}, func() { f.saved.Store(batched) }}, nil
 }
 
 // Restore implements raft.FSM. A snapshot that cannot be read stops the node, like an

@@ -1,0 +1,37 @@
+package raftstore
+
+import (
+	"io"
+	"sync/atomic"
+	"time"
+)
+
+// snapshotRate bounds how fast a snapshot is written, in bytes per second. At full speed it takes
+// a core and much of the disk, and doubles the time of the slowest changes.
+const snapshotRate = 64 << 20
+
+// Hurry lifts the limit on the speed of snapshots, including the one that is being written. It is
+// for a node that stops.
+func (f *FSM) Hurry() { f.hurried.Store(true) }
+
+// paced is a state that is written below snapshotRate until it is hurried.
+type paced struct {
+	state   io.WriterTo
+	hurried *atomic.Bool
+}
+
+// WriteTo implements io.WriterTo.
+func (p paced) WriteTo(w io.Writer) (int64, error) { return p.state.WriteTo(pacedWriter{w, p.hurried}) }
+
+type pacedWriter struct {
+	io.Writer
+	hurried *atomic.Bool
+}
+
+// Write implements io.Writer.
+func (w pacedWriter) Write(p []byte) (int, error) {
+	if !w.hurried.Load() {
+		time.Sleep(time.Duration(len(p)) * time.Second / snapshotRate)
+	}
+	return w.Writer.Write(p)
+}

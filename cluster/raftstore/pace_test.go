@@ -1,0 +1,33 @@
+package raftstore
+
+import (
+	"bytes"
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/hashicorp/raft"
+)
+
+// largeMachine has a snapshot that may be written in a sixteenth of a second.
+type largeMachine struct{ Machine }
+
+func (largeMachine) Snapshot() io.WriterTo { return bytes.NewReader(make([]byte, snapshotRate/16)) }
+
+func TestASnapshotIsPacedUntilTheNodeStops(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := NewFSM(largeMachine{}, nil)
+		for _, want := range []time.Duration{time.Second / 16, 0} {
+			began := time.Now()
+			s, err := f.Snapshot()
+			if err == nil {
+				err = s.Persist(new(raft.DiscardSnapshotSink))
+			}
+			if took := time.Since(began); err != nil || took != want {
+				t.Errorf("%v after %v, want success after %v", err, took, want)
+			}
+			f.Hurry()
+		}
+	})
+}
