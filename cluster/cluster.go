@@ -235,6 +235,7 @@ func (c *Cluster) Close() error {
 }
 
 func (c *Cluster) close() error {
+	c.fsm.Hurry() // Raft waits for its snapshot
 	err := c.raft.Shutdown().Error()
 	c.wire.close()
 	c.background.Wait()

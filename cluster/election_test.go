@@ -110,3 +110,19 @@ func TestAVoterThatWasRestartedGetsTheNextRequestForItsVote(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyQuickFailuresAreRepeatedUntilThePoolIsEmpty(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for takes, want := range map[time.Duration]int{time.Millisecond: maxPool + 1, 2 * staleWithin: 1} {
+			calls := 0
+			err := retryStale(func() error {
+				calls++
+				time.Sleep(takes)
+				return peer.ErrLost
+			})
+			if err == nil || calls != want {
+				t.Errorf("failures after %v: %d calls, %v; want %d", takes, calls, err, want)
+			}
+		}
+	})
+}

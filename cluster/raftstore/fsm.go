@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"sync/atomic"
@@ -34,7 +35,8 @@ type FSM struct {
 	failed  atomic.Pointer[error]
 	// batched counts every entry after the first of a batch. saved is its value at the last snapshot.
 	batched, saved atomic.Uint64
-	hurried        atomic.Bool // see Hurry
+	hurried        atomic.Bool   // see Hurry
+	restores       atomic.Uint64 // calls of Restore
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
@@ -79,14 +81,23 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failed.Load(); err != nil {
 		return nil, *err
 	}
-	batched := f.batched.Load()
-	return snapshot{paced{f.machine.Snapshot(), &f.hurried}, func() { f.saved.Store(batched) }}, nil
+	batched, restores := f.batched.Load(), f.restores.Load()
+	return snapshot{paced{f.machine.Snapshot(), &f.hurried}, func() error {
+		// hashicorp/raft v1.7.3 takes the snapshot that ends last for the latest. It would then
+		// vote as if it lacked the entries of the one that it has received meanwhile.
+		if f.restores.Load() != restores {
+			return errors.New("the leader has sent a newer snapshot meanwhile; no action is needed")
+		}
+		f.saved.Store(batched)
+		return nil
+	}}, nil
 }
 
 // Restore implements raft.FSM. A snapshot that cannot be read stops the node, like an
 // entry that cannot be applied.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	f.restores.Add(1)
 	f.saved.Store(f.batched.Load())
 	err := f.machine.Restore(r)
 	if err != nil {
@@ -98,7 +109,7 @@ func (f *FSM) Restore(r io.ReadCloser) error {
 
 type snapshot struct {
 	io.WriterTo
-	persisted func()
+	persisted func() error
 }
 
 // Persist implements raft.FSMSnapshot.
@@ -110,8 +121,7 @@ func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	if err := sink.Close(); err != nil {
 		return err
 	}
-	s.persisted()
-	return nil
+	return s.persisted()
 }
 
 // Release implements raft.FSMSnapshot.

@@ -127,3 +127,19 @@ func (s *sink) Write(p []byte) (int, error) {
 	}
 	return s.Buffer.Write(p)
 }
+
+func TestASnapshotFailsIfTheLeaderSendsANewerOneMeanwhile(t *testing.T) {
+	f := NewFSM(&words{}, func(err error) { t.Error(err) })
+	own, err := f.Snapshot()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var newer strings.Builder
+	_, _ = (&words{Entries: []string{"newer"}}).Snapshot().WriteTo(&newer)
+	if err := f.Restore(io.NopCloser(strings.NewReader(newer.String()))); err != nil {
+		t.Fatal(err)
+	}
+	if own.Persist(new(raft.DiscardSnapshotSink)) == nil {
+		t.Error("Raft would take the older snapshot for its latest")
+	}
+}

@@ -7,7 +7,8 @@ import (
 )
 
 // snapshotRate bounds how fast a snapshot is written, in bytes per second. At full speed it takes
-// a core and much of the disk, and doubles the time of the slowest changes.
+// a core and much of the disk, and doubles the time of the slowest changes. The pauses come on top
+// of the work, so a slow disk also gets time for the log.
 const snapshotRate = 64 << 20
 
 // Hurry lifts the limit on the speed of snapshots, including the one that is being written. It is

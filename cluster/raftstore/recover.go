@@ -156,7 +156,7 @@ func (f *recoveringFSM) Snapshot() (raft.FSMSnapshot, error) {
 	if f.err != nil {
 		return nil, f.err
 	}
-	return snapshot{f.machine.Snapshot(), func() {}}, nil
+	return snapshot{f.machine.Snapshot(), func() error { return nil }}, nil
 }
 
 // Copy copies a directory's log and snapshots, durably. It leaves out the address
