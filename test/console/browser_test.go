@@ -69,12 +69,25 @@ func (b *tab) press(keys string) {
 	b.do(chromedp.KeyEvent(keys))
 }
 
+// focused returns the text or the name of the element that has the focus.
+func (b *tab) focused() string {
+	text, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.activeElement.innerText || document.activeElement.name"))
+	return text
+}
+
+// awaitFocus waits until the field has the focus. A browser applies autofocus
+// when it renders the page, which may be after the page has loaded.
+func (b *tab) awaitFocus(field string) {
+	b.t.Helper()
+	testkit.Eventually(b.t, nodetest.Patience, fmt.Sprintf("%q to have the focus", field), func() bool { return b.focused() == field })
+}
+
 // tabTo presses Tab until the link, the button or the field with that text or name has the focus.
 func (b *tab) tabTo(text string) {
 	b.t.Helper()
 	for range 60 {
 		b.press("\t")
-		if now, _ := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.activeElement.innerText || document.activeElement.name")); now == text {
+		if b.focused() == text {
 			return
 		}
 	}
@@ -85,7 +98,7 @@ func (b *tab) tabTo(text string) {
 func (b *tab) text() string {
 	ctx, cancel := context.WithTimeout(b.ctx, nodetest.Patience)
 	defer cancel()
-	text, _ := chromedp.Run(ctx, chromedp.Evaluate[string]("document.body.innerText"))
+	text, _ := chromedp.Run(ctx, chromedp.Evaluate[string](`document.readyState == "complete" ? document.body.innerText : ""`))
 	return text
 }
 

@@ -73,7 +73,8 @@ func TestTheKeyboardIsEnoughAndNoScriptIsNeeded(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.open(n.URL() + "/_console/")
-	b.press("elastic\t" + nodetest.Password + "\r") // the first field has the focus
+	b.awaitFocus("username")
+	b.press("elastic\t" + nodetest.Password + "\r")
 	b.sees("Sign out")
 	b.tabTo("Accounts")
 	b.press("\r")
