@@ -113,9 +113,9 @@ func TestAVoterThatWasRestartedGetsTheNextRequestForItsVote(t *testing.T) {
 
 func TestOnlyQuickFailuresAreRepeatedUntilThePoolIsEmpty(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for takes, want := range map[time.Duration]int{time.Millisecond: maxPool + 1, 2 * staleWithin: 1} {
+		for takes, want := range map[time.Duration]int{time.Millisecond: maxPool + 1, 2 * time.Second: 1} {
 			calls := 0
-			err := retryStale(func() error {
+			err := queued{election: time.Second}.retryStale(func() error {
 				calls++
 				time.Sleep(takes)
 				return peer.ErrLost

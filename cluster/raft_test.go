@@ -89,7 +89,7 @@ func TestHeartbeatsTakeTheQueue(t *testing.T) {
 		t.Cleanup(func() { _ = transport.Close() })
 		return transport
 	}
-	here, there := open(), queued{open()}
+	here, there := open(), queued{NetworkTransport: open()}
 	there.SetHeartbeatHandler(func(raft.RPC) { t.Error("a heartbeat bypassed the queue") })
 	leader := []byte(here.LocalAddr())
 	heartbeat := &raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: leader, Addr: leader}, Term: 7}

@@ -61,40 +61,40 @@ func newTLSWire(c *Cluster, logger *raftstore.Logger) *tlsWire {
 	})}
 }
 
-func (w *tlsWire) transport() raftstore.Transport { return queued{w.net} }
+func (w *tlsWire) transport() raftstore.Transport { return queued{w.net, w.stream.election} }
 
 // queued is a transport without the fast path for heartbeats. With it, another goroutine
 // raises the term of a leader that was replaced while its main loop waits for work. The
 // loop then writes its next entry under the new leader's term: two entries with the same
 // index and term, and machines that differ
 // (docs/decisions/0015-no-heartbeat-fast-path.md).
-type queued struct{ *raft.NetworkTransport }
+type queued struct {
+	*raft.NetworkTransport
+	election time.Duration // how long an election takes
+}
 
 // SetHeartbeatHandler implements raft.Transport: heartbeats take the same way as all other messages.
 func (queued) SetHeartbeatHandler(func(raft.RPC)) {}
 
 // RequestVote implements raft.Transport.
 func (t queued) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	return retryStale(func() error { return t.NetworkTransport.RequestVote(id, to, args, resp) })
+	return t.retryStale(func() error { return t.NetworkTransport.RequestVote(id, to, args, resp) })
 }
 
 // RequestPreVote implements raft.WithPreVote.
 func (t queued) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
-	return retryStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, args, resp) })
+	return t.retryStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, args, resp) })
 }
 
-const (
-	maxPool     = 4           // unused connections to each member
-	staleWithin = time.Second // a call that fails later has waited for an unreachable member
-)
+const maxPool = 4 // unused connections to each member
 
-// retryStale repeats an idempotent call that fails at once. Raft's pool keeps the connections to a
-// member that has restarted, and drops each only when a call fails on it. A candidate asks each
-// voter once, so each such connection would cost an election timeout.
-func retryStale(call func() error) error {
+// retryStale repeats a failed request for a vote while the election lasts. Raft's pool keeps the
+// connections to a member that has restarted, and drops each only when a call fails on it. A
+// candidate asks each voter once, so each such connection would cost an election timeout.
+func (t queued) retryStale(call func() error) error {
 	began := time.Now()
 	for stale := 0; ; stale++ {
-		if err := call(); err == nil || stale == maxPool || time.Since(began) > staleWithin {
+		if err := call(); err == nil || stale == maxPool || time.Since(began) > t.election {
 			return err
 		}
 	}
