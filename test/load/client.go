@@ -72,7 +72,7 @@ func etcdClient(url string) (client, error) {
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	value := bytes.Repeat([]byte("v"), 200)
 	return client{close: transport.CloseIdleConnections, do: func() error {
-		key := fmt.Sprintf("token-%020d", numbers.Add(1))
+		key := randomName()
 		// etcdserverpb.PutRequest: field 1 is the key, field 2 the value.
 		message := append([]byte{1<<3 | 2, byte(len(key))}, key...)
 		message = binary.AppendUvarint(append(message, 2<<3|2), uint64(len(value)))

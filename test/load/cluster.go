@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -24,7 +25,7 @@ const password = "correct-horse-battery"
 type cluster struct {
 	nodes      []*process
 	client     *http.Client
-	mostMemory int // that report has seen at a node, in MiB
+	peakMemory int // that watch has seen at a node, in MiB
 }
 
 type process struct {
@@ -75,16 +76,22 @@ func port(address string) string {
 	return port
 }
 
-// start starts the nodes that do not run at the same time, and returns how long all took to be ready.
-func (c *cluster) start() (time.Duration, error) {
-	began := time.Now()
+// start starts the nodes that do not run, and waits until all are ready.
+func (c *cluster) start() error {
+	if err := c.launch(); err != nil {
+		return err
+	}
+	return c.waitReady()
+}
+
+func (c *cluster) launch() error {
 	for _, p := range c.nodes {
 		if p.cmd != nil && p.cmd.ProcessState == nil {
 			continue
 		}
 		log, err := os.OpenFile(p.log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 		if err != nil {
-			return 0, err
+			return err
 		}
 		p.cmd = exec.Command(*program, p.args...)
 		p.cmd.Env = append(os.Environ(), "ELASTIC_PASSWORD="+password)
@@ -94,9 +101,14 @@ func (c *cluster) start() (time.Duration, error) {
 		_ = log.Close()
 		if err != nil {
 			p.cmd = nil
-			return 0, err
+			return err
 		}
 	}
+	return nil
+}
+
+func (c *cluster) waitReady() error {
+	began := time.Now()
 	for _, p := range c.nodes {
 		for {
 			_, err := c.do(http.MethodGet, p.url+"/readyz", "")
@@ -105,12 +117,12 @@ func (c *cluster) start() (time.Duration, error) {
 			}
 			if time.Since(began) > 5*time.Minute {
 				log, _ := os.ReadFile(p.log)
-				return 0, fmt.Errorf("%s is not ready: %w\n%s", p.url, err, log[max(0, len(log)-2000):])
+				return fmt.Errorf("%s is not ready: %w\n%s", p.url, err, log[max(0, len(log)-2000):])
 			}
 			time.Sleep(5 * time.Millisecond)
 		}
 	}
-	return time.Since(began), nil
+	return nil
 }
 
 // stop sends the signal to all nodes, and returns how long they took to exit.
@@ -151,31 +163,38 @@ func (c *cluster) do(method, url, body string) ([]byte, error) {
 	return answer, err
 }
 
-// report prints what took so long, and the memory of each node now.
-func (c *cluster) report(what string, took time.Duration) {
-	fmt.Printf("%-34s %9.2f  ", what, took.Seconds())
-	for _, p := range c.nodes {
-		if p.cmd != nil {
-			fmt.Printf(" %5d MiB", p.memory())
-			c.mostMemory = max(c.mostMemory, p.memory())
-		}
-	}
-	fmt.Println()
+// usage is what an operation costs.
+type usage struct {
+	took  time.Duration
+	grown int // the most that a node's memory grew meanwhile, in MiB
 }
 
-// peakMemory returns the most memory that the process had while f ran, in MiB. The kernel's own
-// peak includes mapped files.
-func (p *process) peakMemory(f func() error) (mib int, err error) {
-	done := make(chan error)
+// watch runs f, and prints how long it took and the peak memory of each node meanwhile. It takes
+// samples, because the kernel's peak includes mapped files.
+func (c *cluster) watch(what string, f func() error) (u usage, err error) {
+	before := make([]int, len(c.nodes))
+	for i, p := range c.nodes {
+		before[i] = p.memory()
+	}
+	peaks, began, done := slices.Clone(before), time.Now(), make(chan error)
 	go func() { done <- f() }()
-	for {
+	for u.took == 0 {
 		select {
-		case err := <-done:
-			return max(mib, p.memory()), err
-		case <-time.After(2 * time.Millisecond):
-			mib = max(mib, p.memory())
+		case err = <-done:
+			u.took = time.Since(began)
+		case <-time.After(10 * time.Millisecond):
+		}
+		for i, p := range c.nodes {
+			peaks[i] = max(peaks[i], p.memory())
 		}
 	}
+	fmt.Printf("%-34s %9.2f  ", what, u.took.Seconds())
+	for i, peak := range peaks {
+		fmt.Printf(" %5d MiB", peak)
+		u.grown, c.peakMemory = max(u.grown, peak-before[i]), max(c.peakMemory, peak)
+	}
+	fmt.Println()
+	return u, err
 }
 
 // memory is the process's own memory, without mapped files, in MiB.

@@ -35,7 +35,7 @@ func measureDistance(dir string) error {
 		go proxies[p].serve(l)
 		p.args = append(p.args, "-E", "transport.publish_port="+port(l.Addr().String()))
 	}
-	if _, err := c.start(); err != nil {
+	if err := c.start(); err != nil {
 		return err
 	}
 	leader, follower, err := c.roles()

@@ -132,7 +132,7 @@ func startEmptyHandler(dir string) (*processes, error) {
 	if err := p.run("http://"+address, filepath.Join(dir, "empty.log"), self, emptyHandler, address); err != nil {
 		return nil, err
 	}
-	_, err = firstThatWorks(p, func(url string) func() (client, error) { return logins(url, []string{"any"}, "") })
+	_, err = firstThatWorks(p, func(url string) func() (client, error) { return authentications(url, []string{"any"}) })
 	return p, err
 }
 

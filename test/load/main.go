@@ -20,14 +20,17 @@ import (
 )
 
 // parts are measured in this order, all but the last on one cluster.
-var parts = []string{"state", "idle", "authenticate", "flood", "create", "snapshot", "failover", "distance"}
+var parts = []string{"state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+
+// busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
+const busyTokens = 1000
 
 var (
 	program = flag.String("program", "bin/jeton", "measure this `program`")
 	nodes   = flag.Int("nodes", 3, "how many processes")
 	clients = numbersFlag("clients", []int{1, 16, 64, 256}, "how many clients send requests, in turn")
 	only    = flag.String("only", strings.Join(parts, ","), "measure only these `parts`")
-	fill    = flag.Int("tokens", 100_000, "how many tokens the part state creates")
+	fill    = flag.Int("tokens", 100_000, "how many tokens the cluster has at first")
 	idle    = flag.Duration("idle", 20*time.Second, "for how long to measure the cluster without requests")
 	guesses = flag.Int("guesses", 2000, "how many wrong secrets a flood has each second")
 	kills   = flag.Int("kills", 5, "how often to kill the leader, and to stop it")
@@ -56,18 +59,17 @@ func measure(dir string) error {
 	}
 	c := newCluster(dir, *nodes)
 	defer c.stop(syscall.SIGKILL)
-	if _, err := c.start(); err != nil {
+	if err := c.start(); err != nil {
 		return err
 	}
-	if wanted("state") {
-		if err := measureState(c); err != nil {
-			return err
-		}
+	tokens, err := measureFill(c)
+	if err == nil && wanted("state") {
+		err = measureState(c)
 	}
-	tokens, err := c.newTokens(1000)
 	if err != nil {
 		return err
 	}
+	busy := tokens[:min(len(tokens), busyTokens)]
 	empty, err := startEmptyHandler(dir)
 	if err != nil {
 		return err
@@ -83,8 +85,8 @@ func measure(dir string) error {
 		measure func() error
 	}{
 		{"idle", func() error { return measureIdle(c, other) }},
-		{"authenticate", func() error { return measureLogins(c, empty, tokens) }},
-		{"flood", func() error { return measureFlood(c, empty, tokens) }},
+		{"flood", func() error { return measureFlood(c, empty, busy) }},
+		{"authenticate", func() error { return measureAuthentications(c, empty, busy, tokens) }},
 		{"create", func() error { return measureWrites(c, other, dir) }},
 		{"snapshot", func() error { return measureSnapshots(c) }},
 		{"failover", func() error { return measureFailover(c, tokens[0]) }},

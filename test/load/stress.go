@@ -70,7 +70,7 @@ func (f *flood) run(burst int, over *atomic.Bool) int64 {
 	return answered.Load()
 }
 
-// measureFlood compares logins during a flood of wrong secrets with logins while as many
+// measureFlood compares authentications during a flood of wrong secrets with those while as many
 // requests go to an empty handler.
 func measureFlood(c *cluster, empty *processes, tokens []string) error {
 	leader, _, err := c.roles()
@@ -91,7 +91,7 @@ func measureFlood(c *cluster, empty *processes, tokens []string) error {
 	}
 	for _, burst := range []int{20, 1} {
 		beside := func(name string, f *flood, limit *subject) *subject {
-			s := newSubject(name, limit, c.pids(), logins(leader.url, tokens, ""))
+			s := newSubject(name, limit, c.pids(), authentications(leader.url, tokens))
 			s.beside = func(over *atomic.Bool) int64 { return f.run(burst, over) }
 			return s
 		}
@@ -159,20 +159,25 @@ func measureSnapshots(c *cluster) error {
 		return errors.New("within two minutes, the nodes took snapshots always or never; try fewer -tokens")
 	}
 	with, without := percentile(during, 99), percentile(others, 99)
-	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms of %d while the leader takes a snapshot (max %.0f ms), %.1f ms of %d otherwise\n", with, len(during), percentile(during, 100), without, len(others))
+	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms of %d while the leader takes a snapshot (max %.0f ms), %.1f ms of %d otherwise (max %.0f ms)\n",
+		with, len(during), percentile(during, 100), without, len(others), percentile(others, 100))
 	atMost(2, with/without, "p99 of create during a snapshot / otherwise")
 	return nil
 }
 
-// watchSnapshots returns when the leader, and when any node, had an unfinished snapshot on its disk.
+// watchSnapshots returns when the leader, and when any node, was busy with a snapshot.
 func (c *cluster) watchSnapshots(leader *process, limit time.Duration) (leaders, all []span) {
-	const poll = 20 * time.Millisecond
+	const (
+		poll = 20 * time.Millisecond
+		// After the file is complete, a node deletes the previous one and compacts its log.
+		cleanup = 200 * time.Millisecond
+	)
 	for began := time.Now(); time.Since(began) < limit; time.Sleep(poll) {
 		for _, p := range c.nodes {
 			if unfinished, _ := filepath.Glob(filepath.Join(p.data, "raft", "snapshots", "*.tmp")); len(unfinished) == 0 {
 				continue
 			}
-			now := span{time.Now(), time.Now().Add(poll)}
+			now := span{time.Now(), time.Now().Add(poll + cleanup)}
 			if all = append(all, now); p == leader {
 				leaders = append(leaders, now)
 			}

@@ -3,13 +3,17 @@
 package main
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"jeton/httpapi/response"
 )
@@ -20,43 +24,45 @@ const (
 	untilGreen = "/_cluster/health?wait_for_status=green&timeout=60s"
 )
 
-// logins prepares clients that authenticate with each token in turn. more is appended to the
-// header Authorization.
-func logins(url string, tokens []string, more string) func() (client, error) {
+// authentications prepares clients that authenticate with each token in turn.
+func authentications(url string, tokens []string) func() (client, error) {
 	return requests(url, func(i int64) []byte {
-		return request(http.MethodGet, "/_security/_authenticate", "Bearer "+tokens[i%int64(len(tokens))]+more)
+		return request(http.MethodGet, "/_security/_authenticate", "Bearer "+tokens[i%int64(len(tokens))])
 	})
 }
 
 // creates prepares clients that create tokens.
 func creates(url string) func() (client, error) {
-	return requests(url, func(i int64) []byte {
-		return request(http.MethodPost, fmt.Sprintf("%srate-%d", tokenPath, i), asElastic)
-	})
+	return requests(url, func(int64) []byte { return request(http.MethodPost, tokenPath+randomName(), asElastic) })
 }
+
+// randomName is the name of a new token or key. Consecutive names would be the best case for
+// a B-tree.
+func randomName() string { return fmt.Sprintf("token-%016x", rand.Uint64()) }
 
 // revocations prepares clients that disable the user of newUser.
 func revocations(url string) func() (client, error) {
 	return requests(url, func(int64) []byte { return request(http.MethodPut, userPath+"/_disable", asElastic) })
 }
 
-// measureLogins compares authentications with an empty handler.
-func measureLogins(c *cluster, empty *processes, tokens []string) error {
+// measureAuthentications compares authentications with an empty handler. A node keeps the responses
+// for the busy tokens, but not for all.
+func measureAuthentications(c *cluster, empty *processes, busy, all []string) error {
 	leader, follower, err := c.roles()
 	if err != nil {
 		return err
 	}
-	limit := newSubject("limit: an empty handler", nil, empty.pids, logins(empty.urls[0], tokens, ""))
-	login := newSubject("authenticate, leader", limit, c.pids(), logins(leader.url, tokens, ""))
-	if err := compare(limit, login,
-		newSubject("authenticate, follower", limit, c.pids(), logins(follower.url, tokens, "")),
-		newSubject("authenticate, no kept response", limit, c.pids(), logins(leader.url, tokens, "\r\nX-Opaque-Id: load")),
+	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], busy))
+	atLeader := newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, busy))
+	if err := compare(limit, atLeader,
+		newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, busy)),
+		newSubject(fmt.Sprintf("authenticate, all %d tokens", len(all)), limit, c.pids(), authentications(leader.url, all)),
 	); err != nil {
 		return err
 	}
 	for _, n := range *clients {
-		atLeast(0.9, login.ratio(limit, n), "authenticate / empty handler, clients: %d", n)
-		atMost(5, login.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it")
+		atLeast(0.9, atLeader.ratio(limit, n), "authenticate / empty handler, clients: %d", n)
+		atMost(5, atLeader.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it")
 	}
 	return nil
 }
@@ -181,21 +187,23 @@ func (c *cluster) newUser() error {
 	return err
 }
 
-// newTokens creates service tokens and returns their bearer values.
+// newTokens creates service tokens through all nodes alike, and returns their bearer values.
 func (c *cluster) newTokens(n int) ([]string, error) {
 	tokens := make([]string, n)
-	for i := range tokens {
-		var answer struct{ Token struct{ Value string } }
-		body, err := c.do(http.MethodPost, c.nodes[0].url+fmt.Sprintf("%slogin-%d", tokenPath, i), "")
-		if err == nil {
-			err = json.Unmarshal(body, &answer)
-		}
-		if err != nil {
-			return nil, err
-		}
-		tokens[i] = answer.Token.Value
+	creating, ctx := errgroup.WithContext(context.Background())
+	creating.SetLimit(64)
+	for i := 0; i < n && ctx.Err() == nil; i++ {
+		creating.Go(func() error {
+			var answer struct{ Token struct{ Value string } }
+			body, err := c.do(http.MethodPost, c.nodes[i%len(c.nodes)].url+tokenPath+randomName(), "")
+			if err == nil {
+				err = json.Unmarshal(body, &answer)
+			}
+			tokens[i] = answer.Token.Value
+			return err
+		})
 	}
-	return tokens, nil
+	return tokens, creating.Wait()
 }
 
 // roles returns the leader, and one of the other nodes.
