@@ -76,6 +76,8 @@ func (f *FSM) Batched() uint64 {
 	return f.batched.Load() - saved
 }
 
+var errOvertaken = errors.New("the leader has sent a newer snapshot meanwhile")
+
 // Snapshot implements raft.FSM.
 func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 	if err := f.failed.Load(); err != nil {
@@ -86,7 +88,7 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 		// hashicorp/raft v1.7.3 takes the snapshot that ends last for the latest. It would then
 		// vote as if it lacked the entries of the one that it has received meanwhile.
 		if f.restores.Load() != restores {
-			return errors.New("the leader has sent a newer snapshot meanwhile; no action is needed")
+			return errOvertaken
 		}
 		f.saved.Store(batched)
 		return nil

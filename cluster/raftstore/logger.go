@@ -6,9 +6,11 @@ import (
 	"io"
 	"log"
 	"log/slog"
+	"strings"
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"jeton/internal/logthrottle"
 )
@@ -55,7 +57,7 @@ func (l *Logger) Log(level hclog.Level, msg string, args ...any) {
 			readable[i] = l.names(fmt.Sprint(arg))
 		}
 	}
-	if level < hclog.Error || l.quiet() || aboutPeers(args) {
+	if level < hclog.Error || l.quiet() || aboutPeers(args) || postponesSnapshot(args) {
 		l.log.Log(context.Background(), min(levels[level], slog.LevelDebug), msg, readable...)
 		return
 	}
@@ -77,6 +79,15 @@ func aboutPeers(args []any) bool {
 		}
 	}
 	return false
+}
+
+// postponesSnapshot reports whether a line is about a snapshot that is not needed, or not possible
+// yet. It compares texts, because Raft does not wrap these errors.
+func postponesSnapshot(args []any) bool {
+	text := fmt.Sprint(args...)
+	return strings.Contains(text, errOvertaken.Error()) ||
+		strings.Contains(text, raft.ErrNothingNewToSnapshot.Error()) ||
+		strings.Contains(text, "cannot take snapshot now")
 }
 
 func (l *Logger) enabled(level hclog.Level) bool {

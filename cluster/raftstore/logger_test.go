@@ -1,6 +1,8 @@
 package raftstore
 
 import (
+	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -32,6 +34,9 @@ func testOnlyErrorsAboutTheDisk(t *testing.T) {
 	l.Warn("heartbeat timeout reached, starting election")
 	l.Error("failed to heartbeat to", "peer", "id-1", "error", "connection refused")
 	l.Error("failed to make requestVote RPC", "target", raft.Server{ID: "id-1"}, "error", "connection refused")
+	l.Error("failed to take snapshot", "error", fmt.Errorf("failed to persist snapshot: %v", errOvertaken))
+	l.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
+	l.Error("failed to take snapshot", "error", errors.New("cannot take snapshot now, wait until the configuration entry at 7 has been applied (have applied 6)"))
 	if text.Len() > 0 || l.IsTrace() || l.IsDebug() || l.IsInfo() || l.IsWarn() || !l.IsError() {
 		t.Errorf("logged %q", text)
 	}
