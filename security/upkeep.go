@@ -57,19 +57,38 @@ func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
 	u.pending[key] = use{t.ID, hour}
 }
 
-// unknownTo returns up to maxNotedUses uses that the state does not have. It drops those
-// that the state has or whose token was deleted.
-func (u *uses) unknownTo(state *fsm.State) []fsm.TokenUse {
+// next returns up to maxNotedUses of the pending uses. They stay pending until they are dropped.
+func (u *uses) next() (list []fsm.TokenUse) {
+	u.mu.RLock()
+	defer u.mu.RUnlock()
+	for key, use := range u.pending {
+		if list = append(list, fsm.TokenUse{Account: key.Account, Name: key.Name, ID: use.id, At: use.hour}); len(list) == maxNotedUses {
+			break
+		}
+	}
+	return list
+}
+
+// drop removes the uses, but not later ones of the same tokens.
+func (u *uses) drop(list []fsm.TokenUse) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	var list []fsm.TokenUse
-	for key, use := range u.pending {
-		t, ok := state.ServiceToken(key.Account, key.Name)
-		switch {
-		case !ok || t.ID != use.id || t.LastUsed >= use.hour:
+	for _, done := range list {
+		if key := (fsm.TokenKey{Account: done.Account, Name: done.Name}); u.pending[key] == (use{done.ID, done.At}) {
 			delete(u.pending, key)
-		case len(list) < maxNotedUses:
-			list = append(list, fsm.TokenUse{Account: key.Account, Name: key.Name, ID: use.id, At: use.hour})
+		}
+	}
+	if len(u.pending) == 0 {
+		u.pending = nil // a map never shrinks
+	}
+}
+
+// unrecorded returns the uses that the state lacks, in the order of their tokens' names. It leaves
+// out those of deleted tokens.
+func unrecorded(state *fsm.State, uses []fsm.TokenUse) (list []fsm.TokenUse) {
+	for _, use := range uses {
+		if t, ok := state.ServiceToken(use.Account, use.Name); ok && t.ID == use.ID && t.LastUsed < use.At {
+			list = append(list, use)
 		}
 	}
 	slices.SortFunc(list, func(a, b fsm.TokenUse) int {
@@ -81,15 +100,15 @@ func (u *uses) unknownTo(state *fsm.State) []fsm.TokenUse {
 // NoteUses proposes the uses of tokens on this node that the state does not have yet, up
 // to 1000 tokens in one entry. After an error, the next call proposes them again.
 func (s *Service) NoteUses(ctx context.Context) error {
-	for {
-		unknown := s.uses.unknownTo(s.state.Current())
-		if len(unknown) == 0 {
-			return nil
+	for next := s.uses.next(); len(next) > 0; next = s.uses.next() {
+		if uses := unrecorded(s.state.Current(), next); len(uses) > 0 {
+			if _, _, err := s.Propose(ctx, &fsm.NoteTokenUses{Uses: uses}); err != nil {
+				return err
+			}
 		}
-		if _, _, err := s.Propose(ctx, &fsm.NoteTokenUses{Uses: unknown}); err != nil {
-			return err
-		}
+		s.uses.drop(next)
 	}
+	return nil
 }
 
 const (

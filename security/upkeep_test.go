@@ -131,6 +131,42 @@ func TestUsesAreRecordedInLimitedSteps(t *testing.T) {
 	}
 }
 
+// Authentications wait while the pending uses are read, so each must be read once. Allocations
+// count that work without a clock.
+func TestRecordingAUseCostsTheSameHoweverManyArePending(t *testing.T) {
+	costPerUse := func(tokens int) float64 {
+		n := oneNode(t)
+		for i := range tokens {
+			n.put(&fsm.CreateServiceToken{Token: fsm.ServiceToken{Account: fleet, Name: fmt.Sprint("token", i), ID: "id"}})
+		}
+		return testing.AllocsPerRun(1, func() {
+			n.world.Later(time.Hour)
+			for record := range n.state.Current().ServiceTokens(fleet) {
+				n.uses.note(&record, n.world.Now)
+			}
+			n.noteUses()
+		}) / float64(tokens)
+	}
+	if few, many := costPerUse(maxNotedUses), costPerUse(20*maxNotedUses); many > 1.75*few {
+		t.Errorf("%.0f allocations for each of many uses, %.0f for each of few", many, few)
+	}
+}
+
+func TestAUseInTheNextHourIsKeptWhileThePreviousIsRecorded(t *testing.T) {
+	n := oneNode(t)
+	b := n.create("token1")
+	n.expectAccepted(presented(b))
+	n.Log.BeforeApply = func() {
+		n.Log.BeforeApply = nil
+		n.world.Later(time.Hour)
+		n.expectAccepted(presented(b))
+	}
+	n.noteUses()
+	if at := n.lastUsed("token1"); at != n.world.Now.UnixMilli() {
+		t.Errorf("last used at %v, want %v", at, n.world.Now)
+	}
+}
+
 func TestTheLongestNamesFitOneEntry(t *testing.T) {
 	part := strings.Repeat("x", 256)
 	use := fsm.TokenUse{Account: part + "/" + part, Name: part, ID: strings.Repeat("x", 26), At: 1 << 50}
