@@ -1,6 +1,9 @@
 package cluster
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // Reading is one look at a machine's clocks.
 type Reading struct {
@@ -15,6 +18,40 @@ type Reading struct {
 // systemClock reads this machine's clocks.
 func systemClock() Reading {
 	return Reading{Boot: sinceBoot(), Wall: time.Duration(time.Now().UnixNano())}
+}
+
+// goClock reads Go's clocks, which need no system call. Its Boot stops while the machine sleeps.
+func goClock() Reading {
+	now := time.Now()
+	return Reading{Boot: now.Sub(processStart), Wall: time.Duration(now.UnixNano())}
+}
+
+var processStart = time.Now()
+
+// extrapolateFor is how long after a reading of the boot clock the next ones are extrapolated.
+const extrapolateFor = time.Millisecond
+
+// extrapolated returns a clock that reads the exact one only once in extrapolateFor, and otherwise
+// adds the time that has passed on the cheap one. The boot clock needs a system call, which is
+// slow on some virtual machines.
+//
+// The result is never behind the exact clock, so no lease lasts longer. That holds after a sleep
+// too, because a sleep also advances the wall clock. To hide a sleep, somebody would have to set the
+// wall clock back by its exact length, within extrapolateFor of running time.
+func extrapolated(exact, cheap func() Reading) func() Reading {
+	var last atomic.Pointer[struct{ cheap, exact Reading }]
+	return func() Reading {
+		now := cheap()
+		if l := last.Load(); l != nil {
+			awake, wall := now.Boot-l.cheap.Boot, now.Wall-l.cheap.Wall
+			if passed := max(awake, wall); min(awake, wall) >= 0 && passed < extrapolateFor {
+				return Reading{Boot: l.exact.Boot + passed, Wall: now.Wall}
+			}
+		}
+		reading := exact() // after now, so that a pause in between makes later results larger
+		last.Store(&struct{ cheap, exact Reading }{now, reading})
+		return reading
+	}
 }
 
 // skew returns how far the wall clock is ahead of the boot clock.

@@ -46,6 +46,36 @@ func TestTheWallClockIsTheTimeOfDay(t *testing.T) {
 	}
 }
 
+func TestAnExtrapolatedClockIsNeverBehindTheExactOne(t *testing.T) {
+	t.Parallel()
+	var exact, cheap Reading
+	run := func(d time.Duration) { exact.Boot, cheap.Boot, cheap.Wall = exact.Boot+d, cheap.Boot+d, cheap.Wall+d }
+	random, systemCalls := rand.New(rand.NewPCG(1, 2)), 0
+	some := func() time.Duration { return time.Duration(random.Int64N(1 << random.IntN(30))) }
+	clock := extrapolated(func() Reading {
+		systemCalls++
+		run(some()) // the goroutine pauses between the clocks
+		return Reading{Boot: exact.Boot, Wall: cheap.Wall}
+	}, func() Reading { return cheap })
+	const readings = 100_000
+	for range readings {
+		switch d := some(); random.IntN(10) {
+		case 0: // the machine sleeps
+			exact.Boot, cheap.Wall = exact.Boot+d, cheap.Wall+d
+		case 1: // somebody sets the time; only a sleep in the same millisecond could hide behind that
+			cheap.Wall += time.Second * time.Duration(1-2*random.IntN(2))
+		default:
+			run(d)
+		}
+		if now := clock(); now.Boot < exact.Boot || now.Boot > exact.Boot+extrapolateFor || now.Wall != cheap.Wall {
+			t.Fatalf("%+v, but the boot clock shows %v and the wall clock %v", now, exact.Boot, cheap.Wall)
+		}
+	}
+	if systemCalls > readings*3/4 {
+		t.Errorf("%d system calls for %d readings", systemCalls, readings)
+	}
+}
+
 func TestTheMarginCoversClockDrift(t *testing.T) {
 	t.Parallel()
 	const rate = 0.01 // the error of each clock

@@ -105,8 +105,9 @@ func newCluster(cfg Config) *Cluster {
 	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC)}
 	var fatal sync.Once
 	c.cfg.Fatal = func(err error) { fatal.Do(func() { cfg.Fatal(err) }) }
+	permitClock := c.cfg.Clock
 	if c.cfg.Clock == nil {
-		c.cfg.Clock = systemClock
+		c.cfg.Clock, permitClock = systemClock, extrapolated(systemClock, goClock)
 	}
 	if c.cfg.Dial == nil {
 		c.cfg.Dial = new(net.Dialer).DialContext
@@ -121,7 +122,7 @@ func newCluster(cfg Config) *Cluster {
 	c.barriers = &barriers{c: c}
 	c.confirmer = &confirmer{c: c}
 	c.confirmer.rounds = &rounds[confirmation]{run: c.confirmer.confirm, ctx: ctx}
-	c.leases = &leases{cfg: &c.cfg, timing: c.timing, ctx: ctx, offered: make(chan promise, 1)}
+	c.leases = &leases{cfg: &c.cfg, timing: c.timing, clock: permitClock, ctx: ctx, offered: make(chan promise, 1)}
 	c.commits = &commits{c: c}
 	c.announcer = &announcer{c: c}
 	c.announcer.self.Store(&c.cfg.Self)

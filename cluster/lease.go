@@ -23,6 +23,7 @@ type lease struct {
 type leases struct {
 	cfg    *Config
 	timing Timing
+	clock  func() Reading  // for permit: cfg.Clock, or a cheaper one that is never behind it
 	ctx    context.Context // ends when closing
 
 	current atomic.Pointer[lease] // nil: none
@@ -50,7 +51,7 @@ func (ls *leases) permit() freshness.Permit {
 	if l == nil {
 		return freshness.Permit{}
 	}
-	now := ls.cfg.Clock()
+	now := ls.clock()
 	if l.jumped(now) {
 		now = ls.cfg.Clock() // this goroutine may have been held up between the two clocks
 	}

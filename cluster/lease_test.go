@@ -203,7 +203,7 @@ func TestStaleAnswersHaveTheirOwnLimit(t *testing.T) {
 func TestPermitAllocatesNothing(t *testing.T) {
 	l := newLone()
 	defer l.cancel()
-	l.cfg.Clock = systemClock
+	l.cfg.Clock, l.leases.clock = systemClock, extrapolated(systemClock, goClock)
 	l.installLease(l.leases.request(), readAnswer{Lease: time.Hour})
 	if n := testing.AllocsPerRun(1000, func() { l.Permit() }); n != 0 {
 		t.Errorf("%v allocations", n)
