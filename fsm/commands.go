@@ -142,7 +142,7 @@ func (c *BootstrapCluster) apply(next *State) Code {
 		return Exists
 	}
 	next.cluster, next.ca = &c.Cluster, &c.CA
-	next.users = put(next.users, c.User.Name, &c.User)
-	next.members = put(next.members, c.Member.ID, &c.Member)
+	next.users = put(next.users, &c.User)
+	next.members = put(next.members, &c.Member)
 	return OK
 }

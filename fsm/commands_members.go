@@ -17,7 +17,7 @@ func (c *CreateJoinToken) apply(next *State) Code {
 			next.joinTokens = remove(next.joinTokens, t.ID)
 		}
 	}
-	next.joinTokens = put(next.joinTokens, c.Token.ID, &c.Token)
+	next.joinTokens = put(next.joinTokens, &c.Token)
 	return OK
 }
 
@@ -50,7 +50,7 @@ func (c *AdmitMember) apply(next *State) Code {
 	}
 	used := *token
 	used.UsedBy, used.UsedKey = c.Member.ID, c.Member.Key
-	next.joinTokens = put(next.joinTokens, used.ID, &used)
+	next.joinTokens = put(next.joinTokens, &used)
 	return OK
 }
 
@@ -68,7 +68,7 @@ func (s *State) admit(m *Member, replaces string) Code {
 	case taken && holder.ID != m.ID:
 		return NameTaken
 	}
-	s.members = put(s.members, m.ID, m)
+	s.members = put(s.members, m)
 	return OK
 }
 
@@ -108,7 +108,7 @@ func (c *UpdateMember) apply(next *State) Code {
 	if known.Key != "" {
 		updated.Key = known.Key
 	}
-	next.members = put(next.members, updated.ID, &updated)
+	next.members = put(next.members, &updated)
 	return OK
 }
 
@@ -129,7 +129,7 @@ func (c *RemoveMember) apply(next *State) Code {
 func (s *State) retire(id string) {
 	s.members = remove(s.members, id)
 	s.replicas = remove(s.replicas, id)
-	s.removed = put(s.removed, id, &id)
+	s.removed = put(s.removed, new(memberID(id)))
 }
 
 // SetMemberVoting records whether a member is meant to vote. A member that is not is a
@@ -153,8 +153,7 @@ func (c *SetMemberVoting) apply(next *State) Code {
 		next.replicas = remove(next.replicas, c.ID)
 		return OK
 	}
-	id := c.ID
-	next.replicas = put(next.replicas, id, &id)
+	next.replicas = put(next.replicas, new(memberID(c.ID)))
 	return OK
 }
 
@@ -185,7 +184,7 @@ func (c *RecoverCluster) apply(next *State) Code {
 	for _, m := range all(next.members) {
 		next.retire(m.ID)
 	}
-	next.members = put(next.members, c.Member.ID, &c.Member)
+	next.members = put(next.members, &c.Member)
 	next.joinTokens = nil
 	if next.settings != nil {
 		settings := *next.settings

@@ -48,7 +48,7 @@ func (c *RefreshOAuthToken) apply(next *State) Code {
 	spent.Refreshed = max(c.Now, 1) // one use, whatever the proposer's clock says
 	next.putOAuthToken(&spent)
 	next.putOAuthToken(&c.New)
-	next.replacementPairs = put(next.replacementPairs, c.ID, &ReplacementPair{ID: c.ID, At: c.Now, Sealed: c.Sealed})
+	next.replacementPairs = put(next.replacementPairs, &ReplacementPair{ID: c.ID, At: c.Now, Sealed: c.Sealed})
 	return OK
 }
 

@@ -15,7 +15,7 @@ func (c *PutRole) apply(next *State) Code {
 	if there && sameRecord(known, &c.Role) {
 		return Unchanged
 	}
-	next.roles = put(next.roles, c.Role.Name, &c.Role)
+	next.roles = put(next.roles, &c.Role)
 	return created(there)
 }
 
@@ -56,7 +56,7 @@ type PutApplicationPrivilege struct {
 
 func (c *PutApplicationPrivilege) apply(next *State) Code {
 	_, there := next.ApplicationPrivilege(c.Privilege.Application, c.Privilege.Name)
-	next.privileges = put(next.privileges, privilegeKey(c.Privilege.Application, c.Privilege.Name), &c.Privilege)
+	next.privileges = put(next.privileges, &c.Privilege)
 	return created(there)
 }
 
@@ -92,7 +92,7 @@ func (c *PutServiceAccount) apply(next *State) Code {
 		account.UpdatedBy, account.UpdatedAt = &c.Account.CreatedBy, c.Account.CreatedAt
 		account.CreatedBy, account.CreatedAt = known.CreatedBy, known.CreatedAt
 	}
-	next.serviceAccounts = put(next.serviceAccounts, account.Name, &account)
+	next.serviceAccounts = put(next.serviceAccounts, &account)
 	return created(there)
 }
 

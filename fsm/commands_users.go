@@ -16,7 +16,7 @@ func (c *PutUser) apply(next *State) Code {
 	} else if user.Password == "" {
 		return NotFound
 	}
-	next.users = put(next.users, user.Name, &user)
+	next.users = put(next.users, &user)
 	return code
 }
 
@@ -77,6 +77,6 @@ func changeUser(next *State, name, newID string, change func(*User)) Code {
 		return NotFound
 	}
 	change(&user)
-	next.users = put(next.users, name, &user)
+	next.users = put(next.users, &user)
 	return OK
 }

@@ -9,7 +9,8 @@ import (
 	"log/slog"
 )
 
-// EntryVersion is the first byte of every log entry: the version of its format.
+// EntryVersion is the first byte of a log entry in JSON: the version of its format. The other
+// format is compactVersion.
 const EntryVersion = 1
 
 // MaxEntry bounds a log entry, in bytes.
@@ -55,52 +56,63 @@ type entry struct {
 	Command json.RawMessage `json:"command"`
 }
 
-// Encode returns the log entry of p: EntryVersion, then JSON.
-func Encode(p Proposal) ([]byte, error) {
-	name := NameOf(p.Command)
+// Encode returns the log entry of p: a compact one if it can, else EntryVersion and JSON.
+func Encode(p Proposal) (data []byte, err error) {
+	if data = appendCompact(make([]byte, 0, 256), p); data == nil {
+		data, err = encodeJSON(p)
+	}
+	if err == nil && len(data) > MaxEntry {
+		err = ErrTooLarge
+	}
+	if err != nil {
+		return nil, fmt.Errorf("encode command %s: %w", NameOf(p.Command), err)
+	}
+	return data, nil
+}
+
+func encodeJSON(p Proposal) ([]byte, error) {
 	data, err := json.Marshal(struct {
 		ID      string  `json:"id"`
 		Seen    uint64  `json:"seen"`
 		Type    string  `json:"type"`
 		Command Command `json:"command"`
-	}{p.ID, p.Seen, name, p.Command})
-	if err != nil {
-		return nil, fmt.Errorf("encode command %s: %w", name, err)
-	}
-	if 1+len(data) > MaxEntry {
-		return nil, fmt.Errorf("encode command %s: %w", name, ErrTooLarge)
-	}
-	return append([]byte{EntryVersion}, data...), nil
+	}{p.ID, p.Seen, NameOf(p.Command), p.Command})
+	return append([]byte{EntryVersion}, data...), err
 }
 
 // Decode reads a log entry. Its errors wrap ErrUnreadable.
-func Decode(data []byte) (Proposal, error) {
-	if len(data) > MaxEntry {
-		return Proposal{}, fmt.Errorf("%w: log entry of %d bytes; the limit is %d", ErrUnreadable, len(data), MaxEntry)
+func Decode(data []byte) (p Proposal, err error) {
+	switch {
+	case len(data) > MaxEntry:
+		err = fmt.Errorf("log entry of %d bytes; the limit is %d", len(data), MaxEntry)
+	case len(data) > 0 && data[0] == EntryVersion:
+		p, err = decodeJSON(data[1:])
+	case len(data) > 0 && data[0] == compactVersion:
+		p, err = decodeCompact(data)
+	default:
+		err = fmt.Errorf("log entry whose version is not %d or %d; run a newer release", EntryVersion, compactVersion)
 	}
-	if len(data) == 0 || data[0] != EntryVersion {
-		return Proposal{}, fmt.Errorf("%w: log entry whose version is not %d; run a newer release", ErrUnreadable, EntryVersion)
+	if err == nil && (p.ID == "" || len(p.ID) > maxID) {
+		err = fmt.Errorf("log entry whose proposal id does not have 1 to %d bytes", maxID)
 	}
-	e, creation, ok := scanCreation(string(data[1:]))
-	if !ok {
-		e = entry{}
-		if err := decodeStrict(data[1:], &e); err != nil {
-			return Proposal{}, fmt.Errorf("%w: log entry: %w", ErrUnreadable, err)
-		}
+	if err != nil {
+		return Proposal{}, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
-	if e.ID == "" || len(e.ID) > maxID {
-		return Proposal{}, fmt.Errorf("%w: log entry whose proposal id does not have 1 to %d bytes", ErrUnreadable, maxID)
-	}
-	if ok {
-		return Proposal{ID: e.ID, Seen: e.Seen, Command: creation}, nil
+	return p, nil
+}
+
+func decodeJSON(data []byte) (Proposal, error) {
+	var e entry
+	if err := decodeStrict(data, &e); err != nil {
+		return Proposal{}, fmt.Errorf("log entry: %w", err)
 	}
 	known, ok := commandsByName[e.Type]
 	if !ok {
-		return Proposal{}, fmt.Errorf("%w: command type %q; run a newer release", ErrUnreadable, e.Type)
+		return Proposal{}, fmt.Errorf("command type %q; run a newer release", e.Type)
 	}
 	command := known.new()
 	if err := decodeStrict(e.Command, command); err != nil {
-		return Proposal{}, fmt.Errorf("%w: command %s: %w", ErrUnreadable, e.Type, err)
+		return Proposal{}, fmt.Errorf("command %s: %w", e.Type, err)
 	}
 	return Proposal{ID: e.ID, Seen: e.Seen, Command: command}, nil
 }

@@ -8,27 +8,33 @@ import (
 )
 
 func TestAnUnreadableEntryStopsAndChangesNothing(t *testing.T) {
-	good := encode(t, Proposal{ID: "p", Seen: 1, Command: &CreateServiceToken{Token: token(fleet, "t1")}})
+	good := encode(t, Proposal{ID: "p", Seen: 1, Command: &RemoveMember{ID: "x"}})
+	compact := encode(t, Proposal{ID: "p", Seen: 1, Command: &CreateServiceToken{Token: token(fleet, "t1")}})
 	entries := map[string][]byte{
-		"empty":                       {},
-		"only a version":              {EntryVersion},
-		"a later version":             append([]byte{EntryVersion + 1}, good[1:]...),
-		"no version":                  good[1:],
-		"cut short":                   good[:len(good)-1],
-		"data after its end":          append(bytes.Clone(good), "{}"...),
-		"a brace too many":            append(bytes.Clone(good), '}'),
-		"an unknown command type":     entryText(`{"id":"p","seen":1,"type":"drop_everything","command":{}}`),
-		"no command type":             entryText(`{"id":"p","seen":1,"command":{}}`),
-		"no command":                  entryText(`{"id":"p","seen":1,"type":"remove_member"}`),
-		"an empty proposal id":        entryText(`{"id":"","seen":1,"type":"remove_member","command":{"id":"x"}}`),
-		"no proposal at all":          entryText(`null`),
-		"an unknown field":            entryText(`{"id":"p","seen":1,"type":"remove_member","command":{"id":"x"},"ttl":5}`),
-		"an unknown field of command": entryText(`{"id":"p","seen":1,"type":"remove_member","command":{"id":"x","force":true}}`),
-		"an unknown field of record":  entryText(`{"id":"p","seen":1,"type":"create_service_token","command":{"token":{"ttl":1}}}`),
-		"a field of another kind":     entryText(`{"id":"p","seen":"1","type":"remove_member","command":{"id":"x"}}`),
-		"a fraction":                  entryText(`{"id":"p","seen":1.5,"type":"remove_member","command":{"id":"x"}}`),
-		"a negative index":            entryText(`{"id":"p","seen":-1,"type":"remove_member","command":{"id":"x"}}`),
-		"more than the limit":         append(bytes.Clone(good), bytes.Repeat([]byte(" "), MaxEntry)...),
+		"empty":                          {},
+		"only a version":                 {EntryVersion},
+		"a later version":                append([]byte{compactVersion + 1}, good[1:]...),
+		"no version":                     good[1:],
+		"cut short":                      good[:len(good)-1],
+		"data after its end":             append(bytes.Clone(good), "{}"...),
+		"a brace too many":               append(bytes.Clone(good), '}'),
+		"an unknown command type":        entryText(`{"id":"p","seen":1,"type":"drop_everything","command":{}}`),
+		"no command type":                entryText(`{"id":"p","seen":1,"command":{}}`),
+		"no command":                     entryText(`{"id":"p","seen":1,"type":"remove_member"}`),
+		"an empty proposal id":           entryText(`{"id":"","seen":1,"type":"remove_member","command":{"id":"x"}}`),
+		"no proposal at all":             entryText(`null`),
+		"an unknown field":               entryText(`{"id":"p","seen":1,"type":"remove_member","command":{"id":"x"},"ttl":5}`),
+		"an unknown field of command":    entryText(`{"id":"p","seen":1,"type":"remove_member","command":{"id":"x","force":true}}`),
+		"an unknown field of record":     entryText(`{"id":"p","seen":1,"type":"create_service_token","command":{"token":{"ttl":1}}}`),
+		"a field of another kind":        entryText(`{"id":"p","seen":"1","type":"remove_member","command":{"id":"x"}}`),
+		"a fraction":                     entryText(`{"id":"p","seen":1.5,"type":"remove_member","command":{"id":"x"}}`),
+		"a negative index":               entryText(`{"id":"p","seen":-1,"type":"remove_member","command":{"id":"x"}}`),
+		"compact, only a version":        {compactVersion},
+		"compact, cut short":             compact[:len(compact)-1],
+		"compact, data after its end":    append(bytes.Clone(compact), 0),
+		"compact, not UTF-8":             bytes.Replace(compact, []byte("t1"), []byte("t\xff"), 1),
+		"compact, a text beyond its end": {compactVersion, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x01},
+		"more than the limit":            append(bytes.Clone(good), bytes.Repeat([]byte(" "), MaxEntry)...),
 	}
 	for name, entry := range entries {
 		t.Run(name, func(t *testing.T) {

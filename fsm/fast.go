@@ -5,10 +5,10 @@ import (
 	"strings"
 )
 
-// Most log entries create a service token, and most lines of a snapshot are tokens and
-// outcomes. encoding/json takes 10 µs to read one of them. So they are read and written
-// here, as long as they have exactly the form in which they are written and no character
-// that JSON escapes. Everything else is left to encoding/json, with the same result.
+// Most lines of a snapshot are service tokens and outcomes. encoding/json takes 10 µs to
+// read one of them. So they are read and written here, as long as they have exactly the
+// form in which they are written and no character that JSON escapes. Everything else is
+// left to encoding/json, with the same result.
 
 // scanner reads JSON from the beginning of text. Once something is unexpected, failed is
 // true and the results mean nothing.
@@ -56,13 +56,20 @@ func (s *scanner) number() int64 {
 // plain reports whether the text is the same in JSON.
 func plain(text string) bool {
 	for i := range len(text) {
-		switch c := text[i]; {
-		case c < ' ', c > '~', c == '"', c == '\\', c == '<', c == '>', c == '&':
+		if escaped[text[i]] {
 			return false
 		}
 	}
 	return true
 }
+
+// escaped has the bytes that encoding/json may not write as they are.
+var escaped = func() (set [256]bool) {
+	for c := range set {
+		set[c] = c < ' ' || c > '~' || strings.ContainsRune(`"\<>&`, rune(c))
+	}
+	return set
+}()
 
 func (s *scanner) serviceToken() (t ServiceToken) {
 	s.expect(`{"account":"`)
@@ -89,20 +96,6 @@ func (s *scanner) serviceToken() (t ServiceToken) {
 	}
 	s.expect(`}`)
 	return t
-}
-
-// scanCreation reads the JSON of a log entry that creates a service token.
-func scanCreation(text string) (e entry, c *CreateServiceToken, ok bool) {
-	s := scanner{text: text}
-	s.expect(`{"id":"`)
-	e.ID = strings.Clone(s.string()) // it is kept for longer than the rest
-	s.expect(`,"seen":`)
-	e.Seen = uint64(s.number())
-	s.expect(`,"type":"create_service_token","command":{"token":`)
-	c = &CreateServiceToken{Token: s.serviceToken()}
-	c.UserManaged = s.skip(`,"user_managed":true`)
-	s.expect(`}}`)
-	return e, c, !s.failed && s.text == ""
 }
 
 // scanLine reads a line of a snapshot that has a service token or an outcome.

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 )
 
-// What encoding/json refuses or reads differently must not be read by the faster code: nodes of
-// other releases use only encoding/json.
+// What encoding/json refuses or reads differently must not be read by the faster code: a node that
+// starts from a snapshot would have another state.
 func TestWhatIsReadAndWrittenFasterIsTheSame(t *testing.T) {
 	text := rapid.OneOf(rapid.StringMatching(`[ -~]{0,3}`), rapid.String())
 	anyToken := rapid.Custom(func(t *rapid.T) ServiceToken {
@@ -29,12 +29,17 @@ func TestWhatIsReadAndWrittenFasterIsTheSame(t *testing.T) {
 		if fast := appendServiceToken(nil, &token); fast != nil && string(fast) != string(data) {
 			t.Fatalf("wrote %s, want %s", fast, data)
 		}
-		entry := encode(t, Proposal{ID: "p", Seen: 1, Command: &CreateServiceToken{Token: token, UserManaged: rapid.Bool().Draw(t, "user-managed")}})[1:]
-		damage(t, entry)
-		if e, c, ok := scanCreation(string(entry)); ok {
-			slow, creation := e, new(CreateServiceToken)
-			if err := decodeStrict(entry, &slow); err != nil || decodeStrict(slow.Command, creation) != nil || slow.ID != e.ID || slow.Seen != e.Seen || !reflect.DeepEqual(c, creation) {
-				t.Fatalf("read %s as %+v %+v", entry, e, c)
+		p := Proposal{ID: "p", Seen: rapid.Uint64().Draw(t, "seen"), Command: &CreateServiceToken{Token: token, UserManaged: rapid.Bool().Draw(t, "user-managed")}}
+		if entry := appendCompact(nil, p); entry != nil {
+			damage(t, entry)
+			if compact, err := Decode(entry); err == nil {
+				data, _ := encodeJSON(compact)
+				if slow, err := Decode(data); err != nil || !reflect.DeepEqual(compact, slow) {
+					t.Fatalf("read %q as %+v, but its JSON as %+v, %v", entry, compact.Command, slow.Command, err)
+				}
+			}
+			if read, err := Decode(appendCompact(nil, p)); err != nil || !reflect.DeepEqual(read, p) {
+				t.Fatalf("wrote %+v, read %+v, %v", p.Command, read.Command, err)
 			}
 		}
 		for _, l := range []line{{Restorable: Restorable{ServiceToken: &token}}, {Outcome: &Outcome{ID: token.ID, Index: 7, Code: Code(token.Name)}}} {

@@ -42,11 +42,11 @@ func TestEveryCommandTypeHasAGoldenEntry(t *testing.T) {
 		return // its files are being written
 	}
 	var files []string
-	for _, path := range glob(t, entryFile("*")) {
+	for _, path := range glob(t, "testdata/entry/v*/*.bin") {
 		files = append(files, strings.TrimSuffix(filepath.Base(path), ".bin"))
 	}
 	slices.Sort(files)
-	if !slices.Equal(golden, files) {
+	if files = slices.Compact(files); !slices.Equal(golden, files) {
 		t.Errorf("golden files of %q, proposals %q", files, golden)
 	}
 }
@@ -67,7 +67,8 @@ func TestEntriesOfEveryVersionAreRead(t *testing.T) {
 
 func TestEntriesAreWrittenByteForByte(t *testing.T) {
 	for name, p := range goldenProposals {
-		wantGolden(t, entryFile(name), encode(t, p))
+		entry := encode(t, p)
+		wantGolden(t, fmt.Sprintf("testdata/entry/v%d/%s.bin", entry[0], name), entry)
 	}
 }
 
@@ -150,10 +151,6 @@ func snapshotBytes(t rapid.TB, s *snapshot) []byte {
 		t.Fatal(err)
 	}
 	return out.Bytes()
-}
-
-func entryFile(name string) string {
-	return fmt.Sprintf("testdata/entry/v%d/%s.bin", EntryVersion, name)
 }
 
 // wantGolden compares with a file, which -update writes if there is none.

@@ -25,6 +25,11 @@ var goldenProposals = map[string]Proposal{
 		Account: "elastic/fleet-server", Name: "token-1", Hash: "{SSHA256}golden+/==", Created: 1767225600000,
 		Creator: Creator{Principal: "zoë <&> \u2028", Realm: "reserved"},
 	}}},
+	"create_service_token-compact": {ID: "9f1c0068", Seen: 300, Command: &CreateServiceToken{UserManaged: true, Token: func() ServiceToken {
+		t := goldenServiceToken
+		t.Metadata, t.Previous = nil, nil
+		return t
+	}()}},
 	"delete_service_token": {ID: "9f1c0003", Seen: 2, Command: &DeleteServiceToken{
 		Account: "elastic/fleet-server", Name: "token-1",
 	}},
@@ -232,10 +237,10 @@ func goldenCluster() *snapshot {
 	s := new(State)
 	s.index = 9007199254740993 // more than a float64 holds
 	s.cluster, s.ca = &bootstrap.Cluster, &bootstrap.CA
-	s.users = put(s.users, bootstrap.User.Name, &bootstrap.User)
-	s.members = put(put(s.members, bootstrap.Member.ID, &bootstrap.Member), node1.ID, &node1)
-	s.removed = put(s.removed, removed, &removed)
-	s.joinTokens = put(put(s.joinTokens, used.ID, &used), unused.ID, &unused)
+	s.users = put(s.users, &bootstrap.User)
+	s.members = put(put(s.members, &bootstrap.Member), &node1)
+	s.removed = put(s.removed, new(memberID(removed)))
+	s.joinTokens = put(put(s.joinTokens, &used), &unused)
 	for _, t := range []*ServiceToken{&token, &second} {
 		s.putServiceToken(t)
 	}
@@ -259,7 +264,7 @@ func addSettings(golden *snapshot) {
 	recovered.Lineage = []string{"b2xkZXN0", "b2xkZXI"}
 	s.cluster = &recovered
 	replica := "5d41402abc4b2a76"
-	s.replicas = put(s.replicas, replica, &replica)
+	s.replicas = put(s.replicas, new(memberID(replica)))
 	s.autopilot = &AutopilotSettings{
 		CleanupDeadServers: "true", DeadServerThreshold: 86400000, LastContact: 10000, MaxTrailingLogs: 9007199254740993, MinQuorum: 3, Stabilization: 10000,
 	}
@@ -275,10 +280,10 @@ func addSecurity(golden *snapshot) {
 	s := golden.state
 	s.putServiceToken(&goldenServiceToken)
 	kibana := User{Name: "kibana", ID: "u-2", Disabled: true}
-	s.users = put(put(s.users, goldenUser.Name, &goldenUser), kibana.Name, &kibana)
-	s.roles = put(s.roles, goldenRole.Name, &goldenRole)
-	s.privileges = put(s.privileges, privilegeKey(goldenPrivilege.Application, goldenPrivilege.Name), &goldenPrivilege)
-	s.serviceAccounts = put(s.serviceAccounts, goldenAccount.Name, &goldenAccount)
+	s.users = put(put(s.users, &goldenUser), &kibana)
+	s.roles = put(s.roles, &goldenRole)
+	s.privileges = put(s.privileges, &goldenPrivilege)
+	s.serviceAccounts = put(s.serviceAccounts, &goldenAccount)
 
 	spent, single := goldenOAuthToken, goldenProposals["create_oauth_token-without_a_refresh"].Command.(*CreateOAuthToken).Token
 	spent.Refreshed, spent.AccessInvalidatedBy, spent.RefreshInvalidatedBy = 1767226000000, "r-1", "r-2"
@@ -286,7 +291,7 @@ func addSecurity(golden *snapshot) {
 		s.putOAuthToken(t)
 	}
 	s.oauthSince = spent.Created
-	s.replacementPairs = put(s.replacementPairs, spent.ID, &ReplacementPair{ID: spent.ID, At: spent.Refreshed, Sealed: "c2VhbGVk+/=="})
+	s.replacementPairs = put(s.replacementPairs, &ReplacementPair{ID: spent.ID, At: spent.Refreshed, Sealed: "c2VhbGVk+/=="})
 	for i, code := range []Code{Replaced, Unchanged, HasTokens, NotTheClient, Invalidated, Expired, Refreshed} {
 		golden.outcomes = append(golden.outcomes, Outcome{ID: fmt.Sprintf("9f1c%04d", 8+i), Index: uint64(48 + i), Code: code})
 	}

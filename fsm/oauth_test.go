@@ -73,8 +73,8 @@ func wantIndexed(t rapid.TB, s *State) {
 		want[ownerKey(token)] = token
 	}
 	got := map[string]*OAuthToken{}
-	for token := range walk(s.byOwner, "") {
-		got[ownerKey(token)] = token
+	for owned := range walk(s.byOwner, "") {
+		got[owned.key()] = owned.token
 	}
 	if !reflect.DeepEqual(got, want) || s.byOwner.Len() != s.oauthTokens.Len() {
 		t.Errorf("by owner there are %v, by id %v", got, want)

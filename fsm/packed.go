@@ -68,17 +68,18 @@ func appendText(b []byte, text string) []byte {
 	return append(appendNumber(b, int64(len(text))), text...)
 }
 
-// fields is what is left to read of a PackedToken.
+// fields is what is left to read of texts and numbers. If it is damaged, the results mean nothing.
 type fields string
 
 func (f *fields) number() int64 {
 	n, size := binary.Uvarint([]byte((*f)[:min(len(*f), binary.MaxVarintLen64)]))
-	*f = (*f)[size:]
+	*f = (*f)[max(size, 0):]
 	return int64(n)
 }
 
 func (f *fields) text() string {
-	size := f.number()
+	size := uint64(f.number())
+	size = min(size, uint64(len(*f)))
 	text := (*f)[:size]
 	*f = (*f)[size:]
 	return string(text)

@@ -259,11 +259,14 @@ type merge[T comparable] struct {
 
 // merged returns the restored tree. It shares all unchanged records with the present
 // tree.
-func merged[T comparable](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
+func merged[T interface {
+	comparable
+	keyed
+}](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
 	var none T
 	after := present
-	for key, was := range entries(backup, "") {
-		now, there := get(present, key)
+	for was := range walk(backup, "") {
+		now, there := get(present, was.key())
 		var record T
 		var what string
 		if there {
@@ -276,25 +279,25 @@ func merged[T comparable](r *report, present, backup *tree[T], m merge[T]) *tree
 		}
 		switch {
 		case record == none:
-			after = remove(after, key)
+			after = remove(after, was.key())
 		case record != now:
-			after = put(after, key, record)
+			after = put(after, record)
 		}
 	}
-	for key, now := range entries(present, "") {
-		if _, there := get(backup, key); there || m.stays != nil && m.stays(now) {
+	for now := range walk(present, "") {
+		if _, there := get(backup, now.key()); there || m.stays != nil && m.stays(now) {
 			continue
 		}
 		r.add(m.kind, Dropped, m.name(now))
-		after = remove(after, key)
+		after = remove(after, now.key())
 	}
 	return after
 }
 
 // ownersOf returns the index of the tokens by owner.
-func ownersOf(tokens *tree[*OAuthToken]) (byOwner *tree[*OAuthToken]) {
+func ownersOf(tokens *tree[*OAuthToken]) (byOwner *tree[ownedToken]) {
 	for t := range walk(tokens, "") {
-		byOwner = put(byOwner, ownerKey(t), t)
+		byOwner = put(byOwner, owned(t))
 	}
 	return byOwner
 }

@@ -29,12 +29,12 @@ type line struct {
 	Cluster   *Cluster   `json:"cluster,omitempty"`
 	CA        *CA        `json:"ca,omitempty"`
 	Member    *Member    `json:"member,omitempty"`
-	Removed   *string    `json:"removed_member,omitempty"`
+	Removed   *memberID  `json:"removed_member,omitempty"`
 	JoinToken *JoinToken `json:"join_token,omitempty"`
 	Restorable
 	Settings   *Settings          `json:"settings,omitempty"`
 	Level      int                `json:"level,omitempty"`
-	Replica    *string            `json:"replica,omitempty"` // id of a member
+	Replica    *memberID          `json:"replica,omitempty"`
 	Autopilot  *AutopilotSettings `json:"autopilot,omitempty"`
 	CARotation *CARotation        `json:"ca_rotation,omitempty"`
 
@@ -70,7 +70,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	}
 	writeAll(out, s.state.users, func(r *User) Restorable { return Restorable{User: r} })
 	writeAll(out, s.state.members, func(r *Member) line { return line{Member: r} })
-	writeAll(out, s.state.removed, func(r *string) line { return line{Removed: r} })
+	writeAll(out, s.state.removed, func(r *memberID) line { return line{Removed: r} })
 	writeAll(out, s.state.joinTokens, func(r *JoinToken) line { return line{JoinToken: r} })
 	for t := range s.state.AllServiceTokens() {
 		out.serviceToken(&t)
@@ -89,7 +89,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	if s.state.level != 0 {
 		out.line(line{Level: s.state.level})
 	}
-	writeAll(out, s.state.replicas, func(r *string) line { return line{Replica: r} })
+	writeAll(out, s.state.replicas, func(r *memberID) line { return line{Replica: r} })
 	if s.state.autopilot != nil {
 		out.line(line{Autopilot: s.state.autopilot})
 	}
@@ -103,7 +103,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	return out.finish()
 }
 
-func writeAll[T, L any](out *lineWriter, t *tree[*T], wrap func(*T) L) {
+func writeAll[T keyed, L any](out *lineWriter, t *tree[T], wrap func(T) L) {
 	for r := range walk(t, "") {
 		out.line(wrap(r))
 	}
@@ -177,10 +177,7 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 		return nil, nil, fmt.Errorf("%w: it does not begin with %q", errSnapshot, snapshotHeader)
 	}
 	digest.Write(header)
-	var (
-		keys   []string
-		tokens []PackedToken
-	)
+	var tokens []PackedToken
 	for {
 		raw, err := readLine(in)
 		if err != nil {
@@ -194,13 +191,12 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 			}
 		}
 		if l.SHA256 != "" {
-			state.tokens = treeOf(keys, tokens)
+			state.tokens = treeOf(tokens)
 			return state, memory, checkEnd(in, raw, digest)
 		}
 		digest.Write(raw)
 		if l.ServiceToken != nil {
-			packed := pack(l.ServiceToken)
-			keys, tokens = append(keys, packed.key()), append(tokens, packed)
+			tokens = append(tokens, pack(l.ServiceToken))
 			continue
 		}
 		if err := l.into(state, memory); err != nil {
@@ -261,17 +257,17 @@ func (l line) into(s *State, m *memory) error {
 	case l.CA != nil:
 		s.ca = l.CA
 	case l.Member != nil:
-		s.members = put(s.members, l.Member.ID, l.Member)
+		s.members = put(s.members, l.Member)
 	case l.Removed != nil:
-		s.removed = put(s.removed, *l.Removed, l.Removed)
+		s.removed = put(s.removed, l.Removed)
 	case l.JoinToken != nil:
-		s.joinTokens = put(s.joinTokens, l.JoinToken.ID, l.JoinToken)
+		s.joinTokens = put(s.joinTokens, l.JoinToken)
 	case l.Settings != nil:
 		s.settings = l.Settings
 	case l.Level != 0:
 		s.level = l.Level
 	case l.Replica != nil:
-		s.replicas = put(s.replicas, *l.Replica, l.Replica)
+		s.replicas = put(s.replicas, l.Replica)
 	case l.Autopilot != nil:
 		s.autopilot = l.Autopilot
 	case l.CARotation != nil:

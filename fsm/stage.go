@@ -81,7 +81,7 @@ func (s *State) Restorables(yield func(Restorable) bool) {
 		each(s.replacementPairs, yield, func(r *ReplacementPair) Restorable { return Restorable{ReplacementPair: r} })
 }
 
-func each[T any](t *tree[T], yield func(Restorable) bool, wrap func(T) Restorable) bool {
+func each[T keyed](t *tree[T], yield func(Restorable) bool, wrap func(T) Restorable) bool {
 	for r := range walk(t, "") {
 		if !yield(wrap(r)) {
 			return false
@@ -108,21 +108,21 @@ func (s *State) writeRestore(out *lineWriter) {
 func (r Restorable) into(s *State) error {
 	switch {
 	case r.User != nil:
-		s.users = put(s.users, r.User.Name, r.User)
+		s.users = put(s.users, r.User)
 	case r.ServiceToken != nil:
 		s.putServiceToken(r.ServiceToken)
 	case r.Role != nil:
-		s.roles = put(s.roles, r.Role.Name, r.Role)
+		s.roles = put(s.roles, r.Role)
 	case r.ApplicationPrivilege != nil:
-		s.privileges = put(s.privileges, privilegeKey(r.ApplicationPrivilege.Application, r.ApplicationPrivilege.Name), r.ApplicationPrivilege)
+		s.privileges = put(s.privileges, r.ApplicationPrivilege)
 	case r.ServiceAccount != nil:
-		s.serviceAccounts = put(s.serviceAccounts, r.ServiceAccount.Name, r.ServiceAccount)
+		s.serviceAccounts = put(s.serviceAccounts, r.ServiceAccount)
 	case r.OAuthSince != 0:
 		s.oauthSince = r.OAuthSince
 	case r.OAuthToken != nil:
 		s.putOAuthToken(r.OAuthToken)
 	case r.ReplacementPair != nil:
-		s.replacementPairs = put(s.replacementPairs, r.ReplacementPair.ID, r.ReplacementPair)
+		s.replacementPairs = put(s.replacementPairs, r.ReplacementPair)
 	default:
 		return fmt.Errorf("%w: a record of a kind that this release does not know; run a newer release", ErrUnreadable)
 	}

@@ -19,7 +19,7 @@ type State struct {
 	tokens     *tree[PackedToken]
 	members    *tree[*Member]
 	joinTokens *tree[*JoinToken]
-	removed    *tree[*string] // ids of members that were removed
+	removed    *tree[*memberID] // ids of members that were removed
 
 	roles           *tree[*Role]
 	privileges      *tree[*ApplicationPrivilege]
@@ -27,7 +27,7 @@ type State struct {
 
 	oauthTokens *tree[*OAuthToken]
 	// byOwner has the same tokens, indexed by realm and name of the owner.
-	byOwner          *tree[*OAuthToken]
+	byOwner          *tree[ownedToken]
 	replacementPairs *tree[*ReplacementPair]
 	// oauthSince is when the first OAuth token was created, in Unix milliseconds; 0 if
 	// there was none.
@@ -36,7 +36,7 @@ type State struct {
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised
 
-	replicas  *tree[*string]     // ids of read replicas
+	replicas  *tree[*memberID]   // ids of read replicas
 	autopilot *AutopilotSettings // nil before the first change
 	rotation  *CARotation        // nil before the first
 	restored  *Restored          // nil before the first restore
@@ -112,7 +112,7 @@ type Rights struct {
 	serviceAccounts *tree[*ServiceAccount]
 }
 
-// Rights returns the state's.
+// Rights returns the identity of this state's users, roles, privileges and accounts.
 func (s *State) Rights() Rights {
 	return Rights{s.users, s.roles, s.privileges, s.serviceAccounts}
 }
@@ -125,7 +125,13 @@ func (s *State) OAuthTokens() iter.Seq[*OAuthToken] { return walk(s.oauthTokens,
 
 // OAuthTokensOf yields the OAuth tokens of an owner, the oldest first.
 func (s *State) OAuthTokensOf(username, realm string) iter.Seq[*OAuthToken] {
-	return walk(s.byOwner, strconv.Quote(realm)+strconv.Quote(username))
+	return func(yield func(*OAuthToken) bool) {
+		for owned := range walk(s.byOwner, strconv.Quote(realm)+strconv.Quote(username)) {
+			if !yield(owned.token) {
+				return
+			}
+		}
+	}
 }
 
 // ReplacementPair returns the pair that replaced the token with that id.
@@ -213,8 +219,13 @@ func (s *State) Removed(id string) bool {
 	return yes
 }
 
-// RemovedMembers yields the ids of all members that were removed, in order.
-func (s *State) RemovedMembers() iter.Seq[*string] { return walk(s.removed, "") }
+// RemovedMembers returns the ids of all members that were removed, in order.
+func (s *State) RemovedMembers() (ids []string) {
+	for id := range walk(s.removed, "") {
+		ids = append(ids, id.key())
+	}
+	return ids
+}
 
 // JoinToken returns the join token of that id.
 func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinTokens, id) }
@@ -222,9 +233,30 @@ func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinToken
 // putServiceToken may modify the tree in place during Machine.Apply. So a command must not call it
 // while it walks the tokens, and cannot undo it with an earlier copy of the state.
 func (s *State) putServiceToken(t *ServiceToken) {
-	packed := pack(t)
-	s.tokens = putIn(s.draft, s.tokens, packed.key(), packed)
+	s.tokens = putIn(s.draft, s.tokens, pack(t))
 }
+
+// memberID is the id of a member, as a record.
+type memberID string
+
+// ownedToken is a token under its ownerKey, which takes too long to make for each comparison.
+type ownedToken struct {
+	ownerKey string
+	token    *OAuthToken
+}
+
+func owned(t *OAuthToken) ownedToken { return ownedToken{ownerKey(t), t} }
+
+func (u *User) key() string                 { return u.Name }
+func (r *Role) key() string                 { return r.Name }
+func (p *ApplicationPrivilege) key() string { return privilegeKey(p.Application, p.Name) }
+func (a *ServiceAccount) key() string       { return a.Name }
+func (t *OAuthToken) key() string           { return t.ID }
+func (t ownedToken) key() string            { return t.ownerKey }
+func (p *ReplacementPair) key() string      { return p.ID }
+func (m *Member) key() string               { return m.ID }
+func (t *JoinToken) key() string            { return t.ID }
+func (id *memberID) key() string            { return string(*id) }
 
 func tokenKey(account, name string) string { return account + "/" + name }
 
@@ -241,8 +273,8 @@ func (s *State) putOAuthToken(t *OAuthToken) {
 	if previous, there := s.OAuthToken(t.ID); there && ownerKey(previous) != ownerKey(t) {
 		s.byOwner = remove(s.byOwner, ownerKey(previous))
 	}
-	s.oauthTokens = put(s.oauthTokens, t.ID, t)
-	s.byOwner = put(s.byOwner, ownerKey(t), t)
+	s.oauthTokens = put(s.oauthTokens, t)
+	s.byOwner = put(s.byOwner, owned(t))
 }
 
 func (s *State) removeOAuthToken(t *OAuthToken) {

@@ -110,7 +110,7 @@ func contentsOf(s *State) contents {
 		CA:         s.ca,
 		Users:      values(s.users),
 		Members:    values(s.members),
-		Removed:    values(s.removed),
+		Removed:    keys(s.removed),
 		JoinTokens: values(s.joinTokens),
 		Tokens:     slices.Collect(s.AllServiceTokens()),
 
@@ -123,7 +123,7 @@ func contentsOf(s *State) contents {
 		Settings:         s.Settings(),
 		Level:            s.Level(),
 
-		Replicas:   values(s.replicas),
+		Replicas:   keys(s.replicas),
 		Autopilot:  s.Autopilot(),
 		CARotation: s.CARotation(),
 		Restored:   normalRestored(s.Restored()),
@@ -141,10 +141,21 @@ func normalRestored(r *Restored) *Restored {
 }
 
 // values is nil for an empty tree.
-func values[T any](t *tree[*T]) []T {
+func values[T any, P interface {
+	*T
+	keyed
+}](t *tree[P]) []T {
 	var list []T
 	for r := range walk(t, "") {
 		list = append(list, *r)
+	}
+	return list
+}
+
+// keys is nil for an empty tree.
+func keys[T keyed](t *tree[T]) (list []string) {
+	for r := range walk(t, "") {
+		list = append(list, r.key())
 	}
 	return list
 }

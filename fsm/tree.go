@@ -10,17 +10,20 @@ import (
 // shares all but one path with the old one. A tree changes only while it belongs to a draft; see
 // putIn. nil is the empty tree.
 //
-// It is a B-tree with all records in its leaves. For each record it needs little more than
-// the key and the T, and a key that is part of the record's own text is not copied.
-type tree[T any] struct {
+// It is a B-tree with all records in its leaves. A leaf has no separate keys, so a record costs
+// little more than its T, in memory and in each copy of the leaf.
+type tree[T keyed] struct {
 	size     int        // records in the whole tree
-	keys     []string   // in a leaf those of its records, elsewhere the first one of each child
 	records  []T        // in a leaf
 	children []*tree[T] // elsewhere
+	keys     []string   // the first one of each child
 	draft    *draft     // the draft that may modify this node; nil: none
 }
 
-// maxWidth bounds the keys of a node. A change copies one node of each level, so wider
+// keyed is a record of a tree. Its key must never change, and must be cheap to get.
+type keyed interface{ key() string }
+
+// maxWidth bounds the records or children of a node. A change copies one node of each level, so wider
 // nodes make changes slower, and narrower ones make look-ups slower.
 const maxWidth = 32
 
@@ -41,7 +44,14 @@ func (t *tree[T]) child(key string) int {
 	return i
 }
 
-func get[T any](t *tree[T], key string) (T, bool) {
+// search returns the position of the key in a leaf, or where it would be.
+func (t *tree[T]) search(key string) (i int, there bool) {
+	return slices.BinarySearchFunc(t.records, key, func(record T, key string) int { return strings.Compare(record.key(), key) })
+}
+
+func (t *tree[T]) width() int { return len(t.records) + len(t.children) }
+
+func get[T keyed](t *tree[T], key string) (T, bool) {
 	var none T
 	if t == nil {
 		return none, false
@@ -49,14 +59,15 @@ func get[T any](t *tree[T], key string) (T, bool) {
 	for t.children != nil {
 		t = t.children[t.child(key)]
 	}
-	i, there := slices.BinarySearch(t.keys, key)
+	i, there := t.search(key)
 	if !there {
 		return none, false
 	}
 	return t.records[i], true
 }
 
-func put[T any](t *tree[T], key string, record T) *tree[T] { return putIn(nil, t, key, record) }
+// put adds the record, or replaces the one with its key.
+func put[T keyed](t *tree[T], record T) *tree[T] { return putIn(nil, t, record) }
 
 // draft identifies a series of changes of which only the last result is kept. They copy a node
 // once, and then modify the copy.
@@ -64,11 +75,11 @@ type draft struct{ _ byte } // pointers to empty structs may be equal
 
 // putIn is put as part of a draft, unless that is nil. It may modify the trees that it has returned
 // for the same draft.
-func putIn[T any](d *draft, t *tree[T], key string, record T) *tree[T] {
+func putIn[T keyed](d *draft, t *tree[T], record T) *tree[T] {
 	if t == nil {
-		return leaf([]string{key}, []T{record})
+		return leaf([]T{record})
 	}
-	if t = t.put(d, key, record); len(t.keys) > maxWidth {
+	if t = t.put(d, record.key(), record); t.width() > maxWidth {
 		return parent(t.split())
 	}
 	return t
@@ -81,10 +92,10 @@ func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 		t = t.copyFor(d)
 	}
 	if t.children == nil {
-		if i, there := slices.BinarySearch(t.keys, key); there {
-			t.keys[i], t.records[i] = key, record
+		if i, there := t.search(key); there {
+			t.records[i] = record
 		} else {
-			t.keys, t.records, t.size = slices.Insert(t.keys, i, key), slices.Insert(t.records, i, record), t.size+1
+			t.records, t.size = slices.Insert(t.records, i, record), t.size+1
 		}
 		return t
 	}
@@ -93,7 +104,7 @@ func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 	t.children[i] = t.children[i].put(d, key, record)
 	t.size += t.children[i].size
 	switch {
-	case len(t.children[i].keys) > maxWidth:
+	case t.children[i].width() > maxWidth:
 		return parent(replace(t.children, i, i+1, t.children[i].split()...))
 	case key <= t.keys[i]:
 		return parent(t.children)
@@ -101,30 +112,28 @@ func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 	return t
 }
 
-// copyFor returns a copy of the node that put may modify. Only a leaf needs its own keys.
+// copyFor returns a copy of the node that put may modify. put never modifies keys.
 func (t *tree[T]) copyFor(d *draft) *tree[T] {
 	if t.children != nil {
 		return &tree[T]{draft: d, size: t.size, keys: t.keys, children: slices.Clone(t.children)}
 	}
-	keys, records := make([]string, 0, t.size+1), make([]T, 0, t.size+1)
-	return &tree[T]{draft: d, size: t.size, keys: append(keys, t.keys...), records: append(records, t.records...)}
+	return &tree[T]{draft: d, size: t.size, records: append(make([]T, 0, t.size+1), t.records...)}
 }
 
 // treeOf returns the tree of the records. It is much quicker than put if the keys are in
 // order.
-func treeOf[T any](keys []string, records []T) (t *tree[T]) {
-	for i := 1; i < len(keys); i++ {
-		if keys[i-1] >= keys[i] {
-			for i, key := range keys {
-				t = put(t, key, records[i])
+func treeOf[T keyed](records []T) (t *tree[T]) {
+	for i := 1; i < len(records); i++ {
+		if records[i-1].key() >= records[i].key() {
+			for _, record := range records {
+				t = put(t, record)
 			}
 			return t
 		}
 	}
 	var nodes []*tree[T]
-	for i := 0; i < len(keys); i += maxWidth {
-		end := min(i+maxWidth, len(keys))
-		nodes = append(nodes, leaf(slices.Clone(keys[i:end]), slices.Clone(records[i:end])))
+	for some := range slices.Chunk(records, maxWidth) {
+		nodes = append(nodes, leaf(slices.Clone(some)))
 	}
 	for len(nodes) > 1 {
 		var parents []*tree[T]
@@ -139,7 +148,7 @@ func treeOf[T any](keys []string, records []T) (t *tree[T]) {
 	return nodes[0]
 }
 
-func remove[T any](t *tree[T], key string) *tree[T] {
+func remove[T keyed](t *tree[T], key string) *tree[T] {
 	if _, there := get(t, key); !there {
 		return t
 	}
@@ -157,8 +166,8 @@ func (t *tree[T]) remove(key string) *tree[T] {
 		return nil
 	}
 	if t.children == nil {
-		i, _ := slices.BinarySearch(t.keys, key)
-		return leaf(replace(t.keys, i, i+1), replace(t.records, i, i+1))
+		i, _ := t.search(key)
+		return leaf(replace(t.records, i, i+1))
 	}
 	i := t.child(key)
 	if rest := t.children[i].remove(key); rest != nil {
@@ -167,28 +176,27 @@ func (t *tree[T]) remove(key string) *tree[T] {
 	return parent(replace(t.children, i, i+1))
 }
 
-func leaf[T any](keys []string, records []T) *tree[T] {
-	return &tree[T]{size: len(keys), keys: keys, records: records}
-}
+func leaf[T keyed](records []T) *tree[T] { return &tree[T]{size: len(records), records: records} }
 
-func parent[T any](children []*tree[T]) *tree[T] {
+func parent[T keyed](children []*tree[T]) *tree[T] {
 	t := &tree[T]{keys: make([]string, len(children)), children: children}
 	for i, c := range children {
 		t.size += c.size
-		t.keys[i] = c.keys[0]
+		if c.children != nil {
+			t.keys[i] = c.keys[0]
+		} else {
+			t.keys[i] = c.records[0].key()
+		}
 	}
 	return t
 }
 
 func (t *tree[T]) split() []*tree[T] {
-	half := len(t.keys) / 2
+	half := t.width() / 2
 	if t.children != nil {
 		return []*tree[T]{parent(slices.Clone(t.children[:half])), parent(slices.Clone(t.children[half:]))}
 	}
-	return []*tree[T]{
-		leaf(slices.Clone(t.keys[:half]), slices.Clone(t.records[:half])),
-		leaf(slices.Clone(t.keys[half:]), slices.Clone(t.records[half:])),
-	}
+	return []*tree[T]{leaf(slices.Clone(t.records[:half])), leaf(slices.Clone(t.records[half:]))}
 }
 
 // replace returns a copy of the list with other elements in place of those from i to end.
@@ -196,45 +204,31 @@ func replace[E any](list []E, i, end int, by ...E) []E {
 	return slices.Concat(list[:i], by, list[end:])
 }
 
-// entries yields the keys that begin with prefix, with their records, in order.
-func entries[T any](t *tree[T], prefix string) iter.Seq2[string, T] {
-	return func(yield func(string, T) bool) {
+// walk yields the records whose keys begin with prefix, in key order.
+func walk[T keyed](t *tree[T], prefix string) iter.Seq[T] {
+	return func(yield func(T) bool) {
 		if t != nil {
-			t.ascend(prefix, func(key string, record T) bool {
-				return strings.HasPrefix(key, prefix) && yield(key, record)
-			})
+			t.ascend(prefix, func(record T) bool { return strings.HasPrefix(record.key(), prefix) && yield(record) })
 		}
 	}
 }
 
 // ascend yields everything from the first key on, until yield returns false.
-func (t *tree[T]) ascend(first string, yield func(string, T) bool) bool {
+func (t *tree[T]) ascend(first string, yield func(T) bool) bool {
 	if t.children != nil {
 		for _, c := range t.children[t.child(first):] {
 			if !c.ascend(first, yield) {
 				return false
 			}
+			first = "" // all later keys are larger
 		}
 		return true
 	}
-	i, _ := slices.BinarySearch(t.keys, first)
-	for ; i < len(t.keys); i++ {
-		if !yield(t.keys[i], t.records[i]) {
-			return false
-		}
+	i := 0
+	if first != "" {
+		i, _ = t.search(first)
 	}
-	return true
+	return !slices.ContainsFunc(t.records[i:], func(record T) bool { return !yield(record) })
 }
 
-// walk yields the records whose keys begin with prefix, in key order.
-func walk[T any](t *tree[T], prefix string) iter.Seq[T] {
-	return func(yield func(T) bool) {
-		for _, record := range entries(t, prefix) {
-			if !yield(record) {
-				return
-			}
-		}
-	}
-}
-
-func all[T any](t *tree[T]) []T { return slices.AppendSeq(make([]T, 0, t.Len()), walk(t, "")) }
+func all[T keyed](t *tree[T]) []T { return slices.AppendSeq(make([]T, 0, t.Len()), walk(t, "")) }

@@ -13,8 +13,8 @@ import (
 
 func TestATreeIsASortedMapThatNeverChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var now *tree[*string]
-		model := map[string]*string{}
+		var now *tree[*memberID]
+		model := map[string]*memberID{}
 		keys := rapid.StringMatching(`[ab]{0,10}`) // few enough to meet again
 		for range rapid.IntRange(0, 500).Draw(t, "changes") {
 			key, before, records := keys.Draw(t, "key"), now, all(now)
@@ -22,12 +22,12 @@ func TestATreeIsASortedMapThatNeverChanges(t *testing.T) {
 				now = remove(now, key)
 				delete(model, key)
 			} else {
-				record := key
-				now = put(now, key, &record)
+				record := memberID(key)
+				now = put(now, &record)
 				model[key] = &record
 			}
 			if rapid.IntRange(0, 20).Draw(t, "build") == 0 {
-				now = treeOf(slices.Sorted(maps.Keys(model)), all(now))
+				now = treeOf(all(now))
 			}
 			if !slices.Equal(all(before), records) {
 				t.Fatalf("changing %q changed the tree before it", key)
@@ -38,7 +38,7 @@ func TestATreeIsASortedMapThatNeverChanges(t *testing.T) {
 			}
 		}
 		prefix := keys.Draw(t, "prefix")
-		var want []*string
+		var want []*memberID
 		for _, key := range slices.Sorted(maps.Keys(model)) {
 			if strings.HasPrefix(key, prefix) {
 				want = append(want, model[key])

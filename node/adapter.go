@@ -117,7 +117,7 @@ func (a *adapter) TransferLeadership(ctx context.Context, id string) error {
 // started opens it within a moment. If the node waits for other nodes to form a
 // cluster, whenOpen returns an error at once.
 func (a *adapter) whenOpen(ctx context.Context, f func(*cluster.Cluster) error) error {
-	if a.waiting.Load() == nil {
+	if a.cluster.Load() == nil && a.waiting.Load() == nil {
 		select {
 		case <-a.opened:
 		case <-a.closing:
@@ -259,13 +259,7 @@ func (r registry) Nodes() []peer.Node {
 func (r registry) Removed(id string) bool { return r.state.Current().Removed(id) }
 
 // RemovedNodes implements cluster.Registry.
-func (r registry) RemovedNodes() []string {
-	var ids []string
-	for id := range r.state.Current().RemovedMembers() {
-		ids = append(ids, *id)
-	}
-	return ids
-}
+func (r registry) RemovedNodes() []string { return r.state.Current().RemovedMembers() }
 
 // CheckToken implements cluster.Registry.
 func (r registry) CheckToken(ctx context.Context, req peer.JoinRequest) error {

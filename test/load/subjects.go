@@ -54,17 +54,19 @@ func measureAuthentications(c *cluster, empty *processes, busy, all []string) er
 	}
 	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], busy))
 	atLeader := newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, busy))
-	if err := compare(limit, atLeader,
-		newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, busy)),
-		newSubject(fmt.Sprintf("authenticate, all %d tokens", len(all)), limit, c.pids(), authentications(leader.url, all)),
-	); err != nil {
+	if err := compare(limit, atLeader, newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, busy))); err != nil {
 		return err
 	}
 	for _, n := range *clients {
 		atLeast(0.9, atLeader.ratio(limit, n), "authenticate / empty handler, clients: %d", n)
 		atMost(5, atLeader.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it")
 	}
-	return nil
+	// Not in the same turns: these requests evict the kept responses.
+	clear(limit.rows)
+	_, err = c.watch("seconds, and peak MiB meanwhile", func() error {
+		return compare(limit, newSubject(fmt.Sprintf("authenticate, %d tokens", len(all)), limit, c.pids(), authentications(leader.url, all)))
+	})
+	return err
 }
 
 // measureWrites compares changes with bare Raft and, unless it is nil, etcd.
@@ -80,7 +82,7 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 	if err := c.newUser(); err != nil {
 		return err
 	}
-	entry := make([]byte, 400) // as long as that of a create
+	entry := make([]byte, 200) // as long as that of a create
 	apply := fmt.Appendf(nil, "POST / HTTP/1.1\r\nHost: raft\r\nContent-Length: %d\r\n\r\n%s", len(entry), entry)
 	limit := newSubject("limit: bare Raft", nil, bare.pids, nil)
 	if limit.dial, err = firstThatWorks(bare, func(url string) func() (client, error) {

@@ -1,0 +1,49 @@
+package fsm
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+)
+
+// compactVersion is the first byte of an entry that creates a service token without metadata. Most
+// entries do, and this form has half the bytes of their JSON. Then follow the texts and the numbers
+// of appendCompact: a number is a uvarint, a text is its length and its bytes.
+const compactVersion = 2
+
+// appendCompact appends the compact entry of the proposal, or returns nil if it has none. Its texts
+// must be the same in JSON, or a snapshot would change them.
+func appendCompact(b []byte, p Proposal) []byte {
+	c, ok := p.Command.(*CreateServiceToken)
+	if !ok || c.Token.Metadata != nil || c.Token.Previous != nil {
+		return nil
+	}
+	t, userManaged := &c.Token, int64(0)
+	if c.UserManaged {
+		userManaged = 1
+	}
+	b = append(b, compactVersion)
+	for _, text := range []string{p.ID, t.Account, t.Name, t.ID, string(t.Hash), t.Creator.Principal, t.Creator.Realm} {
+		if !plain(text) {
+			return nil
+		}
+		b = appendText(b, text)
+	}
+	for _, n := range []int64{int64(p.Seen), t.Created, t.Expires, t.LastUsed, userManaged} {
+		b = appendNumber(b, n)
+	}
+	return b
+}
+
+// decodeCompact accepts only what appendCompact writes.
+func decodeCompact(data []byte) (p Proposal, err error) {
+	f, c := fields(data[1:]), new(CreateServiceToken)
+	t := &c.Token
+	p.ID, p.Command = strings.Clone(f.text()), c // the id is kept for longer than the rest
+	t.Account, t.Name, t.ID, t.Hash, t.Creator.Principal, t.Creator.Realm = f.text(), f.text(), f.text(), Sensitive(f.text()), f.text(), f.text()
+	p.Seen, t.Created, t.Expires, t.LastUsed, c.UserManaged = uint64(f.number()), f.number(), f.number(), f.number(), f.number() != 0
+	if !bytes.Equal(appendCompact(make([]byte, 0, 512), p), data) {
+		return p, errors.New("compact log entry that is damaged")
+	}
+	return p, nil
+}
