@@ -7,7 +7,7 @@ import (
 )
 
 // A follower learns of a commit with the leader's next message. Without new entries, Raft
-// sends that only after Timing.Commit. But whoever waits for an entry here has an answer of
+// sends that only after Timing.Commit. But a request that waits for an entry here has an answer of
 // the leader, which shows that the entry is committed. So this node gives its Raft the
 // leader's next message itself.
 

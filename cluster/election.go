@@ -27,17 +27,17 @@ const (
 func (t Timing) suspectAfter() time.Duration { return t.Heartbeat * 6 / 10 }
 
 // lostLeader reports whether this node has no leader to follow: its process has ended, or
-// it has been silent for a heartbeat and a quarter, because a busy machine may delay one. While
+// the last contact was a heartbeat and a quarter ago, because a busy machine may delay one. While
 // Raft is busy with a message, or the disk is stalled, the leader's next ones wait, and it only
-// seems silent.
+// seems unreachable.
 func (c *Cluster) lostLeader(ctx context.Context) bool {
-	return c.raft.State() != raft.Leader && !c.rpcWaits.Load() && (c.leaderSilent() > c.timing.Heartbeat*5/4 || c.leaderEnded(ctx))
+	return c.raft.State() != raft.Leader && !c.rpcWaits.Load() && (c.sinceLastContact() > c.timing.Heartbeat*5/4 || c.leaderEnded(ctx))
 }
 
-func (c *Cluster) leaderSilent() time.Duration { return time.Since(c.raft.LastContact()) }
+func (c *Cluster) sinceLastContact() time.Duration { return time.Since(c.raft.LastContact()) }
 
 func (c *Cluster) leaderEnded(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, c.timing.Heartbeat/headStart) // it may have no machine any longer
+	ctx, cancel := context.WithTimeout(ctx, c.timing.Heartbeat/headStart) // its host may be unreachable
 	defer cancel()
 	leader := c.leaderID()
 	return leader != "" && leader != c.cfg.Self.ID && c.wire.ended(ctx, leader)
@@ -49,7 +49,7 @@ func (c *Cluster) leaderEnded(ctx context.Context) bool {
 func (c *Cluster) replaceLeader() {
 	var since time.Time // when it got the majority
 	for c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.DiskStalled() == 0 &&
-		(c.leaderSilent() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
+		(c.sinceLastContact() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
 		term := c.raft.CurrentTerm()
 		ahead, ok := c.backing()
 		ok = ok && c.raft.CurrentTerm() == term

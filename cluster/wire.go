@@ -88,7 +88,7 @@ func (t queued) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *ra
 
 const maxPool = 4 // unused connections to each member
 
-// retryStale repeats a failed request for a vote while the election lasts. Raft's pool keeps the
+// retryStale repeats a failed request for a vote, for at most two heartbeats. Raft's pool keeps the
 // connections to a member that has restarted, and drops each only when a call fails on it. A
 // candidate asks each voter once, so each such connection would cost an election timeout.
 func (t queued) retryStale(call func() error) error {

@@ -24,7 +24,7 @@ type Basis struct {
 	files files
 }
 
-// Basis returns the present one.
+// Basis returns the current state and files.
 func (s *Service) Basis() Basis { return Basis{s.state.Current(), s.directory.current()} }
 
 type files struct {
