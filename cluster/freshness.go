@@ -121,9 +121,9 @@ func (c *Cluster) whileOpen(ctx context.Context) (context.Context, context.Cance
 // definite reports whether an error is a leader's answer, which would not change if the
 // leader were asked again.
 func definite(err error) bool {
-	var refusal *peer.Refusal
-	var notYet *peer.NotYet
-	return errors.As(err, &refusal) || errors.As(err, &notYet) || errors.Is(err, peer.ErrNotMember) || errors.Is(err, peer.ErrOverloaded)
+	_, refused := errors.AsType[*peer.Refusal](err)
+	_, notYet := errors.AsType[*peer.NotYet](err)
+	return refused || notYet || errors.Is(err, peer.ErrNotMember) || errors.Is(err, peer.ErrOverloaded)
 }
 
 // rounds runs one round at a time for all callers that wait for one.

@@ -80,7 +80,7 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 			}
 		}
 		if !rt.open {
-			r.who, err = s.security.Authenticate(ctx, authorization, c.Request().Header.Get(runAsHeader))
+			r.who, err = s.security.Authenticate(ctx, authorization, c.Request().Header.Get(canonicalRunAs))
 			r.read = report.Read() // before the handler looks up anything else
 			if err != nil {
 				return err

@@ -90,8 +90,6 @@ func repeatable(hr *http.Request) bool {
 	return false
 }
 
-var canonicalRunAs = http.CanonicalHeaderKey(runAsHeader)
-
 // remember keeps a response for recall. basis is from before the request was looked at.
 func (s *server) remember(c echo.Context, r *request, basis security.Basis, o Observation) {
 	hr, response := c.Request(), c.Response()

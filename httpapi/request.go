@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -85,27 +86,32 @@ const (
 
 const (
 	opaqueIDHeader = "X-Opaque-Id"
-	runAsHeader    = "es-security-runas-user"
+	runAsHeader    = "es-security-runas-user" // as Elasticsearch spells it in errors
+	canonicalRunAs = "Es-Security-Runas-User" // as http.Header has it
 )
 
 // checkHeaders refuses ambiguous headers, and an empty run-as header: ignoring it would give the
 // request other privileges than the client asked for.
 func checkHeaders(h http.Header) error {
-	for _, name := range []string{"Authorization", opaqueIDHeader, runAsHeader} {
-		values := h.Values(name)
-		if slices.ContainsFunc(values, func(v string) bool { return v != values[0] }) {
-			return flat(http.StatusBadRequest, fmt.Sprintf("multiple values for single-valued header [%s].", name))
-		}
+	runAs := h[canonicalRunAs]
+	if err := cmp.Or(checkSingle("Authorization", h["Authorization"]), checkSingle(opaqueIDHeader, h[opaqueIDHeader]), checkSingle(runAsHeader, runAs)); err != nil {
+		return err
 	}
 	if len(h.Get(opaqueIDHeader)) > maxOpaqueID {
 		return illegalArgument("header [%s] is longer than [%d] bytes", opaqueIDHeader, maxOpaqueID)
 	}
-	runAs := h.Values(runAsHeader)
 	switch {
 	case len(runAs) > 0 && runAs[0] == "":
 		return illegalArgument("header [%s] must name a user: leave it out to act as yourself", runAsHeader)
-	case len(h.Get(runAsHeader)) > maxRunAs:
+	case len(runAs) > 0 && len(runAs[0]) > maxRunAs:
 		return illegalArgument("header [%s] is longer than [%d] bytes", runAsHeader, maxRunAs)
+	}
+	return nil
+}
+
+func checkSingle(header string, values []string) error {
+	if slices.ContainsFunc(values, func(v string) bool { return v != values[0] }) {
+		return flat(http.StatusBadRequest, fmt.Sprintf("multiple values for single-valued header [%s].", header))
 	}
 	return nil
 }

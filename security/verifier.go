@@ -16,7 +16,7 @@ import (
 // verifier compares secrets with slow hashes. It prevents clients that guess secrets from
 // using up the CPU or delaying others:
 //
-//   - A secret that was correct once is verified again with one HMAC. The
+//   - A secret that was correct once is verified again with one keyed hash. The
 //     cache is keyed by the stored hash, so it is never outdated.
 //   - The latest wrong secrets are remembered too.
 //   - All others are hashed on at most half of the cores. Requests for one
@@ -27,11 +27,11 @@ import (
 //     requests of a source wait, it only waits as long as a hash takes and
 //     uses no slot, so that invented names do not delay existing users.
 type verifier struct {
-	key   []byte        // of the HMACs; random, so that the cache is useless to other processes
+	key   []byte        // of the MACs; random, so that the cache is useless to other processes
 	slots chan struct{} // hashes under way; served in the order of arrival
 
 	mu     sync.Mutex
-	proven map[string][sha256.Size]byte // stored hash → HMAC of its secret
+	proven map[string][sha256.Size]byte // stored hash → MAC of its secret
 	wrong  recent
 	queues map[queueKey]*hashQueue
 	// flights are the pairs of hash and secret that are being verified. Concurrent
@@ -211,13 +211,11 @@ func (v *verifier) hash(ctx context.Context, name string, a token.Algorithm, sec
 	return a.Hash(secret)
 }
 
-// mac returns the key for a pair of stored hash and secret.
+// mac returns the key for a pair of stored hash and secret. The result never leaves the process, so
+// a keyed hash does as well as an HMAC, and allocates nothing.
 func (v *verifier) mac(h token.Hash, secret token.Secret) [sha256.Size]byte {
-	m := hmac.New(sha256.New, v.key)
-	m.Write([]byte(h.Text()))
-	m.Write([]byte{0})
-	m.Write([]byte(secret.Reveal()))
-	return [sha256.Size]byte(m.Sum(nil))
+	text := append(append(make([]byte, 0, 256), v.key...), h.Text()...)
+	return sha256.Sum256(append(append(text, 0), secret.Reveal()...))
 }
 
 // recall returns the cached result for the pair. If there is none, it returns the flight

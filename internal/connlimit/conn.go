@@ -34,8 +34,8 @@ func Source(hostPort string) string {
 		return ""
 	}
 	address := at.Addr().Unmap()
-	if network, err := address.Prefix(64); err == nil { // an error for IPv4
-		return network.String()
+	if address.Is4() {
+		return address.String()
 	}
-	return address.String()
+	return netip.PrefixFrom(address, 64).Masked().String()
 }

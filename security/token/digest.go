@@ -65,7 +65,7 @@ func (digestHash) algorithm() Algorithm { return Algorithm{} }
 func HashFast(secret Secret) Hash {
 	salt := random(ssha256Salt)
 	sum := sha256.Sum256(append([]byte(secret.Reveal()), salt...))
-	base64 := base64.StdEncoding.EncodeToString
+	text := base64.StdEncoding.AppendEncode(append(make([]byte, 0, 80), prefixSSHA256...), salt)
 	parts := stored(digestHash{prefixSSHA256, salt, sum[:]})
-	return Hash{hide(prefixSSHA256 + base64(salt) + base64(sum[:])), &parts}
+	return Hash{hide(string(base64.StdEncoding.AppendEncode(text, sum[:]))), &parts}
 }
