@@ -50,9 +50,12 @@ func wantOneCluster(t *testing.T, c *nodetest.Cluster, members int) string {
 func waits(c *nodetest.Cluster, s *nodetest.Starting, for_ string) string {
 	var said string
 	c.Eventually("a node to wait for "+for_, func() error {
+		if s.Started() {
+			return fmt.Errorf("its start has ended: %v", s.Err())
+		}
 		status, text := s.Readiness()
 		said = text
-		if s.Started() || status != http.StatusServiceUnavailable || !strings.Contains(text, for_) {
+		if status != http.StatusServiceUnavailable || !strings.Contains(text, for_) {
 			return fmt.Errorf("%d %s", status, text)
 		}
 		return nil

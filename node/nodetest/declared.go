@@ -4,16 +4,15 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"jeton/internal/testkit"
 	"jeton/node"
 )
 
@@ -24,9 +23,7 @@ const JoinSecret = "a join secret for stories, long enough"
 // their names, and the seed hosts are their addresses. It starts none.
 func Declare(t testing.TB, n int, o Options) *Cluster {
 	t.Helper()
-	reserved := reservePorts(t)
 	c := newCluster(t, o)
-	c.reserved = reserved
 	for i := range n {
 		c.Prepare(fmt.Sprintf("node%d", i)).reserve()
 	}
@@ -55,9 +52,6 @@ func (c *Cluster) seedHosts() string {
 // stopped.
 func (c *Cluster) MoveAll() {
 	c.t.Helper()
-	if c.reserved == nil {
-		c.reserved = reservePorts(c.t)
-	}
 	for _, n := range c.Nodes {
 		n.reserve()
 	}
@@ -82,11 +76,8 @@ func (n *Node) reserve() {
 	n.c.t.Helper()
 	n.ports, n.fixed = nil, true
 	for _, setting := range []string{"transport.port", "http.port"} {
-		port, err := n.c.reserved.take()
-		if err != nil {
-			n.c.t.Fatal(err)
-		}
-		n.ports = append(n.ports, fmt.Sprintf("%s=%d", setting, port))
+		_, port, _ := net.SplitHostPort(testkit.FreeAddress(n.c.t))
+		n.ports = append(n.ports, setting+"="+port)
 	}
 }
 
@@ -211,41 +202,4 @@ func (n *Node) LoseDisk() {
 	if err := os.RemoveAll(filepath.Join(n.Dir, "data")); err != nil {
 		n.c.t.Fatal(err)
 	}
-}
-
-// These ports are outside the range from which the system takes free ports. Otherwise a connection
-// could use a port before its node listens there.
-const firstPort, lastPort, portBlock = 10_000, 32_000, 40
-
-// ports are a block of ports. The cluster reserves it by listening on the first.
-type ports struct {
-	next, end int
-}
-
-func reservePorts(t testing.TB) *ports {
-	t.Helper()
-	for range 1000 {
-		first := firstPort + portBlock*rand.IntN((lastPort-firstPort)/portBlock)
-		if l, err := net.Listen("tcp", loopback(first)); err == nil {
-			t.Cleanup(func() { _ = l.Close() })
-			return &ports{first + 1, first + portBlock}
-		}
-	}
-	t.Fatal("no block of ports is free")
-	return nil
-}
-
-func loopback(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
-
-// take returns a port that is not in use.
-func (p *ports) take() (int, error) {
-	for ; p.next < p.end; p.next++ {
-		l, err := net.Listen("tcp", loopback(p.next))
-		if err != nil {
-			continue
-		}
-		p.next++
-		return p.next - 1, l.Close()
-	}
-	return 0, fmt.Errorf("the block of ports is used up")
 }

@@ -46,7 +46,6 @@ type Cluster struct {
 	dir      string
 	opts     Options
 	declared []string // settings by which the nodes form the cluster; nil without Declare
-	reserved *ports   // likewise
 	http     *http.Client
 }
 
