@@ -57,14 +57,13 @@ func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
 	u.pending[key] = use{t.ID, hour}
 }
 
-// next returns up to maxNotedUses of the pending uses. They stay pending until they are dropped.
-func (u *uses) next() (list []fsm.TokenUse) {
+// list returns the pending uses. They stay pending until they are dropped.
+func (u *uses) list() []fsm.TokenUse {
 	u.mu.RLock()
 	defer u.mu.RUnlock()
+	list := make([]fsm.TokenUse, 0, len(u.pending))
 	for key, use := range u.pending {
-		if list = append(list, fsm.TokenUse{Account: key.Account, Name: key.Name, ID: use.id, At: use.hour}); len(list) == maxNotedUses {
-			break
-		}
+		list = append(list, fsm.TokenUse{Account: key.Account, Name: key.Name, ID: use.id, At: use.hour})
 	}
 	return list
 }
@@ -83,30 +82,24 @@ func (u *uses) drop(list []fsm.TokenUse) {
 	}
 }
 
-// unrecorded returns the uses that the state lacks, in the order of their tokens' names. It leaves
-// out those of deleted tokens.
-func unrecorded(state *fsm.State, uses []fsm.TokenUse) (list []fsm.TokenUse) {
-	for _, use := range uses {
-		if t, ok := state.ServiceToken(use.Account, use.Name); ok && t.ID == use.ID && t.LastUsed < use.At {
-			list = append(list, use)
-		}
-	}
-	slices.SortFunc(list, func(a, b fsm.TokenUse) int {
-		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Name, b.Name))
-	})
-	return list
-}
-
 // NoteUses proposes the uses of tokens on this node that the state does not have yet, up
 // to 1000 tokens in one entry. After an error, the next call proposes them again.
 func (s *Service) NoteUses(ctx context.Context) error {
-	for next := s.uses.next(); len(next) > 0; next = s.uses.next() {
-		if uses := unrecorded(s.state.Current(), next); len(uses) > 0 {
-			if _, _, err := s.Propose(ctx, &fsm.NoteTokenUses{Uses: uses}); err != nil {
-				return err
-			}
+	state, pending := s.state.Current(), s.uses.list()
+	unrecorded := slices.DeleteFunc(slices.Clone(pending), func(use fsm.TokenUse) bool {
+		t, ok := state.ServiceToken(use.Account, use.Name)
+		return !ok || t.ID != use.ID || t.LastUsed >= use.At
+	})
+	slices.SortFunc(unrecorded, func(a, b fsm.TokenUse) int {
+		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Name, b.Name))
+	})
+	for some := range slices.Chunk(unrecorded, maxNotedUses) {
+		if _, _, err := s.Propose(ctx, &fsm.NoteTokenUses{Uses: some}); err != nil {
+			return err
 		}
-		s.uses.drop(next)
+	}
+	for some := range slices.Chunk(pending, maxNotedUses) { // authentications need the lock too
+		s.uses.drop(some)
 	}
 	return nil
 }

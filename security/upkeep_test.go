@@ -131,8 +131,7 @@ func TestUsesAreRecordedInLimitedSteps(t *testing.T) {
 	}
 }
 
-// Authentications wait while the pending uses are read, so each must be read once. Allocations
-// count that work without a clock.
+// Each pending use must be looked up once. Allocations count that work without a clock.
 func TestRecordingAUseCostsTheSameHoweverManyArePending(t *testing.T) {
 	costPerUse := func(tokens int) float64 {
 		n := oneNode(t)
@@ -161,6 +160,7 @@ func TestAUseInTheNextHourIsKeptWhileThePreviousIsRecorded(t *testing.T) {
 		n.world.Later(time.Hour)
 		n.expectAccepted(presented(b))
 	}
+	n.noteUses()
 	n.noteUses()
 	if at := n.lastUsed("token1"); at != n.world.Now.UnixMilli() {
 		t.Errorf("last used at %v, want %v", at, n.world.Now)
