@@ -74,10 +74,11 @@ func sent(pid int) map[string]float64 {
 // sentSince returns how many bytes the process has sent since before. It compares each connection,
 // because unused ones are closed meanwhile. It returns NaN if ss has reported nothing.
 func sentSince(pid int, before map[string]float64) (bytes float64) {
-	if len(before) == 0 && *nodes > 1 {
+	after := sent(pid)
+	if *nodes > 1 && min(len(before), len(after)) == 0 {
 		return math.NaN()
 	}
-	for connection, n := range sent(pid) {
+	for connection, n := range after {
 		bytes += n - before[connection]
 	}
 	return bytes
@@ -118,7 +119,7 @@ func measureState(c *cluster) error {
 	}
 	if aim, ok := stateAims[*fill]; ok {
 		atMost(aim.start, started.took.Seconds(), "%d tokens: seconds to start after an orderly stop", *fill)
-		atMost(aim.memory, float64(c.peakMemory), "%d tokens: peak MiB of memory", *fill)
+		atMost(aim.memory, float64(c.peakMemory), "%d tokens: peak MiB of memory to create, start and list", *fill)
 		atMost(0.2, listed.took.Seconds()*100_000/float64(*fill), "%d tokens: seconds to list 100000", *fill)
 		atMost(5, float64(listed.grown), "  MiB of additional memory meanwhile")
 	}

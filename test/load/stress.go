@@ -147,37 +147,44 @@ func measureSnapshots(c *cluster) error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	var during, others []time.Duration
+	var writing, cleaning, others []time.Duration
 	for _, create := range slices.Concat(created...) {
-		if slices.ContainsFunc(leaders, create.overlaps) {
-			during = append(during, create.to.Sub(create.from))
-		} else if !slices.ContainsFunc(all, create.overlaps) {
-			others = append(others, create.to.Sub(create.from))
+		took, sinceCleanup := create.to.Sub(create.from), span{create.from.Add(-cleanup), create.to}
+		switch {
+		case slices.ContainsFunc(leaders, create.overlaps):
+			writing = append(writing, took)
+		case slices.ContainsFunc(leaders, sinceCleanup.overlaps):
+			cleaning = append(cleaning, took)
+		case !slices.ContainsFunc(all, sinceCleanup.overlaps):
+			others = append(others, took)
 		}
 	}
-	if len(during) == 0 || len(others) == 0 {
+	if min(len(writing), len(cleaning), len(others)) == 0 {
 		return errors.New("within two minutes, the nodes took snapshots always or never; try fewer -tokens")
 	}
-	with, without := percentile(during, 99), percentile(others, 99)
-	fmt.Printf("\ncreates by 16 clients: p99 %.1f ms of %d while the leader takes a snapshot (max %.0f ms), %.1f ms of %d otherwise (max %.0f ms)\n",
-		with, len(during), percentile(during, 100), without, len(others), percentile(others, 100))
-	atMost(2, with/without, "p99 of create during a snapshot / otherwise")
+	fmt.Printf("\n%-34s %9s %8s %8s\n", "16 clients create tokens", "creates", "p99 ms", "max ms")
+	p99 := func(when string, took []time.Duration) float64 {
+		fmt.Printf("%-34s %9d %8.1f %8.0f\n", when, len(took), percentile(took, 99), percentile(took, 100))
+		return percentile(took, 99)
+	}
+	without := p99("no node takes a snapshot", others)
+	atMost(2, p99("the leader writes a snapshot", writing)/without, "p99 of create during a snapshot / otherwise")
+	atMost(2, p99("and then compacts its log", cleaning)/without, "  the same for %v afterwards", cleanup)
 	return nil
 }
 
-// watchSnapshots returns when the leader, and when any node, was busy with a snapshot.
+// cleanup is the time after a snapshot in which a node deletes an older one and compacts its log.
+const cleanup = 200 * time.Millisecond
+
+// watchSnapshots returns when the leader, and when any node, had an unfinished snapshot on its disk.
 func (c *cluster) watchSnapshots(leader *process, limit time.Duration) (leaders, all []span) {
-	const (
-		poll = 20 * time.Millisecond
-		// After the file is complete, a node deletes the previous one and compacts its log.
-		cleanup = 200 * time.Millisecond
-	)
+	const poll = 20 * time.Millisecond
 	for began := time.Now(); time.Since(began) < limit; time.Sleep(poll) {
 		for _, p := range c.nodes {
 			if unfinished, _ := filepath.Glob(filepath.Join(p.data, "raft", "snapshots", "*.tmp")); len(unfinished) == 0 {
 				continue
 			}
-			now := span{time.Now(), time.Now().Add(poll + cleanup)}
+			now := span{time.Now(), time.Now().Add(poll)}
 			if all = append(all, now); p == leader {
 				leaders = append(leaders, now)
 			}

@@ -109,7 +109,9 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 		if put != nil && n >= 16 {
 			atLeast(1, create.ratio(put, n), "  create / etcd's put")
 		}
-		atLeast(0.8, forwarded.ratio(create, n), "  at a follower / at the leader")
+		if follower != leader {
+			atLeast(0.8, forwarded.ratio(create, n), "  at a follower / at the leader")
+		}
 	}
 	return nil
 }
@@ -208,7 +210,7 @@ func (c *cluster) newTokens(n int) ([]string, error) {
 	return tokens, creating.Wait()
 }
 
-// roles returns the leader, and one of the other nodes.
+// roles returns the leader, and one of the other nodes; the leader twice if it is alone.
 func (c *cluster) roles() (leader, follower *process, err error) {
 	var answer response.Members
 	body, err := c.do(http.MethodGet, c.nodes[0].url+"/_jeton/nodes", "")
