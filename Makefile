@@ -2,7 +2,7 @@
 # linters are Go modules, pinned in tools/go.mod.
 
 GO        ?= go
-PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64
+PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 FUZZTIME  ?= 30s
 BENCH     ?= .

@@ -37,7 +37,7 @@ const extrapolateFor = time.Millisecond
 //
 // The result is never behind the exact clock, so no lease lasts longer. That holds after a sleep
 // too, because a sleep also advances the wall clock. To hide a sleep, somebody would have to set the
-// wall clock back by its exact length, within extrapolateFor of running time.
+// wall clock back by about its length, within extrapolateFor of running time.
 func extrapolated(exact, cheap func() Reading) func() Reading {
 	var last atomic.Pointer[struct{ cheap, exact Reading }]
 	return func() Reading {

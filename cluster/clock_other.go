@@ -4,8 +4,6 @@ package cluster
 
 import "time"
 
-var processStart = time.Now()
-
 // sinceBoot is Go's monotonic clock. Where it stops while the machine sleeps, the jump of
 // the wall clock afterwards ends the leases (maxSkew).
-func sinceBoot() time.Duration { return time.Since(processStart) }
+func sinceBoot() time.Duration { return goClock().Boot }

@@ -167,8 +167,9 @@ func TestAPauseBetweenTheTwoClocksIsNoJump(t *testing.T) {
 			}
 			return now
 		}
-		if !l.Permit().Lease || l.leases.anomalies.Load() != 0 {
-			t.Error("the lease was dropped although the clocks agree")
+		l.leases.clock = l.cfg.Clock
+		if !l.Permit().Lease || l.leases.anomalies.Load() != 0 || looks != 2 {
+			t.Errorf("after %d readings, the lease was dropped although the clocks agree", looks)
 		}
 	})
 }
@@ -214,7 +215,7 @@ func TestAClockJumpDuringARequestPreventsTheLease(t *testing.T) {
 func BenchmarkPermit(b *testing.B) {
 	l := newLone()
 	defer l.cancel()
-	l.cfg.Clock = systemClock
+	l.cfg.Clock, l.leases.clock = systemClock, extrapolated(systemClock, goClock)
 	l.leases.install(l.leases.leaseOf(promise{request: l.leases.request(), answer: readAnswer{Lease: time.Hour}}), 0)
 	b.ReportAllocs()
 	for b.Loop() {

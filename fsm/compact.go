@@ -7,8 +7,9 @@ import (
 )
 
 // compactVersion is the first byte of an entry that creates a service token without metadata. Most
-// entries do, and this form has half the bytes of their JSON. Then follow the texts and the numbers
-// of appendCompact: a number is a uvarint, a text is its length and its bytes.
+// entries do, and this form has half the bytes of their JSON. The texts and the numbers of
+// appendCompact follow it. Logs contain this layout, so it never changes: a token with a new field is
+// written as JSON.
 const compactVersion = 2
 
 // appendCompact appends the compact entry of the proposal, or returns nil if it has none. Its texts
@@ -37,13 +38,20 @@ func appendCompact(b []byte, p Proposal) []byte {
 
 // decodeCompact accepts only what appendCompact writes.
 func decodeCompact(data []byte) (p Proposal, err error) {
-	f, c := fields(data[1:]), new(CreateServiceToken)
-	t := &c.Token
-	p.ID, p.Command = strings.Clone(f.text()), c // the id is kept for longer than the rest
-	t.Account, t.Name, t.ID, t.Hash, t.Creator.Principal, t.Creator.Realm = f.text(), f.text(), f.text(), Sensitive(f.text()), f.text(), f.text()
-	p.Seen, t.Created, t.Expires, t.LastUsed, c.UserManaged = uint64(f.number()), f.number(), f.number(), f.number(), f.number() != 0
+	f := fields(data[1:])
+	p.ID = strings.Clone(f.text()) // it is kept for longer than the rest
+	c := &CreateServiceToken{Token: ServiceToken{
+		Account: f.text(),
+		Name:    f.text(),
+		ID:      f.text(),
+		Hash:    Sensitive(f.text()),
+		Creator: Creator{Principal: f.text(), Realm: f.text()},
+	}}
+	p.Seen, p.Command = uint64(f.number()), c
+	c.Token.Created, c.Token.Expires, c.Token.LastUsed = f.number(), f.number(), f.number()
+	c.UserManaged = f.number() != 0
 	if !bytes.Equal(appendCompact(make([]byte, 0, 512), p), data) {
-		return p, errors.New("compact log entry that is damaged")
+		return p, errors.New("damaged compact log entry")
 	}
 	return p, nil
 }

@@ -53,7 +53,8 @@ func (s *scanner) number() int64 {
 	return n
 }
 
-// plain reports whether the text is the same in JSON.
+// plain reports whether the text is the same in JSON. It must never accept less than now, because
+// compact log entries are checked with it.
 func plain(text string) bool {
 	for i := range len(text) {
 		if escaped[text[i]] {

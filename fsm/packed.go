@@ -62,8 +62,10 @@ func unpacked(tokens *tree[PackedToken], prefix string) iter.Seq[ServiceToken] {
 	}
 }
 
+// appendNumber appends a uvarint. Compact log entries depend on this form, and on that of appendText.
 func appendNumber(b []byte, n int64) []byte { return binary.AppendUvarint(b, uint64(n)) }
 
+// appendText appends the length and the bytes of the text.
 func appendText(b []byte, text string) []byte {
 	return append(appendNumber(b, int64(len(text))), text...)
 }

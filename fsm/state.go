@@ -239,7 +239,7 @@ func (s *State) putServiceToken(t *ServiceToken) {
 // memberID is the id of a member, as a record.
 type memberID string
 
-// ownedToken is a token under its ownerKey, which takes too long to make for each comparison.
+// ownedToken is a token under its ownerKey, which is too slow to build for each comparison.
 type ownedToken struct {
 	ownerKey string
 	token    *OAuthToken
