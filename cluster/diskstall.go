@@ -142,9 +142,27 @@ func (l watchedLog) StoreLogs(entries []*raft.Log) error {
 	return err
 }
 
-// DeleteRange implements raft.LogStore.
+// compactionStep is how many records a compaction deletes in one write. New entries wait for that
+// write, and thousands of records would take hundreds of milliseconds.
+const compactionStep = 128
+
+// DeleteRange implements raft.LogStore. It deletes the beginning of the log in steps, and any
+// other range at once, because a crash between two steps would leave a gap.
 func (l watchedLog) DeleteRange(first, last uint64) error {
-	return l.disk.do(func() error { return l.LogStore.DeleteRange(first, last) })
+	for {
+		oldest, err := l.FirstIndex()
+		newest, err2 := l.LastIndex()
+		if err := errors.Join(err, err2); err != nil {
+			return err
+		}
+		end := last
+		if first <= oldest && last < newest {
+			end = min(last, oldest+compactionStep-1)
+		}
+		if err := l.disk.do(func() error { return l.LogStore.DeleteRange(first, end) }); err != nil || end == last {
+			return err
+		}
+	}
 }
 
 // watchedStable is a raft.StableStore whose writes are measured.
