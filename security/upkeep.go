@@ -57,25 +57,27 @@ func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
 	u.pending[key] = use{t.ID, hour}
 }
 
-// list returns the pending uses. They stay pending until they are dropped.
+// list returns the pending uses, in the order of their tokens' names. They stay pending until they
+// are dropped.
 func (u *uses) list() []fsm.TokenUse {
 	u.mu.RLock()
-	defer u.mu.RUnlock()
 	list := make([]fsm.TokenUse, 0, len(u.pending))
 	for key, use := range u.pending {
 		list = append(list, fsm.TokenUse{Account: key.Account, Name: key.Name, ID: use.id, At: use.hour})
 	}
+	u.mu.RUnlock()
+	slices.SortFunc(list, func(a, b fsm.TokenUse) int {
+		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Name, b.Name))
+	})
 	return list
 }
 
-// drop removes the uses, but not later ones of the same tokens.
-func (u *uses) drop(list []fsm.TokenUse) {
+// drop removes a pending use, but not a later one of the same token.
+func (u *uses) drop(done fsm.TokenUse) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	for _, done := range list {
-		if key := (fsm.TokenKey{Account: done.Account, Name: done.Name}); u.pending[key] == (use{done.ID, done.At}) {
-			delete(u.pending, key)
-		}
+	if key := (fsm.TokenKey{Account: done.Account, Name: done.Name}); u.pending[key] == (use{done.ID, done.At}) {
+		delete(u.pending, key)
 	}
 	if len(u.pending) == 0 {
 		u.pending = nil // a map never shrinks
@@ -85,21 +87,22 @@ func (u *uses) drop(list []fsm.TokenUse) {
 // NoteUses proposes the uses of tokens on this node that the state does not have yet, up
 // to 1000 tokens in one entry. After an error, the next call proposes them again.
 func (s *Service) NoteUses(ctx context.Context) error {
-	state, pending := s.state.Current(), s.uses.list()
-	unrecorded := slices.DeleteFunc(slices.Clone(pending), func(use fsm.TokenUse) bool {
-		t, ok := state.ServiceToken(use.Account, use.Name)
-		return !ok || t.ID != use.ID || t.LastUsed >= use.At
-	})
-	slices.SortFunc(unrecorded, func(a, b fsm.TokenUse) int {
-		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Name, b.Name))
+	unrecorded := slices.DeleteFunc(s.uses.list(), func(use fsm.TokenUse) bool {
+		t, ok := s.state.Current().ServiceToken(use.Account, use.Name)
+		needless := !ok || t.ID != use.ID || t.LastUsed >= use.At
+		if needless {
+			s.uses.drop(use)
+		}
+		return needless
 	})
 	for some := range slices.Chunk(unrecorded, maxNotedUses) {
 		if _, _, err := s.Propose(ctx, &fsm.NoteTokenUses{Uses: some}); err != nil {
 			return err
 		}
-	}
-	for some := range slices.Chunk(pending, maxNotedUses) { // authentications need the lock too
-		s.uses.drop(some)
+		for _, use := range some {
+			s.uses.drop(use)
+		}
+		clear(some) // their texts keep the replaced records in memory
 	}
 	return nil
 }
