@@ -8,6 +8,8 @@ import "fmt"
 // machine, any figure can be bad once.
 var aims []string
 
+var missed int // of the aims
+
 func atLeast(aim, got float64, format string, args ...any) {
 	noteAim(fmt.Sprintf(format, args...), got, "≥", aim, got >= aim)
 }
@@ -17,19 +19,21 @@ func atMost(aim, got float64, format string, args ...any) {
 }
 
 func noteAim(what string, got float64, relation string, aim float64, met bool) {
-	result := "MISSED"
-	if met {
-		result = "met"
+	result := "met"
+	if !met {
+		result = "MISSED"
+		missed++
 	}
-	aims = append(aims, fmt.Sprintf("%-66s %8.2f   %s %-5g %s", what, got, relation, aim, result))
+	aims = append(aims, fmt.Sprintf("%-72s %8.2f   %s %-5g %s", what, got, relation, aim, result))
 }
 
 func printAims() {
 	if len(aims) == 0 {
 		return
 	}
-	fmt.Printf("\n%-66s %8s   aim\n", "", "measured")
+	fmt.Printf("\n%-72s %8s   aim\n", "", "measured")
 	for _, line := range aims {
 		fmt.Println(line)
 	}
+	fmt.Printf("\n%d met, %d missed\n", len(aims)-missed, missed)
 }

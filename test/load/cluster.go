@@ -169,6 +169,10 @@ type usage struct {
 	grown int // the most that a node's memory grew meanwhile, in MiB
 }
 
+func printUsageHeader() {
+	fmt.Printf("\n%-34s %9s   %s\n", "", "seconds", "peak MiB of memory, each node")
+}
+
 // watch runs f, and prints how long it took and the peak memory of each node meanwhile. It takes
 // samples, because the kernel's peak includes mapped files.
 func (c *cluster) watch(what string, f func() error) (u usage, err error) {

@@ -49,7 +49,7 @@ func measureDistance(dir string) error {
 		return err
 	}
 	farthest := c.nodes[slices.IndexFunc(c.nodes, func(p *process) bool { return p != leader && p != follower })]
-	const columns = "%-34s %12v %12v %18v %22v\n"
+	const columns = "%-34v %12v %12v %18v %22v\n"
 	fmt.Printf("\n"+columns, "round trip; median ms of a lone", "create", "revocation", "create, follower", "revocation, follower")
 	for _, rtt := range []struct{ near, far time.Duration }{
 		{0, 0}, {10 * time.Millisecond, 10 * time.Millisecond}, {50 * time.Millisecond, 50 * time.Millisecond}, {0, 50 * time.Millisecond},
@@ -58,7 +58,10 @@ func measureDistance(dir string) error {
 			proxy.rtt.Store(int64(rtt.near))
 		}
 		proxies[farthest].rtt.Store(int64(rtt.far))
-		line := []any{fmt.Sprintf("%v, to the farthest node %v", rtt.near, rtt.far)}
+		line := []any{fmt.Sprintf("%v, but %v to one node", rtt.near, rtt.far)}
+		if rtt.near == rtt.far {
+			line[0] = rtt.near
+		}
 		for _, dial := range []func() (client, error){creates(leader.url), revocations(leader.url), creates(follower.url), revocations(follower.url)} {
 			median, err := loneMedian(dial, rtt.far)
 			if err != nil {

@@ -133,7 +133,7 @@ func compare(subjects ...*subject) error {
 			}
 		}
 	}
-	fmt.Printf("\n%-34s %8s %12s %8s %8s %10s %9s\n", "", "clients", "operations/s", "p50 ms", "p99 ms", "CPU µs/op", "of limit")
+	fmt.Printf("\n%-34s %8s %12s %8s %8s %10s %9s\n", "", "clients", "operations/s", "p50 ms", "p99 ms", "CPU µs/op", "of row 1")
 	for _, s := range subjects {
 		for _, n := range *clients {
 			r := s.rows[n]

@@ -89,7 +89,7 @@ var stateAims = map[int]struct{ start, memory float64 }{100_000: {2, 80}, 1_000_
 
 // measureFill creates the cluster's tokens in one account, and returns their bearer values.
 func measureFill(c *cluster) (tokens []string, err error) {
-	fmt.Printf("\n%-34s %9s   %s\n", "", "seconds", "peak MiB of memory, each node")
+	printUsageHeader()
 	_, _ = c.watch("without tokens", func() error { return nil })
 	_, err = c.watch(fmt.Sprintf("create %d tokens", *fill), func() (err error) {
 		tokens, err = c.newTokens(*fill)

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -101,11 +102,13 @@ func measureFlood(c *cluster, empty *processes, tokens []string) error {
 		if err := compare(limit, flooded); err != nil {
 			return err
 		}
+		answered := math.Inf(1)
 		for _, n := range *clients {
-			atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 with / without a flood, %d at a time, clients: %d", burst, n)
-			// A node that answers a flood slowly could get less of it.
-			atLeast(0.95, float64(flooded.rows[n].others)/float64(limit.rows[n].others), "  wrong secrets / requests to the empty handler")
+			atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 among wrong secrets / harmless requests, bursts of %d, clients: %d", burst, n)
+			answered = min(answered, float64(flooded.rows[n].others)/float64(limit.rows[n].others))
 		}
+		// A node that answers a flood slowly could get less of it.
+		atLeast(0.95, answered, "  both floods are equally large: wrong secrets / harmless requests")
 	}
 	return nil
 }
@@ -147,29 +150,25 @@ func measureSnapshots(c *cluster) error {
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
-	var writing, cleaning, others []time.Duration
+	var during, others []time.Duration
 	for _, create := range slices.Concat(created...) {
 		took, sinceCleanup := create.to.Sub(create.from), span{create.from.Add(-cleanup), create.to}
-		switch {
-		case slices.ContainsFunc(leaders, create.overlaps):
-			writing = append(writing, took)
-		case slices.ContainsFunc(leaders, sinceCleanup.overlaps):
-			cleaning = append(cleaning, took)
-		case !slices.ContainsFunc(all, sinceCleanup.overlaps):
+		if slices.ContainsFunc(leaders, sinceCleanup.overlaps) {
+			during = append(during, took)
+		} else if !slices.ContainsFunc(all, sinceCleanup.overlaps) {
 			others = append(others, took)
 		}
 	}
-	if min(len(writing), len(cleaning), len(others)) == 0 {
+	if len(during) == 0 || len(others) == 0 {
 		return errors.New("within two minutes, the nodes took snapshots always or never; try fewer -tokens")
 	}
 	fmt.Printf("\n%-34s %9s %8s %8s\n", "16 clients create tokens", "creates", "p99 ms", "max ms")
-	p99 := func(when string, took []time.Duration) float64 {
-		fmt.Printf("%-34s %9d %8.1f %8.0f\n", when, len(took), percentile(took, 99), percentile(took, 100))
-		return percentile(took, 99)
-	}
-	without := p99("no node takes a snapshot", others)
-	atMost(2, p99("the leader writes a snapshot", writing)/without, "p99 of create during a snapshot / otherwise")
-	atMost(2, p99("and then compacts its log", cleaning)/without, "  the same for %v afterwards", cleanup)
+	const columns = "%-34s %9d %8.1f %8.0f\n"
+	fmt.Printf(columns, "no node takes a snapshot", len(others), percentile(others, 99), percentile(others, 100))
+	fmt.Printf(columns, "the leader takes one, and compacts", len(during), percentile(during, 99), percentile(during, 100))
+	atMost(2, percentile(during, 99)/percentile(others, 99), "p99 of create during a snapshot / otherwise")
+	// A stall delays only one request of each client, which a percentile does not show.
+	atMost(2, percentile(during, 100)/percentile(others, 100), "  slowest create during a snapshot / otherwise")
 	return nil
 }
 

@@ -52,6 +52,7 @@ func measureAuthentications(c *cluster, empty *processes, busy, all []string) er
 	if err != nil {
 		return err
 	}
+	fmt.Printf("\nauthenticate with %d tokens in turn:", len(busy))
 	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], busy))
 	atLeader := newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, busy))
 	if err := compare(limit, atLeader, newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, busy))); err != nil {
@@ -59,11 +60,13 @@ func measureAuthentications(c *cluster, empty *processes, busy, all []string) er
 	}
 	for _, n := range *clients {
 		atLeast(0.9, atLeader.ratio(limit, n), "authenticate / empty handler, clients: %d", n)
-		atMost(5, atLeader.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it")
+		atMost(5, atLeader.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it (negative: below)")
 	}
 	// Not in the same turns: these requests evict the kept responses.
 	clear(limit.rows)
-	_, err = c.watch("seconds, and peak MiB meanwhile", func() error {
+	fmt.Print("\nauthenticate with more tokens than a node keeps responses for; there is no aim:")
+	_, err = c.watch("authenticate with all tokens", func() error {
+		defer printUsageHeader()
 		return compare(limit, newSubject(fmt.Sprintf("authenticate, %d tokens", len(all)), limit, c.pids(), authentications(leader.url, all)))
 	})
 	return err
@@ -94,7 +97,7 @@ func measureWrites(c *cluster, etcd *processes, dir string) error {
 	forwarded := newSubject("create, follower", limit, c.pids(), creates(follower.url))
 	writes := []*subject{
 		limit, create, forwarded,
-		newSubject("disable a user, leader", limit, c.pids(), revocations(leader.url)),
+		newSubject("revoke (disable a user), leader", limit, c.pids(), revocations(leader.url)),
 	}
 	var put *subject
 	if etcd != nil {
