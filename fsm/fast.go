@@ -53,8 +53,8 @@ func (s *scanner) number() int64 {
 	return n
 }
 
-// plain reports whether the text is the same in JSON. It must never accept less than now, because
-// compact log entries are checked with it.
+// plain reports whether the text is the same in JSON. Do not make it stricter: existing
+// compact log entries would become unreadable.
 func plain(text string) bool {
 	for i := range len(text) {
 		if escaped[text[i]] {

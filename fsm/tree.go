@@ -20,7 +20,7 @@ type tree[T keyed] struct {
 	draft    *draft     // the draft that may modify this node; nil: none
 }
 
-// keyed is a record of a tree. Its key must never change. A look-up asks a few records for theirs.
+// keyed is a record of a tree. Its key must never change. Each comparison in a leaf calls key.
 type keyed interface{ key() string }
 
 // maxWidth bounds the records or children of a node. A change copies one node of each level, so wider
