@@ -28,17 +28,17 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/localfile", "internal/timevalue"},
+		ours:    []string{"node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/localfile", "internal/timevalue", "internal/shell"},
 		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term"},
 	},
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath"},
+		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath", "internal/shell"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein"},
+		ours:    []string{"security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/shell"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer"},
+		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -55,15 +55,15 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"admin", "security", "security/account", "security/audit", "security/token"},
+		ours: []string{"admin", "security", "security/account", "security/audit", "security/token", "internal/shell"},
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer"},
+		ours: []string{"admin/backup", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer"},
+		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer", "internal/shell"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -106,7 +106,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/logthrottle"},
+		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/logthrottle", "internal/shell"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
@@ -152,6 +152,9 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/logthrottle",
+	},
+	{
+		pkg: "internal/shell",
 	},
 	{
 		pkg: "internal/wildcard",
