@@ -157,6 +157,9 @@ var rules = []rule{
 		pkg: "internal/shell",
 	},
 	{
+		pkg: "internal/safetext",
+	},
+	{
 		pkg: "internal/wildcard",
 	},
 	{
@@ -226,6 +229,10 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
+		// Every package that shows text to people needs safetext. The state shows none.
+		if pkg == "internal/safetext" {
+			return r.pkg != "fsm"
+		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {
 			tree, ok := strings.CutSuffix(entry, "...")
 			return entry == pkg || ok && strings.HasPrefix(pkg+"/", tree)

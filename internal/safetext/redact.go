@@ -1,0 +1,78 @@
+package safetext
+
+import (
+	"bytes"
+	"encoding/base64"
+	"net/url"
+	"regexp"
+	"slices"
+	"strings"
+	"unicode/utf8"
+)
+
+// Redacted stands in the place of a secret.
+const Redacted = "[redacted]"
+
+// secrets are the forms that Redact recognises. The first group of a pattern is kept. A
+// pattern runs only on a string that has one of its marks, and few strings do.
+var secrets = []struct {
+	marks   []string
+	pattern *regexp.Regexp
+	is      func(match string) bool // nil: every match is a secret
+}{
+	{
+		// Tokens are recognised by their first characters, so that truncated and
+		// percent-encoded ones are found too. An OAuth token has 56 characters, and one
+		// that was decoded from a query or a form has spaces in place of its plus signs.
+		marks:   []string{"AAEAA", "jeton1.", "AQE", "AQI"},
+		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.)[\w+/%-]{24,}|AQ[EI](?:[\w+/% -]{53}[\w+/%-]*|[\w+/%-]{40,}))=*`),
+	},
+	{
+		marks:   []string{"asic", "ASIC"},
+		pattern: regexp.MustCompile(`((?i:basic)(?: |\+|%20)+)[\w+/%-]{4,}=*`),
+		is:      isBasic,
+	},
+	{
+		marks:   []string{"earer", "EARER", "piKey", "pikey", "PIKEY"},
+		pattern: regexp.MustCompile(`((?i:bearer|apikey)(?: |\+|%20)+)[\w+/%.~-]{20,}=*`),
+	},
+	{
+		// A password has no form of its own, but its parameter has a name.
+		marks:   []string{"="},
+		pattern: regexp.MustCompile(`((?:^|[?&;])(?i:[\w.-]*(?:secret|password|passphrase|token)|authorization)=)[^&\s\[\]]+`),
+	},
+}
+
+// Redact replaces the credentials in a message: service account tokens, access and refresh
+// tokens, join tokens, the value of an Authorization header, and query parameters such as
+// client_secret. It leaves prose such as "Basic authentication" alone. It cannot recognise
+// a password that stands by itself.
+//
+// Redact a message before shortening it, because the rest of a token may be too short to
+// be recognised.
+func Redact(s string) string {
+	for _, secret := range secrets {
+		if !slices.ContainsFunc(secret.marks, func(mark string) bool { return strings.Contains(s, mark) }) {
+			continue
+		}
+		s = secret.pattern.ReplaceAllStringFunc(s, func(match string) string {
+			kept := secret.pattern.FindStringSubmatch(match)[1]
+			if secret.is != nil && !secret.is(match[len(kept):]) {
+				return match
+			}
+			return kept + Redacted
+		})
+	}
+	return s
+}
+
+// isBasic reports whether s is the base64 of USER:PASSWORD.
+func isBasic(s string) bool {
+	if unescaped, err := url.PathUnescape(s); err == nil {
+		s = unescaped
+	}
+	// What precedes a decoding error is enough to judge by.
+	decoded, _ := base64.RawStdEncoding.DecodeString(strings.TrimRight(s, "="))
+	user, _, found := bytes.Cut(decoded, []byte(":"))
+	return found && utf8.Valid(user) && !bytes.ContainsFunc(user, Hidden)
+}
