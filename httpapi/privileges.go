@@ -51,27 +51,25 @@ func (s *server) builtinPrivileges(ctx context.Context, r *request) (answer, err
 
 // byApplication are application privileges, grouped by application in the order in which the
 // applications first appear.
-type byApplication []applicationEntries
-
-type applicationEntries struct {
-	application string
-	entries     object
+type byApplication struct {
+	order   []string
+	entries map[string]object
 }
 
-func (b byApplication) with(application, name string, value any) byApplication {
-	for i := range b {
-		if b[i].application == application {
-			b[i].entries = append(b[i].entries, member{name, value})
-			return b
-		}
+func (b *byApplication) add(application, name string, value any) {
+	if b.entries == nil {
+		b.entries = map[string]object{}
 	}
-	return append(b, applicationEntries{application, object{{name, value}}})
+	if b.entries[application] == nil {
+		b.order = append(b.order, application)
+	}
+	b.entries[application] = append(b.entries[application], member{name, value})
 }
 
-func (b byApplication) body() object {
+func (b *byApplication) body() object {
 	body := object{}
-	for _, a := range b {
-		body = append(body, member{a.application, a.entries})
+	for _, application := range b.order {
+		body = append(body, member{application, b.entries[application]})
 	}
 	return body
 }
@@ -83,7 +81,7 @@ func (s *server) privileges(ctx context.Context, r *request) (answer, error) {
 	list, err := s.security.Privileges(ctx, r.who, r.segment("application"), names)
 	var found byApplication
 	for _, p := range list {
-		found = found.with(p.Application, p.Name, privilegeOf(p))
+		found.add(p.Application, p.Name, privilegeOf(p))
 	}
 	return foundSome(found.body(), names), err
 }
@@ -107,7 +105,7 @@ func (s *server) putPrivileges(ctx context.Context, r *request) (answer, error) 
 	}
 	var done byApplication
 	for i, p := range list {
-		done = done.with(p.Application, p.Name, created{isNew[i]})
+		done.add(p.Application, p.Name, created{isNew[i]})
 	}
 	return ok(done.body()), nil
 }

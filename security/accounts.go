@@ -140,7 +140,7 @@ func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, 
 			return nil, &ArgumentError{"invalid type value [" + t + "]; must be one of " + all}
 		}
 	}
-	var accounts []ServiceAccount
+	list := []ServiceAccount{}
 	switch {
 	case types == nil && namespace == "":
 		types = []string{BuiltIn}
@@ -150,22 +150,23 @@ func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, 
 		return nil, &ValidationError{[]string{"type must name at least one of " + all}}
 	}
 	if slices.Contains(types, BuiltIn) {
-		accounts = builtInAccounts()
+		list = builtInAccounts()
 	}
 	if slices.Contains(types, UserManaged) {
-		own, err := s.userManagedAccounts(ctx)
+		state, err := s.Fresh(ctx)
 		if err != nil {
 			return nil, err
 		}
-		accounts = append(accounts, own...)
-	}
-	list := []ServiceAccount{}
-	for _, a := range accounts {
-		ns, svc, _ := strings.Cut(a.Principal, "/")
-		if (namespace == "" || namespace == ns) && (service == "" || service == svc) {
-			list = append(list, a)
+		records := userManagedAccounts(state, namespace, service)
+		list = slices.Grow(list, len(records))
+		for _, a := range records {
+			list = append(list, shownAccount(a))
 		}
 	}
+	list = slices.DeleteFunc(list, func(a ServiceAccount) bool {
+		ns, svc, _ := strings.Cut(a.Principal, "/")
+		return namespace != "" && namespace != ns || service != "" && service != svc
+	})
 	slices.SortFunc(list, func(a, b ServiceAccount) int { return cmp.Compare(a.Principal, b.Principal) })
 	return list, nil
 }
@@ -178,23 +179,28 @@ func builtInAccounts() []ServiceAccount {
 	return list
 }
 
-// userManagedAccounts returns the user-managed accounts, including every change that any
-// node has acknowledged.
-func (s *Service) userManagedAccounts(ctx context.Context) ([]ServiceAccount, error) {
-	state, err := s.Fresh(ctx)
-	if err != nil {
-		return nil, err
+// userManagedAccounts returns one account, those of a namespace if service is "", or all if
+// namespace is "".
+func userManagedAccounts(state *fsm.State, namespace, service string) []*fsm.ServiceAccount {
+	switch {
+	case namespace == "":
+		return slices.Collect(state.ServiceAccounts())
+	case service == "":
+		return slices.Collect(state.ServiceAccountsIn(namespace))
 	}
-	var list []ServiceAccount
-	for a := range state.ServiceAccounts() {
-		list = append(list, ServiceAccount{
-			Principal: a.Name, Type: UserManaged,
-			AccountSettings: AccountSettings{Roles: a.Roles, Enabled: !a.Disabled, Description: a.Description},
-			CreatedBy:       authorOf(&a.CreatedBy), CreatedAt: a.CreatedAt,
-			UpdatedBy: authorOf(a.UpdatedBy), UpdatedAt: a.UpdatedAt,
-		})
+	if a, ok := state.ServiceAccount(namespace + "/" + service); ok {
+		return []*fsm.ServiceAccount{a}
 	}
-	return list, nil
+	return nil
+}
+
+func shownAccount(a *fsm.ServiceAccount) ServiceAccount {
+	return ServiceAccount{
+		Principal: a.Name, Type: UserManaged,
+		AccountSettings: AccountSettings{Roles: a.Roles, Enabled: !a.Disabled, Description: a.Description},
+		CreatedBy:       authorOf(&a.CreatedBy), CreatedAt: a.CreatedAt,
+		UpdatedBy: authorOf(a.UpdatedBy), UpdatedAt: a.UpdatedAt,
+	}
 }
 
 func authorOf(c *fsm.Creator) *Author {
@@ -243,11 +249,16 @@ func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body [
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	own, err := s.userManagedAccounts(ctx)
+	state, err := s.Fresh(ctx)
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	return query.Run(ctx, search, own, accountRecord)
+	accounts := state.ServiceAccountList()
+	return query.Index[ServiceAccount]{
+		Field: "username", Len: accounts.Len(), Record: accountRecord,
+		Name:  func(i int) string { return accounts.At(i).Name },
+		Value: func(i int) ServiceAccount { return shownAccount(accounts.At(i)) },
+	}.Run(ctx, search)
 }
 
 func accountRecord(a ServiceAccount) query.Record {

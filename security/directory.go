@@ -2,7 +2,6 @@ package security
 
 import (
 	"encoding/json"
-	"sync"
 	"time"
 
 	"jeton/fsm"
@@ -137,37 +136,7 @@ func (d *directory) replicatedRole(state *fsm.State, name string) (*account.Desc
 		return role, true
 	}
 	if r, ok := state.Role(name); ok {
-		return d.roles.descriptor(r)
+		return d.roles.descriptor(state, r)
 	}
 	return nil, false
-}
-
-// roleCache caches parsed roles by the address of their record. Records never change, so
-// the cache is never outdated.
-type roleCache struct {
-	mu    sync.RWMutex
-	known map[*fsm.Role]*account.Descriptor
-}
-
-// maxCachedRoles limits the cache, which keeps records from being garbage-collected.
-const maxCachedRoles = 4096
-
-func (c *roleCache) descriptor(r *fsm.Role) (*account.Descriptor, bool) {
-	c.mu.RLock()
-	d, ok := c.known[r]
-	c.mu.RUnlock()
-	if ok {
-		return d, true
-	}
-	parsed, err := account.ParseDescriptor(nil, r.Descriptor)
-	if err != nil {
-		return nil, false // written by a newer release; it grants nothing here
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.known == nil || len(c.known) >= maxCachedRoles {
-		c.known = map[*fsm.Role]*account.Descriptor{}
-	}
-	c.known[r] = &parsed
-	return &parsed, true
 }

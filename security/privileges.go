@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"iter"
 	"slices"
 
 	"jeton/fsm"
@@ -154,12 +155,32 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 		return nil, err
 	}
 	list := []account.ApplicationPrivilege{}
-	for p := range state.ApplicationPrivileges() {
-		if (application == "" || application == p.Application) && (names == nil || slices.Contains(names, p.Name)) {
-			list = append(list, shownPrivilege(p))
-		}
+	for p := range privilegesNamed(state, application, names) {
+		list = append(list, shownPrivilege(p))
 	}
 	return list, nil
+}
+
+// privilegesNamed yields the records that Privileges lists.
+func privilegesNamed(state *fsm.State, application string, names []string) iter.Seq[*fsm.ApplicationPrivilege] {
+	return func(yield func(*fsm.ApplicationPrivilege) bool) {
+		switch {
+		case application == "":
+			for p := range state.ApplicationPrivileges() {
+				if (names == nil || slices.Contains(names, p.Name)) && !yield(p) {
+					return
+				}
+			}
+		case names == nil:
+			state.ApplicationPrivilegesOf(application)(yield)
+		default:
+			for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+				if p, ok := state.ApplicationPrivilege(application, name); ok && !yield(p) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func shownPrivilege(p *fsm.ApplicationPrivilege) account.ApplicationPrivilege {

@@ -63,9 +63,11 @@ func (s *Service) Roles(ctx context.Context, who Identity, names []string) ([]Ro
 	}
 	if names == nil {
 		names = roleNames(state)
+	} else {
+		names = unique(names)
 	}
-	roles := []Role{}
-	for _, name := range unique(names) {
+	roles := make([]Role, 0, len(names))
+	for _, name := range names {
 		if d, ok := s.directory.replicatedRole(state, name); ok {
 			roles = append(roles, Role{name, *d})
 		}
@@ -114,13 +116,31 @@ func (s *Service) QueryRoles(ctx context.Context, who Identity, body []byte) (qu
 	if err != nil {
 		return query.Page[Role]{}, err
 	}
-	var all []Role
+	roles, allReadable := state.RoleList(), true
+	page, err := query.Index[Role]{
+		Field: "name", IDPrefix: "role-", Len: roles.Len(), Record: searchedRole,
+		Name: func(i int) string { return roles.At(i).Name },
+		Value: func(i int) Role {
+			record := roles.At(i)
+			d, ok := s.directory.roles.descriptor(state, record)
+			if !ok {
+				allReadable = false
+				return Role{Name: record.Name}
+			}
+			return Role{record.Name, *d}
+		},
+	}.Run(ctx, search)
+	if allReadable {
+		return page, err
+	}
+	// Roles that this release cannot read are left out, which shifts the positions of the others.
+	var readable []Role
 	for r := range state.Roles() {
-		if d, ok := s.directory.roles.descriptor(r); ok {
-			all = append(all, Role{r.Name, *d})
+		if d, ok := s.directory.roles.descriptor(state, r); ok {
+			readable = append(readable, Role{r.Name, *d})
 		}
 	}
-	return query.Run(ctx, search, all, searchedRole)
+	return query.Run(ctx, search, readable, searchedRole)
 }
 
 func searchedRole(r Role) query.Record {
@@ -280,5 +300,5 @@ func roleNames(state *fsm.State) []string {
 		names = append(names, r.Name)
 	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }

@@ -39,6 +39,7 @@ func (e *Error) Error() string { return e.Reason }
 // Search is a parsed body. It is read-only and safe for concurrent use.
 type Search struct {
 	query      clause
+	source     any // the JSON of query, which an Index reads; nil if there is none
 	from, size int
 	sort       []sortField
 	after      []any // nil, or one key for each of sort
@@ -131,7 +132,7 @@ func (p *parser) search(s *Search) error {
 		}
 		switch name {
 		case "query":
-			s.query = p.query(v, 1)
+			s.query, s.source = p.query(v, 1), v
 		case "from":
 			s.from = p.count(name, v)
 		case "size":
@@ -196,20 +197,30 @@ type Hit[T any] struct {
 // Run searches all; record converts a value to its searchable fields. Equal hits stay in
 // the order of the input. The only error is that of the context.
 func Run[T any](ctx context.Context, s *Search, all []T, record func(T) Record) (Page[T], error) {
+	return scan(ctx, s, len(all), func(i int) (Hit[T], *document) {
+		d := &document{record(all[i]), map[field][]string{}}
+		return Hit[T]{all[i], s.keys(d, i)}, d
+	})
+}
+
+// keys returns the Hit.Sort of the document at a position of the input.
+func (s *Search) keys(d *document, position int) (keys []any) {
+	for _, level := range s.sort {
+		keys = append(keys, level.key(d, position))
+	}
+	return keys
+}
+
+// scan tests n candidates, and returns the page of those that match.
+func scan[T any](ctx context.Context, s *Search, n int, candidate func(int) (Hit[T], *document)) (Page[T], error) {
 	hits := []Hit[T]{}
-	for i, v := range all {
+	for i := range n {
 		if err := ctx.Err(); err != nil {
 			return Page[T]{}, err
 		}
-		d := &document{record(v), map[field][]string{}}
-		if !s.query(d) {
-			continue
+		if hit, d := candidate(i); s.query(d) {
+			hits = append(hits, hit)
 		}
-		hit := Hit[T]{Value: v}
-		for _, level := range s.sort {
-			hit.Sort = append(hit.Sort, level.key(d, i))
-		}
-		hits = append(hits, hit)
 	}
 	total := len(hits)
 	slices.SortStableFunc(hits, func(a, b Hit[T]) int { return s.compare(a.Sort, b.Sort) })

@@ -1,0 +1,93 @@
+package fsm
+
+import (
+	"iter"
+	"sort"
+	"strings"
+)
+
+// List is a range of a State's records in the order of their keys. It copies nothing, and finds
+// its length or the record at a position in logarithmic time, so a page of it costs about the
+// same however many records there are.
+type List[T any] struct {
+	size int
+	at   func(int) T
+}
+
+// Len is the number of records.
+func (l List[T]) Len() int { return l.size }
+
+// At returns the record at a position, which must be below Len.
+func (l List[T]) At(i int) T { return l.at(i) }
+
+// UserList is Users as a List.
+func (s *State) UserList() List[*User] { return listOf(s.users, "") }
+
+// RoleList is Roles as a List.
+func (s *State) RoleList() List[*Role] { return listOf(s.roles, "") }
+
+// ServiceAccountList is ServiceAccounts as a List.
+func (s *State) ServiceAccountList() List[*ServiceAccount] { return listOf(s.serviceAccounts, "") }
+
+// ServiceTokenList is ServiceTokens as a List, or AllServiceTokens if account is "".
+func (s *State) ServiceTokenList(account string) List[ServiceToken] {
+	if account != "" {
+		account += "/"
+	}
+	packed := listOf(s.tokens, account)
+	return List[ServiceToken]{packed.size, func(i int) ServiceToken { return packed.at(i).unpack() }}
+}
+
+// ServiceAccountsIn yields the service accounts of a namespace in the order of their names.
+func (s *State) ServiceAccountsIn(namespace string) iter.Seq[*ServiceAccount] {
+	return walk(s.serviceAccounts, namespace+"/")
+}
+
+// ApplicationPrivilegesOf yields an application's privileges in the order of their names.
+func (s *State) ApplicationPrivilegesOf(application string) iter.Seq[*ApplicationPrivilege] {
+	return walk(s.privileges, privilegeKey(application, ""))
+}
+
+// listOf returns the records whose keys begin with prefix.
+func listOf[T keyed](t *tree[T], prefix string) List[T] {
+	first := t.before(prefix)
+	return List[T]{t.through(prefix) - first, func(i int) T { return t.at(first + i) }}
+}
+
+// before counts the records whose keys are smaller than key.
+func (t *tree[T]) before(key string) int {
+	return t.countUntil(func(k string) bool { return k >= key })
+}
+
+// through counts the records up to the last one whose key begins with prefix.
+func (t *tree[T]) through(prefix string) int {
+	return t.countUntil(func(k string) bool { return k > prefix && !strings.HasPrefix(k, prefix) })
+}
+
+// countUntil counts the records before the first key for which reached is true. It must be true
+// for all later keys too.
+func (t *tree[T]) countUntil(reached func(key string) bool) (n int) {
+	if t == nil {
+		return 0
+	}
+	for t.children != nil {
+		i := max(0, sort.Search(len(t.keys), func(i int) bool { return reached(t.keys[i]) })-1)
+		for _, c := range t.children[:i] {
+			n += c.size
+		}
+		t = t.children[i]
+	}
+	return n + sort.Search(len(t.records), func(i int) bool { return reached(t.records[i].key()) })
+}
+
+// at returns the record at a position.
+func (t *tree[T]) at(i int) T {
+	for t.children != nil {
+		children := t.children
+		for ; i >= children[0].size; children = children[1:] {
+			i -= children[0].size
+		}
+		t = children[0]
+	}
+	return t.records[i]
+}

@@ -1,0 +1,91 @@
+package httpapi
+
+import (
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// growthKinds say how to create the object with the number #, and which requests to measure.
+var growthKinds = []struct {
+	name, path, body string
+	create           string // the path, if it is not that of the object
+	few              int
+	list, query, key string
+}{
+	{name: "accounts", few: 1000, path: "/_security/service/apps/a#", body: `{"roles":["viewer"]}`, list: "/_security/service?type=user_managed", query: "service", key: "username"},
+	{name: "roles", few: 500, path: "/_security/role/r#", body: `{"cluster":["monitor"]}`, list: "/_security/role", query: "role", key: "name"},
+	{name: "more-roles", few: 2000, path: "/_security/role/r#", body: `{"cluster":["monitor"]}`, list: "/_security/role", query: "role", key: "name"},
+	{name: "users", few: 1000, path: "/_security/user/u#", body: `{"password_hash":"` + growthHash + `","roles":[]}`, list: "/_security/user", query: "user", key: "username"},
+	{name: "privileges", few: 1000, path: "/_security/privilege/app#/read", create: "/_security/privilege", body: `{"app#":{"read":{"actions":["data:read"]}}}`, list: "/_security/privilege"},
+	{name: "tokens", few: 1000, path: "/_security/service/apps/worker/credential/token/t#", list: "/_security/service/apps/worker/credential"},
+}
+
+const growthHash = "$2a$04$abcdefghijklmnopqrstuuAbCdEfGhIjKlMnOpQrStUvWxYz01234"
+
+// BenchmarkGrowth reports how much longer a request takes with ten times as many objects. The aims
+// are at most 2 for one object or one page, and 12 for a whole list. Both sizes are measured in
+// rotation and their medians compared, so other load on the machine matters little.
+func BenchmarkGrowth(b *testing.B) {
+	for _, kind := range growthKinds {
+		b.Run(kind.name, func(b *testing.B) {
+			create := "PUT " + kind.path + " " + kind.body
+			if kind.create != "" {
+				create = "PUT " + kind.create + " " + kind.body
+			}
+			var handlers [2]*Handler
+			for i, n := range []int{kind.few, 10 * kind.few} {
+				w := newWorld()
+				handlers[i] = New(Config{Security: w.Service, Admin: w.admin})
+				for number := range n {
+					timeRequests(b, handlers[i], number, create)
+				}
+			}
+			measure := func(name string, number int, requests ...string) {
+				b.Run(name, func(b *testing.B) {
+					var took [2][]time.Duration
+					for b.Loop() {
+						for i, h := range handlers {
+							took[i] = append(took[i], timeRequests(b, h, number, requests...))
+						}
+					}
+					few, many := medianMicros(took[0]), medianMicros(took[1])
+					b.ReportMetric(0, "ns/op")
+					b.ReportMetric(few, "µs-few")
+					b.ReportMetric(many, "µs-many")
+					b.ReportMetric(many/few, "ratio")
+				})
+			}
+			measure("create-and-delete", 10*kind.few, create, "DELETE "+kind.path)
+			if kind.name != "tokens" { // the API shows tokens only in lists
+				measure("get", 7, "GET "+kind.path)
+			}
+			if kind.query != "" {
+				search := "POST /_security/_query/" + kind.query
+				measure("page", 0, search+` {"from":200,"size":50}`)
+				measure("page-after", 0, search+` {"sort":"`+kind.key+`","search_after":["a"],"size":50}`)
+			}
+			measure("list", 0, "GET "+kind.list)
+		})
+	}
+}
+
+// timeRequests sends requests of the form "METHOD PATH BODY", with the number in place of #.
+func timeRequests(b *testing.B, h *Handler, number int, requests ...string) time.Duration {
+	start := time.Now()
+	for _, request := range requests {
+		parts := strings.SplitN(strings.ReplaceAll(request, "#", fmt.Sprint(number))+" ", " ", 3)
+		if a := askHandler(h, parts[0], parts[1], strings.TrimSpace(parts[2])); a.Code != http.StatusOK {
+			b.Fatalf("%s: %d %s", request, a.Code, a.Body)
+		}
+	}
+	return time.Since(start)
+}
+
+func medianMicros(times []time.Duration) float64 {
+	slices.Sort(times)
+	return float64(times[len(times)/2]) / float64(time.Microsecond)
+}

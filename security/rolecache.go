@@ -1,0 +1,47 @@
+package security
+
+import (
+	"maps"
+	"sync"
+
+	"jeton/fsm"
+	"jeton/security/account"
+)
+
+// roleCache caches parsed roles by the address of their record. Records never change, so
+// the cache is never outdated. It has room for every role that exists.
+type roleCache struct {
+	mu    sync.RWMutex
+	known map[*fsm.Role]*account.Descriptor
+}
+
+// spareRoles is how many records the cache may hold beyond twice the number of roles. It then
+// drops those that were replaced or deleted, which it would keep from being garbage-collected.
+const spareRoles = 64
+
+// descriptor returns the parsed form of a role of the state.
+func (c *roleCache) descriptor(state *fsm.State, r *fsm.Role) (*account.Descriptor, bool) {
+	c.mu.RLock()
+	d, ok := c.known[r]
+	c.mu.RUnlock()
+	if ok {
+		return d, true
+	}
+	parsed, err := account.ParseDescriptor(nil, r.Descriptor)
+	if err != nil {
+		return nil, false // written by a newer release; it grants nothing here
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.known == nil {
+		c.known = map[*fsm.Role]*account.Descriptor{}
+	}
+	if len(c.known) >= 2*state.RoleList().Len()+spareRoles {
+		maps.DeleteFunc(c.known, func(cached *fsm.Role, _ *account.Descriptor) bool {
+			current, _ := state.Role(cached.Name)
+			return current != cached
+		})
+	}
+	c.known[r] = &parsed
+	return &parsed, true
+}
