@@ -1,0 +1,110 @@
+// Package gateway writes configurations for the gateways that ask Jeton about each request.
+//
+// Each gateway has one template. A template sees only values that were checked against a small
+// alphabet, so no value can end a string, name a variable or add a directive.
+package gateway
+
+import (
+	"embed"
+	"fmt"
+	"slices"
+	"strings"
+	"text/template"
+)
+
+//go:embed templates
+var files embed.FS
+
+// Options describe a service, who may reach it, and the cluster that decides.
+type Options struct {
+	Nodes   []string // URLs, all http or all https
+	Require []string // query strings, such as account=apps/ci; all must hold
+	Service string   // URL without a path
+
+	Listen      string // [ADDRESS]:PORT; the default is :80, or :443 with a certificate
+	Host        string // the name by which callers reach the gateway; the default is any
+	Certificate string // the gateway's file with its certificate and key; the default is no TLS
+	CAFile      string // the gateway's file with the nodes' CA; the default is in its directory
+	NodeName    string // a name in the certificates of all nodes; the default is SharedName
+
+	GRPC        bool     // the service speaks gRPC
+	WebSocket   bool     // the service accepts WebSockets
+	Public      []string // paths that need no token, with everything below them
+	Preflight   bool     // CORS preflight requests need no token
+	TokenHeader string   // the header with the token, instead of Authorization
+}
+
+// SharedName is in every certificate that the cluster's own CA issues to a node.
+const SharedName = "jeton"
+
+// Config is a gateway's configuration.
+type Config struct {
+	Text   string
+	File   string // where Text belongs
+	CAFile string // where the nodes' CA belongs; empty if the nodes do not use TLS
+	Note   string // what else the operator must do; may be empty
+}
+
+// kind is a gateway.
+type kind struct {
+	name string
+	dir  string // has the CA file by default
+	file string // in dir
+	note string
+	// refuse returns why the gateway cannot do what the values ask for, or nil.
+	refuse func(values) error
+}
+
+var kinds = []kind{
+	{name: "nginx", dir: "/etc/nginx", file: "conf.d/jeton.conf"},
+	{name: "haproxy", dir: "/etc/haproxy", file: "haproxy.cfg",
+		note: "HAProxy also needs its script: jeton gateway haproxy --lua > /etc/haproxy/jeton.lua"},
+	{name: "caddy", dir: "/etc/caddy", file: "Caddyfile"},
+}
+
+// Names returns the names of the gateways.
+func Names() []string {
+	var names []string
+	for _, k := range kinds {
+		names = append(names, k.name)
+	}
+	return names
+}
+
+// Lua is the script that HAProxy's configuration loads. It is the same for all options.
+//
+//go:embed templates/haproxy.lua
+var Lua string
+
+// Generate returns the configuration of the named gateway. An error means that an option is
+// invalid, or that this gateway cannot honour it; it names the flag of `jeton gateway`.
+func Generate(name string, o Options) (Config, error) {
+	i := slices.IndexFunc(kinds, func(k kind) bool { return k.name == name })
+	if i < 0 {
+		return Config{}, fmt.Errorf("unknown gateway %q: choose one of %s", name, strings.Join(Names(), ", "))
+	}
+	k := kinds[i]
+	v, err := o.check(k)
+	if err != nil {
+		return Config{}, err
+	}
+	if k.refuse != nil {
+		if err := k.refuse(v); err != nil {
+			return Config{}, err
+		}
+	}
+	t, err := template.New(name+".tmpl").Funcs(functions).ParseFS(files, "templates/"+name+".tmpl")
+	if err != nil {
+		return Config{}, err
+	}
+	var text strings.Builder
+	if err := t.Execute(&text, v); err != nil {
+		return Config{}, err
+	}
+	return Config{Text: text.String(), File: k.dir + "/" + k.file, CAFile: v.CAFile, Note: k.note}, nil
+}
+
+var functions = template.FuncMap{
+	"lower":   strings.ToLower,
+	"replace": func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },
+}
