@@ -1,7 +1,9 @@
 # Everything here needs Go; `make race` and `make check` also need a C compiler. The
-# linters are Go modules, pinned in tools/go.mod.
+# linters are Go modules, pinned in tools/go.mod and tools/lint/go.mod.
 
 GO        ?= go
+# The latest release. Code that is newer is linted, and its exported names must stay.
+RELEASE   ?= dda1b1e
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 FUZZTIME  ?= 30s
@@ -23,7 +25,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test golden
+.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -41,7 +43,7 @@ install: ## install bin/jeton and its systemd service, as root; docs/operations.
 
 check: SHORT = -short
 check: PLATFORMS = darwin/arm64 windows/amd64
-check: format vet staticcheck vuln cross clients test race monitoring compose compose-test ## everything that must hold before a change lands
+check: format vet lint api vuln cross clients test race monitoring compose compose-test ## everything that must hold before a change lands
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
@@ -51,6 +53,12 @@ vet: ## go vet, all modules
 	cd test && $(GO) vet ./...
 	cd tools && $(GO) vet ./...
 	$(GO) vet -tags failpoints ./node
+
+lint: ## golangci-lint, on the code that is new since RELEASE
+	GO="$(GO)" sh tools/lint/lint.sh $(RELEASE)
+
+api: ## fail when a Go name that RELEASE exported was removed or changed
+	GO="$(GO)" sh tools/lint/api.sh $(RELEASE)
 
 # Without the packages that use the official clients or Prometheus: staticcheck would
 # analyse those for minutes too.
