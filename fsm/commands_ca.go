@@ -23,6 +23,9 @@ func (c *BeginCARotation) apply(next *State) Code {
 		return Exists
 	}
 	next.rotation = &CARotation{Version: next.index, Fingerprint: c.Fingerprint, Next: &c.CA, Held: c.Held}
+	if next.ledByFirstRelease() {
+		return OK // it kept the join tokens, and its log may admit members by them
+	}
 	// A new node could not use them after the switch, but a thief could.
 	for _, t := range all(next.joinTokens) {
 		if t.UsedBy == "" {

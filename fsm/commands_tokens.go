@@ -5,10 +5,16 @@ type CreateServiceToken struct {
 	Token ServiceToken `json:"token"`
 	// UserManaged: the account is user-managed and must still exist.
 	UserManaged bool `json:"user_managed,omitempty"`
+	// Roles, if not nil, are those that the account must still have. They are no part of
+	// the token. Only the first release wrote them, and the second cannot read them.
+	Roles []string `json:"roles,omitempty"`
 }
 
 func (c *CreateServiceToken) apply(next *State) Code {
 	if _, there := next.ServiceAccount(c.Token.Account); c.UserManaged && !there {
+		return NotFound
+	}
+	if c.UserManaged && c.Roles != nil && !next.hasRoles(c.Token.Account, c.Roles) {
 		return NotFound
 	}
 	if _, taken := next.ServiceToken(c.Token.Account, c.Token.Name); taken {
@@ -43,6 +49,11 @@ type RotateServiceToken struct {
 	ID            string    `json:"id"`             // that the token must have
 	Hash          Sensitive `json:"hash"`           // of the new secret
 	PreviousUntil int64     `json:"previous_until"` // Unix milliseconds; 0: it ends at once
+
+	// With UserManaged, the account must still exist and have these Roles. Only the first
+	// release wrote the two fields, and the second cannot read them.
+	UserManaged bool      `json:"user_managed,omitempty"`
+	Roles       *[]string `json:"roles,omitempty"` // a pointer keeps the type comparable
 }
 
 func (c *RotateServiceToken) apply(next *State) Code {
@@ -52,6 +63,9 @@ func (c *RotateServiceToken) apply(next *State) Code {
 	}
 	if t.Hash == c.Hash {
 		return OK // applied before, by a proposal whose outcome was dropped
+	}
+	if c.rolesChanged(next) {
+		return NotFound
 	}
 	rotated := *t
 	rotated.Hash, rotated.Previous = c.Hash, nil

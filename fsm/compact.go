@@ -16,7 +16,7 @@ const compactVersion = 2
 // must be the same in JSON, or a snapshot would change them.
 func appendCompact(b []byte, p Proposal) []byte {
 	c, ok := p.Command.(*CreateServiceToken)
-	if !ok || c.Token.Metadata != nil || c.Token.Previous != nil {
+	if !ok || c.Roles != nil || c.Token.Metadata != nil || c.Token.Previous != nil {
 		return nil
 	}
 	t, userManaged := &c.Token, int64(0)

@@ -114,7 +114,9 @@ func decodeJSON(data []byte) (Proposal, error) {
 	if err := decodeStrict(e.Command, command); err != nil {
 		return Proposal{}, fmt.Errorf("command %s: %w", e.Type, err)
 	}
-	return Proposal{ID: e.ID, Seen: e.Seen, Command: command}, nil
+	p := Proposal{ID: e.ID, Seen: e.Seen, Command: command}
+	markFirstRelease(p)
+	return p, nil
 }
 
 // decodeStrict refuses unknown fields and trailing data: a field that this

@@ -24,7 +24,11 @@ func (m *model) applyCA(c Command) Code {
 			return Exists
 		}
 		m.rotation = CARotation{m.index, c.Fingerprint, &c.CA, c.Held, ""}
-		maps.DeleteFunc(m.joinTokens, func(_ string, t JoinToken) bool { return t.UsedBy == "" })
+		for _, member := range m.members {
+			if member.Key != "" { // the first release kept them, and recorded no keys
+				maps.DeleteFunc(m.joinTokens, func(_ string, t JoinToken) bool { return t.UsedBy == "" })
+			}
+		}
 	case *ReleaseCARotation:
 		if c.Fingerprint != r.Fingerprint {
 			return Changed

@@ -115,8 +115,9 @@ type ServiceAccount struct {
 	Roles       []string `json:"roles"`
 	Disabled    bool     `json:"disabled,omitempty"`
 	Description *string  `json:"description,omitempty"`
-	CreatedBy   Creator  `json:"created_by"`
-	CreatedAt   int64    `json:"created_at"` // Unix milliseconds
+	// CreatedBy and CreatedAt are zero for an account that the first release created.
+	CreatedBy Creator `json:"created_by,omitzero"`
+	CreatedAt int64   `json:"created_at,omitzero"` // Unix milliseconds
 	// UpdatedBy and UpdatedAt are those of the last replacement, if there was one.
 	UpdatedBy *Creator `json:"updated_by,omitempty"`
 	UpdatedAt int64    `json:"updated_at,omitempty"`

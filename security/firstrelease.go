@@ -1,0 +1,131 @@
+package security
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"strings"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/userfile"
+)
+
+// This file keeps working what the first release stored and later ones would not create:
+// accounts with longer names, and OAuth tokens that are not bound to a secret.
+
+// checkAccountName returns what is wrong with the name of a user-managed account. The first
+// release allowed 256 characters and a leading hyphen, so a name that is in use is always
+// valid: otherwise its tokens could not be revoked.
+func (s *Service) checkAccountName(namespace, service string) (faults []string) {
+	faults = account.CheckServiceName(namespace, service)
+	if faults == nil || strings.EqualFold(namespace, account.ReservedNamespace) || strings.Contains(service, "/") {
+		return faults
+	}
+	state, principal := s.state.Current(), namespace+"/"+service
+	if _, there := state.ServiceAccount(principal); there {
+		return nil
+	}
+	for range state.ServiceTokens(principal) { // left by a forced deletion
+		return nil
+	}
+	return faults
+}
+
+// unbound reports whether the first release recorded the owner. It did not record the
+// secret with which a token was created.
+func (d ownerDetails) unbound() bool { return d.Secret == "" && d.RunBy == nil }
+
+func isUnbound(owner fsm.Owner) bool {
+	var d ownerDetails
+	return json.Unmarshal(owner.Details, &d) == nil && d.unbound()
+}
+
+// unboundOwner identifies an owner as the first release did: a file user by the recorded
+// roles, a service account by the id of its token, and any other user by id.
+func (d *directory) unboundOwner(state *fsm.State, owner fsm.Owner) (Identity, bool) {
+	var details struct {
+		UserID       string   `json:"user_id"`
+		Roles        []string `json:"roles"`
+		ServiceToken struct {
+			serviceTokenDetails
+			ID string `json:"id"`
+		} `json:"service_token"`
+	}
+	if json.Unmarshal(owner.Details, &details) != nil {
+		return Identity{}, false
+	}
+	switch owner.Realm {
+	case realmFile.Name:
+		return d.fileIdentity(state, userfile.User{Name: owner.Username, Roles: details.Roles}), true
+	case realmNative.Name, realmReserved.Name:
+		if u, ok := state.User(owner.Username); ok && u.ID == details.UserID && !u.Disabled {
+			return d.userIdentity(state, u), true
+		}
+	case realmServiceAccount.Name:
+		t := details.ServiceToken
+		record, ok := state.ServiceToken(owner.Username, t.Name)
+		valid := ok && record.ID == t.ID && (record.Expires == 0 || d.now().UnixMilli() < record.Expires)
+		if t.Type == TokenTypeFile || t.Type == TokenTypeIndex && valid {
+			namespace, service, _ := strings.Cut(owner.Username, "/")
+			builtIn, _ := account.Lookup(namespace, service)
+			return d.serviceAccount(state, owner.Username, builtIn, TokenRef(t.serviceTokenDetails))
+		}
+	}
+	return Identity{}, false
+}
+
+// bound returns the token to refresh with an owner that is bound to the user's current
+// password, so that refreshes do not pass on an unbound owner for ever. It returns false
+// for a file user whom this node does not know.
+func (d *directory) bound(state *fsm.State, t *fsm.OAuthToken) (*fsm.OAuthToken, bool) {
+	if !isUnbound(t.Owner) {
+		return t, true
+	}
+	var who Identity
+	if u, ok := d.fileUser(t.Owner.Username); ok && t.Owner.Realm == realmFile.Name {
+		who = d.fileIdentity(state, u)
+		who.secret = new(fsm.Sensitive(u.Hash.Text()))
+	} else if u, ok := state.User(t.Owner.Username); ok && t.Owner.Realm != realmFile.Name {
+		who = d.userIdentity(state, u)
+		who.secret = &u.Password
+	} else {
+		return nil, false
+	}
+	owner, err := ownerOf(who)
+	bound := *t
+	bound.Owner = owner
+	return &bound, err == nil
+}
+
+// endUnboundTokens invalidates a user's unbound tokens after a command has changed the
+// password. Other tokens become invalid by themselves.
+func (p *proposer) endUnboundTokens(ctx context.Context, c fsm.Command, code fsm.Code, now time.Time) error {
+	var name string
+	if set, ok := c.(*fsm.SetPassword); ok && code == fsm.OK {
+		name = set.Name
+	} else if put, ok := c.(*fsm.PutUser); ok && code == fsm.Replaced && put.User.Password != "" {
+		name = put.User.Name
+	} else {
+		return nil
+	}
+	realm := realmNative.Name
+	if _, reserved := account.LookupReservedUser(name); reserved {
+		realm = realmReserved.Name
+	}
+	for t := range p.state.Current().OAuthTokensOf(name, realm) {
+		if !isUnbound(t.Owner) {
+			continue
+		}
+		// The caller is not checked again: it may just have changed its own password.
+		all := &fsm.InvalidateOAuthTokens{Username: name, Realm: realm, By: rand.Text(), Now: now.UnixMilli()}
+		if _, _, err := p.carryOut(ctx, peer.AnyTerm, all); err != nil {
+			return fmt.Errorf("%w: the password was changed, but older access tokens may still be valid: %s", ErrOutcomeUnknown, err.Error())
+		}
+		break
+	}
+	return nil
+}
