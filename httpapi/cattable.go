@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/admin"
+	"jeton/internal/safetext"
 )
 
 // catJSON returns every value as a string, or null if it is not known.
@@ -44,13 +45,13 @@ func catText(shown []shownColumn, nodes []admin.Node, titles bool) string {
 	if titles {
 		rows = append(rows, make([]string, len(shown)))
 		for i, c := range shown {
-			rows[0][i] = c.title
+			rows[0][i] = safetext.Line(c.title)
 		}
 	}
 	for _, n := range nodes {
 		row := make([]string, len(shown))
 		for i, c := range shown {
-			row[i] = cmp.Or(c.value(n), "-")
+			row[i] = cmp.Or(safetext.Line(c.value(n)), "-")
 		}
 		rows = append(rows, row)
 	}

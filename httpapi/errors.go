@@ -112,7 +112,7 @@ func forSentinel(sentinel error, describe func(*request, error) *fault) errorRow
 func describe(r *request, err error) (f *fault, known bool) {
 	for _, row := range errorTable {
 		if f := row(r, err); f != nil {
-			return f, true
+			return r.redactFault(f), true
 		}
 	}
 	return internalError(), false
@@ -210,6 +210,8 @@ func tokenExists(_ *request, e *security.TokenExistsError) *fault {
 func unauthenticated(r *request, e *security.AuthenticationError) *fault {
 	f := &fault{status: http.StatusUnauthorized, kind: "security_exception", reason: e.Error(), challenges: r.challenges}
 	switch {
+	case e.Kind == security.TokenExpired && e.Reason != "":
+		f.challenges = []string{`Bearer realm="security", error="invalid_token"`}
 	case e.Kind == security.TokenExpired:
 		f.challenges = []string{expiredChallenge}
 	case e.Kind == security.NotTried:

@@ -6,6 +6,8 @@ import (
 	"encoding/json"
 	"io"
 	"strings"
+
+	"jeton/internal/safetext"
 )
 
 // object is a JSON object whose keys keep their order.
@@ -86,7 +88,8 @@ func (o object) MarshalJSON() ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// encode returns compact JSON. Like Elasticsearch, it does not escape <, > and &.
+// encode returns compact JSON. Like Elasticsearch, it does not escape <, > and &. It does
+// escape the characters that would act on a terminal.
 func encode(v any) ([]byte, error) {
 	if o, ok := v.(object); ok {
 		return o.MarshalJSON()
@@ -97,7 +100,7 @@ func encode(v any) ([]byte, error) {
 	if err := e.Encode(v); err != nil {
 		return nil, err
 	}
-	return bytes.TrimSuffix(b.Bytes(), []byte("\n")), nil
+	return safetext.JSON(bytes.TrimSuffix(b.Bytes(), []byte("\n"))), nil
 }
 
 // quote returns s as a JSON string.

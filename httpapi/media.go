@@ -45,15 +45,15 @@ type mediaRange struct {
 
 // parseMediaRange accepts any spacing and ignores other parameters.
 func parseMediaRange(text string) mediaRange {
-	parts := strings.Split(strings.ToLower(text), ";")
-	r := mediaRange{kind: strings.TrimSpace(parts[0])}
+	parts := strings.Split(text, ";")
+	r := mediaRange{kind: strings.ToLower(strings.TrimSpace(parts[0]))}
 	if r.kind != vendorType {
 		return r
 	}
 	r.version = newestVersion
 	for _, parameter := range parts[1:] {
 		name, value, _ := strings.Cut(parameter, "=")
-		if strings.TrimSpace(name) == "compatible-with" {
+		if strings.EqualFold(strings.TrimSpace(name), "compatible-with") {
 			r.version = strings.Trim(strings.TrimSpace(value), `"`)
 		}
 	}

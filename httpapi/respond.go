@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"github.com/labstack/echo/v4"
+
+	"jeton/internal/safetext"
 )
 
 // answer is what a handler returns: JSON, text or a stream.
@@ -39,12 +41,18 @@ func respond(c echo.Context, r *request, a answer) error {
 		return sendStream(c, a.status, r.media.contentType(), a.json.(object).send)
 	}
 	if a.json == nil {
+		if a.kind == "" {
+			a.text = safetext.Lines(a.text)
+		}
 		write(c, a.status, cmp.Or(a.kind, textType), []byte(a.text))
 		return nil
 	}
 	doc, err := encode(a.json)
 	if err != nil {
 		return err
+	}
+	if a.status >= http.StatusBadRequest { // a 404 may list the names that it did not find
+		doc = []byte(r.redact(string(doc)))
 	}
 	write(c, a.status, r.media.contentType(), r.layOut(r.filter.apply(doc)))
 	return nil

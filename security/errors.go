@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -53,7 +54,8 @@ type AuthenticationError struct {
 	Action string
 	// Cause is the reason for NotTried.
 	Cause error
-	// Reason is the text for BadScheme. It contains nothing of the header.
+	// Reason is the text for BadScheme, and for a TokenExpired token that is invalid although
+	// it has not expired. It contains nothing of the header.
 	Reason string
 }
 
@@ -91,7 +93,7 @@ func (e *AuthenticationError) Error() string {
 	case BadServiceToken:
 		return fmt.Sprintf("failed to authenticate service account [%s] with token name [%s]", e.Principal, e.TokenName)
 	case TokenExpired:
-		return "token expired"
+		return cmp.Or(e.Reason, "token expired")
 	case NotTried:
 		return "error attempting to authenticate request"
 	case BadScheme:

@@ -6,6 +6,7 @@ package safetext
 import (
 	"encoding/binary"
 	"fmt"
+	"io"
 	"strings"
 	"unicode"
 	"unicode/utf16"
@@ -43,6 +44,19 @@ func JSON(text []byte) []byte {
 		return text
 	}
 	return append(out, text[copied:]...)
+}
+
+// JSONWriter returns a writer that passes each write through JSON, such as the lines of a
+// log.
+func JSONWriter(w io.Writer) io.Writer { return jsonWriter{w} }
+
+type jsonWriter struct{ to io.Writer }
+
+func (w jsonWriter) Write(text []byte) (int, error) {
+	if _, err := w.to.Write(JSON(text)); err != nil {
+		return 0, err
+	}
+	return len(text), nil
 }
 
 // belowDEL counts the leading bytes that are less than 0x7f. Every response passes through

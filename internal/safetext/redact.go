@@ -13,7 +13,7 @@ import (
 // Redacted stands in the place of a secret.
 const Redacted = "[redacted]"
 
-// secrets are the forms that Redact recognises. The first group of a pattern is kept. A
+// secrets are the forms that RedactTokens recognises. The first group of a pattern is kept. A
 // pattern runs only on a string that has one of its marks, and few strings do.
 var secrets = []struct {
 	marks   []string
@@ -36,21 +36,33 @@ var secrets = []struct {
 		marks:   []string{"earer", "EARER", "piKey", "pikey", "PIKEY"},
 		pattern: regexp.MustCompile(`((?i:bearer|apikey)(?: |\+|%20)+)[\w+/%.~-]{20,}=*`),
 	},
-	{
-		// A password has no form of its own, but its parameter has a name.
-		marks:   []string{"="},
-		pattern: regexp.MustCompile(`((?:^|[?&;])(?i:[\w.-]*(?:secret|password|passphrase|token)|authorization)=)[^&\s\[\]]+`),
-	},
 }
 
-// Redact replaces the credentials in a message: service account tokens, access and refresh
-// tokens, join tokens, the value of an Authorization header, and query parameters such as
-// client_secret. It leaves prose such as "Basic authentication" alone. It cannot recognise
-// a password that stands by itself.
+// secretParameter matches a parameter whose name says that its value is secret. A password
+// has no form by which it could be recognised.
+var secretParameter = regexp.MustCompile(`((?:^|[?&;])(?i:[\w.-]*(?:secret|password|passphrase|token)|authorization)=)[^&\s\[\]"\\]+`)
+
+// Redact replaces the credentials in a message: those that RedactTokens finds, and query
+// parameters such as client_secret. It cannot recognise a password that stands by itself.
+// JSON text stays valid.
 //
 // Redact a message before shortening it, because the rest of a token may be too short to
 // be recognised.
 func Redact(s string) string {
+	s = RedactTokens(s)
+	if !strings.Contains(s, "=") {
+		return s
+	}
+	return secretParameter.ReplaceAllString(s, "${1}"+Redacted)
+}
+
+// RedactTokens replaces service account tokens, access and refresh tokens, join tokens and
+// the values of Authorization headers. It leaves prose such as "Basic authentication" and
+// names such as "token=reader" alone.
+func RedactTokens(s string) string {
+	if len(s) < len("Basic YTpi") {
+		return s
+	}
 	for _, secret := range secrets {
 		if !slices.ContainsFunc(secret.marks, func(mark string) bool { return strings.Contains(s, mark) }) {
 			continue

@@ -1,13 +1,15 @@
-package safetext
+package safetext_test
 
 import (
 	"bytes"
 	"encoding/json"
+	"log/slog"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	"jeton/internal/safetext"
 	"jeton/security/token"
 )
 
@@ -16,24 +18,32 @@ func TestJSONKeepsItsMeaningAndHasNoHiddenCharacter(t *testing.T) {
 		for offset := range 17 {
 			want := strings.Repeat("~", offset) + hidden + `é\` + hidden + "日本"
 			plain, _ := json.Marshal(want)
-			safe := JSON(plain)
+			safe := safetext.JSON(plain)
 			var got string
-			if err := json.Unmarshal(safe, &got); err != nil || got != want || bytes.ContainsFunc(safe, Hidden) || !bytes.Contains(safe, []byte("日本")) {
+			if err := json.Unmarshal(safe, &got); err != nil || got != want || bytes.ContainsFunc(safe, safetext.Hidden) || !bytes.Contains(safe, []byte("日本")) {
 				t.Errorf("%+q became %+q: %v", want, safe, err)
 			}
 		}
 	}
-	if got := string(JSON([]byte("{\n\t\"a\": \"\x9b\"}"))); got != "{\n\t\"a\": \"\\ufffd\"}" {
+	if got := string(safetext.JSON([]byte("{\n\t\"a\": \"\x9b\"}"))); got != "{\n\t\"a\": \"\\ufffd\"}" {
 		t.Errorf("white space and invalid UTF-8 became %+q", got)
+	}
+}
+
+func TestALogHasNoHiddenCharacter(t *testing.T) {
+	var log bytes.Buffer
+	slog.New(slog.NewJSONHandler(safetext.JSONWriter(&log), nil)).Info("refused", "user", "a\u009b\u202e")
+	if !strings.Contains(log.String(), `"user":"a\u009b\u202e"`) {
+		t.Errorf("the log has %+q", &log)
 	}
 }
 
 func TestPlainTextShowsHiddenCharacters(t *testing.T) {
 	const text = "é\ufffd\x1b[2J\u009b\x9b\u202e\r\n\t\U000e0041."
-	if got, want := Line(text), "é\ufffd"+`\x1b[2J\u009b\x9b\u202e\r\n\t\U000e0041.`; got != want {
+	if got, want := safetext.Line(text), "é\ufffd"+`\x1b[2J\u009b\x9b\u202e\r\n\t\U000e0041.`; got != want {
 		t.Errorf("Line returned %+q, want %+q", got, want)
 	}
-	if got, want := Lines("a\r\n\tb"), "a\\r\n\tb"; got != want {
+	if got, want := safetext.Lines("a\r\n\tb"), "a\\r\n\tb"; got != want {
 		t.Errorf("Lines returned %+q, want %+q", got, want)
 	}
 }
@@ -49,7 +59,7 @@ func TestTokensAreRedactedHoweverTheyWereEncoded(t *testing.T) {
 	}
 	for _, secret := range tokens {
 		for _, form := range []string{secret, url.QueryEscape(secret), strings.ReplaceAll(secret, "+", " ")} {
-			if got := Redact("no role [" + form + "] exists"); got != "no role [[redacted]] exists" {
+			if got := safetext.Redact("no role [" + form + "] exists"); got != "no role [[redacted]] exists" {
 				t.Errorf("got %q", got)
 			}
 		}
@@ -64,12 +74,12 @@ func TestRedactTellsCredentialsFromProse(t *testing.T) {
 		"uri [/t?a=1&client_secret=hush&b=2]":       "uri [/t?a=1&client_secret=[redacted]&b=2]",
 		"password=hush":                             "password=[redacted]",
 	} {
-		if got := Redact(text); got != want || Redact(got) != want {
+		if got := safetext.Redact(text); got != want || safetext.Redact(got) != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
 	}
 	for _, text := range []string{"use Basic authentication or a Bearer token", `Basic realm="security"`, "role [basic users]", "/_security/user/AQE", "?grant_type=password&token_name=ci"} {
-		if got := Redact(text); got != text {
+		if got := safetext.Redact(text); got != text {
 			t.Errorf("%q became %q", text, got)
 		}
 	}
@@ -79,6 +89,6 @@ func BenchmarkJSON(b *testing.B) {
 	text := bytes.Repeat([]byte(`{"username":"elastic/fleet-server"},`), 12)
 	b.SetBytes(int64(len(text)))
 	for b.Loop() {
-		JSON(text)
+		safetext.JSON(text)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/safetext"
 	"jeton/security/token"
 )
 
@@ -35,7 +36,7 @@ func (l *line) value(name string, value any) {
 	if err != nil {
 		text = []byte("null") // every value of an Event can be marshalled
 	}
-	l.text = append(l.text, text...)
+	l.text = append(l.text, safetext.JSON(text)...)
 }
 
 func (l *line) name(name string) {
@@ -59,10 +60,13 @@ func (l *line) list(name string, values []string) {
 
 // clip limits the length of a text, and replaces credentials and invalid UTF-8.
 func clip(text string, limit int) string {
-	if len(text) > limit {
-		text = text[:limit] + "…"
+	// A token that crosses the limit is only recognised by what lies beyond it.
+	long := len(text) > limit
+	text = token.Redact(text[:min(len(text), 2*limit)])
+	if long {
+		text = text[:min(len(text), limit)] + "…"
 	}
-	return token.Redact(strings.ToValidUTF8(text, "\uFFFD"))
+	return strings.ToValidUTF8(text, "\uFFFD")
 }
 
 // Source names the node in each line.

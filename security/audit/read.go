@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -103,12 +104,33 @@ func describe(changed map[string]any) string {
 	}
 	parts := []string{}
 	if name, ok := changed["name"].(string); ok {
-		parts = append(parts, name)
+		parts = append(parts, word(name))
 	}
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
-		if value := strings.Trim(fmt.Sprint(changed[name]), "[]"); name != "name" && value != "" {
+		if value := words(changed[name]); name != "name" && value != "" {
 			parts = append(parts, name+": "+value)
 		}
 	}
 	return strings.Join(parts, ", ")
+}
+
+// words writes a decoded JSON value, or the elements of a list with spaces between them.
+func words(value any) string {
+	list, ok := value.([]any)
+	if !ok {
+		return word(fmt.Sprint(value))
+	}
+	all := make([]string, len(list))
+	for i, element := range list {
+		all[i] = word(fmt.Sprint(element))
+	}
+	return strings.Join(all, " ")
+}
+
+// word quotes a name that could be read as several.
+func word(name string) string {
+	if strings.ContainsAny(name, ` ,"`) {
+		return strconv.Quote(name)
+	}
+	return name
 }

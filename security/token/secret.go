@@ -8,6 +8,8 @@ import (
 	"log/slog"
 	"regexp"
 	"strings"
+
+	"jeton/internal/safetext"
 )
 
 // MinSecretLength is the length in bytes below which a secret is refused without a
@@ -77,9 +79,8 @@ func (hidden) LogValue() slog.Value { return slog.StringValue(redacted) }
 // MarshalText is "[redacted]"; encoding/json uses it too.
 func (hidden) MarshalText() ([]byte, error) { return []byte(redacted), nil }
 
-// credential matches tokens by their first characters, so that it also finds truncated
-// and percent-encoded ones. An id of 26 characters never matches.
-var credential = regexp.MustCompile(`(\b(?i:basic|bearer|apikey) +)\S+|(?:AAEAA|jeton1\.)[\w+/%-]{24,}=*|AQ[EI][\w+/%-]{40,}=*`)
+// afterScheme matches whatever follows the name of an HTTP authentication scheme.
+var afterScheme = regexp.MustCompile(`(\b(?i:basic|bearer|apikey) +)\S+`)
 
 // Redact returns the text with each credential in it replaced by "[redacted]": service
 // account tokens, OAuth tokens, join tokens, and what follows the name of an HTTP
@@ -87,11 +88,9 @@ var credential = regexp.MustCompile(`(\b(?i:basic|bearer|apikey) +)\S+|(?:AAEAA|
 // or audited, because people paste tokens where names belong. Passwords cannot be
 // recognised.
 func Redact(text string) string {
-	// Most texts have none of these and need no search.
-	for _, mark := range []string{" ", "AAEAA", "jeton1.", "AQE", "AQI"} {
-		if strings.Contains(text, mark) {
-			return credential.ReplaceAllString(text, "${1}"+redacted)
-		}
+	text = safetext.RedactTokens(text)
+	if !strings.Contains(text, " ") { // most texts need no search
+		return text
 	}
-	return text
+	return afterScheme.ReplaceAllString(text, "${1}"+redacted)
 }

@@ -1,0 +1,62 @@
+package httpapi
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"unicode"
+
+	"jeton/internal/safetext"
+)
+
+// Errors quote what a client has sent, and clients put tokens where names and values belong.
+// The response then ends up in the client's log. Every error passes through here, so the code
+// that words an error may quote whatever it likes.
+
+// redactFault returns a copy of f without credentials.
+func (r *request) redactFault(f *fault) *fault {
+	if f == nil {
+		return nil
+	}
+	clean := *f
+	clean.reason = r.redact(f.reason)
+	clean.extra, clean.whole = r.redactMembers(f.extra), r.redactMembers(f.whole)
+	clean.cause, clean.root = r.redactFault(f.cause), r.redactFault(f.root)
+	return &clean
+}
+
+func (r *request) redactMembers(o object) object {
+	o = slices.Clone(o)
+	for i, m := range o {
+		if s, ok := m.value.(string); ok {
+			o[i].value = r.redact(s)
+		}
+	}
+	return o
+}
+
+// minTokenPart is the length from which a segment of a path is treated as a part of a token.
+// A shorter one gives little away, and may be a word of the message.
+const minTokenPart = 8
+
+// redact removes credentials from a message about the request.
+func (r *request) redact(message string) string {
+	message = safetext.Redact(message)
+	// An OAuth token may contain slashes. In a path it then becomes several names, and a message
+	// may quote one that is no longer recognisable.
+	path, err := url.PathUnescape(r.path)
+	if err != nil {
+		return message
+	}
+	clean := safetext.RedactTokens(path)
+	if clean == path {
+		return message
+	}
+	for part := range strings.SplitSeq(path, "/") {
+		// The words of routes have no capitals.
+		if len(part) >= minTokenPart && !strings.Contains(clean, part) && strings.ContainsFunc(part, unicode.IsUpper) {
+			message = strings.ReplaceAll(message, part, safetext.Redacted)
+		}
+	}
+	return message
+}
