@@ -2,7 +2,6 @@ package node
 
 import (
 	"log/slog"
-	"os"
 	"sync"
 	"time"
 
@@ -32,12 +31,8 @@ type tlsFiles struct {
 	closed   bool
 }
 
-// readPEM reads a file of certificates or keys. A byte order mark in front would hide
-// the first of them.
-func readPEM(path string) ([]byte, error) {
-	data, err := os.ReadFile(path)
-	return []byte(localfile.Text(string(data))), err
-}
+// readPEM reads a file of certificates or keys.
+func readPEM(path string) ([]byte, error) { return localfile.ReadPEM(path) }
 
 // followTLS loads the files, which must be valid, and reloads them when they change.
 func followTLS(what string, load func() error, grace time.Duration, log *slog.Logger, paths ...string) (*tlsFiles, error) {

@@ -12,7 +12,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"os"
 	"strings"
 	"time"
 
@@ -103,7 +102,7 @@ func newHTTPClient(caCert string) (*http.Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
 	if caCert != "" {
-		pem, err := os.ReadFile(caCert)
+		pem, err := localfile.ReadPEM(caCert)
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, &noCAError{caCert}
 		}
@@ -111,7 +110,7 @@ func newHTTPClient(caCert string) (*http.Client, error) {
 			return nil, fmt.Errorf("the CA of --cacert or JETON_CACERT: %w", err)
 		}
 		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM([]byte(localfile.Text(string(pem)))) {
+		if !pool.AppendCertsFromPEM(pem) {
 			return nil, fmt.Errorf("%s contains no PEM certificate", caCert)
 		}
 		transport.TLSClientConfig.RootCAs = pool
@@ -171,10 +170,11 @@ func (p *program) authorization(f clientFlags) (string, error) {
 func (p *program) bearer(token, file string) (string, error) {
 	if file != "" {
 		var err error
-		if token, err = p.readSecret(file); err != nil {
+		if token, err = p.readToken(file); err != nil {
 			return "", fmt.Errorf("--token-file: %w", err)
 		}
 	}
+	token = strings.TrimSpace(token)
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return "", usageErrorf("the token must be one line of base64")
 	}

@@ -60,7 +60,14 @@ func (p *program) createJoinSecret(path string) error {
 // checkJoinSecret checks an existing file. It does not replace a bad secret, which other
 // nodes may have too.
 func checkJoinSecret(path string, data []byte) error {
-	if n := utf8.RuneCountInString(strings.TrimSpace(localfile.Text(string(data)))); n < minJoinSecret {
+	secret, err := localfile.Secret(data)
+	if err != nil {
+		return fmt.Errorf("%s already exists, but %w", path, err)
+	}
+	if !utf8.ValidString(secret) {
+		return fmt.Errorf("%s already exists, but %s: save it as UTF-8", path, localfile.Doubt(secret))
+	}
+	if n := utf8.RuneCountInString(strings.TrimSpace(secret)); n < minJoinSecret {
 		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: delete the file if no cluster uses it, then run this again", path, n, minJoinSecret)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"os"
 	"strings"
 
@@ -15,41 +16,86 @@ import (
 // maxSecretFile bounds files with a password or a token, in bytes.
 const maxSecretFile = 64 << 10
 
-// readSecret reads a file that holds one secret, or stdin for "-".
-func (p *program) readSecret(path string) (string, error) {
-	from, name := p.stdin, "stdin"
+// readInput reads a file of at most limit bytes, or stdin for "-". name is for messages.
+func (p *program) readInput(path string, limit int) (data []byte, name string, err error) {
 	if path != "-" {
-		f, err := os.Open(path)
-		if err != nil {
-			return "", err
-		}
-		defer f.Close()
-		from, name = f, path
+		data, err = localfile.ReadUpTo(path, limit)
+		return data, path, err
 	}
-	data, err := io.ReadAll(io.LimitReader(from, maxSecretFile+1))
-	if err != nil {
-		return "", fmt.Errorf("cannot read %s: %w", name, err)
+	if data, err = io.ReadAll(io.LimitReader(p.stdin, int64(limit)+1)); err != nil {
+		return nil, "", fmt.Errorf("cannot read stdin: %w", err)
 	}
-	if len(data) > maxSecretFile {
-		return "", fmt.Errorf("%s is larger than %d bytes", name, maxSecretFile)
+	if len(data) > limit {
+		return nil, "", fmt.Errorf("stdin is larger than %d bytes", limit)
 	}
-	secret := localfile.Text(string(data))
-	switch {
-	case secret == "":
-		return "", fmt.Errorf("%s is empty", name)
-	case strings.HasPrefix(secret, "\xff\xfe"), strings.HasPrefix(secret, "\xfe\xff"):
-		return "", fmt.Errorf("%s is UTF-16 text: save it as UTF-8", name)
-	}
-	return secret, nil
+	return data, "stdin", nil
 }
 
-// readPassphrase reads the file of --passphrase-file.
+// readWith reads a file, or stdin for "-", with one of the decoders of package localfile. The
+// result is never empty.
+func (p *program) readWith(decode func([]byte) (string, error), path string, limit int) (string, error) {
+	data, name, err := p.readInput(path, limit)
+	if err != nil {
+		return "", err
+	}
+	text, err := decode(data)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", name, err)
+	case text == "":
+		return "", fmt.Errorf("%s is empty", name)
+	}
+	return text, nil
+}
+
+// readText reads a document of at most limit bytes as UTF-8 with line feeds.
+func (p *program) readText(path string, limit int) (string, error) {
+	return p.readWith(localfile.Decode, path, limit)
+}
+
+// readSecret reads a file that holds one password or passphrase, or stdin for "-".
+func (p *program) readSecret(path string) (string, error) {
+	return p.readWith(localfile.Secret, path, maxSecretFile)
+}
+
+// readToken reads a file that holds one token, or stdin for "-".
+func (p *program) readToken(path string) (string, error) {
+	return p.readWith(localfile.Token, path, maxSecretFile)
+}
+
+// readPassphrase reads the file of --passphrase-file, and warns if it has more than it seems to.
 func (p *program) readPassphrase(path string) (string, error) {
 	passphrase, err := p.readSecret(path)
 	if err != nil {
 		return "", fmt.Errorf("--passphrase-file: %w", err)
 	}
+	p.warn(doubtsAbout("the passphrase of --passphrase-file", passphrase))
 	return passphrase, nil
+}
+
+// doubtsAbout returns a warning if a secret has characters that were probably not meant.
+func doubtsAbout(what, secret string) (warnings []string) {
+	if doubt := localfile.Doubt(secret); doubt != "" {
+		return []string{what + " " + doubt}
+	}
+	return nil
+}
+
+// checkNewPassword refuses a password that is not text, which nobody could type and JSON
+// cannot carry. It warns about one that is easy to mistype.
+func checkNewPassword(password string) (warnings []string, err error) {
+	if _, err := localfile.Decode([]byte(password)); err != nil {
+		return nil, fmt.Errorf("the new password %w", errors.Unwrap(err))
+	}
+	return doubtsAbout("the new password", password), nil
+}
+
+// warnRefusedPassword names what may be wrong with the password in a refused Authorization header.
+func (p *program) warnRefusedPassword(authorization string) {
+	r := http.Request{Header: http.Header{"Authorization": {authorization}}}
+	if _, password, ok := r.BasicAuth(); ok {
+		p.warn(doubtsAbout("the refused password", password))
+	}
 }
 
 var errMismatch = errors.New("the two passwords differ; nothing was changed")
@@ -77,7 +123,7 @@ func (p *program) newPasswordFromStdin() (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("without a terminal, stdin must contain the new password: %w", err)
 	}
-	password, again, twice := strings.Cut(strings.ReplaceAll(text, "\r\n", "\n"), "\n")
+	password, again, twice := strings.Cut(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
 	if twice && again != password {
 		return "", errMismatch
 	}

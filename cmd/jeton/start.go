@@ -107,7 +107,7 @@ func (p *program) nodeOptions(o startOptions) (node.Options, error) {
 		Settings:  s,
 		ConfigDir: configDir,
 		Bootstrap: o.bootstrap,
-		JoinToken: o.join,
+		JoinToken: strings.TrimSpace(o.join),
 		Password:  password,
 		Version:   jetonVersion(),
 		Logger:    logger,
@@ -138,7 +138,7 @@ func (p *program) unreadSettings(c configFlags) (warnings []string) {
 func (p *program) startSecrets(o *startOptions, data string, logger *slog.Logger) (password string, err error) {
 	member := node.BelongsToCluster(data)
 	if o.joinFile != "" {
-		if o.join, err = p.readSecret(o.joinFile); err != nil && !member {
+		if o.join, err = p.readToken(o.joinFile); err != nil && !member {
 			return "", err
 		}
 		if err != nil {
@@ -150,6 +150,16 @@ func (p *program) startSecrets(o *startOptions, data string, logger *slog.Logger
 	}
 	if err != nil {
 		logger.Info("the first password of the user elastic is ignored: this node is already a member of a cluster", "error", err)
+	}
+	if member {
+		return password, nil
+	}
+	warnings, err := checkNewPassword(password)
+	if err != nil {
+		return "", fmt.Errorf("ELASTIC_PASSWORD or ELASTIC_PASSWORD_FILE: %w", err)
+	}
+	for _, w := range warnings {
+		logger.Warn("ELASTIC_PASSWORD or ELASTIC_PASSWORD_FILE: " + w)
 	}
 	return password, nil
 }

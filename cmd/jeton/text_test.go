@@ -94,15 +94,6 @@ func TestANewPasswordIsWhatWasMeant(t *testing.T) {
 	}
 }
 
-// Windows PowerShell writes such files.
-func TestASecretInUTF16IsRefused(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "password")
-	writeFile(t, file, "\xff\xfes\x00e\x00c\x00r\x00e\x00t\x00\r\x00\n\x00")
-	if _, _, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file}, "", startOptions{}); err == nil || !strings.Contains(err.Error(), file+" is UTF-16 text: save it as UTF-8") {
-		t.Error(err)
-	}
-}
-
 func TestFilesMayBeginWithAByteOrderMark(t *testing.T) {
 	u := newUserTool(t)
 	const mark = "\uFEFF"

@@ -77,7 +77,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/userfile",
-		ours: []string{"security/token", "security/account", "internal/localfile"},
+		ours: []string{"internal/levenshtein", "security/token", "security/account", "internal/localfile"},
 	},
 	{
 		pkg:     "security/rolefile",

@@ -1,35 +1,189 @@
 package localfile
 
 import (
-	"bytes"
 	"errors"
+	"iter"
 	"strings"
 	"unicode"
 	"unicode/utf8"
 )
 
-var errNotText = errors.New("is not UTF-8 text, or has control characters")
+var errControl = errors.New("has a control character")
 
-const byteOrderMark = "\uFEFF"
-
-// Text removes what editors and tools add to a text or a secret: a leading byte order mark
-// and trailing line breaks. All input from files, variables, arguments and standard input
-// goes through it, so that a text means the same from every source.
-func Text(raw string) string {
-	return strings.TrimRight(strings.TrimPrefix(raw, byteOrderMark), "\r\n")
+// Lines is a file with one entry of the form KEY:VALUE on each line, in any encoding and with
+// any line ends that Decode accepts. An edit returns a new Lines, and keeps the encoding, the
+// comments and every byte of the other lines.
+//
+// A comment begins with a '#' at the start of a line, or with white space and '#' after the
+// colon. Any other '#' is part of a name.
+type Lines struct {
+	text     string
+	encoding encoding
+	broken   *EncodingError
+	isName   func(string) bool
 }
 
-// Entry returns the line of a text file without surrounding blanks and line end. It returns
-// "" for a blank line and for a comment, which starts with '#'. Errors complete the sentence
-// "line 3 …" and never quote the line.
-func Entry(line []byte) (string, error) {
-	line = bytes.TrimPrefix(line, []byte(byteOrderMark))
-	text := strings.TrimFunc(string(line), func(r rune) bool { return r <= ' ' })
-	switch {
-	case text == "" || line[0] == '#':
-		return "", nil
-	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
-		return "", errNotText
+// Line is one line of Lines.
+type Line struct {
+	Number int    // from 1
+	Entry  string // without comment and surrounding blanks; "" if there is nothing else, or an error
+	Err    error  // completes the sentence "line 3 …" and never quotes the line
+
+	raw     string // without the line end
+	comment string // with the white space before it
+	end     string
+}
+
+// NewLines returns the lines of a file's content.
+func NewLines(data []byte) Lines {
+	var l Lines
+	l.text, l.encoding, l.broken = toUTF8(data)
+	return l
+}
+
+// WithNames is for files whose values are names, separated by commas. A name for which
+// isName is true is not cut off at a comment, so that a user may be called "build #2".
+func (l Lines) WithNames(isName func(string) bool) Lines {
+	l.isName = isName
+	return l
+}
+
+// All returns the lines. A file that cannot be decoded has a single line, with the error.
+func (l Lines) All() iter.Seq[Line] {
+	return func(yield func(Line) bool) {
+		if l.broken != nil {
+			yield(Line{Number: l.broken.Line, Err: l.broken.Err})
+			return
+		}
+		for number, rest := 1, l.text; rest != ""; number++ {
+			line := Line{Number: number}
+			line.raw, line.end, rest = cutLine(rest)
+			line.Entry, line.comment, line.Err = l.split(line.raw)
+			if !yield(line) {
+				return
+			}
+		}
 	}
-	return text, nil
+}
+
+func cutLine(text string) (line, end, rest string) {
+	at := strings.IndexAny(text, "\r\n")
+	switch {
+	case at < 0:
+		return text, "", ""
+	case strings.HasPrefix(text[at:], "\r\n"):
+		return text[:at], "\r\n", text[at+2:]
+	}
+	return text[:at], text[at : at+1], text[at+1:]
+}
+
+func (l Lines) split(raw string) (entry, comment string, err error) {
+	entry = trimBlanks(raw)
+	if entry == "" || entry[0] == '#' {
+		return "", "", nil
+	}
+	if colon := strings.IndexByte(entry, ':'); colon >= 0 {
+		whole := entry
+		entry = trimBlanks(whole[:l.endOfValue(whole, colon+1)])
+		comment = whole[len(entry):]
+	}
+	if err := checkEncoding(entry); err != nil {
+		return "", "", err
+	}
+	if strings.ContainsFunc(entry, func(r rune) bool { return r != '\t' && unicode.IsControl(r) }) {
+		return "", "", errControl
+	}
+	return entry, comment, nil
+}
+
+// maxName bounds the names that endOfValue looks up, in bytes.
+const maxName = 1024
+
+// endOfValue returns where the comment begins that follows the value at start.
+func (l Lines) endOfValue(line string, start int) int {
+	at := commentAt(line, start)
+	for l.isName != nil && at < len(line) {
+		start += strings.LastIndexByte(line[start:at], ',') + 1
+		item, _, _ := strings.Cut(line[start:], ",")
+		longest := 0
+		for end := at - start; end < len(item) && end <= maxName; {
+			if end = commentAt(item, end+1); l.isName(trimBlanks(item[:end])) {
+				longest = end
+			}
+		}
+		if longest == 0 {
+			break
+		}
+		if longest < len(item) {
+			return start + longest
+		}
+		start += longest
+		at = commentAt(line, start)
+	}
+	return at
+}
+
+// commentAt returns the index of the first '#' at or after from that follows white space, or
+// the length of the line.
+func commentAt(line string, from int) int {
+	for at := from; at < len(line); at++ {
+		if line[at] != '#' {
+			continue
+		}
+		if before, _ := utf8.DecodeLastRuneInString(line[:at]); unicode.IsSpace(before) {
+			return at
+		}
+	}
+	return len(line)
+}
+
+// trimBlanks removes surrounding characters that an editor does not show. A byte order mark
+// is one of them, because concatenated files have one in the middle.
+func trimBlanks(text string) string {
+	return strings.TrimFunc(text, func(r rune) bool { return r <= ' ' || unicode.IsSpace(r) || r == '\uFEFF' || r == '\u200B' })
+}
+
+// Rewrite replaces each entry with the result of change. If that is "", it removes the line,
+// except for its comment.
+func (l Lines) Rewrite(change func(entry string) string) Lines {
+	var text strings.Builder
+	for line := range l.All() {
+		entry := line.Entry
+		if entry != "" {
+			entry = change(entry)
+		}
+		switch {
+		case entry == line.Entry:
+			text.WriteString(line.raw + line.end)
+		case entry != "":
+			text.WriteString(entry + line.comment + line.end)
+		case line.comment != "":
+			text.WriteString(trimBlanks(line.comment) + line.end)
+		}
+	}
+	l.text = text.String()
+	return l
+}
+
+// Append adds a line, which ends like the first line of the file.
+func (l Lines) Append(entry string) Lines {
+	_, end, _ := cutLine(l.text)
+	if end == "" {
+		end = "\n"
+	}
+	if l.text != "" && !strings.HasSuffix(l.text, "\n") && !strings.HasSuffix(l.text, "\r") {
+		l.text += end
+	}
+	l.text += entry + end
+	return l
+}
+
+// Bytes returns the content in its original encoding. Callers must not write back a file
+// that has a line with an error.
+func (l Lines) Bytes() []byte { return l.encoding.encode(l.text) }
+
+// IsEntry reports whether a line with this text is read as exactly this entry.
+func IsEntry(text string) bool {
+	entry, _, _ := Lines{}.split(text)
+	return entry == text && text != ""
 }

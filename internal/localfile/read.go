@@ -21,17 +21,39 @@ func Read(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() { // opening a named pipe would block
 		return nil, fmt.Errorf("%s is not a regular file", path)
 	}
+	return ReadUpTo(path, MaxSize)
+}
+
+// ReadUpTo returns the content of a file of at most limit bytes. Unlike Read, it also reads
+// a pipe, such as a shell's <(command).
+func ReadUpTo(path string, limit int) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, MaxSize+1))
+	defer func() { _ = f.Close() }()
+	tooLarge := fmt.Errorf("%s is larger than the %d bytes allowed", path, limit)
+	if info, err := f.Stat(); err == nil && info.Mode().IsRegular() && info.Size() > int64(limit) {
+		return nil, tooLarge
+	}
+	data, err := io.ReadAll(io.LimitReader(f, int64(limit)+1))
 	if err != nil {
 		return nil, err
 	}
-	if len(data) > MaxSize {
-		return nil, fmt.Errorf("%s has more than the %d bytes that are read", path, MaxSize)
+	if len(data) > limit {
+		return nil, tooLarge
+	}
+	return data, nil
+}
+
+// ReadPEM reads a file of certificates or keys, and cleans it as PEM does.
+func ReadPEM(path string) ([]byte, error) {
+	data, err := ReadUpTo(path, MaxSize)
+	if err != nil {
+		return nil, err
+	}
+	if data, err = PEM(data); err != nil {
+		return nil, fmt.Errorf("%s %w", path, err)
 	}
 	return data, nil
 }

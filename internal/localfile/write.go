@@ -89,6 +89,28 @@ func replace(path string, data []byte, prepare func(f *os.File, target string) e
 	return true, nil
 }
 
+// CheckWritable returns an error if Write could neither replace nor overwrite the file.
+func CheckWritable(path string) error {
+	target, err := resolve(path)
+	if err != nil {
+		return err
+	}
+	f, err := os.OpenFile(target, os.O_WRONLY, 0)
+	if err == nil {
+		return f.Close()
+	}
+	if errors.Is(err, syscall.EROFS) {
+		return err
+	}
+	if f, err = os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp"); err == nil {
+		return errors.Join(f.Close(), os.Remove(f.Name()))
+	}
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		e.Path = target // not the temporary name
+	}
+	return err
+}
+
 // overwriteUnlessNew overwrites an existing target if err says that no file can be created
 // next to it. Otherwise it returns err.
 func overwriteUnlessNew(target string, data []byte, err error) error {

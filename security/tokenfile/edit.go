@@ -1,7 +1,6 @@
 package tokenfile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"strings"
@@ -46,40 +45,36 @@ func Read(path string) (*Tokens, []LineError, error) {
 func Create(path, account, name string, hash token.Hash) (warnings []string, err error) {
 	key := qualified(account, name)
 	line := key + ":" + hash.Text()
-	if k, h, err := parseLine([]byte(line)); err != nil || k != key || h.Text() != hash.Text() {
+	if k, h, err := parseEntry(line); err != nil || !localfile.IsEntry(line) || k != key || h.Text() != hash.Text() {
 		return nil, fmt.Errorf("service token %q cannot be written as a line of %s", key, path)
 	}
-	return edit(path, func(text []byte, tokens *Tokens) ([]byte, error) {
+	return edit(path, func(lines localfile.Lines, tokens *Tokens) (localfile.Lines, error) {
 		if _, ok := tokens.Lookup(account, name); ok {
-			return nil, fmt.Errorf("service token [%s] %w", key, ErrExists)
+			return lines, fmt.Errorf("service token [%s] %w", key, ErrExists)
 		}
-		if len(text) > 0 && !bytes.HasSuffix(text, []byte("\n")) {
-			text = append(text, '\n')
-		}
-		return append(text, line+"\n"...), nil
+		return lines.Append(line), nil
 	})
 }
 
 // Delete removes a token from the file. Errors: ErrNotFound, *MalformedError,
 // and those of localfile.
 func Delete(path, account, name string) (warnings []string, err error) {
-	return edit(path, func(text []byte, tokens *Tokens) ([]byte, error) {
+	return edit(path, func(lines localfile.Lines, tokens *Tokens) (localfile.Lines, error) {
 		if _, ok := tokens.Lookup(account, name); !ok {
-			return nil, fmt.Errorf("service token [%s] %w", qualified(account, name), ErrNotFound)
+			return lines, fmt.Errorf("service token [%s] %w", qualified(account, name), ErrNotFound)
 		}
-		var rest []byte
-		for line := range bytes.Lines(text) {
-			if key, _, _ := parseLine(line); key != qualified(account, name) {
-				rest = append(rest, line...)
+		return lines.Rewrite(func(entry string) string {
+			if key, _, _ := parseEntry(entry); key == qualified(account, name) {
+				return ""
 			}
-		}
-		return rest, nil
+			return entry
+		}), nil
 	})
 }
 
 // edit replaces the file's text with the result of change, while it holds the lock for
 // edits.
-func edit(path string, change func(text []byte, tokens *Tokens) ([]byte, error)) (warnings []string, err error) {
+func edit(path string, change func(lines localfile.Lines, tokens *Tokens) (localfile.Lines, error)) (warnings []string, err error) {
 	unlock, warnings, err := localfile.LockForEdit(path)
 	if err != nil {
 		return nil, err
@@ -93,10 +88,11 @@ func edit(path string, change func(text []byte, tokens *Tokens) ([]byte, error))
 	if malformed := notUnderstood(wrong); malformed != nil {
 		return warnings, &MalformedError{path, malformed}
 	}
-	if text, err = change(text, tokens); err != nil {
+	lines, err := change(localfile.NewLines(text), tokens)
+	if err != nil {
 		return warnings, err
 	}
-	more, err := localfile.WriteShared(path, text)
+	more, err := localfile.WriteShared(path, lines.Bytes())
 	return append(warnings, more...), err
 }
 

@@ -1,7 +1,6 @@
 package tokenfile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"path"
@@ -44,32 +43,32 @@ func Parse(data []byte) (*Tokens, []LineError) {
 	tokens := &Tokens{hashes: map[string]token.Hash{}}
 	lines := map[string]int{}
 	var wrong []LineError
-	number := 0
-	for line := range bytes.Lines(data) {
-		number++
-		key, hash, err := parseLine(line)
+	for line := range localfile.NewLines(data).All() {
+		key, hash, err := parseEntry(line.Entry)
+		if line.Err != nil {
+			err = line.Err
+		}
 		if first, ok := lines[key]; ok {
 			err = fmt.Errorf("%w of line %d; the later line is used", ErrDuplicate, first)
 		}
 		if err != nil && len(wrong) < maxLineErrors {
-			wrong = append(wrong, LineError{number, err})
+			wrong = append(wrong, LineError{line.Number, err})
 		}
 		if key != "" {
 			tokens.hashes[key] = hash
-			lines[key] = number
+			lines[key] = line.Number
 		}
 	}
 	return tokens, wrong
 }
 
-// parseLine returns an empty key for a line without a token: with an error if the line is
+// parseEntry returns an empty key for a line without a token: with an error if the line is
 // malformed, without one for a comment or a blank line.
-func parseLine(raw []byte) (key string, hash token.Hash, err error) {
-	line, err := localfile.Entry(raw)
-	if line == "" {
-		return "", token.Hash{}, err
+func parseEntry(entry string) (key string, hash token.Hash, err error) {
+	if entry == "" {
+		return "", token.Hash{}, nil
 	}
-	key, text, ok := strings.Cut(line, ":")
+	key, text, ok := strings.Cut(entry, ":")
 	if !ok {
 		return "", token.Hash{}, errNoColon
 	}

@@ -73,7 +73,6 @@ func TestAMalformedLineAffectsOnlyItsToken(t *testing.T) {
 		"unsupported cost":     "elastic/kibana/bad:{PBKDF2}12345$",
 		"not UTF-8":            "elastic/kibana/b\xffd:" + hashA.Text(),
 		"a control character":  "elastic/kibana/b\x00d:" + hashA.Text(),
-		"an indented comment":  "  # elastic/kibana/bad",
 		"a blank at the colon": "elastic/kibana/bad: " + hashA.Text(),
 	} {
 		tokens, wrong := tokenfile.Parse([]byte("# tokens\n" + line("elastic/kibana/a", hashA) + bad + "\n" + line("elastic/kibana/b", hashB)))
@@ -139,13 +138,13 @@ func TestTheNamesOfAnAccountsTokensAreSorted(t *testing.T) {
 	}
 }
 
-func TestTextInAnotherEncodingIsReported(t *testing.T) {
+func TestUTF16IsReadLikeUTF8(t *testing.T) {
 	var utf16LE []byte
 	for _, u := range utf16.Encode([]rune("\uFEFF" + sixLines)) {
 		utf16LE = append(utf16LE, byte(u), byte(u>>8))
 	}
 	tokens, wrong := tokenfile.Parse(utf16LE)
-	if tokens.Len() != 0 || len(wrong) < 6 {
+	if tokens.Len() != 5 || len(wrong) != 1 || wrong[0].Line != 6 {
 		t.Errorf("%v, wrong lines: %v", tokens, wrong)
 	}
 }
@@ -198,7 +197,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte("#\n\xff\xfea\x00\n:\n\r"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		tokens, wrong := tokenfile.Parse(data)
-		lines := strings.Count(string(data), "\n") + 1
+		lines := strings.Count(string(data), "\n") + strings.Count(string(data), "\r") + 1
 		if tokens.Len()+len(wrong) > lines {
 			t.Errorf("%d tokens and %d errors from %d lines", tokens.Len(), len(wrong), lines)
 		}

@@ -2,7 +2,7 @@
 // reloads it when it changes.
 //
 // A line is NAMESPACE/SERVICE/NAME:HASH, as Elasticsearch writes it. Blank lines and
-// lines that begin with '#' are ignored, and edits keep them. Unlike in Elasticsearch, a
+// comments are ignored; edits keep them and the file's encoding. Unlike in Elasticsearch, a
 // malformed line affects only its own token: a node reports and skips it. Commands refuse
 // to change the file until the line is corrected.
 //

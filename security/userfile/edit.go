@@ -37,8 +37,8 @@ func (e *MalformedError) Error() string {
 }
 
 // Read returns the users in the files of the config directory, and the errors in these
-// files. It fails with ErrNoFile if there is no users file; the roles file need not
-// exist.
+// files, including those marked ErrUnknownName. It fails with ErrNoFile if there is no users
+// file; the roles file need not exist.
 func Read(dir string) (*Users, []LineError, error) {
 	f, err := readFiles(dir)
 	if err != nil {
@@ -48,7 +48,7 @@ func Read(dir string) (*Users, []LineError, error) {
 		return nil, nil, f.missing()
 	}
 	users, wrong := Parse(f.users, f.roles)
-	return users, wrong, nil
+	return users, append(wrong, unknownNames(f.roles, users)...), nil
 }
 
 // Add adds a user with exactly these roles, and creates the files if necessary. The
@@ -67,9 +67,13 @@ func Add(dir, name string, hash token.Hash, roles []string) (warnings []string, 
 		if err != nil {
 			return nil, err
 		}
+		newUsers := replacement{UsersFile, localfile.NewLines(f.users).Append(line).Bytes()}
+		if resemblesComment(name) { // the roles file can name only an existing user of this kind
+			return append([]replacement{newUsers}, newRoles...), nil
+		}
 		// Write the roles first, so that the new user never has roles that a deleted user
 		// with this name has left.
-		return append(newRoles, replacement{UsersFile, appendLine(f.users, line)}), nil
+		return append(newRoles, newUsers), nil
 	})
 }
 
@@ -80,8 +84,12 @@ func Delete(dir, name string) (warnings []string, err error) {
 			return nil, err
 		}
 		newRoles, err := f.withRoles(name, nil)
+		newUsers := replacement{UsersFile, replaceUser(f.users, name, "")}
+		if resemblesComment(name) { // without the user, the roles of "kim #2" would be those of "kim"
+			return append(newRoles, newUsers), err
+		}
 		// Remove the user first: roles of a name without a hash have no effect.
-		return append([]replacement{{UsersFile, replaceUser(f.users, name, "")}}, newRoles...), err
+		return append([]replacement{newUsers}, newRoles...), err
 	})
 }
 
@@ -135,6 +143,11 @@ func edit(dir string, change func(f *files) ([]replacement, error)) (warnings []
 	replacements, err := change(f)
 	if err != nil {
 		return warnings, err
+	}
+	for _, r := range replacements { // so that a read-only file does not leave half of an edit
+		if err := localfile.CheckWritable(filepath.Join(dir, r.file)); err != nil {
+			return warnings, err
+		}
 	}
 	for _, r := range replacements {
 		more, err := localfile.WriteShared(filepath.Join(dir, r.file), r.text)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -16,7 +17,8 @@ import (
 func read(t *testing.T, dir string) *userfile.Users {
 	t.Helper()
 	users, wrong, err := userfile.Read(dir)
-	if err != nil || wrong != nil {
+	wrong = slices.DeleteFunc(wrong, func(e userfile.LineError) bool { return errors.Is(e, userfile.ErrUnknownName) })
+	if err != nil || len(wrong) > 0 {
 		t.Fatalf("%v, %v", wrong, err)
 	}
 	return users
@@ -59,7 +61,7 @@ func TestAnEditKeepsEverythingElse(t *testing.T) {
 	expectText(t, dir, "users_roles", "# roles\n\n  one : z , a\r\n# between\none:a\ntwo:z\n# no line end\nthree:a\n")
 	done(t)(userfile.Delete(dir, "a"))
 	expectText(t, dir, "users", "# users\n\n"+line("z", hashB)+"\r\n# between\n# no line end")
-	expectText(t, dir, "users_roles", "# roles\n\none:z\n# between\ntwo:z\n# no line end\n")
+	expectText(t, dir, "users_roles", "# roles\n\none:z\r\n# between\ntwo:z\n# no line end\n")
 	done(t)(userfile.Add(dir, "b", hashB, nil))
 	expectText(t, dir, "users", "# users\n\n"+line("z", hashB)+"\r\n# between\n# no line end\n"+line("b", hashB))
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -34,7 +35,7 @@ func readFiles(dir string) (*files, error) {
 // understand parses the files. It returns a MalformedError if a line is malformed.
 func (f *files) understand() error {
 	hashes, wrong := parseUsers(f.users)
-	rolesOf, more := parseRoles(f.roles)
+	rolesOf, more := parseRoles(f.roles, keyOf(hashes))
 	understood := func(e LineError) bool { return errors.Is(e, ErrDuplicate) || errors.Is(e, ErrNoEffect) }
 	wrong = slices.DeleteFunc(append(wrong, more...), understood)
 	if len(wrong) > 0 {
@@ -67,15 +68,26 @@ func (f *files) withRoles(name string, want []string) ([]replacement, error) {
 			return nil, err
 		}
 	}
-	text := f.roles
-	for _, role := range without(f.rolesOf[name], want) {
-		text = removeFromRole(text, role, name)
+	isUser := func(n string) bool {
+		_, ok := f.current.Lookup(n)
+		return ok || n == name
 	}
+	lines := removeFromRoles(localfile.NewLines(f.roles).WithNames(isUser), name, want)
 	for _, role := range without(want, f.rolesOf[name]) {
-		text = addToRole(text, role, name)
+		lines = addToRole(lines, role, name)
 	}
+	text := lines.Bytes()
 	if bytes.Equal(text, f.roles) {
 		return nil, nil
+	}
+	// Next to a comment, one name can read as another: "kim" before " #2" as "kim #2".
+	got, _ := parseRoles(text, isUser)
+	others := maps.Clone(f.rolesOf)
+	delete(others, name)
+	own := got[name]
+	delete(got, name)
+	if !slices.Equal(own, without(want, nil)) || !maps.EqualFunc(got, others, slices.Equal) {
+		return nil, fmt.Errorf("nothing was changed: a comment in %s would be read as part of a user's name; move it to a line of its own", filepath.Join(f.dir, RolesFile))
 	}
 	return []replacement{{RolesFile, text}}, nil
 }

@@ -1,7 +1,6 @@
 package userfile
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,21 +13,19 @@ import (
 // another name or hash.
 func userLine(name string, hash token.Hash) (string, error) {
 	line := name + ":" + hash.Text()
-	text, err := localfile.Entry([]byte(line))
-	if err != nil || text != line || strings.Contains(name, ",") {
+	if !localfile.IsEntry(line) || strings.Contains(name, ",") {
 		return "", fmt.Errorf("user name %q %w", name, ErrUnwritable)
 	}
-	n, h, err := userEntry(text)
+	n, h, err := userEntry(line)
 	if err != nil || n != name || h.Text() != hash.Text() {
 		return "", fmt.Errorf("user name %q %w", name, ErrUnwritable)
 	}
-	return line + "\n", nil
+	return line, nil
 }
 
 // checkRole returns an error if parsing the line of the role would give another name.
 func checkRole(role string) error {
-	text, err := localfile.Entry([]byte(role + ":"))
-	if err == nil && text == role+":" {
+	if text := role + ":"; localfile.IsEntry(text) {
 		if r, users, err := roleEntry(text); err == nil && r == role && users == nil {
 			return nil
 		}
@@ -37,81 +34,45 @@ func checkRole(role string) error {
 }
 
 // replaceUser replaces the first line of the user with line and removes the others.
-func replaceUser(text []byte, name, line string) (rest []byte) {
-	for raw := range bytes.Lines(text) {
-		if user, ok := userOf(raw); !ok || user != name {
-			rest = append(rest, raw...)
-			continue
+func replaceUser(text []byte, name, line string) []byte {
+	return localfile.NewLines(text).Rewrite(func(entry string) string {
+		if user, _, err := userEntry(entry); err == nil && user == name {
+			entry, line = line, ""
 		}
-		rest = append(rest, line...)
-		line = ""
-	}
-	return rest
-}
-
-func userOf(line []byte) (name string, ok bool) {
-	text, err := localfile.Entry(line)
-	if err != nil || text == "" {
-		return "", false
-	}
-	name, _, err = userEntry(text)
-	return name, err == nil
+		return entry
+	}).Bytes()
 }
 
 // addToRole adds the user to the role's first line, or adds such a line.
-func addToRole(text []byte, role, user string) (changed []byte) {
+func addToRole(lines localfile.Lines, role, user string) localfile.Lines {
 	done := false
-	for line := range bytes.Lines(text) {
-		r, users, ok := roleOf(line)
-		if ok && r == role && !done {
-			done = true
-			changed = append(changed, roleLine(role, append(users, user))...)
-			continue
+	lines = lines.Rewrite(func(entry string) string {
+		r, users, err := roleEntry(entry)
+		if err != nil || r != role || done {
+			return entry
 		}
-		changed = append(changed, line...)
-	}
+		done = true
+		return roleLine(role, append(users, user))
+	})
 	if done {
-		return changed
+		return lines
 	}
-	return appendLine(changed, roleLine(role, []string{user}))
+	return lines.Append(roleLine(role, []string{user}))
 }
 
-// removeFromRole removes the user from all lines of the role, and lines that are then
-// empty.
-func removeFromRole(text []byte, role, user string) (rest []byte) {
-	for line := range bytes.Lines(text) {
-		r, users, ok := roleOf(line)
-		if !ok || r != role || !slices.Contains(users, user) {
-			rest = append(rest, line...)
-			continue
+// removeFromRoles removes the user from the lines of all roles that are not in keep, and
+// lines that are then empty.
+func removeFromRoles(lines localfile.Lines, user string, keep []string) localfile.Lines {
+	return lines.Rewrite(func(entry string) string {
+		role, users, err := roleEntry(entry)
+		if err != nil || !slices.Contains(users, user) || slices.Contains(keep, role) {
+			return entry
 		}
-		users = slices.DeleteFunc(users, func(u string) bool { return u == user })
-		if len(users) > 0 {
-			rest = append(rest, roleLine(role, users)...)
+		if users = slices.DeleteFunc(users, func(u string) bool { return u == user }); len(users) == 0 {
+			return ""
 		}
-	}
-	return rest
+		return roleLine(role, users)
+	})
 }
 
-func roleOf(line []byte) (role string, users []string, ok bool) {
-	text, err := localfile.Entry(line)
-	if err != nil || text == "" {
-		return "", nil, false
-	}
-	role, users, err = roleEntry(text)
-	return role, users, err == nil
-}
-
-func roleLine(role string, users []string) string {
-	return role + ":" + strings.Join(users, ",") + "\n"
-}
-
-// appendLine appends a line, after a line feed if the text does not end with one. It
-// never modifies text.
-func appendLine(text []byte, line string) []byte {
-	text = slices.Clip(text)
-	if len(text) > 0 && !bytes.HasSuffix(text, []byte("\n")) {
-		text = append(text, '\n')
-	}
-	return append(text, line...)
-}
+func roleLine(role string, users []string) string { return role + ":" + strings.Join(users, ",") }

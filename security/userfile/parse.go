@@ -1,9 +1,9 @@
 package userfile
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -35,10 +35,11 @@ var ErrNoEffect = errors.New("names a reserved user, for whom this file has no e
 var (
 	errNoColon  = errors.New("has no ':'")
 	errUserName = errors.New("has a user name that is not 1 to 1024 printable ASCII characters without a blank at either end")
+	errComment  = errors.New("seems to have a comment that does not begin with a space and '#': write it as ` # comment`")
 	errRoleName = errors.New("has a role name that is not 1 to 1024 printable ASCII characters without a blank at either end")
 )
 
-// LineError is an error in a line. It never quotes the line, which may contain a
+// LineError is an error in a line. It never quotes a malformed line, which may contain a
 // password.
 type LineError struct {
 	File string // UsersFile or RolesFile
@@ -57,7 +58,7 @@ func (e LineError) Unwrap() error { return e.Err }
 // 100 errors of each file.
 func Parse(users, roles []byte) (*Users, []LineError) {
 	hashes, wrong := parseUsers(users)
-	rolesOf, more := parseRoles(roles)
+	rolesOf, more := parseRoles(roles, keyOf(hashes))
 	return combine(hashes, rolesOf), append(wrong, more...)
 }
 
@@ -65,7 +66,7 @@ func Parse(users, roles []byte) (*Users, []LineError) {
 func parseUsers(data []byte) (map[string]token.Hash, []LineError) {
 	hashes := map[string]token.Hash{}
 	lines := map[string]int{}
-	wrong := entries(UsersFile, data, func(number int, text string) error {
+	wrong := entries(UsersFile, localfile.NewLines(data), func(number int, text string) error {
 		name, hash, err := userEntry(text)
 		if err != nil {
 			return err
@@ -80,14 +81,19 @@ func parseUsers(data []byte) (map[string]token.Hash, []LineError) {
 	return hashes, wrong
 }
 
-// parseRoles returns the roles by user, sorted and each once.
-func parseRoles(data []byte) (map[string][]string, []LineError) {
+// parseRoles returns the roles by user, sorted and each once. isUser tells a name that
+// resembles a comment from a comment.
+func parseRoles(data []byte, isUser func(string) bool) (map[string][]string, []LineError) {
 	rolesOf := map[string][]string{}
 	lines := map[string]int{}
-	wrong := entries(RolesFile, data, func(number int, text string) error {
+	wrong := entries(RolesFile, localfile.NewLines(data).WithNames(isUser), func(number int, text string) error {
 		role, users, err := roleEntry(text)
 		if err != nil {
 			return err
+		}
+		// The words after a comma in such a comment must not get the role.
+		if slices.ContainsFunc(users, func(user string) bool { return resemblesComment(user) && !isUser(user) }) {
+			return errComment
 		}
 		for _, user := range users {
 			if reserved(user) {
@@ -112,19 +118,34 @@ func parseRoles(data []byte) (map[string][]string, []LineError) {
 
 // entries calls take for every line that is not blank or a comment, and collects the
 // errors.
-func entries(file string, data []byte, take func(number int, text string) error) (wrong []LineError) {
-	number := 0
-	for line := range bytes.Lines(data) {
-		number++
-		text, err := localfile.Entry(line)
-		if text != "" {
-			err = take(number, text)
+func entries(file string, lines localfile.Lines, take func(number int, text string) error) (wrong []LineError) {
+	for line := range lines.All() {
+		err := line.Err
+		if line.Entry != "" {
+			err = take(line.Number, line.Entry)
 		}
 		if err != nil && len(wrong) < maxLineErrors {
-			wrong = append(wrong, LineError{file, number, err})
+			wrong = append(wrong, LineError{file, line.Number, err})
 		}
 	}
 	return wrong
+}
+
+// commentMark matches the start of a comment, also in the syntax of other programs.
+var commentMark = regexp.MustCompile(`(^| )(#|;|//)|[#;] `)
+
+// resemblesComment reports whether a name in the roles file means a user only while the
+// users file has that user.
+func resemblesComment(name string) bool {
+	return strings.ContainsAny(name, "#;/") && commentMark.MatchString(name)
+}
+
+// keyOf returns a function that reports whether m has a key.
+func keyOf[V any](m map[string]V) func(string) bool {
+	return func(key string) bool {
+		_, ok := m[key]
+		return ok
+	}
 }
 
 func userEntry(text string) (name string, hash token.Hash, err error) {

@@ -170,8 +170,8 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, users, roles []byte) {
 		all, wrong := userfile.Parse(users, roles)
 		lines := map[string]int{
-			"users":       strings.Count(string(users), "\n") + 1,
-			"users_roles": strings.Count(string(roles), "\n") + 1,
+			"users":       strings.Count(string(users), "\n") + strings.Count(string(users), "\r") + 1,
+			"users_roles": strings.Count(string(roles), "\n") + strings.Count(string(roles), "\r") + 1,
 		}
 		if all.Len() > lines["users"] {
 			t.Errorf("%d users from %d lines", all.Len(), lines["users"])

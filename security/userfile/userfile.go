@@ -2,8 +2,8 @@
 // them for commands, and reloads them when they change.
 //
 // A line of `users` is NAME:HASH, one of `users_roles` is ROLE:NAME,NAME, both as
-// Elasticsearch writes them. Blank lines and lines that begin with '#' are ignored, and
-// edits keep them. A malformed line affects nothing else: a node reports and skips it.
+// Elasticsearch writes them. Blank lines and comments are ignored; edits keep them and the
+// file's encoding. A malformed line affects nothing else: a node reports and skips it.
 // Commands refuse to change the files until the line is corrected.
 //
 // The package does not check whether a role exists. The users in the cluster's replicated
@@ -12,6 +12,7 @@ package userfile
 
 import (
 	"fmt"
+	"iter"
 	"log/slog"
 	"maps"
 	"path/filepath"
@@ -70,9 +71,16 @@ type Store struct {
 	current   atomic.Pointer[Users]
 	followers []*localfile.Follower
 
-	mu      sync.Mutex // held while a file's new content is processed
-	hashes  map[string]token.Hash
-	rolesOf map[string][]string
+	mu       sync.Mutex // held while a file's new content is processed
+	dir      string
+	hashes   map[string]token.Hash
+	roles    []byte // the content of the roles file
+	recovery map[string]token.Hash
+	unknown  string // the last logged result of unknownNames
+
+	// commentLike has every user seen so far whose name resembles a comment. The two files are
+	// not loaded at the same instant, and in between the roles of "kim #2" must not go to "kim".
+	commentLike map[string]bool
 }
 
 // Open reads the files in the config directory and reloads them within 5 s of a change.
@@ -80,26 +88,60 @@ type Store struct {
 // logs that and keeps its previous content, at first none: an unreadable file must not
 // prevent a node from starting.
 func Open(dir string, log *slog.Logger) *Store {
-	s := &Store{log: log}
+	s := &Store{log: log, dir: dir, commentLike: map[string]bool{}}
 	s.current.Store(&Users{})
-	roles, users := filepath.Join(dir, RolesFile), filepath.Join(dir, UsersFile)
-	s.followers = []*localfile.Follower{
-		localfile.Follow(roles, log, func(data []byte) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			var wrong []LineError
-			s.rolesOf, wrong = parseRoles(data)
-			s.publish(roles, wrong)
-		}),
-		localfile.Follow(users, log, func(data []byte) {
-			s.mu.Lock()
-			defer s.mu.Unlock()
-			var wrong []LineError
-			s.hashes, wrong = parseUsers(data)
-			s.publish(users, wrong)
-		}),
-	}
+	s.follow(filepath.Join(dir, RolesFile), func(data []byte) (wrong []LineError) {
+		s.roles = data
+		s.checkNames()
+		_, wrong = parseRoles(data, keyOf(s.commentLike))
+		return wrong
+	})
+	s.follow(filepath.Join(dir, UsersFile), func(data []byte) (wrong []LineError) {
+		s.hashes, wrong = parseUsers(data)
+		s.remember(maps.Keys(s.hashes))
+		s.checkNames()
+		return wrong
+	})
 	return s
+}
+
+// follow calls load with each new content of a file, and then publishes the users.
+func (s *Store) follow(path string, load func(data []byte) []LineError) {
+	s.followers = append(s.followers, localfile.Follow(path, s.log, func(data []byte) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.publish(path, load(data))
+	}))
+}
+
+func (s *Store) remember(names iter.Seq[string]) {
+	for name := range names {
+		if resemblesComment(name) {
+			s.commentLike[name] = true
+		}
+	}
+}
+
+// checkNames warns about names in the roles file that grant nothing. It reads both files
+// again, because an edit changes both and the store may have loaded only one so far.
+func (s *Store) checkNames() {
+	f, err := readFiles(s.dir)
+	if err != nil {
+		return // the file's follower reports it
+	}
+	hashes, _ := parseUsers(f.users)
+	s.remember(maps.Keys(hashes))
+	unknown := unknownNames(f.roles, combine(hashes, nil))
+	if text := fmt.Sprint(unknown); text != s.unknown {
+		s.unknown = text
+		s.warn(filepath.Join(s.dir, RolesFile), unknown)
+	}
+}
+
+func (s *Store) warn(path string, wrong []LineError) {
+	for _, e := range wrong {
+		s.log.Warn("an error in a user file", "path", path, "line", e.Line, "reason", e.Err.Error())
+	}
 }
 
 // Current returns the current users, never nil.
@@ -115,10 +157,12 @@ func (s *Store) Close() {
 // publish updates the current users from both files if they have changed. The caller
 // holds the lock and has parsed the file at path.
 func (s *Store) publish(path string, wrong []LineError) {
-	for _, e := range wrong {
-		s.log.Warn("an error in a user file", "path", path, "line", e.Line, "reason", e.Err.Error())
+	s.warn(path, wrong)
+	rolesOf, _ := parseRoles(s.roles, keyOf(s.commentLike))
+	users := combine(s.hashes, rolesOf)
+	for name, hash := range s.recovery {
+		users.byName[name] = User{name, hash, []string{"superuser"}}
 	}
-	users := combine(s.hashes, s.rolesOf)
 	if users.equal(s.Current()) {
 		return
 	}

@@ -1,0 +1,71 @@
+package userfile
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"jeton/internal/levenshtein"
+	"jeton/internal/localfile"
+	"jeton/security/account"
+	"jeton/security/token"
+)
+
+// ErrUnknownName marks a LineError of a well-formed line of the roles file with a name that is
+// probably a mistake. The other names on the line keep their role.
+var ErrUnknownName = errors.New("has an unknown name")
+
+// maxUnknownNames limits the warnings of unknownNames, each of which searches all users.
+const maxUnknownNames = 20
+
+// unknownNames finds the names in the roles file that silently grant nothing.
+func unknownNames(roles []byte, users *Users) (wrong []LineError) {
+	isUser := keyOf(users.byName)
+	for line := range localfile.NewLines(roles).WithNames(isUser).All() {
+		role, names, err := roleEntry(line.Entry)
+		if err != nil {
+			continue
+		}
+		report := func(format string, a ...any) {
+			wrong = append(wrong, LineError{RolesFile, line.Number, fmt.Errorf("%w: %s", ErrUnknownName, fmt.Sprintf(format, a...))})
+		}
+		if lower := strings.ToLower(role); lower != role && len(wrong) < maxUnknownNames {
+			if _, ok := account.ReservedRole(lower); ok {
+				report("%q is not a built-in role; did you mean %q?", role, lower)
+			}
+		}
+		for _, name := range names {
+			if len(wrong) >= maxUnknownNames {
+				return wrong
+			}
+			if isUser(name) || reserved(name) || resemblesComment(name) { // parseRoles reports the last two
+				continue
+			}
+			switch _, err := token.ParseHash(name); {
+			case err == nil:
+				report("it is a password hash, so the line belongs in the file %s", UsersFile)
+			case isUser(role):
+				report("%q is not in the file %s, but %q is; the role comes first, as in ROLE:USER,USER", name, UsersFile, role)
+			case users.Len() == 0:
+				report("%q is not in the file %s, which has no users", name, UsersFile)
+			default:
+				report("%q is not in the file %s and gets no role; the nearest name there is %q", name, UsersFile, users.nearest(name))
+			}
+		}
+	}
+	return wrong
+}
+
+// nearest returns the user whose name differs least from name, apart from letter case.
+func (u *Users) nearest(name string) (nearest string) {
+	const compared = 64 // bytes; the cost of a comparison grows with the square
+	fold := func(s string) string { return strings.ToLower(s[:min(len(s), compared)]) }
+	name = fold(name)
+	least := compared + 1
+	for candidate := range u.byName {
+		if d := levenshtein.Distance(name, fold(candidate)); d < least || d == least && candidate < nearest {
+			nearest, least = candidate, d
+		}
+	}
+	return nearest
+}
