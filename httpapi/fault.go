@@ -28,8 +28,13 @@ func flat(status int, reason string) *fault { return &fault{status: status, reas
 
 // noHandler is the response for a path without a route.
 func noHandler(r *request) *fault {
+	status := http.StatusBadRequest
+	// OAuth clients try several discovery documents, and try the next one only after a 404.
+	if strings.Contains(r.path+"/", "/.well-known/") {
+		status = http.StatusNotFound
+	}
 	return &fault{
-		status: http.StatusBadRequest,
+		status: status,
 		reason: fmt.Sprintf("no handler found for uri [%s] and method [%s]", r.uri, r.method),
 		bare:   true,
 	}
