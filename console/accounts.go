@@ -1,12 +1,13 @@
 package console
 
 import (
+	"cmp"
 	"fmt"
+	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
-	"time"
 
+	"jeton/internal/shell"
 	"jeton/security"
 )
 
@@ -29,7 +30,7 @@ func (c *console) accounts(r *request) (view, error) {
 		Rows []accountRow
 		Uses bool // the caller may see the tokens
 		pager
-	}{Uses: err == nil, pager: pagerOf(r)}
+	}{Uses: err == nil, pager: pagerOf(r, "accounts")}
 	builtInLast(all, func(a security.ServiceAccount) bool { return a.Type == security.BuiltIn })
 	for _, a := range all {
 		if strings.Contains(a.Principal, data.Text) && data.take() {
@@ -47,7 +48,11 @@ func accountLink(principal string) string {
 func (c *console) createAccount(r *request) (done, error) {
 	principal := strings.TrimSpace(r.PostForm.Get("account"))
 	namespace, service, _ := strings.Cut(principal, "/")
-	a := security.AccountSettings{Roles: list(r.PostForm.Get("roles")), Enabled: true}
+	roles, err := c.enteredRoles(r, nil)
+	if err = cmp.Or(r.refuseTokens("account", "description"), err); err != nil {
+		return done{}, err
+	}
+	a := security.AccountSettings{Roles: roles, Enabled: true}
 	if text := r.PostForm.Get("description"); text != "" {
 		a.Description = &text
 	}
@@ -58,7 +63,10 @@ func (c *console) createAccount(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	_, err = c.Security.PutServiceAccount(r.Context(), r.who, namespace, service, a)
+	created, err := c.Security.PutServiceAccount(r.Context(), r.who, namespace, service, a)
+	if err == nil && !created {
+		err = replaced("service account", principal)
+	}
 	return done{next: accountLink(principal), notice: "Service account " + principal + " was created. Create a token for it below."}, err
 }
 
@@ -71,31 +79,81 @@ func (c *console) changeAccount(r *request) (done, error) {
 	namespace, service, _ := strings.Cut(a.Principal, "/")
 	notice := "Service account " + a.Principal + " was changed."
 	switch {
+	case a.Type != security.UserManaged:
+		return done{}, invalid("service account [" + a.Principal + "] is built in and cannot be changed")
 	case r.PostForm.Has("roles"):
-		a.Roles = list(r.PostForm.Get("roles"))
+		var changed bool
+		if a.Roles, changed, err = c.changedRoles(r, a.Roles); !changed {
+			return done{next: accountLink(a.Principal), notice: sameRoles}, err
+		}
 	case r.PostForm.Get("enabled") == "true":
 		a.Enabled, notice = true, "The tokens of "+a.Principal+" are accepted again."
-	default:
+	case r.PostForm.Get("enabled") == "false":
 		a.Enabled, notice = false, "Service account "+a.Principal+" is disabled. No node accepts its tokens."
+	default:
+		return done{}, errForm
 	}
-	_, err = c.Security.PutServiceAccount(r.Context(), r.who, namespace, service, a.AccountSettings)
+	created, err := c.Security.PutServiceAccount(r.Context(), r.who, namespace, service, a.AccountSettings)
+	if created {
+		err = &refusal{http.StatusConflict, "somebody else deleted service account [" + a.Principal + "] at the same moment, and this form has created it again. Delete it if it is not needed"}
+	}
 	return done{next: accountLink(a.Principal), notice: notice}, err
 }
 
-func askDeleteAccount(r *request) question {
-	principal := r.PostForm.Get("account")
+func (c *console) askDeleteAccount(r *request) (question, error) {
+	a, err := c.accountOf(r)
 	return question{
-		Text:   "Delete service account " + principal + "?",
-		Detail: "Its tokens stop working at once, at every node. This cannot be undone.",
-		Button: "Delete account", Cancel: accountLink(principal),
-	}
+		Text:   "Delete service account " + a.Principal + "?",
+		Detail: "Its tokens stop working at once, at every node, and are deleted with it. This cannot be undone.",
+		Button: "Delete account", Cancel: accountLink(a.Principal), Form: url.Values{"account": {a.Principal}},
+	}, err
 }
 
+// deleteAccount deletes an account and then its tokens, like `jeton account delete --force`. In
+// this order, all tokens become invalid at once and nobody can add one in between. Sending the
+// form again deletes the tokens that an interrupted attempt has left.
 func (c *console) deleteAccount(r *request) (done, error) {
 	principal := r.PostForm.Get("account")
 	namespace, service, _ := strings.Cut(principal, "/")
-	_, err := c.Security.DeleteServiceAccount(r.Context(), r.who, namespace, service, true)
-	return done{next: root + "accounts", notice: "Service account " + principal + " was deleted."}, err
+	found, err := c.Security.DeleteServiceAccount(r.Context(), r.who, namespace, service, true)
+	if err != nil {
+		return done{}, err
+	}
+	deleted, err := c.deleteTokensOf(r, namespace, service)
+	notice := "Service account " + principal + " was deleted."
+	switch {
+	case err != nil && (found || deleted > 0):
+		return done{}, &interrupted{
+			fmt.Sprintf("Service account %s is deleted, and no node accepts its tokens. Deleting their records stopped after %d.", principal, deleted), err,
+			"The name cannot be used again while any are left. To delete them, send this form again or run: " + shell.CommandWithFlags("jeton account delete", "--force", principal),
+		}
+	case err != nil:
+		return done{}, err
+	case !found && deleted == 0:
+		return done{}, absent("service account", principal)
+	case !found:
+		notice = "Service account " + principal + " did not exist. Deleted " + count(deleted, "token") + " that it had left."
+	case deleted > 0:
+		notice = "Service account " + principal + " was deleted, with its " + count(deleted, "token") + "."
+	}
+	return done{next: root + "accounts", notice: notice}, nil
+}
+
+func (c *console) deleteTokensOf(r *request, namespace, service string) (deleted int, err error) {
+	all, err := c.Security.Credentials(r.Context(), r.who, namespace, service, false)
+	if err != nil {
+		return 0, err
+	}
+	for t := range all.Tokens {
+		found, err := c.Security.DeleteServiceToken(r.Context(), r.who, namespace, service, t.Name)
+		if err != nil {
+			return deleted, err
+		}
+		if found {
+			deleted++
+		}
+	}
+	return deleted, nil
 }
 
 // accountOf returns the account that a request names.
@@ -133,188 +191,4 @@ func (c *console) account(r *request) (view, error) {
 		data.Files, data.Silent = found.FileTokens, found.Nodes.Failures
 	}
 	return view{"account", a.Principal, data}, nil
-}
-
-// tokenTable is a list of tokens with its filters.
-type tokenTable struct {
-	Tokens  []security.TokenInfo
-	Account string // "": of all accounts
-	Filter  string // the name of one of tokenFilters
-	Filters []tokenFilter
-	pager
-}
-
-type tokenFilter struct {
-	Name, Title           string
-	unused, expiresWithin time.Duration
-}
-
-const day = 24 * time.Hour
-
-var tokenFilters = []tokenFilter{
-	{Name: "", Title: "All"},
-	{Name: "unused-30", Title: "Unused 30 days", unused: 30 * day},
-	{Name: "unused-90", Title: "Unused 90 days", unused: 90 * day},
-	{Name: "expiring-7", Title: "Expiring in 7 days", expiresWithin: 7 * day},
-	{Name: "expiring-30", Title: "Expiring in 30 days", expiresWithin: 30 * day},
-}
-
-func (c *console) tokens(r *request) (view, error) {
-	data, err := c.tokenTable(r, "")
-	return view{"tokens", "Tokens", data}, err
-}
-
-func (c *console) tokenTable(r *request, principal string) (t tokenTable, err error) {
-	t = tokenTable{Account: principal, Filter: r.FormValue("show"), Filters: tokenFilters, pager: pagerOf(r)}
-	search := security.TokenSearch{Account: principal, Text: t.Text, Offset: t.from(), Limit: pageSize}
-	for _, f := range tokenFilters {
-		if f.Name == t.Filter {
-			search.UnusedFor, search.ExpiresWithin = f.unused, f.expiresWithin
-		}
-	}
-	found, err := c.Security.SearchTokens(r.Context(), r.who, search)
-	t.Tokens, t.Total = found.Tokens, found.Total
-	return t, err
-}
-
-// secret is the page that shows a new secret, once.
-type secret struct {
-	security.CreatedToken
-	Account, URL string
-	TLS          bool
-	Back         string
-}
-
-func (c *console) secret(t security.CreatedToken, principal string) secret {
-	return secret{t, principal, c.URL, strings.HasPrefix(c.URL, "https:"), accountLink(principal)}
-}
-
-func (c *console) createToken(r *request) (done, error) {
-	principal := r.PostForm.Get("account")
-	namespace, service, _ := strings.Cut(principal, "/")
-	days, _ := strconv.Atoi(r.PostForm.Get("days")) // none: never
-	created, err := c.Security.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
-		security.TokenOptions{Expiration: time.Duration(days) * day})
-	return done{view: view{"secret", "New token", c.secret(created, principal)}}, err
-}
-
-// rotation is the page that asks how long the present secret remains valid.
-func (c *console) rotation(r *request) (view, error) {
-	return view{"rotation", "Rotate token", struct{ Account, Token, Back string }{r.FormValue("account"), r.FormValue("token"), accountLink(r.FormValue("account"))}}, nil
-}
-
-func (c *console) rotateToken(r *request) (done, error) {
-	principal := r.PostForm.Get("account")
-	namespace, service, _ := strings.Cut(principal, "/")
-	hours, err := strconv.Atoi(r.PostForm.Get("hours"))
-	if err != nil {
-		return done{}, &security.ArgumentError{Reason: "choose how long the present secret stays valid"}
-	}
-	grace := time.Duration(hours) * time.Hour
-	rotated, err := c.Security.RotateServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"), &grace)
-	return done{view: view{"secret", "New secret", c.secret(rotated, principal)}}, err
-}
-
-func askRevokeTokens(r *request) question {
-	chosen := r.PostForm["token"]
-	q := question{
-		Text: "Revoke " + count(len(chosen), "token") + "?", Items: chosen, Button: "Revoke " + count(len(chosen), "token"), Cancel: r.back(),
-		Detail: "When the next page appears, no node accepts them. This cannot be undone.",
-	}
-	if len(chosen) == 0 {
-		q.Text, q.Detail, q.Button = "No token was selected", "Select the tokens to revoke in the list.", ""
-	}
-	return q
-}
-
-// revokeTokens revokes the selected tokens, NAMESPACE/SERVICE/NAME each.
-func (c *console) revokeTokens(r *request) (done, error) {
-	chosen := r.PostForm["token"]
-	for _, path := range chosen {
-		parts := strings.SplitN(path, "/", 3)
-		if len(parts) < 3 {
-			return done{}, errForm
-		}
-		if _, err := c.Security.DeleteServiceToken(r.Context(), r.who, parts[0], parts[1], parts[2]); err != nil {
-			return done{}, err // the list shows which of them are left
-		}
-	}
-	return done{next: r.back(), notice: count(len(chosen), "token") + " revoked. No node accepts " + map[bool]string{true: "it", false: "them"}[len(chosen) == 1] + "."}, nil
-}
-
-// back is the page that has the form.
-func (r *request) back() string {
-	if principal := r.PostForm.Get("account"); principal != "" {
-		return accountLink(principal)
-	}
-	return root + "tokens?" + url.Values{"show": {r.PostForm.Get("show")}, "q": {r.PostForm.Get("q")}}.Encode()
-}
-
-// count returns "1 token" or "2 tokens".
-func count(n int, what string) string {
-	if n == 1 {
-		return "1 " + what
-	}
-	return fmt.Sprintf("%d %ss", n, what)
-}
-
-// list splits a field with several names, separated by commas.
-func list(text string) []string {
-	names := []string{}
-	for name := range strings.SplitSeq(text, ",") {
-		if name = strings.TrimSpace(name); name != "" {
-			names = append(names, name)
-		}
-	}
-	return names
-}
-
-// pageSize is how many rows a page has.
-const pageSize = 50
-
-// pager selects a page of a list, and the rows with a text in them.
-type pager struct {
-	Text  string
-	Page  int // from 1
-	Total int
-	query url.Values
-}
-
-func pagerOf(r *request) pager {
-	page, _ := strconv.Atoi(r.FormValue("page"))
-	return pager{Text: strings.TrimSpace(r.FormValue("q")), Page: min(max(1, page), 1<<20), query: r.URL.Query()}
-}
-
-func (p *pager) from() int { return (p.Page - 1) * pageSize }
-
-// take counts a row, and reports whether it is on the page.
-func (p *pager) take() bool {
-	p.Total++
-	return p.Total > p.from() && p.Total <= p.from()+pageSize
-}
-
-// First and Last are the numbers of the page's rows.
-func (p pager) First() int { return min(p.from()+1, p.Total) }
-
-// Last is First's other end.
-func (p pager) Last() int { return min(p.from()+pageSize, p.Total) }
-
-// Link returns the query of the page that is n pages further, or "" if there is none.
-func (p pager) Link(n int) string {
-	if to := p.Page + n; to < 1 || (to-1)*pageSize >= p.Total {
-		return ""
-	}
-	return p.With("page", strconv.Itoa(p.Page+n))
-}
-
-// With returns the query with another value of a parameter, at the first page.
-func (p pager) With(name, value string) string {
-	query := url.Values{}
-	for _, kept := range []string{"account", "q", "action", "show"} {
-		if v := p.query.Get(kept); v != "" {
-			query.Set(kept, v)
-		}
-	}
-	query.Set(name, value)
-	return "?" + query.Encode()
 }

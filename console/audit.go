@@ -3,6 +3,7 @@ package console
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/security/audit"
 )
@@ -31,8 +32,9 @@ func (c *console) audit(r *request) (view, error) {
 		Action  string
 		Filter  string
 		Filters any
+		Since   time.Time // of the oldest event that was searched
 		pager
-	}{On: on, Action: strings.TrimSpace(r.FormValue("action")), Filter: r.FormValue("show"), Filters: auditFilters, pager: pagerOf(r)}
+	}{On: on, Action: strings.TrimSpace(r.FormValue("action")), Filter: r.FormValue("show"), Filters: auditFilters, pager: pagerOf(r, "audit")}
 	selects := auditFilters[0].selects
 	for _, f := range auditFilters {
 		if f.Name == data.Filter {
@@ -40,6 +42,7 @@ func (c *console) audit(r *request) (view, error) {
 		}
 	}
 	for _, e := range all {
+		data.Since = e.Time
 		about := strings.Contains(e.User, data.Text) || strings.Contains(e.RunBy, data.Text) || strings.Contains(e.Detail, data.Text)
 		if about && selects(e) && (strings.Contains(e.Action, data.Action) || strings.Contains(e.Detail, data.Action)) && data.take() {
 			data.Rows = append(data.Rows, e)

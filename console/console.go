@@ -9,17 +9,19 @@ package console
 
 import (
 	"bytes"
-	"context"
 	"embed"
 	"errors"
 	"html/template"
+	"io"
 	"log/slog"
 	"net/http"
 	"net/url"
+	"path"
 	"strings"
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/safetext"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -58,6 +60,11 @@ func New(cfg Config) http.Handler {
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		setHeaders(w.Header())
+		// The mux would redirect to the clean path, and repeat the URL while doing so.
+		if path.Clean(r.URL.Path) != strings.TrimSuffix(r.URL.Path, "/") {
+			http.Redirect(w, r, root, http.StatusSeeOther)
+			return
+		}
 		mux.ServeHTTP(w, r)
 	})
 }
@@ -80,7 +87,7 @@ type route struct {
 	// do carries out a form. If it fails, page is shown again, with the error.
 	do func(*console, *request) (done, error)
 	// ask returns what the user must confirm first; nil: nothing.
-	ask func(*request) question
+	ask func(*console, *request) (question, error)
 }
 
 type handler func(*console, *request) (view, error)
@@ -102,8 +109,8 @@ type question struct {
 	Text, Detail string
 	Items        []string
 	Button       string
-	Cancel       string // path
-	Form         url.Values
+	Cancel       string     // path
+	Form         url.Values // what the confirmation sends
 }
 
 var routes = []route{
@@ -118,19 +125,19 @@ var routes = []route{
 
 	{name: "create-account", action: account.ActionPutServiceAccount, page: (*console).accounts, do: (*console).createAccount},
 	{name: "change-account", action: account.ActionPutServiceAccount, page: (*console).account, do: (*console).changeAccount},
-	{name: "delete-account", action: account.ActionDeleteServiceAccount, page: (*console).account, do: (*console).deleteAccount, ask: askDeleteAccount},
+	{name: "delete-account", action: account.ActionDeleteServiceAccount, page: (*console).account, do: (*console).deleteAccount, ask: (*console).askDeleteAccount},
 	{name: "create-token", action: account.ActionCreateServiceToken, page: (*console).account, do: (*console).createToken},
 	{name: "rotate-token", action: account.ActionRotateServiceToken, page: (*console).rotation, do: (*console).rotateToken},
 	{name: "rotate-token", action: account.ActionRotateServiceToken, page: (*console).rotation},
-	{name: "revoke-tokens", action: account.ActionDeleteServiceToken, page: (*console).tokens, do: (*console).revokeTokens, ask: askRevokeTokens},
+	{name: "revoke-tokens", action: account.ActionDeleteServiceToken, page: (*console).tokens, do: (*console).revokeTokens, ask: (*console).askRevokeTokens},
 
 	{name: "create-user", action: account.ActionPutUser, page: (*console).users, do: (*console).createUser},
 	{name: "change-user", action: account.ActionPutUser, page: (*console).user, do: (*console).changeUser},
 	{name: "change-password", action: account.ActionChangePassword, page: (*console).user, do: (*console).changePassword},
 	{name: "enable-user", action: account.ActionSetEnabled, page: (*console).user, do: (*console).enableUser},
-	{name: "delete-user", action: account.ActionDeleteUser, page: (*console).user, do: (*console).deleteUser, ask: askDeleteUser},
+	{name: "delete-user", action: account.ActionDeleteUser, page: (*console).user, do: (*console).deleteUser, ask: (*console).askDeleteUser},
 	{name: "create-role", action: account.ActionPutRole, page: (*console).roles, do: (*console).createRole},
-	{name: "delete-role", action: account.ActionDeleteRole, page: (*console).roles, do: (*console).deleteRole, ask: askDeleteRole},
+	{name: "delete-role", action: account.ActionDeleteRole, page: (*console).roles, do: (*console).deleteRole, ask: (*console).askDeleteRole},
 
 	{name: "sign-out", page: (*console).overview, do: (*console).signOut},
 	{name: "{other...}", page: func(*console, *request) (view, error) { return view{}, errNoPage }},
@@ -173,13 +180,7 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 		c.write(w, r, rt, view{}, err)
 		return
 	}
-	if rt.ask != nil && r.PostForm.Get("sure") == "" {
-		q := rt.ask(r)
-		q.Form = r.PostForm
-		c.write(w, r, rt, view{"confirm", q.Text, q}, nil)
-		return
-	}
-	d, err := rt.do(c, r)
+	d, err := c.carryOut(r, rt)
 	switch {
 	case err != nil:
 		r.err = err
@@ -194,6 +195,16 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 	default:
 		c.write(w, r, rt, d.view, nil)
 	}
+}
+
+// carryOut does what a form says, or asks for the confirmation that it needs first.
+func (c *console) carryOut(r *request, rt *route) (done, error) {
+	if rt.ask != nil && r.PostForm.Get("sure") == "" {
+		q, err := rt.ask(c, r)
+		return done{view: view{"confirm", q.Text, q}}, err
+	}
+	d, err := rt.do(c, r)
+	return d, outcomeOf(err)
 }
 
 // navigation is a link to a page.
@@ -256,7 +267,7 @@ func (l layout) Sub(data any) layout {
 }
 
 // Value returns what was entered into the field of a form that is shown again.
-func (l layout) Value(field string) string { return l.r.PostForm.Get(field) }
+func (l layout) Value(field string) template.HTML { return entered(l.r.PostForm.Get(field)) }
 
 func (r *request) may(action, principal string) bool {
 	if namespace, _, ok := strings.Cut(principal, "/"); ok {
@@ -273,6 +284,9 @@ func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, er
 		status, l.Error = c.explain(r.Context(), err)
 		if v.template == "" {
 			v.template, l.Title = "error", http.StatusText(status)
+			if errors.Is(err, security.ErrOutcomeUnknown) {
+				l.Title = "Outcome unknown"
+			}
 		}
 	}
 	c.render(w, status, v.template, l)
@@ -285,71 +299,8 @@ func (c *console) render(w http.ResponseWriter, status int, name string, l layou
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = w.Write(page.Bytes()) // an error means that the browser has disconnected
-}
-
-var errNoPage = errors.New("there is no such page")
-
-// explain returns the status and the text for an error. An unexpected error is only logged: its
-// text may reveal internals.
-func (c *console) explain(ctx context.Context, err error) (status int, text string) {
-	switch {
-	case errors.Is(err, errNoPage):
-		return http.StatusNotFound, sentence(err)
-	case errors.Is(err, errForm):
-		return http.StatusForbidden, "This form was not sent from the page that you are signed in to. Nothing was changed. Go back, reload the page and try again."
-	case errors.Is(err, security.ErrOutcomeUnknown):
-		return http.StatusInternalServerError, "It is not known whether that has happened: the cluster did not confirm it in time. Look at the list before you try again."
-	case errors.Is(err, security.ErrNoLeader), errors.Is(err, context.DeadlineExceeded):
-		return http.StatusServiceUnavailable, "This node cannot reach a leader, so it can check no session and change nothing. Try again in a moment. If that does not help, /readyz at this node says which nodes do not answer."
-	case errors.Is(err, security.ErrOverloaded), errors.Is(err, security.ErrNotMember), errors.Is(err, security.ErrTooLarge):
-		return http.StatusServiceUnavailable, sentence(err)
-	}
-	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return http.StatusRequestEntityTooLarge, "The form is too large. Nothing was changed. Enter shorter texts, or select less at once."
-	}
-	if denied, ok := errors.AsType[*security.PermissionError](err); ok {
-		text := "You may not do that."
-		if len(denied.GrantedBy) > 0 {
-			text += " It takes one of the cluster privileges " + strings.Join(denied.GrantedBy, ", ") + "."
-		}
-		return http.StatusForbidden, text
-	}
-	if refused, ok := errors.AsType[*security.GrantError](err); ok { // its code is for OAuth clients
-		return http.StatusBadRequest, sentence(errors.New(refused.Description))
-	}
-	if known := badRequest(err); known != nil {
-		return http.StatusBadRequest, sentence(known)
-	}
-	c.Logger.ErrorContext(ctx, "internal error", "error", err)
-	return http.StatusInternalServerError, "An internal error occurred. The log of this node has the details."
-}
-
-// badRequest returns the part of the error that is written for the caller, or nil.
-func badRequest(err error) error {
-	for _, find := range []func(error) error{
-		as[*security.ValidationError], as[*security.ArgumentError], as[*security.TokenNameError], as[*security.EmptyPathError],
-		as[*security.UnknownAccountError], as[*security.TokenUnknownError], as[*security.TokenExistsError], as[*security.TLSRequiredError],
-		as[*security.UpgradeError], as[*account.DescriptorError],
-	} {
-		if known := find(err); known != nil {
-			return known
-		}
-	}
-	return nil
-}
-
-func as[E error](err error) error {
-	if known, ok := errors.AsType[E](err); ok {
-		return known
-	}
-	return nil
-}
-
-// sentence returns the error's text as a sentence.
-func sentence(err error) string {
-	text := err.Error()
-	return strings.ToUpper(text[:1]) + strings.TrimSuffix(text[1:], ".") + "."
+	// A bidirectional override in a description would also reverse the text that follows it.
+	_, _ = io.WriteString(w, safetext.Lines(page.String())) // an error means that the browser has disconnected
 }
 
 //go:embed pages static

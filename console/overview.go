@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -62,7 +63,7 @@ func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []
 		a := attention{}
 		switch n.State {
 		case admin.StateSilent:
-			a = attention{Text: n.Name + " does not answer. Start it again. If it will not come back, remove it:", Command: "jeton node remove " + n.Name}
+			a = attention{Text: n.Name + " does not answer. Start it again. If it will not come back, remove it:", Command: shell.Command("jeton node remove", n.Name)}
 		case admin.StateUncallable:
 			a.Text = n.Name + " runs, but other nodes cannot connect to it at " + n.TransportAddress + ". Check its settings transport.publish_host and transport.port."
 		case admin.StateUnwell:

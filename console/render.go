@@ -10,6 +10,9 @@ import (
 	"path"
 	"strings"
 	"time"
+
+	"jeton/internal/safetext"
+	"jeton/internal/shell"
 )
 
 // staticPath changes with the files, so that browsers may keep them.
@@ -29,6 +32,7 @@ func static(w http.ResponseWriter, r *http.Request) {
 	if r.PathValue("version") == path.Base(staticPath) {
 		w.Header().Set("Cache-Control", "public, max-age=31536000, immutable")
 	}
+	r.URL.RawQuery = "" // a redirect would repeat it
 	http.ServeFileFS(w, r, files, "static/"+r.PathValue("file"))
 }
 
@@ -43,10 +47,14 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 			}
 			return "this hour"
 		},
-		"utc":  func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
-		"soon": func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
-		"past": func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
-		"join": strings.Join,
+		"utc":     func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
+		"soon":    func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
+		"past":    func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
+		"join":    strings.Join,
+		"names":   formatNames,
+		"entered": entered,
+		"command": shell.Command,
+		"quote":   shell.Quote,
 		// Long lists are folded.
 		"first": func(n int, names []string) []string { return names[:min(n, len(names))] },
 		"after": func(n int, names []string) []string { return names[min(n, len(names)):] },
@@ -68,6 +76,20 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		pages[strings.TrimSuffix(path.Base(name), ".html")] = template.Must(template.Must(base.Clone()).ParseFS(files, name))
 	}
 	return pages
+}
+
+// entered returns what somebody has typed as the value of a field, without credentials. Hidden
+// characters become character references, so that the form sends them again as they were.
+func entered(text string) template.HTML {
+	var value strings.Builder
+	for _, r := range template.HTMLEscapeString(safetext.Redact(text)) {
+		if safetext.Hidden(r) {
+			fmt.Fprintf(&value, "&#%d;", r)
+		} else {
+			value.WriteRune(r)
+		}
+	}
+	return template.HTML(value.String())
 }
 
 // soon is how long before its expiry something is marked.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/safetext"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -72,7 +73,7 @@ func (c *console) askToSignIn(w http.ResponseWriter, r *request, err error) {
 	}
 	next := url.Values{}
 	if r.Method == http.MethodGet && r.URL.Path != root {
-		next.Set("next", r.URL.RequestURI())
+		next.Set("next", pageLink(r.URL.RequestURI()))
 	}
 	http.Redirect(w, r.Request, strings.TrimSuffix(root+"sign-in?"+next.Encode(), "?"), http.StatusSeeOther)
 }
@@ -105,11 +106,26 @@ func (r *request) checkForm() error {
 	return nil
 }
 
+// refuseTokens refuses a form that would store a credential from one of the fields, where
+// everybody who lists the object would see it.
+func (r *request) refuseTokens(fields ...string) error {
+	for _, field := range fields {
+		if slices.ContainsFunc(r.PostForm[field], hasToken) {
+			return tokenIn(field)
+		}
+	}
+	return nil
+}
+
+func tokenIn(field string) error {
+	return invalid("the field [" + field + "] contains what looks like a token. Nothing was changed. Remove it, and revoke the token if others may have seen it")
+}
+
 // signInData is the data of the page sign-in.
 type signInData struct{ Next, Username string }
 
 func (c *console) signInPage(w http.ResponseWriter, r *http.Request) {
-	c.render(w, http.StatusOK, "sign-in", layout{Title: "Sign in", Notice: takeNotice(w, r), Static: staticPath, Data: signInData{Next: r.FormValue("next")}})
+	c.render(w, http.StatusOK, "sign-in", layout{Title: "Sign in", Notice: takeNotice(w, r), Static: staticPath, Data: signInData{Next: pageLink(r.FormValue("next"))}})
 }
 
 // signIn starts a session for a username and a password or for a service token. An access token is a
@@ -119,12 +135,9 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		session, err = c.sessionFor(r.Context(), r.PostFormValue("username"), r.PostFormValue("password"), strings.TrimSpace(r.PostFormValue("token")))
 	}
-	next := r.PostFormValue("next")
+	next := pageLink(r.PostFormValue("next"))
 	if err == nil {
 		setCookie(w, r, sessionCookie, session)
-		if !isPage(next) {
-			next = root
-		}
 		http.Redirect(w, r, next, http.StatusSeeOther)
 		return
 	}
@@ -139,12 +152,33 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 	c.render(w, status, "sign-in", layout{Title: "Sign in", Error: text, Static: staticPath, Data: signInData{next, r.PostFormValue("username")}})
 }
 
-// isPage reports whether the link leads to a page of the console. Its beginning does not show that:
-// /_console/../\example.com leads to another site.
-func isPage(link string) bool {
-	path, _, _ := strings.Cut(link, "?")
-	return slices.ContainsFunc(routes, func(rt route) bool { return rt.do == nil && rt.path() == path })
+// pageLink returns the link with only the parameters that pages take, or root if it does not lead
+// to a page of the console. Its beginning does not show that: /_console/../\example.com leads to
+// another site.
+func pageLink(link string) string {
+	path, rawQuery, _ := strings.Cut(link, "?")
+	if !slices.ContainsFunc(routes, func(rt route) bool { return rt.do == nil && rt.path() == path }) {
+		return root
+	}
+	query, _ := url.ParseQuery(rawQuery) // the parameters that are well-formed
+	return strings.TrimSuffix(path+"?"+pick(query, "account", "user", "token", "q", "action", "show", "page").Encode(), "?")
 }
+
+// pick returns the named parameters that are not empty, for a link or a form. It leaves out
+// those that hold a credential.
+func pick(values url.Values, names ...string) url.Values {
+	picked := url.Values{}
+	for _, name := range names {
+		for _, value := range values[name] {
+			if value != "" && !hasToken(value) {
+				picked.Add(name, value)
+			}
+		}
+	}
+	return picked
+}
+
+func hasToken(text string) bool { return safetext.RedactTokens(text) != text }
 
 func (c *console) sessionFor(ctx context.Context, username, password, presented string) (string, error) {
 	authorization := "Basic " + base64.StdEncoding.EncodeToString([]byte(username+":"+password))

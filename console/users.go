@@ -1,8 +1,10 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 
 	"jeton/security"
@@ -20,7 +22,7 @@ func (c *console) users(r *request) (view, error) {
 	data := struct {
 		Rows []userRow
 		pager
-	}{pager: pagerOf(r)}
+	}{pager: pagerOf(r, "users")}
 	builtInLast(all, isReserved)
 	for _, u := range all {
 		if strings.Contains(u.Username, data.Text) && data.take() {
@@ -79,6 +81,10 @@ func (r *request) password() (p security.NewPassword) {
 
 func (c *console) createUser(r *request) (done, error) {
 	name := strings.TrimSpace(r.PostForm.Get("user"))
+	roles, err := c.enteredRoles(r, nil)
+	if err = cmp.Or(r.refuseTokens("user"), err); err != nil {
+		return done{}, err
+	}
 	there, err := c.Security.Users(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
 		err = &security.ArgumentError{Reason: "user [" + name + "] already exists"}
@@ -86,7 +92,10 @@ func (c *console) createUser(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	_, err = c.Security.PutUser(r.Context(), r.who, security.UserChange{Username: name, Password: r.password(), Roles: list(r.PostForm.Get("roles")), Enabled: true})
+	created, err := c.Security.PutUser(r.Context(), r.who, security.UserChange{Username: name, Password: r.password(), Roles: roles, Enabled: true})
+	if err == nil && !created {
+		err = replaced("user", name)
+	}
 	return done{next: root + "users", notice: "User " + name + " was created."}, err
 }
 
@@ -96,20 +105,31 @@ func (c *console) changeUser(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
+	roles, changed, err := c.changedRoles(r, u.Roles)
+	if !changed {
+		return done{next: userLink(u.Username), notice: sameRoles}, err
+	}
 	_, err = c.Security.PutUser(r.Context(), r.who, security.UserChange{
-		Username: u.Username, Roles: list(r.PostForm.Get("roles")), FullName: u.FullName, Email: u.Email, Metadata: u.Metadata, Enabled: u.Enabled,
+		Username: u.Username, Roles: roles, FullName: u.FullName, Email: u.Email, Metadata: u.Metadata, Enabled: u.Enabled,
 	})
 	return done{next: userLink(u.Username), notice: "The roles of " + u.Username + " were changed."}, err
 }
 
 func (c *console) changePassword(r *request) (done, error) {
 	name := r.PostForm.Get("user")
+	if name == "" { // ChangePassword would change the caller's
+		return done{}, errForm
+	}
 	err := c.Security.ChangePassword(r.Context(), r.who, name, r.password())
 	return done{next: userLink(name), notice: "The password of " + name + " was changed. The previous one, and every session that was started with it, ended."}, err
 }
 
 func (c *console) enableUser(r *request) (done, error) {
-	name, enabled := r.PostForm.Get("user"), r.PostForm.Get("enabled") == "true"
+	name := r.PostForm.Get("user")
+	enabled, err := strconv.ParseBool(r.PostForm.Get("enabled"))
+	if err != nil {
+		return done{}, errForm
+	}
 	notice := "User " + name + " is disabled. No node accepts the password."
 	if enabled {
 		notice = "User " + name + " is enabled."
@@ -117,14 +137,20 @@ func (c *console) enableUser(r *request) (done, error) {
 	return done{next: userLink(name), notice: notice}, c.Security.SetUserEnabled(r.Context(), r.who, name, enabled)
 }
 
-func askDeleteUser(r *request) question {
-	name := r.PostForm.Get("user")
-	return question{Text: "Delete user " + name + "?", Detail: "The password stops working at once, at every node. This cannot be undone.", Button: "Delete user", Cancel: userLink(name)}
+func (c *console) askDeleteUser(r *request) (question, error) {
+	u, err := c.userOf(r)
+	return question{
+		Text: "Delete user " + u.Username + "?", Detail: "The password stops working at once, at every node. This cannot be undone.",
+		Button: "Delete user", Cancel: userLink(u.Username), Form: url.Values{"user": {u.Username}},
+	}, err
 }
 
 func (c *console) deleteUser(r *request) (done, error) {
 	name := r.PostForm.Get("user")
-	_, err := c.Security.DeleteUser(r.Context(), r.who, name)
+	found, err := c.Security.DeleteUser(r.Context(), r.who, name)
+	if err == nil && !found {
+		err = absent("user", name)
+	}
 	return done{next: root + "users", notice: "User " + name + " was deleted."}, err
 }
 
@@ -149,7 +175,7 @@ func (c *console) roles(r *request) (view, error) {
 		Rows       []roleRow
 		Privileges any
 		pager
-	}{Privileges: usefulPrivileges, pager: pagerOf(r)}
+	}{Privileges: usefulPrivileges, pager: pagerOf(r, "roles")}
 	reserved := func(role security.Role) bool {
 		_, ok := account.ReservedRole(role.Name)
 		return ok
@@ -165,6 +191,9 @@ func (c *console) roles(r *request) (view, error) {
 
 func (c *console) createRole(r *request) (done, error) {
 	name := strings.TrimSpace(r.PostForm.Get("role"))
+	if err := r.refuseTokens("role", "description", "cluster"); err != nil {
+		return done{}, err
+	}
 	there, err := c.Security.Roles(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
 		err = &security.ArgumentError{Reason: "role [" + name + "] already exists"}
@@ -172,17 +201,30 @@ func (c *console) createRole(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	_, err = c.Security.PutRole(r.Context(), r.who, name, account.Descriptor{Cluster: r.PostForm["cluster"], Description: r.PostForm.Get("description")})
+	created, err := c.Security.PutRole(r.Context(), r.who, name, account.Descriptor{Cluster: r.PostForm["cluster"], Description: r.PostForm.Get("description")})
+	if err == nil && !created {
+		err = replaced("role", name)
+	}
 	return done{next: root + "roles", notice: "Role " + name + " was created."}, err
 }
 
-func askDeleteRole(r *request) question {
+func (c *console) askDeleteRole(r *request) (question, error) {
 	name := r.PostForm.Get("role")
-	return question{Text: "Delete role " + name + "?", Detail: "Users and service accounts that have it lose what it grants, at once. This cannot be undone.", Button: "Delete role", Cancel: root + "roles"}
+	there, err := c.Security.Roles(r.Context(), r.who, []string{name})
+	if err == nil && len(there) == 0 {
+		err = absent("role", name)
+	}
+	return question{
+		Text: "Delete role " + name + "?", Detail: "Users and service accounts that have it lose what it grants, at once. This cannot be undone.",
+		Button: "Delete role", Cancel: root + "roles", Form: url.Values{"role": {name}},
+	}, err
 }
 
 func (c *console) deleteRole(r *request) (done, error) {
 	name := r.PostForm.Get("role")
-	_, err := c.Security.DeleteRole(r.Context(), r.who, name)
+	found, err := c.Security.DeleteRole(r.Context(), r.who, name)
+	if err == nil && !found {
+		err = absent("role", name)
+	}
 	return done{next: root + "roles", notice: "Role " + name + " was deleted."}, err
 }

@@ -1,0 +1,10 @@
+package console
+
+// Patterns returns the method and the path of every page and form.
+func Patterns() []string {
+	all := []string{"GET " + root + "sign-in", "POST " + root + "sign-in"}
+	for i := range routes {
+		all = append(all, routes[i].pattern())
+	}
+	return all
+}
