@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -115,7 +116,11 @@ func (c *console) askDeleteAccount(r *request) (question, error) {
 func (c *console) deleteAccount(r *request) (done, error) {
 	principal := r.PostForm.Get("account")
 	namespace, service, _ := strings.Cut(principal, "/")
+	again := "send this form again or run: " + shell.CommandWithFlags("jeton account delete", "--force", principal)
 	found, err := c.Security.DeleteServiceAccount(r.Context(), r.who, namespace, service, true)
+	if errors.Is(outcomeOf(err), security.ErrOutcomeUnknown) {
+		return done{}, &interrupted{"Service account " + principal + " may have been deleted.", err, "Its tokens were not deleted. To finish, " + again}
+	}
 	if err != nil {
 		return done{}, err
 	}
@@ -125,7 +130,7 @@ func (c *console) deleteAccount(r *request) (done, error) {
 	case err != nil && (found || deleted > 0):
 		return done{}, &interrupted{
 			fmt.Sprintf("Service account %s is deleted, and no node accepts its tokens. Deleting their records stopped after %d.", principal, deleted), err,
-			"The name cannot be used again while any are left. To delete them, send this form again or run: " + shell.CommandWithFlags("jeton account delete", "--force", principal),
+			"The name cannot be used again while any are left. To delete them, " + again,
 		}
 	case err != nil:
 		return done{}, err

@@ -82,7 +82,7 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 // characters become character references, so that the form sends them again as they were.
 func entered(text string) template.HTML {
 	var value strings.Builder
-	for _, r := range template.HTMLEscapeString(safetext.Redact(text)) {
+	for _, r := range template.HTMLEscapeString(safetext.RedactTokens(text)) {
 		if safetext.Hidden(r) {
 			fmt.Fprintf(&value, "&#%d;", r)
 		} else {

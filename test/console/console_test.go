@@ -156,3 +156,19 @@ func TestNamesFullOfMarkupAreOnlyText(t *testing.T) {
 		}
 	}
 }
+
+func TestARoleWithACommaSurvivesItsForm(t *testing.T) {
+	b := openBrowser(t)
+	n := nodetest.Start(t, 1).Nodes[0]
+	const path = "/_security/user/CN=kim,OU=x"
+	n.Do("PUT", path, `{"password":"s3krit-password","roles":["reports,superuser","read  only"]}`)
+	b.signIn(n)
+	b.click("Users")
+	b.click("CN=kim,OU=x")
+	b.click("Save roles")
+	b.sees("Nothing was changed.")
+	b.sees("read  only")
+	if a := n.Do("GET", "/_security/user", ""); !strings.Contains(a.Body, `"roles":["reports,superuser","read  only"]`) {
+		t.Errorf("the users are %s", a.Body)
+	}
+}
