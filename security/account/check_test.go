@@ -186,7 +186,8 @@ func TestASummaryIsSortedAndMerged(t *testing.T) {
 		`{"names":["a","b"],"privileges":["read","write"],"allow_restricted_indices":false}],` +
 		`"applications":[{"application":"kib","privileges":["read","write"],"resources":["*"]}],"run_as":["a","b"],` +
 		`"remote_indices":[{"names":["a"],"privileges":["read"],"query":["{}"],"allow_restricted_indices":false,"clusters":["eu"]},` +
-		`{"names":["a","b"],"privileges":["read","write"],"allow_restricted_indices":false,"clusters":["de","eu"]}],` +
+		`{"names":["a","b"],"privileges":["read"],"allow_restricted_indices":false,"clusters":["de","eu"]},` +
+		`{"names":["a","b"],"privileges":["write"],"allow_restricted_indices":false,"clusters":["de","eu"]}],` +
 		`"remote_cluster":[{"privileges":["monitor_stats"],"clusters":["de","eu"]}]}`
 	for range 10 { // maps have no part in the order
 		if got := encode(t, (account.Roles{&a, nil, &b}).Summary()); got != want {
@@ -195,6 +196,24 @@ func TestASummaryIsSortedAndMerged(t *testing.T) {
 	}
 	if a.RunAs[0] != "b" || a.Indices[0].Names[0] != "b" {
 		t.Error("the descriptor itself was sorted")
+	}
+}
+
+func TestASummaryMergesTheLimitsAndResourcesOfRoles(t *testing.T) {
+	a := parse(t, `{"indices":[{"names":"both","privileges":"read","query":"{\"b\":1}","field_security":{"grant":"y"}},`+
+		`{"names":"one","privileges":"read","query":"{}","field_security":{"grant":"y"}}],`+
+		`"applications":[{"application":"kib","privileges":"read","resources":"b"}]}`)
+	b := parse(t, `{"indices":[{"names":"both","privileges":"write","query":"{\"a\":1}","field_security":{"grant":"x"}},{"names":"one","privileges":"monitor"}],`+
+		`"applications":[{"application":"kib","privileges":"read","resources":"a"}]}`)
+	denial := parse(t, `{"indices":[{"names":"both","privileges":"none"}]}`)
+	want := `{"cluster":[],"global":[],"indices":[` +
+		`{"names":["both"],"privileges":["read","write"],"field_security":[{"grant":["x"]},{"grant":["y"]}],"query":["{\"a\":1}","{\"b\":1}"],"allow_restricted_indices":false},` +
+		`{"names":["one"],"privileges":["monitor","read"],"allow_restricted_indices":false}],` +
+		`"applications":[{"application":"kib","privileges":["read"],"resources":["a","b"]}],"run_as":[]}`
+	for _, roles := range []account.Roles{{&a, &b, &denial}, {&denial, &b, &a, &b}} {
+		if got := encode(t, roles.Summary()); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
 	}
 }
 

@@ -37,11 +37,13 @@ type UserRemoteIndexPrivileges struct {
 	Clusters []string `json:"clusters"`
 }
 
-// Summary returns what the roles grant. It merges entries with the same names and limits.
+// Summary returns what the roles grant, merged as in Elasticsearch: entries for the same indices
+// become one, and so do those for the same resources or privileges of an application. Entries for
+// remote indices only lose their duplicates.
 func (r Roles) Summary() UserPrivileges {
 	s := UserPrivileges{Global: []Global{}, Indices: []UserIndexPrivileges{}}
-	indices := map[string]RemoteIndexPrivileges{} // without clusters: those of this cluster
-	applications := map[string]ApplicationPrivileges{}
+	indices := map[string]UserIndexPrivileges{}
+	var applications []ApplicationPrivileges
 	listed := map[string]bool{}
 	isNew := func(entry any) bool {
 		key := keyOf(entry)
@@ -60,27 +62,29 @@ func (r Roles) Summary() UserPrivileges {
 			}
 		}
 		for _, e := range d.Indices {
-			mergeIndices(indices, RemoteIndexPrivileges{IndexPrivileges: e})
+			if len(d.Indices) > 1 || !e.grantsNothing() {
+				mergeIndices(indices, e.shown())
+			}
 		}
 		for _, e := range d.RemoteIndices {
-			mergeIndices(indices, e)
+			if shown := (UserRemoteIndexPrivileges{e.shown(), sorted(e.Clusters)}); isNew(shown) {
+				s.RemoteIndices = append(s.RemoteIndices, shown)
+			}
 		}
 		for _, e := range d.RemoteCluster {
 			if e = (RemoteClusterPrivileges{sorted(e.Privileges), sorted(e.Clusters)}); isNew(e) {
 				s.RemoteCluster = append(s.RemoteCluster, e)
 			}
 		}
-		mergeApplications(applications, d.Applications)
+		applications = append(applications, d.Applications...)
 	}
 	s.Cluster, s.RunAs = sorted(s.Cluster), sorted(s.RunAs)
-	for _, e := range indexList(indices) {
-		if len(e.Clusters) == 0 {
-			s.Indices = append(s.Indices, e.UserIndexPrivileges)
-		} else {
-			s.RemoteIndices = append(s.RemoteIndices, e)
-		}
-	}
-	s.Applications = slices.Collect(maps.Values(applications))
+	s.Indices = orEmpty(slices.SortedFunc(maps.Values(indices), compareIndices))
+	slices.SortFunc(s.RemoteIndices, func(a, b UserRemoteIndexPrivileges) int {
+		return cmp.Or(compareIndices(a.UserIndexPrivileges, b.UserIndexPrivileges), slices.Compare(a.Clusters, b.Clusters))
+	})
+	applications = mergeApplications(applications, func(e ApplicationPrivileges) []string { return e.Resources })
+	s.Applications = mergeApplications(applications, func(e ApplicationPrivileges) []string { return e.Privileges })
 	slices.SortFunc(s.Applications, func(a, b ApplicationPrivileges) int {
 		return cmp.Or(strings.Compare(a.Application, b.Application),
 			slices.Compare(a.Privileges, b.Privileges), slices.Compare(a.Resources, b.Resources))
@@ -100,12 +104,51 @@ func keyOf(values ...any) string {
 	return string(key)
 }
 
-func mergeIndices(to map[string]RemoteIndexPrivileges, e RemoteIndexPrivileges) {
-	e.Names, e.Clusters = sorted(e.Names), sorted(e.Clusters)
-	e.FieldSecurity = e.FieldSecurity.short()
-	key := keyOf(e.Names, e.AllowRestrictedIndices, e.FieldSecurity, e.Query, e.Clusters)
-	e.Privileges = sorted(slices.Concat(e.Privileges, to[key].Privileges))
+// grantsNothing reports whether the entry is an explicit denial.
+func (e IndexPrivileges) grantsNothing() bool {
+	return len(e.Privileges) > 0 && strings.EqualFold(e.Privileges[0], "none")
+}
+
+func (e IndexPrivileges) shown() UserIndexPrivileges {
+	shown := UserIndexPrivileges{Names: sorted(e.Names), Privileges: sorted(e.Privileges), AllowRestrictedIndices: e.AllowRestrictedIndices}
+	if f := e.FieldSecurity.short(); f != nil {
+		shown.FieldSecurity = []FieldSecurity{*f}
+	}
+	if e.Query != "" {
+		shown.Query = []string{e.Query}
+	}
+	return shown
+}
+
+func mergeIndices(to map[string]UserIndexPrivileges, e UserIndexPrivileges) {
+	key := keyOf(e.Names, e.AllowRestrictedIndices)
+	if known, ok := to[key]; ok {
+		e.Privileges = sorted(slices.Concat(known.Privileges, e.Privileges))
+		e.FieldSecurity = eitherLimit(known.FieldSecurity, e.FieldSecurity)
+		e.Query = eitherLimit(known.Query, e.Query)
+	}
 	to[key] = e
+}
+
+// eitherLimit returns the limits of two entries without duplicates, or none if one entry has none.
+func eitherLimit[T string | FieldSecurity](known, added []T) []T {
+	if len(known) == 0 || len(added) == 0 {
+		return nil
+	}
+	for _, limit := range added {
+		i, found := slices.BinarySearchFunc(known, keyOf(limit), func(l T, key string) int { return strings.Compare(keyOf(l), key) })
+		if !found {
+			known = slices.Insert(known, i, limit)
+		}
+	}
+	return known
+}
+
+func compareIndices(a, b UserIndexPrivileges) int {
+	if order := cmp.Or(slices.Compare(a.Names, b.Names), slices.Compare(a.Privileges, b.Privileges)); order != 0 {
+		return order
+	}
+	return strings.Compare(keyOf(a), keyOf(b))
 }
 
 func (f *FieldSecurity) everything() bool {
@@ -123,32 +166,19 @@ func (f *FieldSecurity) short() *FieldSecurity {
 	return f
 }
 
-func indexList(from map[string]RemoteIndexPrivileges) []UserRemoteIndexPrivileges {
-	entries := slices.SortedFunc(maps.Values(from), func(a, b RemoteIndexPrivileges) int {
-		return cmp.Or(slices.Compare(a.Names, b.Names), slices.Compare(a.Privileges, b.Privileges),
-			strings.Compare(keyOf(a), keyOf(b)))
-	})
-	list := make([]UserRemoteIndexPrivileges, len(entries))
-	for i, e := range entries {
-		shown := UserIndexPrivileges{Names: e.Names, Privileges: e.Privileges, AllowRestrictedIndices: e.AllowRestrictedIndices}
-		if e.FieldSecurity != nil {
-			shown.FieldSecurity = []FieldSecurity{*e.FieldSecurity}
-		}
-		if e.Query != "" {
-			shown.Query = []string{e.Query}
-		}
-		list[i] = UserRemoteIndexPrivileges{shown, e.Clusters}
-	}
-	return list
-}
-
-func mergeApplications(to map[string]ApplicationPrivileges, list []ApplicationPrivileges) {
+// mergeApplications merges the entries of an application for which same returns the same set.
+func mergeApplications(list []ApplicationPrivileges, same func(ApplicationPrivileges) []string) []ApplicationPrivileges {
+	merged := map[string]ApplicationPrivileges{}
 	for _, e := range list {
-		e.Resources = sorted(e.Resources)
-		key := keyOf(e.Application, e.Resources)
-		e.Privileges = sorted(slices.Concat(e.Privileges, to[key].Privileges))
-		to[key] = e
+		key := keyOf(e.Application, sorted(same(e)))
+		known := merged[key]
+		merged[key] = ApplicationPrivileges{e.Application, append(known.Privileges, e.Privileges...), append(known.Resources, e.Resources...)}
 	}
+	var result []ApplicationPrivileges
+	for _, e := range merged {
+		result = append(result, ApplicationPrivileges{e.Application, sorted(e.Privileges), sorted(e.Resources)})
+	}
+	return result
 }
 
 // operations returns each operation of each category as an entry of its own, sorted.
