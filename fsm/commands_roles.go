@@ -87,6 +87,9 @@ func (c *PutServiceAccount) apply(next *State) Code {
 	if !there && next.hasTokens(c.Account.Name) {
 		return HasTokens
 	}
+	if c.Account.CreatedAt == 0 {
+		return c.applyWithoutAuthor(next)
+	}
 	account := c.Account
 	if there {
 		account.UpdatedBy, account.UpdatedAt = &c.Account.CreatedBy, c.Account.CreatedAt

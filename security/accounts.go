@@ -79,7 +79,7 @@ func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace
 	if err := s.CheckTLS(featurePutAccount); err != nil {
 		return false, err
 	}
-	if faults := append(account.CheckServiceName(namespace, service), a.check()...); faults != nil {
+	if faults := append(s.checkAccountName(namespace, service), a.check()...); faults != nil {
 		return false, &ValidationError{faults}
 	}
 	principal := namespace + "/" + service
@@ -107,7 +107,7 @@ func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namesp
 	if err := s.CheckTLS(featureDeleteAccount); err != nil {
 		return false, err
 	}
-	if faults := account.CheckServiceName(namespace, service); faults != nil {
+	if faults := s.checkAccountName(namespace, service); faults != nil {
 		return false, &ValidationError{faults}
 	}
 	principal := namespace + "/" + service
@@ -204,7 +204,7 @@ func shownAccount(a *fsm.ServiceAccount) ServiceAccount {
 }
 
 func authorOf(c *fsm.Creator) *Author {
-	if c == nil {
+	if c == nil || *c == (fsm.Creator{}) { // the first release recorded no author
 		return nil
 	}
 	a := &Author{Username: c.Principal, Realm: c.Realm}
@@ -263,8 +263,11 @@ func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body [
 
 func accountRecord(a ServiceAccount) query.Record {
 	r := query.Record{
-		"_id": a.Principal, "username": a.Principal, "roles": a.Roles, "enabled": a.Enabled, "created_at": a.CreatedAt,
-		"created_by.username": a.CreatedBy.Username, "created_by.realm": a.CreatedBy.Realm, "created_by.realm_type": a.CreatedBy.RealmType,
+		"_id": a.Principal, "username": a.Principal, "roles": a.Roles, "enabled": a.Enabled,
+	}
+	if by := a.CreatedBy; by != nil {
+		r["created_at"] = a.CreatedAt
+		r["created_by.username"], r["created_by.realm"], r["created_by.realm_type"] = by.Username, by.Realm, by.RealmType
 	}
 	if a.Description != nil {
 		r["description"] = *a.Description
