@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"iter"
-	"strconv"
-)
+import "iter"
 
 // State is the whole replicated state at one log index. It never changes, so it needs no
 // lock, and everything that is read from one State is consistent. Callers must not modify
@@ -26,7 +23,7 @@ type State struct {
 	serviceAccounts *tree[*ServiceAccount]
 
 	oauthTokens *tree[*OAuthToken]
-	// byOwner has the same tokens, indexed by realm and name of the owner.
+	// byOwner has the same tokens, in the order of ownerKey.
 	byOwner          *tree[ownedToken]
 	replacementPairs *tree[*ReplacementPair]
 	// oauthSince is when the first OAuth token was created, in Unix milliseconds; 0 if
@@ -122,17 +119,6 @@ func (s *State) OAuthToken(id string) (*OAuthToken, bool) { return get(s.oauthTo
 
 // OAuthTokens yields all OAuth tokens, the oldest first.
 func (s *State) OAuthTokens() iter.Seq[*OAuthToken] { return walk(s.oauthTokens, "") }
-
-// OAuthTokensOf yields the OAuth tokens of an owner, the oldest first.
-func (s *State) OAuthTokensOf(username, realm string) iter.Seq[*OAuthToken] {
-	return func(yield func(*OAuthToken) bool) {
-		for owned := range walk(s.byOwner, strconv.Quote(realm)+strconv.Quote(username)) {
-			if !yield(owned.token) {
-				return
-			}
-		}
-	}
-}
 
 // ReplacementPair returns the pair that replaced the token with that id.
 func (s *State) ReplacementPair(id string) (*ReplacementPair, bool) {
@@ -239,20 +225,11 @@ func (s *State) putServiceToken(t *ServiceToken) {
 // memberID is the id of a member, as a record.
 type memberID string
 
-// ownedToken is a token under its ownerKey, which is too slow to build for each comparison.
-type ownedToken struct {
-	ownerKey string
-	token    *OAuthToken
-}
-
-func owned(t *OAuthToken) ownedToken { return ownedToken{ownerKey(t), t} }
-
 func (u *User) key() string                 { return u.Name }
 func (r *Role) key() string                 { return r.Name }
 func (p *ApplicationPrivilege) key() string { return privilegeKey(p.Application, p.Name) }
 func (a *ServiceAccount) key() string       { return a.Name }
 func (t *OAuthToken) key() string           { return t.ID }
-func (t ownedToken) key() string            { return t.ownerKey }
 func (p *ReplacementPair) key() string      { return p.ID }
 func (m *Member) key() string               { return m.ID }
 func (t *JoinToken) key() string            { return t.ID }
@@ -262,13 +239,8 @@ func tokenKey(account, name string) string { return account + "/" + name }
 
 func privilegeKey(application, name string) string { return application + "\x00" + name }
 
-// ownerKey quotes the names, so that no name ends within another one.
-func ownerKey(t *OAuthToken) string {
-	return strconv.Quote(t.Owner.Realm) + strconv.Quote(t.Owner.Username) + t.ID
-}
-
 // putOAuthToken updates both indexes, also if the previous record with this id had
-// another owner.
+// a different ownerKey.
 func (s *State) putOAuthToken(t *OAuthToken) {
 	if previous, there := s.OAuthToken(t.ID); there && ownerKey(previous) != ownerKey(t) {
 		s.byOwner = remove(s.byOwner, ownerKey(previous))

@@ -174,6 +174,10 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	record := o.recordOf(pair, kept, client)
 	if owner.Expires != 0 {
 		record.Expires = min(record.Expires, owner.Expires)
+		if owner.Expires-record.Created < time.Second.Milliseconds() {
+			// expires_in would be 0, which clients take for a token that never expires.
+			return IssuedToken{}, &GrantError{invalidGrant, "the credential expires in less than a second: use a newer one"}
+		}
 	}
 	if !refreshable {
 		pair.Refresh, record.Refresh, record.Until = token.Secret{}, "", record.Expires
@@ -185,10 +189,15 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	}
 	// An administrator who revokes a credential and then invalidates its tokens must have
 	// stopped this one too, even if it was created between the two.
-	if !owner.validIn(o.state.Current()) {
+	state := o.state.Current()
+	if !owner.validIn(state) {
 		return IssuedToken{}, o.audit.revokedMeanwhile(ctx, owner, account.ActionCreateToken)
 	}
-	return issued(pair, owner, time.Duration(record.Expires-record.Created)*time.Millisecond), nil
+	end := record.Expires
+	if secretEnd := owner.reloadedIn(state).Expires; secretEnd != 0 {
+		end = min(end, secretEnd) // the secret may have been rotated meanwhile
+	}
+	return issued(pair, owner, time.Duration(end-record.Created)*time.Millisecond), nil
 }
 
 // recordOf returns the record of a new pair.
@@ -217,28 +226,46 @@ func issued(pair token.Pair, owner Identity, expiresIn time.Duration) IssuedToke
 	return IssuedToken{AccessToken: pair.Access.Reveal(), RefreshToken: pair.Refresh.Reveal(), ExpiresIn: expiresIn, Authentication: owner}
 }
 
-// checkOwner refuses a token above the owner's limit.
-func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
-	return o.checkLimit(ctx, owner, o.limit, func(*fsm.OAuthToken) bool { return true },
-		fmt.Sprintf("user [%s] of realm [%s] already has %d tokens, the limit; "+
-			"reuse them, or retry once some have expired: a token that can be refreshed counts for %s",
-			owner.Username, owner.Realm, o.limit, refreshLife))
+// TokenLimitError is the GrantError for an owner that has too many tokens.
+type TokenLimitError struct {
+	*GrantError
+	Owner string // the name of the user or service account
 }
 
-// checkLimit refuses a token, with that description, if limit tokens of the owner count.
-// Concurrent requests may exceed the limit by their number.
+// Unwrap returns the GrantError.
+func (e *TokenLimitError) Unwrap() error { return e.GrantError }
+
+// checkOwner refuses a token above the owner's limit.
+func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
+	return o.checkRoom(ctx, owner,
+		func(state *fsm.State) bool { return state.OAuthTokenList(owner.Username, owner.Realm).Len() < o.limit },
+		func() string {
+			return fmt.Sprintf("user [%s] of realm [%s] already has %d tokens, the limit; "+
+				"reuse them, or retry once some have expired: a token that can be refreshed counts for %s",
+				owner.Username, owner.Realm, o.limit, refreshLife)
+		})
+}
+
+// checkLimit refuses a token, with that description, if limit tokens of the owner count. It
+// may read all of the owner's tokens.
 func (o *oauthServer) checkLimit(ctx context.Context, owner fsm.Owner, limit int, counts func(*fsm.OAuthToken) bool, description string) error {
-	err := o.replica.decide(ctx, func(state *fsm.State) (bool, error) {
-		n := 0
-		for t := range state.OAuthTokensOf(owner.Username, owner.Realm) {
-			if counts(t) {
+	return o.checkRoom(ctx, owner, func(state *fsm.State) bool {
+		tokens, n := state.OAuthTokenList(owner.Username, owner.Realm), 0
+		for i := range tokens.Len() {
+			if counts(tokens.At(i)) {
 				n++
 			}
 		}
-		return n < limit, nil
-	})
+		return n < limit
+	}, func() string { return description })
+}
+
+// checkRoom returns a TokenLimitError unless the state has room for another token. Concurrent
+// requests may exceed a limit by their number.
+func (o *oauthServer) checkRoom(ctx context.Context, owner fsm.Owner, hasRoom func(*fsm.State) bool, describe func() string) error {
+	err := o.replica.decide(ctx, func(state *fsm.State) (bool, error) { return hasRoom(state), nil })
 	if errors.Is(err, errMiss) {
-		return &GrantError{invalidRequest, description}
+		return &TokenLimitError{&GrantError{invalidRequest, describe()}, owner.Username}
 	}
 	return err
 }

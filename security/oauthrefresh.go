@@ -39,14 +39,17 @@ func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenReq
 		return IssuedToken{}, o.unknownRefresh(presented)
 	}
 	owner, ok := o.directory.identityOf(state, old.Owner)
+	if ok {
+		old, ok = o.directory.bound(state, old)
+	}
 	if !ok {
 		return IssuedToken{}, refusedGrant(notRefreshed)
 	}
-	pair, err := o.refresh(ctx, who, old, *r.RefreshToken)
+	pair, life, err := o.refresh(ctx, who, old, *r.RefreshToken)
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return issued(pair, owner, o.settings.Timeout), nil
+	return issued(pair, owner, life), nil
 }
 
 // unknownRefresh refuses a token that does not exist. One that is older than refreshLife
@@ -58,64 +61,76 @@ func (o *oauthServer) unknownRefresh(presented token.OAuth) error {
 	return refusedGrant(notRefreshed)
 }
 
-// refresh proposes a new pair. If another refresh of the token was applied first, it
-// returns that one's pair.
-func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthToken, presented token.Secret) (token.Pair, error) {
-	if old.Refreshed == 0 {
+// refresh proposes a new pair, and returns it with the time for which its access token is valid.
+// If another refresh of the token was applied first, it returns that one's pair.
+func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthToken, presented token.Secret) (token.Pair, time.Duration, error) {
+	client := clientOf(who)
+	// The limit is the reason only if nothing else refuses the refresh.
+	if old.Refreshed == 0 && old.RefreshInvalidatedBy == "" && old.Client == client && old.Until > o.now().UnixMilli() {
 		if err := o.checkOwner(ctx, old.Owner); err != nil {
-			return token.Pair{}, err
+			return token.Pair{}, 0, err
 		}
+	}
+	owner, err := successorOwner(old)
+	if err != nil {
+		return token.Pair{}, 0, err
 	}
 	pair := token.NewPair(o.now())
 	sealed, err := token.Seal(presented, pair)
 	if err != nil {
-		return token.Pair{}, err
+		return token.Pair{}, 0, err
 	}
-	client := clientOf(who)
 	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.RefreshOAuthToken{
 		ID:      old.ID,
 		Refresh: old.Refresh,
 		Client:  client,
 		Now:     o.now().UnixMilli(),
-		New:     o.recordOf(pair, old.Owner, client),
+		New:     o.recordOf(pair, owner, client),
 		Sealed:  fsm.Sensitive(sealed),
 	})
 	if err != nil {
-		return token.Pair{}, err
+		return token.Pair{}, 0, err
 	}
 	switch code {
 	case fsm.OK:
-		return pair, nil
+		return pair, o.settings.Timeout, nil
 	case fsm.Refreshed: // by another request, or by an attempt whose outcome was dropped
 		return o.replacementPair(old.ID, presented)
 	case fsm.Expired:
-		return token.Pair{}, refusedGrant(refreshExpired)
+		return token.Pair{}, 0, refusedGrant(refreshExpired)
 	case fsm.Invalidated:
-		return token.Pair{}, refusedGrant(refreshInvalidated)
+		return token.Pair{}, 0, refusedGrant(refreshInvalidated)
 	case fsm.NotTheClient:
-		return token.Pair{}, refusedGrant(notTheClient)
+		return token.Pair{}, 0, refusedGrant(notTheClient)
 	default: // NotFound: purged meanwhile
-		return token.Pair{}, refusedGrant(notRefreshed)
+		return token.Pair{}, 0, refusedGrant(notRefreshed)
 	}
 }
 
-// replacementPair decrypts the pair that replaced a token. refreshWindow applies in both
-// directions, because the clocks of nodes differ.
-func (o *oauthServer) replacementPair(id string, presented token.Secret) (token.Pair, error) {
-	replacement, ok := o.state.Current().ReplacementPair(id)
+// replacementPair decrypts the pair that replaced a token, and returns it with the time that its
+// access token has left. refreshWindow applies in both directions, because the clocks of nodes
+// differ.
+func (o *oauthServer) replacementPair(id string, presented token.Secret) (token.Pair, time.Duration, error) {
+	state := o.state.Current()
+	replacement, ok := state.ReplacementPair(id)
 	if !ok {
-		return token.Pair{}, refusedGrant(refreshedBefore) // it was purged, so it is older
+		return token.Pair{}, 0, refusedGrant(refreshedBefore) // it was purged, so it is older
 	}
 	ago := o.now().Sub(time.UnixMilli(replacement.At))
 	switch {
 	case ago > refreshWindow:
-		return token.Pair{}, refusedGrant(refreshedBefore)
+		return token.Pair{}, 0, refusedGrant(refreshedBefore)
 	case ago < -refreshWindow:
-		return token.Pair{}, refusedGrant(refreshedAhead)
+		return token.Pair{}, 0, refusedGrant(refreshedAhead)
 	}
 	pair, err := token.Open(presented, replacement.Sealed.Reveal())
 	if err != nil {
-		return token.Pair{}, fmt.Errorf("refresh a token: %w", err)
+		return token.Pair{}, 0, fmt.Errorf("refresh a token: %w", err)
 	}
-	return pair, nil
+	record, ok := state.OAuthToken(pair.ID)
+	if !ok || record.AccessInvalidatedBy != "" && (record.RefreshInvalidatedBy != "" || record.Refreshed != 0) {
+		return token.Pair{}, 0, refusedGrant(refreshInvalidated) // neither token of the pair is of use
+	}
+	left := record.Expires - max(record.Created, o.now().UnixMilli())
+	return pair, time.Duration(max(0, left)) * time.Millisecond, nil
 }

@@ -105,7 +105,7 @@ func TestWithinTheWindowARefreshReturnsTheSamePair(t *testing.T) {
 		client := n.native(asker)
 		n.world.Later(ago)
 		again := n.grant(client, refreshGrant(first.RefreshToken))
-		if again.AccessToken != second.AccessToken || again.RefreshToken != second.RefreshToken || again.ExpiresIn != accessLife {
+		if again.AccessToken != second.AccessToken || again.RefreshToken != second.RefreshToken || again.ExpiresIn != accessLife-max(0, ago) {
 			t.Errorf("%v after the refresh: another pair", ago)
 		}
 		n.world.Later(-ago)

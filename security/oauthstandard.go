@@ -1,15 +1,12 @@
 package security
 
 import (
-	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -40,6 +37,9 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, scope 
 		return IssuedToken{}, &GrantError{InvalidClient, "only service accounts get access tokens here: send the account as client_id, and as client_secret a token that was created through the API"}
 	}
 	for _, role := range scope {
+		if slices.Contains(who.missing, role) {
+			return IssuedToken{}, &GrantError{invalidScope, fmt.Sprintf("service account [%s] has the role [%s], but that role does not exist: create it", who.Username, role)}
+		}
 		if !slices.Contains(who.existingRoles(), role) {
 			return IssuedToken{}, &GrantError{invalidScope, fmt.Sprintf("service account [%s] does not have the role [%s]", who.Username, role)}
 		}
@@ -58,13 +58,16 @@ func (o *oauthServer) checkSecret(ctx context.Context, who Identity) error {
 	if err != nil {
 		return err
 	}
-	now := o.now().UnixMilli()
-	valid := func(t *fsm.OAuthToken) bool {
-		// The details have the digest of the secret.
-		return t.AccessInvalidatedBy == "" && t.Expires > now && bytes.Equal(t.Owner.Details, owner.Details)
-	}
-	return o.checkLimit(ctx, owner, maxTokensOfSecret, valid,
-		fmt.Sprintf("the client_secret already has %d valid access tokens, the limit: use each of them until it expires", maxTokensOfSecret))
+	// The owner's details have the digest of the secret.
+	return o.checkRoom(ctx, owner,
+		func(state *fsm.State) bool {
+			return state.ValidAccessTokens(owner, o.now().UnixMilli()) < maxTokensOfSecret
+		},
+		func() string {
+			return fmt.Sprintf("the client_secret already has %d valid access tokens, the limit: "+
+				"let the client reuse each access token until it expires, revoke unused ones at /oauth2/revoke, "+
+				"or give each instance of the client its own service token", maxTokensOfSecret)
+		})
 }
 
 // Scope returns the identity's roles that exist as an OAuth scope, separated by spaces. It
@@ -96,7 +99,7 @@ func (s *Service) IntrospectToken(ctx context.Context, who Identity, presented t
 	return owner, true, nil
 }
 
-// RevokeToken invalidates an access token, or a refresh token with its access token.
+// RevokeToken invalidates an access token, or a refresh token with all tokens of its grant.
 // Callers may revoke their own tokens; those of others need a privilege. A token that does
 // not exist is not an error.
 func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token.Secret) error {
@@ -123,13 +126,8 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 			return err
 		}
 	}
-	// Also if it is already invalid: the request that invalidated it may not have reached
-	// every node.
 	if named.Kind == token.RefreshToken {
-		if _, _, err := s.proposer.propose(ctx, peer.AnyTerm, &fsm.InvalidateOAuthToken{ID: t.ID, Refresh: t.Refresh, By: rand.Text()}); err != nil {
-			return err
-		}
+		return s.oauth.revokeGrant(ctx, t)
 	}
-	_, _, err = s.proposer.propose(ctx, peer.AnyTerm, &fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access, By: rand.Text()})
-	return err
+	return s.oauth.revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
 }

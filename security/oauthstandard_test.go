@@ -80,7 +80,8 @@ func TestTheValidAccessTokensOfASecretAreLimited(t *testing.T) {
 	for range maxTokensOfSecret {
 		last = n.accessFor(first)
 	}
-	full := &GrantError{invalidRequest, "the client_secret already has 1000 valid access tokens, the limit: use each of them until it expires"}
+	full := &GrantError{invalidRequest, "the client_secret already has 1000 valid access tokens, the limit: " +
+		"let the client reuse each access token until it expires, revoke unused ones at /oauth2/revoke, or give each instance of the client its own service token"}
 	_, err := n.CreateAccessToken(t.Context(), who, nil)
 	expectError(t, err, full)
 	n.accessFor(second)
