@@ -39,6 +39,7 @@ func (s *server) createOAuthToken(ctx context.Context, r *request) (answer, erro
 	}
 	t, err := s.security.CreateOAuthToken(ctx, r.who, req)
 	if err != nil {
+		s.logTokenLimit(r, err)
 		return answer{}, err
 	}
 	body := issuedToken{
