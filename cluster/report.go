@@ -11,6 +11,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/logthrottle"
+	"jeton/internal/shell"
 )
 
 // unreachableAfter is for how many heartbeats there must be no leader, or no answer of a
@@ -90,7 +91,7 @@ func (p *pilot) reportUnreachable() {
 		case id == p.c.cfg.Self.ID || p.c.cfg.Registry.Removed(id):
 		case unanswered > unreachableAfter*p.c.timing.Heartbeat && !p.unreachable[id]:
 			p.unreachable[id] = true
-			p.c.log.Warn(p.c.name(id)+" does not answer: start it, or remove it with `jeton node remove "+p.c.name(id)+"` if it is gone for good", "address", strings.Join(p.c.addresses(id), ", "))
+			p.c.log.Warn(p.c.name(id)+" does not answer: start it, or remove it with `"+shell.Command("jeton node remove", p.c.name(id))+"` if it is gone for good", "address", strings.Join(p.c.addresses(id), ", "))
 		case unanswered <= peer.SilentAfter && p.unreachable[id]:
 			delete(p.unreachable, id)
 			p.c.log.Info(p.c.name(id) + " answers again")
