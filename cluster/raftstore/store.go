@@ -82,7 +82,7 @@ func openWith(bolt *raftboltdb.BoltStore, dir string, logger hclog.Logger) (*Sto
 	if err := localfile.SyncDir(dir); err != nil {
 		return nil, err
 	}
-	cached, err := raft.NewLogCache(256, bolt)
+	cached, err := newCache(bolt)
 	if err != nil {
 		return nil, err
 	}
