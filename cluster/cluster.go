@@ -48,6 +48,8 @@ type Cluster struct {
 	disk   diskWatch
 	book   *peer.AddressBook
 	port   *peer.Port // nil in a simulation
+	// newRaft is raft.NewRaft. The simulation wraps the arguments, to pause Raft's goroutines.
+	newRaft func(*raft.Config, raft.FSM, raft.LogStore, raft.StableStore, raft.SnapshotStore, raft.Transport) (*raft.Raft, error)
 
 	// The tasks of the leader.
 	admission  *admission
@@ -102,7 +104,7 @@ func Open(cfg Config) (*Cluster, error) {
 
 func newCluster(cfg Config) *Cluster {
 	ctx, cancel := context.WithCancel(context.Background())
-	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC)}
+	c := &Cluster{cfg: cfg, timing: cfg.Timing.withDefaults(), log: cfg.Logger, ctx: ctx, cancel: cancel, toRaft: make(chan raft.RPC), newRaft: raft.NewRaft}
 	var fatal sync.Once
 	c.cfg.Fatal = func(err error) { fatal.Do(func() { cfg.Fatal(err) }) }
 	permitClock := c.cfg.Clock

@@ -74,6 +74,11 @@ func (d *diskWatch) do(write func() error) error {
 	return err
 }
 
+// retries records the error of the write in progress, which is tried again.
+func (d *diskWatch) retries(err error) {
+	d.undone.Store(&undoneWrite{d.undone.Load().since, err})
+}
+
 // stalled returns for how long no write has succeeded, or 0 if that is not too long.
 func (d *diskWatch) stalled() time.Duration {
 	if undone := d.undone.Load(); undone != nil && time.Since(undone.since) > d.limit {

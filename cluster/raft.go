@@ -69,11 +69,11 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	c.commits.resume(c.store.Log)
 	var err error
 	c.fsm = raftstore.NewFSM(c.cfg.Machine, c.cfg.Fatal)
-	early := newEarlyTransport(stallTransport{raftstore.WithoutBoundary(transport), c})
+	early := newEarlyTransport(stallTransport{deposedTransport{raftstore.WithoutBoundary(transport), c}, c})
 	voting := votingTransport{&idleTransport{earlyTransport: early, c: c}, c.toRaft}
-	log := earlyLog{watchedLog{c.store.Log, &c.disk, c.commits.wrote}, early, c}
-	stable := watchedStable{c.store.Stable, &c.disk}
-	if c.raft, err = raft.NewRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting); err != nil {
+	log := earlyLog{watchedLog{&retryLog{LogStore: c.store.Log, c: c}, &c.disk, c.commits.wrote}, early, c}
+	stable := &orderedVotes{StableStore: watchedStable{c.store.Stable, &c.disk}}
+	if c.raft, err = c.newRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting); err != nil {
 		return fmt.Errorf("open Raft: %w", err)
 	}
 	c.background.Go(func() { c.deliver(voting) })
@@ -113,9 +113,7 @@ type votingTransport struct {
 // Consumer implements raft.Transport.
 func (t votingTransport) Consumer() <-chan raft.RPC { return t.rpcs }
 
-// deliver passes what the transport receives to Raft until the cluster is closed. Raft
-// only looks the candidate's id up in the configuration; the vote goes to the candidate's
-// address.
+// deliver passes what the transport receives to Raft until the cluster is closed.
 func (c *Cluster) deliver(t votingTransport) {
 	received := t.Transport.Consumer()
 	for {
@@ -123,37 +121,59 @@ func (c *Cluster) deliver(t votingTransport) {
 		case rpc := <-received:
 			c.rpcWaits.Store(true)
 			c.waitForDisk()
-			switch request := rpc.Command.(type) {
-			case *raft.RequestVoteRequest:
-				c.voteAsked.Store(new(time.Now()))
-				changed := *request
-				changed.ID = c.anyVoter(changed.ID)
-				rpc.Command = &changed
-			case *raft.RequestPreVoteRequest:
-				changed := *request
-				if c.reachability.refusesVote(string(changed.ID)) {
-					changed.Term = 0 // refused, like any from an earlier term
+			if answered := c.correct(&rpc); !answered {
+				select {
+				case t.rpcs <- rpc:
+				case <-c.ctx.Done():
+					return
 				}
-				changed.ID = c.anyVoter(changed.ID)
-				rpc.Command = &changed
 			}
-			select {
-			case t.rpcs <- rpc:
-				c.rpcWaits.Store(false)
-			case <-c.ctx.Done():
-			}
+			c.rpcWaits.Store(false)
 		case <-c.ctx.Done():
 			return
 		}
 	}
 }
 
-// giveRaft gives this node's Raft a message, as if another node had sent it.
-func (c *Cluster) giveRaft(message raft.WithRPCHeader) {
+// correct changes another node's message where Raft would handle it wrongly, or answers it in Raft's
+// place. Raft only looks a candidate's id up in the configuration; the vote goes to the candidate's
+// address.
+func (c *Cluster) correct(rpc *raft.RPC) (answered bool) {
+	switch request := rpc.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		corrected, err := c.correctAppend(request)
+		if err != nil {
+			rpc.Respond(nil, err)
+			return true
+		}
+		rpc.Command = corrected
+	case *raft.InstallSnapshotRequest:
+		return c.skipSnapshot(*rpc, request)
+	case *raft.RequestVoteRequest:
+		c.voteAsked.Store(new(time.Now()))
+		changed := *request
+		changed.ID = c.anyVoter(changed.ID)
+		rpc.Command = &changed
+	case *raft.RequestPreVoteRequest:
+		changed := *request
+		if c.reachability.refusesVote(string(changed.ID)) {
+			changed.Term = 0 // refused, like any from an earlier term
+		}
+		changed.ID = c.anyVoter(changed.ID)
+		rpc.Command = &changed
+	}
+	return false
+}
+
+// giveRaft gives this node's Raft a message, as if another node had sent it, but without the
+// corrections of deliver. There is no response once the cluster is closed.
+func (c *Cluster) giveRaft(message raft.WithRPCHeader) <-chan raft.RPCResponse {
+	response := make(chan raft.RPCResponse, 1)
 	select {
-	case c.toRaft <- raft.RPC{Command: message, RespChan: make(chan raft.RPCResponse, 1)}:
+	case c.toRaft <- raft.RPC{Command: message, RespChan: response}:
 	case <-c.ctx.Done():
 	}
+	return response
 }
 
 // headerOf returns the header of the node's messages.

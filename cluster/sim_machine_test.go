@@ -152,7 +152,8 @@ func (m *simMachine) Apply(index uint64, entries ...[]byte) error {
 		}
 		next, ids = next.do(index, c), ids+c.ID+";"
 	}
-	m.apply(index, ids)
+	// The previous index reveals an entry that was skipped, or applied in place of a no-op.
+	m.apply(index, fmt.Sprint(ids, " after index ", m.current.Load().Idx))
 	m.publish(next)
 	return nil
 }

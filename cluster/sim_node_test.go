@@ -86,7 +86,7 @@ func (n *simNode) start() {
 		Clock:   n.clock,
 		Pause:   l.pause,
 	})
-	l.cluster = c
+	l.cluster, c.newRaft = c, l.newRaft
 	wire := l.wire
 	c.wire, c.book = wire, &peer.AddressBook{}
 	var err error
@@ -111,15 +111,23 @@ func (n *simNode) start() {
 	n.life = l
 }
 
-// failingLog sometimes fails a write of a leader, whose followers may have the entries already.
+// failingLog sometimes fails a write. If it is a leader's, its followers may have the entries
+// already. It reports the other writes to the world.
 type failingLog struct {
 	raft.LogStore
 	life *simLife
 }
 
+var errDiskFull = errors.New("the disk is full")
+
 func (f failingLog) StoreLogs(entries []*raft.Log) error {
-	if f.life.cluster.leadsIn(entries[0].Term) && f.life.node.world.net.chance(200) == 0 {
-		return errors.New("the disk is full")
+	w := f.life.node.world
+	if w.profile.faults != nil && w.net.chance(200) == 0 {
+		return errDiskFull
+	}
+	var previous raft.Log
+	if f.life.cluster.store.Log.GetLog(entries[0].Index-1, &previous) == nil && !f.life.wire.dead() {
+		w.stored(f.life.node.id, &previous, entries)
 	}
 	return f.LogStore.StoreLogs(entries)
 }

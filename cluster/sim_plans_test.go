@@ -90,6 +90,31 @@ func deposeLeader(w *simWorld, rng *rand.Rand, span time.Duration) {
 	}
 }
 
+// interruptLeader cuts the leader off until just after another one was elected, so that the first
+// messages of the new term meet its uncommitted entries. Sometimes a non-voter stays with it.
+func interruptLeader(w *simWorld, rng *rand.Rand, span time.Duration) {
+	leaders := w.leaders()
+	if len(leaders) != 1 || w.byID(leaders[0]).alive().beginsToLead() {
+		return
+	}
+	side := leaders
+	if rng.IntN(2) == 0 {
+		side = append(side, w.nodes[simVoters].id)
+	}
+	rest := without(w.ids(rng), side...)
+	w.net.sever(side, rest)
+	w.net.sever(rest, side)
+	// The clients may all be waiting for revocations.
+	w.byID(leaders[0]).at(20*time.Millisecond, func(ctx context.Context, c *Cluster) {
+		_ = c.Commit(ctx, peer.AnyTerm, simCommand{ID: w.unique("cut off"), Op: simDelete, Name: "nothing"}.entry())
+	})
+	for began := time.Now(); !w.isOver() && time.Since(began) < time.Second && len(without(w.leaders(), side...)) == 0; {
+		sleepUntil(w.over, 5*time.Millisecond)
+	}
+	sleepUntil(w.over, span/8)
+	w.net.heal()
+}
+
 // callElection makes the leader tell a node to start an election, like the end of a hand-over.
 func (w *simWorld) callElection(leader, id string) {
 	if l := w.byID(leader).alive(); l != nil {

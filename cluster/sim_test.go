@@ -88,6 +88,8 @@ type profile struct {
 	beat time.Duration
 	// holds: a node is delayed at one in so many Pause points.
 	holds time.Duration
+	// pauses: Raft's goroutines pause often, and not only now and then.
+	pauses bool
 }
 
 // The seed chooses one of the profiles.
@@ -102,6 +104,7 @@ var profiles = []profile{
 	{name: "leases", faults: [][]fault{{lowerLease, loseLeader}, {cutOneWay, pauseNode, splitAtRandom}}},
 	{name: "members", faults: [][]fault{{removeCutOff, replaceNode, demoteForAWhile}, {cutOneWay, slowLinks}}},
 	{name: "crashes", faults: [][]fault{{crashAll, crashNode}, {crashVoters}}},
+	{name: "pauses", faults: [][]fault{{interruptLeader}}, lease: 100 * time.Millisecond, beat: 100 * time.Millisecond, pauses: true},
 }
 
 // apart are chosen only by name. In profiles they would change what each known seed does.
@@ -110,6 +113,7 @@ var apart = []profile{
 	{name: "stalls", faults: [][]fault{{stallDisk}, {cutOneWay, slowLinks, pauseNode, transferLeadership}, {crashNode, changeLease}}},
 	{name: "refusals", faults: [][]fault{{refuseConnections}, {cutOneWay, slowLinks, pauseNode, lagBehind}, {crashNode, changeLease}}},
 	{name: "restores", faults: [][]fault{{restoreBackup}, {cutOneWay, slowLinks, pauseNode, lagBehind}, {transferLeadership, travelInTime}}},
+	{name: "everything", faults: [][]fault{networkFaults, nodeFaults, adminFaults}, pauses: true},
 }
 
 // profileNamed returns the profile with the name, or the seed's.

@@ -30,14 +30,17 @@ type simWorld struct {
 	closing sync.WaitGroup // crashed nodes
 	quiet   atomic.Bool    // the clients wait
 	over    chan struct{}  // closed at the end of the faults and requests
+	// script replaces the random pauses of Raft's goroutines, unless it is nil.
+	script atomic.Pointer[func(l *simLife, point string)]
 
 	mu       sync.Mutex
 	lost     string // the node that has lost its disk; "": none yet
 	replaced bool   // by another node
 	failures []string
 	trace    []string
-	entries  map[uint64]simEntry // the first that was applied at each index
-	secrets  map[string][]string // the latest ones, by name
+	entries  map[uint64]simEntry    // the first that was applied at each index
+	follows  map[logPosition]uint64 // the term of the entry before each one that was stored
+	secrets  map[string][]string    // the latest ones, by name
 }
 
 const (
@@ -53,7 +56,7 @@ func newSimWorld(seed uint64, p profile) *simWorld {
 	w := &simWorld{
 		seed: seed, profile: p, rand: rng, began: time.Now(), lease: time.Duration(200+rng.IntN(400)) * time.Millisecond,
 		net:  newSimNet(rand.New(rand.NewPCG(seed, 2))),
-		over: make(chan struct{}), secrets: map[string][]string{}, entries: map[uint64]simEntry{},
+		over: make(chan struct{}), secrets: map[string][]string{}, entries: map[uint64]simEntry{}, follows: map[logPosition]uint64{},
 	}
 	w.profile.holds = cmp.Or(w.profile.holds, 20)
 	w.profile.hashes = cmp.Or(w.profile.hashes, 12)
@@ -127,6 +130,22 @@ func (w *simWorld) applied(node string, index uint64, id string) {
 	w.mu.Unlock()
 	if known && first.id != id {
 		w.fail("at index %d %s applied %q, and %s %q", index, first.node, first.id, node, id)
+	}
+}
+
+// stored fails the run if two logs have the same entry after different ones, which breaks Raft's
+// Log Matching property.
+func (w *simWorld) stored(node string, previous *raft.Log, entries []*raft.Log) {
+	for _, entry := range entries {
+		at := logPosition{entry.Index, entry.Term}
+		w.mu.Lock()
+		term, known := w.follows[at]
+		w.follows[at] = previous.Term
+		w.mu.Unlock()
+		if known && term != previous.Term {
+			w.fail("%s stored entry %d of term %d after one of term %d, and another node after one of term %d", node, at.Index, at.Term, previous.Term, term)
+		}
+		previous = entry
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -66,6 +67,19 @@ func (s *syncedSink) Close() error {
 type snapshotStore struct {
 	raft.SnapshotStore
 	log raft.LogStore
+	end *snapshotEnd
+}
+
+// snapshotEnd is the greatest index of a complete snapshot.
+type snapshotEnd struct{ index atomic.Uint64 }
+
+// raise records a snapshot. A node's own may be completed after a newer one from the leader.
+func (e *snapshotEnd) raise(index uint64) {
+	for {
+		if old := e.index.Load(); old >= index || e.index.CompareAndSwap(old, index) {
+			return
+		}
+	}
 }
 
 // Create implements raft.SnapshotStore.
@@ -74,7 +88,10 @@ func (s snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, 
 	if err != nil {
 		return nil, err
 	}
-	return &snapshotSink{SnapshotSink: sink, complete: func() error { return dropReplaced(s.log, index, term) }}, nil
+	return &snapshotSink{SnapshotSink: sink, complete: func() error {
+		s.end.raise(index)
+		return dropReplaced(s.log, index, term)
+	}}, nil
 }
 
 type snapshotSink struct {
@@ -132,4 +149,25 @@ func dropReplaced(log raft.LogStore, index, term uint64) error {
 		return fmt.Errorf("remove the entries that a snapshot has replaced: %w", err)
 	}
 	return nil
+}
+
+// dropOutdated removes the entries after a snapshot if they are of an earlier term than its end,
+// and so were never committed. hashicorp/raft v1.7.3 keeps them until a leader sends others, and
+// does not expect them to disappear while it runs. A start would take its configuration from them,
+// and a recovery would apply them.
+func dropOutdated(log raft.LogStore, index, term uint64) error {
+	var next raft.Log
+	switch err := log.GetLog(index+1, &next); {
+	case errors.Is(err, raft.ErrLogNotFound):
+		return nil
+	case err != nil:
+		return fmt.Errorf("read the entry after a snapshot: %w", err)
+	case next.Term >= term:
+		return nil
+	}
+	last, err := log.LastIndex()
+	if err != nil {
+		return err
+	}
+	return log.DeleteRange(next.Index, last)
 }

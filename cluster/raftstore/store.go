@@ -26,6 +26,7 @@ type Store struct {
 	Stable    raft.StableStore // Raft's term and vote
 	Snapshots raft.SnapshotStore
 
+	end  *snapshotEnd
 	dir  string // of the snapshots
 	bolt *raftboltdb.BoltStore
 }
@@ -33,15 +34,20 @@ type Store struct {
 // New returns a Store over its parts, which need not be on a disk.
 func New(log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore) (*Store, error) {
 	// The node may have crashed between a snapshot and the removal of what it replaces.
+	end := new(snapshotEnd)
 	held, err := snapshots.List()
 	if err == nil && len(held) > 0 {
-		err = dropReplaced(log, held[0].Index, held[0].Term)
+		end.raise(held[0].Index)
+		err = errors.Join(dropReplaced(log, held[0].Index, held[0].Term), dropOutdated(log, held[0].Index, held[0].Term))
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &Store{Log: boundaryLog{log, snapshots}, Stable: stable, Snapshots: snapshotStore{snapshots, log}}, nil
+	return &Store{Log: boundaryLog{log, snapshots}, Stable: stable, Snapshots: snapshotStore{snapshots, log, end}, end: end}, nil
 }
+
+// SnapshotEnd returns the last index of the newest snapshot, or 0. It does not read the disk.
+func (s *Store) SnapshotEnd() uint64 { return s.end.index.Load() }
 
 // Open opens, or makes, the store under dir.
 func Open(dir string, logger hclog.Logger) (*Store, error) {

@@ -128,6 +128,11 @@ var variants = []variant{
 			return kept == secret, nil`},
 	}},
 
+	// What hashicorp/raft does without our wrappers.
+	{"a follower commits entries that the message has not verified", "pauses", []change{
+		{"cluster/follower.go", "min(m.LeaderCommitIndex, endOf(m).Index)", "m.LeaderCommitIndex"},
+	}},
+
 	// Disks and answers.
 	{"the log is not synced before it is acknowledged", "crashes", []change{
 		{"cluster/sim_disk_test.go", "last, _ := d.LastIndex()\n", "last, _ := d.LastIndex()\n last -= min(last, 4)\n"},

@@ -1,0 +1,30 @@
+package cluster
+
+import (
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/raftstore"
+)
+
+// deposedTransport sends no entries in a term that this node has left.
+//
+// hashicorp/raft v1.7.3 does not wait for its replication goroutines when it steps down. One that is
+// reading the log while the next leader overwrites it makes a message from both logs. A follower that
+// is still in the old term would store the new entries after uncommitted ones, and later apply both.
+// The log is overwritten only after the term has changed, so a check after the reads is enough.
+type deposedTransport struct {
+	raftstore.Transport
+	c *Cluster
+}
+
+// AppendEntries implements raft.Transport. Raft gets the response of a follower in the later term,
+// which ends the goroutine.
+func (t deposedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	if len(args.Entries) > 0 {
+		if term := t.c.raft.CurrentTerm(); term > args.Term {
+			*resp = raft.AppendEntriesResponse{RPCHeader: headerOf(string(id)), Term: term}
+			return nil
+		}
+	}
+	return t.Transport.AppendEntries(id, to, args, resp)
+}

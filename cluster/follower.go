@@ -1,0 +1,75 @@
+package cluster
+
+import (
+	"errors"
+	"io"
+
+	"github.com/hashicorp/raft"
+)
+
+// hashicorp/raft v1.7.3 departs from the rules for followers in figures 2 and 13 of the Raft paper.
+// The receiver corrects that, because the leader may run an earlier release.
+
+var errMixedLogs = errors.New("the entries are not from one leader's log")
+
+// correctAppend returns the message that Raft must get in place of a leader's.
+func (c *Cluster) correctAppend(m *raft.AppendEntriesRequest) (*raft.AppendEntriesRequest, error) {
+	if !termsAscend(m) {
+		return nil, errMixedLogs
+	}
+	corrected := *m
+	// Raft commits up to the end of its own log. But the message shows that this log is the leader's
+	// only up to the end of the message, and what follows may be a deposed leader's.
+	corrected.LeaderCommitIndex = min(m.LeaderCommitIndex, endOf(m).Index)
+	// Raft refuses entries that begin within its snapshot, because it has nothing to compare them
+	// with, and would be sent a snapshot again and again. Committed entries need no comparison.
+	if covered := min(c.store.SnapshotEnd(), c.raft.AppliedIndex()); m.PrevLogEntry <= covered {
+		corrected.PrevLogEntry, corrected.PrevLogTerm = 0, 0
+		corrected.Entries = m.Entries[min(covered-m.PrevLogEntry, uint64(len(m.Entries))):]
+	}
+	return &corrected, nil
+}
+
+// termsAscend reports whether the terms are in order, as in every leader's log. A sender without
+// deposedTransport may break that.
+func termsAscend(m *raft.AppendEntriesRequest) bool {
+	term := m.PrevLogTerm
+	for _, entry := range m.Entries {
+		if entry.Term < term {
+			return false
+		}
+		term = entry.Term
+	}
+	return term <= m.Term
+}
+
+// skipSnapshot confirms a snapshot without installing it, if this node has its entries, and reports
+// whether it did. Raft installs every snapshot. It would go back to the snapshot's configuration
+// although its log has a later one, or to a state after which its log has a gap.
+func (c *Cluster) skipSnapshot(rpc raft.RPC, m *raft.InstallSnapshotRequest) bool {
+	// With a heartbeat, Raft checks the sender's term. Once it responds, it has also finished the
+	// previous message, which may have been another snapshot.
+	var heartbeat raft.RPCResponse
+	select {
+	case heartbeat = <-c.giveRaft(&raft.AppendEntriesRequest{RPCHeader: m.RPCHeader, Term: m.Term}):
+	case <-c.ctx.Done():
+	}
+	response, ok := heartbeat.Response.(*raft.AppendEntriesResponse)
+	if !ok || !response.Success || !c.hasEntriesUpTo(logPosition{m.LastLogIndex, m.LastLogTerm}) {
+		return false
+	}
+	c.background.Go(func() {
+		_, err := io.Copy(io.Discard, rpc.Reader) // the connection is used again
+		rpc.Respond(&raft.InstallSnapshotResponse{RPCHeader: response.RPCHeader, Term: response.Term, Success: true}, err)
+	})
+	return true
+}
+
+// hasEntriesUpTo reports whether this node has applied a committed entry, or can from its own log.
+func (c *Cluster) hasEntriesUpTo(p logPosition) bool {
+	if p.Index <= c.raft.AppliedIndex() {
+		return true
+	}
+	var entry raft.Log
+	return p.Index > c.store.SnapshotEnd() && c.store.Log.GetLog(p.Index, &entry) == nil && entry.Term == p.Term
+}
