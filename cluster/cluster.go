@@ -163,6 +163,9 @@ func (c *Cluster) open() error {
 	if err != nil {
 		return err
 	}
+	if err := c.refuseFirstRelease(); err != nil {
+		return err
+	}
 	if c.store, err = raftstore.Open(c.cfg.Dir, logger); err != nil {
 		return err
 	}
