@@ -59,7 +59,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
+		ours: []string{"admin/backup", "internal/memory", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
 	},
 	{
 		pkg:     "security",
@@ -113,6 +113,9 @@ var rules = []rule{
 		pkg:     "cluster/raftstore",
 		ours:    []string{"cluster/peer", "internal/localfile", "internal/logthrottle"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog"},
+	},
+	{
+		pkg: "internal/memory",
 	},
 	{
 		pkg: "internal/freshness",
