@@ -28,8 +28,12 @@ type limits struct {
 	keepAlive bool          // whether a connection may carry more than one
 }
 
-// maxBody bounds a question between members and every answer, in bytes.
+// maxBody bounds a request between members and a response to a new node, in bytes.
 const maxBody = 4 << 20
+
+// maxResponse bounds a member's response, in bytes. The longest one lists the tokens of a
+// service_tokens file of 16 MiB, in base64.
+const maxResponse = 24 << 20
 
 var (
 	memberLimits = limits{body: maxBody, read: 30 * time.Second, keepAlive: true}
@@ -248,9 +252,12 @@ func (c *client) call(ctx context.Context, id, name string, body []byte, answer 
 		return fmt.Errorf("%w: %w", ErrLost, err)
 	}
 	defer res.Body.Close()
-	data, err := io.ReadAll(io.LimitReader(res.Body, maxBody))
+	data, err := io.ReadAll(io.LimitReader(res.Body, maxResponse+1))
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrLost, err)
+	}
+	if len(data) > maxResponse {
+		return fmt.Errorf("%w: the response is larger than %d MiB", ErrLost, maxResponse>>20)
 	}
 	switch res.StatusCode {
 	case http.StatusOK:

@@ -97,7 +97,7 @@ func TestAMalformedAnswerCountsAsLost(t *testing.T) {
 			_, _ = io.WriteString(w, `{"index":1}`)
 		},
 		"an answer that is too long": func(w http.ResponseWriter) {
-			_, _ = io.WriteString(w, `"`+strings.Repeat("x", maxBody)+`"`)
+			_, _ = io.WriteString(w, `"`+strings.Repeat("x", maxResponse)+`"`)
 		},
 	} {
 		t.Run(about, func(t *testing.T) {
