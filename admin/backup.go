@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"log/slog"
 	"time"
 
 	"jeton/admin/backup"
@@ -28,9 +29,27 @@ func (s *Service) SaveBackup(ctx context.Context, who security.Identity, passphr
 	s.logger.Info("saving a backup", "by", who.Username)
 	b, err := s.SaveLocalBackup(ctx, passphrase)
 	if err != nil {
+		s.logger.Warn("cannot save a backup", "by", who.Username, "error", err)
 		return nil, err
 	}
-	return b, nil
+	return loggedBackup{b, s.logger.With("by", who.Username)}, nil
+}
+
+// loggedBackup logs what a response that has already begun cannot tell its client.
+type loggedBackup struct {
+	backup io.WriterTo
+	logger *slog.Logger
+}
+
+// WriteTo implements io.WriterTo.
+func (b loggedBackup) WriteTo(w io.Writer) (int64, error) {
+	n, err := b.backup.WriteTo(w)
+	if err != nil {
+		b.logger.Error("cannot save a backup", "bytes", n, "error", err)
+	} else if err := backup.CheckSize(n); err != nil {
+		b.logger.Error("a backup was saved, but cannot be restored; delete records that are not needed", "bytes", n, "error", err)
+	}
+	return n, err
 }
 
 // SaveLocalBackup is SaveBackup for the program that runs this node in its own process.
@@ -58,8 +77,14 @@ func (s *Service) SaveLocalBackup(ctx context.Context, passphrase token.Secret) 
 	return b, nil
 }
 
+// CheckBackupSize returns a *TooLargeError if a backup of that many bytes cannot be restored.
+func CheckBackupSize(size int64) error { return backupError(backup.CheckSize(size)) }
+
 // backupError turns errors about the backup or the passphrase into errors of the request.
 func backupError(err error) error {
+	if errors.Is(err, backup.ErrTooLarge) {
+		return &TooLargeError{backup.ErrTooLarge.Error() + "; nothing was changed"}
+	}
 	for _, fault := range []error{
 		backup.ErrDamaged, backup.ErrNoBackup, backup.ErrVersion, backup.ErrPassphrase, backup.ErrShortPassphrase,
 	} {

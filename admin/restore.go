@@ -29,6 +29,7 @@ type RestoreRequest struct {
 	// with BringBack.
 	Passphrase token.Secret
 	Body       io.Reader
+	Size       int64 // of Body, in bytes; 0 if it is unknown
 }
 
 // RestoreReport is the report of a restore.
@@ -79,6 +80,9 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 	if len(r.ID) > maxRestoreID || !token.ValidName(r.ID) {
 		return RestoreReport{}, &security.ArgumentError{Reason: "the restore's [id] must be a name of at most 64 letters, digits, dashes and underscores"}
 	}
+	if err := CheckBackupSize(r.Size); err != nil {
+		return RestoreReport{}, err
+	}
 	if !s.restoring.TryLock() {
 		return RestoreReport{}, &NodeError{NodeConflict, "a restore is in progress at this node; wait until it has finished and check its outcome"}
 	}
@@ -87,44 +91,63 @@ func (s *Service) RestoreBackup(ctx context.Context, who security.Identity, r Re
 	if err != nil {
 		return RestoreReport{}, err
 	}
-	if done := state.Restored(); done != nil && done.ID == r.ID {
+	if done := state.Restored(); done != nil && done.ID == r.ID && !r.DryRun {
 		return s.restoredBefore(ctx, r, done)
 	}
 	s.logger.Info("restoring a backup", "id", r.ID, "by", who.Username, "bring_back", r.BringBack, "dry_run", r.DryRun)
-	return s.restore(ctx, who, r)
+	report, err := s.restore(ctx, who, r)
+	if err != nil {
+		s.logger.Warn("a restore ended with an error", "id", r.ID, "error", err)
+	}
+	return report, err
 }
 
 const maxRestoreID = 64
 
-// restoredBefore returns the report of a finished restore. If the request has a
-// passphrase, it also retries the rotation to the backup's CA, which may have failed.
+// restoredBefore returns the report of a finished restore, once every member has applied it.
+// If the request has a passphrase, it also retries the rotation to the backup's CA, which may
+// have failed.
 func (s *Service) restoredBefore(ctx context.Context, r RestoreRequest, done *fsm.Restored) (RestoreReport, error) {
-	report := RestoreReport{Restored: *done}
-	if r.Passphrase.Reveal() == "" {
-		return report, nil
-	}
 	in, err := backup.NewReader(r.Body)
 	if err != nil {
 		return RestoreReport{}, backupError(err)
 	}
-	ca, err := openCA(in.CA(), r.Passphrase)
+	if m := in.Meta(); m.ClusterUUID != done.Source.ClusterUUID || m.Index != done.Source.Index || r.BringBack && !done.BringBack {
+		return RestoreReport{}, &NodeError{NodeConflict, "the last restore had the id [" + r.ID + "] too, but a different backup or no [bring_back]; nothing was changed: use a new id"}
+	}
+	ca, err := s.openCA(in.CA(), r.Passphrase)
 	if err != nil {
 		return RestoreReport{}, backupError(err)
 	}
-	report.CA = s.followCA(ctx, in.CA(), ca, report)
-	return report, nil
+	// The first attempt may have ended before its revocations reached every member. This
+	// command changes nothing, but waits for them.
+	again := staging{service: s, commit: &fsm.CommitRestore{ID: done.ID, By: done.By, Source: done.Source, BringBack: done.BringBack}}
+	report, err := again.switchOver(ctx)
+	if err == nil && ca != nil {
+		report.CA = s.followCA(ctx, in.CA(), ca, report)
+	}
+	return report, err
 }
 
 func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreRequest) (report RestoreReport, err error) {
-	in, err := backup.NewReader(r.Body)
+	body := &upload{from: r.Body, size: r.Size}
+	defer body.close()
+	in, err := backup.NewReader(body)
 	if err != nil {
 		return report, backupError(err)
 	}
-	ca, err := openCA(in.CA(), r.Passphrase)
+	ca, err := s.openCA(in.CA(), r.Passphrase)
 	if err != nil {
 		return report, backupError(err)
 	}
-	st := staging{service: s, commit: &fsm.CommitRestore{
+	// The first chunk would drop an unfinished restore too, but its memory must count as
+	// free before that.
+	if left, there := s.state.Current().Staging(); there {
+		if _, _, err := s.security.Propose(ctx, &fsm.DropRestore{Stage: left.ID}); err != nil {
+			return report, withoutEffect(err)
+		}
+	}
+	st := staging{service: s, upload: body, commit: &fsm.CommitRestore{
 		ID: r.ID, Stage: rand.Text(), By: who.Creator(), Source: in.Meta().BackupSource, Records: in.Meta().Counts,
 		BringBack: r.BringBack, Reserved: security.ReservedUser,
 	}}
@@ -150,6 +173,8 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 type staging struct {
 	service *Service
 	commit  *fsm.CommitRestore
+	upload  *upload
+	budget  budget
 }
 
 // stageAll stages the whole backup, in entries that are small enough not to delay others.
@@ -163,35 +188,44 @@ func (st *staging) stageAll(ctx context.Context, in *backup.Reader) error {
 		if err != nil {
 			return err
 		}
-		size, err := sizeOf(record)
+		text, err := json.Marshal(record)
 		if err != nil {
 			return err
 		}
-		if len(c.records) > 0 && c.size+size > chunkSize {
+		if !c.takes(len(text)) {
 			if err := st.stage(ctx, c); err != nil {
 				return err
 			}
 			c = chunk{}
 		}
-		c.records, c.size = append(c.records, record), c.size+size
+		c.add(record, text)
 	}
 }
 
-// stage proposes one chunk. Staged records have no effect, so an unknown outcome counts
-// as "nothing happened".
+// withoutEffect returns the error of a change to the stage. Staged records have no effect, so
+// an unknown outcome counts as "nothing happened".
+func withoutEffect(err error) error {
+	if errors.Is(err, peer.ErrOutcomeUnknown) {
+		return peer.ErrNoLeader
+	}
+	return err
+}
+
+// stage proposes one chunk.
 func (st *staging) stage(ctx context.Context, c chunk) error {
-	digest, err := c.digest()
-	if err != nil {
+	if err := st.checkRoom(ctx, c.footprint); err != nil {
 		return err
 	}
+	if err := st.checkLargeEntry(ctx, c); err != nil {
+		return err
+	}
+	digest := c.digest()
 	code, _, err := st.service.security.Propose(ctx, &fsm.StageRestore{
-		Stage: st.commit.Stage, Seq: st.commit.Chunks, Now: st.service.now().UnixMilli(), Digest: digest, Records: c.records,
+		Stage: st.commit.Stage, Seq: st.commit.Chunks, Now: st.service.now().UnixMilli(), Digest: digest, Records: c.list,
 	})
 	switch {
-	case errors.Is(err, peer.ErrOutcomeUnknown):
-		return peer.ErrNoLeader
 	case err != nil:
-		return err
+		return withoutEffect(err)
 	case code == fsm.NotFound:
 		return errOtherRestore
 	case code == fsm.Full:
@@ -199,6 +233,7 @@ func (st *staging) stage(ctx context.Context, c chunk) error {
 	case code != fsm.OK && code != fsm.Unchanged:
 		return &security.ArgumentError{Reason: "the backup has a record that this release cannot restore; nothing was changed"}
 	}
+	st.budget.staged = st.budget.staged.plus(c.footprint)
 	st.commit.Chunks++
 	st.commit.Digest = fsm.ChainDigest(st.commit.Digest, digest)
 	return nil
@@ -282,33 +317,43 @@ func (s *Service) LastRestore(ctx context.Context, who security.Identity, id str
 	return RestoreReport{Restored: *last}, nil
 }
 
-// chunkSize limits the bytes of records in one entry, unless a single record is larger.
-const chunkSize = 256 << 10
+// chunkSize is the size at which a chunk is full, in bytes. A smaller chunk is followed by a
+// record of nearly three times that size, so the largest backup never needs more chunks
+// than a stage may have.
+const chunkSize = backup.MaxSize / fsm.MaxStagedChunks
 
 // chunk has the records of one entry.
 type chunk struct {
-	records []fsm.Restorable
-	size    int
+	footprint
+	list []fsm.Restorable
+	text []byte // the records' lines
 }
 
-func (c chunk) digest() (string, error) {
-	text, err := json.Marshal(c.records)
-	sum := sha256.Sum256(text)
-	return hex.EncodeToString(sum[:]), err
+// takes reports whether a record of that size belongs in this chunk.
+func (c *chunk) takes(size int) bool {
+	return len(c.list) == 0 || len(c.text) < chunkSize && len(c.text)+size <= backup.MaxRecord
 }
 
-func sizeOf(record fsm.Restorable) (int, error) {
-	text, err := json.Marshal(record)
-	return len(text), err
+func (c *chunk) add(record fsm.Restorable, text []byte) {
+	c.list, c.text = append(c.list, record), append(append(c.text, text...), '\n')
+	c.footprint = c.plus(footprintOf(record, len(text)))
+}
+
+func (c *chunk) digest() string {
+	sum := sha256.Sum256(c.text)
+	return hex.EncodeToString(sum[:])
 }
 
 // openCA returns the backup's CA with its key, or nil without a passphrase.
-func openCA(ca backup.CA, passphrase token.Secret) (*fsm.CA, error) {
+func (s *Service) openCA(ca backup.CA, passphrase token.Secret) (*fsm.CA, error) {
 	switch {
 	case passphrase.Reveal() == "":
 		return nil, nil
 	case ca.Key == nil:
 		return nil, &security.ArgumentError{Reason: "the backup does not have the CA's key, so it needs no passphrase; nothing was changed: retry without the passphrase"}
+	}
+	if extra := ca.Key.ExtraMemory(); extra > 0 && s.room(extra) < extra {
+		return nil, &TooLargeError{"this node has too little memory to decrypt the CA's key in this backup; nothing was changed: give it more memory, or retry without the passphrase"}
 	}
 	key, err := ca.Key.Open(passphrase.Reveal(), ca.Certificate)
 	if err != nil {

@@ -9,11 +9,12 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/memory"
 	"jeton/security"
 	"jeton/security/token"
 )
 
-// Config is what a Service needs; all fields are required.
+// Config is what a Service needs; all fields but TempDir are required.
 type Config struct {
 	Security *security.Service
 	Peers    Peers
@@ -28,6 +29,9 @@ type Config struct {
 	NewCA  func(cluster string) (fsm.CA, error)
 	Now    func() time.Time
 	Logger *slog.Logger
+	// TempDir is where a restore buffers a large backup of unknown length; "" is the
+	// system's directory for temporary files.
+	TempDir string
 }
 
 // Service runs the cluster; see the package comment.
@@ -41,7 +45,9 @@ type Service struct {
 	newCA        func(cluster string) (fsm.CA, error)
 	now          func() time.Time
 	logger       *slog.Logger
-	restoring    sync.Mutex // held while this node restores a backup
+	tempDir      string
+	room         func(wanted int64) int64 // see memory.Room
+	restoring    sync.Mutex               // held while this node restores a backup
 	survey       survey
 }
 
@@ -57,6 +63,8 @@ func New(c Config) *Service {
 		newCA:        c.NewCA,
 		now:          c.Now,
 		logger:       c.Logger,
+		tempDir:      c.TempDir,
+		room:         memory.Room,
 	}
 }
 
@@ -92,6 +100,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		security.TopicInfo: func(context.Context, []byte) ([]byte, error) {
 			return json.Marshal(nodeInfo{s.stats(), s.state.Index(), s.state.Level()})
 		},
+		topicRoom:         s.answerRoom,
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },
 	}
 }

@@ -13,7 +13,7 @@ import (
 // format is compactVersion.
 const EntryVersion = 1
 
-// MaxEntry bounds a log entry, in bytes.
+// MaxEntry bounds a log entry, in bytes. Only one that stages a single record may be larger.
 const MaxEntry = 1 << 20
 
 // maxID bounds a proposal's id, in bytes: thousands of them are remembered.
@@ -61,7 +61,7 @@ func Encode(p Proposal) (data []byte, err error) {
 	if data = appendCompact(make([]byte, 0, 256), p); data == nil {
 		data, err = encodeJSON(p)
 	}
-	if err == nil && len(data) > MaxEntry {
+	if err == nil && len(data) > entryLimit(p.Command) {
 		err = ErrTooLarge
 	}
 	if err != nil {
@@ -83,14 +83,17 @@ func encodeJSON(p Proposal) ([]byte, error) {
 // Decode reads a log entry. Its errors wrap ErrUnreadable.
 func Decode(data []byte) (p Proposal, err error) {
 	switch {
-	case len(data) > MaxEntry:
-		err = fmt.Errorf("log entry of %d bytes; the limit is %d", len(data), MaxEntry)
+	case len(data) > maxStageEntry:
+		err = errEntrySize(data)
 	case len(data) > 0 && data[0] == EntryVersion:
 		p, err = decodeJSON(data[1:])
 	case len(data) > 0 && data[0] == compactVersion:
 		p, err = decodeCompact(data)
 	default:
 		err = fmt.Errorf("log entry whose version is not %d or %d; run a newer release", EntryVersion, compactVersion)
+	}
+	if err == nil && len(data) > entryLimit(p.Command) {
+		err = errEntrySize(data)
 	}
 	if err == nil && (p.ID == "" || len(p.ID) > maxID) {
 		err = fmt.Errorf("log entry whose proposal id does not have 1 to %d bytes", maxID)
@@ -99,6 +102,10 @@ func Decode(data []byte) (p Proposal, err error) {
 		return Proposal{}, fmt.Errorf("%w: %w", ErrUnreadable, err)
 	}
 	return p, nil
+}
+
+func errEntrySize(data []byte) error {
+	return fmt.Errorf("log entry of %d bytes; the limit is %d", len(data), MaxEntry)
 }
 
 func decodeJSON(data []byte) (Proposal, error) {

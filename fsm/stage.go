@@ -11,6 +11,22 @@ import (
 // every node needs for it.
 const MaxStagedChunks = 2048
 
+// MaxRestorable bounds the JSON of one record, in bytes. A record may fill the entry that
+// wrote it, and keep a password hash or a creator from another entry.
+const MaxRestorable = MaxEntry + 32<<10
+
+// maxStageEntry bounds an entry that stages a single record, in bytes. The first two releases
+// read no entry above MaxEntry, so its proposer must know that no member runs one of them.
+const maxStageEntry = MaxRestorable + 4<<10
+
+// entryLimit returns how many bytes the log entry of a command may have.
+func entryLimit(c Command) int {
+	if c, ok := c.(*StageRestore); ok && len(c.Records) == 1 {
+		return maxStageEntry
+	}
+	return MaxEntry
+}
+
 // stage holds the records of a backup until CommitRestore. It is part of the replicated
 // state, and no decision uses it.
 type stage struct {

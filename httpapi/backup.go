@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"errors"
 	"io"
 	"net/http"
 	"time"
@@ -31,8 +32,14 @@ func (s *server) saveBackup(ctx context.Context, r *request) (answer, error) {
 // restoreBackup restores the backup in the body. A JSON object with the `passphrase` may precede
 // it, on a line of its own.
 func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) {
+	// The line may be as long as the body of a save, or as the longest passphrase file that
+	// `jeton backup restore` reads, with every byte escaped.
+	maxLine := max(s.maxContentLength, 512<<10)
+	if err := admin.CheckBackupSize(r.stream.size - maxLine + 1); err != nil {
+		return answer{}, restoreFault(err) // before the client has sent anything
+	}
 	body := bufio.NewReaderSize(r.stream, 64<<10)
-	passphrase, err := readPassphrase(body)
+	passphrase, skipped, err := readPassphrase(body, maxLine)
 	if err != nil {
 		return answer{}, err
 	}
@@ -42,8 +49,17 @@ func (s *server) restoreBackup(ctx context.Context, r *request) (answer, error) 
 		DryRun:     r.flag("dry_run"),
 		Passphrase: token.SecretFrom(passphrase),
 		Body:       body,
+		Size:       max(0, r.stream.size-skipped),
 	})
-	return ok(restoreBodyOf(report)), err
+	return ok(restoreBodyOf(report)), restoreFault(err)
+}
+
+// restoreFault gives a backup that is too large the status of any body that is.
+func restoreFault(err error) error {
+	if e, tooLarge := errors.AsType[*admin.TooLargeError](err); tooLarge {
+		return &fault{status: http.StatusRequestEntityTooLarge, kind: "content_too_long_exception", reason: e.Reason}
+	}
+	return err
 }
 
 // lastRestore reports what the restore with this id did, or the last one.
@@ -52,20 +68,27 @@ func (s *server) lastRestore(ctx context.Context, r *request) (answer, error) {
 	return ok(restoreBodyOf(report)), err
 }
 
-// readPassphrase reads the line before a backup, if there is one. No error may quote that line.
-func readPassphrase(body *bufio.Reader) (passphrase string, err error) {
+// readPassphrase reads the line before a backup, if there is one, and returns how many bytes
+// precede the backup. No error may quote that line.
+func readPassphrase(body *bufio.Reader, limit int64) (passphrase string, skipped int64, err error) {
 	if first, _ := body.Peek(len(byteOrderMark)); string(first) == byteOrderMark {
-		_, _ = body.Discard(len(byteOrderMark))
+		n, _ := body.Discard(len(byteOrderMark))
+		skipped = int64(n)
 	}
 	if first, err := body.Peek(1); err != nil || first[0] != '{' {
-		return "", nil // RestoreBackup reports what is wrong
+		return "", skipped, nil // RestoreBackup reports what is wrong
 	}
-	text, err := body.ReadSlice('\n')
+	var line []byte
+	for err = bufio.ErrBufferFull; errors.Is(err, bufio.ErrBufferFull) && int64(len(line)) <= limit; {
+		var part []byte
+		part, err = body.ReadSlice('\n')
+		line = append(line, part...)
+	}
 	if err != nil {
-		return "", unparsable("the line before the backup is longer than any passphrase, or the backup is missing")
+		return "", 0, unparsable("the line before the backup is longer than any passphrase, or the backup is missing")
 	}
-	err = decodeObject("restore_request", bytes.TrimSpace(text), map[string]any{"passphrase": &passphrase})
-	return passphrase, err
+	err = decodeObject("restore_request", bytes.TrimSpace(line), map[string]any{"passphrase": &passphrase})
+	return passphrase, skipped + int64(len(line)), err
 }
 
 func restoreBodyOf(r admin.RestoreReport) response.Restore {

@@ -98,3 +98,22 @@ func TestAnIncompleteBackupIsNotACompleteResponse(t *testing.T) {
 		t.Errorf("read to its end: %d %q", res.StatusCode, text)
 	}
 }
+
+func TestABackupAboveTheLimitIsRefusedBeforeItIsSent(t *testing.T) {
+	w := newWorld()
+	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	const head = "POST /_jeton/backup/_restore?dry_run HTTP/1.1\r\nHost: jeton\r\nExpect: 100-continue\r\nAuthorization: " + asElastic + "\r\n"
+	a := send(t, address, "POST", head+"Content-Length: "+strconv.Itoa(513<<20)+"\r\n\r\n")
+	if a.status != http.StatusRequestEntityTooLarge || !strings.Contains(a.body, "larger than 512 MiB") {
+		t.Errorf("%d %s", a.status, a.body)
+	}
+}
+
+func TestALongPassphraseThatASaveAcceptsOpensTheBackup(t *testing.T) {
+	w := newWorld()
+	line := `{"passphrase":"` + strings.Repeat("p", 100<<10) + `"}`
+	saved := w.ask("POST /_jeton/backup " + line).Body.String()
+	if a := w.ask("POST " + restorePath + " " + line + "\n" + saved); a.Code != http.StatusOK {
+		t.Errorf("%d %s", a.Code, a.Body)
+	}
+}

@@ -45,7 +45,11 @@ func (s *server) readBody(ctx context.Context, c echo.Context, r *request) error
 	case r.route.body == formBody:
 		return nil // readForm has read it
 	case r.route.streams:
-		return s.openStream(c, r)
+		err := s.openStream(c, r)
+		if r.stream != nil && hr.Header.Get("Content-Encoding") == "" {
+			r.stream.size = max(0, hr.ContentLength)
+		}
+		return err
 	}
 	if hr.ContentLength == 0 {
 		return r.bodyOfQuery()

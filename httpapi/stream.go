@@ -15,6 +15,7 @@ type streamedBody struct {
 	from io.Reader
 	more func() // extends the deadline for the next part
 	err  error  // except io.EOF
+	size int64  // in bytes; 0 if the body is chunked or compressed
 }
 
 // maxStream limits a streamed body, in bytes. It is above the limit for backups, which

@@ -83,8 +83,9 @@ func (b *backups) one(ctx context.Context) bool {
 	s := b.n.opts.Settings
 	began := time.Now()
 	name, size, err := b.write(ctx, s)
+	sizeErr := backup.CheckSize(size)
 	b.mu.Lock()
-	if err == nil {
+	if err == nil && sizeErr == nil {
 		b.stats.last, b.stats.size, b.stats.took = began, size, time.Since(began)
 	} else {
 		b.stats.failures++
@@ -96,7 +97,11 @@ func (b *backups) one(ctx context.Context) bool {
 		}
 		return false
 	}
-	b.n.log.Info("a backup was made", "file", name, "bytes", size)
+	if sizeErr != nil { // another attempt would be as large, so it waits for the interval
+		b.n.log.Error("a backup was made, but cannot be restored; delete records that are not needed", "file", name, "bytes", size, "error", sizeErr)
+	} else {
+		b.n.log.Info("a backup was made", "file", name, "bytes", size)
+	}
 	if err := prune(backupDir(s), s.BackupKeep, filepath.Base(name)); err != nil {
 		b.n.log.Warn("cannot delete old backups", "path", backupDir(s), "error", err)
 	}
@@ -147,7 +152,8 @@ func backupPassphrase(s settings.Settings) (token.Secret, error) {
 	if len(text) < backup.MinPassphrase {
 		return token.Secret{}, fmt.Errorf("setting [backup.passphrase_file]: %s cannot be used: a passphrase needs at least %d bytes, and this one has %d", s.BackupPassphraseFile, backup.MinPassphrase, len(text))
 	}
-	return token.SecretFrom(text), nil
+	// A restore sends the passphrase in JSON, which replaces the bytes that are not UTF-8.
+	return token.SecretFrom(string([]rune(text))), nil
 }
 
 // ownFile is a scheduled backup.
@@ -194,11 +200,15 @@ func newest(dir string, now time.Time) time.Time {
 	return last
 }
 
-// prune deletes all but the newest backups, and never the one that was just written.
+// prune deletes all but the newest backups, and never the one that was just written. A
+// backup that is too large to restore never displaces one that can be restored.
 func prune(dir string, keep int, written string) error {
 	files, err := ownBackups(dir)
 	if err != nil {
 		return err
+	}
+	if tooLarge(dir, written) {
+		files = slices.DeleteFunc(files, func(f ownFile) bool { return !tooLarge(dir, f.name) })
 	}
 	for _, name := range superfluous(files, keep, written) {
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
@@ -206,6 +216,11 @@ func prune(dir string, keep int, written string) error {
 		}
 	}
 	return nil
+}
+
+func tooLarge(dir, name string) bool {
+	info, err := os.Stat(filepath.Join(dir, name))
+	return err == nil && backup.CheckSize(info.Size()) != nil
 }
 
 // superfluous are the names of the backups to delete. Backups are ordered by log index,

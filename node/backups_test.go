@@ -2,6 +2,8 @@ package node
 
 import (
 	"bytes"
+	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -10,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/admin/backup"
 	"jeton/node/settings"
 )
 
@@ -163,6 +166,24 @@ func TestCheckingTheBackupDirectoryLeavesNoFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadDir(s.BackupPath); err != nil || len(left) != 0 {
+		t.Errorf("%v, %v", left, err)
+	}
+}
+
+func TestABackupThatIsTooLargeDisplacesNoneThatCanBeRestored(t *testing.T) {
+	dir := t.TempDir()
+	var names []string
+	for i, size := range []int64{1, backup.MaxSize + 1, backup.MaxSize + 1} {
+		names = append(names, fmt.Sprintf(backupName, "20260504T120000.000Z", i))
+		path := filepath.Join(dir, names[i])
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, size)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := prune(dir, 1, names[2]); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := ownBackups(dir); err != nil || len(left) != 2 || left[0].name != names[0] || left[1].name != names[2] {
 		t.Errorf("%v, %v", left, err)
 	}
 }

@@ -238,6 +238,7 @@ func (n *Node) openServices() error {
 		Stats:           n.stats,
 		Certificates:    n.certs.report,
 		NewCA:           newCA,
+		TempDir:         s.PathData,
 		Now:             time.Now,
 		Logger:          n.log,
 	})

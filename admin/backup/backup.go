@@ -32,9 +32,11 @@ const (
 	headerName = "jeton-backup"
 	header     = headerName + " 1\n"
 
-	// MaxRecord limits one record, in bytes: at a restore it must fit into a log entry,
-	// together with the other fields of the entry.
-	MaxRecord  = fsm.MaxEntry - 4<<10
+	// MaxRecord is the size, in bytes, up to which every release can read a record, and up
+	// to which records fit into an ordinary log entry together with its other fields.
+	MaxRecord = fsm.MaxEntry - 4<<10
+	// maxLine limits one record, in bytes. No record of a state is larger.
+	maxLine    = fsm.MaxRestorable
 	maxLineage = 1024
 	// MaxSize limits a backup, in bytes: a restore cannot stage more.
 	MaxSize = 512 << 20
@@ -48,7 +50,17 @@ var (
 	ErrNoBackup = errors.New("this is not a backup of jeton: it does not begin with a line [" + headerName + " VERSION]")
 	// ErrVersion: a newer release has written it.
 	ErrVersion = errors.New("the backup was written by another release of jeton: use that release, or a newer one")
+	// ErrTooLarge: the backup has more than MaxSize bytes.
+	ErrTooLarge = fmt.Errorf("the backup is larger than %d MiB, the limit for a restore", MaxSize>>20)
 )
+
+// CheckSize returns ErrTooLarge if a backup of that many bytes cannot be restored.
+func CheckSize(size int64) error {
+	if size > MaxSize {
+		return ErrTooLarge
+	}
+	return nil
+}
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
@@ -118,7 +130,7 @@ func (b Backup) WriteTo(w io.Writer) (int64, error) {
 	out.line(line{CA: ca})
 	out.line(line{Settings: &settings})
 	for r := range b.State.Restorables {
-		if out.record(r); out.err != nil {
+		if out.json(r); out.err != nil {
 			break
 		}
 	}
@@ -144,23 +156,15 @@ func (w *writer) text(b []byte) {
 
 func (w *writer) line(l line) { w.json(l) }
 
-func (w *writer) record(r fsm.Restorable) {
-	if n := w.json(r); n > MaxRecord {
-		w.err = errors.Join(w.err, errTooLong(n))
-	}
-}
-
-func errTooLong(n int) error {
-	return fmt.Errorf("a record of %d bytes could not be restored: the limit is %d; shorten its metadata", n, MaxRecord)
-}
-
-func (w *writer) json(v any) (length int) {
+func (w *writer) json(v any) {
 	data, err := json.Marshal(v)
 	if err != nil && w.err == nil {
 		w.err = fmt.Errorf("backup: %w", err)
 	}
+	if len(data) > maxLine && w.err == nil {
+		w.err = fmt.Errorf("a record of %d bytes could not be restored: the limit is %d; shorten its metadata", len(data), maxLine)
+	}
 	w.text(append(data, '\n'))
-	return len(data)
 }
 
 func (w *writer) finish() (int64, error) {

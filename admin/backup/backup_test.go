@@ -136,18 +136,9 @@ func TestOtherFilesAndVersionsHaveTheirOwnErrors(t *testing.T) {
 	}
 }
 
-func TestARecordThatCouldNotBeRestoredIsNotSaved(t *testing.T) {
-	m := fsm.New()
-	entry, err := fsm.Encode(fsm.Proposal{ID: "p", Command: &fsm.PutRole{Role: fsm.Role{
-		Name: "r", Descriptor: []byte(`{"d":"` + strings.Repeat("x", MaxRecord) + `"}`),
-	}}})
-	if err == nil {
-		err = m.Apply(1, entry)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := (Backup{State: m.Current()}).WriteTo(io.Discard); err == nil || !strings.Contains(err.Error(), "could not be restored") {
+func TestARecordThatFillsItsLogEntryIsSavedAndRead(t *testing.T) {
+	state := applied(t, &fsm.PutRole{Role: fsm.Role{Name: "r", Descriptor: []byte(`{"d":"` + strings.Repeat("x", fsm.MaxEntry-128) + `"}`)}})
+	if r, err := Check(bytes.NewReader(written(t, Backup{State: state}))); err != nil || r.Meta().Counts.Roles != 1 {
 		t.Errorf("%v", err)
 	}
 }

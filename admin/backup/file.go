@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -29,10 +30,13 @@ func Check(from io.Reader) (*Reader, error) {
 // WriteFile lets fill write a backup into a temporary file with mode 0600 in the same
 // directory, reads it back, and only then renames it to path. So the file at path is
 // always complete and survives a power cut. An existing file is kept unless replace is
-// set. Errors: ErrFileExists, those of Reader and of fill.
+// set. Errors: ErrFileExists, those of Verify and of fill.
 func WriteFile(path string, replace bool, fill func(io.Writer) error) (meta Meta, size int64, err error) {
 	if _, err := os.Lstat(path); err == nil && !replace {
 		return Meta{}, 0, fmt.Errorf("%s: %w", path, ErrFileExists)
+	}
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return Meta{}, 0, fmt.Errorf("%s is not a regular file, and is not replaced", path)
 	}
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*.tmp") // exclusive, 0600, random
 	if err != nil {
@@ -60,11 +64,11 @@ func readBack(f *os.File) (Meta, error) {
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
 		return Meta{}, err
 	}
-	r, err := Check(f)
+	meta, _, err := Verify(f)
 	if err != nil {
 		return Meta{}, err
 	}
-	return r.Meta(), f.Close()
+	return meta, f.Close()
 }
 
 // publish renames the file. If no file may be replaced it makes a link, which fails if
@@ -96,5 +100,26 @@ func overwrite(from, to string) error {
 		return err
 	}
 	defer f.Close()
+	if err := extend(to, f); err != nil {
+		return err
+	}
 	return localfile.Overwrite(to, f)
+}
+
+// extend makes the file at path as long as the one that will overwrite it. If the disk is too
+// full for that, the file keeps its content.
+func extend(path string, like *os.File) error {
+	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	if err != nil {
+		return err
+	}
+	size, err := f.Seek(0, io.SeekEnd)
+	if err != nil {
+		return errors.Join(err, f.Close())
+	}
+	_, err = io.Copy(f, io.NewSectionReader(like, size, math.MaxInt64-size))
+	if err = errors.Join(err, f.Sync()); err != nil {
+		err = errors.Join(err, f.Truncate(size))
+	}
+	return errors.Join(err, f.Close())
 }

@@ -21,6 +21,7 @@ import (
 type Reader struct {
 	in     *bufio.Reader
 	digest hash.Hash
+	size   int64 // bytes so far
 	err    error // sticky
 
 	meta     Meta
@@ -33,16 +34,15 @@ type Reader struct {
 // ErrDamaged, and those of reading.
 func NewReader(from io.Reader) (*Reader, error) {
 	r := &Reader{in: bufio.NewReaderSize(from, 64<<10), digest: sha256.New()}
-	first, err := r.in.ReadSlice('\n')
-	switch name, _, _ := strings.Cut(string(first), " "); {
-	case err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, bufio.ErrBufferFull):
+	first, err := readHeader(r.in)
+	if err != nil {
 		return nil, err
-	case name != headerName:
-		return nil, ErrNoBackup
-	case string(first) != header:
+	}
+	if string(first) != header {
 		return nil, ErrVersion
 	}
 	r.digest.Write(first)
+	r.size = int64(len(first))
 	return r, r.readHead()
 }
 
@@ -86,7 +86,7 @@ func (r *Reader) CA() CA { return r.ca }
 func (r *Reader) Settings() fsm.Settings { return r.settings }
 
 // Next returns the next record, and io.EOF after the last one if the backup is complete.
-// Errors: ErrDamaged, ErrVersion, and those of reading.
+// Errors: ErrDamaged, ErrVersion, ErrTooLarge, and those of reading.
 func (r *Reader) Next() (fsm.Restorable, error) {
 	if r.err != nil {
 		return fsm.Restorable{}, r.err
@@ -123,7 +123,7 @@ func (r *Reader) next() (line, error) {
 	}
 	if l.SHA256 != "" {
 		if string(raw) != seal(r.digest) {
-			return line{}, damaged("its checksum is wrong")
+			return line{}, errChecksum
 		}
 		return l, nil
 	}
@@ -149,28 +149,29 @@ func (r *Reader) readLine() ([]byte, error) {
 	var whole []byte
 	for {
 		part, err := r.in.ReadSlice('\n')
-		if whole = append(whole, part...); len(whole) > MaxRecord+1 {
-			return nil, damaged("a line is longer than %d bytes", MaxRecord)
+		if whole = append(whole, part...); len(whole) > maxLine+1 {
+			return nil, damaged("a line is longer than %d bytes", maxLine)
 		}
 		switch {
 		case err == nil:
-			return whole, nil
+			r.size += int64(len(whole))
+			return whole, CheckSize(r.size)
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-			return nil, damaged("it was cut short")
+			return nil, errCutShort
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return nil, err
 		}
 	}
 }
 
+var errCounts = damaged("the number of records is not the one in its second line")
+
 func (r *Reader) end() error {
-	switch _, err := r.in.ReadByte(); {
-	case err == nil:
-		return damaged("there is data after its end")
-	case !errors.Is(err, io.EOF):
+	if err := expectEnd(r.in); err != nil {
 		return err
-	case r.seen != r.meta.Counts:
-		return damaged("the number of records is not the one in its second line")
+	}
+	if r.seen != r.meta.Counts {
+		return errCounts
 	}
 	return io.EOF
 }
@@ -193,6 +194,9 @@ func (r *Reader) count(record fsm.Restorable) error {
 		r.seen.ReplacementPairs++
 	case record.OAuthSince == 0:
 		return damaged("a line of its header is among the records")
+	}
+	if r.seen.All() > r.meta.Counts.All() {
+		return errCounts // at once, because the counts are part of the memory estimate
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"sync"
 
 	"golang.org/x/crypto/argon2"
 	"golang.org/x/crypto/chacha20poly1305"
@@ -103,7 +104,16 @@ func (s *Sealed) check() error {
 	return nil
 }
 
+// ExtraMemory returns how many more bytes Open needs for this key than for one that Seal
+// has encrypted.
+func (s *Sealed) ExtraMemory() int64 { return max(0, int64(min(s.Memory, maxMemory))-sealMemory) << 10 }
+
+// deriving lets one key be derived at a time, so that concurrent saves do not take 64 MiB each.
+var deriving sync.Mutex
+
 func (s *Sealed) key(passphrase string) []byte {
+	deriving.Lock()
+	defer deriving.Unlock()
 	return argon2.IDKey([]byte(passphrase), s.Salt, s.Time, s.Memory, s.Threads, chacha20poly1305.KeySize)
 }
 

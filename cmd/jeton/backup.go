@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -124,22 +125,38 @@ func (p *program) saveToFile(path string, force bool, download func(io.Writer) e
 	if err != nil {
 		return fmt.Errorf("no backup was saved: %w", err)
 	}
-	fmt.Fprintf(p.stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", path, size, meta.Counts.All(), meta.Index, visible(meta.ClusterName))
+	fmt.Fprintf(p.stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", visible(path), size, meta.Counts.All(), meta.Index, visible(meta.ClusterName))
+	p.warnIfTooLarge(size)
 	return nil
+}
+
+// warnIfTooLarge reports a backup that cannot be restored. The backup is kept, because it may
+// be the only copy of its records.
+func (p *program) warnIfTooLarge(size int64) {
+	if err := backup.CheckSize(size); err != nil {
+		fmt.Fprintf(p.stderr, "warning: this backup cannot be restored: %v; delete records that are not needed, and save again\n", err)
+	}
 }
 
 // saveToStdout checks the backup while it prints it. The exit code has the result.
 func (p *program) saveToStdout(download func(io.Writer) error) error {
 	checked, feed := io.Pipe()
 	result := make(chan error, 1)
+	var size int64
 	go func() {
-		_, err := backup.Check(checked)
+		var err error
+		_, size, err = backup.Verify(checked)
 		_, _ = io.Copy(io.Discard, checked) // after an error, so that the download does not block
 		result <- err
 	}()
 	err := download(io.MultiWriter(p.stdout, feed))
 	_ = feed.Close()
-	return errors.Join(err, <-result)
+	// A failed download is the cause of whatever the check finds.
+	if err = cmp.Or(err, <-result); err != nil {
+		return fmt.Errorf("no backup was saved: %w", err)
+	}
+	p.warnIfTooLarge(size)
+	return nil
 }
 
 func (p *program) backupInspectCommand() *cobra.Command {
@@ -185,16 +202,44 @@ func (i backupInfo) table() table {
 	return t
 }
 
-// openBackup opens the file, or stdin for "-".
+// openBackup opens the file, or stdin for "-". It refuses a file above the size limit unread.
 func (p *program) openBackup(path string) (io.ReadCloser, error) {
 	if path == "-" {
-		return io.NopCloser(p.stdin), nil
+		return io.NopCloser(p.stdin), checkFileSize(path, p.stdin)
 	}
 	f, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("the backup %s does not exist: 'jeton backup save FILE' makes one, - is stdin", path)
 	}
-	return f, err
+	if err != nil {
+		return nil, err
+	}
+	if err := checkFileSize(path, f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// checkFileSize fails if from is a regular file that is too large to restore.
+func checkFileSize(path string, from io.Reader) error {
+	info, regular := regularFile(from)
+	if !regular {
+		return nil
+	}
+	if err := backup.CheckSize(info.Size()); err != nil {
+		return fmt.Errorf("%s has %d bytes: %w; nothing was changed", path, info.Size(), err)
+	}
+	return nil
+}
+
+// regularFile reports whether from is a file on a disk, unlike a pipe or a terminal.
+func regularFile(from io.Reader) (fs.FileInfo, bool) {
+	f, ok := from.(*os.File)
+	if !ok {
+		return nil, false
+	}
+	info, err := f.Stat()
+	return info, err == nil && info.Mode().IsRegular()
 }
 
 // checkParentDir fails if a file cannot be created because its directory does not exist.

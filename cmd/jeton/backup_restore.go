@@ -9,11 +9,13 @@ import (
 	"io"
 	"net/url"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
 	"jeton/admin/backup"
 	"jeton/httpapi/response"
+	"jeton/internal/shell"
 )
 
 type restoreFlags struct {
@@ -50,19 +52,52 @@ cluster settings stay as they are. Try it with --dry-run first.`,
 			return err
 		}
 		defer body.Close()
-		var answer response.Restore
-		if err := c.upload(ctx, r.path(), body, &answer); err != nil {
+		answer, err := r.send(ctx, c, body)
+		if err != nil {
 			return err
 		}
-		return p.print(output, answer, func(w io.Writer) error {
+		err = p.print(output, answer, func(w io.Writer) error {
 			explainRestore(p.stderr, answer)
 			if len(answer.Records) == 0 {
 				return text("no differences\n")(w)
 			}
 			return restoreTable(answer).write(w)
 		})
+		if err == nil && answer.CA == "rotation_failed" {
+			err = fmt.Errorf("the CA of the backup was not restored: repeat the command with --id=%s to try again", shell.Quote(answer.ID))
+		}
+		return err
 	})
 	return cmd
+}
+
+// send uploads the backup and returns the node's report.
+func (r restoreFlags) send(ctx context.Context, c *client, body io.Reader) (response.Restore, error) {
+	var answer response.Restore
+	sent := &watchedReader{from: body}
+	err := c.upload(ctx, r.path(), sent, &answer)
+	if _, refused := errors.AsType[*serverError](err); err == nil || refused || r.dryRun || !sent.ended.Load() {
+		return answer, err
+	}
+	next := "GET " + backupPath + "/_restore shows the last one"
+	if r.id != "" {
+		next = "repeat the command with --id=" + shell.Quote(r.id) + ", which is safe"
+	}
+	return answer, fmt.Errorf("%w; the whole backup was sent, so the restore may or may not have happened: %s", err, next)
+}
+
+// watchedReader notes that it was read to its end. A node restores nothing before that.
+type watchedReader struct {
+	from  io.Reader
+	ended atomic.Bool
+}
+
+func (r *watchedReader) Read(p []byte) (int, error) {
+	n, err := r.from.Read(p)
+	if errors.Is(err, io.EOF) {
+		r.ended.Store(true)
+	}
+	return n, err
 }
 
 func (r restoreFlags) path() string {
@@ -102,10 +137,10 @@ func (p *program) restoreBody(path, passphraseFile string) (io.ReadCloser, error
 		return nil, err
 	}
 	text := bufio.NewReader(f)
-	if file, ok := f.(io.ReadSeeker); ok {
-		err = checkBackup(file)
+	if _, regular := regularFile(f); regular {
+		err = checkBackup(f.(io.ReadSeeker))
 	} else if _, err = text.Peek(1); err != nil {
-		// stdin is not checked here: the node checks all of it before it changes anything.
+		// A pipe is not checked here: the node checks all of it before it changes anything.
 		// Waiting for the first byte now takes none of the time that the node allows.
 		err = fmt.Errorf("the backup is empty: %w", err)
 	}
@@ -118,9 +153,10 @@ func (p *program) restoreBody(path, passphraseFile string) (io.ReadCloser, error
 	}{io.MultiReader(strings.NewReader(head), text), f}, nil
 }
 
-// checkBackup reads the file to its end, and seeks back to its start.
+// checkBackup reads the file to its end, and seeks back to its start. It leaves the records to
+// the node, whose release may be newer.
 func checkBackup(file io.ReadSeeker) error {
-	if _, err := backup.Check(file); err != nil {
+	if _, _, err := backup.Verify(file); err != nil {
 		return err
 	}
 	_, err := file.Seek(0, io.SeekStart)

@@ -1,0 +1,164 @@
+package admin
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/security"
+)
+
+// Every member keeps a staged backup in memory, beside its state. So a restore estimates how
+// much that takes, and compares it with what the members report. It asks again while it
+// stages, because the estimate may be low and members may share a machine.
+
+const topicRoom = "restore_room"
+
+const (
+	// askEvery is how much a restore adds to a member's memory between two requests for
+	// its room, in bytes. A smaller backup is restored without asking.
+	askEvery = 8 << 20
+	// cachedEntries is how many of the latest log entries Raft keeps in memory.
+	cachedEntries = 256
+	// perRecord and perName are the bytes that a record and an item of its list take in
+	// memory, beyond their text.
+	perRecord, perName = 96, 24
+)
+
+// TooLargeError refuses a backup that is above the size limit, or does not fit a member's
+// memory. Nothing was changed.
+type TooLargeError struct{ Reason string }
+
+func (e *TooLargeError) Error() string { return e.Reason }
+
+type roomRequest struct {
+	Stage  string `json:"stage"`
+	Wanted int64  `json:"wanted"` // bytes
+}
+
+type roomResponse struct {
+	Room   int64 `json:"room"`   // bytes
+	Chunks int   `json:"chunks"` // of the stage that the member has applied
+}
+
+func (s *Service) answerRoom(_ context.Context, body []byte) ([]byte, error) {
+	var r roomRequest
+	if err := json.Unmarshal(body, &r); err != nil {
+		return nil, err
+	}
+	return json.Marshal(s.roomFor(r))
+}
+
+func (s *Service) roomFor(r roomRequest) (response roomResponse) {
+	if staging, _ := s.state.Current().Staging(); staging.ID == r.Stage {
+		response.Chunks = staging.Chunks
+	}
+	response.Room = s.room(r.Wanted)
+	return response
+}
+
+// footprint is a number of records, for estimating their memory.
+type footprint struct{ bytes, records, names int64 }
+
+func footprintOf(r fsm.Restorable, size int) footprint {
+	f := footprint{bytes: int64(size), records: 1}
+	switch {
+	case r.User != nil:
+		f.names = int64(len(r.User.Roles))
+	case r.ServiceAccount != nil:
+		f.names = int64(len(r.ServiceAccount.Roles))
+	case r.ApplicationPrivilege != nil:
+		f.names = int64(len(r.ApplicationPrivilege.Actions))
+	}
+	return f
+}
+
+func (f footprint) plus(g footprint) footprint {
+	return footprint{f.bytes + g.bytes, f.records + g.records, f.names + g.names}
+}
+
+// memory estimates what the records take on a member if they are staged in entries of that
+// size. The allocator rounds sizes up by an eighth.
+func (f footprint) memory(entrySize int64) int64 {
+	return (f.bytes+min(f.bytes, cachedEntries*entrySize))/8*9 + f.records*perRecord + f.names*perName
+}
+
+// budget is what a restore knows about the members' memory.
+type budget struct {
+	staged   footprint
+	asked    int64            // the memory of the staged records at the last request
+	capacity map[string]int64 // for the whole stage, by member name; missing if unknown
+}
+
+// checkRoom refuses the backup before its next chunk is staged if the rest is above the size
+// limit or would not fit a member's memory. A member that never answers cannot be protected.
+func (st *staging) checkRoom(ctx context.Context, next footprint) error {
+	b := &st.budget
+	after := b.staged.plus(next)
+	entrySize := after.bytes / int64(st.commit.Chunks+1)
+	due := after.memory(entrySize)-b.asked >= askEvery || b.capacity == nil && st.upload.size >= askEvery
+	if !due {
+		return nil
+	}
+	if err := st.upload.measure(st.service.tempDir); err != nil {
+		return err
+	}
+	rest := footprint{bytes: max(0, st.upload.size-st.upload.read)}
+	// The counts have not been verified yet, but no record is shorter than 16 bytes.
+	rest.records = max(0, min(int64(st.commit.Records.All())-after.records, rest.bytes/16))
+	needed, held := after.plus(rest).memory(entrySize), b.staged.memory(entrySize)
+	rooms, _ := st.service.askRoom(ctx, roomRequest{Stage: st.commit.Stage, Wanted: needed - held})
+	if b.capacity == nil {
+		b.capacity = map[string]int64{}
+	}
+	for name, r := range rooms { // a member that lags holds only a part of the stage
+		b.capacity[name] = r.Room + held*int64(r.Chunks)/int64(max(1, st.commit.Chunks))
+	}
+	b.asked = after.memory(entrySize)
+	for _, name := range slices.Sorted(maps.Keys(b.capacity)) {
+		if b.capacity[name] < needed {
+			return &TooLargeError{fmt.Sprintf("the backup needs about %d MiB of memory on each member, but [%s] has only %d MiB to spare; "+
+				"nothing was changed: give that node more memory, and raise its GOMEMLIMIT if it has one", needed>>20+1, name, b.capacity[name]>>20)}
+		}
+	}
+	return nil
+}
+
+// askRoom returns the members' responses by name, and the names of those that gave none.
+func (s *Service) askRoom(ctx context.Context, request roomRequest) (rooms map[string]roomResponse, unknown []string) {
+	self := s.peers.Self()
+	rooms = map[string]roomResponse{self.Name: s.roomFor(request)} // without a timeout, however busy this node is
+	ctx, cancel := context.WithTimeout(ctx, security.AskTimeout)
+	defer cancel()
+	body, _ := json.Marshal(request) // a string and a number
+	for _, a := range s.peers.Ask(ctx, topicRoom, body) {
+		var r roomResponse
+		switch {
+		case a.Member.ID == self.ID:
+		case a.Err != nil || json.Unmarshal(a.Body, &r) != nil:
+			unknown = append(unknown, a.Member.Name)
+		default:
+			rooms[a.Member.Name] = r
+		}
+	}
+	return rooms, unknown
+}
+
+// checkLargeEntry refuses a chunk that may exceed fsm.MaxEntry unless every member can apply
+// it. The releases that can are those that report their room.
+func (st *staging) checkLargeEntry(ctx context.Context, c chunk) error {
+	const envelope = 512 // more than the other fields of the entry
+	if c.bytes+envelope <= fsm.MaxEntry {
+		return nil
+	}
+	if _, unknown := st.service.askRoom(ctx, roomRequest{}); len(unknown) > 0 {
+		slices.Sort(unknown)
+		return &NodeError{NodeConflict, "the backup has a record of 1 MiB, which older releases cannot restore, and the members [" + strings.Join(unknown, ", ") +
+			"] run such a release or do not answer; nothing was changed: upgrade, start or remove them first"}
+	}
+	return nil
+}
