@@ -9,6 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -132,7 +133,7 @@ func (n NodeCA) waits(r fsm.CARotation) string {
 	case !r.UnderWay():
 		return ""
 	case !n.Answers:
-		return "does not answer: start it, or remove it with `jeton node remove " + n.Name + "`"
+		return "does not answer: start it, or remove it with `" + shell.Command("jeton node remove", n.Name) + "`"
 	case r.Next != nil && (n.Version < r.Version || !slices.Contains(n.Trusted, r.Fingerprint)):
 		return "does not trust the next CA yet; if this does not change soon, its log has the reason"
 	case r.Next == nil && (n.Version < r.Version || n.Issuer != r.Fingerprint):

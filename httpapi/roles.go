@@ -11,7 +11,7 @@ import (
 
 // roles returns the roles that exist; see users. A descriptor marshals itself.
 func (s *server) roles(ctx context.Context, r *request) (answer, error) {
-	names := r.names("name")
+	names := r.namesOrWhole("name")
 	list, err := s.security.Roles(ctx, r.who, names)
 	body := make(object, 0, len(list))
 	for _, role := range list {
@@ -104,6 +104,9 @@ type bulkErrors struct {
 
 // bulkAnswer reports the outcome of each role. It leaves out keys that have no roles.
 func (s *server) bulkAnswer(ctx context.Context, r *request, b security.BulkResult) answer {
+	for i, name := range b.NotFound {
+		b.NotFound[i] = r.redact(name)
+	}
 	body := object{}
 	for _, list := range []struct {
 		key   string
@@ -123,11 +126,13 @@ func (s *server) bulkAnswer(ctx context.Context, r *request, b security.BulkResu
 
 func (s *server) bulkErrors(ctx context.Context, r *request, failed []security.BulkFailure) bulkErrors {
 	e := bulkErrors{Details: map[string]object{}}
+	names := map[string]bool{} // different names may be redacted to the same key
 	for _, failure := range failed {
+		names[failure.Name] = true
 		f, known := describe(r, failure.Err)
 		s.logFailure(ctx, r, failure.Err, known)
-		e.Details[failure.Name] = f.describe()
+		e.Details[r.redact(failure.Name)] = f.describe()
 	}
-	e.Count = len(e.Details)
+	e.Count = len(names)
 	return e
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"iter"
 	"time"
 
 	"jeton/security"
@@ -59,11 +60,6 @@ func (r *request) decodeGrace() (*time.Duration, error) {
 	return &grace, err
 }
 
-type credentialList struct {
-	Count       int                 `json:"count"`
-	Credentials []accountCredential `json:"credentials"`
-}
-
 type accountCredential struct {
 	ServiceAccount string `json:"service_account"`
 	Name           string `json:"name"`
@@ -80,10 +76,25 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 			return answer{}, err
 		}
 	}
-	tokens, err := s.security.AllCredentials(ctx, r.who, unusedFor)
-	body := credentialList{Count: len(tokens), Credentials: make([]accountCredential, 0, len(tokens))}
-	for _, t := range tokens {
-		body.Credentials = append(body.Credentials, accountCredential{t.Account, t.Name, t})
+	count, tokens, err := s.security.AllCredentialsSeq(ctx, r.who, unusedFor)
+	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
+}
+
+// credentialsOf is an array of tokens with their accounts.
+func credentialsOf(tokens iter.Seq[security.TokenInfo]) part {
+	return func(w writer) error {
+		_ = w.WriteByte('[')
+		separator := ""
+		for t := range tokens {
+			// Writing fails once the client has gone, and the rest need not be encoded.
+			if _, err := w.WriteString(separator); err != nil {
+				return err
+			}
+			if err := writeValue(w, accountCredential{t.Account, t.Name, t}); err != nil {
+				return err
+			}
+			separator = ","
+		}
+		return w.WriteByte(']')
 	}
-	return ok(body), err
 }

@@ -68,7 +68,9 @@ func tokensOf(tokens iter.Seq[security.TokenInfo], detail bool) part {
 				_ = w.WriteByte(',')
 			}
 			first = false
-			_ = w.WriteByte('"')
+			if err := w.WriteByte('"'); err != nil {
+				return err // the client has gone
+			}
 			_, _ = w.WriteString(t.Name) // has no characters to escape
 			_, _ = w.WriteString(`":`)
 			if !detail {

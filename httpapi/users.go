@@ -10,13 +10,24 @@ import (
 // users returns the users that exist. It responds with a 404 if the request names users and none
 // of them exists.
 func (s *server) users(ctx context.Context, r *request) (answer, error) {
-	names := r.names("username")
+	names := r.namesOrWhole("username")
 	list, err := s.security.Users(ctx, r.who, names)
 	body := make(object, 0, len(list))
 	for _, u := range list {
 		body = append(body, member{u.Username, u})
 	}
 	return foundSome(body, names), err
+}
+
+// namesOrWhole returns the names in a list of users or roles, and the whole list as one more
+// name, because a name may contain commas. Percent-encoding cannot tell the two apart:
+// Elasticsearch's clients also encode the commas between names.
+func (r *request) namesOrWhole(segment string) []string {
+	names, whole := r.names(segment), r.segment(segment)
+	if len(names) > 0 && names[0] != whole {
+		names = append(names, whole)
+	}
+	return names
 }
 
 // foundSome is the response to a request for everything, or for what it names.

@@ -10,7 +10,6 @@ import (
 	"iter"
 	"log/slog"
 	"slices"
-	"strings"
 	"time"
 
 	"jeton/cluster/peer"
@@ -77,7 +76,7 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 // create proposes the token. Its account must exist, but may be disabled.
 func (s *Service) create(ctx context.Context, namespace, service string, record fsm.ServiceToken) error {
 	_, builtIn := account.Lookup(namespace, service)
-	if !builtIn && account.CheckServiceName(namespace, service) != nil {
+	if !builtIn && s.checkAccountName(namespace, service) != nil {
 		return &UnknownAccountError{record.Account}
 	}
 	code, again, err := s.Propose(ctx, &fsm.CreateServiceToken{Token: record, UserManaged: !builtIn})
@@ -113,7 +112,7 @@ func (s *Service) DeleteServiceToken(ctx context.Context, who Identity, namespac
 	if err := checkTokenPath(namespace, service, name); err != nil {
 		return false, err
 	}
-	if _, builtIn := account.Lookup(namespace, service); !builtIn && account.CheckServiceName(namespace, service) != nil {
+	if _, builtIn := account.Lookup(namespace, service); !builtIn && s.checkAccountName(namespace, service) != nil {
 		return false, nil
 	}
 	c := &fsm.DeleteServiceToken{Account: namespace + "/" + service, Name: name}
@@ -199,10 +198,7 @@ func (s *Service) Credentials(ctx context.Context, who Identity, namespace, serv
 		return Credentials{}, err
 	}
 	principal := namespace + "/" + service
-	c := Credentials{Account: principal, NodeName: s.peers.Self().Name}
-	for range state.ServiceTokens(principal) {
-		c.Count++
-	}
+	c := Credentials{Account: principal, NodeName: s.peers.Self().Name, Count: state.ServiceTokenList(principal).Len()}
 	now := s.now()
 	c.Tokens = func(yield func(TokenInfo) bool) {
 		for t := range state.ServiceTokens(principal) {
@@ -272,27 +268,48 @@ func (s *Service) checkAllCredentials(ctx context.Context, who Identity) error {
 // Unless unusedFor is 0, it lists only those that were neither used nor created within that
 // time, which is at least 1 h.
 func (s *Service) AllCredentials(ctx context.Context, who Identity, unusedFor time.Duration) ([]TokenInfo, error) {
-	if err := s.checkAllCredentials(ctx, who); err != nil {
-		return nil, err
-	}
-	if unusedFor != 0 && unusedFor < minUnused {
-		return nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
-	}
-	state, err := s.Fresh(ctx)
+	count, tokens, err := s.AllCredentialsSeq(ctx, who, unusedFor)
 	if err != nil {
 		return nil, err
 	}
-	since := s.now().Add(-unusedFor).UnixMilli()
-	list := []TokenInfo{}
+	return slices.AppendSeq(make([]TokenInfo, 0, count), tokens), nil
+}
+
+// AllCredentialsSeq is like AllCredentials, but reads each token from the state when it is
+// yielded, so that its memory does not grow with the number of tokens.
+func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor time.Duration) (count int, tokens iter.Seq[TokenInfo], err error) {
+	if err := s.checkAllCredentials(ctx, who); err != nil {
+		return 0, nil, err
+	}
+	if unusedFor != 0 && unusedFor < minUnused {
+		return 0, nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return 0, nil, err
+	}
+	now := s.now()
+	since := now.Add(-unusedFor).UnixMilli()
+	listed := func(t *fsm.ServiceToken) bool { return unusedFor == 0 || lastTouched(t) <= since }
+	var accounts []string
 	for t := range state.AllServiceTokens() {
-		if unusedFor == 0 || lastTouched(&t) <= since {
-			list = append(list, tokenInfo(&t, s.now()))
+		if !listed(&t) {
+			continue
+		}
+		if count++; len(accounts) == 0 || accounts[len(accounts)-1] != t.Account {
+			accounts = append(accounts, t.Account)
 		}
 	}
-	slices.SortFunc(list, func(a, b TokenInfo) int {
-		return cmp.Or(strings.Compare(a.Account, b.Account), strings.Compare(a.Name, b.Name))
-	})
-	return list, nil
+	slices.Sort(accounts) // the state has apps/ci-2/NAME before apps/ci/NAME
+	return count, func(yield func(TokenInfo) bool) {
+		for _, principal := range accounts {
+			for t := range state.ServiceTokens(principal) {
+				if listed(&t) && !yield(tokenInfo(&t, now)) {
+					return
+				}
+			}
+		}
+	}, nil
 }
 
 // lastTouched is when the token may have been used last, or else when it was created.

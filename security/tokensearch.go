@@ -35,11 +35,19 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 	if err != nil {
 		return TokenPage{}, err
 	}
+	now := s.now()
+	if q.Text == "" && q.UnusedFor == 0 && q.ExpiresWithin == 0 {
+		list := state.ServiceTokenList(q.Account)
+		page := TokenPage{Total: list.Len()}
+		for i := max(0, q.Offset); i < list.Len() && len(page.Tokens) < q.Limit; i++ {
+			page.Tokens = append(page.Tokens, tokenInfo(new(list.At(i)), now))
+		}
+		return page, nil
+	}
 	all := state.AllServiceTokens()
 	if q.Account != "" {
 		all = state.ServiceTokens(q.Account)
 	}
-	now := s.now()
 	type match struct {
 		account, name string
 		expires       int64

@@ -220,13 +220,7 @@ func (s *Service) QueryUsers(ctx context.Context, who Identity, body []byte) (qu
 	if err != nil {
 		return query.Page[User]{}, err
 	}
-	var all []User
-	for u := range state.Users() {
-		if _, reserved := account.LookupReservedUser(u.Name); !reserved {
-			all = append(all, nativeUser(u))
-		}
-	}
-	return query.Run(ctx, search, all, searchedUser)
+	return nativeUsers(state).Run(ctx, search)
 }
 
 func searchedUser(u User) query.Record {

@@ -4,10 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -61,7 +58,7 @@ func accountArg(_ *cobra.Command, args []string) error {
 	}
 	namespace, service, _ := strings.Cut(args[0], "/")
 	if namespace == "" || service == "" || strings.Contains(service, "/") {
-		return usageErrorf("%q must have the form NAMESPACE/SERVICE, such as apps/ci", args[0])
+		return usageErrorf("the account must have the form NAMESPACE/SERVICE, such as apps/ci")
 	}
 	return nil
 }
@@ -69,43 +66,39 @@ func accountArg(_ *cobra.Command, args []string) error {
 // accountURL is the API path of NAMESPACE/SERVICE.
 func accountURL(account string) string {
 	namespace, service, _ := strings.Cut(account, "/")
-	return "/_security/service/" + url.PathEscape(namespace) + "/" + url.PathEscape(service)
+	return "/_security/service/" + segment(namespace) + "/" + segment(service)
 }
 
 const allTypes = "built_in,user_managed"
 
-// accounts returns the accounts of these types at a path, sorted by name.
-func (c *client) accounts(ctx context.Context, path, types string) ([]accountInfo, error) {
-	found, err := find[accountInfo](ctx, c, path+"?type="+types)
-	list := []accountInfo{}
-	for _, name := range slices.Sorted(maps.Keys(found)) {
-		a := found[name]
-		if a.Name = name; a.Type == "built_in" {
-			a.Roles, a.Enabled = []string{}, true
-		}
-		list = append(list, a)
+// named completes an account from the API, which has the name as its key.
+func (a accountInfo) named(name string) accountInfo {
+	if a.Name = name; a.Type == "built_in" {
+		a.Roles, a.Enabled = []string{}, true
 	}
-	return list, err
+	return a
 }
 
 // account returns one account. The error is a *missingError if it does not exist.
 func (c *client) account(ctx context.Context, name string) (accountInfo, error) {
-	list, err := c.accounts(ctx, accountURL(name), allTypes)
-	if err == nil && len(list) == 0 {
-		err = &missingError{"account", name}
+	found, err := find[accountInfo](ctx, c, accountURL(name)+"?type="+allTypes)
+	a, exists := found[name]
+	if err == nil && !exists {
+		err = c.missing("account", name)
 	}
-	if err != nil {
-		return accountInfo{}, err
-	}
-	return list[0], nil
+	return a.named(name), err
 }
 
-func (c *client) putAccount(ctx context.Context, name string, fields accountFields) error {
-	return c.do(ctx, request{method: http.MethodPut, path: accountURL(name), body: fields}, nil)
+// missingAccount returns an error only if the account is known not to exist. The user may be
+// allowed to see tokens, but not accounts.
+func (c *client) missingAccount(ctx context.Context, name string) error {
+	if _, err := c.account(ctx, name); isMissing(err) {
+		return err
+	}
+	return nil
 }
 
 func (p *program) accountCreateCommand(f *clientFlags) *cobra.Command {
-	var roles []string
 	var description string
 	var replace bool
 	cmd := &cobra.Command{
@@ -115,7 +108,7 @@ func (p *program) accountCreateCommand(f *clientFlags) *cobra.Command {
 a role. Names that begin with elastic/ are reserved.`,
 		Args: cobra.MatchAll(cobra.ExactArgs(1), accountArg),
 	}
-	cmd.Flags().StringSliceVar(&roles, "role", nil, "`role` of the account; repeat it for several")
+	roleValues := roleFlag(cmd.Flags(), "account")
 	cmd.Flags().StringVar(&description, "description", "", "`text` that says what the account is for")
 	cmd.Flags().BoolVar(&replace, "replace", false, "change an account that exists: its roles and its description, if you give them")
 	output := outputFlag(cmd.Flags(), "text", "json")
@@ -125,14 +118,18 @@ a role. Names that begin with elastic/ are reserved.`,
 		if err != nil {
 			return err
 		}
+		roles, err := p.roles(ctx, c, *roleValues, a.Roles)
+		if err != nil {
+			return err
+		}
 		a.Enabled = a.Enabled || result == "created"
 		if result == "created" || cmd.Flags().Changed("role") {
-			a.Roles = append([]string{}, roles...) // [] and not null in JSON
+			a.Roles = roles
 		}
 		if cmd.Flags().Changed("description") {
 			a.Description = description
 		}
-		if err := c.putAccount(ctx, args[0], a.accountFields); err != nil {
+		if result, err = c.put(ctx, accountURL(args[0]), a.accountFields, result); err != nil {
 			return err
 		}
 		p.warnMissingRoles(ctx, c, roles)
@@ -154,11 +151,10 @@ func (p *program) accountListCommand(f *clientFlags) *cobra.Command {
 		if *all {
 			types = allTypes
 		}
-		list, err := c.accounts(ctx, "/_security/service", types)
-		if err != nil {
-			return err
-		}
-		return p.print(output, map[string]any{"accounts": list}, accountTable(list...).write)
+		list := newListing(p.stdout, output, "accounts", accountHeader, accountInfo.row)
+		return list.finish(readByName(ctx, c, "/_security/service?type="+types, func(name string, a accountInfo) error {
+			return list.add(a.named(name))
+		}))
 	})
 	return cmd
 }
@@ -175,17 +171,15 @@ func (p *program) accountShowCommand(f *clientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return p.print(output, a, accountTable(a).write)
+		return p.print(output, a, table{accountHeader, [][]string{a.row()}}.write)
 	})
 	return cmd
 }
 
-func accountTable(accounts ...accountInfo) table {
-	t := table{header: []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}}
-	for _, a := range accounts {
-		t.rows = append(t.rows, []string{a.Name, yesNo(a.Enabled), strings.Join(a.Roles, ","), a.Description})
-	}
-	return t
+var accountHeader = []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}
+
+func (a accountInfo) row() []string {
+	return []string{a.Name, yesNo(a.Enabled), roleList(a.Roles), a.Description}
 }
 
 func (p *program) accountEnableCommand(f *clientFlags, verb, short string, enabled bool) *cobra.Command {
@@ -197,7 +191,7 @@ func (p *program) accountEnableCommand(f *clientFlags, verb, short string, enabl
 			return err
 		}
 		a.Enabled = enabled
-		if err := c.putAccount(ctx, args[0], a.accountFields); err != nil {
+		if _, err := c.put(ctx, accountURL(args[0]), a.accountFields, "replaced"); err != nil {
 			return err
 		}
 		return p.changed(output, args[0], verb+"d")
@@ -231,16 +225,20 @@ func (p *program) accountDeleteCommand(f *clientFlags) *cobra.Command {
 func (c *client) deleteAccount(ctx context.Context, name string) error {
 	err := c.do(ctx, request{method: http.MethodDelete, path: accountURL(name)}, nil)
 	if isNotFound(err) {
-		return &missingError{"account", name}
+		return c.missing("account", name)
 	}
 	if !isStatus(err, http.StatusBadRequest) {
 		return err
 	}
-	tokens, e := c.tokenNames(ctx, name)
+	const shown = 10
+	tokens, e := c.firstTokens(ctx, name, shown+1)
 	if e != nil || len(tokens) == 0 {
 		return err
 	}
-	return fmt.Errorf("account %s has the tokens %s; to delete it with them: jeton account delete %[1]s --force", visible(name), visible(strings.Join(tokens, ", ")))
+	if len(tokens) > shown {
+		tokens[shown] = "and more"
+	}
+	return fmt.Errorf("account %s has the tokens %s; to delete it with them: %s", name, strings.Join(tokens, ", "), c.command("jeton account delete", "--force", name))
 }
 
 // deleteAccountAndTokens can be repeated after it was interrupted: no node accepts the tokens once
@@ -250,25 +248,40 @@ func (c *client) deleteAccountAndTokens(ctx context.Context, name string) error 
 	if deleted != nil && !isNotFound(deleted) {
 		return deleted
 	}
-	tokens, err := c.tokenNames(ctx, name)
-	if err == nil && deleted != nil && len(tokens) == 0 {
-		err = &missingError{"account", name}
-	}
-	if err != nil {
-		return err
-	}
-	for _, token := range tokens {
-		err := c.do(ctx, request{method: http.MethodDelete, path: tokenPath(name, token)}, nil)
-		if err != nil && !isNotFound(err) {
-			return err
-		}
+	switch count, err := c.deleteTokens(ctx, name); {
+	case err != nil:
+		return fmt.Errorf("account %s is deleted and no node accepts its tokens, but some of them may be left: %w; delete them with: %s", name, err, c.command("jeton account delete", "--force", name))
+	case deleted != nil && count == 0:
+		return c.missing("account", name)
 	}
 	return nil
 }
 
-// tokenNames are the names of the account's tokens, without file tokens.
-func (c *client) tokenNames(ctx context.Context, account string) ([]string, error) {
-	var answer credentials
-	err := c.do(ctx, request{method: http.MethodGet, path: credentialPath(account)}, &answer)
-	return slices.Sorted(maps.Keys(answer.Tokens)), err
+// deleteTokens deletes the account's index tokens, and returns how many there were.
+func (c *client) deleteTokens(ctx context.Context, account string) (count int, err error) {
+	const batch = 10_000
+	for {
+		tokens, err := c.firstTokens(ctx, account, batch)
+		if err != nil {
+			return count, err
+		}
+		for _, token := range tokens {
+			err := c.do(ctx, request{method: http.MethodDelete, path: tokenPath(account, token)}, nil)
+			if err != nil && !isNotFound(err) {
+				return count, err
+			}
+		}
+		if count += len(tokens); len(tokens) < batch {
+			return count, nil
+		}
+	}
+}
+
+// firstTokens returns the names of up to n index tokens of the account.
+func (c *client) firstTokens(ctx context.Context, account string, n int) (names []string, err error) {
+	err = c.tokenNames(ctx, account, nil, func(name string) bool {
+		names = append(names, name)
+		return len(names) < n
+	})
+	return names, err
 }

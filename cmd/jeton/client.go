@@ -4,9 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/x509"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -14,8 +12,9 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
+
+	"jeton/internal/shell"
 )
 
 const (
@@ -31,6 +30,22 @@ type client struct {
 	http          *http.Client
 	authorization string // header; "" for none
 	noCA          bool   // the node on this machine has no CA yet
+	flags         string // by which the user chose the cluster and the credentials
+}
+
+// command returns a command for copying that reaches the same cluster as this client.
+func (c *client) command(command, flags string, operands ...string) string {
+	return shell.CommandWithFlags(command, strings.TrimSpace(flags+" "+c.flags), operands...)
+}
+
+// segment escapes a name for a path. Routes are matched before they are unescaped, so it also
+// escapes what makes a name look like a word of a route, such as _password, or like "..".
+func segment(name string) string {
+	escaped := url.PathEscape(name)
+	if strings.HasPrefix(name, "_") || name == "." || name == ".." {
+		return fmt.Sprintf("%%%X", name[0]) + escaped[1:]
+	}
+	return escaped
 }
 
 // request is one call of the API.
@@ -40,17 +55,23 @@ type request struct {
 	accept string    // "" for plain JSON
 	body   any       // sent as JSON; nil for none
 	stream io.Reader // sent as it is read, instead of body
+	reads  bool      // it changes nothing, although its method is not GET
 }
+
+func (r request) changes() bool { return r.method != http.MethodGet && !r.reads }
 
 // do sends the request and decodes the JSON response into answer, unless that is nil. A
 // status other than 2xx is a *serverError.
 func (c *client) do(ctx context.Context, r request, answer any) error {
 	data, err := c.send(ctx, r)
-	if err != nil || answer == nil {
+	if err != nil || answer == nil && !r.changes() {
 		return err
 	}
+	if answer == nil {
+		answer = &struct{}{} // a login page also comes with status 200, but confirms nothing
+	}
 	if err := json.Unmarshal(data, answer); err != nil {
-		return fmt.Errorf("the response of %s is not the expected JSON: is it a Jeton node?", c.base.Redacted())
+		return fmt.Errorf("the response of %s %w", c.where(), errNotExpected)
 	}
 	return nil
 }
@@ -64,11 +85,11 @@ func (c *client) send(ctx context.Context, r request) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	switch {
 	case err != nil:
-		return nil, explain(c.base, err)
+		return nil, c.noResponse(r, err)
 	case len(data) > maxAnswer:
 		return nil, fmt.Errorf("the response of %s is larger than %d bytes", c.base.Redacted(), maxAnswer)
 	case resp.StatusCode/100 != 2:
-		return nil, newServerError(resp, data)
+		return nil, c.refusal(r, resp, data)
 	}
 	return data, nil
 }
@@ -101,8 +122,11 @@ func (c *client) askOne(ctx context.Context, h *http.Client, r request) (resp *h
 		return nil, false, err
 	}
 	resp, err = h.Do(req)
-	if err != nil {
-		return nil, !sent || r.method == http.MethodGet, explain(c.base, err)
+	switch {
+	case err != nil && sent:
+		return nil, !r.changes(), c.noResponse(r, err)
+	case err != nil:
+		return nil, true, c.explain(err)
 	}
 	return resp, resp.StatusCode == http.StatusServiceUnavailable && r.stream == nil, nil
 }
@@ -168,14 +192,17 @@ func (c *client) download(ctx context.Context, r request, take func(io.Reader) e
 	if resp.StatusCode/100 != 2 {
 		data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
 		if err != nil {
-			return explain(c.base, err)
+			return c.noResponse(r, err)
 		}
-		return newServerError(resp, data)
+		return c.refusal(r, resp, data)
 	}
 	failing := &failingReader{from: resp.Body}
 	err = take(failing)
-	if failing.err != nil {
-		return fmt.Errorf("the response of %s was cut off: %w", c.base.Redacted(), failing.err)
+	switch {
+	case failing.err != nil && r.changes():
+		return c.noResponse(r, failing.err)
+	case failing.err != nil:
+		return fmt.Errorf("the response of %s was cut off: %w", c.where(), failing.err)
 	}
 	return err
 }
@@ -249,33 +276,4 @@ func errorReason(body []byte) string {
 		}
 	}
 	return "the server refused the request"
-}
-
-// explain turns a failure to reach a node into a message that says what to do.
-func explain(base *url.URL, err error) error {
-	var unknownAuthority x509.UnknownAuthorityError
-	var wrongName x509.HostnameError
-	at := base.Redacted()
-	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL", at)
-	case errors.As(err, &unknownAuthority):
-		return &untrustedError{at}
-	case errors.As(err, &wrongName):
-		return fmt.Errorf("the certificate of %s is for another address: %w", at, wrongName)
-	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("%s speaks plain HTTP: use http:// in --url", at)
-	case errors.Is(err, context.DeadlineExceeded) || isTimeout(err):
-		return fmt.Errorf("%s did not answer in time", at)
-	}
-	var failed *url.Error
-	if errors.As(err, &failed) {
-		err = failed.Err // without the method and the address
-	}
-	return fmt.Errorf("cannot reach %s: %w", at, err)
-}
-
-func isTimeout(err error) bool {
-	var t interface{ Timeout() bool }
-	return errors.As(err, &t) && t.Timeout()
 }

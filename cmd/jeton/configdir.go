@@ -75,10 +75,10 @@ func (t *localTool) complete(cmd *cobra.Command, commands ...*cobra.Command) *co
 		if len(args) == 0 {
 			return toolUsageError(cmd, "Missing command")
 		}
-		return toolUsageError(cmd, fmt.Sprintf("Unknown command [%s]", args[0]))
+		return toolUsageError(cmd, fmt.Sprintf("Unknown command [%s]", unknownCommand(cmd, args[0])))
 	}
 	cmd.AddCommand(commands...)
-	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return toolUsageError(cmd, err.Error()) })
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return toolUsageError(cmd, parseError(cmd, err)) })
 	cmd.CompletionOptions.HiddenDefaultCmd = true
 	flags := cmd.PersistentFlags()
 	t.config.register(flags)

@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/internal/localfile"
+	"jeton/internal/shell"
 )
 
 const defaultURL = "http://127.0.0.1:9200"
@@ -46,6 +47,17 @@ func (f *clientFlags) register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.tokenFile, "token-file", "", "`file` with a bearer token, - for stdin")
 }
 
+// words returns the flags that were given, as a shell reads them, but without --token.
+func (f clientFlags) words() string {
+	var words []string
+	for _, flag := range [][2]string{{"--url", f.url}, {"--cacert", f.caCert}, {"--user", f.user}, {"--password-file", f.passwordFile}, {"--token-file", f.tokenFile}} {
+		if flag[1] != "" {
+			words = append(words, flag[0], shell.Quote(flag[1]))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
 // client makes the client for the flags and the environment.
 func (p *program) client(f clientFlags) (*client, error) {
 	var nodes []*url.URL
@@ -64,7 +76,7 @@ func (p *program) client(f clientFlags) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &client{base: nodes[0], others: nodes[1:], http: h, authorization: authorization}, nil
+	return &client{base: nodes[0], others: nodes[1:], http: h, authorization: authorization, flags: f.words()}, nil
 }
 
 // withClient is the RunE of a command that begins with a client.
@@ -90,7 +102,7 @@ func parseURL(text string) (*url.URL, error) {
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" || u.Fragment != "" {
 		return nil, usageErrorf("the node's address, from --url or JETON_URL, must have the form http://host:port or https://host:port")
 	}
-	if u.User != nil {
+	if strings.Contains(text, "@") { // a slash in the password would make the rest a path
 		return nil, usageErrorf("the node's address must not contain a password: use --user and --password-file")
 	}
 	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), ""

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"jeton/node/settings"
 	"log/slog"
 	"net"
 	"os"
@@ -17,6 +16,9 @@ import (
 	"text/template"
 
 	"github.com/spf13/cobra"
+
+	"jeton/internal/shell"
+	"jeton/node/settings"
 )
 
 type devOptions struct {
@@ -87,7 +89,7 @@ func (p *program) runDev(ctx context.Context, o devOptions) (err error) {
 	case err != nil:
 		return err
 	}
-	w := cluster.welcome()
+	w := cluster.welcome(p.getenv)
 	w.Data = o.data
 	if err := w.write(p.stdout); err != nil {
 		return err
@@ -265,7 +267,7 @@ type welcome struct {
 	Data     string // the directory that is kept; "" if Ctrl-C deletes everything
 	Password string // "" for a cluster from an earlier run
 	File     string // has the first password; "" if there is none
-	Export   string // sets the environment of the jeton commands, and PATH if it lacks this program
+	Export   string // sets the environment of the jeton commands, and lets the shell find this program
 	Curl     string // with the CA, if the nodes use TLS
 }
 
@@ -298,34 +300,54 @@ func (w welcome) URL(i int) string { return w.Nodes[i%len(w.Nodes)].URL }
 
 func (w welcome) write(out io.Writer) error { return welcomeText.Execute(out, w) }
 
-func (c *devCluster) welcome() welcome {
+func (c *devCluster) welcome(getenv func(string) string) welcome {
 	w := welcome{Curl: "curl"}
 	for _, n := range c.nodes {
 		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL()})
 	}
 	data := c.plan[0].settings.PathData
-	w.Export = "export JETON_URL=" + w.URL(0) + " JETON_USER=elastic"
+	w.Export = "export JETON_URL=" + shell.Quote(w.URL(0)) + " JETON_USER=elastic"
+	// The other terminal probably has the same variables, which are for another cluster.
+	for _, name := range []string{"JETON_TOKEN", "JETON_CACERT"} {
+		if getenv(name) != "" {
+			w.Export += " " + name + "="
+		}
+	}
 	if strings.HasPrefix(w.URL(0), "https:") {
-		ca := shellQuote(filepath.Join(data, "ca.crt"))
+		ca := shell.Quote(filepath.Join(data, "ca.crt"))
 		w.Curl = "curl --cacert " + ca
 		w.Export += " JETON_CACERT=" + ca
 	}
 	if c.bootstrapped {
 		w.Password = c.password
-		w.Export += " JETON_PASSWORD=" + shellQuote(c.password)
+		w.Export += " JETON_PASSWORD=" + shell.Quote(c.password)
 	} else if file := filepath.Join(data, "initial_password"); exists(file) {
 		w.File = file
-		w.Export += ` JETON_PASSWORD="$(cat ` + shellQuote(file) + `)"`
+		w.Export += ` JETON_PASSWORD="$(cat ` + shell.Quote(file) + `)"`
 	}
-	if _, err := exec.LookPath("jeton"); err != nil {
-		if program, err := os.Executable(); err == nil {
-			w.Export += ` PATH="$PATH":` + shellQuote(filepath.Dir(program))
-		}
-	}
+	w.Export += findProgram()
 	return w
 }
 
-// shellQuote quotes the text as one word for a POSIX shell.
-func shellQuote(text string) string {
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+// findProgram returns what a shell needs after "export" to run this program as jeton. After
+// "go run", the program is in Go's build cache, and PATH may have another release.
+func findProgram() string {
+	program, err := os.Executable()
+	if err != nil {
+		return ""
+	}
+	if found, err := exec.LookPath("jeton"); err == nil && sameFile(found, program) {
+		return ""
+	}
+	dir, name := filepath.Dir(program), strings.TrimSuffix(filepath.Base(program), ".exe")
+	if name != "jeton" {
+		return "; jeton() { " + shell.Quote(program) + ` "$@"; }`
+	}
+	return " PATH=" + shell.Quote(dir) + `:"$PATH"`
+}
+
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }

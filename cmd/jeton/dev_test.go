@@ -238,14 +238,11 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	_, lines, _ := strings.Cut(text, "find the cluster:\n")
 	export, use, _ := strings.Cut(lines, "Create a service account")
 	_, use, _ = strings.Cut(use, "everywhere:\n")
-	if !strings.Contains(export, ` PATH="$PATH":'`+filepath.Dir(cmd.Path)+`'`) {
-		t.Errorf("a shell does not find the program after %s", export)
-	}
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Log("no curl here: the line with it is not run")
 		use = strings.ReplaceAll(use, "  curl", "  : curl")
 	}
-	shell := exec.Command("sh", "-ec", `jeton() { "$0" "$@"; }`+export+use+"jeton status", cmd.Path)
+	shell := exec.Command("sh", "-ec", export+use+"jeton status")
 	shell.Env = []string{runAsJeton + "=1", "PATH=" + os.Getenv("PATH")}
 	o := finish(t, shell)
 	if o.code != exitOK || !strings.Contains(o.stdout, "apps/ci/build was revoked") || !strings.Contains(o.stdout, "cluster jeton is ") {

@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"jeton/internal/safetext"
 )
 
 // newLogger logs to w. format is "text", "json", or "" for text on a terminal and JSON
@@ -13,9 +15,9 @@ import (
 func newLogger(w io.Writer, level slog.Level, format string) *slog.Logger {
 	o := &slog.HandlerOptions{Level: level}
 	if format == "text" || format == "" && isTerminal(w) {
-		return slog.New(slog.NewTextHandler(w, o))
+		return slog.New(slog.NewTextHandler(safetext.JSONWriter(w), o))
 	}
-	return slog.New(slog.NewJSONHandler(w, o))
+	return slog.New(slog.NewJSONHandler(safetext.JSONWriter(w), o))
 }
 
 // serverLogger is newLogger for nodes: a slow reader of standard error must not block them.

@@ -70,9 +70,16 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer, environ []str
 	}
 	root.SetArgs(words)
 	root.SetIn(stdin)
-	root.SetOut(stdout)
+	help := &checkedWriter{w: stdout} // cobra ignores errors when it prints help
+	root.SetOut(help)
 	root.SetErr(stderr)
 	cmd, err := root.ExecuteContextC(context.Background())
+	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
+		p.notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
+	}
+	if err == nil && help.err != nil {
+		p.parsed, err = true, help.err
+	}
 	code := p.report(cmd, err)
 	if output, ok := p.stderr.(*logOutput); ok {
 		output.close()
@@ -208,12 +215,13 @@ func (p *program) report(cmd *cobra.Command, err error) int {
 	case err == nil:
 		return exitOK
 	case errors.As(err, &tool):
+		tool.message = p.errorText(cmd, tool.message)
 		return tool.report(p.stderr)
 	case errors.As(err, &usage) || !p.parsed:
-		fmt.Fprintf(p.stderr, "jeton: %v\nusage: %s\nRun '%s --help' for more.\n", err, cmd.UseLine(), cmd.CommandPath())
+		fmt.Fprintf(p.stderr, "jeton: %s\nusage: %s\nRun '%s --help' for more.\n", p.errorText(cmd, parseError(cmd, err)), cmd.UseLine(), cmd.CommandPath())
 		return exitUsage
 	default:
-		fmt.Fprintf(p.stderr, "jeton: %v\n", err)
+		fmt.Fprintf(p.stderr, "jeton: %s\n", p.errorText(cmd, err.Error()))
 		return exitFailed
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/httpapi/response"
+	"jeton/internal/safetext"
 	"jeton/node"
 )
 
@@ -36,7 +36,7 @@ func (p *program) nodeCommand() *cobra.Command {
 }
 
 // nodePath is the path of the member with this name.
-func nodePath(name string) string { return "/_jeton/nodes/" + url.PathEscape(name) }
+func nodePath(name string) string { return "/_jeton/nodes/" + segment(name) }
 
 func (p *program) nodeListCommand(f *clientFlags) *cobra.Command {
 	cmd := &cobra.Command{
@@ -149,7 +149,7 @@ to stdout:
 		if here := node.LocalOnlyAddresses(answer.Value); len(here) > 0 {
 			fmt.Fprintf(p.stderr, "warning: other machines cannot connect to %s. To let them join, start that node with an address of its machine, such as -E network.host=_site_, and create another token\n", strings.Join(here, ", "))
 		}
-		return p.print(output, answer, text(answer.Value+"\n"))
+		return p.print(output, answer, text(visible(answer.Value)+"\n"))
 	})
 	return cmd
 }
@@ -179,8 +179,8 @@ only with an empty data directory and a new token.
 		if err := p.changedTo(output, args[0], "removed", args[0]+" was removed from the cluster"); err != nil {
 			return err
 		}
-		_, err := fmt.Fprint(p.stderr, afterRemoval)
-		return err
+		_, _ = fmt.Fprint(p.stderr, afterRemoval) // the node is removed even if this advice is lost
+		return nil
 	})
 	return cmd
 }
@@ -199,7 +199,7 @@ longer control the machine afterwards, replace cluster.join_secret on the other 
 		if len(c.others) > 0 {
 			return usageErrorf("give the address of one node, the one to remove, with --url")
 		}
-		if err := c.do(ctx, request{method: http.MethodPost, path: nodePath("_local") + "/_leave"}, nil); err != nil {
+		if err := c.do(ctx, request{method: http.MethodPost, path: "/_jeton/nodes/_local/_leave"}, nil); err != nil {
 			return err
 		}
 		at := c.base.String()
@@ -278,7 +278,7 @@ func (p *program) nodeCACommand(f *clientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return p.print(output, ca, text(ca.Certificates))
+		return p.print(output, ca, text(safetext.Lines(ca.Certificates)))
 	})
 	return cmd
 }

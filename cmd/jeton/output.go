@@ -1,17 +1,19 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 	"unicode"
 
 	"github.com/spf13/pflag"
 
+	"jeton/internal/safetext"
 	"jeton/internal/timevalue"
 )
 
@@ -60,7 +62,20 @@ func (p *program) print(output *choice, v any, write func(io.Writer) error) erro
 	if output.value == "json" {
 		return writeJSON(p.stdout, v)
 	}
-	return write(p.stdout)
+	out := &checkedWriter{w: p.stdout}
+	return cmp.Or(write(out), out.err)
+}
+
+// checkedWriter remembers that a write failed, for code that does not check every one.
+type checkedWriter struct {
+	w   io.Writer
+	err error
+}
+
+func (c *checkedWriter) Write(p []byte) (int, error) {
+	n, err := c.w.Write(p)
+	c.err = cmp.Or(c.err, err)
+	return n, err
 }
 
 // text writes s for print.
@@ -77,30 +92,38 @@ type table struct {
 }
 
 func (t table) write(w io.Writer) error {
-	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
-	for _, row := range append([][]string{t.header}, t.rows...) {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			if cells[i] = visible(cell); cell == "" {
-				cells[i] = "-"
-			}
+	tw := newTableWriter(w, t.header)
+	for _, row := range t.rows {
+		if err := tw.add(row); err != nil {
+			return err
 		}
-		fmt.Fprintln(tw, strings.Join(cells, "\t"))
 	}
-	return tw.Flush()
+	return tw.flush()
 }
 
 func writeJSON(w io.Writer, v any) error {
-	encoder := json.NewEncoder(w)
+	data, err := marshal(v, "")
+	if err == nil {
+		_, err = w.Write(append(data, '\n'))
+	}
+	return err
+}
+
+// marshal returns indented JSON in which nothing can control a terminal. Lines after the
+// first begin with prefix.
+func marshal(v any, prefix string) ([]byte, error) {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
 	encoder.SetEscapeHTML(false)
-	encoder.SetIndent("", "  ")
-	return encoder.Encode(v)
+	encoder.SetIndent(prefix, "  ")
+	err := encoder.Encode(v)
+	return safetext.JSON(bytes.TrimSuffix(b.Bytes(), []byte("\n"))), err
 }
 
 // visible replaces what could control a terminal in text from elsewhere.
 func visible(text string) string {
 	return strings.Map(func(r rune) rune {
-		if r != ' ' && !unicode.IsPrint(r) {
+		if !unicode.IsPrint(r) || safetext.Hidden(r) {
 			return '?'
 		}
 		return r

@@ -24,14 +24,41 @@ func find[T any](ctx context.Context, c *client, path string) (map[string]T, err
 	return found, err
 }
 
-// missingError says that an account, a role or a user does not exist, and how to create it.
-type missingError struct{ kind, name string }
+// findByName returns the role or user with exactly this name from the collection at path. The
+// error is a *missingError if it does not exist.
+func findByName[T any](ctx context.Context, c *client, kind, path, name string) (v T, err error) {
+	exists := false
+	if strings.Contains(name, ",") {
+		// Nodes of earlier releases read such a name in a path only as a list of names.
+		err = readByName(ctx, c, path, func(listed string, found T) error {
+			if listed == name {
+				v, exists = found, true
+			}
+			return nil
+		})
+	} else {
+		var found map[string]T
+		found, err = find[T](ctx, c, path+"/"+segment(name))
+		v, exists = found[name]
+	}
+	if err == nil && !exists {
+		err = c.missing(kind, name)
+	}
+	return v, err
+}
+
+// missingError says that an account, a role or a user does not exist, and what to do.
+type missingError struct{ kind, name, advice string }
 
 func (e *missingError) Error() string {
-	if e.kind == "account" && strings.HasPrefix(e.name, "elastic/") { // reserved for built-in accounts
-		return fmt.Sprintf("account %s does not exist; 'jeton account list' shows those that do", visible(e.name))
+	return fmt.Sprintf("%s %s does not exist; %s", e.kind, visible(e.name), e.advice)
+}
+
+func (c *client) missing(kind, name string) error {
+	if kind == "account" && strings.HasPrefix(name, "elastic/") { // reserved for built-in accounts
+		return &missingError{kind, name, "list those that do with: " + c.command("jeton account list", "--all")}
 	}
-	return fmt.Sprintf("%s %s does not exist; create it with: jeton %[1]s create %[2]s", e.kind, visible(e.name))
+	return &missingError{kind, name, "create it with: " + c.command("jeton "+kind+" create", "", name)}
 }
 
 // missingOr returns the *missingError of the lookup if err, from a request about the same name,
@@ -67,6 +94,26 @@ func createdOrReplaced(kind, name string, replace bool, lookup error) (result st
 	return "replaced", lookup
 }
 
+// put creates or replaces an account, a role or a user. expected is the result of
+// createdOrReplaced; put returns what really happened. The API cannot create without
+// replacing, so another client can get in between the lookup and this request.
+func (c *client) put(ctx context.Context, path string, body any, expected string) (result string, err error) {
+	type outcome struct{ Created bool }
+	var answer struct {
+		outcome
+		Role outcome
+	}
+	switch err := c.do(ctx, request{method: http.MethodPut, path: path, body: body}, &answer); {
+	case err != nil:
+		return "", err
+	case answer.Created || answer.Role.Created:
+		return "created", nil
+	case expected == "created":
+		return "", errors.New("another request created the same name a moment ago, and this command has replaced its definition; check that the result is what both intended")
+	}
+	return "replaced", nil
+}
+
 // changed prints the result of a command that changes something.
 func (p *program) changed(output *choice, name, result string) error {
 	return p.changedTo(output, name, result, name+" was "+result)
@@ -78,7 +125,10 @@ func (p *program) changedTo(output *choice, name, result, done string) error {
 		Name   string `json:"name"`
 		Result string `json:"result"`
 	}{name, result}
-	return p.print(output, change, text(visible(done)+"\n"))
+	if err := p.print(output, change, text(visible(done)+"\n")); err != nil {
+		return fmt.Errorf("%s, but this result could not be printed: %w", done, err)
+	}
+	return nil
 }
 
 func yesNo(b bool) string {

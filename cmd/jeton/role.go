@@ -3,11 +3,7 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,6 +13,20 @@ import (
 type roleInfo struct {
 	Name       string          `json:"name"`
 	Descriptor json.RawMessage `json:"descriptor"` // as the API shows it
+
+	summary struct {
+		Cluster      []string
+		Applications []applicationPrivileges
+		Metadata     reservedMark
+	}
+}
+
+func (r roleInfo) row() []string {
+	var applications []string
+	for _, a := range r.summary.Applications {
+		applications = append(applications, a.Application+":"+strings.Join(a.Privileges, ","))
+	}
+	return []string{r.Name, strings.Join(r.summary.Cluster, ","), strings.Join(applications, " ")}
 }
 
 func (p *program) roleCommand() *cobra.Command {
@@ -31,24 +41,13 @@ func (p *program) roleCommand() *cobra.Command {
 	return cmd
 }
 
-func roleURL(name string) string { return "/_security/role/" + url.PathEscape(name) }
+const rolesURL = "/_security/role"
+
+func roleURL(name string) string { return rolesURL + "/" + segment(name) }
 
 // role returns the descriptor of a role. The error is a *missingError if it does not exist.
 func (c *client) role(ctx context.Context, name string) (json.RawMessage, error) {
-	found, err := find[json.RawMessage](ctx, c, roleURL(name))
-	if err == nil && found[name] == nil {
-		err = &missingError{"role", name}
-	}
-	return found[name], err
-}
-
-// warnMissingRoles names roles that do not exist. They may be created later.
-func (p *program) warnMissingRoles(ctx context.Context, c *client, names []string) {
-	for _, name := range names {
-		if _, err := c.role(ctx, name); isMissing(err) {
-			fmt.Fprintf(p.stderr, "warning: %v\n", err)
-		}
-	}
+	return findByName[json.RawMessage](ctx, c, "role", rolesURL, name)
 }
 
 // applicationPrivileges are privileges of an application on all of its resources.
@@ -84,6 +83,9 @@ For all other privileges, such as those in the cluster itself, write the role as
 		if file != "" && len(applications) > 0 {
 			return usageErrorf("give --application or --file, not both")
 		}
+		if file == "" && cmd.Flags().Changed("file") { // such as an unset variable
+			return usageErrorf("the value of --file is empty; leave the flag out to create a role without privileges")
+		}
 		return nil
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
@@ -97,7 +99,7 @@ For all other privileges, such as those in the cluster itself, write the role as
 		if err != nil {
 			return err
 		}
-		if err := c.do(ctx, request{method: http.MethodPut, path: roleURL(args[0]), body: descriptor}, nil); err != nil {
+		if result, err = c.put(ctx, roleURL(args[0]), descriptor, result); err != nil {
 			return err
 		}
 		return p.changed(output, args[0], result)
@@ -108,20 +110,13 @@ For all other privileges, such as those in the cluster itself, write the role as
 // descriptor is the body of the request that creates a role.
 func (p *program) descriptor(applications []string, file string) (any, error) {
 	if file != "" {
-		text, err := p.readSecret(file)
-		if err != nil {
-			return nil, fmt.Errorf("--file: %w", err)
-		}
-		if !json.Valid([]byte(text)) {
-			return nil, fmt.Errorf(`--file: %s is not JSON, such as {"cluster":["monitor"]}`, file)
-		}
-		return json.RawMessage(text), nil
+		return p.readRoleFile(file)
 	}
 	list := []applicationPrivileges{}
 	for _, text := range applications {
 		application, privileges, _ := strings.Cut(text, ":")
 		if application == "" || privileges == "" {
-			return nil, usageErrorf("--application %q must have the form APPLICATION:PRIVILEGE, such as inventory:read", text)
+			return nil, usageErrorf("--application must have the form APPLICATION:PRIVILEGE, such as inventory:read")
 		}
 		list = append(list, applicationPrivileges{application, strings.Split(privileges, ","), []string{"*"}})
 	}
@@ -139,32 +134,14 @@ func (p *program) roleListCommand(f *clientFlags) *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "include built-in roles")
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, _ []string) error {
-		found, err := find[json.RawMessage](ctx, c, "/_security/role")
-		if err != nil {
-			return err
-		}
-		roles := []roleInfo{}
-		t := table{header: []string{"NAME", "CLUSTER", "APPLICATIONS"}}
-		for _, name := range slices.Sorted(maps.Keys(found)) {
-			var d struct {
-				Cluster      []string
-				Applications []applicationPrivileges
-				Metadata     reservedMark
-			}
-			if err := json.Unmarshal(found[name], &d); err != nil {
+		list := newListing(p.stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
+		return list.finish(readByName(ctx, c, rolesURL, func(name string, descriptor json.RawMessage) error {
+			role := roleInfo{Name: name, Descriptor: descriptor}
+			if err := json.Unmarshal(descriptor, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
 				return err
 			}
-			if d.Metadata.Reserved && !all {
-				continue
-			}
-			roles = append(roles, roleInfo{name, found[name]})
-			var applications []string
-			for _, a := range d.Applications {
-				applications = append(applications, a.Application+":"+strings.Join(a.Privileges, ","))
-			}
-			t.rows = append(t.rows, []string{name, strings.Join(d.Cluster, ","), strings.Join(applications, " ")})
-		}
-		return p.print(output, map[string]any{"roles": roles}, t.write)
+			return list.add(role)
+		}))
 	})
 	return cmd
 }
@@ -201,7 +178,7 @@ func (p *program) roleDeleteCommand(f *clientFlags) *cobra.Command {
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
 		err := c.do(ctx, request{method: http.MethodDelete, path: roleURL(args[0])}, nil)
 		if isNotFound(err) {
-			err = &missingError{"role", args[0]}
+			err = c.missing("role", args[0])
 		}
 		if err != nil {
 			return err

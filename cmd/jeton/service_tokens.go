@@ -78,7 +78,12 @@ func (t *serviceTokens) create(cmd *cobra.Command, args []string) error {
 		return fileError(err, bearer.QualifiedName())
 	}
 	if _, err = fmt.Fprintf(t.stdout, "SERVICE_TOKEN %s = %s\n", bearer.QualifiedName(), bearer.Encode()); err != nil {
-		return &toolError{code: exitIO, message: err.Error()}
+		// Nobody has the value, and the name would be taken when the command is repeated.
+		outcome := "was deleted again"
+		if _, err := tokenfile.Delete(file, a.Principal(), name); err != nil {
+			outcome = "is still in the file"
+		}
+		return &toolError{code: exitIO, message: fmt.Sprintf("Service token [%s] could not be printed, and %s: %v", bearer.QualifiedName(), outcome, err)}
 	}
 	return nil
 }
@@ -94,7 +99,7 @@ func (t *serviceTokens) listCommand() *cobra.Command {
 
 func (t *serviceTokens) list(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 {
-		return toolUsageError(cmd, fmt.Sprintf("Expected at most one argument, service-account-principal, found extra: [%s]", strings.Join(args, ",")))
+		return toolUsageError(cmd, fmt.Sprintf("Expected at most one argument, service-account-principal, found extra: [%s]", withExtra(args, 1, ",")))
 	}
 	prefix := ""
 	if len(args) == 1 {
@@ -128,10 +133,11 @@ func (t *serviceTokens) list(cmd *cobra.Command, args []string) error {
 
 func (t *serviceTokens) deleteCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "delete NAMESPACE/SERVICE NAME",
-		Short: "Delete a token from the file",
-		Args:  cobra.ArbitraryArgs,
-		RunE:  t.delete,
+		Use:        "delete NAMESPACE/SERVICE NAME",
+		Short:      "Delete a token from the file",
+		SuggestFor: []string{"remove", "revoke"},
+		Args:       cobra.ArbitraryArgs,
+		RunE:       t.delete,
 	}
 }
 
@@ -160,7 +166,7 @@ func parseAccountAndName(cmd *cobra.Command, args []string) (*account.Account, s
 	case len(args) == 1:
 		return nil, "", toolUsageError(cmd, "Missing token-name argument")
 	case len(args) > 2:
-		return nil, "", toolUsageError(cmd, fmt.Sprintf("Expected two arguments, service-account-principal and token-name, found extra: [%s]", strings.Join(args, ",")))
+		return nil, "", toolUsageError(cmd, fmt.Sprintf("Expected two arguments, service-account-principal and token-name, found extra: [%s]", withExtra(args, 2, ",")))
 	}
 	a, err := parsePrincipal(args[0])
 	if err != nil {

@@ -20,12 +20,18 @@ type clusterStatus struct {
 	Leader      string            `json:"leader"` // "" if there is none
 	Nodes       []response.Member `json:"nodes"`
 	Attention   []string          `json:"attention"`       // what to look at
-	Expiring    []tokenInfo       `json:"expiring_tokens"` // the next first
+	Expiring    []tokenInfo       `json:"expiring_tokens"` // the next first, at most maxExpiring
+	// ExpiringTotal also counts the tokens that Expiring leaves out.
+	ExpiringTotal int `json:"expiring_tokens_total"`
 }
 
 const (
 	expiresSoon = 30 * 24 * time.Hour
-	longUnused  = "90d"
+	unusedDays  = 90
+
+	// How many expiring tokens are shown: a table is for people, JSON for programs.
+	maxExpiringRows = 1000
+	maxExpiring     = 150_000
 )
 
 func (p *program) statusCommand() *cobra.Command {
@@ -42,7 +48,11 @@ The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 	output := outputFlag(cmd.Flags(), "table", "json")
 	f.register(cmd.Flags())
 	cmd.RunE = p.withClient(&f, func(ctx context.Context, c *client, _ []string) error {
-		s, err := c.status(ctx)
+		limit := maxExpiringRows
+		if output.value == "json" {
+			limit = maxExpiring
+		}
+		s, err := c.status(ctx, limit)
 		if err != nil {
 			return err
 		}
@@ -51,7 +61,8 @@ The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 	return cmd
 }
 
-func (c *client) status(ctx context.Context) (clusterStatus, error) {
+// status lists at most limit expiring tokens.
+func (c *client) status(ctx context.Context, limit int) (clusterStatus, error) {
 	s := clusterStatus{Attention: []string{}, Expiring: []tokenInfo{}}
 	h, err := c.health(ctx, waitFor{}, 0)
 	if err != nil {
@@ -70,33 +81,55 @@ func (c *client) status(ctx context.Context) (clusterStatus, error) {
 	if h.Jeton.Reason != "" {
 		s.Attention = append(s.Attention, h.Jeton.Reason)
 	}
-	if err := c.tokenStatus(ctx, &s); err != nil {
-		s.Attention = append(s.Attention, "the tokens are not shown: "+err.Error())
+	if err := c.tokenStatus(ctx, &s, limit); err != nil {
+		s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
 	}
 	return s, nil
 }
 
 // tokenStatus adds what concerns tokens. The user may be allowed to see nodes, but not tokens.
-func (c *client) tokenStatus(ctx context.Context, s *clusterStatus) error {
-	unused, err := c.indexTokens(ctx, "", longUnused)
-	if err != nil {
-		return err
+// If the list is cut off, it still reports what it has seen.
+func (c *client) tokenStatus(ctx context.Context, s *clusterStatus, limit int) error {
+	keepNext := func() {
+		slices.SortFunc(s.Expiring, func(a, b tokenInfo) int {
+			return cmp.Or(cmp.Compare(a.Expires, b.Expires), cmp.Compare(a.ServiceAccount, b.ServiceAccount), cmp.Compare(a.Name, b.Name))
+		})
+		s.Expiring = s.Expiring[:min(len(s.Expiring), limit)]
 	}
-	unused = slices.DeleteFunc(unused, func(t tokenInfo) bool { return t.Expired })
-	if len(unused) > 0 {
-		s.Attention = append(s.Attention, fmt.Sprintf("tokens that were not used for %s: %d; list them with: jeton token list --unused %[1]s", longUnused, len(unused)))
-	}
-	all, err := c.indexTokens(ctx, "", "")
-	if err != nil {
-		return err
-	}
-	for _, t := range all {
-		if t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < expiresSoon {
-			s.Expiring = append(s.Expiring, t)
+	now, unused := time.Now(), 0
+	err := c.indexTokens(ctx, "", func(t tokenInfo) error {
+		if t.Expired {
+			return nil
 		}
+		if now.Sub(t.lastTouched()) >= unusedDays*24*time.Hour {
+			unused++
+		}
+		if t.Expires != 0 && time.UnixMilli(t.Expires).Sub(now) < expiresSoon {
+			s.ExpiringTotal++
+			if s.Expiring = append(s.Expiring, t); len(s.Expiring) > limit+limit/2 {
+				keepNext()
+			}
+		}
+		return nil
+	})
+	keepNext()
+	if unused > 0 {
+		days := fmt.Sprint(unusedDays, "d")
+		s.Attention = append(s.Attention, fmt.Sprintf("tokens that were not used for %s: %d; list them with: %s", days, unused, c.command("jeton token list", "--unused "+days)))
 	}
-	slices.SortStableFunc(s.Expiring, func(a, b tokenInfo) int { return cmp.Compare(a.Expires, b.Expires) })
-	return nil
+	if s.ExpiringTotal > limit {
+		s.Attention = append(s.Attention, fmt.Sprintf("tokens that expire within 30 days: %d, of which the next %d are shown; list all tokens with: %s", s.ExpiringTotal, limit, c.command("jeton token list", "")))
+	}
+	return err
+}
+
+// lastTouched is the end of the hour in which the token was last used, or else its creation.
+// The API's unused_for counts from the same time.
+func (t tokenTimes) lastTouched() time.Time {
+	if t.LastUsed == 0 {
+		return time.UnixMilli(t.Created)
+	}
+	return time.UnixMilli(t.LastUsed).Add(time.Hour)
 }
 
 func (s clusterStatus) write(w io.Writer) error {
@@ -118,5 +151,9 @@ func (s clusterStatus) write(w io.Writer) error {
 		return nil
 	}
 	fmt.Fprint(w, "\ntokens that expire within 30 days:\n")
-	return tokenList{Tokens: s.Expiring}.table().write(w)
+	t = table{header: tokenHeader}
+	for _, token := range s.Expiring {
+		t.rows = append(t.rows, token.qualifiedRow())
+	}
+	return t.write(w)
 }

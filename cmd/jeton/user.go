@@ -4,13 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"net/http"
-	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"jeton/internal/shell"
 )
 
 // userInfo is a user in the output of -o json, in the API's form.
@@ -42,16 +41,13 @@ machines and programs use service accounts: 'jeton account'.`,
 	return cmd
 }
 
-func userURL(name string) string { return "/_security/user/" + url.PathEscape(name) }
+const usersURL = "/_security/user"
+
+func userURL(name string) string { return usersURL + "/" + segment(name) }
 
 // user returns a user. The error is a *missingError if it does not exist.
 func (c *client) user(ctx context.Context, name string) (userInfo, error) {
-	found, err := find[userInfo](ctx, c, userURL(name))
-	u, exists := found[name]
-	if err == nil && !exists {
-		err = &missingError{"user", name}
-	}
-	return u, err
+	return findByName[userInfo](ctx, c, "user", usersURL, name)
 }
 
 const newPasswordHelp = `The command asks for the new password twice. Without a terminal, stdin contains it.
@@ -70,7 +66,6 @@ func (p *program) newPassword(user, file string) (string, error) {
 }
 
 func (p *program) userCreateCommand(f *clientFlags) *cobra.Command {
-	var roles []string
 	var file string
 	var replace bool
 	cmd := &cobra.Command{
@@ -79,12 +74,13 @@ func (p *program) userCreateCommand(f *clientFlags) *cobra.Command {
 		Long:  "Create a user. " + newPasswordHelp,
 		Args:  cobra.ExactArgs(1),
 	}
-	cmd.Flags().StringSliceVar(&roles, "role", nil, "`role` of the user; repeat it for several")
+	roleValues := roleFlag(cmd.Flags(), "user")
 	cmd.Flags().StringVar(&file, "new-password-file", "", "`file` with the new password, - for stdin")
 	cmd.Flags().BoolVar(&replace, "replace", false, "change a user who exists: the roles, if you give them")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if replace && file != "" {
-			return usageErrorf("--replace keeps the password; change it with: jeton user password %s --new-password-file %s", args[0], file)
+			return usageErrorf("--replace keeps the password; change it with: %s",
+				shell.CommandWithFlags("jeton user password", strings.TrimSpace("--new-password-file "+shell.Quote(file)+" "+f.words()), args[0]))
 		}
 		return nil
 	}
@@ -95,21 +91,30 @@ func (p *program) userCreateCommand(f *clientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		roles, err := p.roles(ctx, c, *roleValues, u.Roles)
+		if err != nil {
+			return err
+		}
 		change := struct {
 			userInfo
 			Password string `json:"password,omitempty"` // none: it stays
 		}{userInfo: u}
 		change.Username = args[0]
 		if result == "created" || cmd.Flags().Changed("role") {
-			change.Roles = append([]string{}, roles...) // [] and not null in JSON
+			change.Roles = roles
 		}
 		if result == "created" {
 			change.Enabled = true
 			if change.Password, err = p.newPassword(args[0], file); err != nil {
 				return err
 			}
+			// Somebody may have created the user while this command waited for the password.
+			_, err = c.user(ctx, args[0])
+			if _, err := createdOrReplaced("user", args[0], false, err); err != nil {
+				return err
+			}
 		}
-		if err := c.do(ctx, request{method: http.MethodPut, path: userURL(args[0]), body: change}, nil); err != nil {
+		if result, err = c.put(ctx, userURL(args[0]), change, result); err != nil {
 			return err
 		}
 		p.warnMissingRoles(ctx, c, roles)
@@ -126,18 +131,10 @@ func (p *program) userListCommand(f *clientFlags) *cobra.Command {
 	}
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, _ []string) error {
-		found, err := find[userInfo](ctx, c, "/_security/user")
-		if err != nil {
-			return err
-		}
-		users := []userInfo{}
-		t := table{header: []string{"NAME", "ENABLED", "ROLES"}}
-		for _, name := range slices.Sorted(maps.Keys(found)) {
-			u := found[name]
-			users = append(users, u)
-			t.rows = append(t.rows, []string{name, yesNo(u.Enabled), strings.Join(u.Roles, ",")})
-		}
-		return p.print(output, map[string]any{"users": users}, t.write)
+		list := newListing(p.stdout, output, "users", []string{"NAME", "ENABLED", "ROLES"}, func(u userInfo) []string {
+			return []string{u.Username, yesNo(u.Enabled), roleList(u.Roles)}
+		})
+		return list.finish(readByName(ctx, c, usersURL, func(_ string, u userInfo) error { return list.add(u) }))
 	})
 	return cmd
 }

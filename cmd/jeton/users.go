@@ -170,7 +170,7 @@ func (t *users) listCommand() *cobra.Command {
 
 func (t *users) list(cmd *cobra.Command, args []string) error {
 	if len(args) > 1 {
-		return toolUsageError(cmd, fmt.Sprintf("Expected at most one argument, username, found extra: [%s]", strings.Join(args, ", ")))
+		return toolUsageError(cmd, fmt.Sprintf("Expected at most one argument, username, found extra: [%s]", withExtra(args, 1, ", ")))
 	}
 	dir, _, err := t.prepare(cmd)
 	if err != nil {
@@ -263,7 +263,7 @@ func parseUsername(cmd *cobra.Command, args []string) (string, error) {
 	case len(args) == 0:
 		return "", toolUsageError(cmd, "Missing username argument")
 	case len(args) > 1:
-		return "", toolUsageError(cmd, fmt.Sprintf("Expected a single username argument, found extra: [%s]", strings.Join(args, ", ")))
+		return "", toolUsageError(cmd, fmt.Sprintf("Expected a single username argument, found extra: [%s]", withExtra(args, 1, ", ")))
 	}
 	name := args[0]
 	if err := account.CheckName("user", name); err != nil {

@@ -368,7 +368,13 @@ func TestTokensOfAUserManagedServiceAccount(t *testing.T) {
 	if seen := mustClient(t, other.ready(), "token", "inspect", worker, "--all-nodes"); seen != "TOKEN  TYPE     node0  node1\nci     cluster  yes    yes" {
 		t.Errorf("inspect of all nodes:\n%s", seen)
 	}
-	var one inspection
+	var one struct {
+		ServiceAccount string `json:"service_account"`
+		Nodes          []struct {
+			Tokens     []string
+			FileTokens []string `json:"file_tokens"`
+		}
+	}
 	if err := json.Unmarshal([]byte(mustClient(t, url, "token", "inspect", worker, "-o", "json")), &one); err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,124 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"jeton/internal/safetext"
+	"jeton/internal/shell"
+)
+
+// Errors end up in the logs of build jobs, and people put secrets in the wrong place on a
+// command line. A token can be recognised by its form, but a password cannot. So an error
+// does not repeat a word that the command had no use for, unless it is too short to be one.
+
+// unexpected returns a word that a command cannot use, as an error may show it.
+func unexpected(word string) string {
+	if len(word) < minPassword {
+		return word
+	}
+	return safetext.Redacted
+}
+
+// withExtra joins the arguments of a command that takes only the first n of them.
+func withExtra(args []string, n int, separator string) string {
+	shown := slices.Clone(args)
+	for i := n; i < len(shown); i++ {
+		shown[i] = unexpected(shown[i])
+	}
+	return strings.Join(shown, separator)
+}
+
+// unknownCommand is like unexpected, but shows a word that resembles a command of cmd.
+func unknownCommand(cmd *cobra.Command, word string) string {
+	cmd.SuggestionsMinimumDistance = 3
+	if len(cmd.SuggestionsFor(word)) > 0 {
+		return word
+	}
+	return unexpected(word)
+}
+
+var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
+
+// parseError words an error of cobra or pflag without the values that they would repeat.
+func parseError(cmd *cobra.Command, err error) string {
+	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		if e.GetSpecifiedShortnames() != "" {
+			return fmt.Sprintf("unknown flag: -%.1s; put -- before a name that begins with a dash", e.GetSpecifiedName())
+		}
+		name := flagName.FindString(safetext.Redact(e.GetSpecifiedName()))
+		return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name))
+	}
+	if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		return strings.ReplaceAll(e.Error(), strconv.Quote(e.GetValue()), strconv.Quote(unexpected(e.GetValue())))
+	}
+	if e, ok := errors.AsType[*pflag.InvalidSyntaxError](err); ok {
+		return "bad flag syntax: " + unexpected(e.GetSpecifiedFlag())
+	}
+	// Cobra has no type for this error.
+	rest, unknown := strings.CutPrefix(err.Error(), "unknown command ")
+	quoted, _ := strconv.QuotedPrefix(rest)
+	word, notQuoted := strconv.Unquote(quoted)
+	switch {
+	case !unknown || notQuoted != nil:
+		return err.Error()
+	case !cmd.HasSubCommands():
+		return cmd.CommandPath() + " takes no arguments"
+	}
+	return "unknown command " + strconv.Quote(unknownCommand(cmd, word)) + rest[len(quoted):]
+}
+
+// errorText makes the message of a failed command safe for a terminal and for a log.
+func (p *program) errorText(cmd *cobra.Command, message string) string {
+	message = safetext.Lines(message)
+	for _, secret := range p.misplacedSecrets(cmd) {
+		if unexpected(secret) == secret {
+			continue
+		}
+		for _, form := range []string{shell.Quote(secret), strconv.Quote(secret), secret} {
+			word := regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(safetext.Lines(form)) + `($|[^\w-])`)
+			message = word.ReplaceAllString(message, "${1}"+safetext.Redacted+"${2}")
+		}
+	}
+	return safetext.Redact(message)
+}
+
+// misplacedSecrets returns the words of the command line that are secrets from the
+// environment, or that stand where the name of a secret's file belongs and are not a path.
+func (p *program) misplacedSecrets(cmd *cobra.Command) (secrets []string) {
+	words := slices.Clone(cmd.Flags().Args())
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		value := f.Value.String()
+		if strings.HasSuffix(f.Name, "-file") && !looksLikePath(value) {
+			secrets = append(secrets, value)
+		}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			words = append(words, list.GetSlice()...)
+		}
+		words = append(words, value)
+	})
+	for _, name := range []string{"JETON_PASSWORD", "JETON_TOKEN", "ELASTIC_PASSWORD"} {
+		if secret := p.getenv(name); slices.Contains(words, secret) {
+			secrets = append(secrets, secret)
+		}
+	}
+	return secrets
+}
+
+func looksLikePath(s string) bool {
+	dir, _ := filepath.Split(s)
+	return exists(s) || filepath.IsAbs(s) || exists(dir) || dir == "~/"
+}
+
+// notef prints a line to standard error, for a command that continues.
+func (p *program) notef(format string, a ...any) {
+	_, _ = fmt.Fprintln(p.stderr, safetext.Redact(visible(fmt.Sprintf(format, a...))))
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// repeated joins n members or elements.
+func repeated(n int, format string) string {
+	parts := make([]string, n)
+	for i := range parts {
+		parts[i] = fmt.Sprintf(format, i)
+	}
+	return strings.Join(parts, ",")
+}
+
+func TestAListMayBeLongerThanAnyOtherResponse(t *testing.T) {
+	t.Parallel()
+	const n = tableBlock + 1
+	soon := fmt.Sprint(time.Now().Add(time.Hour).UnixMilli())
+	a := newAPI(t, map[string]string{
+		"GET /_security/service/_credentials": `{"credentials":[` + repeated(n, `{"service_account":"a/b","name":"n%05d","creation":1,"expiration":`+soon+`}`) + `]}`,
+		"GET " + credentialURL:                `{"tokens":{` + repeated(n, `"n%05d":{}`) + `}}`,
+		"GET /_security/user":                 `{` + repeated(n, `"n%05d":{"username":"n%05[1]d","full_name":"`+strings.Repeat("x", maxAnswer/n)+`"}`) + `}`,
+		"GET /_cluster/health":                greenHealth,
+		"GET /_jeton/nodes":                   "{}",
+	})
+	for _, line := range []string{"token list", "token list elastic/fleet-server", "token inspect elastic/fleet-server", "user list"} {
+		if o := a.run(t, strings.Fields(line)...); o.code != exitOK || strings.Count(o.stdout, "\n") != 1+n || !strings.Contains(o.stdout, "n10000") {
+			t.Errorf("%s: exit code %d, %d lines: %s", line, o.code, strings.Count(o.stdout, "\n"), o.stderr)
+		}
+	}
+	o := a.run(t, "status")
+	for _, want := range []string{"not used for 90d: 10001;", "expire within 30 days: 10001, of which the next 1000 are shown", "\na/b/n00999 "} {
+		if !strings.Contains(o.stdout, want) {
+			t.Errorf("status lacks %q: %.500s", want, o.stdout)
+		}
+	}
+}
+
+func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
+	soon := time.Now().Add(time.Hour).UnixMilli()
+	a := newAPI(t, map[string]string{
+		"GET /_security/service/_credentials": fmt.Sprintf(`{"credentials":[{"service_account":"a/b","name":"first","expiration":%d},`, soon),
+		"GET " + credentialURL:                `{"tokens":{` + repeated(tableBlock, `"n%05d":{}`),
+		"GET /_cluster/health":                greenHealth,
+		"GET /_jeton/nodes":                   "{}",
+	})
+	a.run(t, "token", "list", "-o", "json").expect(t, exitFailed, "", "is not the expected JSON")
+	a.run(t, "token", "inspect", "elastic/fleet-server").expect(t, exitFailed, "", "are incomplete")
+	if o := a.run(t, "status"); !strings.Contains(o.stdout, "some may be unused or about to expire") || !strings.Contains(o.stdout, "a/b/first") {
+		t.Errorf("status: %+v", o)
+	}
+}
+
+func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
+	t.Parallel()
+	o := newOperator(t)
+	want := []string{"apps/ci/a", "apps/ci/z", "apps/ci-2/a"}
+	o.must("account", "create", "apps/ci")
+	o.must("account", "create", "apps/ci-2")
+	for _, name := range want {
+		o.must("token", "create", name[:len(name)-2], name[len(name)-1:])
+	}
+	printed := o.must("token", "list", "-o", "json")
+	var list struct {
+		Tokens []tokenInfo `json:"tokens"`
+	}
+	var again bytes.Buffer
+	if err := json.Unmarshal([]byte(printed), &list); err != nil || writeJSON(&again, list) != nil || again.String() != printed {
+		t.Fatalf("%v: the layout differs from that of other JSON:\n%s", err, printed)
+	}
+	if !slices.EqualFunc(list.Tokens, want, func(t tokenInfo, name string) bool { return t.ServiceAccount+"/"+t.Name == name }) {
+		t.Error(printed)
+	}
+	if count := o.node.Do(http.MethodGet, "/_security/service/_credentials", "").JSON(t)["count"]; count != 3.0 {
+		t.Errorf("count is %v", count)
+	}
+}

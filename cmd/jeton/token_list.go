@@ -1,0 +1,154 @@
+package main
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// acceptNodes asks for the response with the file tokens of all nodes.
+const acceptNodes = "application/vnd.elasticsearch+json;compatible-with=9"
+
+// tokenInfo is a token in the output of -o json.
+type tokenInfo struct {
+	ServiceAccount string   `json:"service_account"`
+	Name           string   `json:"name"`
+	Type           string   `json:"type"`  // index or file
+	Nodes          []string `json:"nodes"` // with the file token; empty for an index token, which is on every node
+	Expired        bool     `json:"expired"`
+	tokenTimes
+}
+
+// tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
+type tokenTimes struct {
+	Created       int64 `json:"creation,omitempty"`
+	Expires       int64 `json:"expiration,omitempty"`
+	LastUsed      int64 `json:"last_used,omitempty"`
+	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
+}
+
+func indexToken(account, name string, t tokenTimes) tokenInfo {
+	expired := t.Expires != 0 && t.Expires <= time.Now().UnixMilli()
+	return tokenInfo{account, name, "index", []string{}, expired, t}
+}
+
+func (p *program) tokenListCommand(f *clientFlags) *cobra.Command {
+	var unused apiTime
+	cmd := &cobra.Command{
+		Use:   "list [NAMESPACE/SERVICE]",
+		Short: "List the tokens of a service account, or of all accounts",
+		Long: `List the tokens of a service account, or of all accounts.
+
+File tokens are listed only if you name their account, and without --unused. NODES says
+which nodes have them in their file.
+
+Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
+not recorded. An expired token stays in the list for a week.`,
+		Args: cobra.MatchAll(cobra.MaximumNArgs(1), accountArg),
+	}
+	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
+	output := outputFlag(cmd.Flags(), "table", "json")
+	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+		if len(args) == 0 {
+			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
+			return list.finish(c.indexTokens(ctx, string(unused), list.add))
+		}
+		return p.listTokensOf(ctx, c, output, args[0], string(unused))
+	})
+	return cmd
+}
+
+func (p *program) listTokensOf(ctx context.Context, c *client, output *choice, account, unused string) (err error) {
+	list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.row, [2]string{"service_account", account})
+	var asked nodesAsked
+	if unused == "" {
+		asked, err = c.tokensOf(ctx, account, list.add)
+	} else {
+		err = c.indexTokens(ctx, unused, func(t tokenInfo) error {
+			if t.ServiceAccount != account {
+				return nil
+			}
+			return list.add(t)
+		})
+	}
+	if err == nil && list.count == 0 {
+		err = c.missingAccount(ctx, account)
+	}
+	if err == nil && asked.Failed > 0 {
+		p.notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
+		if list.json != nil {
+			list.json.close()
+			err = list.json.value("failed_nodes", asked.Failed)
+		}
+	}
+	return list.finish(err)
+}
+
+// nodesAsked counts the nodes that were asked for their file tokens.
+type nodesAsked struct{ Total, Failed int }
+
+// tokensOf yields the tokens of an account: the index tokens, then the file tokens, each sorted
+// by name.
+func (c *client) tokensOf(ctx context.Context, account string, yield func(tokenInfo) error) (nodesAsked, error) {
+	var files struct {
+		Asked  nodesAsked                          `json:"_nodes"`
+		Tokens map[string]struct{ Nodes []string } `json:"file_tokens"`
+	}
+	get := request{method: http.MethodGet, path: credentialPath(account) + "?detail=true", accept: acceptNodes}
+	err := c.readList(ctx, get, "tokens", map[string]any{"nodes_credentials": &files}, func(r *jsonReader) error {
+		return readMembers(r, func(name string, t tokenTimes) error { return yield(indexToken(account, name, t)) })
+	})
+	for _, name := range slices.Sorted(maps.Keys(files.Tokens)) {
+		if err == nil {
+			err = yield(tokenInfo{ServiceAccount: account, Name: name, Type: "file", Nodes: files.Tokens[name].Nodes})
+		}
+	}
+	return files.Asked, err
+}
+
+// indexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
+// yields only those that nobody has used for it.
+func (c *client) indexTokens(ctx context.Context, unused string, yield func(tokenInfo) error) error {
+	get := request{method: http.MethodGet, path: "/_security/service/_credentials"}
+	if unused != "" {
+		get.path += "?unused_for=" + url.QueryEscape(unused)
+	}
+	return c.readList(ctx, get, "credentials", nil, func(r *jsonReader) error {
+		return readElements(r, func(t tokenInfo) error { return yield(indexToken(t.ServiceAccount, t.Name, t.tokenTimes)) })
+	})
+}
+
+var tokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL"}
+
+func (t tokenInfo) row() []string {
+	nodes, expires, used, old := "all", "", "", ""
+	if t.Type == "file" {
+		nodes = strings.Join(t.Nodes, ",")
+	}
+	if t.Expires != 0 {
+		expires = minute(t.Expires)
+	}
+	if t.Expired {
+		expires = "expired " + expires
+	}
+	if t.LastUsed != 0 {
+		// The API has the beginning of the hour, which may be before the token was created.
+		used = minute(t.LastUsed) + time.UnixMilli(t.LastUsed).Add(time.Hour).Format("-15:04")
+	}
+	if t.PreviousUntil != 0 {
+		old = minute(t.PreviousUntil)
+	}
+	return []string{t.Name, nodes, expires, used, old}
+}
+
+// qualifiedRow is the row in a table with the tokens of several accounts.
+func (t tokenInfo) qualifiedRow() []string {
+	t.Name = t.ServiceAccount + "/" + t.Name
+	return t.row()
+}
