@@ -13,6 +13,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -75,7 +76,7 @@ func (s *Service) CreateJoinToken(ctx context.Context, who security.Identity, tt
 // CreateLocalJoinToken is CreateJoinToken for the program that runs this node in its own
 // process, which needs no credentials.
 func (s *Service) CreateLocalJoinToken(ctx context.Context) (JoinToken, error) {
-	return s.createJoinToken(ctx, fsm.JoinToken{Creator: fsm.Creator{Principal: "_local", Realm: "_local"}}, 0)
+	return s.createJoinToken(ctx, fsm.JoinToken{Creator: fsm.Creator{Principal: "_local", Realm: security.RealmLocal}}, 0)
 }
 
 // createJoinToken completes and proposes a token that has its creator.
@@ -240,7 +241,7 @@ func idTaken() error {
 }
 
 func nameTaken(name string) error {
-	return &NodeError{NodeConflict, "another node of the cluster is named [" + name + "]; give this one another node.name, or remove the other with `jeton node remove " + name + "`"}
+	return &NodeError{NodeConflict, "another node of the cluster is named [" + name + "]; give this one another node.name, or remove the other with `" + shell.Command("jeton node remove", name) + "`"}
 }
 
 // maxNodeName is in bytes.

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -10,6 +11,9 @@ import (
 	"time"
 
 	"github.com/labstack/echo/v4"
+
+	"jeton/internal/connlimit"
+	"jeton/security"
 )
 
 // requestKey is the key of the *request in echo's context.
@@ -17,47 +21,82 @@ const requestKey = "request"
 
 func requestOf(c echo.Context) *request { return c.Get(requestKey).(*request) }
 
-// accept is the outermost middleware. It runs before routing, so it sees every request and every
-// response, including errors and panics.
+// accept is the one pipeline of the client port. It runs before routing, so it sees every request
+// and every response, including errors and panics. The API, gateways and the console differ only
+// in how they read a request and how they write an error.
 func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		if asksForGateway(c.Request()) {
-			return s.answerGateway(c)
-		}
-		if s.asksForConsole(c.Request()) {
-			return s.answerConsole(c)
-		}
-		start, basis := time.Now(), s.security.Basis()
-		r, err := decode(c.Request())
-		r.challenges = s.challenges
+		hr, response := c.Request(), c.Response()
+		s.security.Throttle(hr.Header.Get("Authorization"))
+		start := time.Now()
+		r := &request{method: hr.Method, id: requestID(hr.Header), authorization: hr.Header.Get("Authorization")}
 		c.Set(requestKey, r)
-		setCommonHeaders(c.Response().Header(), r)
+		response.Header()["Cache-Control"] = []string{"no-store"}
+		response.Header()[requestIDHeader] = []string{r.id}
+		response.Before(func() { sendElsewhere(response) })
 		s.limitBodyTime(c)
-		if err == nil {
-			routeByEscapedPath(c.Request())
-			err = contain(next, c)
+
+		// An entrance sends the response, or returns the error that its fail function sends.
+		answer, fail := func(c echo.Context) error { return s.answerAPI(c, next) }, s.fail
+		switch {
+		case asksForGateway(hr):
+			answer, fail = s.answerGateway, s.failGateway
+		case s.asksForConsole(hr):
+			answer, fail = s.answerConsole, s.failConsole
 		}
-		if err != nil {
-			c.Error(err)
+		if err := contain(answer, c); err != nil {
+			fail(err, c)
 		}
+
 		took := time.Since(start)
 		s.logRequest(c, r, took)
-		o := observationOf(c, r, took)
-		s.observe(o)
-		s.remember(c, r, basis, o)
+		s.observe(observationOf(c, r, took))
 		return nil
 	}
 }
 
-// setCommonHeaders sets the headers of every response. Elasticsearch's spelling of the product
-// header is not Go's canonical form.
-func setCommonHeaders(h http.Header, r *request) {
+// begin returns the context in which the domain serves the request. It has a deadline, describes
+// the request to the audit log, and fills in r.report.
+func (r *request) begin(hr *http.Request, timeout time.Duration, about *security.Request) (context.Context, context.CancelFunc) {
+	about.Source, about.Address = connlimit.Source(hr.RemoteAddr), hr.RemoteAddr
+	about.ID, about.OpaqueID, about.Method = r.id, r.opaqueID, r.method
+	ctx, cancel := context.WithTimeout(hr.Context(), timeout)
+	ctx, r.report = security.WithReport(security.WithRequest(ctx, about))
+	return ctx, cancel
+}
+
+// identify authenticates the caller.
+func (s *server) identify(ctx context.Context, r *request, runAs string) (err error) {
+	r.who, err = s.security.Authenticate(ctx, r.authorization, runAs)
+	r.read = r.report.Read() // before the handler looks up anything else
+	return err
+}
+
+// sendElsewhere closes the connection of a response that says that this node cannot serve the
+// request; in HTTP/2, net/http sends GOAWAY. A client behind a TCP load balancer would otherwise
+// stay with this node for as long as the failure lasts.
+func sendElsewhere(response *echo.Response) {
+	if response.Status == http.StatusServiceUnavailable {
+		response.Header().Set("Connection", "close")
+		response.Header().Set("Retry-After", "1")
+	}
+}
+
+// answerAPI decodes a request of the API, and passes it to the router.
+func (s *server) answerAPI(c echo.Context, router echo.HandlerFunc) error {
+	r, h := requestOf(c), c.Response().Header()
+	r.challenges = s.challenges
+	err := r.decode(c.Request())
+	// Elasticsearch's spelling of this header is not Go's canonical form.
 	h["X-elastic-product"] = []string{"Elasticsearch"}
-	h.Set("Cache-Control", "no-store")
-	h.Set(requestIDHeader, r.id)
 	if r.opaqueID != "" {
 		h.Set(opaqueIDHeader, r.opaqueID)
 	}
+	if err != nil {
+		return err
+	}
+	routeByEscapedPath(c.Request())
+	return router(c)
 }
 
 // routeByEscapedPath makes the router match the path as the client sent it, without trailing

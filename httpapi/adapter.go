@@ -66,23 +66,19 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		if err != nil {
 			return err
 		}
-		ctx, cancel := context.WithTimeout(c.Request().Context(), timeout)
+		hr := c.Request()
+		ctx, cancel := r.begin(hr, timeout, &security.Request{HasBody: hr.ContentLength != 0, URL: r})
 		defer cancel()
-		ctx = security.WithRequest(ctx, r.auditInfo(c.Request().RemoteAddr, c.Request().ContentLength != 0))
-		ctx, report := security.WithReport(ctx)
-		c.Response().Before(func() { setReportHeaders(c.Response(), r, report) })
+		c.Response().Before(func() { setReportHeaders(c.Response(), r, r.report) })
 
-		authorization := c.Request().Header.Get("Authorization")
 		if rt.body == formBody {
 			c.Response().Header().Set("Pragma", "no-cache") // RFC 6749 wants it
-			if authorization, err = s.readForm(c, r); err != nil {
+			if r.authorization, err = s.readForm(c, r); err != nil {
 				return err
 			}
 		}
 		if !rt.open {
-			r.who, err = s.security.Authenticate(ctx, authorization, c.Request().Header.Get(canonicalRunAs))
-			r.read = report.Read() // before the handler looks up anything else
-			if err != nil {
+			if err := s.identify(ctx, r, hr.Header.Get(canonicalRunAs)); err != nil {
 				return err
 			}
 		}

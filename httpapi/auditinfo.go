@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/connlimit"
-	"jeton/security"
 	"jeton/security/token"
 )
 
@@ -25,14 +23,6 @@ func requestID(h http.Header) string {
 		return given[0]
 	}
 	return rand.Text()
-}
-
-// auditInfo describes the request to the domain, mainly for the audit log.
-func (r *request) auditInfo(remote string, hasBody bool) *security.Request {
-	return &security.Request{
-		Source: connlimit.Source(remote), Address: remote,
-		ID: r.id, OpaqueID: r.opaqueID, Method: r.method, HasBody: hasBody, URL: r,
-	}
 }
 
 // redacted replaces parts of a URL that may be secret.

@@ -2,10 +2,8 @@ package httpapi
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -28,39 +26,30 @@ func (s *server) asksForConsole(hr *http.Request) bool {
 }
 
 func (s *server) answerConsole(c echo.Context) error {
-	start := time.Now()
-	hr, h := c.Request(), c.Response().Header()
-	r := &request{method: hr.Method, id: requestID(hr.Header), route: &route{path: consolePath, open: true}}
-	c.Set(requestKey, r)
-	h.Set("Cache-Control", "no-store")
-	h.Set(requestIDHeader, r.id)
-	s.limitBodyTime(c)
-	ctx, cancel := context.WithTimeout(hr.Context(), s.requestTimeout)
+	r := requestOf(c)
+	r.route = &route{path: consolePath, open: true}
+	about := &security.Request{HasBody: c.Request().ContentLength != 0}
+	ctx, cancel := r.begin(c.Request(), s.requestTimeout, about)
 	defer cancel()
-	about := r.auditInfo(hr.RemoteAddr, hr.ContentLength != 0)
-	ctx, report := security.WithReport(security.WithRequest(ctx, about))
-	hr = hr.WithContext(ctx)
+	hr := c.Request().WithContext(ctx)
 	about.URL = consoleURL{hr}
-	hr.Body = http.MaxBytesReader(c.Response(), hr.Body, smallBody)
-	err := contain(func(c echo.Context) error {
-		crossOrigin.Handler(s.console).ServeHTTP(c.Response(), hr)
-		return nil
-	}, c)
-	if err != nil {
-		s.logFailure(ctx, r, err, false)
-		if !c.Response().Committed {
-			_ = c.String(http.StatusInternalServerError, internalError().reason)
-		}
+	// Only the console's own router knows the page.
+	defer func() { r.route.path, _ = about.URL.AuditedURL() }()
+	limit := s.maxContentLength
+	if hr.URL.Path == consoleSignIn { // the only form that is read before its sender is known
+		limit = smallBody
 	}
-	r.route.path, _ = consoleURL{hr}.AuditedURL()
-	took := time.Since(start)
-	s.logRequest(c, r, took)
-	o := observationOf(c, r, took)
-	if r.route.path == consoleSignIn && r.method == http.MethodPost {
-		o.Authentication = signInResult(o.Status, report.Read())
-	}
-	s.observe(o)
+	hr.Body = http.MaxBytesReader(c.Response(), hr.Body, limit)
+	crossOrigin.Handler(s.console).ServeHTTP(c.Response(), hr)
 	return nil
+}
+
+// failConsole responds to a panic. The console has its own pages for all other errors.
+func (s *server) failConsole(err error, c echo.Context) {
+	s.logFailure(c.Request().Context(), requestOf(c), err, false)
+	if !c.Response().Committed {
+		_ = c.String(http.StatusInternalServerError, internalError().reason)
+	}
 }
 
 // signInResult returns nil if the form was refused for another reason than its credential.

@@ -3,17 +3,16 @@ package httpapi
 import (
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/labstack/echo/v4"
 
 	"jeton/internal/logthrottle"
 	"jeton/security"
+	"jeton/security/audit"
 )
 
 // Gateways such as nginx ask /_jeton/auth whether a request may pass. The question carries
@@ -39,70 +38,82 @@ func asksForGateway(hr *http.Request) bool {
 	return strings.HasPrefix(hr.URL.EscapedPath(), gatewayPath)
 }
 
-// answerGateway answers with a status and headers alone: 200, 401, 403, or 503 if this node
-// cannot decide.
+// answerGateway responds with 200 and the headers about the caller if the request may pass.
 func (s *server) answerGateway(c echo.Context) error {
-	start, basis := time.Now(), s.security.Basis()
-	hr, h := c.Request(), c.Response().Header()
-	r := &request{method: hr.Method, id: requestID(hr.Header), route: &gatewayRoute}
-	c.Set(requestKey, r)
-	h.Set("Cache-Control", "no-store")
-	h.Set(requestIDHeader, r.id)
+	r, hr, h := requestOf(c), c.Request(), c.Response().Header()
+	r.route = &gatewayRoute
 	if hr.ContentLength != 0 && hr.ProtoMajor == 1 {
 		// The server would wait for the body, which some gateways announce but do not send.
 		h.Set("Connection", "close")
-		s.limitBodyTime(c)
 	}
-	err := contain(func(c echo.Context) error { return s.checkGateway(c, r) }, c)
-	_ = c.NoContent(s.gatewayStatus(hr.Context(), r, err))
-	took := time.Since(start)
-	s.logRequest(c, r, took)
-	o := observationOf(c, r, took)
-	s.observe(o)
-	s.remember(c, r, basis, o)
-	return nil
-}
-
-// checkGateway returns nil, and sets the headers about the caller, if the request may pass.
-func (s *server) checkGateway(c echo.Context, r *request) error {
-	hr, h := c.Request(), c.Response().Header()
 	want, err := requirementOf(hr)
 	if err != nil {
 		return err
 	}
-	if !want.Users && schemeType(hr) == security.TypeRealm {
+	r.authorization = security.BasicAsBearer(r.authorization)
+	if !want.Users && schemeType(r.authorization) == security.TypeRealm {
 		// The password is not checked: the answer would tell strangers whether it is correct.
+		if want.basicOnly { // only a 401 makes git forget what it has stored, and ask again
+			h["WWW-Authenticate"] = []string{gatewayBasicChallenge}
+			return &security.AuthenticationError{Kind: security.BadUser}
+		}
 		return &security.PermissionError{Unmet: security.UnmetServiceAccount}
 	}
-	ctx, cancel := context.WithTimeout(hr.Context(), s.requestTimeout)
-	defer cancel()
-	ctx = security.WithRequest(ctx, r.auditInfo(hr.RemoteAddr, false))
-	ctx, report := security.WithReport(ctx)
-
-	authorization := hr.Header.Values("Authorization")
-	if len(authorization) > 1 { // the service might read another one than this node
-		authorization = []string{"ambiguous"}
+	if len(hr.Header["Authorization"]) > 1 { // the service might read a different one from this node
+		r.authorization = "ambiguous"
 	}
-	r.who, err = s.security.Authenticate(ctx, strings.Join(authorization, ""), "")
-	r.read = report.Read()
-	who := r.who
-	if err == nil {
-		who, err = s.security.AuthorizeGateway(ctx, who, want)
+	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: gatewayClaims{hr, want.text}})
+	defer cancel()
+	var who security.Identity
+	if err = s.identify(ctx, r, ""); err == nil {
+		who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
 	}
 	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind != security.NotTried {
-		h["WWW-Authenticate"] = gatewayChallenges(want, e)
+		h["WWW-Authenticate"] = want.challenges(e)
 	}
 	if err != nil {
 		return err
 	}
 	// All of them are always set, so that a gateway overwrites those that the client sent.
-	h.Set("Remote-User", who.Username)
-	h.Set("Remote-Groups", groupsOf(who))
-	h.Set("X-Jeton-Token", "")
+	h["Remote-User"], h["Remote-Groups"], h["X-Jeton-Token"] = []string{who.Username}, []string{groupsOf(who)}, []string{""}
 	if who.Token != nil {
-		h.Set("X-Jeton-Token", who.Token.Name)
+		h["X-Jeton-Token"][0] = who.Token.Name
 	}
-	return nil
+	return c.NoContent(http.StatusOK)
+}
+
+// failGateway responds with a status alone: 401, 403, or 503 if this node cannot decide.
+func (s *server) failGateway(err error, c echo.Context) {
+	_ = c.NoContent(s.gatewayStatus(c.Request().Context(), requestOf(c), err))
+}
+
+// gatewayClaims is a gateway's request, and the requirement that it states.
+type gatewayClaims struct {
+	*http.Request
+	requirement string
+}
+
+// Audited implements security.Request.Gateway. It leaves out the client's query, which may have
+// secrets.
+func (g gatewayClaims) Audited() audit.Gateway {
+	// Each proxy appends the address of its own client, so the last one is the gateway's word.
+	addresses := strings.Join(g.Header["X-Forwarded-For"], ",")
+	claimed := audit.Gateway{
+		Requirement: g.requirement,
+		Address:     strings.TrimSpace(addresses[strings.LastIndexByte(addresses, ',')+1:]),
+	}
+	switch original := g.Header.Get("X-Original-Url"); {
+	case g.Header[forwardedURIHeader] != nil:
+		claimed.Host, claimed.Method = g.Header.Get("X-Forwarded-Host"), g.Header.Get("X-Forwarded-Method")
+		claimed.Path, _, _ = strings.Cut(g.Header.Get(forwardedURIHeader), "?")
+	case original != "": // ingress-nginx
+		if u, err := url.Parse(original); err == nil {
+			claimed.Host, claimed.Method, claimed.Path = u.Host, g.Header.Get("X-Original-Method"), u.EscapedPath()
+		}
+	case g.URL.Path != gatewayPath: // Envoy repeats the client's request below this path
+		claimed.Host, claimed.Method, claimed.Path = g.Host, g.Method, strings.TrimPrefix(g.URL.EscapedPath(), gatewayPath)
+	}
+	return claimed
 }
 
 // groupsOf lists the caller's roles. It leaves out a role whose name has a comma, which services
@@ -111,23 +122,8 @@ func groupsOf(who security.Identity) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(who.Roles), func(role string) bool { return strings.Contains(role, ",") }), ",")
 }
 
-// gatewayChallenges are RFC 6750's. Only a gateway that admits users offers Basic.
-func gatewayChallenges(want security.GatewayRequirement, e *security.AuthenticationError) []string {
-	challenges := []string{`Bearer realm="security"`}
-	if e.Kind != security.MissingCredentials {
-		challenges[0] += `, error="invalid_token"`
-	}
-	if want.Users {
-		challenges = append(challenges, `Basic realm="security", charset="UTF-8"`)
-	}
-	return challenges
-}
-
 // gatewayStatus returns the status for an error, and logs what the empty answer does not say.
 func (s *server) gatewayStatus(ctx context.Context, r *request, err error) int {
-	if err == nil {
-		return http.StatusOK
-	}
 	if e, ok := errors.AsType[*requirementError](err); ok {
 		if s.refusals.Due(e.why, logthrottle.Others) {
 			s.log.Warn("a gateway's request was refused because "+e.why+": "+e.todo, "request_id", r.id)
@@ -153,72 +149,3 @@ func (s *server) gatewayStatus(ctx context.Context, r *request, err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// requirementError is a requirement that nobody can meet, because the gateway did not state it
-// properly.
-type requirementError struct{ why, todo string }
-
-func (e *requirementError) Error() string { return e.why }
-
-// requirementOf returns what the gateway requires. It never returns what a client has written.
-func requirementOf(hr *http.Request) (security.GatewayRequirement, error) {
-	const example = "?account=NAMESPACE/SERVICE, ?role=NAME or ?privilege=APPLICATION:PRIVILEGE"
-	text, todo := hr.URL.RawQuery, "in the gateway's configuration, add "+example+" to the address "+gatewayPath
-	if hr.URL.EscapedPath() == gatewayPath {
-		for _, uri := range hr.Header.Values(forwardedURIHeader) {
-			if _, query, _ := strings.Cut(uri, "?"); query != "" && sameQuery(text, query) {
-				return security.GatewayRequirement{}, &requirementError{"its query is the one that the client sent", todo}
-			}
-		}
-	} else {
-		text = hr.Header.Get(requireHeader)
-		todo = "in the gateway's configuration, set the header " + requireHeader + " to account=NAMESPACE/SERVICE, role=NAME or privilege=APPLICATION:PRIVILEGE"
-		if len(hr.Header.Values(requireHeader)) > 1 { // users=true of a client would loosen the gateway's
-			return security.GatewayRequirement{}, &requirementError{"it has several requirements, and the client may have sent one", todo}
-		}
-	}
-	want, why := parseRequirement(text)
-	if why != "" {
-		return security.GatewayRequirement{}, &requirementError{why, todo}
-	}
-	return want, nil
-}
-
-// sameQuery compares the parameters: a gateway may have dropped or reordered some of the client's.
-func sameQuery(a, b string) bool {
-	one, _ := url.ParseQuery(a)
-	other, _ := url.ParseQuery(b)
-	return one.Encode() == other.Encode()
-}
-
-// parseRequirement returns why a requirement is invalid, or "".
-func parseRequirement(text string) (want security.GatewayRequirement, why string) {
-	values, err := url.ParseQuery(text)
-	if err != nil {
-		return want, "its requirement is not a valid query string"
-	}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		for _, value := range values[name] {
-			kind := security.GatewayConditionKind(name)
-			switch kind {
-			case "users":
-				if len(values[name]) > 1 || value != "true" && value != "false" {
-					return want, "[users] must be true or false"
-				}
-				want.Users = value == "true"
-				continue
-			case security.RequireAccount, security.RequireRole, security.RequirePrivilege:
-			default:
-				return want, "its requirement has an unknown parameter"
-			}
-			list := strings.Split(value, ",")
-			if slices.Contains(list, "") || kind == security.RequirePrivilege && !strings.Contains(value, ":") {
-				return want, "the value of [" + name + "] in its requirement is invalid"
-			}
-			want.Conditions = append(want.Conditions, security.GatewayCondition{Kind: kind, Values: list})
-		}
-	}
-	if len(want.Conditions) == 0 {
-		return want, "it states no requirement"
-	}
-	return want, ""
-}

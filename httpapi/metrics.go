@@ -69,8 +69,10 @@ var observedMethods = []string{
 // first step of a closed route that can fail with 401 or 5xx.
 func authenticationResult(c echo.Context, r *request) *Authentication {
 	status := c.Response().Status
-	a := &Authentication{Outcome: OutcomeAccepted, Realm: none, Type: schemeType(c.Request()), Read: none}
+	a := &Authentication{Outcome: OutcomeAccepted, Realm: none, Type: schemeType(r.authorization), Read: none}
 	switch {
+	case r.route.path == consoleSignIn && r.method == http.MethodPost:
+		return signInResult(status, r.report.Read())
 	case r.route.open:
 		return nil
 	case r.who.Username != "":
@@ -88,9 +90,9 @@ func authenticationResult(c echo.Context, r *request) *Authentication {
 	return a
 }
 
-// schemeType returns the kind of credential that a request carries.
-func schemeType(r *http.Request) string {
-	scheme, _, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+// schemeType returns the kind of credential in the value of an Authorization header.
+func schemeType(authorization string) string {
+	scheme, _, _ := strings.Cut(authorization, " ")
 	switch {
 	case strings.EqualFold(scheme, "Basic"):
 		return "realm"

@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/internal/safetext"
 	"jeton/security"
 )
 
@@ -32,6 +33,10 @@ type request struct {
 	route    *route
 	segments map[string]string // path parameters, decoded once
 
+	// authorization is the caller's credential, as the value of an Authorization header.
+	authorization string
+	report        *security.Report // nil before begin
+
 	// Known once the request is authenticated.
 	who  security.Identity
 	read string // see security.Report; "" if nothing was looked up
@@ -42,35 +47,34 @@ type request struct {
 	calling bool          // the handler was called and may have changed something
 	// takeTurn is server.takeTurn until the response begins. Calling it again does nothing.
 	takeTurn func() error
-	sent     []byte // the body of the response, unless it was a stream
 }
 
-// decode reads everything that depends on neither the route nor the body. It returns what it
+// decode reads everything that depends on neither the route nor the body. It keeps what it
 // could read even with an error.
-func decode(hr *http.Request) (*request, error) {
-	path, _, _ := strings.Cut(hr.RequestURI, "?")
-	r := &request{method: hr.Method, uri: hr.RequestURI, path: path, id: requestID(hr.Header)}
+func (r *request) decode(hr *http.Request) error {
+	r.uri = hr.RequestURI
+	r.path, _, _ = strings.Cut(r.uri, "?")
 	if len(hr.RequestURI) > maxURI {
-		return r, lineTooLong()
+		return lineTooLong()
 	}
 	if err := checkHeaders(hr.Header); err != nil {
-		return r, err
+		return err
 	}
 	if err := crossOrigin.Check(hr); err != nil {
-		return r, flat(http.StatusForbidden, "a browser sent this request for a page of another origin, and such pages must not change anything here")
+		return flat(http.StatusForbidden, "a browser sent this request for a page of another origin, and such pages must not change anything here")
 	}
-	r.opaqueID = hr.Header.Get(opaqueIDHeader)
+	r.opaqueID = safetext.RedactTokens(hr.Header.Get(opaqueIDHeader))
 	values, err := url.ParseQuery(hr.URL.RawQuery)
 	if err != nil {
-		return r, illegalArgument("the query string is malformed: use percent-encoding, and [&] between parameters")
+		return illegalArgument("the query string is malformed: use percent-encoding, and [&] between parameters")
 	}
 	r.params = lastValues(values)
 	r.pretty = r.flag("pretty")
 	if r.media, err = parseAccept(strings.Join(hr.Header.Values("Accept"), ",")); err != nil {
-		return r, err
+		return err
 	}
 	r.filter, err = parseFilterPath(r.params["filter_path"])
-	return r, err
+	return err
 }
 
 // crossOrigin refuses changes that a browser requests for a page of another origin. The browser

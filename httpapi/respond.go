@@ -68,7 +68,6 @@ func (r *request) layOut(doc []byte) []byte {
 // write sends a whole response, so that a HEAD has the length of its GET. It ignores errors,
 // which mean that the client has disconnected.
 func write(c echo.Context, status int, contentType string, body []byte) {
-	requestOf(c).sent = body
 	c.Response().Header().Set("Content-Length", strconv.Itoa(len(body)))
 	_ = c.Blob(status, contentType, body)
 }

@@ -111,7 +111,7 @@ var routes = []route{
 	{methods: "POST", path: introspectPath, handler: (*server).introspectToken, body: formBody, reads: true},
 	{methods: "GET", path: serverMetadataPath, handler: (*server).serverMetadata, open: true},
 
-	{methods: "GET", path: authenticatePath, handler: (*server).authenticate},
+	{methods: "GET", path: "/_security/_authenticate", handler: (*server).authenticate},
 
 	{methods: "GET", path: usersPath, handler: (*server).users, params: userParams},
 	{methods: "GET", path: userPath, handler: (*server).users, params: userParams},

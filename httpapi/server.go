@@ -60,9 +60,16 @@ type server struct {
 
 // Handler serves the API.
 type Handler struct {
-	server *server
 	router *echo.Echo
 }
+
+// ServeHTTP implements http.Handler.
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.router.ServeHTTP(w, r) }
+
+// AppendRepeated returns nil, which means that the request must be passed to ServeHTTP.
+//
+// Deprecated: Responses are not cached.
+func (h *Handler) AppendRepeated([]byte, *http.Request) []byte { return nil }
 
 // New returns the handler of the client port. It does not limit headers, idle or slow
 // connections, or the number of requests. The http.Server around it must do that, and its
@@ -110,12 +117,11 @@ func newServer(cfg Config) *server {
 
 func (s *server) handler() *Handler {
 	e := echo.New()
-	e.HTTPErrorHandler = s.fail
 	e.Pre(s.accept)
 	e.Use(s.routed)
 	for i := range routes {
 		rt := &routes[i]
 		e.Match(strings.Fields(rt.methods), rt.path, s.handle(rt))
 	}
-	return &Handler{s, e}
+	return &Handler{e}
 }

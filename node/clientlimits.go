@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/tls"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -18,7 +19,7 @@ import (
 const (
 	maxClientConnections = 10_000
 	minClientConnections = 64       // however little memory there is
-	maxClientHeader      = 16 << 10 // bytes
+	maxClientHeader      = 64 << 10 // bytes; a gateway passes on the cookies of its clients
 	// clientMemory is the memory reserved for a connection, in bytes: with TLS and HTTP/2
 	// it takes 50 KiB, and each stream another 5 KiB before any limit applies.
 	clientMemory     = 256 << 10
@@ -82,10 +83,10 @@ func clientConn(ctx context.Context) *connlimit.Conn {
 	return ctx.Value(clientConnKey{}).(*connlimit.Conn)
 }
 
-// accepted returns the connection as the listener accepted it, below TLS and the fast path.
+// accepted returns the connection as the listener accepted it, below TLS.
 func accepted(conn net.Conn) net.Conn {
-	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
-		return accepted(wrapper.NetConn())
+	if secure, ok := conn.(*tls.Conn); ok {
+		return secure.NetConn()
 	}
 	return conn
 }

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"jeton/httpapi"
-	"jeton/internal/fastpath"
 	"jeton/node/settings"
 )
 
@@ -64,15 +63,6 @@ func (p *clientPort) serve(handler *httpapi.Handler, own *certificates, log *slo
 		ConnState:   p.drain.track,
 		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
-	// The request limit does not apply here: such a request waits only for its client, and
-	// meanwhile its connection can be evicted.
-	fastpath.Install(p.server, answerTime, func(ctx context.Context, b []byte, r *http.Request) []byte {
-		if p.drain.stopping.Load() {
-			return nil // the response must say that the connection closes
-		}
-		clientConn(ctx).Touch()
-		return handler.AppendRepeated(b, r)
-	})
 	listener := limitedListener{p.listener, p.limits.connections}
 	if !p.settings.HTTPTLS() {
 		go func() { _ = p.server.Serve(listener) }()
@@ -203,19 +193,18 @@ type drain struct {
 	open     map[net.Conn]http.ConnState
 }
 
-// track is the server's ConnState hook. A connection on the fast path is hijacked, and counts as
-// idle.
+// track is the server's ConnState hook.
 func (d *drain) track(c net.Conn, s http.ConnState) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch s {
-	case http.StateNew, http.StateActive, http.StateIdle, http.StateHijacked:
+	case http.StateNew, http.StateActive, http.StateIdle:
 		if d.open == nil {
 			d.open = map[net.Conn]http.ConnState{}
 		}
-		d.open[accepted(c)] = s
+		d.open[c] = s
 	default:
-		delete(d.open, accepted(c))
+		delete(d.open, c)
 	}
 }
 

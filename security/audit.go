@@ -174,6 +174,9 @@ func (t *auditTrail) record(ctx context.Context, kind audit.Kind, who Identity, 
 		if r.URL != nil {
 			e.Origin.Path, e.Origin.Query = r.URL.AuditedURL()
 		}
+		if r.Gateway != nil {
+			e.Gateway = r.Gateway.Audited()
+		}
 	} else if r != nil && r.Address != "" {
 		e.Origin = audit.Origin{Type: audit.OriginTransport, Address: r.Address, Member: r.Member}
 	}

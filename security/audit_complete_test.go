@@ -90,7 +90,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"s.peers.Leave":              {"Leave"},
 		"s.peers.SetVoting":          {"setVoting"},
 		"s.peers.TransferLeadership": {"TransferLeadership"},
-		"p.carryOut":                 {"propose"},
+		"p.carryOut":                 {"propose", "endUnboundTokens"}, // which completes an audited change
 		"checkAction":                {"Authorize", "propose"},
 		"denied":                     {"checkAction"},
 		"&PermissionError":           {"denied", "AuthorizeGateway"},

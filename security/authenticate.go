@@ -3,7 +3,6 @@ package security
 import (
 	"context"
 	"encoding/base64"
-	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -27,6 +26,14 @@ func (s *Service) Authenticate(ctx context.Context, authorization, runAs string)
 	acting, err := s.authenticator.runAs(ctx, who, runAs)
 	s.audit.runAs(ctx, who, acting, err)
 	return acting, err
+}
+
+// AuthenticatePassword is Authenticate for a form. Unlike the scheme Basic, it allows a colon in the
+// name.
+func (s *Service) AuthenticatePassword(ctx context.Context, name string, password token.Secret) (Identity, error) {
+	who, err := s.authenticator.byPassword(ctx, name, password)
+	s.audit.authentication(ctx, who, err)
+	return who, err
 }
 
 func (s *Service) authenticate(ctx context.Context, authorization string) (Identity, error) {
@@ -53,7 +60,7 @@ func (s *Service) authenticate(ctx context.Context, authorization string) (Ident
 		if !s.oauth.settings.Enabled {
 			return Identity{}, &AuthenticationError{Kind: BadBearer}
 		}
-		return s.oauth.authenticate(ctx, value, func(t *fsm.OAuthToken) bool { return !isSession(t) })
+		return s.oauth.byAccessToken(ctx, token.SecretFrom(value), isNoSession)
 	case value != "" && strings.EqualFold(scheme, "ApiKey"):
 		return Identity{}, &AuthenticationError{Kind: BadAPIKey}
 	default:
@@ -81,6 +88,31 @@ func parseBasic(value string) (name string, password token.Secret, err error) {
 	return name, token.SecretFrom(secret), nil
 }
 
+// BasicAsBearer returns the value of an Authorization header with the scheme Bearer if it has a
+// token as its Basic password, whatever the user name. It returns any other value unchanged. Git,
+// pip and registry clients can send a token in no other way.
+func BasicAsBearer(authorization string) string {
+	scheme, value, _ := strings.Cut(authorization, " ")
+	if !strings.EqualFold(scheme, "Basic") || len(value) > maxCredential {
+		return authorization
+	}
+	if _, password, err := parseBasic(strings.TrimSpace(value)); err == nil && tokenOf(password) != nil {
+		return "Bearer " + password.Reveal()
+	}
+	return authorization
+}
+
+// tokenOf returns the replicated credential whose form the text has, or nil.
+func tokenOf(text token.Secret) credential {
+	if b, ok := token.ParseBearer(text.Reveal()); ok {
+		return serviceTokenOf(b)
+	}
+	if c, ok := accessTokenOf(text, isNoSession); ok {
+		return c
+	}
+	return nil
+}
+
 // WhoAmI returns the caller's own identity.
 func (s *Service) WhoAmI(ctx context.Context, who Identity) (Identity, error) {
 	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
@@ -101,96 +133,20 @@ type authenticator struct {
 	now         func() time.Time
 }
 
-// byServiceToken tries the node's own file first, then the replicated state. A
-// file-backed token works without any other node. A token that the current state accepts
-// is not compared with the file: its hash is slow, and the request would wait behind
-// attempts to guess a secret for the same name.
-func (a *authenticator) byServiceToken(ctx context.Context, b token.Bearer) (Identity, error) {
-	principal := b.Account()
-	builtIn, ok := account.Lookup(b.Namespace, b.Service)
-	if !ok && strings.EqualFold(b.Namespace, account.ReservedNamespace) || b.Secret.TooShort() {
-		return Identity{}, badServiceToken(b)
+// verify compares a secret with a hash that may be slow. Errors: errInvalid, ErrOverloaded.
+func (a *authenticator) verify(ctx context.Context, queue string, hash token.Hash, secret token.Secret) error {
+	matches, err := a.verifier.verify(ctx, queue, hash, secret)
+	if err == nil && !matches {
+		return errInvalid
 	}
-	var who Identity
-	look := func(state *fsm.State) (yes bool, err error) {
-		who, yes = a.lookUpServiceToken(state, b, builtIn)
-		return yes, nil
-	}
-	var overloaded error
-	if hash, ok := a.directory.fileToken(principal, b.Name); ok && builtIn != nil && !a.replica.accepts(look) {
-		matches, err := a.verifier.verify(ctx, b.QualifiedName(), hash, b.Secret)
-		if matches {
-			reportOf(ctx).readBy(ReadByFile)
-			who := builtInIdentity(builtIn, TokenRef{b.Name, TokenTypeFile})
-			who.secret = new(fsm.Sensitive(hash.Text()))
-			who.reload = func(*fsm.State) (Identity, bool) {
-				now, ok := a.directory.fileToken(principal, b.Name)
-				return who, ok && now.Text() == hash.Text()
-			}
-			return who, nil
-		}
-		overloaded = err
-	}
-	err := a.replica.authenticate(ctx, look)
-	switch {
-	case errors.Is(err, errMiss) && overloaded != nil:
-		return Identity{}, overloaded
-	case errors.Is(err, errMiss):
-		return Identity{}, badServiceToken(b)
-	case err != nil:
-		return Identity{}, err
-	}
-	who.reload = func(state *fsm.State) (Identity, bool) { return a.lookUpServiceToken(state, b, builtIn) }
-	return who, nil
+	return err
 }
 
-// lookUpServiceToken returns the identity that an index-backed token authenticates.
-func (a *authenticator) lookUpServiceToken(state *fsm.State, b token.Bearer, builtIn *account.Account) (Identity, bool) {
-	record, ok := state.ServiceToken(b.Account(), b.Name)
-	if !ok {
-		return Identity{}, false
+// acceptByFile is accept for a credential in this node's files, which needs no lease.
+func (a *authenticator) acceptByFile(ctx context.Context, c credential, roles *fsm.State) (Identity, error) {
+	who, err := a.directory.identify(c, roles)
+	if err == nil {
+		reportOf(ctx).readBy(ReadByFile)
 	}
-	now := a.now()
-	secret := secretThat(record, now, func(hash fsm.Sensitive) bool { return matchesFast(hash, b.Secret) })
-	if secret == nil {
-		return Identity{}, false
-	}
-	who, ok := a.directory.serviceAccount(state, b.Account(), builtIn, TokenRef{b.Name, TokenTypeIndex})
-	if !ok {
-		return Identity{}, false
-	}
-	who.secret, who.tokenID, who.byToken, who.Expires = secret, record.ID, true, record.Expires
-	if secret != &record.Hash {
-		who.Expires = record.Previous.Until
-	}
-	a.uses.note(record, now)
-	return who, true
-}
-
-// secretThat returns the hash of the present or, during its grace period, the previous
-// secret: the first one for which wanted is true. It returns nil if there is none or the
-// token has expired.
-func secretThat(t *fsm.ServiceToken, now time.Time, wanted func(fsm.Sensitive) bool) *fsm.Sensitive {
-	switch {
-	case hasExpired(t, now):
-		return nil
-	case wanted(t.Hash):
-		return &t.Hash
-	case t.Previous != nil && t.Previous.Until > now.UnixMilli() && wanted(t.Previous.Hash):
-		return &t.Previous.Hash
-	}
-	return nil
-}
-
-func hasExpired(t *fsm.ServiceToken, now time.Time) bool {
-	return t.Expires != 0 && t.Expires <= now.UnixMilli()
-}
-
-func badServiceToken(b token.Bearer) error {
-	return &AuthenticationError{Kind: BadServiceToken, Principal: b.Account(), TokenName: b.Name}
-}
-
-// matchesFast compares a secret with the fast hash of a random one.
-func matchesFast(stored fsm.Sensitive, secret token.Secret) bool {
-	return token.VerifyText(stored.Reveal(), secret)
+	return who, err
 }

@@ -42,7 +42,7 @@ func checkAction(ctx context.Context, r *replica, who Identity, action string) e
 	if now.May(action) {
 		return nil
 	}
-	if who.reload == nil || who.deniedRunAs != "" {
+	if who.credential == nil || who.deniedRunAs != "" {
 		return denied(who, action)
 	}
 	err := r.decide(ctx, func(state *fsm.State) (bool, error) {

@@ -71,7 +71,6 @@ func (s *Service) clearLocalRealms(body []byte) error {
 		}
 	}
 	s.verifier.forgetAll()
-	s.repeated.forget()
 	return nil
 }
 
@@ -107,7 +106,6 @@ func (s *Service) clearLocalCache(body []byte) error {
 	if err := json.Unmarshal(body, &c); err != nil {
 		return errors.New("malformed clear-cache request")
 	}
-	s.repeated.forget()
 	files := s.files.Current()
 	if len(c.Names) == 0 {
 		c.Names = files.Names(c.Account)

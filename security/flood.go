@@ -67,26 +67,18 @@ func (s *Service) Throttle(authorization string) {
 
 // unknownToken is false for passwords, which have their own queues.
 func (s *Service) unknownToken(authorization string) bool {
-	_, value, _ := strings.Cut(authorization, " ")
-	value = strings.TrimSpace(value)
-	b, ok := token.ParseBearer(value)
-	if !ok {
-		return s.unknownAccessToken(token.SecretFrom(value))
-	}
-	if _, inFile := s.directory.fileToken(b.Account(), b.Name); inFile {
-		return false // its hash is too slow to compare here
-	}
-	t, ok := s.state.Current().ServiceToken(b.Account(), b.Name)
-	return !ok || secretThat(t, s.now(), func(hash fsm.Sensitive) bool { return matchesFast(hash, b.Secret) }) == nil
-}
-
-func (s *Service) unknownAccessToken(secret token.Secret) bool {
-	presented, ok := token.ParseOAuth(secret)
-	if !ok {
+	_, value, _ := strings.Cut(BasicAsBearer(authorization), " ")
+	c := tokenOf(token.SecretFrom(strings.TrimSpace(value)))
+	if c == nil {
 		return false
 	}
-	t, ok := s.state.Current().OAuthToken(presented.ID)
-	return !ok || !sameHash(t.Access, secret)
+	if t, ok := c.(*serviceTokenCredential); ok {
+		if _, inFile := s.directory.fileToken(t.account, t.name); inFile {
+			return false // its hash is too slow to compare here
+		}
+	}
+	_, err := c.identify(s.directory, s.state.Current())
+	return errors.Is(err, errInvalid)
 }
 
 // authenticate is decide for a credential that a client presents.

@@ -11,6 +11,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/servicetest"
+	"jeton/security/token"
 )
 
 func knownCredential(*fsm.State) (bool, error) { return true, nil }
@@ -163,5 +164,19 @@ func TestANodeThatAuditsEveryRequestRevealsNothingByAPause(t *testing.T) {
 		if took := time.Since(began); took != 0 {
 			t.Errorf("it took %v", took)
 		}
+	})
+}
+
+// kibana is a token that expires in 15 minutes, of a node with the users of tokenNode.
+func kibana(n *node) string {
+	n.put(&fsm.CreateServiceToken{Token: kibanaToken(n, "id 1")})
+	return bearer("elastic/kibana", "token1", "the first secret")
+}
+
+func rotated(n *node, grace time.Duration) {
+	n.put(&fsm.RotateServiceToken{
+		Account: "elastic/kibana", Name: "token1", ID: "id 1",
+		Hash:          fsm.Sensitive(token.HashFast(n.world.Secret("the second secret")).Text()),
+		PreviousUntil: n.world.Now.Add(grace).UnixMilli(),
 	})
 }

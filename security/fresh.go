@@ -21,7 +21,7 @@ type replica struct {
 	flood     flood
 }
 
-// decide is where replicated state leads to a yes or a no; Recall repeats a yes. A yes from this
+// decide is where replicated state leads to a yes or a no. A yes from this
 // node's own state needs a lease. Otherwise look is called again after a round with the
 // leader, because a credential must not be refused here once any node has acknowledged
 // its creation. Errors: errMiss; ErrNoLeader or ErrNotMember if the node cannot decide;

@@ -51,11 +51,12 @@ const actionGateway = "cluster:monitor/jeton/gateway"
 // Errors: *PermissionError with Unmet; *AuthenticationError if the credential was revoked
 // meanwhile; ErrNoLeader if an up-to-date state is needed and there is no leader.
 func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want GatewayRequirement) (Identity, error) {
-	now, valid, unmet := who, true, want.refusesKind(who)
+	now, unmet := who, want.refusesKind(who)
 	var missing []string
+	var refusal error
 	if unmet == "" {
 		look := func(state *fsm.State) (bool, error) {
-			if now, valid = who.reload(state); !valid {
+			if now, refusal = s.directory.identify(who.credential, state); refusal != nil {
 				return false, nil
 			}
 			work := account.NewWork(ctx)
@@ -71,7 +72,7 @@ func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want Gatew
 			}
 		}
 	}
-	if !valid {
+	if refusal != nil {
 		return Identity{}, s.audit.refusedFor(ctx, actionGateway, &AuthenticationError{Kind: TokenExpired, Principal: who.Username})
 	}
 	if unmet != "" {
@@ -100,7 +101,7 @@ func (s *Service) missingRoles(state *fsm.State, who Identity, want GatewayRequi
 // refusesKind returns what the caller lacks whatever its roles are, or "".
 func (r GatewayRequirement) refusesKind(who Identity) string {
 	switch {
-	case who.reload == nil:
+	case who.credential == nil:
 		return "a credential"
 	case len(r.Conditions) == 0:
 		return "a requirement"

@@ -69,11 +69,11 @@ type Identity struct {
 	missing    []string // assigned roles that do not exist
 	// deniedRunAs is the user that the caller wants to run as but may not.
 	deniedRunAs string
-	// reload authenticates the same credential in another state; false: it is not valid
-	// there. nil: the identity does not depend on the state. Credential and roles must
-	// come from the same state: a user whose password was changed before a role was added
-	// must not get the role with the old password.
-	reload func(*fsm.State) (Identity, bool)
+	// credential is what the caller presented, and directory is where to judge it again.
+	// Credential and roles must come from the same state: a user whose password was changed
+	// before a role was added must not get the role with the old password.
+	credential credential
+	directory  *directory
 	// runner is RunBy in the form that an OAuth token stores.
 	runner *fsm.Owner
 	// secret is the stored hash of the secret that the caller presented; nil: an access
@@ -82,6 +82,9 @@ type Identity struct {
 	// userID is the id of the native or reserved user's record, tokenID that of the
 	// service token. They distinguish it from a later one with the same name.
 	userID, tokenID string
+	// serviceToken is the record of the index-backed token that the caller presented. It is nil
+	// for every other credential, also for an access token that was created with one.
+	serviceToken *fsm.ServiceToken
 	// byToken: the caller presented the service token itself, not an access token that
 	// was created with it.
 	byToken bool
@@ -114,25 +117,24 @@ func (id Identity) May(action string) bool {
 // reloadedIn returns the caller with the roles that it has in another state. If its
 // credential is not valid there, it has no privileges.
 func (id Identity) reloadedIn(state *fsm.State) Identity {
-	if id.reload == nil || id.deniedRunAs != "" {
+	if id.credential == nil || id.deniedRunAs != "" {
 		return id
 	}
-	now, ok := id.reload(state)
-	if !ok {
+	now, err := id.directory.identify(id.credential, state)
+	if err != nil {
 		id.privileges = nil
 		return id
 	}
-	now.reload = id.reload
 	return now
 }
 
 // validIn reports whether the caller's credential is valid in that state.
 func (id Identity) validIn(state *fsm.State) bool {
-	if id.reload == nil {
+	if id.credential == nil {
 		return true
 	}
-	_, ok := id.reload(state)
-	return ok
+	_, err := id.credential.identify(id.directory, state)
+	return err == nil
 }
 
 // isSelf reports whether a request about that user is about the caller; so is one without

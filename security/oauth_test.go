@@ -119,7 +119,22 @@ func (n *node) issueTo(who Identity) (authorization string) {
 
 func accessOf(i IssuedToken) string { return "Bearer " + i.AccessToken }
 
-var expired = &AuthenticationError{Kind: TokenExpired}
+var (
+	expired       = &AuthenticationError{Kind: TokenExpired}
+	ownerDisabled = &AuthenticationError{Kind: TokenExpired, Reason: "the service account or user of the token is disabled"}
+	parentInvalid = &AuthenticationError{Kind: TokenExpired, Reason: "the token or password with which the token was created is no longer valid"}
+)
+
+// refusalAfter returns the refusal of an access token whose parent has ended as described.
+func refusalAfter(change string) *AuthenticationError {
+	switch {
+	case strings.Contains(change, "disabled"):
+		return ownerDisabled
+	case strings.Contains(change, "expires"): // an access token is issued to expire with its parent
+		return expired
+	}
+	return parentInvalid
+}
 
 func TestTheWholeLifeOfATokenOnThreeNodes(t *testing.T) {
 	nodes := tokenNodes(t, 3)
@@ -320,7 +335,7 @@ func TestABrokerGetsAnAccessTokenForAServiceAccount(t *testing.T) {
 	expectNoGrant(n, broker, request(n.create("token1")), &GrantError{invalidGrant, "service_account_token must belong to a user-managed service account"})
 	n.account(false, "tokens")
 	expectNoGrant(n, broker, request(b), &AuthenticationError{Kind: BadServiceToken, Principal: worker, TokenName: "token1", Action: account.ActionCreateToken})
-	n.expectRefused(access, expired)
+	n.expectRefused(access, ownerDisabled)
 }
 
 func TestAnAccessTokenOfAServiceAccountKeepsItsTokensName(t *testing.T) {

@@ -206,7 +206,7 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 			if c.good {
 				n.expectAccepted(access)
 			} else {
-				n.expectRefused(access, expired)
+				n.expectRefused(access, refusalAfter(c.name))
 			}
 		})
 	}
@@ -267,7 +267,7 @@ func TestAFileUsersTokenIsValidWhereTheFileHasTheUser(t *testing.T) {
 			t.Errorf("%+v", who)
 		}
 	}
-	nodes[2].expectRefused(accessOf(i), expired)
+	nodes[2].expectRefused(accessOf(i), parentInvalid)
 	expectNoGrant(nodes[2], nodes[2].native(asker), refreshGrant(i.RefreshToken), refused("could not refresh the requested token"))
 	next := nodes[1].grant(nodes[1].native(asker), refreshGrant(i.RefreshToken))
 	nodes[0].expectAccepted(accessOf(next))

@@ -46,7 +46,7 @@ func TestAnAccessTokenEndsWithTheTokenItWasMadeFrom(t *testing.T) {
 				t.Errorf("%s for %v", who.Username, i.ExpiresIn)
 			}
 			end(n)
-			n.expectRefused(accessOf(i), expired)
+			n.expectRefused(accessOf(i), refusalAfter(name))
 			if _, active := n.introspect(i.AccessToken); active {
 				t.Error("it is active")
 			}

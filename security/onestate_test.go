@@ -125,7 +125,7 @@ func TestARunAsTokenEndsWithTheRightToRunAs(t *testing.T) {
 			access := accessOf(n.grant(n.runningAs(asker), clientCredentials()))
 			n.expectAccepted(access)
 			n.put(end)
-			n.expectRefused(access, expired)
+			n.expectRefused(access, refusalAfter(name))
 		})
 	}
 }

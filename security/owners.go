@@ -4,8 +4,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"fmt"
-	"strings"
 
 	"jeton/fsm"
 	"jeton/security/account"
@@ -33,8 +33,11 @@ type serviceTokenDetails struct {
 // ownerOf returns what a token stores about the identity that it authenticates.
 func ownerOf(who Identity) (fsm.Owner, error) {
 	d := ownerDetails{UserID: who.userID, RunBy: who.runner}
-	if who.secret != nil {
+	switch {
+	case who.secret != nil:
 		d.Secret = digestOf(*who.secret)
+	case who.runner == nil:
+		d.Secret = "none" // matches no digest, whereas an owner without a secret would be unbound
 	}
 	if who.Token != nil {
 		d.ServiceToken = &serviceTokenDetails{Name: who.Token.Name, Type: who.Token.Type}
@@ -61,68 +64,67 @@ func digestOf(hash fsm.Sensitive) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// identityOf returns the current identity of a token's owner. It returns false if the
-// secret with which the token was created is no longer valid at this node, if the owner
-// does not exist or is disabled, or if the user that ran as the owner may no longer do
-// so.
+// parent is the credential with which an OAuth token was created. A token that was created with
+// a secret from a node's file is valid only on nodes whose files have the same line.
+type parent struct {
+	credential credential // nil: this release does not know its kind
+	realm      string
+	userID     string
+}
+
+// parentOf is the reverse of ownerOf.
+func parentOf(owner fsm.Owner) *parent {
+	var d ownerDetails
+	if err := json.Unmarshal(owner.Details, &d); err != nil {
+		return &parent{}
+	}
+	p := &parent{realm: owner.Realm, userID: d.UserID}
+	t, proof := d.ServiceToken, byDigest(d.Secret)
+	switch {
+	case d.unbound():
+		p.credential = &unboundCredential{owner}
+	case d.RunBy != nil:
+		if runner := parentOf(*d.RunBy).credential; runner != nil {
+			p.credential = &runAsCredential{runner, owner.Username}
+		}
+	case owner.Realm == realmNative.Name || owner.Realm == realmReserved.Name:
+		p.credential = &userCredential{owner.Username, d.UserID, proof}
+	case owner.Realm == realmFile.Name:
+		p.credential = &fileUserCredential{owner.Username, proof}
+	case t != nil && t.Type == TokenTypeIndex:
+		p.credential = &serviceTokenCredential{owner.Username, t.Name, proof}
+	case t != nil && t.Type == TokenTypeFile:
+		p.credential = &fileTokenCredential{owner.Username, t.Name, proof}
+	}
+	return p
+}
+
+// owner returns the current identity of the token's owner. Errors: errDisabled, errParentInvalid.
+func (p *parent) owner(d *directory, state *fsm.State) (Identity, error) {
+	if p.credential == nil {
+		return Identity{}, errParentInvalid
+	}
+	who, err := p.credential.identify(d, state)
+	switch {
+	case errors.Is(err, errDisabled):
+		return Identity{}, err
+	case err != nil || who.Realm.Name != p.realm || who.userID != p.userID:
+		return Identity{}, errParentInvalid
+	}
+	// The token has the rights of its owner, but not those that need the parent's secret.
+	who.Type, who.secret, who.serviceToken = TypeToken, nil, nil
+	who.byToken, who.tokenID = false, ""
+	return who, nil
+}
+
+// identityOf returns the current identity of a token's owner, if the token's parent is valid.
 func (d *directory) identityOf(state *fsm.State, owner fsm.Owner) (Identity, bool) {
-	var details ownerDetails
-	if err := json.Unmarshal(owner.Details, &details); err != nil {
-		return Identity{}, false // written by a newer release
-	}
-	who, ok := d.ownerAt(state, owner, details)
-	if !ok || who.Username != owner.Username || who.Realm.Name != owner.Realm {
-		return Identity{}, false
-	}
-	who.Type = TypeToken
-	if details.RunBy == nil {
-		return who, true
-	}
-	runner, ok := d.identityOf(state, *details.RunBy)
-	if !ok || !runner.privileges.RunsAs(who.Username) {
-		return Identity{}, false
-	}
-	who.RunBy, who.runner = &Authenticated{Username: runner.Username, Realm: runner.Realm}, details.RunBy
-	return who, true
+	who, err := parentOf(owner).owner(d, state)
+	return who, err == nil
 }
 
-// ownerAt finds the owner in its realm. A token that was created with a secret from a
-// node's file is valid only on nodes whose files have the same line.
-func (d *directory) ownerAt(state *fsm.State, owner fsm.Owner, details ownerDetails) (Identity, bool) {
-	madeFrom := func(hash fsm.Sensitive) bool { return details.RunBy != nil || digestOf(hash) == details.Secret }
-	switch owner.Realm {
-	case realmFile.Name:
-		u, ok := d.fileUser(owner.Username)
-		return d.fileIdentity(state, u), ok && madeFrom(fsm.Sensitive(u.Hash.Text()))
-	case realmServiceAccount.Name:
-		return d.accountOfOwner(state, owner.Username, details.ServiceToken, madeFrom)
-	default:
-		u, ok := state.User(owner.Username)
-		if !ok || u.ID != details.UserID || u.Disabled || !madeFrom(u.Password) {
-			return Identity{}, false
-		}
-		return d.userIdentity(state, u), true
-	}
-}
-
-// accountOfOwner returns the service account if the secret that it presented is still
-// valid.
-func (d *directory) accountOfOwner(state *fsm.State, principal string, t *serviceTokenDetails, madeFrom func(fsm.Sensitive) bool) (Identity, bool) {
-	if t == nil {
-		return Identity{}, false
-	}
-	if t.Type == TokenTypeIndex {
-		record, ok := state.ServiceToken(principal, t.Name)
-		if !ok || secretThat(record, d.now(), madeFrom) == nil {
-			return Identity{}, false
-		}
-	} else if hash, ok := d.fileToken(principal, t.Name); !ok || !madeFrom(fsm.Sensitive(hash.Text())) {
-		return Identity{}, false
-	}
-	namespace, service, _ := strings.Cut(principal, "/")
-	builtIn, _ := account.Lookup(namespace, service)
-	return d.serviceAccount(state, principal, builtIn, TokenRef(*t))
-}
+// RealmLocal is the realm of what the program that runs a node creates by itself.
+const RealmLocal = "_local"
 
 // JoinTokenOf returns a join token that has only its creator, the caller.
 func JoinTokenOf(who Identity) fsm.JoinToken {
@@ -143,8 +145,8 @@ func (s *Service) CreatorMayInvite(state *fsm.State, t *fsm.JoinToken) bool {
 }
 
 // creatorMay reports whether the creator still exists and may returns true for it. File
-// users are known to one node only, so they are always accepted. An empty userID matches
-// every user.
+// users and the program that runs a node are known to one node only, so they are always
+// accepted. An empty userID matches every user.
 func (d *directory) creatorMay(state *fsm.State, creator fsm.Creator, userID string, may func(Identity) bool) bool {
 	var who Identity
 	switch creator.Realm {
@@ -155,11 +157,11 @@ func (d *directory) creatorMay(state *fsm.State, creator fsm.Creator, userID str
 		}
 		who = d.userIdentity(state, u)
 	case realmServiceAccount.Name:
-		namespace, service, _ := strings.Cut(creator.Principal, "/")
-		builtIn, _ := account.Lookup(namespace, service)
-		who, _ = d.serviceAccount(state, creator.Principal, builtIn, TokenRef{})
-	default:
+		who, _ = d.serviceAccount(state, creator.Principal, builtInAccount(creator.Principal), TokenRef{})
+	case realmFile.Name, RealmLocal:
 		return true
+	default:
+		return false
 	}
 	return may(who)
 }

@@ -16,10 +16,13 @@ import (
 // again means that an earlier proposal of the same command may have been applied and its
 // outcome dropped.
 //
-// It checks the caller's privileges again, because since Authorize the request may have
+// It checks every action that the request was authorized for again, because the request may have
 // waited for a hash or for the rest of a backup.
 func (s *Service) Propose(ctx context.Context, c fsm.Command) (code fsm.Code, again bool, err error) {
-	return s.proposer.propose(ctx, peer.AnyTerm, c)
+	if code, again, err = s.proposer.propose(ctx, peer.AnyTerm, c); err == nil {
+		err = s.proposer.endUnboundTokens(ctx, c, code, s.now())
+	}
+	return code, again, err
 }
 
 // ProposeIn is Propose for what the leader of a term has decided.
@@ -37,7 +40,8 @@ type proposer struct {
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
-	if who, action := requestOf(ctx).allowed(); action != "" {
+	who, actions := requestOf(ctx).allowed()
+	for _, action := range actions {
 		if err := checkAction(ctx, p.replica, who, action); err != nil {
 			p.audit.access(ctx, who, action, err)
 			return "", false, err

@@ -7,6 +7,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/freshness"
+	"jeton/security/audit"
 )
 
 // Request describes the HTTP request or the request of another node that an
@@ -25,37 +26,48 @@ type Request struct {
 	URL interface {
 		AuditedURL() (path, query string)
 	}
+	// Gateway is set if a gateway asks about the request of one of its clients.
+	Gateway interface{ Audited() audit.Gateway }
 
 	mu      sync.Mutex
 	caller  *Identity // of the last authorization
 	granted []string  // actions that were audited as granted
 
 	changer Identity // the identity that makes the request's changes
-	change  string   // the action that it needs; "": no privilege is needed
+	needs   []string // all actions that it was authorized for
 }
 
-// allow records the identity and the action that allow the request's changes.
+// allow records that the request's changes depend on this identity being allowed the action.
 func (r *Request) allow(who Identity, action string) {
-	if r != nil {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		r.changer, r.change = who, action
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.changer = who; !slices.Contains(r.needs, action) {
+		r.needs = append(r.needs, action)
 	}
 }
 
 // allowed returns what allow has recorded.
-func (r *Request) allowed() (who Identity, action string) {
+func (r *Request) allowed() (who Identity, actions []string) {
 	if r == nil {
-		return Identity{}, ""
+		return Identity{}, nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.changer, r.change
+	return r.changer, r.needs
 }
 
 // CompleteAnyway lets an operation finish what it has begun even if the caller loses its
 // privileges meanwhile: from now on, Propose does not check them for this request.
-func CompleteAnyway(ctx context.Context) { requestOf(ctx).allow(Identity{}, "") }
+func CompleteAnyway(ctx context.Context) {
+	if r := requestOf(ctx); r != nil {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.needs = nil
+	}
+}
 
 type requestKey struct{}
 

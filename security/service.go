@@ -53,7 +53,6 @@ type Service struct {
 	verifier      *verifier      // compares secrets with slow hashes
 	authenticator *authenticator // checks passwords and service tokens
 	oauth         *oauthServer   // issues and checks OAuth 2.0 tokens
-	repeated      *repeated      // keeps answers
 
 	peers      Peers
 	state      *fsm.Machine
@@ -75,7 +74,6 @@ func New(c Config) (*Service, error) {
 		replica:    &replica{log: c.Log, state: c.State, timeout: c.AuthTimeout},
 		directory:  &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, now: c.Now},
 		verifier:   newVerifier(),
-		repeated:   newRepeated(),
 		peers:      c.Peers,
 		state:      c.State,
 		files:      c.Files,

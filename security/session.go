@@ -22,6 +22,8 @@ const realmConsole = "_console"
 
 func isSession(t *fsm.OAuthToken) bool { return t.Client.Realm == realmConsole }
 
+func isNoSession(t *fsm.OAuthToken) bool { return !isSession(t) }
+
 // maxSessions limits how often somebody signs in within sessionLife. Everybody may, so without a
 // limit, any valid credential could fill the state.
 const maxSessions = 1000
@@ -44,7 +46,7 @@ func (s *Service) StartSession(ctx context.Context, who Identity) (IssuedToken, 
 // AuthenticateSession returns the identity of a session. An access token of the token service
 // is a session too, where the service is on.
 func (s *Service) AuthenticateSession(ctx context.Context, session token.Secret) (Identity, error) {
-	who, err := s.oauth.authenticate(ctx, session.Reveal(), func(t *fsm.OAuthToken) bool {
+	who, err := s.oauth.byAccessToken(ctx, session, func(t *fsm.OAuthToken) bool {
 		return isSession(t) || s.oauth.settings.Enabled
 	})
 	s.audit.authentication(ctx, who, err)

@@ -33,7 +33,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath", "internal/shell"},
+		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/shell"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell"},
+		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -130,10 +130,6 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/connlimit",
-	},
-	{
-		pkg:     "internal/fastpath",
-		foreign: []string{"golang.org/x/net"},
 	},
 	{
 		pkg:     "internal/localfile",

@@ -141,17 +141,6 @@ func (p *Place) Hold() (held Held, ok bool) {
 	return Held{p}, true
 }
 
-// Touch records a use of the place, so that places that have been idle for longer are evicted
-// before it.
-func (p *Place) Touch() {
-	p.limiter.mu.Lock()
-	defer p.limiter.mu.Unlock()
-	if p.queued {
-		p.source.idle.remove(p)
-		p.setIdle()
-	}
-}
-
 // Held protects a place; the zero value protects none.
 type Held struct{ place *Place }
 

@@ -57,14 +57,6 @@ func TestTheSourceWithTheMostIdlePlacesMakesRoom(t *testing.T) {
 	g.wantEvicted(t, "o1")
 }
 
-func TestAPlaceThatWasJustUsedIsEvictedLast(t *testing.T) {
-	g := newGuests(2)
-	g.enter("a", "busy", "idle")
-	g.places["busy"].Touch()
-	g.enter("a", "new")
-	g.wantEvicted(t, "idle")
-}
-
 func TestASourceHoldsAtMostAsManyPlacesAsAreNotHeld(t *testing.T) {
 	l := New(8)
 	hold := func(source string) (held int) {

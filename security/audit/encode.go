@@ -26,12 +26,33 @@ type line struct{ text []byte }
 // string adds a field, unless it is empty.
 func (l *line) string(name, value string) {
 	if value != "" {
-		l.value(name, clip(value, maxText))
+		l.plain(name, clip(value, maxText))
 	}
+}
+
+// plain adds a string that needs neither a limit nor redaction.
+func (l *line) plain(name, value string) {
+	l.name(name)
+	l.quote(value)
+}
+
+// quote appends a JSON string. Each request may have an event, and few strings need an escape.
+func (l *line) quote(s string) {
+	for i := range len(s) {
+		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' || c == '<' || c == '>' || c == '&' {
+			l.marshal(s)
+			return
+		}
+	}
+	l.text = append(append(append(l.text, '"'), s...), '"')
 }
 
 func (l *line) value(name string, value any) {
 	l.name(name)
+	l.marshal(value)
+}
+
+func (l *line) marshal(value any) {
 	text, err := json.Marshal(value)
 	if err != nil {
 		text = []byte("null") // every value of an Event can be marshalled
@@ -48,14 +69,18 @@ func (l *line) name(name string) {
 	l.text = append(l.text, `":`...)
 }
 
-func (l *line) time(name string, t time.Time) { l.string(name, t.UTC().Format(timestamp)) }
+func (l *line) time(name string, t time.Time) { l.plain(name, t.UTC().Format(timestamp)) }
 
 func (l *line) list(name string, values []string) {
-	short := make([]string, 0, len(values))
-	for _, v := range values {
-		short = append(short, clip(v, maxText))
+	l.name(name)
+	l.text = append(l.text, '[')
+	for i, v := range values {
+		if i > 0 {
+			l.text = append(l.text, ',')
+		}
+		l.quote(clip(v, maxText))
 	}
-	l.value(name, short)
+	l.text = append(l.text, ']')
 }
 
 // clip limits the length of a text, and replaces credentials and invalid UTF-8.
@@ -74,12 +99,12 @@ type Source struct{ ID, Name string }
 
 func (s Source) begin(l *line, at time.Time, kind, action string) {
 	l.text = append(l.text, '{')
-	l.value("type", "audit")
+	l.plain("type", "audit")
 	l.time("timestamp", at)
 	l.string("node.id", s.ID)
 	l.string("node.name", s.Name)
-	l.value("event.type", kind)
-	l.value("event.action", action)
+	l.plain("event.type", kind)
+	l.plain("event.action", action)
 }
 
 // encode appends the event's line.
@@ -109,12 +134,13 @@ func (s Source) encode(text []byte, e Event) []byte {
 	l.string("origin.node.id", e.Origin.Member)
 	l.string("realm", e.Realm)
 	if e.Origin.Path != "" {
-		l.value("url.path", clip(e.Origin.Path, maxPath))
+		l.plain("url.path", clip(e.Origin.Path, maxPath))
 	}
 	if e.Origin.Query != "" {
-		l.value("url.query", clip(e.Origin.Query, maxPath))
+		l.plain("url.query", clip(e.Origin.Query, maxPath))
 	}
 	l.string("request.method", e.Origin.Method)
+	l.gateway(e.Gateway)
 	l.string("request.id", e.RequestID)
 	l.string("action", e.Action)
 	l.string("opaque_id", e.OpaqueID)
@@ -125,6 +151,14 @@ func (s Source) encode(text []byte, e Event) []byte {
 func (l *line) user(prefix string, u User) {
 	l.string(prefix+".name", u.Name)
 	l.string(prefix+".realm", u.Realm)
+}
+
+func (l *line) gateway(g Gateway) {
+	l.string("gateway.requirement", g.Requirement)
+	l.string("gateway.claimed.address", g.Address)
+	l.string("gateway.claimed.host", g.Host)
+	l.string("gateway.claimed.method", g.Method)
+	l.string("gateway.claimed.path", g.Path)
 }
 
 func (l *line) change(c Change) {

@@ -19,6 +19,7 @@ type Event struct {
 	RunAs          User   // the user that User wants to run as; without Roles
 	Realm          string // that checked the credential
 	Origin         Origin
+	Gateway        Gateway
 	RequestID      string
 	OpaqueID       string // X-Opaque-Id
 	Action         string // cluster:…, allowed or denied
@@ -47,6 +48,14 @@ type Origin struct {
 	Method  string
 	Path    string
 	Query   string
+}
+
+// Gateway is what a gateway has asked; zero for any other request.
+type Gateway struct {
+	Requirement string
+	// The request of the gateway's client, as the gateway claims it. Nothing proves these values:
+	// anybody who can reach the node can send them.
+	Address, Host, Method, Path string
 }
 
 // The values of Origin.Type.

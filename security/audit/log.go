@@ -28,6 +28,9 @@ type Options struct {
 // defaultRoom is enough for some seconds on a busy node, and usually takes a few MB.
 const defaultRoom = 8192
 
+// usualLine is enough bytes for most events.
+const usualLine = 768
+
 // Stats are counters, except Queued.
 type Stats struct {
 	Events      uint64 // that were written
@@ -85,7 +88,7 @@ func (l *Log) Record(e Event) {
 	if !l.Wants(e.Kind) {
 		return
 	}
-	if l.closed.Load() || !l.queue.put(l.o.Source.encode(nil, e), e.Time) {
+	if l.closed.Load() || !l.queue.put(l.o.Source.encode(make([]byte, 0, usualLine), e), e.Time) {
 		l.dropped.Add(1)
 	}
 }

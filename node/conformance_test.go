@@ -1,0 +1,282 @@
+package node_test
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/node/nodetest"
+	"jeton/security/token"
+	"jeton/security/tokenfile"
+	"jeton/security/userfile"
+)
+
+// ending creates a credential under a unique name, and returns how to make it invalid.
+type ending func(s *stage) (held, func())
+
+// endings lists every way in which each kind of credential becomes invalid. The keys are the types
+// in package security that implement its interface credential.
+var endings = map[string]map[string]ending{
+	"serviceTokenCredential": {
+		"deleted":          onServiceToken(http.MethodDelete, "/credential/token/t", ""),
+		"rotated":          onServiceToken(http.MethodPost, "/credential/token/t/_rotate", `{"grace_period":"0"}`),
+		"account disabled": onServiceToken(http.MethodPut, "", `{"roles":["superuser"],"enabled":false}`),
+		"account deleted":  onServiceToken(http.MethodDelete, "?force=true", ""),
+		"replaced": func(s *stage) (held, func()) {
+			return s.serviceToken(""), func() {
+				s.change(http.MethodDelete, s.account()+"/credential/token/t", "")
+				s.serviceToken("")
+			}
+		},
+		"deleted by itself": func(s *stage) (held, func()) {
+			h := s.serviceToken("")
+			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "", nodetest.Bearer(h.token)) }
+		},
+		"grace period ended": func(s *stage) (held, func()) {
+			return s.serviceToken(""), func() {
+				s.change(http.MethodPost, s.account()+"/credential/token/t/_rotate", `{"grace_period":"100ms"}`)
+				time.Sleep(100 * time.Millisecond) // the condition is the time itself
+			}
+		},
+		"expired": func(s *stage) (held, func()) {
+			s.expires = time.Now().Add(2 * time.Second)
+			h := s.serviceToken(`{"expiration":"2s"}`)
+			expired := time.After(2 * time.Second)
+			return h, func() { <-expired }
+		},
+		"dropped by a restore": func(s *stage) (held, func()) {
+			backup := savedBackup(s.t, s.node())
+			return s.serviceToken(""), func() { s.change(http.MethodPost, restorePath, backup) }
+		},
+	},
+	"userCredential": {
+		"password changed": onUser(http.MethodPut, "/_password", `{"password":"another-password"}`),
+		"overwritten":      onUser(http.MethodPut, "", `{"password":"another-password","roles":["superuser"]}`),
+		"disabled":         onUser(http.MethodPut, "/_disable", ""),
+		"deleted":          onUser(http.MethodDelete, "", ""),
+	},
+	"runAsCredential": {
+		"runner's password changed": onRunAs(http.MethodPut, "/_security/user/%s-runner/_password", `{"password":"another-password"}`),
+		"runner disabled":           onRunAs(http.MethodPut, "/_security/user/%s-runner/_disable", ""),
+		"runner's role changed":     onRunAs(http.MethodPut, "/_security/role/%s-runner", `{}`),
+		"user disabled":             onRunAs(http.MethodPut, "/_security/user/%s/_disable", ""),
+		"user deleted":              onRunAs(http.MethodDelete, "/_security/user/%s", ""),
+	},
+	"accessTokenCredential": {
+		"invalidated": onAccessToken(func(s *stage, p pair) { s.change(http.MethodDelete, oauth, `{"token":"`+p.access+`"}`) }),
+		"user's tokens invalidated": onAccessToken(func(s *stage, _ pair) {
+			s.change(http.MethodDelete, oauth, `{"username":"`+s.name+`"}`)
+		}),
+		"realm's tokens invalidated": onAccessToken(func(s *stage, _ pair) {
+			s.change(http.MethodDelete, oauth, `{"realm_name":"default_native"}`)
+		}),
+		"revoked":               onAccessToken(func(s *stage, p pair) { s.revoke(p.access) }),
+		"refresh token revoked": onAccessToken(func(s *stage, p pair) { s.revoke(p.refresh) }),
+	},
+	// No node can create one. The tests of the first release's data directories end those in them.
+	"unboundCredential": {},
+	"fileTokenCredential": {
+		"deleted": func(s *stage) (held, func()) {
+			b := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: s.name, Secret: token.NewSecret()}
+			h, hash := held{user: b.Account(), token: b.Encode(), inFile: true}, s.hash(b.Secret)
+			s.edit(h, http.StatusOK, func(n *nodetest.Node) ([]string, error) {
+				return tokenfile.Create(n.ServiceTokens(), b.Account(), b.Name, hash)
+			})
+			return h, func() {
+				s.edit(h, http.StatusUnauthorized, func(n *nodetest.Node) ([]string, error) {
+					return tokenfile.Delete(n.ServiceTokens(), b.Account(), b.Name)
+				})
+			}
+		},
+	},
+	"fileUserCredential": {
+		"deleted": onFileUser(func(s *stage, dir string) ([]string, error) { return userfile.Delete(dir, s.name) }),
+		"password changed": onFileUser(func(s *stage, dir string) ([]string, error) {
+			return userfile.SetPassword(dir, s.name, s.hash(token.NewSecret()))
+		}),
+	},
+}
+
+// The guarantee, for everything that a caller can present: once a credential has become invalid,
+// every entrance of every node refuses it, and the access tokens and sessions that were created
+// with it. Each was accepted everywhere just before, so whatever a node may cache is cached.
+func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
+	t.Parallel()
+	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{tokenServiceOn}})
+	leased(t, c)
+	count := 0
+	for _, kind := range slices.Sorted(maps.Keys(endings)) {
+		for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
+			count++
+			t.Run(kind+"/"+how, func(t *testing.T) {
+				s := &stage{t: t, c: c, name: fmt.Sprint("caller", count), turn: count}
+				h, end := endings[kind][how](s)
+				uses := s.usesOf(h)
+				s.expect(uses, true)
+				s.expect(uses, true)
+				end()
+				s.expect(uses, false)
+			})
+		}
+	}
+}
+
+func TestEveryKindOfCredentialIsInTheConformanceTest(t *testing.T) {
+	files, err := filepath.Glob("../security/*.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var kinds []string
+	method := regexp.MustCompile(`(?m)^func \((?:\w+ )?\*?(\w+)\) identify\((?:\w+ )?\*directory,`)
+	for _, file := range files {
+		source, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range method.FindAllStringSubmatch(string(source), -1) {
+			kinds = append(kinds, match[1])
+		}
+	}
+	slices.Sort(kinds)
+	if tested := slices.Sorted(maps.Keys(endings)); !slices.Equal(kinds, tested) {
+		t.Errorf("package security has the kinds %v, but endings has %v: list how each kind becomes invalid", kinds, tested)
+	}
+}
+
+// stage is the cluster during one ending.
+type stage struct {
+	t       *testing.T
+	c       *nodetest.Cluster
+	name    string    // of everything that the ending creates
+	turn    int       // selects the next node
+	expires time.Time // after it, a slow test no longer expects the credential to be valid
+}
+
+// node returns the nodes in rotation, so that no change is always made at the leader.
+func (s *stage) node() *nodetest.Node {
+	s.turn++
+	return s.c.Nodes[s.turn%len(s.c.Nodes)]
+}
+
+func (s *stage) change(method, path, body string, o ...nodetest.Option) nodetest.Answer {
+	s.t.Helper()
+	return must(s.t, s.node(), method, path, body, o...)
+}
+
+func (s *stage) revoke(value string) {
+	s.t.Helper()
+	s.change(http.MethodPost, "/oauth2/revoke", tokenForm(value), asForm)
+}
+
+func (s *stage) account() string { return "/_security/service/apps/" + s.name }
+
+func (s *stage) serviceToken(options string) held {
+	s.change(http.MethodPut, s.account(), `{"roles":["superuser"]}`)
+	return held{user: "apps/" + s.name, token: bearerOf(s.t, s.change(http.MethodPost, s.account()+"/credential/token/t", options))}
+}
+
+func (s *stage) user() held {
+	s.change(http.MethodPut, "/_security/user/"+s.name, `{"password":"a-long-password","roles":["superuser"]}`)
+	return held{user: s.name, password: "a-long-password"}
+}
+
+func (s *stage) hash(secret token.Secret) token.Hash {
+	algorithm, err := token.ParseAlgorithm("pbkdf2_1000")
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	hash, err := algorithm.Hash(secret)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	return hash
+}
+
+// edit changes the files of all nodes, and waits until each has read them.
+func (s *stage) edit(h held, want int, change func(*nodetest.Node) ([]string, error)) {
+	s.t.Helper()
+	for _, n := range s.c.Nodes {
+		if _, err := change(n); err != nil {
+			s.t.Fatal(err)
+		}
+	}
+	for _, n := range s.c.Nodes {
+		answers(s.t, s.c, n, want, h.gatewayPath(), h.authorization())
+	}
+}
+
+func onServiceToken(method, path, body string) ending {
+	return func(s *stage) (held, func()) {
+		return s.serviceToken(""), func() { s.change(method, s.account()+path, body) }
+	}
+}
+
+func onUser(method, path, body string) ending {
+	return func(s *stage) (held, func()) {
+		return s.user(), func() { s.change(method, "/_security/user/"+s.name+path, body) }
+	}
+}
+
+func onRunAs(method, path, body string) ending {
+	return func(s *stage) (held, func()) {
+		s.user()
+		holder(s.t, s.node(), s.name+"-runner", `{"run_as":["`+s.name+`"]}`)
+		h := held{user: s.name + "-runner", password: "a-long-password", runAs: s.name}
+		return h, func() { s.change(method, fmt.Sprintf(path, s.name), body) }
+	}
+}
+
+func onAccessToken(end func(*stage, pair)) ending {
+	return func(s *stage) (held, func()) {
+		h := s.user()
+		p := pairOf(s.t, s.change(http.MethodPost, oauth, passwordGrant(h.user, h.password)))
+		return held{user: h.user, token: p.access, derived: true}, func() { end(s, p) }
+	}
+}
+
+func onFileUser(end func(s *stage, dir string) ([]string, error)) ending {
+	return func(s *stage) (held, func()) {
+		h := held{user: s.name, password: "a-long-password", inFile: true}
+		hash := s.hash(token.SecretFrom(h.password))
+		dirOf := func(n *nodetest.Node) string { return filepath.Dir(n.ServiceTokens()) }
+		s.edit(h, http.StatusOK, func(n *nodetest.Node) ([]string, error) {
+			return userfile.Add(dirOf(n), h.user, hash, []string{"superuser"})
+		})
+		return h, func() {
+			s.edit(h, http.StatusUnauthorized, func(n *nodetest.Node) ([]string, error) { return end(s, dirOf(n)) })
+		}
+	}
+}
+
+// held is a credential as its holder has it: a token, or a password.
+type held struct {
+	user, password, token string
+	runAs                 string
+	inFile                bool
+	derived               bool // an access token, with which nothing can be created
+}
+
+func (h held) isAccount() bool { return strings.Contains(h.user, "/") }
+
+func (h held) authorization() nodetest.Option {
+	if h.token != "" {
+		return nodetest.Bearer(h.token)
+	}
+	return as(h.user, h.password)
+}
+
+func (h held) requirement() string {
+	if h.isAccount() {
+		return "account=" + h.user
+	}
+	return "role=superuser&users=true"
+}
+
+func (h held) gatewayPath() string { return "/_jeton/auth?" + h.requirement() }

@@ -1,0 +1,83 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"jeton/fsm"
+	"jeton/security/token"
+)
+
+// credential is a secret that a caller holds. Each kind has its own file, credential_*.go.
+//
+// identify is the only code that judges a credential: when a caller presents it, whenever the
+// request is authorized again, and whenever an access token that was created with it is used. Its
+// result is never cached, so a credential becomes invalid with the record that it depends on.
+//
+// A new kind needs a case where it is parsed, a case in parentOf if access tokens can be created
+// with it, and a row in the conformance test of package node. Without the cases it is refused, and
+// without the row that test fails.
+type credential interface {
+	// identify returns the caller that the credential authenticates now, according to the state
+	// and to this node's files. It must be fast and must not block. Its error is one of the
+	// refusals below.
+	identify(d *directory, state *fsm.State) (Identity, error)
+}
+
+// The refusals of identify. Those that wrap errMiss may only mean that the state is out of date.
+var (
+	errInvalid       = fmt.Errorf("there is no such credential: %w", errMiss)
+	errDisabled      = fmt.Errorf("the credential's owner is disabled: %w", errMiss)
+	errParentInvalid = fmt.Errorf("the access token's parent is invalid: %w", errMiss)
+	// errExpired needs no round with the leader, because the token can never become valid again.
+	errExpired = errors.New("the access token has expired or was invalidated")
+)
+
+// identify calls the credential's method. The identity keeps the credential, so that it can be
+// judged again.
+func (d *directory) identify(c credential, state *fsm.State) (Identity, error) {
+	who, err := c.identify(d, state)
+	if err != nil {
+		return Identity{}, err
+	}
+	who.credential, who.directory = c, d
+	return who, nil
+}
+
+// accept identifies the caller from a state that is recent enough for the result. Its error is a
+// refusal of identify, or says why this node cannot decide.
+func (a *authenticator) accept(ctx context.Context, c credential) (who Identity, err error) {
+	var refusal error
+	err = a.replica.authenticate(ctx, func(state *fsm.State) (bool, error) {
+		if who, refusal = a.directory.identify(c, state); errors.Is(refusal, errMiss) {
+			return false, nil
+		}
+		return refusal == nil, refusal
+	})
+	switch {
+	case errors.Is(err, errMiss):
+		return Identity{}, refusal
+	case err != nil:
+		return Identity{}, err
+	}
+	return who, nil
+}
+
+// proof reports whether the caller has shown that it knows the secret of a stored hash.
+type proof func(stored fsm.Sensitive) bool
+
+// bySecret is the proof of a random secret, whose hash is fast.
+func bySecret(secret token.Secret) proof {
+	return func(stored fsm.Sensitive) bool { return token.VerifyText(stored.Reveal(), secret) }
+}
+
+// byHash is the proof of a secret that the verifier has compared with a slow hash.
+func byHash(verified string) proof {
+	return func(stored fsm.Sensitive) bool { return stored.Reveal() == verified }
+}
+
+// byDigest is the proof that an access token stores of the secret with which it was created.
+func byDigest(digest string) proof {
+	return func(stored fsm.Sensitive) bool { return digestOf(stored) == digest }
+}

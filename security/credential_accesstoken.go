@@ -1,0 +1,84 @@
+package security
+
+import (
+	"context"
+	"crypto/subtle"
+	"errors"
+
+	"jeton/fsm"
+	"jeton/security/token"
+)
+
+// accessTokenCredential is an OAuth access token or a session of the console. It is valid only
+// while its parent is: the credential with which it was created.
+type accessTokenCredential struct {
+	token.OAuth
+	secret  token.Secret
+	accepts func(*fsm.OAuthToken) bool // selects sessions, other access tokens, or both
+	// parent is decoded from the record once, by the first call of identify that finds it. That
+	// call returns before the credential is shared.
+	parent *parent
+}
+
+// accessTokenOf returns false if the secret does not have the form of an access token.
+func accessTokenOf(secret token.Secret, accepts func(*fsm.OAuthToken) bool) (*accessTokenCredential, bool) {
+	presented, ok := token.ParseOAuth(secret)
+	if !ok || presented.Kind != token.AccessToken {
+		return nil, false
+	}
+	return &accessTokenCredential{OAuth: presented, secret: secret, accepts: accepts}, true
+}
+
+func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identity, error) {
+	record, ok := state.OAuthToken(c.ID)
+	if !ok || !sameHash(record.Access, c.secret) || !c.accepts(record) {
+		return Identity{}, errInvalid
+	}
+	if record.AccessInvalidatedBy != "" || record.Expires <= d.now().UnixMilli() {
+		return Identity{}, errExpired
+	}
+	if c.parent == nil {
+		c.parent = parentOf(record.Owner)
+	}
+	who, err := c.parent.owner(d, state)
+	if who.Expires == 0 || who.Expires > record.Expires {
+		who.Expires = record.Expires
+	}
+	return who, err
+}
+
+// byAccessToken returns the identity for an access token that accepts returns true for.
+func (o *oauthServer) byAccessToken(ctx context.Context, secret token.Secret, accepts func(*fsm.OAuthToken) bool) (Identity, error) {
+	c, ok := accessTokenOf(secret, accepts)
+	if !ok {
+		return Identity{}, &AuthenticationError{Kind: BadBearer}
+	}
+	who, err := o.authenticator.accept(ctx, c)
+	switch {
+	case !errors.Is(err, errInvalid):
+		return who, explained(err)
+	case o.now().Before(c.Made.Add(o.settings.Timeout)):
+		return Identity{}, &AuthenticationError{Kind: BadBearer}
+	}
+	// An unknown token that is older than the lifetime of a token has been purged.
+	return Identity{}, explained(errExpired)
+}
+
+// explained turns a refusal into the error for a caller who has shown that it holds the
+// credential, and so may learn why it is no longer valid. It returns other errors unchanged.
+func explained(err error) error {
+	switch {
+	case errors.Is(err, errExpired):
+		return &AuthenticationError{Kind: TokenExpired}
+	case errors.Is(err, errDisabled):
+		return &AuthenticationError{Kind: TokenExpired, Reason: "the service account or user of the token is disabled"}
+	case errors.Is(err, errMiss):
+		return &AuthenticationError{Kind: TokenExpired, Reason: "the token or password with which the token was created is no longer valid"}
+	}
+	return err
+}
+
+// sameHash compares in constant time. An empty stored hash matches no secret.
+func sameHash(stored fsm.Sensitive, secret token.Secret) bool {
+	return subtle.ConstantTimeCompare([]byte(stored.Reveal()), []byte(token.HashOAuth(secret))) == 1
+}

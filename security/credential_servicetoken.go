@@ -1,0 +1,101 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/token"
+)
+
+// serviceTokenCredential is an index-backed token of a service account.
+type serviceTokenCredential struct {
+	account, name string
+	proof         proof
+}
+
+func serviceTokenOf(b token.Bearer) *serviceTokenCredential {
+	return &serviceTokenCredential{b.Account(), b.Name, bySecret(b.Secret)}
+}
+
+func (c *serviceTokenCredential) identify(d *directory, state *fsm.State) (Identity, error) {
+	record, ok := state.ServiceToken(c.account, c.name)
+	now := d.now()
+	if !ok || hasExpired(record, now) {
+		return Identity{}, errInvalid
+	}
+	secret, expires := &record.Hash, record.Expires
+	if !c.proof(*secret) {
+		// After a rotation, the previous secret is valid until its grace period ends.
+		previous := record.Previous
+		if previous == nil || previous.Until <= now.UnixMilli() || !c.proof(previous.Hash) {
+			return Identity{}, errInvalid
+		}
+		secret, expires = &previous.Hash, previous.Until
+	}
+	who, ok := d.serviceAccount(state, c.account, builtInAccount(c.account), TokenRef{c.name, TokenTypeIndex})
+	if !ok {
+		if _, exists := state.ServiceAccount(c.account); exists {
+			return Identity{}, errDisabled
+		}
+		return Identity{}, errInvalid
+	}
+	who.secret, who.serviceToken, who.Expires = secret, record, expires
+	who.tokenID, who.byToken = record.ID, true
+	return who, nil
+}
+
+// byServiceToken tries the node's own file first, then the replicated state.
+func (a *authenticator) byServiceToken(ctx context.Context, b token.Bearer) (Identity, error) {
+	_, builtIn := account.Lookup(b.Namespace, b.Service)
+	if !builtIn && strings.EqualFold(b.Namespace, account.ReservedNamespace) || b.Secret.TooShort() {
+		return Identity{}, badServiceToken(b)
+	}
+	indexed := serviceTokenOf(b)
+	fileErr := errInvalid
+	// A token that the current state accepts is not compared with the file: that hash is slow, and
+	// the request would wait behind attempts to guess a secret for the same name.
+	if hash, ok := a.directory.fileToken(indexed.account, b.Name); ok && builtIn && !a.acceptsNow(indexed) {
+		var who Identity
+		if who, fileErr = a.byFileToken(ctx, b, hash); fileErr == nil {
+			return who, nil
+		}
+	}
+	who, err := a.accept(ctx, indexed)
+	switch {
+	case err == nil:
+		a.uses.note(who.serviceToken, a.now())
+		return who, nil
+	case !errors.Is(err, errMiss):
+		return Identity{}, err
+	case !errors.Is(fileErr, errMiss):
+		return Identity{}, fileErr
+	}
+	return Identity{}, badServiceToken(b)
+}
+
+// acceptsNow reports whether accept would succeed without a round with the leader.
+func (a *authenticator) acceptsNow(c credential) bool {
+	return a.replica.accepts(func(state *fsm.State) (bool, error) {
+		_, err := c.identify(a.directory, state)
+		return err == nil, nil
+	})
+}
+
+// builtInAccount returns nil for a user-managed account.
+func builtInAccount(principal string) *account.Account {
+	namespace, service, _ := strings.Cut(principal, "/")
+	builtIn, _ := account.Lookup(namespace, service)
+	return builtIn
+}
+
+func hasExpired(t *fsm.ServiceToken, now time.Time) bool {
+	return t.Expires != 0 && t.Expires <= now.UnixMilli()
+}
+
+func badServiceToken(b token.Bearer) error {
+	return &AuthenticationError{Kind: BadServiceToken, Principal: b.Account(), TokenName: b.Name}
+}
