@@ -135,7 +135,7 @@ func (n *Node) start(ctx context.Context) error {
 		n.log.Debug("cannot create the config directory", "error", err)
 	}
 	n.files = tokenfile.Open(filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)
-	n.users = userfile.Open(n.opts.ConfigDir, n.log)
+	n.users = userfile.OpenWithRecovery(n.opts.ConfigDir, s.PathData, n.log)
 	n.roles = rolefile.Open(filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
 	// Bind both ports before publishing any address: with port 0 only the listener
 	// knows the port.
