@@ -85,6 +85,16 @@ nfpms:
         dst: /usr/lib/sysusers.d/jeton.conf
       - src: packaging/systemd/jeton.tmpfiles
         dst: /usr/lib/tmpfiles.d/jeton.conf
+      # Under these names, the program is one of Elasticsearch's tools.
+      - src: /usr/bin/jeton
+        dst: /usr/bin/elasticsearch-reset-password
+        type: symlink
+      - src: /usr/bin/jeton
+        dst: /usr/bin/elasticsearch-service-tokens
+        type: symlink
+      - src: /usr/bin/jeton
+        dst: /usr/bin/elasticsearch-users
+        type: symlink
       # Kept as they are when the package is upgraded or removed.
       - src: packaging/jeton.yml
         dst: /etc/jeton/jeton.yml

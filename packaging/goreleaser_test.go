@@ -53,8 +53,9 @@ func TestEveryPackagedFileExists(t *testing.T) {
 	sources := release(t).list("archives")[0].texts("files")
 	for _, list := range [][]object{release(t).list("archives")[0].list("files"), release(t).list("nfpms")[0].list("contents")} {
 		for _, file := range list {
-			src, _ := file["src"].(string)
-			sources = append(sources, src)
+			if src, _ := file["src"].(string); file["type"] != "symlink" {
+				sources = append(sources, src)
+			}
 		}
 	}
 	for _, script := range []string{"postinstall", "preremove"} {
@@ -94,6 +95,26 @@ func TestThePackageInstallsWhatTheUnitNames(t *testing.T) {
 	}
 	if got := release(t).list("nfpms")[0].at("bindir"); got != filepath.Dir(binary) {
 		t.Errorf("the binary is installed in %v", got)
+	}
+}
+
+func TestThePackagesAndTheImageHaveTheNamesOfElasticsearchsTools(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "links")
+	if out, err := exec.Command("sh", filepath.Join("scripts", "links.sh"), dir).CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	for _, tool := range []string{"elasticsearch-reset-password", "elasticsearch-service-tokens", "elasticsearch-users"} {
+		if !slices.ContainsFunc(release(t).list("nfpms")[0].list("contents"), func(file object) bool {
+			return file["type"] == "symlink" && file["src"] == binary && file["dst"] == filepath.Join(filepath.Dir(binary), tool)
+		}) {
+			t.Errorf("the packages have no link %s", tool)
+		}
+		if target, err := os.Readlink(filepath.Join(dir, tool)); err != nil || target != filepath.Base(binary) {
+			t.Errorf("in the image, %s links to %q: %v", tool, target, err)
+		}
+	}
+	if got := imageArgs(t, "COPY"); !slices.Contains(got, "links "+filepath.Dir(binary)) {
+		t.Errorf("COPY %s", got)
 	}
 }
 

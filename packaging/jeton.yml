@@ -4,6 +4,8 @@ path.data: /var/lib/jeton
 # By default, only this machine can reach the node.
 #network.host: _site_
 #node.name: node0
+# A value may have placeholders for the variables in /etc/default/jeton, and for the
+# host name: ${NAME}, ${NAME:default}, ${HOSTNAME}.
 
 # Nodes with the same values here form a cluster automatically.
 #cluster.initial_master_nodes: [node0, node1, node2]

@@ -47,13 +47,12 @@ func (u unit) one(t *testing.T, key string) string {
 func TestTheUnitStartsTheNodeWithThePackagesFiles(t *testing.T) {
 	u := parseUnit(t, read(t, "systemd", "jeton.service"))
 	for key, want := range map[string]string{
-		"ExecStart":              binary + " start --config " + configDir + " $START_OPTIONS",
-		"EnvironmentFile":        "-/etc/default/jeton",
-		"User":                   "jeton",
-		"StateDirectory":         filepath.Base(dataDir),
-		"StateDirectoryMode":     "0700",
-		"ConfigurationDirectory": filepath.Base(configDir),
-		"WorkingDirectory":       dataDir,
+		"ExecStart":          binary + " start --config " + configDir + " $START_OPTIONS",
+		"EnvironmentFile":    "-/etc/default/jeton",
+		"User":               "jeton",
+		"StateDirectory":     filepath.Base(dataDir),
+		"StateDirectoryMode": "0700",
+		"WorkingDirectory":   dataDir,
 	} {
 		if got := u.one(t, key); got != want {
 			t.Errorf("%s=%s, want %s", key, got, want)
@@ -90,6 +89,19 @@ func TestTheServiceHasOnlyThePrivilegesItNeeds(t *testing.T) {
 	}
 }
 
+func TestTheServiceCannotWriteToItsConfigDirectory(t *testing.T) {
+	u := parseUnit(t, read(t, "systemd", "jeton.service"))
+	if got := u.one(t, "ReadOnlyPaths"); got != configDir {
+		t.Errorf("ReadOnlyPaths=%s", got)
+	}
+	if got := u["Service"]["ConfigurationDirectory"]; got != nil {
+		t.Errorf("ConfigurationDirectory=%s makes the directory writable", got)
+	}
+	if got := u.one(t, "ReadWritePaths"); strings.Contains(got, "/etc") {
+		t.Errorf("ReadWritePaths=%s", got)
+	}
+}
+
 func TestTheServiceMayWriteToTheDocumentedBackupDirectory(t *testing.T) {
 	writable := strings.Fields(parseUnit(t, read(t, "systemd", "jeton.service")).one(t, "ReadWritePaths"))
 	_, after, found := strings.Cut(read(t, "..", "docs", "operations.md"), "\nbackup.path: ")
@@ -104,9 +116,7 @@ func TestThePackageMakesTheServicesUserAndItsDirectory(t *testing.T) {
 	if got := read(t, "systemd", "jeton.sysusers"); !strings.HasPrefix(got, "u jeton ") || !strings.Contains(got, dataDir) {
 		t.Error(got)
 	}
-	// systemd warns if the mode differs from the one in the unit.
-	mode := parseUnit(t, read(t, "systemd", "jeton.service")).one(t, "ConfigurationDirectoryMode")
-	if want := "\nd " + configDir + " " + mode + " jeton jeton\n"; !strings.Contains(read(t, "systemd", "jeton.tmpfiles"), want) {
+	if want := "\nd " + configDir + " 0750 jeton jeton\n"; !strings.Contains(read(t, "systemd", "jeton.tmpfiles"), want) {
 		t.Errorf("no line %q", want)
 	}
 }

@@ -2,6 +2,7 @@
 # `make image` lays out the directory that this is built in.
 FROM scratch
 COPY jeton /usr/bin/jeton
+COPY links /usr/bin
 COPY doc /usr/share/doc/jeton
 COPY --chown=65532:65532 empty /etc/jeton
 COPY --chown=65532:65532 empty /var/lib/jeton

@@ -10,9 +10,11 @@ RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -o /image/jeton ./cmd/jeton && mkdir /image/empty /image/doc
 RUN cp LICENSE /image/doc && sh packaging/scripts/notices.sh >/image/doc/NOTICES
+RUN sh packaging/scripts/links.sh /image/links
 
 FROM scratch
 COPY --from=build /image/jeton /usr/bin/jeton
+COPY --from=build /image/links /usr/bin
 COPY --from=build /image/doc /usr/share/doc/jeton
 COPY --from=build --chown=65532:65532 /image/empty /etc/jeton
 COPY --from=build --chown=65532:65532 /image/empty /var/lib/jeton

@@ -15,6 +15,7 @@ rm -rf "$context"
 mkdir -p "$context/empty" "$context/doc"
 CGO_ENABLED=0 GOOS=linux "${GO:-go}" build -trimpath -ldflags "-X main.version=$version" -o "$context/jeton" ./cmd/jeton
 chmod 0755 "$context/jeton"
+sh packaging/scripts/links.sh "$context/links"
 cp LICENSE "$context/doc"
 sh packaging/scripts/notices.sh >"$context/doc/NOTICES"
 "$engine" build -f packaging/image/Dockerfile -t "$image" "$context"

@@ -76,6 +76,8 @@ try() {
 	check "it is ready" "$ready"
 	check "the first password works" "$elastic"
 	check "only the node can read its data" '[ "$(stat -c "%a %U:%G" /var/lib/jeton)" = "700 jeton:jeton" ]'
+	check "the node cannot write to its config directory" 'nsenter -m -t "$(systemctl show -p MainPID --value jeton)" touch /etc/jeton/probe 2>&1 | grep -q Read-only'
+	check "the names of the Elasticsearch tools work" 'elasticsearch-service-tokens list && elasticsearch-reset-password --help'
 
 	check "root makes a file token" 'jeton service-tokens create --config /etc/jeton elastic/fleet-server one | sed "s/.* = //" >/root/token'
 	check "the node accepts it" 'curl -fsS -H "Authorization: Bearer $(cat /root/token)" http://127.0.0.1:9200/_security/_authenticate'
