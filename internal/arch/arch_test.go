@@ -38,7 +38,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/shell"},
+		ours:    []string{"security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/shell", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -81,7 +81,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security/rolefile",
-		ours:    []string{"security/account", "internal/localfile"},
+		ours:    []string{"security/account", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -148,6 +148,10 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/gateway",
+	},
+	{
+		pkg:     "internal/yamltext",
+		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
 		pkg: "internal/levenshtein",

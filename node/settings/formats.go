@@ -205,12 +205,12 @@ func listOf(text string, one func(string) (string, bool)) ([]string, bool) {
 	var list []string
 	for item := range strings.SplitSeq(text, ",") {
 		v, ok := one(strings.TrimSpace(item))
-		if !ok || slices.Contains(list, v) {
+		if !ok || len(list) == maxListed || slices.Contains(list, v) {
 			return nil, false
 		}
 		list = append(list, v)
 	}
-	return list, len(list) <= maxListed
+	return list, true
 }
 
 func nodeNamesFormat(field *[]string) format {

@@ -10,8 +10,12 @@ import (
 	"unicode/utf8"
 
 	"jeton/internal/localfile"
+	"jeton/internal/shell"
 	"jeton/security/token"
 )
+
+// isSecret reports whether the value of a setting must stay out of messages.
+func isSecret(name string) bool { return name == "cluster.join_secret" }
 
 // HasJoinSecret reports whether a join secret is set, directly or by its file.
 func (s Settings) HasJoinSecret() bool { return s.JoinSecretFile != "" || s.JoinSecret.Reveal() != "" }
@@ -31,12 +35,19 @@ func (s Settings) ReadJoinSecret() (token.Secret, error) {
 func readJoinSecret(path string) (token.Secret, error) {
 	data, err := ReadSecretFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return token.Secret{}, fmt.Errorf("%w: make it once with `jeton join-secret %s`, and give the same file to all nodes", err, path)
+		return token.Secret{}, fmt.Errorf("%w: make it once with `%s`, and give the same file to all nodes", err, shell.Command("jeton join-secret", path))
 	}
 	if err != nil {
 		return token.Secret{}, err
 	}
-	secret, ok := parseJoinSecret(string(data))
+	text, err := localfile.Secret(data)
+	if err != nil {
+		return token.Secret{}, fmt.Errorf("%s %w", path, err)
+	}
+	if !utf8.ValidString(text) {
+		return token.Secret{}, fmt.Errorf("%s %s: allowed is UTF-8 or UTF-16 text of %s", path, localfile.Doubt(text), joinSecretAllowed)
+	}
+	secret, ok := parseJoinSecret(text)
 	if !ok {
 		return token.Secret{}, fmt.Errorf("%s cannot be used: allowed is %s", path, joinSecretAllowed)
 	}
@@ -72,4 +83,22 @@ func ReadSecretFile(path string) ([]byte, error) {
 		return nil, fmt.Errorf("every user of this machine can read %s (mode %04o): chmod 600, or 640 for a group", path, info.Mode().Perm())
 	}
 	return localfile.Read(path)
+}
+
+// doubtfulSecrets warns about secret files with characters that were probably not meant. It
+// ignores errors, which the code that uses a secret reports.
+func (s Settings) doubtfulSecrets() (warnings []string) {
+	check := func(setting, path string, used func(string) string) {
+		if path == "" {
+			return
+		}
+		data, _ := ReadSecretFile(path)
+		secret, _ := localfile.Secret(data)
+		if doubt := localfile.Doubt(used(secret)); doubt != "" {
+			warnings = append(warnings, fmt.Sprintf("setting [%s]: the secret in %s %s", setting, path, doubt))
+		}
+	}
+	check("cluster.join_secret_file", s.JoinSecretFile, strings.TrimSpace)
+	check("backup.passphrase_file", s.BackupPassphraseFile, func(whole string) string { return whole })
+	return warnings
 }

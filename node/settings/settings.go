@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -82,7 +83,8 @@ type Settings struct {
 // Load gathers a node's settings, from lowest to highest: the built-in
 // defaults, configDir/jeton.yml (which may be absent), the JETON_… variables of
 // environ (as os.Environ has them; an empty one counts as unset), and overrides
-// of the form name=value.
+// of the form name=value. Values in the file may have the placeholders ${NAME} and
+// ${NAME:default}.
 //
 // Warnings are sentences for the log. An error names the setting, where it was set and what
 // is allowed.
@@ -94,15 +96,15 @@ func Load(configDir string, overrides, environ []string) (Settings, []string, er
 // host names, so NodeName may be empty, and the methods about addresses and TLS must not be
 // called.
 func Read(configDir string, overrides, environ []string) (Settings, []string, error) {
-	s, read, err := readAll(configDir, overrides, environ)
+	s, read, err := readAll(configDir, overrides, environ, os.Hostname)
 	if err != nil {
 		return Settings{}, nil, err
 	}
 	return s, read.warnings, nil
 }
 
-func readAll(configDir string, overrides, environ []string) (Settings, *sources, error) {
-	read, err := readSources(configDir, overrides, environ)
+func readAll(configDir string, overrides, environ []string, hostname func() (string, error)) (Settings, *sources, error) {
+	read, err := readSources(configDir, overrides, environ, hostname)
 	if err != nil {
 		return Settings{}, nil, err
 	}
@@ -111,7 +113,7 @@ func readAll(configDir string, overrides, environ []string) (Settings, *sources,
 }
 
 func loadAt(configDir string, overrides, environ []string, at hostInfo) (Settings, []string, error) {
-	s, read, err := readAll(configDir, overrides, environ)
+	s, read, err := readAll(configDir, overrides, environ, at.hostname)
 	if err != nil {
 		return Settings{}, nil, err
 	}
@@ -127,7 +129,7 @@ func loadAt(configDir string, overrides, environ []string, at hostInfo) (Setting
 	if s.ProductionWithoutTLS() && s.TokenService() {
 		return Settings{}, nil, errTokenServiceNeedsTLS
 	}
-	return s, slices.Concat(read.warnings, read.withoutEffect(s), otherSettingsFiles(configDir)), nil
+	return s, slices.Concat(read.warnings, read.withoutEffect(s), s.doubtfulSecrets(), otherSettingsFiles(configDir)), nil
 }
 
 // HTTPTLS reports whether the client port uses TLS: as xpack.security.http.ssl.enabled says,

@@ -24,20 +24,26 @@ type source struct {
 	origin func(setting string) string // where the setting is in this source
 }
 
-func readSources(configDir string, overrides, environ []string) (*sources, error) {
+func readSources(configDir string, overrides, environ []string, hostname func() (string, error)) (*sources, error) {
 	file, err := readFile(filepath.Join(configDir, FileName))
 	if err != nil {
 		return nil, err
 	}
-	variables, warnings := readEnvironment(environ)
+	variables, unknown := readEnvironment(environ)
 	flags, err := readOverrides(overrides)
 	if err != nil {
 		return nil, err
 	}
-	all := &sources{values: map[string]string{}, origin: map[string]string{}, warnings: warnings}
+	all := &sources{values: map[string]string{}, origin: map[string]string{}}
 	for _, s := range []source{defaults(), file, variables, flags} {
 		all.add(s)
 	}
+	used, err := all.expandPlaceholders(file, environ, hostname)
+	if err != nil {
+		return nil, err
+	}
+	unknown = slices.DeleteFunc(unknown, func(name string) bool { return used[name] })
+	all.warnings = append(ignoredVariables(unknown), all.warnings...)
 	return all, nil
 }
 
@@ -145,15 +151,13 @@ func readOverrides(overrides []string) (source, error) {
 // variablePrefix begins the name of every variable that sets a setting.
 const variablePrefix = "JETON_"
 
-// readEnvironment reads JETON_… variables. An unknown one is a warning and not an error,
-// because orchestrators inject such variables.
-func readEnvironment(environ []string) (source, []string) {
+// readEnvironment reads JETON_… variables, and returns the unknown ones that look like settings.
+func readEnvironment(environ []string) (variables source, unknown []string) {
 	settings := map[string]string{} // variable → setting
 	for _, name := range allNames() {
 		settings[variableOf(name)] = name
 	}
 	values := map[string]string{}
-	var ignored []string
 	for _, e := range environ {
 		name, text, _ := strings.Cut(e, "=")
 		text = localfile.Text(text)
@@ -162,17 +166,28 @@ func readEnvironment(environ []string) (source, []string) {
 		case ok:
 			values[setting] = text
 		default:
-			if meant, looks := looksLikeSetting(name); looks {
-				ignored = append(ignored, name+didYouMean(meant))
+			if _, looks := looksLikeSetting(name); looks {
+				unknown = append(unknown, name)
 			}
 		}
 	}
 	origin := func(setting string) string { return "environment variable " + variableOf(setting) }
-	if len(ignored) == 0 {
-		return source{values, origin}, nil
+	return source{values, origin}, unknown
+}
+
+// ignoredVariables warns about unknown variables. They are not an error, because orchestrators
+// inject such variables.
+func ignoredVariables(names []string) (warnings []string) {
+	if len(names) == 0 {
+		return nil
+	}
+	var ignored []string
+	for _, name := range names {
+		meant, _ := looksLikeSetting(name)
+		ignored = append(ignored, name+didYouMean(meant))
 	}
 	slices.Sort(ignored)
-	return source{values, origin}, []string{"environment variables that look like settings and are ignored: " + strings.Join(ignored, ", ")}
+	return []string{"environment variables that look like settings and are ignored: " + strings.Join(ignored, ", ")}
 }
 
 // variableOf returns the environment variable that sets a setting.

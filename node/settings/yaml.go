@@ -1,17 +1,15 @@
 package settings
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
-	"os"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
 	"jeton/internal/localfile"
+	"jeton/internal/yamltext"
 )
 
 // FileName is the name of the file in the config directory.
@@ -20,23 +18,19 @@ const FileName = "jeton.yml"
 // maxFileSize bounds jeton.yml, in bytes.
 const maxFileSize = 256 << 10
 
+// maxNameLength bounds the name of a group of settings, in bytes, and with it the nesting. Each
+// level copies the name, which would otherwise take memory in the square of the depth.
+const maxNameLength = 200
+
 // readFile reads jeton.yml. A missing file is the same as an empty one.
 func readFile(path string) (source, error) {
 	origin := func(string) string { return path }
-	f, err := os.Open(path)
+	data, err := localfile.ReadUpTo(path, maxFileSize)
 	if errors.Is(err, fs.ErrNotExist) {
 		return source{nil, origin}, nil
 	}
 	if err != nil {
 		return source{}, fmt.Errorf("settings cannot be read: %w", err)
-	}
-	defer f.Close()
-	data, err := io.ReadAll(io.LimitReader(f, maxFileSize+1))
-	if err != nil {
-		return source{}, fmt.Errorf("settings cannot be read: %w", err)
-	}
-	if len(data) > maxFileSize {
-		return source{}, fmt.Errorf("%s is larger than the %d bytes allowed", path, maxFileSize)
 	}
 	d := yamlFile{path: path, values: map[string]string{}, lines: map[string]int{}}
 	if err := d.read(data); err != nil {
@@ -54,23 +48,19 @@ type yamlFile struct {
 }
 
 func (d *yamlFile) read(data []byte) error {
-	decoder := yaml.NewDecoder(bytes.NewReader(data))
-	var root yaml.Node
-	switch err := decoder.Decode(&root); {
-	case errors.Is(err, io.EOF):
-		return nil
-	case err != nil:
-		return fmt.Errorf("%s: %w", d.path, err)
+	text, err := localfile.Decode(data)
+	if err != nil {
+		return fmt.Errorf("%s %w", d.path, err)
 	}
-	if err := decoder.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
-		return fmt.Errorf("%s must hold one YAML document", d.path)
+	content, err := yamltext.Parse(text)
+	if err != nil {
+		return fmt.Errorf("%s %w", d.path, err)
 	}
-	content := root.Content[0]
-	if isNull(content) {
+	if content == nil {
 		return nil
 	}
 	if content.Kind != yaml.MappingNode {
-		return fmt.Errorf("%s must hold settings as name: value", d.at(content.Line))
+		return fmt.Errorf("%s must hold settings as name: value, with a space after the colon", d.at(content.Line))
 	}
 	return d.mapping("", content)
 }
@@ -83,11 +73,13 @@ func (d *yamlFile) mapping(prefix string, m *yaml.Node) error {
 		}
 		name := prefix + key.Value
 		switch {
+		case value.Kind == yaml.MappingNode && len(name) > maxNameLength:
+			return fmt.Errorf("%s is nested more deeply, or has a longer name, than any setting", d.at(key.Line))
 		case value.Kind == yaml.MappingNode:
 			if err := d.mapping(name+".", value); err != nil {
 				return err
 			}
-		case isNull(value) && isGroup(name): // all settings below it are commented out
+		case yamltext.IsNull(value) && isGroup(name): // all settings below it are commented out
 		default:
 			if err := d.set(name, value); err != nil {
 				return err
@@ -110,6 +102,9 @@ func (d *yamlFile) set(name string, value *yaml.Node) error {
 	}
 	var texts []string
 	for _, item := range items {
+		if yamltext.IsNull(item) {
+			return fmt.Errorf("%s: setting [%s] must be a plain value, but has none: give one, in quotes if it begins with '#', or remove the line", d.at(item.Line), name)
+		}
 		if !isPlainScalar(item) {
 			return fmt.Errorf("%s: setting [%s] must be a plain value", d.at(item.Line), name)
 		}
@@ -134,5 +129,3 @@ func isPlainScalar(n *yaml.Node) bool {
 	}
 	return false
 }
-
-func isNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }

@@ -5,10 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"regexp"
-	"strconv"
+	"slices"
 
 	"go.yaml.in/yaml/v3"
+
+	"jeton/internal/yamltext"
 )
 
 // maxDepth limits the nesting of lists and mappings. A role needs six levels, its
@@ -31,17 +32,28 @@ func (e *nodeError) Error() string { return e.err.Error() }
 
 func (e *nodeError) Unwrap() error { return e.err }
 
-// yamlText matches the errors of the YAML library.
-var yamlText = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)`)
+// optionalFields are the fields of a role that grant nothing when they are left out. A deeper
+// field, such as an index's query, is not like that: without it, the role grants more.
+var optionalFields = []string{
+	"description", "cluster", "global", "indices", "index", "applications", "application", "run_as",
+	"metadata", "transient_metadata", "remote_indices", "remote_cluster",
+}
 
-// syntaxError extracts the line from an error of the YAML library; 0 if it has none.
-func syntaxError(err error) error {
-	match := yamlText.FindStringSubmatch(err.Error())
-	if match == nil {
-		return fmt.Errorf("is not YAML: %w", err)
+// asMeant removes the optional fields that have no value, for example because all of their
+// items are commented out, and makes a description such as 2024 a string.
+func asMeant(role *yaml.Node) {
+	var fields []*yaml.Node
+	for field := range slices.Chunk(role.Content, 2) {
+		key, value := field[0], field[1]
+		if yamltext.IsNull(value) && slices.Contains(optionalFields, key.Value) {
+			continue
+		}
+		if key.Value == "description" && slices.Contains([]string{"!!int", "!!float", "!!bool"}, value.ShortTag()) {
+			value.Tag = "!!str"
+		}
+		fields = append(fields, key, value)
 	}
-	line, _ := strconv.Atoi(match[1])
-	return &nodeError{line, fmt.Errorf("is not YAML: %s", match[2])}
+	role.Content = fields
 }
 
 // appendJSON writes a node as JSON and keeps the order of its keys.

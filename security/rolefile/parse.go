@@ -5,11 +5,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
+	"regexp"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
+	"jeton/internal/localfile"
+	"jeton/internal/yamltext"
 	"jeton/security/account"
 )
 
@@ -23,7 +28,6 @@ const (
 )
 
 var (
-	errNotText  = errors.New("is not UTF-8 text")
 	errSize     = fmt.Errorf("belongs to a file that is larger than %d bytes, the limit", maxSize)
 	errOneRole  = errors.New("does not begin a role: `name:` with the privileges below it is expected")
 	errNoObject = errors.New("has no privileges below it; write {} for a role without any")
@@ -58,47 +62,41 @@ func (e Error) Unwrap() error { return e.Err }
 // roles for a file larger than 1 MiB.
 func Parse(data []byte) (*Roles, []Error) {
 	roles := &Roles{byName: map[string]*account.Descriptor{}}
-	if err := checkText(data); err != nil {
-		return roles, []Error{{Line: 1, Err: err}}
+	if len(data) > maxSize {
+		return roles, []Error{{Line: 1, Err: errSize}}
+	}
+	text, err := localfile.Decode(data)
+	if notText, ok := errors.AsType[*localfile.EncodingError](err); ok {
+		return roles, []Error{{Line: notText.Line, Err: notText.Err}}
 	}
 	var wrong []Error
 	lines := map[string]int{}
-	for _, s := range split(bytes.TrimPrefix(data, []byte("\uFEFF"))) {
+	for s := range split(text) {
 		name, descriptor, err := s.parse()
-		if earlier := lines[name]; descriptor != nil && earlier > 0 {
+		if earlier := lines[name]; descriptor != nil && earlier > 0 && len(wrong) < maxErrors {
 			wrong = append(wrong, Error{s.line, name, fmt.Errorf("%w after line %d; the later definition is used", ErrDuplicate, earlier)})
 		}
 		if descriptor != nil {
 			roles.byName[name], lines[name] = descriptor, s.line
 		}
-		if err != nil {
+		if err != nil && len(wrong) < maxErrors {
 			wrong = append(wrong, s.locate(name, err))
 		}
 	}
-	return roles, wrong[:min(len(wrong), maxErrors)]
-}
-
-func checkText(data []byte) error {
-	switch {
-	case len(data) > maxSize:
-		return errSize
-	case !utf8.Valid(data):
-		return errNotText
-	}
-	return nil
+	return roles, wrong
 }
 
 // parse returns the name even with an error, if it is known, and the descriptor if the
 // role is used in spite of the error.
 func (s segment) parse() (name string, descriptor *account.Descriptor, err error) {
-	var root yaml.Node
-	if err := yaml.Unmarshal(s.text, &root); err != nil {
-		return "", nil, syntaxError(err)
+	root, err := yamltext.Parse(string(s.text))
+	if syntax, ok := errors.AsType[*yamltext.SyntaxError](err); ok {
+		return "", nil, &nodeError{syntax.Line, errors.New(syntax.Reason)}
 	}
-	if len(root.Content) != 1 || root.Content[0].Kind != yaml.MappingNode || len(root.Content[0].Content) != 2 {
+	if root == nil || root.Kind != yaml.MappingNode || len(root.Content) != 2 {
 		return "", nil, errOneRole
 	}
-	key, value := root.Content[0].Content[0], root.Content[0].Content[1]
+	key, value := root.Content[0], root.Content[1]
 	if key.Kind != yaml.ScalarNode {
 		return "", nil, errOneRole
 	}
@@ -112,6 +110,7 @@ func (s segment) parse() (name string, descriptor *account.Descriptor, err error
 	if value.Kind != yaml.MappingNode {
 		return name, nil, errNoObject
 	}
+	asMeant(value)
 	var body bytes.Buffer
 	if err := appendJSON(&body, value, 0); err != nil {
 		return name, nil, err
@@ -145,24 +144,44 @@ type segment struct {
 }
 
 // split cuts the file before each line that is not indented. Comments that are not
-// indented and `---` become blank lines, so that line numbers stay correct.
-func split(data []byte) (segments []segment) {
-	number := 0
-	for line := range bytes.Lines(data) {
-		number++
-		switch {
-		case isBlank(line):
-			line = []byte("\n")
-		case line[0] != ' ' && line[0] != '\t' || len(segments) == 0:
-			segments = append(segments, segment{line: number})
+// indented and document markers become blank lines, so that line numbers stay correct.
+func split(text string) iter.Seq[segment] {
+	return func(yield func(segment) bool) {
+		var current segment
+		number := 0
+		for line := range strings.Lines(text) {
+			number++
+			line = strings.TrimPrefix(line, "\uFEFF") // concatenated files have one each
+			switch {
+			case isBlank(line), current.line == 0 && strings.HasPrefix(strings.TrimSpace(line), "#"):
+				line = "\n"
+			case current.line == 0:
+				current = segment{line: number}
+			case beginsRole(line):
+				if !yield(current) {
+					return
+				}
+				current = segment{line: number}
+			}
+			if current.line != 0 {
+				current.text = append(current.text, line...)
+			}
 		}
-		if n := len(segments); n > 0 {
-			segments[n-1].text = append(segments[n-1].text, line...)
+		if current.line != 0 {
+			yield(current)
 		}
 	}
-	return segments
 }
 
-func isBlank(line []byte) bool {
-	return strings.TrimSpace(string(line)) == "" || line[0] == '#' || strings.TrimRight(string(line), " \t\r\n") == "---"
+// beginsRole is false for an indented line, and for the bracket that ends a role in flow style.
+func beginsRole(line string) bool {
+	first, _ := utf8.DecodeRuneInString(line)
+	return !unicode.IsSpace(first) && first != '}' && first != ']'
+}
+
+// documentMarker matches the lines that begin or end a YAML document.
+var documentMarker = regexp.MustCompile(`^(---|\.\.\.|%YAML [\d.]+)(\s+#.*)?\s*$`)
+
+func isBlank(line string) bool {
+	return strings.TrimSpace(line) == "" || line[0] == '#' || documentMarker.MatchString(line)
 }

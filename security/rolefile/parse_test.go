@@ -98,7 +98,7 @@ func TestAnInvalidRoleAffectsNoOtherAndIsReportedWithItsLine(t *testing.T) {
 		text string
 	}{
 		"no YAML":             {"bad:\n  cluster: [ monitor\n  run_as: [ a ]\n", 0, "is not YAML: "},
-		"a tab":               {"bad:\n\tcluster: all\n", 5, "is not YAML: "},
+		"a tab":               {"bad:\n\tcluster: all\n", 5, "is indented with a tab"},
 		"no mapping":          {"bad\n", 4, "does not begin a role"},
 		"a list":              {"- bad\n", 4, "does not begin a role"},
 		"two roles in one":    {"{bad: {}, bad2: {}}\n", 4, "does not begin a role"},
@@ -202,7 +202,7 @@ func FuzzParse(f *testing.F) {
 	f.Add([]byte("\r\r\r!<"))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		roles, wrong := rolefile.Parse(data)
-		lines := strings.Count(string(data), "\n") + 1
+		lines := strings.Count(string(data), "\n") + strings.Count(string(data), "\r") + 1
 		for _, e := range wrong {
 			if e.Line < 1 || e.Line > lines {
 				t.Errorf("an error in line %d of %d: %v", e.Line, lines, e)

@@ -1,0 +1,109 @@
+// Package yamltext parses YAML that people write, and says what is wrong with it in their
+// terms. It returns nodes and never expands aliases, so its cost is linear in the text.
+package yamltext
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"strconv"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// SyntaxError is a mistake in the text. It never quotes the text, which may hold secrets.
+type SyntaxError struct {
+	Line   int    // from 1
+	Reason string // completes the sentence "line 3 …"
+}
+
+func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d %s", e.Line, e.Reason) }
+
+// Parse returns the top node of the text's only document, or nil if it has no content. The
+// text is a result of localfile.Decode. The error is a *SyntaxError.
+func Parse(text string) (*yaml.Node, error) {
+	root, err := parse(text)
+	if err != nil && strings.Contains(text, "\t") {
+		// The library also refuses a tab before a comment and in a blank line. These are replaced
+		// only now, because in a valid document such a line may be part of a block scalar.
+		text = tabsBeforeNothing.ReplaceAllStringFunc(text, strings.NewReplacer("\t", " ").Replace)
+		root, err = parse(text)
+	}
+	if err != nil {
+		return nil, explain(text, err)
+	}
+	return root, nil
+}
+
+func parse(text string) (top *yaml.Node, err error) {
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	for {
+		var document yaml.Node
+		switch err := decoder.Decode(&document); {
+		case errors.Is(err, io.EOF):
+			return top, nil
+		case err != nil:
+			return nil, err
+		case IsNull(document.Content[0]): // such as after a last `---`
+		case top != nil:
+			return nil, &SyntaxError{document.Line, "begins a second YAML document: the file must hold one"}
+		default:
+			top = document.Content[0]
+		}
+	}
+}
+
+// IsNull reports whether a value is missing, or written as null.
+func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag() == "!!null" }
+
+var (
+	tabsBeforeNothing = regexp.MustCompile(`(?m)^ *\t[ \t]*(#|$)`)
+	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
+	foreignIndent     = regexp.MustCompile(`(?m)^ *[\x{A0}\x{2000}-\x{200A}\x{3000}]`)
+	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
+	libraryError      = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(.*)`)
+)
+
+// explain turns an error of the library into a SyntaxError.
+func explain(text string, err error) *SyntaxError {
+	if own, ok := errors.AsType[*SyntaxError](err); ok {
+		return own
+	}
+	match := libraryError.FindStringSubmatch(err.Error())
+	line, _ := strconv.Atoi(match[1]) // the library leaves out line 1
+	reason := match[2]
+	lineAt := func(offset int) int { return strings.Count(text[:offset], "\n") + 1 }
+	switch anchor, isAlias := strings.CutPrefix(reason, "unknown anchor '"); {
+	case strings.Contains(reason, "max depth"):
+		return &SyntaxError{max(line, 1), "is nested too deeply"}
+	case isAlias:
+		name, _, _ := strings.Cut(anchor, "'")
+		return &SyntaxError{lineAt(max(strings.Index(text, "*"+name), 0)), "has a value that begins with '*': put it in quotes"}
+	}
+	// The library's line is often that of the enclosing value, so look from there on.
+	from := 0
+	for range line - 1 {
+		from += strings.IndexByte(text[from:], '\n') + 1
+	}
+	for _, cause := range []struct {
+		pattern  *regexp.Regexp
+		symptoms []string
+		reason   string
+	}{
+		{tabIndent, []string{"cannot start any token", "tab character"}, "is indented with a tab, which YAML does not allow: use spaces"},
+		{foreignIndent, []string{"expected", "not allowed"}, "is indented with a no-break or wide space, as in text copied from a web page: use ordinary spaces"},
+		{flowPlaceholder, []string{"expected ','"}, `has a placeholder between [ and ]: put it in quotes, as in ["${NAME}"]`},
+	} {
+		for _, symptom := range cause.symptoms {
+			if !strings.Contains(reason, symptom) {
+				continue
+			}
+			if at := cause.pattern.FindStringIndex(text[from:]); at != nil {
+				return &SyntaxError{lineAt(from + at[0]), cause.reason}
+			}
+		}
+	}
+	return &SyntaxError{max(line, 1), "is not YAML: " + reason}
+}

@@ -1,0 +1,49 @@
+package rolefile_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"jeton/internal/testkit"
+	"jeton/security/rolefile"
+)
+
+func TestRolesAreTheSameHoweverTheyAreSaved(t *testing.T) {
+	for way, save := range testkit.WaysToSave() {
+		roles, wrong := rolefile.Parse([]byte(save(example)))
+		if expectNames(t, roles, "click_admins", "watcher"); wrong != nil {
+			t.Errorf("%s: %v", way, wrong)
+		}
+	}
+}
+
+func TestHarmlessUntidinessLosesNoRole(t *testing.T) {
+	for _, text := range []string{
+		"a:\n  cluster: [all]\n  description:\n",
+		"a:\n  cluster: [all]\n  run_as:\n#    - bob\n  indices:\n  metadata: ~\n",
+		"a:\n  cluster: [all]\n  description: 2024\n",
+		"  # an indented heading\na:\n\t# a tab before a comment\n  cluster: [all]\n",
+		"%YAML 1.1\n--- # roles\na:\n  cluster: [all]\n...\n",
+		"a: {\n  cluster: [all]\n}\n",
+	} {
+		roles, wrong := rolefile.Parse([]byte(text))
+		if d, ok := roles.Lookup("a"); wrong != nil || !ok || !slices.Equal(d.Cluster, []string{"all"}) {
+			t.Errorf("%q: found %v, %v", text, ok, wrong)
+		}
+	}
+}
+
+func TestAMistakeIsNamedWithItsLine(t *testing.T) {
+	for text, want := range map[string]string{
+		"a:\n  cluster:\n  \t- all\n":                     "line 3 is indented with a tab",
+		"a:\n  cluster: [all]\n\trun_as: [b]\n":           "line 3 is indented with a tab",
+		"a:\n  description: caf\xe9\n":                    "line 2 is not UTF-8 text, but perhaps Windows-1252",
+		"a:\n  misplaced_role:\n  cluster: [all]\n":       "misplaced_role",
+		"a:\n  metadata: " + strings.Repeat("[", 500_000): "is nested too deeply",
+	} {
+		if roles, wrong := rolefile.Parse([]byte(text)); roles.Len() != 0 || len(wrong) != 1 || !strings.Contains(wrong[0].Error(), want) {
+			t.Errorf("%.40q: %v, %v", text, roles, wrong)
+		}
+	}
+}
