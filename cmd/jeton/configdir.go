@@ -7,11 +7,14 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"jeton/internal/localfile"
+	"jeton/internal/safetext"
 	"jeton/node/settings"
 )
 
@@ -31,12 +34,40 @@ func (p *program) configDir(c configFlags) string {
 	return cmp.Or(c.dir, p.getenv("JETON_PATH_CONF"), "config")
 }
 
+// isConfigDirNamed reports whether the user has chosen the config directory.
+func (p *program) isConfigDirNamed(c configFlags) bool {
+	return c.dir != "" || p.getenv("JETON_PATH_CONF") != ""
+}
+
+// packageConfigDir is the config directory of the deb and rpm packages.
+const packageConfigDir = "/etc/jeton"
+
+// findToolConfig lets a command that copies an Elasticsearch tool find its config directory as
+// that tool does: in ES_PATH_CONF or, under the tool's own name, where the packages have it.
+//
+// `jeton users` and `jeton service-tokens` prefer an existing ./config, so that they do not
+// start to edit the files of an Elasticsearch on the same machine.
+func (p *program) findToolConfig(cmd *cobra.Command, c configFlags) {
+	if p.isConfigDirNamed(c) {
+		return
+	}
+	byToolName := strings.HasPrefix(cmd.Root().Name(), "elasticsearch-")
+	hasLocal := exists(p.configDir(c))
+	switch dir := p.getenv("ES_PATH_CONF"); {
+	case dir != "" && (byToolName || cmd.Name() == "reset-password" || !hasLocal):
+		others := slices.DeleteFunc(slices.Clone(p.environ), func(e string) bool { return strings.HasPrefix(e, "ES_PATH_CONF=") })
+		p.environ = append(others, "JETON_PATH_CONF="+dir)
+	case byToolName && !hasLocal && exists(packageConfigDir):
+		p.environ = append(slices.Clip(p.environ), "JETON_PATH_CONF="+packageConfigDir)
+	}
+}
+
 // settingsDir is configDir for commands that also run without a config directory. One that
 // was named must exist: with a mistyped name, every setting would have its default.
 func (p *program) settingsDir(c configFlags) (string, error) {
 	dir := p.configDir(c)
 	err := checkConfigDir(dir)
-	if c.dir == "" && p.getenv("JETON_PATH_CONF") == "" && errors.Is(err, fs.ErrNotExist) {
+	if !p.isConfigDirNamed(c) && errors.Is(err, fs.ErrNotExist) {
 		return dir, nil
 	}
 	if err != nil {
@@ -93,6 +124,7 @@ func (t *localTool) prepare(cmd *cobra.Command, noDir int) (dir string, s settin
 	if t.silent && t.verbose {
 		return "", s, toolUsageError(cmd, "Options -s and -v exclude each other")
 	}
+	t.findToolConfig(cmd, t.config)
 	dir = t.configDir(t.config)
 	if err := checkConfigDir(dir); err != nil {
 		return "", s, &toolError{code: noDir, message: fmt.Sprintf("The config directory cannot be used, name it with --config: %v", err)}
@@ -118,7 +150,7 @@ func (t *localTool) warn(warnings []string) {
 
 func (p *program) warn(warnings []string) {
 	for _, w := range warnings {
-		fmt.Fprintf(p.stderr, "WARNING: %s\n", w)
+		fmt.Fprintf(p.stderr, "WARNING: %s\n", safetext.Line(w))
 	}
 }
 

@@ -2,22 +2,21 @@ package main
 
 import (
 	"context"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"jeton/internal/localfile"
-	"jeton/node/settings"
 	"jeton/security/token"
-	"jeton/security/userfile"
 )
+
+// resetPasswordTool is the name of Elasticsearch's tool. When the program is called by it, the
+// program is only this command.
+const resetPasswordTool = "elasticsearch-reset-password"
 
 type resetOptions struct {
 	local       localFlags
@@ -26,7 +25,14 @@ type resetOptions struct {
 	interactive bool
 	batch       bool
 	silent      bool
+	verbose     bool
 	timeout     time.Duration // how long the node may take to reload its files
+}
+
+func (p *program) resetPasswordToolCommand() *cobra.Command {
+	cmd := p.resetPasswordCommand()
+	cmd.Use = resetPasswordTool + " -u USER"
+	return cmd
 }
 
 func (p *program) resetPasswordCommand() *cobra.Command {
@@ -39,13 +45,19 @@ generates and prints it. With --interactive it asks for the password. Without a
 terminal, stdin contains the password: one line, or the same line twice.
 
 The command first asks for confirmation and reads the answer, y or N, from the first
-line of stdin. --batch skips this.
+line of stdin. Without a y, it changes nothing and exits with 1. Scripts use --batch,
+which skips the question.
 
 You need no password, but permission to write to the config directory of the node on
-this machine: the command adds a temporary superuser to the node's users file. The node
-must be running, and the cluster must have a leader.`,
+this machine or, if that is read-only, to its data directory: the command adds a
+temporary superuser there. The node must be running, and the cluster must have a leader.
+
+Without --config and JETON_PATH_CONF, ES_PATH_CONF names the config directory.`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return p.resetPassword(cmd.Context(), o) },
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			p.findToolConfig(cmd, o.local.config)
+			return p.resetPassword(cmd.Context(), o)
+		},
 	}
 	flags := cmd.Flags()
 	flags.StringVarP(&o.user, "username", "u", "", "name of the user")
@@ -53,6 +65,8 @@ must be running, and the cluster must have a leader.`,
 	flags.BoolVarP(&o.interactive, "interactive", "i", false, "ask for the password")
 	flags.BoolVarP(&o.batch, "batch", "b", false, "do not ask for confirmation")
 	flags.BoolVarP(&o.silent, "silent", "s", false, "print only the new password")
+	flags.BoolVarP(&o.verbose, "verbose", "v", false, "show which node and directory are used")
+	flags.BoolP("force", "f", false, "accepted for Elasticsearch's scripts; the command never requires a healthy cluster, only a leader")
 	flags.DurationVar(&o.timeout, "timeout", 15*time.Second, "how long the node may take to reload its files")
 	o.local.register(flags)
 	return cmd
@@ -65,7 +79,7 @@ func (p *program) resetPassword(ctx context.Context, o resetOptions) error {
 	case o.auto && o.interactive:
 		return usageErrorf("use only one of --auto and --interactive")
 	}
-	if err := checkConfigDir(p.configDir(o.local.config)); err != nil {
+	if err := checkConfigDir(p.configDir(o.local.config)); err != nil && p.isConfigDirNamed(o.local.config) {
 		return fmt.Errorf("the config directory cannot be used, name it with --config: %w", err)
 	}
 	c, err := p.localClient(o.local, clientTimeout)
@@ -73,15 +87,12 @@ func (p *program) resetPassword(ctx context.Context, o resetOptions) error {
 		return err
 	}
 	if !o.batch {
-		if sure, err := p.confirmReset(o.user); err != nil || !sure {
+		if err := p.confirmReset(o.user); err != nil {
 			return err
 		}
 	}
 	password, err := p.passwordToSet(o)
 	if err != nil {
-		return err
-	}
-	if err := localfile.ActAsOwner(p.configDir(o.local.config)); err != nil {
 		return err
 	}
 	// From here on, a signal must not end the program before the helper user is deleted.
@@ -99,6 +110,9 @@ func (p *program) resetAsHelper(ctx context.Context, c *client, o resetOptions, 
 	if err != nil {
 		return err
 	}
+	if o.verbose {
+		fmt.Fprintf(p.stderr, "The node is %s, and the temporary user is in [%s]\n", c.base, visible(helper.dir))
+	}
 	err = helper.setPassword(ctx, c, o, password)
 	removed := helper.remove()
 	if err == nil { // print the password even if the helper is still there
@@ -107,17 +121,34 @@ func (p *program) resetAsHelper(ctx context.Context, c *client, o resetOptions, 
 	return errors.Join(err, removed)
 }
 
-func (p *program) confirmReset(user string) (bool, error) {
+// confirmReset returns nil only if the answer is yes.
+func (p *program) confirmReset(user string) error {
 	fmt.Fprintf(p.stderr, "The password of [%s] will be replaced, on all nodes. Please confirm that you would like to continue [y/N] ", visible(user))
-	answer, err := readLine(p.stdin, maxAnswerLine)
-	if err != nil {
-		return false, fmt.Errorf("cannot read the answer: %w; nothing was changed", err)
+	answer, err := p.readAnswer()
+	if !isTerminalIn(p.stdin) {
+		fmt.Fprintln(p.stderr) // no terminal has echoed a line feed
 	}
-	sure := strings.EqualFold(strings.TrimSpace(localfile.Text(answer)), "y")
-	if !sure {
-		fmt.Fprintln(p.stderr, "\nNothing was changed: the answer was not y. --batch skips this question.")
+	switch answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); {
+	case err != nil:
+		return fmt.Errorf("cannot read the answer: %w; nothing was changed", err)
+	case answer == "y", answer == "yes":
+		return nil
 	}
-	return sure, nil
+	return errors.New("nothing was changed: the answer was not y; in a script, or without a terminal, skip the question with --batch")
+}
+
+// readAnswer reads the first line of stdin, and leaves the rest for the password.
+func (p *program) readAnswer() (string, error) {
+	line, err := readLine(p.stdin, maxAnswerLine)
+	if err != nil || !strings.Contains(line, "\x00") {
+		return line, err
+	}
+	// In UTF-16, a line does not end at the byte of its line feed, so decode all of stdin.
+	p.stdin = io.MultiReader(strings.NewReader(line), p.stdin)
+	text, err := p.readText("-", maxSecretFile)
+	line, rest, _ := strings.Cut(text, "\n")
+	p.stdin = strings.NewReader(rest)
+	return line, err
 }
 
 // maxAnswerLine bounds the line with y or N, in bytes.
@@ -147,7 +178,11 @@ func (p *program) passwordToSet(o resetOptions) (token.Secret, error) {
 	if err != nil {
 		return token.Secret{}, fmt.Errorf("cannot read the new password: %w", err)
 	}
-	return token.SecretFrom(password), nil
+	warnings, err := checkNewPassword(password)
+	if !o.silent {
+		p.warn(warnings)
+	}
+	return token.SecretFrom(password), err
 }
 
 func (p *program) printReset(o resetOptions, password token.Secret) error {
@@ -163,88 +198,4 @@ func (p *program) printReset(o resetOptions, password token.Secret) error {
 	}
 	_, err := fmt.Fprintf(p.stdout, form, password.Reveal())
 	return err
-}
-
-// helperPrefix starts the name of every helper.
-const helperPrefix = "reset_password_"
-
-// resetHelper is a superuser in the node's users file while reset-password runs.
-type resetHelper struct {
-	dir      string
-	name     string
-	password token.Secret
-}
-
-// addHelper adds a helper to the files in the config directory.
-func (p *program) addHelper(c configFlags) (h *resetHelper, warnings []string, err error) {
-	dir := p.configDir(c)
-	s, _, err := settings.Read(dir, c.settings, p.environ)
-	if err != nil {
-		return nil, nil, err
-	}
-	algorithm, err := token.ParseAlgorithm(s.PasswordHashing)
-	if err != nil {
-		return nil, nil, err
-	}
-	h = &resetHelper{dir: dir, name: helperPrefix + strings.ToLower(token.NewName()), password: token.NewSecret()}
-	hash, err := algorithm.Hash(h.password)
-	if err != nil {
-		return nil, nil, err
-	}
-	if warnings, err = userfile.Add(dir, h.name, hash, []string{"superuser"}); err != nil {
-		_, _ = userfile.Delete(dir, h.name) // it may have been added in part
-	}
-	return h, warnings, err
-}
-
-func (h *resetHelper) remove() error {
-	if _, err := userfile.Delete(h.dir, h.name); err != nil {
-		return fmt.Errorf("the temporary user of this command is still in %s; delete it with `jeton users userdel %s`: %w", h.dir, h.name, err)
-	}
-	return nil
-}
-
-// setPassword waits until the node has loaded the helper, then changes the password.
-func (h *resetHelper) setPassword(ctx context.Context, c *client, o resetOptions, password token.Secret) error {
-	as := *c
-	as.authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(h.name+":"+h.password.Reveal()))
-	if err := h.waitAccepted(ctx, &as, o.timeout); err != nil {
-		return err
-	}
-	err := as.do(ctx, request{
-		method: http.MethodPost,
-		path:   "/_security/user/" + url.PathEscape(o.user) + "/_password",
-		body:   map[string]string{"password": password.Reveal()},
-	}, nil)
-	var refused *serverError
-	switch {
-	case err == nil:
-		return nil
-	case errors.As(err, &refused) && (refused.status < 500 || refused.status == http.StatusServiceUnavailable):
-		return fmt.Errorf("the password of [%s] was not changed: %w", visible(o.user), err)
-	}
-	return fmt.Errorf("the password of [%s] may have been changed or not; run this command again: %w", visible(o.user), err)
-}
-
-// waitAccepted waits until the node accepts the helper.
-func (h *resetHelper) waitAccepted(ctx context.Context, as *client, timeout time.Duration) error {
-	deadline := time.Now().Add(timeout)
-	for {
-		err := as.do(ctx, request{method: http.MethodGet, path: "/_security/_authenticate"}, nil)
-		var refused *serverError
-		late := time.Now().After(deadline)
-		switch {
-		case err == nil:
-			return nil
-		case ctx.Err() != nil:
-			return errors.New("interrupted; nothing was changed")
-		case !errors.As(err, &refused):
-			return err
-		case late && refused.status != http.StatusUnauthorized:
-			return fmt.Errorf("the node at %s cannot change a password now: %w", as.base, err)
-		case late:
-			return fmt.Errorf("the node at %s does not accept the temporary user that this command added to the users file in %s: is --config the directory of that node? %w", as.base, h.dir, err)
-		}
-		pause(ctx, 100*time.Millisecond)
-	}
 }

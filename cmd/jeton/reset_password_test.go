@@ -116,7 +116,7 @@ func TestWrongUseOfResetPasswordIsExitCode64(t *testing.T) {
 	for args, reason := range map[string]string{
 		"":                           "the user is missing: give --username",
 		"-u elastic --auto -i":       "use only one of --auto and --interactive",
-		"-u elastic elastic":         "unknown command",
+		"-u elastic elastic":         "jeton reset-password takes no arguments",
 		"-u elastic --password word": "unknown flag: --password",
 	} {
 		jeton(t, nil, "", append([]string{"reset-password"}, strings.Fields(args)...)...).expect(t, exitUsage, "", "jeton: "+reason)
@@ -164,7 +164,7 @@ func TestTheNewPasswordIsPrintedEvenIfTheHelperCannotBeDeleted(t *testing.T) {
 	})
 	o := n.reset(t, "", "-u", "elastic", "-s", "-b")
 	o.expect(t, exitFailed, n.set+"\n", "jeton: the temporary user of this command is still in "+n.dir+
-		"; delete it with `jeton users userdel "+n.helper+"`: nothing was changed in "+n.dir)
+		"; delete it with `jeton users userdel "+n.helper+" --config "+n.dir+"`: nothing was changed in "+n.dir)
 	if strings.Contains(o.stderr, n.set) {
 		t.Error("the password is in stderr")
 	}
@@ -183,7 +183,7 @@ func TestReadyDoesNotTrustTheClustersCAIfTheNodeHasItsOwnCertificate(t *testing.
 func TestResetPasswordAsksForConfirmationWithoutATerminal(t *testing.T) {
 	n := newResetNode(t, accepted)
 	for _, answer := range []string{"", "\n", "n\n", "no\ny\n"} {
-		n.reset(t, answer, "-u", "elastic").expect(t, exitOK, "", "Nothing was changed: the answer was not y. --batch skips this question.")
+		n.reset(t, answer, "-u", "elastic").expect(t, exitFailed, "", "nothing was changed: the answer was not y; in a script, or without a terminal, skip the question with --batch")
 		if n.set != "" {
 			t.Fatalf("%q: a password was set", answer)
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testkit"
 	"jeton/security/token"
 	"jeton/security/userfile"
 )
@@ -121,5 +122,41 @@ func TestACAMayBeginWithAByteOrderMark(t *testing.T) {
 	writeFile(t, ca, "\uFEFF"+strings.ReplaceAll(text, "\n", "\r\n"))
 	if o := jeton(t, []string{"JETON_TOKEN=abc"}, "", "node", "list", "--url", server.URL, "--cacert", ca); o.code != exitOK {
 		t.Errorf("%+v", o)
+	}
+}
+
+func TestSecretFilesAreTheSameHoweverTheyAreSaved(t *testing.T) {
+	dir := t.TempDir()
+	password, join, secret := filepath.Join(dir, "password"), filepath.Join(dir, "join"), filepath.Join(dir, "secret")
+	shared := strings.Repeat("s", minJoinSecret)
+	for way, save := range testkit.WaysToSave() {
+		writeFile(t, password, save("pässword\n"))
+		writeFile(t, join, save("abc \n"))
+		writeFile(t, secret, save(shared+"\n"))
+		o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + password, "JETON_CLUSTER_JOIN_SECRET_FILE=" + secret}, "", startOptions{joinFile: join})
+		if err != nil || log != "" || o.Password != "pässword" || o.JoinToken != "abc" {
+			t.Fatalf("%s: %q, %q, %v, %s", way, o.Password, o.JoinToken, err, log)
+		}
+		if got, err := o.Settings.ReadJoinSecret(); err != nil || got.Reveal() != shared {
+			t.Errorf("%s: the join secret is %q, %v", way, got.Reveal(), err)
+		}
+		jeton(t, nil, "", "join-secret", secret).expect(t, exitOK, "", "")
+	}
+}
+
+func TestATrailingSpaceStaysInASecretWithAWarning(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "secret")
+	writeFile(t, file, "a secret of some length \r\n")
+	o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file, "JETON_BACKUP_INTERVAL=1h", "JETON_BACKUP_PASSPHRASE_FILE=" + file}, "", startOptions{})
+	if err != nil || o.Password != "a secret of some length " || strings.Count(log, "ends with a space") != 2 || strings.Contains(log, "some length") {
+		t.Errorf("%q, %v, %s", o.Password, err, log)
+	}
+}
+
+func TestANewPasswordInWindows1252IsRefused(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "password")
+	writeFile(t, file, "p\xe4ssword\r\n")
+	if _, _, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file}, "", startOptions{}); err == nil || !strings.Contains(err.Error(), "Windows-1252") {
+		t.Error(err)
 	}
 }
