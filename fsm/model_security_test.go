@@ -128,7 +128,10 @@ func (m *model) applyAccount(c Command) Code {
 			return HasTokens
 		}
 		a := c.Account
-		if there {
+		if there && a.CreatedAt == 0 && sameRecord(&previous, &a) {
+			return Unchanged
+		}
+		if there && a.CreatedAt != 0 {
 			a.CreatedBy, a.CreatedAt = previous.CreatedBy, previous.CreatedAt
 			a.UpdatedBy, a.UpdatedAt = &c.Account.CreatedBy, c.Account.CreatedAt
 		}

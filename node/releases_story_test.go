@@ -1,0 +1,228 @@
+package node_test
+
+import (
+	"encoding/json"
+	"log/slog"
+	"net/http"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/raftstore"
+	"jeton/fsm"
+	"jeton/internal/testkit"
+	"jeton/node/nodetest"
+)
+
+// forEachRelease runs the test with each directory that test/releases has written.
+func forEachRelease(t *testing.T, test func(t *testing.T, release string)) {
+	t.Parallel()
+	files, err := filepath.Glob("testdata/releases/*/credentials.json")
+	if err != nil || len(files) < 2 {
+		t.Fatalf("golden directories %v: %v", files, err)
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(filepath.Dir(file)), func(t *testing.T) { test(t, filepath.Dir(file)) })
+	}
+}
+
+// readGolden applies the snapshot and the log of a golden data directory to a new machine.
+func readGolden(t *testing.T, release, kind string) (*raftstore.Store, raftstore.Contents, *fsm.Machine) {
+	t.Helper()
+	dir, m := t.TempDir(), fsm.New()
+	extract(t, filepath.Join(release, kind+".tar.gz"), dir)
+	store, err := raftstore.OpenStopped(filepath.Join(dir, "data", "raft"), slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = store.Close() })
+	contents, err := store.Read(m)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return store, contents, m
+}
+
+func goldenFile(t *testing.T, path ...string) []byte {
+	t.Helper()
+	data, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return data
+}
+
+// loggedTypes returns the types of the commands in a log that was never compacted.
+func loggedTypes(t *testing.T, store *raftstore.Store, last uint64) map[string]bool {
+	t.Helper()
+	types := map[string]bool{}
+	for index := uint64(1); index <= last; index++ {
+		var record raft.Log
+		if err := store.Log.GetLog(index, &record); err != nil {
+			t.Fatal(err)
+		}
+		if record.Type != raft.LogCommand {
+			continue
+		}
+		entries, err := raftstore.Unpack(record.Data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, entry := range entries {
+			types[fsm.NameOf(commandOf(t, entry))] = true
+		}
+	}
+	return types
+}
+
+func commandOf(t *testing.T, entry []byte) fsm.Command {
+	t.Helper()
+	p, err := fsm.Decode(entry)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return p.Command
+}
+
+func TestTheGoldenLogsHaveEveryCommandTypeOfTheirRelease(t *testing.T) {
+	// A test of fsm ensures that these cover every type.
+	examples, err := filepath.Glob("../fsm/testdata/entry/v1/*.bin")
+	if err != nil || len(examples) == 0 {
+		t.Fatalf("no golden entries: %v", err)
+	}
+	forEachRelease(t, func(t *testing.T, release string) {
+		for _, kind := range []string{"stopped", "killed"} {
+			store, contents, m := readGolden(t, release, kind)
+			logged := loggedTypes(t, store, contents.LastIndex)
+			// This one is never logged. Its result is the snapshot of a recovered node.
+			_, _, recovered := readGolden(t, release, "recovered")
+			logged["recover_cluster"] = len(recovered.Current().Lineage()) > 0
+			for _, example := range examples {
+				c := commandOf(t, goldenFile(t, example))
+				if fsm.LevelOf(c) <= m.Current().Level() && !logged[fsm.NameOf(c)] {
+					t.Errorf("%s has no %s", kind, fsm.NameOf(c))
+				}
+			}
+		}
+	})
+}
+
+// A snapshot has every record and the outcome of every command, so equal snapshots prove
+// that this build makes the same of the log as the release did.
+func TestAGoldenLogReplaysToTheSnapshotThatItsReleaseMadeOfIt(t *testing.T) {
+	forEachRelease(t, func(t *testing.T, release string) {
+		_, log, replayed := readGolden(t, release, "killed")
+		_, compacted, restored := readGolden(t, release, "compacted")
+		if log.SnapshotIndex != 0 || compacted.SnapshotIndex < restored.Index() {
+			t.Fatalf("snapshots at %d and %d, want none and one of the whole log", log.SnapshotIndex, compacted.SnapshotIndex)
+		}
+		var got, want strings.Builder
+		for m, text := range map[*fsm.Machine]*strings.Builder{replayed: &got, restored: &want} {
+			if _, err := m.Snapshot().WriteTo(text); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got.String() != want.String() {
+			t.Errorf("the log replays to\n%s\nand the release made\n%s", &got, &want)
+		}
+	})
+}
+
+// goldenCredential is how a release responded to a credential.
+type goldenCredential struct {
+	Authorization string
+	Status        int
+	Username      string
+	Roles         []string
+	Cluster       map[string]bool
+}
+
+// wantGoldenCredentials checks that each credential has the identity and the privileges that
+// it had in the release, and then revokes the service tokens.
+func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withFiles bool) {
+	t.Helper()
+	var credentials map[string]goldenCredential
+	if err := json.Unmarshal(goldenFile(t, release, "credentials.json"), &credentials); err != nil {
+		t.Fatal(err)
+	}
+	for what, want := range credentials {
+		if !withFiles && strings.HasPrefix(what, "file ") {
+			continue
+		}
+		as := nodetest.Header("Authorization", want.Authorization)
+		who := n.Do(http.MethodGet, whoAmI, "", as)
+		got := goldenCredential{Authorization: want.Authorization, Status: who.Status}
+		if who.Status == http.StatusOK {
+			has := n.Do(http.MethodPost, "/_security/user/_has_privileges", `{"cluster":["monitor","manage_token","manage_security"]}`, as)
+			for _, body := range []string{who.Body, has.Body} {
+				if err := json.Unmarshal([]byte(body), &got); err != nil {
+					t.Fatal(err)
+				}
+			}
+		}
+		if len(got.Roles) == 0 {
+			got.Roles = nil
+		}
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s: %+v, want %+v", what, got, want)
+		}
+		if token, ok := who.JSON(t)["token"].(map[string]any); ok && token["type"] == "_service_account_index" {
+			account := "/_security/service/" + want.Username
+			wantStatus(t, http.StatusOK, n.Do(http.MethodGet, account, ""), "the account of "+what)
+			wantStatus(t, http.StatusOK, n.Do(http.MethodDelete, account+"/credential/token/"+token["name"].(string), ""), "the revocation of "+what)
+			wantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, whoAmI, "", as), what+" after its revocation")
+			if !strings.HasPrefix(want.Username, "elastic/") {
+				roles, _ := json.Marshal(want.Roles)
+				wantStatus(t, http.StatusOK, n.Do(http.MethodPut, account, `{"roles":`+string(roles)+`}`), "a change of the account of "+what)
+			}
+		}
+	}
+	for path, part := range map[string]string{
+		"/_security/role/reader":    "logs-*",
+		"/_security/user/ada":       "Zoë",
+		"/_security/privilege":      "data:read/*",
+		"/_security/_query/service": "apps/disabled",
+	} {
+		if a := n.Do(http.MethodGet, path, ""); a.Status != http.StatusOK || !strings.Contains(a.Body, part) {
+			t.Errorf("%s: %d %s, want %q", path, a.Status, a.Body, part)
+		}
+	}
+}
+
+func TestANodeServesTheGoldenDataDirectoriesAsTheirReleaseDid(t *testing.T) {
+	testkit.Long(t)
+	forEachRelease(t, func(t *testing.T, release string) {
+		for _, kind := range []string{"stopped", "killed", "compacted", "recovered"} {
+			t.Run(kind, func(t *testing.T) {
+				t.Parallel()
+				c := nodetest.StartWith(t, 0, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
+				c.Password = "golden-elastic"
+				n := c.Prepare("node0")
+				extract(t, filepath.Join(release, kind+".tar.gz"), n.Dir)
+				n.Restart()
+				c.WaitReady()
+				wantGoldenCredentials(t, n, release, true)
+			})
+		}
+	})
+}
+
+func TestTheGoldenBackupsAreRestored(t *testing.T) {
+	testkit.Long(t)
+	forEachRelease(t, func(t *testing.T, release string) {
+		for file, passphrase := range map[string]string{"plain.backup": "", "sealed.backup": `{"passphrase":"golden-passphrase"}` + "\n"} {
+			t.Run(file, func(t *testing.T) {
+				t.Parallel()
+				c := nodetest.Start(t, 1)
+				n := c.Nodes[0]
+				wantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file))), "the restore")
+				c.Password = "golden-elastic"
+				wantGoldenCredentials(t, n, release, false)
+			})
+		}
+	})
+}

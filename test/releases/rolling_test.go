@@ -1,0 +1,156 @@
+package releases
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"sync/atomic"
+	"testing"
+)
+
+// writer creates tokens at all nodes in turn, and revokes every third one.
+type writer struct {
+	acknowledged atomic.Int64
+	// want is the status of each token whose last change was acknowledged.
+	want map[string]int
+	// accepted are the nodes that accepted a token right after its revocation.
+	accepted []string
+}
+
+func (w *writer) run(ctx context.Context, nodes []*node) {
+	for i := 0; ctx.Err() == nil; i++ {
+		path := tokenPath("apps/ci", fmt.Sprint("t", i))
+		// Tokens with and without metadata have different log entries.
+		status, text := nodes[i%3].try(elastic, http.MethodPost, path, []string{"", `{"metadata":{"a":1}}`}[i%2])
+		var created response
+		if status != http.StatusOK || json.Unmarshal([]byte(text), &created) != nil {
+			continue
+		}
+		token := "Bearer " + created.Token.Value
+		if w.acknowledged.Add(1)%3 != 0 {
+			w.want[token] = http.StatusOK
+			continue
+		}
+		if status, _ := nodes[i/3%3].try(elastic, http.MethodDelete, path, ""); status != http.StatusOK {
+			continue // it may or may not have been revoked
+		}
+		w.want[token] = http.StatusUnauthorized
+		for _, n := range nodes {
+			if status, _ := n.try(token, http.MethodGet, whoAmI, ""); status == http.StatusOK {
+				w.accepted = append(w.accepted, n.name)
+			}
+		}
+	}
+}
+
+func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
+	old, next := release(t, latestRelease), current(t)
+	nodes := newCluster(t, old)
+	nodes[0].command(old, "account", "create", "apps/ci", "--role", "viewer")
+
+	w, done := &writer{want: map[string]int{}}, make(chan struct{})
+	ctx, cancel := context.WithCancel(t.Context())
+	stopWriting := func() { cancel(); <-done }
+	defer stopWriting()
+	go func() {
+		defer close(done)
+		w.run(ctx, nodes)
+	}()
+	writeMore := func() {
+		goal := w.acknowledged.Load() + 12
+		nodes[0].until("has taken more writes", func() bool { return w.acknowledged.Load() >= goal })
+	}
+	// First a new node leads old ones, then an old node leads new ones and is upgraded.
+	for _, s := range []struct{ upgraded, leader *node }{{nodes[1], nodes[1]}, {nodes[2], nodes[0]}, {nodes[0], nodes[2]}} {
+		writeMore()
+		s.upgraded.stop()
+		s.upgraded.start(next)
+		s.upgraded.waitGreen(old)
+		writeMore()
+		s.leader.until("leads", func() bool {
+			_, _, err := s.leader.tryCommand(old, "node", "transfer-leadership", s.leader.name)
+			return err == nil
+		})
+	}
+	writeMore()
+	stopWriting()
+
+	if w.accepted != nil {
+		t.Errorf("revoked tokens were accepted at %v", w.accepted)
+	}
+	for _, n := range nodes {
+		for token, status := range w.want {
+			n.wantStatus(status, "a token from the upgrade", token)
+		}
+	}
+	t.Logf("checked %d tokens at each node", len(w.want))
+	wantCommandsOfLatestRelease(old, nodes)
+}
+
+// wantCommandsOfLatestRelease runs every group of the release's commands against new nodes.
+func wantCommandsOfLatestRelease(old string, nodes []*node) {
+	n := nodes[0]
+	n.write("password", "a-new-password\n")
+	n.write("role.json", `{"cluster":["monitor"]}`)
+	n.commands(old, []step{
+		{"status", "node2"},
+		{"role create watcher --file role.json", "watcher"},
+		{"role list", "watcher"},
+		{"role show watcher", "monitor"},
+		{"user create kim --role watcher --new-password-file password", "kim"},
+		{"user password kim --new-password-file password", "kim"},
+		{"user disable kim", "kim"},
+		{"user enable kim", "kim"},
+		{"user list", "watcher"},
+		{"account create apps/shop --role watcher --description orders", "apps/shop"},
+		{"account disable apps/shop", "apps/shop"},
+		{"account enable apps/shop", "apps/shop"},
+		{"account show apps/shop", "orders"},
+		{"account list", "apps/ci"},
+	})
+	wantCommandsOfEveryRelease(old, nodes, "apps/shop")
+	n.commands(old, []step{
+		{"token create apps/shop second --expires 1d -o json", "second"},
+		{"token rotate apps/shop second --grace 1h -o json", "second"},
+		{"token list", "second"},
+		{"account delete apps/shop --force", "apps/shop"},
+		{"user delete kim", "kim"},
+		{"role delete watcher", "watcher"},
+	})
+}
+
+// wantCommandsOfEveryRelease runs the commands that the first release had too. It removes
+// the last node.
+func wantCommandsOfEveryRelease(old string, nodes []*node, account string) {
+	n := nodes[0]
+	n.t.Helper()
+	token := "Bearer " + n.command(old, "token", "create", account, "by-command")
+	n.wantStatus(http.StatusOK, "a token that the command created", token)
+	n.write("passphrase", "a passphrase for tests\n")
+	n.commands(old, []step{
+		{"health -o json", "green"},
+		{"token list " + account, "by-command"},
+		{"token inspect " + account + " --all-nodes", "node2"},
+		{"backup save backup --passphrase-file passphrase", ""},
+		{"backup inspect backup -o json", "service_tokens"},
+		{"token revoke " + account + " by-command", "by-command"},
+		{"backup restore backup --dry-run", "by-command"},
+		{"backup restore backup", "by-command"},
+		{"node list", "node2"},
+		{"node ca", "BEGIN CERTIFICATE"},
+		{"node join-token --ttl 1m", ""},
+		{"ca status", ""},
+		{"ca rotate --prepare", ""},
+		{"node transfer-leadership node0", ""},
+		{"node demote node2", "node2"},
+		{"node promote node2", "node2"},
+		{"node remove node2", "node2"},
+		{"users useradd filed -p a-file-password -r viewer --config config", ""},
+		{"service-tokens create elastic/kibana filed --config config", "SERVICE_TOKEN"},
+	})
+	n.wantStatus(http.StatusUnauthorized, "a token that the command revoked", token)
+	n.command(old, append([]string{"ready"}, n.local()...)...)
+	reset := n.command(old, append([]string{"reset-password", "-u", "kibana_system", "-b", "-s"}, n.local()...)...)
+	n.wantStatus(http.StatusOK, "a password that the command reset", basic("kibana_system", reset))
+}
