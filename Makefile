@@ -25,7 +25,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test golden
+.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -166,10 +166,12 @@ vuln: ## known vulnerabilities in the program, by the database that tools/go.mod
 image: ## make the container image IMAGE with ENGINE; docs/packaging.md
 	GO="$(GO)" sh packaging/scripts/image.sh "$(ENGINE)" "$(IMAGE)" "$(VERSION)"
 
-golden: ## golden data directories of a release for the tests: VERSION=0.5
-	@[ -n "$(VERSION)" ] || { echo "give it a release: make golden VERSION=0.5"; exit 1; }
-	$(GO) build -tags failpoints -o bin/jeton-failpoints ./cmd/jeton
-	test/golden-release.sh bin/jeton-failpoints node/testdata/releases/$(VERSION)
+releases: ## upgrade clusters of every release, built from the history; check leaves out the first
+	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT) -first
+
+golden: ## write the golden data directories and backups of a release: COMMIT=abc1234
+	@[ -n "$(COMMIT)" ] || { echo "give it a release: make golden COMMIT=abc1234"; exit 1; }
+	cd test && $(GO) test ./releases -run TestWriteGolden -count 1 -timeout $(TIMEOUT) -golden $(COMMIT)
 
 package: ## make bin/package: manual pages, completions and notices, then archives, deb and rpm where goreleaser is
 	GO="$(GO)" sh packaging/scripts/package.sh

@@ -24,7 +24,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 	kept, revoked, other := n.createToken("apps/ci", "kept", ""), n.createToken("apps/ci", "revoked", ""), n.createToken("apps/other", "t", "")
 	n.do(http.MethodDelete, tokenPath("apps/ci", "revoked"), "")
 	rotated := "Bearer " + n.do(http.MethodPost, tokenPath("apps/ci", "kept")+"/_rotate", "").Token.Value
-	wantOAuthTokens := issueOAuthTokens(old, nodes, kept)
+	wantOAuthTokens := issueOAuthTokens(old, nodes)
 
 	// One node alone refuses the upgrade, and can go back.
 	nodes[2].stop()
@@ -73,7 +73,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 
 // issueOAuthTokens creates OAuth tokens of every kind of owner, and returns the function
 // that checks them after the upgrade. Golden directories cannot, because these expire.
-func issueOAuthTokens(old string, nodes []*node, serviceToken string) (check func()) {
+func issueOAuthTokens(old string, nodes []*node) (check func()) {
 	n := nodes[0]
 	n.command(old, "users", "useradd", "lee", "-p", "lee-password", "-r", "reader", "--config", "config")
 	n.until("knows its file user", func() bool {
@@ -85,7 +85,7 @@ func issueOAuthTokens(old string, nodes []*node, serviceToken string) (check fun
 	owners := map[string]response{
 		"ada":     ada,
 		"lee":     n.do(http.MethodPost, grants, passwordGrant("lee", "lee-password")),
-		"apps/ci": n.as(serviceToken, http.MethodPost, grants, `{"grant_type":"client_credentials"}`),
+		"apps/ci": n.as(n.createToken("apps/ci", "parent", ""), http.MethodPost, grants, `{"grant_type":"client_credentials"}`),
 	}
 	return func() {
 		for name, pair := range owners {
@@ -95,6 +95,8 @@ func issueOAuthTokens(old string, nodes []*node, serviceToken string) (check fun
 				}
 			}
 		}
+		n.do(http.MethodDelete, tokenPath("apps/ci", "parent"), "")
+		nodes[1].wantStatus(http.StatusUnauthorized, "an access token of a revoked service token", "Bearer "+owners["apps/ci"].AccessToken)
 		n.wantStatus(http.StatusOK, "a file user's refreshed token", "Bearer "+n.do(http.MethodPost, grants, refreshGrant(owners["lee"])).AccessToken)
 		refreshed := n.do(http.MethodPost, grants, refreshGrant(ada))
 		n.wantStatus(http.StatusOK, "a refreshed token", "Bearer "+refreshed.AccessToken)
