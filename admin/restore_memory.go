@@ -22,8 +22,8 @@ const (
 	// askEvery is how much a restore adds to a member's memory between two requests for
 	// its room, in bytes. A smaller backup is restored without asking.
 	askEvery = 8 << 20
-	// cachedEntries is how many of the latest log entries Raft keeps in memory.
-	cachedEntries = 256
+	// entriesInFlight is how many log entries Raft sends at once to a member that lags.
+	entriesInFlight = 128
 	// perRecord and perName are the bytes that a record and an item of its list take in
 	// memory, beyond their text.
 	perRecord, perName = 96, 24
@@ -84,7 +84,7 @@ func (f footprint) plus(g footprint) footprint {
 // memory estimates what the records take on a member if they are staged in entries of that
 // size. The allocator rounds sizes up by an eighth.
 func (f footprint) memory(entrySize int64) int64 {
-	return (f.bytes+min(f.bytes, cachedEntries*entrySize))/8*9 + f.records*perRecord + f.names*perName
+	return (f.bytes+min(f.bytes, entriesInFlight*entrySize))/8*9 + f.records*perRecord + f.names*perName
 }
 
 // budget is what a restore knows about the members' memory.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"encoding/base64"
 	"errors"
 	"io"
 	"net/http"
@@ -87,7 +88,15 @@ func readPassphrase(body *bufio.Reader, limit int64) (passphrase string, skipped
 	if err != nil {
 		return "", 0, unparsable("the line before the backup is longer than any passphrase, or the backup is missing")
 	}
-	err = decodeObject("restore_request", bytes.TrimSpace(line), map[string]any{"passphrase": &passphrase})
+	var encoded string // for a passphrase that is not UTF-8, which JSON cannot carry
+	err = decodeObject("restore_request", bytes.TrimSpace(line), map[string]any{"passphrase": &passphrase, "passphrase_base64": &encoded})
+	if err == nil && encoded != "" {
+		raw, err := base64.StdEncoding.DecodeString(encoded)
+		if err != nil || passphrase != "" {
+			return "", 0, unparsable("[passphrase_base64] must be base64, and cannot be combined with [passphrase]")
+		}
+		passphrase = string(raw)
+	}
 	return passphrase, skipped + int64(len(line)), err
 }
 

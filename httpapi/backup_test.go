@@ -27,10 +27,13 @@ func TestThePassphraseIsInALineBeforeTheBackup(t *testing.T) {
 	for body, want := range map[string]string{
 		w.backup():            `"ca":"same"`,
 		unlocked + w.backup(): `"ca":"same"`,
-		"{\"passphrase\":\"another\"}\n" + w.backup(): "the passphrase is not the one that sealed",
-		"{\"passphrase\":\"correct horse\"}":          "the line before the backup is longer than any passphrase",
-		"{\"pass\":\"correct horse\"}\n" + w.backup(): "unknown field [pass]",
-		"{" + strings.Repeat(" ", 1<<17):              "the line before the backup is longer than any passphrase",
+		"{\"passphrase_base64\":\"Y29ycmVjdCBob3JzZQ==\"}\n" + w.backup(): `"ca":"same"`,
+		"{\"passphrase_base64\":\"YW5vdGhlcg==\"}\n" + w.backup():         "the passphrase is not the one that sealed",
+		"{\"passphrase_base64\":\"?\"}\n" + w.backup():                    "must be base64",
+		"{\"passphrase\":\"another\"}\n" + w.backup():                     "the passphrase is not the one that sealed",
+		"{\"passphrase\":\"correct horse\"}":                              "the line before the backup is longer than any passphrase",
+		"{\"pass\":\"correct horse\"}\n" + w.backup():                     "unknown field [pass]",
+		"{" + strings.Repeat(" ", 1<<17):                                  "the line before the backup is longer than any passphrase",
 	} {
 		if a := w.ask("POST " + restorePath + " " + body); !strings.Contains(a.Body.String(), want) {
 			t.Errorf("%.60q: %d %s", body, a.Code, a.Body)

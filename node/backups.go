@@ -148,12 +148,14 @@ func backupPassphrase(s settings.Settings) (token.Secret, error) {
 	if err != nil {
 		return token.Secret{}, fmt.Errorf("setting [backup.passphrase_file]: %w", err)
 	}
-	text := localfile.Text(string(data))
+	text, err := localfile.Secret(data)
+	if err != nil {
+		return token.Secret{}, fmt.Errorf("setting [backup.passphrase_file]: %s: %w", s.BackupPassphraseFile, err)
+	}
 	if len(text) < backup.MinPassphrase {
 		return token.Secret{}, fmt.Errorf("setting [backup.passphrase_file]: %s cannot be used: a passphrase needs at least %d bytes, and this one has %d", s.BackupPassphraseFile, backup.MinPassphrase, len(text))
 	}
-	// A restore sends the passphrase in JSON, which replaces the bytes that are not UTF-8.
-	return token.SecretFrom(string([]rune(text))), nil
+	return token.SecretFrom(text), nil
 }
 
 // ownFile is a scheduled backup.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"crypto/sha256"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -69,4 +70,24 @@ func TestARestoreWithoutAResponseHasAnUnknownOutcome(t *testing.T) {
 func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {
 	a := newAPI(t, map[string]string{"POST /_jeton/backup/_restore": `{"id":"r1","ca":"rotation_failed"}`})
 	a.run(t, "backup", "restore", backupFile(t, backupText(t))).expect(t, exitFailed, "no differences\n", "repeat the command with --id=r1")
+}
+
+// A scheduled backup seals the CA's key with the bytes of its passphrase file.
+func TestAPassphraseFileThatIsNotUTF8OpensAScheduledBackup(t *testing.T) {
+	const passphrase = "caf\xe9 au lait, please"
+	key, err := backup.Seal(passphrase, "c", "the key")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ca, err := json.Marshal(backup.CA{Certificate: "c", Key: key})
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := strings.Replace(backupText(t), `{"certificate":"c"}`, string(ca), 1)
+	a := newAPI(t, map[string]string{"POST /_jeton/backup/_restore": `{"backup":{}}`})
+	jeton(t, []string{"JETON_URL=" + a.URL}, text, "backup", "restore", "-", "--passphrase-file", backupFile(t, passphrase+"\r\n")).
+		expect(t, exitOK, "no differences\n", "is not UTF-8 text")
+	if got := a.lastRequest(); !strings.Contains(got, `{"passphrase_base64":"Y2Fm6SBhdSBsYWl0LCBwbGVhc2U="}`) {
+		t.Errorf("asked %s", got)
+	}
 }

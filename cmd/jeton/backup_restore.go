@@ -2,8 +2,8 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -120,23 +120,11 @@ func (r restoreFlags) path() string {
 
 // restoreBody is the backup, after a line with the passphrase if there is one.
 func (p *program) restoreBody(path, passphraseFile string) (io.ReadCloser, error) {
-	head := ""
-	if passphraseFile != "" {
-		passphrase, err := p.readPassphrase(passphraseFile)
-		if err != nil {
-			return nil, err
-		}
-		line, err := json.Marshal(map[string]string{"passphrase": passphrase})
-		if err != nil {
-			return nil, err
-		}
-		head = string(line) + "\n"
-	}
 	f, err := p.openBackup(path)
 	if err != nil {
 		return nil, err
 	}
-	text := bufio.NewReader(f)
+	text := bufio.NewReaderSize(f, 128<<10) // the lines before the records fit
 	if _, regular := regularFile(f); regular {
 		err = checkBackup(f.(io.ReadSeeker))
 	} else if _, err = text.Peek(1); err != nil {
@@ -147,10 +135,16 @@ func (p *program) restoreBody(path, passphraseFile string) (io.ReadCloser, error
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w; nothing was changed", path, err), f.Close())
 	}
+	var head []byte
+	if passphraseFile != "" {
+		if head, err = p.passphraseLine(passphraseFile, text); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+	}
 	return struct {
 		io.Reader
 		io.Closer
-	}{io.MultiReader(strings.NewReader(head), text), f}, nil
+	}{io.MultiReader(bytes.NewReader(head), text), f}, nil
 }
 
 // checkBackup reads the file to its end, and seeks back to its start. It leaves the records to
