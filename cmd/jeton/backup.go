@@ -134,7 +134,7 @@ func (p *program) saveToFile(path string, force bool, download func(io.Writer) e
 // be the only copy of its records.
 func (p *program) warnIfTooLarge(size int64) {
 	if err := backup.CheckSize(size); err != nil {
-		fmt.Fprintf(p.stderr, "warning: this backup cannot be restored: %v; delete records that are not needed, and save again\n", err)
+		p.warn([]string{"this backup cannot be restored: " + err.Error() + "; delete records that are not needed, and save again"})
 	}
 }
 

@@ -64,7 +64,7 @@ func TestARestoreWithoutAResponseHasAnUnknownOutcome(t *testing.T) {
 	}))
 	defer server.Close()
 	jeton(t, nil, backupText(t), "backup", "restore", "-", "--id", "r1", "--url", server.URL).
-		expect(t, exitFailed, "", "may or may not have happened: repeat the command with --id=r1")
+		expect(t, exitFailed, "", outcomeUnknown)
 }
 
 func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/url"
 	"strings"
-	"sync/atomic"
 
 	"github.com/spf13/cobra"
 
@@ -52,8 +51,8 @@ cluster settings stay as they are. Try it with --dry-run first.`,
 			return err
 		}
 		defer body.Close()
-		answer, err := r.send(ctx, c, body)
-		if err != nil {
+		var answer response.Restore
+		if err := c.upload(ctx, r.path(), body, &answer); err != nil {
 			return err
 		}
 		err = p.print(output, answer, func(w io.Writer) error {
@@ -69,35 +68,6 @@ cluster settings stay as they are. Try it with --dry-run first.`,
 		return err
 	})
 	return cmd
-}
-
-// send uploads the backup and returns the node's report.
-func (r restoreFlags) send(ctx context.Context, c *client, body io.Reader) (response.Restore, error) {
-	var answer response.Restore
-	sent := &watchedReader{from: body}
-	err := c.upload(ctx, r.path(), sent, &answer)
-	if _, refused := errors.AsType[*serverError](err); err == nil || refused || r.dryRun || !sent.ended.Load() {
-		return answer, err
-	}
-	next := "GET " + backupPath + "/_restore shows the last one"
-	if r.id != "" {
-		next = "repeat the command with --id=" + shell.Quote(r.id) + ", which is safe"
-	}
-	return answer, fmt.Errorf("%w; the whole backup was sent, so the restore may or may not have happened: %s", err, next)
-}
-
-// watchedReader notes that it was read to its end. A node restores nothing before that.
-type watchedReader struct {
-	from  io.Reader
-	ended atomic.Bool
-}
-
-func (r *watchedReader) Read(p []byte) (int, error) {
-	n, err := r.from.Read(p)
-	if errors.Is(err, io.EOF) {
-		r.ended.Store(true)
-	}
-	return n, err
 }
 
 func (r restoreFlags) path() string {
