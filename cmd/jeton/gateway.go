@@ -51,15 +51,15 @@ The command asks the cluster for its nodes, which needs the privilege monitor. W
 	flags.StringSliceVar(&o.Public, "public", nil, "`paths` that need no token, with everything below them, such as /healthz")
 	flags.BoolVar(&o.Preflight, "cors-preflight", false, "let CORS preflight requests reach the service without a token")
 	flags.StringVar(&o.TokenHeader, "token-header", "", "`header` with the token, such as X-API-Key; the service then gets the caller's Authorization")
-	flags.BoolVar(&lua, "lua", false, "print the script that HAProxy's configuration loads, instead of the configuration")
+	flags.BoolVar(&lua, "lua", false, "print the script that the configuration of haproxy or apache loads, instead of the configuration")
 	f.register(flags)
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		switch {
-		case lua && args[0] != "haproxy":
-			return usageErrorf("--lua is only for haproxy")
+		case lua && gateway.Script(args[0]) == "":
+			return usageErrorf("--lua is only for haproxy and apache")
 		case lua:
-			_, err := fmt.Fprint(p.stdout, gateway.Lua)
+			_, err := fmt.Fprint(p.stdout, gateway.Script(args[0]))
 			return err
 		case len(o.Nodes) > 0:
 			return p.printGateway(args[0], o)
@@ -90,7 +90,7 @@ func (p *program) printGateway(name string, o gateway.Options) error {
 	if _, err := fmt.Fprint(p.stdout, config.Text); err != nil {
 		return err
 	}
-	fmt.Fprintf(p.stderr, "Save this as %s.\n", config.File)
+	fmt.Fprintln(p.stderr, strings.Join(config.Steps, "\n"))
 	switch {
 	case config.CAFile == "":
 		fmt.Fprintln(p.stderr, "The nodes do not use TLS, so the gateway needs no CA and sends them tokens unencrypted.")
@@ -98,9 +98,6 @@ func (p *program) printGateway(name string, o gateway.Options) error {
 		fmt.Fprintf(p.stderr, "Copy the CA of the nodes' certificates to %s on the gateway.\n", config.CAFile)
 	default:
 		fmt.Fprintf(p.stderr, "The gateway needs the cluster's CA, ca.crt in any node's data directory: jeton node ca > %s\n", shell.Quote(config.CAFile))
-	}
-	if config.Note != "" {
-		fmt.Fprintln(p.stderr, config.Note)
 	}
 	return nil
 }

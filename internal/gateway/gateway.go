@@ -40,26 +40,8 @@ const SharedName = "jeton"
 // Config is a gateway's configuration.
 type Config struct {
 	Text   string
-	File   string // where Text belongs
-	CAFile string // where the nodes' CA belongs; empty if the nodes do not use TLS
-	Note   string // what else the operator must do; may be empty
-}
-
-// kind is a gateway.
-type kind struct {
-	name string
-	dir  string // has the CA file by default
-	file string // in dir
-	note string
-	// refuse returns why the gateway cannot do what the values ask for, or nil.
-	refuse func(values) error
-}
-
-var kinds = []kind{
-	{name: "nginx", dir: "/etc/nginx", file: "conf.d/jeton.conf"},
-	{name: "haproxy", dir: "/etc/haproxy", file: "haproxy.cfg",
-		note: "HAProxy also needs its script: jeton gateway haproxy --lua > /etc/haproxy/jeton.lua"},
-	{name: "caddy", dir: "/etc/caddy", file: "Caddyfile"},
+	Steps  []string // sentences that say what to do with Text
+	CAFile string   // where the nodes' CA belongs; empty if the nodes do not use TLS
 }
 
 // Names returns the names of the gateways.
@@ -71,10 +53,12 @@ func Names() []string {
 	return names
 }
 
-// Lua is the script that HAProxy's configuration loads. It is the same for all options.
-//
-//go:embed templates/haproxy.lua
-var Lua string
+// Script returns the Lua script that the gateway's configuration loads, or "" if it has none. The
+// script is the same for all options.
+func Script(name string) string {
+	script, _ := files.ReadFile("templates/" + name + ".lua")
+	return string(script)
+}
 
 // Generate returns the configuration of the named gateway. An error means that an option is
 // invalid, or that this gateway cannot honour it; it names the flag of `jeton gateway`.
@@ -101,10 +85,15 @@ func Generate(name string, o Options) (Config, error) {
 	if err := t.Execute(&text, v); err != nil {
 		return Config{}, err
 	}
-	return Config{Text: text.String(), File: k.dir + "/" + k.file, CAFile: v.CAFile, Note: k.note}, nil
+	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile}
+	if warning := k.warning(v); warning != "" {
+		config.Steps = append(config.Steps, warning)
+	}
+	return config, nil
 }
 
 var functions = template.FuncMap{
-	"lower":   strings.ToLower,
-	"replace": func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },
+	"kubernetes": inKubernetes,
+	"lower":      strings.ToLower,
+	"replace":    func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },
 }
