@@ -107,11 +107,13 @@ compose-test: ## docker-compose.yml on a Docker engine, broken while clients use
 clients: ## all of test/: official clients, broken processes, power cuts, the model
 	cd test && $(GO) test $(SHORT) -timeout $(TIMEOUT) ./...
 
-# nginx, HAProxy and Apache come from the system's packages. With -v, so that a skip is seen:
-# it says which program is missing.
-gateways: ## the configurations of docs/gateways.md, by nginx, HAProxy, Caddy and Apache
+# On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc
+# git python3-pip prometheus skopeo docker-registry. With -v, so that a skip is seen: it says which
+# program is missing.
+gateways: ## what jeton gateway prints, by the real gateways and clients, and by Envoy's types
 	@command -v caddy >/dev/null || GOBIN="$(CURDIR)/bin" $(GO) install github.com/caddyserver/caddy/v2/cmd/caddy@$(CADDY) || echo "cannot build Caddy"
 	cd test && PATH="$$PATH:$(CURDIR)/bin" $(GO) test ./gateways -v -count 1 -timeout $(TIMEOUT)
+	cd test/gateways/envoy && $(GO) test -timeout $(TIMEOUT) .
 
 # Never from the cache, which does not see files outside of the module. With -v, so that
 # a skip is seen: it says which program is missing.

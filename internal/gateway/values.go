@@ -48,8 +48,8 @@ func (a address) Scheme() string {
 // URL has the scheme, the host and the port.
 func (a address) URL() string { return a.Scheme() + "://" + a.String() }
 
-// IsIP reports whether the host is an IP address.
-func (a address) IsIP() bool {
+// isIP reports whether the host is an IP address.
+func (a address) isIP() bool {
 	ip, err := netip.ParseAddr(a.Host)
 	return err == nil && ip.Zone() == ""
 }
@@ -103,6 +103,8 @@ func (o Options) check(k kind) (v values, err error) {
 	switch {
 	case !v.Nodes[0].TLS && (o.CAFile != "" || o.NodeName != ""):
 		return v, errors.New("--ca-file and --node-name have no effect, because the nodes do not use TLS")
+	case v.Service.TLS && v.Service.isIP():
+		return v, errors.New("--service must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
 	case reservedHeader.MatchString(o.TokenHeader):
 		return v, fmt.Errorf("--token-header cannot be %s, which has another purpose: choose a name such as X-API-Key", o.TokenHeader)
 	case o.TokenHeader != "" && v.Require.has("challenge"):
@@ -134,7 +136,7 @@ func parseAddress(s string) (address, bool) {
 	host, port, err := net.SplitHostPort(s)
 	number, portErr := strconv.ParseUint(port, 10, 16)
 	a := address{Host: host, Port: int(number)}
-	return a, err == nil && portErr == nil && number != 0 && (host == "" || a.IsIP() || hostName.MatchString(host))
+	return a, err == nil && portErr == nil && number != 0 && (host == "" || a.isIP() || hostName.MatchString(host))
 }
 
 func parseNodes(urls []string) (nodes []address, err error) {
@@ -168,7 +170,7 @@ func parseListen(listen string, tls bool) (address, error) {
 	if a.Host == "localhost" {
 		a.Host = "127.0.0.1"
 	}
-	if !ok || a.Host != "" && !a.IsIP() {
+	if !ok || a.Host != "" && !a.isIP() {
 		return a, fmt.Errorf("--listen %q must be a port, or an IP address and a port, such as 127.0.0.1:8000", listen)
 	}
 	a.TLS = tls

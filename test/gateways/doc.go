@@ -1,3 +1,3 @@
-// Package gateways tests the configurations of docs/gateways.md, as they are written there,
-// with the real programs, and with clients that forge headers, queries and paths.
+// Package gateways tests the configurations that `jeton gateway` prints with the real programs,
+// with real clients, and with clients that forge headers, queries and paths.
 package gateways

@@ -1,182 +1,180 @@
 package gateways
 
 import (
-	"encoding/pem"
-	"fmt"
+	"cmp"
 	"net"
-	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	generator "jeton/internal/gateway"
 	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
 
-// program is a gateway.
+// program is a gateway that can run here.
 type program struct {
-	name string
-	// write writes the documented configuration to a directory, and returns the arguments.
-	write func(t *testing.T, dir string, adapt func(string) string) []string
-	// introspects is true if the gateway does not ask /_jeton/auth, but introspects tokens at one
-	// node. Then it answers 401 to all that may not pass, and does not know the token's name.
-	introspects bool
+	name, binary string
+	needs        []string // files of further packages
+	// write writes a configuration, with what the system's own files put around it, and returns
+	// the program's arguments.
+	write func(t *testing.T, dir, config string) []string
 }
 
-var programs = []program{
-	{name: "nginx", write: func(t *testing.T, dir string, adapt func(string) string) []string {
-		return nginxWith(t, dir, adapt(documented(t, "nginx")))
-	}},
-	{name: "haproxy", write: func(t *testing.T, dir string, adapt func(string) string) []string {
-		write(t, dir, "jeton.lua", adapt(documented(t, "lua")))
-		write(t, dir, "haproxy.cfg", adapt(documented(t, "haproxy")))
-		return []string{"-db", "-f", filepath.Join(dir, "haproxy.cfg")}
-	}},
-	{name: "caddy", write: func(t *testing.T, dir string, adapt func(string) string) []string {
-		write(t, dir, "Caddyfile", "{\n\tadmin off\n\tpersist_config off\n}\n"+adapt(documented(t, "caddyfile")))
-		return []string{"run", "--config", filepath.Join(dir, "Caddyfile")}
-	}},
-	{name: "apache2", introspects: true, write: func(t *testing.T, dir string, adapt func(string) string) []string {
-		// Apache drops root's rights, and must still read the CA's certificate.
-		for path, mode := range map[string]os.FileMode{filepath.Dir(dir): 0o755, filepath.Join(dir, "jeton-ca.crt"): 0o644} {
-			if err := os.Chmod(path, mode); err != nil {
-				t.Fatal(err)
-			}
-		}
-		around := "ServerName localhost\nUser www-data\nGroup www-data\nErrorLog /dev/stderr\nDefaultRuntimeDir " + dir + "\nPidFile " + dir + "/pid\n"
-		for _, module := range []string{"mpm_event", "authn_core", "authz_core", "authz_user", "headers", "proxy", "proxy_http", "auth_openidc"} {
-			around += "LoadModule " + module + "_module " + apacheModules + "mod_" + module + ".so\n"
-		}
-		write(t, dir, "apache2.conf", around+adapt("Listen *:80\n"+documented(t, "apache")))
-		return []string{"-D", "FOREGROUND", "-f", filepath.Join(dir, "apache2.conf")}
-	}},
-}
-
-// nginxWith writes the configuration of a server, with what it needs around it, and only paths in
-// dir.
-func nginxWith(t *testing.T, dir, server string) (args []string) {
-	t.Helper()
-	around := "user root; daemon off; pid " + dir + "/pid; error_log stderr; events {}\nhttp { access_log off;\n"
+var nginx = program{name: "nginx", binary: "nginx", write: func(t *testing.T, dir, config string) []string {
+	around := "user root; daemon off; pid " + dir + "/pid; error_log stderr; events {}\nhttp { access_log off; client_max_body_size 10m;\n"
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		around += kind + "_temp_path " + dir + "/" + kind + ";\n"
 	}
-	write(t, dir, "nginx.conf", around+server+"}\n")
-	return []string{"-p", dir, "-e", "stderr", "-c", filepath.Join(dir, "nginx.conf")}
+	return []string{"-p", dir, "-e", "stderr", "-c", write(t, dir, "nginx.conf", around+config+"}\n")}
+}}
+
+var programs = []program{
+	nginx,
+	{name: "haproxy", binary: "haproxy", write: func(t *testing.T, dir, config string) []string {
+		return []string{"-db", "-f", write(t, dir, "haproxy.cfg", config)}
+	}},
+	{name: "caddy", binary: "caddy", write: func(t *testing.T, dir, config string) []string {
+		if !strings.HasPrefix(config, "{\n") {
+			config = "{\n}\n" + config
+		}
+		return []string{"run", "--config", write(t, dir, "Caddyfile", "{\n\tadmin off\n\tauto_https disable_redirects"+config[1:])}
+	}},
+	{name: "apache", binary: "apache2", needs: []string{"/usr/share/lua/5.3/socket.lua", "/usr/share/lua/5.3/ssl.lua"}, write: func(t *testing.T, dir, config string) []string {
+		// Apache drops root's rights, and must still read the CA and the script.
+		if err := os.Chmod(filepath.Dir(dir), 0o755); err != nil {
+			t.Fatal(err)
+		}
+		around := "ServerName localhost\nUser www-data\nGroup www-data\nErrorLog /dev/stderr\nDefaultRuntimeDir " + dir + "\nPidFile " + dir + "/pid\n"
+		for _, module := range []string{"mpm_event", "authz_core", "lua", "proxy", "proxy_http", "setenvif", "ssl"} {
+			around += apacheModule(module)
+		}
+		return []string{"-D", "FOREGROUND", "-f", write(t, dir, "apache2.conf", around+config)}
+	}},
 }
 
 const apacheModules = "/usr/lib/apache2/modules/"
 
-// missing returns what has to be installed, or "".
-func (p program) missing() string {
-	if _, err := exec.LookPath(p.name); err != nil {
-		return p.name
-	}
-	if _, err := os.Stat(apacheModules + "mod_auth_openidc.so"); err != nil && p.name == "apache2" {
-		return "libapache2-mod-auth-openidc"
-	}
-	return ""
+func apacheModule(name string) string {
+	return "LoadModule " + name + "_module " + apacheModules + "mod_" + name + ".so\n"
 }
 
-// documented returns the first block in that language.
-func documented(t *testing.T, language string) string {
+// need skips the test unless these programs and files exist.
+func need(t *testing.T, names ...string) {
 	t.Helper()
-	return documentedBlocks(t, language)[0]
+	for _, name := range names {
+		if !installed(name) {
+			t.Skipf("%s is not installed", name)
+		}
+	}
 }
 
-// documentedBlocks returns all blocks in that language.
-func documentedBlocks(t *testing.T, language string) (blocks []string) {
+func installed(name string) bool {
+	_, err := exec.LookPath(name)
+	if filepath.IsAbs(name) {
+		_, err = os.Stat(name)
+	}
+	return err == nil
+}
+
+// eachProgram runs the test for every gateway, one after the other.
+func eachProgram(t *testing.T, test func(*testing.T, program)) {
+	for _, p := range programs {
+		t.Run(p.name, func(t *testing.T) {
+			need(t, append(p.needs, p.binary)...)
+			test(t, p)
+		})
+	}
+}
+
+func slow(t *testing.T) {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/gateways.md")
+	if testing.Short() {
+		t.Skip("make gateways runs this test")
+	}
+}
+
+func write(t *testing.T, dir, name, text string) (path string) {
+	t.Helper()
+	path = filepath.Join(dir, name)
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// start runs the gateway with the generated configuration, after the operator's edits: pairs of
+// old and new strings.
+func (p program) start(t *testing.T, ca []byte, o generator.Options, edits ...string) *gateway {
+	t.Helper()
+	o.Listen = cmp.Or(o.Listen, testkit.FreeAddress(t))
+	config, err := generator.Generate(p.name, o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, rest := range strings.Split(string(text), "\n```"+language+"\n")[1:] {
-		block, _, _ := strings.Cut(rest, "\n```\n")
-		blocks = append(blocks, block+"\n")
+	for i := 0; i < len(edits); i += 2 {
+		if !strings.Contains(config.Text, edits[i]) {
+			t.Fatalf("the configuration has no %q", edits[i])
+		}
 	}
-	if len(blocks) == 0 {
-		t.Fatalf("docs/gateways.md has no block %q", language)
-	}
-	return blocks
+	return p.run(t, o.Listen, strings.NewReplacer(edits...).Replace(config.Text), generator.Script(p.name), ca)
 }
 
-func write(t *testing.T, dir, name, text string) {
-	t.Helper()
-	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// anotherCA returns a certificate that has nothing to do with the cluster.
-func anotherCA(t *testing.T) []byte {
-	s := httptest.NewTLSServer(nil)
-	defer s.Close()
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
-}
-
-// start runs the gateway in front of the service, and returns its URL. It trusts the CA, and
-// introspects tokens with its own.
-func (p program) start(t *testing.T, c *nodetest.Cluster, service string, ca []byte, own string) string {
+// run runs the gateway, with a temporary directory in place of its own below /etc.
+func (p program) run(t *testing.T, address, config, script string, ca []byte) *gateway {
 	t.Helper()
 	dir := t.TempDir()
 	write(t, dir, "jeton-ca.crt", string(ca))
-	address := testkit.FreeAddress(t)
-	replace := []string{
-		"listen 80;", "listen " + address + ";",
-		"bind :80\n", "bind " + address + "\n",
-		"api.example {", "http://" + address + " {",
-		"abns@jeton", "abns@jeton" + address[strings.LastIndex(address, ":")+1:],
-		"*:80", address,
-		"ClientSecret TOKEN", "ClientSecret " + own,
-		"jeton.example:9200", strings.TrimPrefix(c.Nodes[0].URL(), "https://"),
-		"127.0.0.1:8080", strings.TrimPrefix(service, "http://"),
-		"/etc/" + p.name, dir,
-	}
-	for i, n := range c.Nodes {
-		replace = append(replace, fmt.Sprintf("node%d.example:9200", i), strings.TrimPrefix(n.URL(), "https://"))
-	}
-	args := p.write(t, dir, strings.NewReplacer(replace...).Replace)
-	cmd := exec.Command(p.name, args...)
+	write(t, dir, "jeton.lua", script)
+	cmd := exec.Command(p.binary, p.write(t, dir, strings.ReplaceAll(config, "/etc/"+p.binary, dir))...)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
-	var log strings.Builder
-	cmd.Stdout, cmd.Stderr = &log, &log
+	serve(t, cmd, address)
+	return &gateway{name: p.name, url: "http://" + address, client: newClient(t)}
+}
+
+// serve runs a server until the test ends, and returns when it listens.
+func serve(t *testing.T, cmd *exec.Cmd, address string) {
+	t.Helper()
+	log, err := os.Create(filepath.Join(t.TempDir(), "log")) // Apache opens /dev/stderr again
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd.Stdout, cmd.Stderr = log, log
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
+	exited := make(chan struct{})
+	go func() {
+		_ = cmd.Wait()
+		close(exited)
+	}()
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Logf("%s: %s", p.name, log.String())
+		<-exited
+		_ = log.Close()
+		if text, _ := os.ReadFile(log.Name()); t.Failed() {
+			t.Logf("%s: %s", cmd.Path, text[max(0, len(text)-3000):])
 		}
 	})
-	for deadline := time.Now().Add(nodetest.Patience); ; time.Sleep(20 * time.Millisecond) {
+	for deadline := time.After(nodetest.Patience); ; {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
 			_ = conn.Close()
-			return "http://" + address
+			return
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s does not listen: %v", p.name, err)
-		}
-	}
-}
-
-// echo is the service: it answers with the headers that may say who called.
-func echo(w http.ResponseWriter, r *http.Request) {
-	for name, values := range r.Header {
-		if identity.MatchString(name) {
-			for _, v := range values {
-				fmt.Fprintf(w, "%s: %s\n", strings.ToLower(name), v)
-			}
+		select {
+		case <-exited:
+			t.Fatalf("%s has exited", cmd.Path)
+		case <-deadline:
+			t.Fatalf("%s does not listen: %v", cmd.Path, err)
+		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }
-
-var identity = regexp.MustCompile(`(?i)remote|jeton|authorization|token`)

@@ -1,47 +1,45 @@
 package gateways
 
 import (
-	"bufio"
 	"fmt"
-	"net"
+	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
-	"jeton/node/nodetest"
+	generator "jeton/internal/gateway"
+	"jeton/internal/testkit"
 )
 
-// nginxWithRights is nginx with the documented rights for each path and method.
-var nginxWithRights = program{name: "nginx", write: func(t *testing.T, dir string, adapt func(string) string) []string {
-	blocks := documentedBlocks(t, "nginx")
-	server, rights, changes := blocks[0], blocks[1], blocks[2]
-	for _, change := range strings.Split(changes, "\n\n") {
-		location, lines, _ := strings.Cut(strings.Trim(change, "\n"), "\n")
-		before, block, ok := strings.Cut(server, location+"\n")
-		i := strings.Index(block, "        proxy_pass ")
-		if !ok || i < 0 {
-			t.Fatalf("no %s", location)
-		}
-		_, after, _ := strings.Cut(block[i:], "\n")
-		server = before + location + "\n" + block[:i] + lines + "\n" + after
+// documentedRights returns the map of docs/gateways.md, and its lines for the two locations.
+func documentedRights(t *testing.T) (rights, location, require string) {
+	_, section, _ := strings.Cut(readFile(t, "../../docs/gateways.md"), "#### Different rights")
+	_, block, _ := strings.Cut(section, "```nginx\n")
+	block, _, _ = strings.Cut(block, "```")
+	parts := strings.Split(block, "\n\n")
+	if len(parts) != 3 {
+		t.Fatalf("docs/gateways.md has no rights for nginx in three parts: %q", block)
 	}
-	return nginxWith(t, dir, adapt(rights+server))
-}}
+	return parts[0], parts[1], parts[2]
+}
 
 func TestNginxGivesEachProgramItsOwnRights(t *testing.T) {
-	if nginxWithRights.missing() != "" {
-		t.Skip("nginx is not installed")
-	}
-	c := nodetest.StartWith(t, 3, withTLS)
-	c.Trust(c.CACert())
-	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.RequestURI) }))
-	defer service.Close()
+	need(t, "nginx")
+	s := newSite(t, 1, withTLS)
+	service := newService(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.RequestURI) }))
 	tokens := map[string]string{}
 	for _, name := range []string{"report", "shop", "stock"} {
-		tokens[name] = create(t, c, "apps/"+name)
+		tokens[name] = s.create(t, "apps/"+name)
 	}
-	url := nginxWithRights.start(t, c, service.URL, c.CACert(), "")
+	rights, location, require := documentedRights(t)
+	config, err := generator.Generate("nginx", s.complete(generator.Options{Service: service}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := testkit.FreeAddress(t)
+	edited := strings.NewReplacer("listen 80;", "listen "+address+";", "proxy_pass http://jeton_80_service;", location+"\n",
+		`proxy_set_header X-Jeton-Require "account=apps/ci";`, require).Replace(config.Text)
+	g := nginx.run(t, address, rights+"\n"+edited, "", s.CACert())
 	for _, r := range []struct {
 		who, method, path string
 		want              string // the path that the service gets, or the status
@@ -71,29 +69,13 @@ func TestNginxGivesEachProgramItsOwnRights(t *testing.T) {
 		{"report", "GET", "/stock/../orders/7", "/orders/7"},
 		{"report", "GET", "//orders/./7", "/orders/7"},
 	} {
-		if got := askRaw(t, url, r.method, r.path, tokens[r.who]); got != r.want {
+		answer := g.askRaw(r.method, r.path, tokens[r.who])
+		got := answer.body
+		if answer.status != http.StatusOK {
+			got = fmt.Sprint(answer.status)
+		}
+		if got != r.want {
 			t.Errorf("%s, %s %s: %s, want %s", r.who, r.method, r.path, got, r.want)
 		}
 	}
-}
-
-// askRaw sends the path as it is. It returns the answer's text, or its status if that is not 200.
-func askRaw(t *testing.T, url, method, path, token string) string {
-	t.Helper()
-	conn, err := net.Dial("tcp", strings.TrimPrefix(url, "http://"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer conn.Close()
-	fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: api.example\r\nAuthorization: Bearer %s\r\nConnection: close\r\n\r\n", method, path, token)
-	answer, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Sprint(answer.StatusCode)
-	}
-	text, _ := bufio.NewReader(answer.Body).ReadString(0)
-	return text
 }

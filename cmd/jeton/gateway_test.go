@@ -1,0 +1,51 @@
+package main
+
+import (
+	"encoding/pem"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const gatewayMembers = `{"nodes":[{"http_address":"a.example:9200","state":"leader"},{"http_address":"b.example:9200","state":"silent"},{"http_address":"c.example:9200","state":"leaving"}]}`
+
+func gatewayArgs(more ...string) []string {
+	return append([]string{"gateway", "nginx", "--require", "account=apps/ci", "--service", "http://127.0.0.1:8080"}, more...)
+}
+
+func TestGatewayUsesTheMembersThatStay(t *testing.T) {
+	o := newAPI(t, map[string]string{"GET /_jeton/nodes": gatewayMembers}).run(t, gatewayArgs()...)
+	if o.code != exitOK || !strings.Contains(o.stdout, "server a.example:9200;\n    server b.example:9200;") || strings.Contains(o.stdout, "c.example") ||
+		strings.Contains(o.stdout, "proxy_ssl") || !strings.Contains(o.stderr, "do not use TLS") {
+		t.Errorf("%+v", o)
+	}
+}
+
+func TestGatewayNeedsNoClusterIfTheNodesAreNamed(t *testing.T) {
+	o := jeton(t, []string{"JETON_URL=http://127.0.0.1:1"}, "", gatewayArgs("--node", "https://a.example:9200,https://b.example:9200")...)
+	if o.code != exitOK || !strings.Contains(o.stdout, "server b.example:9200;") || !strings.Contains(o.stderr, "jeton node ca > /etc/nginx/jeton-ca.crt") {
+		t.Errorf("%+v", o)
+	}
+}
+
+func TestGatewayNoticesCertificatesWithoutTheSharedName(t *testing.T) {
+	s := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, gatewayMembers) }))
+	defer s.Close()
+	ca := filepath.Join(t.TempDir(), "ca.crt")
+	writeFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})))
+	env := []string{"JETON_URL=" + s.URL, "JETON_CACERT=" + ca}
+	jeton(t, env, "", gatewayArgs()...).expect(t, exitFailed, "", "give --node-name")
+	if o := jeton(t, env, "", gatewayArgs("--node-name", "example.com")...); !strings.Contains(o.stdout, "proxy_ssl_name example.com;") {
+		t.Errorf("%+v", o)
+	}
+}
+
+func TestGatewayReportsAWrongCommandLineBeforeItAsksTheCluster(t *testing.T) {
+	env := []string{"JETON_URL=http://127.0.0.1:1"}
+	jeton(t, env, "", gatewayArgs("--public", "/a b")...).expect(t, exitUsage, "", "--public")
+	jeton(t, env, "", gatewayArgs("--lua")...).expect(t, exitUsage, "", "only for haproxy and apache")
+	jeton(t, env, "", gatewayArgs()...).expect(t, exitFailed, "", "name the nodes with --node")
+}

@@ -1,0 +1,167 @@
+package gateway
+
+import (
+	"errors"
+	"flag"
+	"io"
+	"net/url"
+	"os"
+	"reflect"
+	"regexp"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+var update = flag.Bool("update", false, "write the configurations into docs/gateways.md")
+
+func documented() Options {
+	return Options{
+		Nodes:   []string{"https://node0.example:9200", "https://node1.example:9200", "https://node2.example:9200"},
+		Require: []string{"account=apps/ci"},
+		Service: "http://127.0.0.1:8080",
+	}
+}
+
+func generate(t *testing.T, name string, o Options) string {
+	t.Helper()
+	config, err := Generate(name, o)
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return config.Text
+}
+
+func TestTheManualShowsWhatTheCommandPrints(t *testing.T) {
+	const path = "../../docs/gateways.md"
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	page := string(data)
+	for _, name := range Names() {
+		at := regexp.MustCompile("(?s)<!-- jeton gateway " + name + " -->\n```\\w+\n(.*?)```\n").FindStringSubmatchIndex(page)
+		if at == nil {
+			t.Fatalf("%s has no block for %s", path, name)
+		}
+		want := generate(t, name, documented())
+		if page[at[2]:at[3]] != want && !*update {
+			t.Errorf("%s differs for %s: run go test ./internal/gateway -update", path, name)
+		}
+		page = page[:at[2]] + want + page[at[3]:]
+	}
+	if *update {
+		if err := os.WriteFile(path, []byte(page), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// The test finds the options by reflection, so that a new one cannot skip the checks.
+func TestNoOptionCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
+	valid := documented()
+	valid.Listen, valid.Host, valid.Certificate, valid.CAFile = "127.0.0.1:80", "api.example", "/api.pem", "/ca.crt"
+	valid.NodeName, valid.Public, valid.TokenHeader = "nodes.example", []string{"/docs"}, "X-API-Key"
+	generate(t, "nginx", valid)
+	for field := range reflect.TypeFor[Options]().Fields() {
+		if field.Type.Kind() == reflect.Bool {
+			continue
+		}
+		for _, c := range "\n\r\x00 \t\"'`;$#%{}[]()<>|\\!é\u2028" {
+			o := valid
+			value, hostile := reflect.ValueOf(&o).Elem().FieldByIndex(field.Index), "a"+string(c)+"zz"
+			if value.Kind() == reflect.Slice {
+				value.Set(reflect.ValueOf([]string{value.Index(0).String() + hostile}))
+			} else {
+				value.SetString(value.String() + hostile)
+			}
+			config, err := Generate("nginx", o)
+			if err == nil && (field.Name != "Require" || strings.Contains(config.Text, hostile)) {
+				t.Errorf("%s takes %q", field.Name, hostile)
+			}
+		}
+	}
+}
+
+func TestARequirementKeepsItsMeaning(t *testing.T) {
+	r, err := parseRequirement([]string{"?account=apps/*,ops/ci&users=true", `role=c++,a\, b,r%26d,"é"`, "role=second"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := url.ParseQuery(r.String())
+	want := url.Values{"account": {"apps/*,ops/ci"}, "users": {"true"}, "role": {`c++,a\, b,r&d,"é"`, "second"}}
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("%s means %v, %v", r, got, err)
+	}
+}
+
+func TestWhatCannotWorkIsRefused(t *testing.T) {
+	require := func(r ...string) func(*Options) { return func(o *Options) { o.Require = r } }
+	for _, c := range []struct {
+		gateway string
+		change  func(*Options)
+		want    string
+	}{
+		{"squid", func(*Options) {}, "choose one of nginx, haproxy"},
+		{"nginx", require(), "say who may pass"},
+		{"nginx", require("users=true"), "say who may pass"},
+		{"nginx", require("apps/ci"), "must begin with account="},
+		{"nginx", require("account=ci"), "account=NAMESPACE/SERVICE"},
+		{"nginx", require("account=apps/ci, apps/cron"), "without spaces"},
+		{"nginx", require("role=a,"), "role=NAME"},
+		{"nginx", require("role=100%"), "%25"},
+		{"nginx", require("privilege=read"), "APPLICATION:PRIVILEGE"},
+		{"nginx", require("role=a", "users=yes"), "true or false"},
+		{"nginx", require("role=a&users=true", "users=false"), "repeats users"},
+		{"nginx", require("role=" + strings.Repeat("a", maxRequirement)), "longer than"},
+		{"nginx", func(o *Options) { o.Require, o.TokenHeader = []string{"role=a&challenge=basic"}, "Key" }, "exclude each other"},
+		{"nginx", func(o *Options) { o.Service = "127.0.0.1:8080" }, "--service must have the form"},
+		{"nginx", func(o *Options) { o.Service = "http://shop/api" }, "--service must have the form"},
+		{"nginx", func(o *Options) { o.Service = "http://u:secret@shop" }, "--service must have the form"},
+		{"nginx", func(o *Options) { o.Service = "http://[fe80::1%a;b]:80" }, "--service must have the form"},
+		{"nginx", func(o *Options) { o.Service = "https://10.0.0.1" }, "IP address"},
+		{"nginx", func(o *Options) { o.Nodes = []string{"http://a", "https://b"} }, "for all nodes or for none"},
+		{"nginx", func(o *Options) { o.Nodes, o.CAFile = []string{"http://a"}, "/ca" }, "do not use TLS"},
+		{"nginx", func(o *Options) { o.Listen = "65536" }, "--listen"},
+		{"nginx", func(o *Options) { o.Public = []string{"/"} }, "--public"},
+		{"nginx", func(o *Options) { o.Public = []string{"/a/../b"} }, "--public"},
+		{"nginx", func(o *Options) { o.Public = []string{"/a/*"} }, "everything below it"},
+		{"nginx", func(o *Options) { o.TokenHeader = "remote-user" }, "another purpose"},
+		{"nginx", func(o *Options) { o.GRPC, o.WebSocket = true, true }, "exclude each other"},
+		{"apache", func(o *Options) { o.GRPC = true }, "not available for apache"},
+		{"traefik", func(o *Options) { o.TokenHeader = "X-API-Key" }, "not available for traefik"},
+		{"ingress-nginx", func(o *Options) { o.Preflight = true }, "not available for ingress-nginx"},
+		{"ingress-nginx", func(o *Options) { o.Listen = "8000" }, "not available for ingress-nginx"},
+	} {
+		o := documented()
+		c.change(&o)
+		if _, err := Generate(c.gateway, o); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "secret") {
+			t.Errorf("%s, %+v: %v, want %q", c.gateway, o, err, c.want)
+		}
+	}
+}
+
+func TestYAMLConfigurationsAreYAML(t *testing.T) {
+	plain, ingress := documented(), documented()
+	plain.Nodes, plain.Require = []string{"http://[::1]:9200"}, []string{"account=*"}
+	ingress.Host, ingress.Service, ingress.TokenHeader, ingress.GRPC = "API.example", "http://shop.prod.svc.cluster.local", "X-API-Key", true
+	full := documented()
+	full.Host, full.Certificate, full.Public, full.Preflight, full.GRPC = "api.example", "/api.pem", []string{"/a.b", "/c:"}, true, true
+	for name, o := range map[string]Options{"traefik": full, "envoy": full, "ingress-nginx": ingress} {
+		for _, o := range []Options{plain, o} {
+			for d := yaml.NewDecoder(strings.NewReader(generate(t, name, o))); ; {
+				var document map[string]any
+				if err := d.Decode(&document); errors.Is(err, io.EOF) {
+					break
+				} else if err != nil {
+					t.Fatalf("%s: %v", name, err)
+				}
+			}
+		}
+	}
+	text := generate(t, "ingress-nginx", ingress)
+	if !strings.Contains(text, `namespace: "prod"`) || !strings.Contains(text, `{name: "shop", port: {number: 80}}`) || strings.Contains(text, "ExternalName") {
+		t.Errorf("the Ingress is not beside its service:\n%s", text)
+	}
+}
