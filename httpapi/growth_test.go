@@ -1,10 +1,14 @@
+//go:build unix
+
 package httpapi
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -45,18 +49,8 @@ func BenchmarkGrowth(b *testing.B) {
 				}
 			}
 			measure := func(name string, number int, requests ...string) {
-				b.Run(name, func(b *testing.B) {
-					var took [2][]time.Duration
-					for b.Loop() {
-						for i, h := range handlers {
-							took[i] = append(took[i], timeRequests(b, h, number, requests...))
-						}
-					}
-					few, many := medianMicros(took[0]), medianMicros(took[1])
-					b.ReportMetric(0, "ns/op")
-					b.ReportMetric(few, "µs-few")
-					b.ReportMetric(many, "µs-many")
-					b.ReportMetric(many/few, "ratio")
+				compareSizes(b, name, func(b *testing.B, size int) time.Duration {
+					return timeRequests(b, handlers[size], number, requests...)
 				})
 			}
 			measure("create-and-delete", 10*kind.few, create, "DELETE "+kind.path)
@@ -68,9 +62,62 @@ func BenchmarkGrowth(b *testing.B) {
 				measure("page", 0, search+` {"from":200,"size":50}`)
 				measure("page-after", 0, search+` {"sort":"`+kind.key+`","search_after":["a"],"size":50}`)
 			}
-			measure("list", 0, "GET "+kind.list)
+			// A long request is interrupted by other processes more often than a short one, so lists
+			// are measured in processor time. Both sizes list the same number of objects in all, so
+			// that they pay alike for garbage collection.
+			compareSizes(b, "list", func(b *testing.B, size int) time.Duration {
+				times, start := []int{10, 1}[size], processorTime()
+				for range times {
+					timeRequests(b, handlers[size], 0, "GET "+kind.list)
+				}
+				return (processorTime() - start) / time.Duration(times)
+			})
 		})
 	}
+	b.Run("access-tokens", growAccessTokens)
+}
+
+// growAccessTokens measures an account that has 1,000 or 10,000 access tokens from another secret.
+func growAccessTokens(b *testing.B) {
+	var handlers [2]*Handler
+	var clients [2]string
+	for i, n := range []int{1000, 10_000} {
+		handlers[i] = oauthHandler(nil)
+		for range n {
+			timeRequests(b, handlers[i], 0, known(`POST /_security/oauth2/token {"grant_type":"_user_managed_service_account","service_account_token":"$worker"}`))
+		}
+		var created struct{ Token struct{ Value string } }
+		must(json.Unmarshal(askHandler(handlers[i], http.MethodPost, "/_security/service/apps/worker/credential/token", "").Body.Bytes(), &created))
+		clients[i] = "Bearer " + created.Token.Value
+	}
+	compareSizes(b, "create-introspect-revoke", func(b *testing.B, size int) time.Duration {
+		start := time.Now()
+		var issued standardToken
+		must(json.Unmarshal(formRequest{authorization: clients[size], body: clientGrant}.send(handlers[size]).Body.Bytes(), &issued))
+		for _, uri := range []string{introspectPath, revokePath} {
+			if a := (formRequest{uri: uri, authorization: clients[size], body: "token=" + issued.AccessToken}).send(handlers[size]); a.Code != http.StatusOK {
+				b.Fatalf("%s: %d %s", uri, a.Code, a.Body)
+			}
+		}
+		return time.Since(start)
+	})
+}
+
+// compareSizes reports the median times of the small size, 0, and the large one, 1.
+func compareSizes(b *testing.B, name string, timed func(b *testing.B, size int) time.Duration) {
+	b.Run(name, func(b *testing.B) {
+		var took [2][]time.Duration
+		for b.Loop() {
+			for size := range took {
+				took[size] = append(took[size], timed(b, size))
+			}
+		}
+		few, many := medianMicros(took[0]), medianMicros(took[1])
+		b.ReportMetric(0, "ns/op")
+		b.ReportMetric(few, "µs-few")
+		b.ReportMetric(many, "µs-many")
+		b.ReportMetric(many/few, "ratio")
+	})
 }
 
 // timeRequests sends requests of the form "METHOD PATH BODY", with the number in place of #.
@@ -83,6 +130,12 @@ func timeRequests(b *testing.B, h *Handler, number int, requests ...string) time
 		}
 	}
 	return time.Since(start)
+}
+
+func processorTime() time.Duration {
+	var usage syscall.Rusage
+	must(syscall.Getrusage(syscall.RUSAGE_SELF, &usage))
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func medianMicros(times []time.Duration) float64 {
