@@ -102,6 +102,8 @@ func (s *State) ServiceAccounts() iter.Seq[*ServiceAccount] { return walk(s.serv
 
 // Rights identifies all users, roles, application privileges and service accounts of a state.
 // Two states with equal Rights have the same ones.
+//
+// Deprecated: compare the records themselves, or the states' Index and Epoch.
 type Rights struct {
 	users           *tree[*User]
 	roles           *tree[*Role]
@@ -110,6 +112,8 @@ type Rights struct {
 }
 
 // Rights returns the identity of this state's users, roles, privileges and accounts.
+//
+// Deprecated: compare the records themselves, or the states' Index and Epoch.
 func (s *State) Rights() Rights {
 	return Rights{s.users, s.roles, s.privileges, s.serviceAccounts}
 }
@@ -164,12 +168,16 @@ func (s *State) ServiceToken(account, name string) (*ServiceToken, bool) {
 }
 
 // PackedToken is ServiceToken in the form that Holds takes.
+//
+// Deprecated: use ServiceToken.
 func (s *State) PackedToken(account, name string) PackedToken {
 	packed, _ := get(s.tokens, tokenKey(account, name))
 	return packed
 }
 
 // Holds reports whether the state has the token, unchanged.
+//
+// Deprecated: use ServiceToken.
 func (s *State) Holds(t PackedToken) bool {
 	own, there := get(s.tokens, t.key())
 	return there && own == t

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"syscall"
@@ -68,7 +69,11 @@ func BenchmarkGrowth(b *testing.B) {
 			compareSizes(b, "list", func(b *testing.B, size int) time.Duration {
 				times, start := []int{10, 1}[size], processorTime()
 				for range times {
-					timeRequests(b, handlers[size], 0, "GET "+kind.list)
+					request, client := httptest.NewRequest(http.MethodGet, kind.list, nil), &discard{header: http.Header{}}
+					request.Header.Set("Authorization", asElastic)
+					if handlers[size].ServeHTTP(client, request); client.bytes < 10*kind.few {
+						b.Fatalf("the list has only %d bytes", client.bytes)
+					}
 				}
 				return (processorTime() - start) / time.Duration(times)
 			})

@@ -52,26 +52,23 @@ func (s *server) builtinPrivileges(ctx context.Context, r *request) (answer, err
 // byApplication are application privileges, grouped by application in the order in which the
 // applications first appear.
 type byApplication struct {
-	order   []string
-	entries map[string]object
+	applications object // each value is an object
+	positions    map[string]int
+}
+
+// forPrivileges returns a byApplication that has room for n privileges.
+func forPrivileges(n int) *byApplication {
+	return &byApplication{make(object, 0, n), make(map[string]int, n)}
 }
 
 func (b *byApplication) add(application, name string, value any) {
-	if b.entries == nil {
-		b.entries = map[string]object{}
+	i, known := b.positions[application]
+	if !known {
+		i = len(b.applications)
+		b.positions[application], b.applications = i, append(b.applications, member{key: application})
 	}
-	if b.entries[application] == nil {
-		b.order = append(b.order, application)
-	}
-	b.entries[application] = append(b.entries[application], member{name, value})
-}
-
-func (b *byApplication) body() object {
-	body := object{}
-	for _, application := range b.order {
-		body = append(body, member{application, b.entries[application]})
-	}
-	return body
+	entries, _ := b.applications[i].value.(object)
+	b.applications[i].value = append(entries, member{name, value})
 }
 
 // privileges returns the privileges that exist. It responds with a 404 if the request names
@@ -79,11 +76,11 @@ func (b *byApplication) body() object {
 func (s *server) privileges(ctx context.Context, r *request) (answer, error) {
 	names := r.names("name")
 	list, err := s.security.Privileges(ctx, r.who, r.segment("application"), names)
-	var found byApplication
+	found := forPrivileges(len(list))
 	for _, p := range list {
 		found.add(p.Application, p.Name, privilegeOf(p))
 	}
-	return foundSome(found.body(), names), err
+	return foundSome(found.applications, names), err
 }
 
 func privilegeOf(p account.ApplicationPrivilege) account.ApplicationPrivilege {
@@ -103,11 +100,11 @@ func (s *server) putPrivileges(ctx context.Context, r *request) (answer, error) 
 	if err != nil {
 		return answer{}, err
 	}
-	var done byApplication
+	done := forPrivileges(len(list))
 	for i, p := range list {
 		done.add(p.Application, p.Name, created{isNew[i]})
 	}
-	return ok(done.body()), nil
+	return ok(done.applications), nil
 }
 
 func (s *server) deletePrivileges(ctx context.Context, r *request) (answer, error) {

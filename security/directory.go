@@ -45,15 +45,6 @@ func (d *directory) userNamed(state *fsm.State, name string) (Identity, bool) {
 	return d.userIdentity(state, u), true
 }
 
-// userOf returns the current user if it still has the password of the record.
-func (d *directory) userOf(state *fsm.State, record *fsm.User) (Identity, bool) {
-	u, ok := state.User(record.Name)
-	if !ok || u.ID != record.ID || u.Password != record.Password || u.Disabled {
-		return Identity{}, false
-	}
-	return d.userIdentity(state, u), true
-}
-
 // userIdentity returns the identity of a replicated user.
 func (d *directory) userIdentity(state *fsm.State, u *fsm.User) Identity {
 	if reserved, ok := account.LookupReservedUser(u.Name); ok {

@@ -131,6 +131,21 @@ func TestAnAccessTokenIsNotPromisedForLongerThanItsSecret(t *testing.T) {
 	expectError(t, err, refused("the credential expires in less than a second: use a newer one"))
 }
 
+func TestIntrospectionReportsTheEndOfTheGracePeriod(t *testing.T) {
+	n := oneNode(t)
+	n.account(true)
+	b := n.createOwn("token1", TokenOptions{})
+	access := n.accessFor(b)
+	if _, err := n.RotateServiceToken(t.Context(), elastic, "apps", "worker", "token1", lasting(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{access.AccessToken, b.Encode()} {
+		if who, active := n.introspect(text); !active || who.Expires != n.world.Now.Add(time.Minute).UnixMilli() {
+			t.Errorf("active: %v, until %v", active, time.UnixMilli(who.Expires))
+		}
+	}
+}
+
 func TestAScopeThatNamesAMissingRoleSaysSo(t *testing.T) {
 	n := oneNode(t)
 	n.account(true, "lost")

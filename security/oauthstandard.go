@@ -33,7 +33,7 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, scope 
 	if !o.settings.Enabled {
 		return IssuedToken{}, ErrTokensDisabled
 	}
-	if !who.byToken {
+	if who.serviceToken == nil {
 		return IssuedToken{}, &GrantError{InvalidClient, "only service accounts get access tokens here: send the account as client_id, and as client_secret a token that was created through the API"}
 	}
 	for _, role := range scope {

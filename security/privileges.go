@@ -154,8 +154,9 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 	if err != nil {
 		return nil, err
 	}
-	list := []account.ApplicationPrivilege{}
-	for p := range privilegesNamed(state, application, names) {
+	records := slices.Collect(privilegesNamed(state, application, names))
+	list := make([]account.ApplicationPrivilege, 0, len(records))
+	for _, p := range records {
 		list = append(list, shownPrivilege(p))
 	}
 	return list, nil
@@ -185,7 +186,7 @@ func privilegesNamed(state *fsm.State, application string, names []string) iter.
 
 func shownPrivilege(p *fsm.ApplicationPrivilege) account.ApplicationPrivilege {
 	shown := account.ApplicationPrivilege{Application: p.Application, Name: p.Name, Actions: slices.Clone(p.Actions)}
-	if json.Unmarshal(p.Metadata, &shown.Metadata) != nil || shown.Metadata == nil {
+	if p.Metadata == nil || json.Unmarshal(p.Metadata, &shown.Metadata) != nil || shown.Metadata == nil {
 		shown.Metadata = map[string]any{}
 	}
 	return shown
