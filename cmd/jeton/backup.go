@@ -113,7 +113,7 @@ func (p *program) saveRequest(passphraseFile string) (request, error) {
 		return r, nil
 	}
 	passphrase, err := p.readPassphrase(passphraseFile)
-	r.method, r.body = http.MethodPost, map[string]string{"passphrase": passphrase}
+	r.method, r.reads, r.body = http.MethodPost, true, map[string]string{"passphrase": passphrase}
 	return r, err
 }
 

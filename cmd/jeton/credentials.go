@@ -93,6 +93,7 @@ func (p *program) withClient(f *clientFlags, run func(ctx context.Context, c *cl
 		case c.authorization == "":
 			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints", err)
 		}
+		p.warnRefusedPassword(c.authorization)
 		return fmt.Errorf("%w; check the credentials for %s in your flags, or in JETON_USER, JETON_PASSWORD and JETON_TOKEN", err, c.base)
 	}
 }

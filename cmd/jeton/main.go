@@ -73,6 +73,7 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer, environ []str
 	help := &checkedWriter{w: stdout} // cobra ignores errors when it prints help
 	root.SetOut(help)
 	root.SetErr(stderr)
+	checkBuiltInArgs(root, words)
 	cmd, err := root.ExecuteContextC(context.Background())
 	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
 		p.notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
@@ -85,6 +86,26 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer, environ []str
 		output.close()
 	}
 	return code
+}
+
+// checkBuiltInArgs makes cobra's own commands fail for an unknown shell or topic. By default
+// they print their help and succeed.
+func checkBuiltInArgs(root *cobra.Command, words []string) {
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd(words...)
+	for _, cmd := range root.Commands() {
+		switch cmd.Name() {
+		case "completion": // cobra checks the arguments only of a command that can run
+			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+		case "help":
+			cmd.Args = func(_ *cobra.Command, args []string) error {
+				if _, _, err := root.Find(args); err != nil {
+					return usageErrorf("there is no help for %q", unknownCommand(root, args[0]))
+				}
+				return nil
+			}
+		}
+	}
 }
 
 func (p *program) rootCommand() *cobra.Command {

@@ -55,6 +55,8 @@ func TestWrongUseIsExitCode64(t *testing.T) {
 		"no command":            {nil, "jeton: a command is missing"},
 		"unknown command":       {[]string{"stort"}, `jeton: unknown command "stort" for "jeton"`},
 		"unknown sub-command":   {[]string{"node", "elect"}, `jeton: unknown command "elect" for "jeton node", which has: ca, demote, join-token, `},
+		"unknown shell":         {[]string{"completion", "bsah"}, `unknown command "bsah"`},
+		"unknown help topic":    {[]string{"help", "stort"}, `there is no help for "stort"`},
 		"no sub-command":        {[]string{"token"}, "jeton: a command is missing"},
 		"unknown flag":          {[]string{"node", "list", "--foo"}, "jeton: unknown flag: --foo\nusage: jeton node list [flags]\nRun 'jeton node list --help' for more.\n"},
 		"missing argument":      {[]string{"node", "remove"}, "jeton: accepts 1 arg(s), received 0"},

@@ -45,6 +45,8 @@ func jsonMistake(text string, e *json.SyntaxError) (at int, cause string) {
 		return at, `has a backslash that is not an escape; write it as \\`
 	case strings.Contains(e.Error(), "in string literal"):
 		return at, `has a string that is not closed, or a line break or tab in a string; write those as \n and \t`
+	case strings.Contains(e.Error(), "max depth"):
+		return at, "is nested too deeply"
 	case begins("//", "/*", "#"):
 		return at, "has a comment, which JSON does not allow; remove it"
 	case begins("}", "]") && strings.HasSuffix(before, ","):

@@ -80,11 +80,11 @@ func TestANewPasswordIsWhatWasMeant(t *testing.T) {
 	n := newResetNode(t, accepted)
 	for _, text := range asWritten(spaced) {
 		u.write("secret", text)
-		u.run("passwd", "jane", "--password-file", u.path("secret")).expect(t, exitOK, "", "")
+		u.run("passwd", "jane", "--password-file", u.path("secret")).expect(t, exitOK, "", "with a space")
 		u.expectPassword("jane", spaced)
-		u.runWith(text, "passwd", "jane").expect(t, exitOK, "", "")
+		u.runWith(text, "passwd", "jane").expect(t, exitOK, "", "with a space")
 		u.expectPassword("jane", spaced)
-		u.run("passwd", "jane", "-p", text).expect(t, exitOK, "", "")
+		u.run("passwd", "jane", "-p", text).expect(t, exitOK, "", "with a space")
 		u.expectPassword("jane", spaced)
 		if n.reset(t, text, "-u", "elastic", "-i", "-s", "-b").expect(t, exitOK, "", ""); n.set != spaced {
 			t.Errorf("%q sets %q", text, n.set)

@@ -91,6 +91,9 @@ func TestTokenListSaysWhatIsMissing(t *testing.T) {
 	if o := a.run(t, "token", "list", "elastic/fleet-server"); !strings.Contains(o.stderr, "1 of 3 nodes did not answer") {
 		t.Errorf("%+v", o)
 	}
+	if o := a.run(t, "token", "list", "elastic/fleet-server", "-o", "json"); !strings.HasSuffix(o.stdout, "  ],\n  \"failed_nodes\": 1\n}\n") {
+		t.Errorf("%+v", o)
+	}
 }
 
 func TestRevokingAnAbsentTokenFails(t *testing.T) {

@@ -54,15 +54,18 @@ const newPasswordHelp = `The command asks for the new password twice. Without a 
 --password-file has your own password, not the new one.`
 
 // newPassword reads the file, or asks.
-func (p *program) newPassword(user, file string) (string, error) {
+func (p *program) newPassword(user, file string) (password string, err error) {
 	if file == "" {
-		return p.askNewPassword("new password for "+visible(user)+": ", "again: ")
+		password, err = p.askNewPassword("new password for "+visible(user)+": ", "again: ")
+	} else if password, err = p.readSecret(file); err != nil {
+		err = fmt.Errorf("--new-password-file: %w", err)
 	}
-	password, err := p.readSecret(file)
 	if err != nil {
-		return "", fmt.Errorf("--new-password-file: %w", err)
+		return "", err
 	}
-	return password, nil
+	warnings, err := checkNewPassword(password)
+	p.warn(warnings)
+	return password, err
 }
 
 func (p *program) userCreateCommand(f *clientFlags) *cobra.Command {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/internal/safetext"
 	"jeton/node/settings"
 	"jeton/security/account"
 	"jeton/security/rolefile"
@@ -202,7 +203,7 @@ func (t *users) show(dir string, names ...string) error {
 	if err != nil {
 		return userFileError(err, dir, names[0])
 	}
-	if _, err := fmt.Fprint(t.stdout, text); err != nil {
+	if _, err := fmt.Fprint(t.stdout, safetext.Lines(text)); err != nil {
 		return &toolError{code: exitIO, message: err.Error()}
 	}
 	return nil
@@ -320,6 +321,11 @@ func (t *users) hashNewPassword(cmd *cobra.Command, f passwordFlags, algorithmNa
 	if err := checkPassword(password, algorithm); err != nil {
 		return token.Hash{}, err
 	}
+	warnings, err := checkNewPassword(password)
+	if err != nil {
+		return token.Hash{}, &toolError{code: exitData, message: err.Error()}
+	}
+	t.warn(warnings)
 	hash, err := algorithm.Hash(token.SecretFrom(password))
 	if err != nil {
 		return token.Hash{}, &toolError{code: exitCode, message: err.Error()}
