@@ -117,7 +117,7 @@ func (s *Service) DeleteServiceToken(ctx context.Context, who Identity, namespac
 	}
 	c := &fsm.DeleteServiceToken{Account: namespace + "/" + service, Name: name}
 	if itself {
-		c.ID = who.tokenID // not a later token with the same name
+		c.ID = who.serviceToken.ID // not a later token with the same name
 	}
 	code, again, err := s.Propose(ctx, c)
 	if err == nil && again && code == fsm.NotFound {
@@ -129,7 +129,7 @@ func (s *Service) DeleteServiceToken(ctx context.Context, who Identity, namespac
 // authenticatedWith reports whether the caller authenticated with this index-backed
 // token.
 func (id Identity) authenticatedWith(namespace, service, name string) bool {
-	return id.byToken && id.RunBy == nil && id.deniedRunAs == "" && id.tokenID != "" && id.Username == namespace+"/"+service &&
+	return id.serviceToken != nil && id.RunBy == nil && id.deniedRunAs == "" && id.Username == namespace+"/"+service &&
 		id.Token != nil && id.Token.Name == name
 }
 

@@ -67,13 +67,14 @@ func parseError(cmd *cobra.Command, err error) string {
 	rest, unknown := strings.CutPrefix(err.Error(), "unknown command ")
 	quoted, _ := strconv.QuotedPrefix(rest)
 	word, notQuoted := strconv.Unquote(quoted)
-	switch {
-	case !unknown || notQuoted != nil:
+	if !unknown || notQuoted != nil {
 		return err.Error()
-	case !cmd.HasSubCommands():
-		return cmd.CommandPath() + " takes no arguments"
 	}
-	return "unknown command " + strconv.Quote(unknownCommand(cmd, word)) + rest[len(quoted):]
+	message := "unknown command " + strconv.Quote(unknownCommand(cmd, word)) + rest[len(quoted):]
+	if !cmd.HasSubCommands() {
+		message += ", which takes no arguments"
+	}
+	return message
 }
 
 // errorText makes the message of a failed command safe for a terminal and for a log.

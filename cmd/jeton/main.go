@@ -61,6 +61,8 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer, environ []str
 		root = p.serviceTokensCommand(serviceTokensTool)
 	case usersTool:
 		root = p.usersCommand(usersTool)
+	case resetPasswordTool:
+		root = p.resetPasswordToolCommand()
 	}
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.PersistentPreRun = func(*cobra.Command, []string) { p.parsed = true }
