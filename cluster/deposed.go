@@ -6,7 +6,7 @@ import (
 	"jeton/cluster/raftstore"
 )
 
-// deposedTransport sends no entries in a term that this node has left.
+// deposedTransport sends no entries and no commit index in a term that this node has left.
 //
 // hashicorp/raft v1.7.3 does not wait for its replication goroutines when it steps down. One that is
 // reading the log while the next leader overwrites it makes a message from both logs. A follower that
@@ -20,11 +20,9 @@ type deposedTransport struct {
 // AppendEntries implements raft.Transport. Raft gets the response of a follower in the later term,
 // which ends the goroutine.
 func (t deposedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
-	if len(args.Entries) > 0 {
-		if term := t.c.raft.CurrentTerm(); term > args.Term {
-			*resp = raft.AppendEntriesResponse{RPCHeader: headerOf(string(id)), Term: term}
-			return nil
-		}
+	if term := t.c.raft.CurrentTerm(); term > args.Term {
+		*resp = raft.AppendEntriesResponse{RPCHeader: headerOf(string(id)), Term: term}
+		return nil
 	}
 	return t.Transport.AppendEntries(id, to, args, resp)
 }

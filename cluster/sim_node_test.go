@@ -122,7 +122,7 @@ var errDiskFull = errors.New("the disk is full")
 
 func (f failingLog) StoreLogs(entries []*raft.Log) error {
 	w := f.life.node.world
-	if w.profile.faults != nil && w.net.chance(200) == 0 {
+	if len(w.profile.faults) > 0 && w.net.chance(200) == 0 {
 		return errDiskFull
 	}
 	var previous raft.Log

@@ -30,7 +30,7 @@ func (l *simLife) pauseRaft(point string) {
 	switch script := w.script.Load(); {
 	case script != nil:
 		(*script)(l, point)
-	case w.profile.faults == nil || w.isOver():
+	case len(w.profile.faults) == 0 || w.isOver():
 	case w.net.chance(l.pauseOdds()) == 0:
 		sleepUntil(w.over, w.net.chance(200*time.Millisecond))
 	case w.profile.pauses:

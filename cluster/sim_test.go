@@ -47,7 +47,11 @@ func TestSimulation(t *testing.T) {
 		})
 	}
 	workers.Wait()
-	if !t.Failed() && operations.Load() < 50*uint64(*simRuns) {
+	least := uint64(50) // operations in a run
+	if profileNamed(*simProfile, 0).pauses {
+		least = 20 // a paused leader makes all clients wait
+	}
+	if !t.Failed() && operations.Load() < least*uint64(*simRuns) {
 		t.Errorf("only %d operations: hardly anything was tested", operations.Load())
 	}
 	t.Logf("%d runs from seed %d, %d operations, %d violations, %s", *simRuns, *simSeed, operations.Load(), violations.Load(), time.Since(began).Round(time.Second))
