@@ -25,7 +25,7 @@ var secrets = []struct {
 		// percent-encoded ones are found too. An OAuth token has 56 characters, and one
 		// that was decoded from a query or a form has spaces in place of its plus signs.
 		marks:   []string{"AAEAA", "jeton1.", "AQE", "AQI"},
-		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.)[\w+/%-]{24,}|AQ[EI](?:[\w+/% -]{53}[\w+/%-]*|[\w+/%-]{40,}))=*`),
+		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.)[\w+/%-]{24,}|AQ[EI](?:[\w+/% -]{48,53}[\w+/%-]*|[\w+/%-]{40,}))=*`),
 	},
 	{
 		marks:   []string{"asic", "ASIC"},
