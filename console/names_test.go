@@ -87,9 +87,11 @@ func TestSavingRolesKeepsEveryName(t *testing.T) {
 func TestAnyNameWorksInFormsAndLinks(t *testing.T) {
 	n := nodetest.Start(t, 1).Nodes[0]
 	ann := signedIn(t, n, "elastic", nodetest.Password)
-	for _, name := range []string{"CN=kim,OU=x", `"a"  'b'`, "50%2F", "a/../b", "..", "a?token=b#c&d", "-h", "a+b;", "*", `\`} {
+	for _, name := range []string{"CN=kim,OU=x", `"a"  'b'`, "50%2F", "a/../b", "..", "a?token=b#c&d", "-h", "a+b:c;", "*", `\`} {
 		shown := func(status int, page string) (int, string) { return status, html.UnescapeString(page) }
 		ann.expect(200, "User "+name+" was created.")(shown(ann.send("create-user", "user="+name, "password=s3krit-password")))
+		kim := stranger(t, n)
+		kim.expect(200, ">"+name+"<")(shown(kim.send("sign-in", "username="+name, "password=s3krit-password")))
 		_, list := ann.open("users")
 		link := regexp.MustCompile(`href="/_console/(user\?[^"]+)"`).FindStringSubmatch(list)[1]
 		ann.expect(200, "The roles of "+name+" were changed.")(shown(ann.send("change-user", append([]string{"roles=viewer"}, ann.form(html.UnescapeString(link), "change-user")...)...)))

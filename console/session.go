@@ -181,15 +181,17 @@ func pick(values url.Values, names ...string) url.Values {
 func hasToken(text string) bool { return safetext.RedactTokens(text) != text }
 
 func (c *console) sessionFor(ctx context.Context, username, password, presented string) (string, error) {
-	authorization := "Basic " + base64.StdEncoding.EncodeToString([]byte(username+":"+password))
-	if presented != "" {
-		authorization = "Bearer " + presented
-		if _, ok := token.ParseBearer(presented); !ok {
-			_, err := c.Security.AuthenticateSession(ctx, token.SecretFrom(presented))
-			return presented, err
-		}
+	var who security.Identity
+	var err error
+	switch _, isServiceToken := token.ParseBearer(presented); {
+	case presented == "":
+		who, err = c.Security.AuthenticatePassword(ctx, username, token.SecretFrom(password))
+	case isServiceToken:
+		who, err = c.Security.Authenticate(ctx, "Bearer "+presented, "")
+	default:
+		_, err = c.Security.AuthenticateSession(ctx, token.SecretFrom(presented))
+		return presented, err
 	}
-	who, err := c.Security.Authenticate(ctx, authorization, "")
 	if err != nil {
 		return "", err
 	}

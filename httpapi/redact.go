@@ -35,25 +35,29 @@ func (r *request) redactMembers(o object) object {
 	return o
 }
 
-// minTokenPart is the length from which a segment of a path is treated as a part of a token.
-// A shorter one gives little away, and may be a word of the message.
-const minTokenPart = 8
-
 // redact removes credentials from a message about the request.
 func (r *request) redact(message string) string {
 	message = safetext.Redact(message)
-	// An OAuth token may contain slashes. In a path it then becomes several names, and a message
-	// may quote one that is no longer recognisable.
-	path, err := url.PathUnescape(r.path)
-	if err != nil {
+	// An OAuth token may contain slashes and plus signs. It then becomes several names in a path,
+	// or several roles in a scope, and a message may quote one that is no longer recognisable.
+	if path, err := url.PathUnescape(r.path); err == nil {
+		message = redactParts(message, path, "/")
+	}
+	return redactParts(message, r.form.Get("scope"), " ")
+}
+
+// minTokenPart is the length from which a part of a token is redacted. A shorter one gives little
+// away, and may be a word of the message.
+const minTokenPart = 8
+
+// redactParts removes from message the elements of list that are parts of a token.
+func redactParts(message, list, separator string) string {
+	clean := safetext.RedactTokens(list)
+	if clean == list {
 		return message
 	}
-	clean := safetext.RedactTokens(path)
-	if clean == path {
-		return message
-	}
-	for part := range strings.SplitSeq(path, "/") {
-		// The words of routes have no capitals.
+	for part := range strings.SplitSeq(list, separator) {
+		// The words of a route that follow a token have no capitals.
 		if len(part) >= minTokenPart && !strings.Contains(clean, part) && strings.ContainsFunc(part, unicode.IsUpper) {
 			message = strings.ReplaceAll(message, part, safetext.Redacted)
 		}
