@@ -143,7 +143,7 @@ func (s *Service) Users(ctx context.Context, who Identity, names []string) ([]Us
 		return nil, err
 	}
 	if names == nil {
-		names = userNames(state)
+		return allUsers(state), nil
 	}
 	users := []User{}
 	for _, name := range unique(names) {
@@ -154,17 +154,21 @@ func (s *Service) Users(ctx context.Context, who Identity, names []string) ([]Us
 	return users, nil
 }
 
-// userNames returns the names of all users in the state and all reserved users, sorted.
-func userNames(state *fsm.State) []string {
-	var names []string
-	for _, u := range account.ReservedUsers() {
-		names = append(names, u.Name)
-	}
+// allUsers returns all native and reserved users, sorted.
+func allUsers(state *fsm.State) []User {
+	reserved := account.ReservedUsers()
+	users := make([]User, 0, state.UserList().Len()+len(reserved))
 	for u := range state.Users() {
-		names = append(names, u.Name)
+		if _, isReserved := account.LookupReservedUser(u.Name); !isReserved {
+			users = append(users, nativeUser(u))
+		}
 	}
-	slices.Sort(names)
-	return names
+	for _, r := range reserved {
+		u, _ := shownUser(state, r.Name)
+		i, _ := slices.BinarySearchFunc(users, r.Name, func(u User, name string) int { return strings.Compare(u.Username, name) })
+		users = slices.Insert(users, i, u)
+	}
+	return users
 }
 
 // unique removes duplicates and keeps the order.
