@@ -24,6 +24,9 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d %s", e.Line, 
 // Parse returns the top node of the text's only document, or nil if it has no content. The
 // text is a result of localfile.Decode. The error is a *SyntaxError.
 func Parse(text string) (*yaml.Node, error) {
+	if strings.Contains(text, "\u00a0") { // text that is copied from a web page has no-break spaces
+		text = indentAndKey.ReplaceAllStringFunc(text, strings.NewReplacer("\u00a0", " ").Replace)
+	}
 	root, err := parse(text)
 	if err != nil && strings.Contains(text, "\t") {
 		// The library also refuses a tab before a comment and in a blank line. These are replaced
@@ -61,7 +64,8 @@ func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag(
 var (
 	tabsBeforeNothing = regexp.MustCompile(`(?m)^ *\t[ \t]*(#|$)`)
 	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
-	foreignIndent     = regexp.MustCompile(`(?m)^ *[\x{A0}\x{2000}-\x{200A}\x{3000}]`)
+	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
+	markdownFence     = regexp.MustCompile("(?m)^```")
 	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
 	libraryError      = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(.*)`)
 )
@@ -93,7 +97,7 @@ func explain(text string, err error) *SyntaxError {
 		reason   string
 	}{
 		{tabIndent, []string{"cannot start any token", "tab character"}, "is indented with a tab, which YAML does not allow: use spaces"},
-		{foreignIndent, []string{"expected", "not allowed"}, "is indented with a no-break or wide space, as in text copied from a web page: use ordinary spaces"},
+		{markdownFence, []string{"cannot start any token"}, "is a Markdown code fence, which is not part of the YAML: remove it"},
 		{flowPlaceholder, []string{"expected ','"}, `has a placeholder between [ and ]: put it in quotes, as in ["${NAME}"]`},
 	} {
 		for _, symptom := range cause.symptoms {

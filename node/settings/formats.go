@@ -99,6 +99,7 @@ func portFormat(field *int) format {
 
 func boolFormat(field **bool) format {
 	return into(field, "true or false", func(text string) (*bool, bool) {
+		text = strings.ToLower(text) // YAML also writes True and TRUE
 		v := text == "true"
 		return &v, v || text == "false"
 	})

@@ -16,13 +16,20 @@ func TestSettingsAreTheSameHoweverTheyAreSaved(t *testing.T) {
 	}
 }
 
+func TestSettingsCopiedFromAWebPageWork(t *testing.T) {
+	if s := mustLoad(t, "console:\n\u00a0\u00a0enabled:\u00a0False\n", nil, nil); *s.ConsoleEnabled {
+		t.Error("the console is enabled")
+	}
+}
+
 func TestAMistakeInTheFileIsNamedWithItsLine(t *testing.T) {
 	for file, want := range map[string]string{
 		"http.port: 1\nnode:\n\tname: a\n":                "jeton.yml line 3 is indented with a tab",
 		"http.port: 1\n# caf\xe9\n":                       "jeton.yml line 2 is not UTF-8 text, but perhaps Windows-1252",
 		"http.port: 1\ncluster.join_secret: *hunter2\n":   "jeton.yml line 2 has a value that begins with '*'",
 		"http.port: 1\ndiscovery.seed_hosts: [a, ${B}]\n": "jeton.yml line 2 has a placeholder between [ and ]",
-		"node.name:a\n": "with a space after the colon",
+		"```yaml\nnode.name: a\n```\n":                    "jeton.yml line 1 is a Markdown code fence",
+		"node.name:a\n":                                   "with a space after the colon",
 	} {
 		if _, _, err := load(t, file, nil, nil, fakeMachine()); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%q: %v", file, err)

@@ -100,7 +100,9 @@ func parseRoles(data []byte, isUser func(string) bool) (map[string][]string, []L
 				err = ErrNoEffect
 				continue
 			}
-			rolesOf[user] = append(rolesOf[user], role)
+			if has := rolesOf[user]; len(has) == 0 || has[len(has)-1] != role {
+				rolesOf[user] = append(has, role)
+			}
 		}
 		earlier := lines[role]
 		lines[role] = number
@@ -182,7 +184,9 @@ func roleEntry(text string) (role string, users []string, err error) {
 		if !validName(user) || strings.Contains(user, ":") {
 			return "", nil, errUserName
 		}
-		users = append(users, user)
+		if len(users) == 0 || users[len(users)-1] != user {
+			users = append(users, user)
+		}
 	}
 	return role, users, nil
 }
