@@ -138,11 +138,11 @@ func (s *Service) askRoom(ctx context.Context, request roomRequest) (rooms map[s
 	for _, a := range s.peers.Ask(ctx, topicRoom, body) {
 		var r roomResponse
 		switch {
-		case a.Member.ID == self.ID:
+		case a.ID == self.ID:
 		case a.Err != nil || json.Unmarshal(a.Body, &r) != nil:
-			unknown = append(unknown, a.Member.Name)
+			unknown = append(unknown, a.Name)
 		default:
-			rooms[a.Member.Name] = r
+			rooms[a.Name] = r
 		}
 	}
 	return rooms, unknown
