@@ -22,7 +22,7 @@ var kinds = []kind{
 		"Save this as /etc/nginx/conf.d/jeton.conf. If another site has the same port, give --host or remove that site.",
 	}},
 	{name: "haproxy", dir: "/etc/haproxy", steps: []string{
-		"Save this as /etc/haproxy/haproxy.cfg.",
+		"Save this as /etc/haproxy/haproxy.cfg, and add your user, chroot and log lines to its global section.",
 		"Save its script: jeton gateway haproxy --lua > /etc/haproxy/jeton.lua",
 	}},
 	{name: "caddy", dir: "/etc/caddy", steps: []string{

@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"path/filepath"
+	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	generator "jeton/internal/gateway"
@@ -24,6 +27,18 @@ func TestGateways(t *testing.T) {
 				g.ask("GET", path, "", bearer(s.ci)...).shows(t, path, asCI)
 			}
 			g.ask("GET", "/", "", bearer(s.ci, "X-Jeton-Require", "role=nobody")...).has(t, "a client's requirement", 200)
+		})
+		t.Run("concurrent callers", func(t *testing.T) {
+			var callers sync.WaitGroup
+			for range 4 {
+				callers.Go(func() {
+					for range 10 {
+						g.ask("GET", "/", "", bearer(s.ci)...).shows(t, "apps/ci", asCI)
+						g.ask("GET", "/", "", bearer(s.cron)...).has(t, "apps/cron", 403)
+					}
+				})
+			}
+			callers.Wait()
 		})
 		t.Run("revocation", func(t *testing.T) {
 			token := s.create(t, "revoked/"+p.name, "reader")
@@ -117,6 +132,7 @@ func TestLargeRequestsAndIdentitiesPass(t *testing.T) {
 		g.ask("GET", "/", "", bearer(s.ci, "Cookie", "a="+large)...).shows(t, "a large cookie", asCI)
 		g.ask("GET", "/", "", bearer(s.ci, "X-Trace", large)...).shows(t, "a large header", asCI)
 		g.ask("GET", "/"+large[:200]+"?q="+large[:7000], "", bearer(s.ci)...).shows(t, "a long query", asCI)
+		g.ask("PUT", "/", large, bearer(s.ci, "Expect", "100-continue")...).shows(t, "Expect", asCI)
 		r := g.ask("PUT", "/", strings.Repeat("x", 2<<20), bearer(token, "Cookie", "a="+large)...)
 		r.shows(t, "all at once, with an upload", want)
 		if size := r.header.Get("Body-Size"); size != fmt.Sprint(2<<20) {
@@ -130,14 +146,39 @@ func TestLargeRequestsAndIdentitiesPass(t *testing.T) {
 	})
 }
 
-// The role's name has what each configuration language gives a meaning.
+func TestTheAuditLogHasTheGatewaysWordAndNotTheClients(t *testing.T) {
+	slow(t)
+	logs := t.TempDir()
+	s := newSite(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true", "path.logs=" + logs}})
+	eachProgram(t, func(t *testing.T, p program) {
+		g := s.start(t, p, generator.Options{})
+		lies := bearer(s.ci, "X-Forwarded-For", "192.0.2.1", "X-Forwarded-Host", "lie", "X-Forwarded-Method", "LIE", "X-Forwarded-Uri", "/lie")
+		g.ask("DELETE", "/"+p.name+"?key=secret", "", lies...).has(t, "the request", 200)
+		want := regexp.MustCompile(`"gateway.requirement":"account=apps/ci","gateway.claimed.address":"127.0.0.1","gateway.claimed.host":"127.0.0.1(:\d+)?",` +
+			`"gateway.claimed.method":"DELETE","gateway.claimed.path":"/` + p.name + `"`)
+		s.Eventually("the event", func() error {
+			files, _ := filepath.Glob(logs + "/*_audit.json")
+			var events string
+			for _, file := range files {
+				events += readFile(t, file)
+			}
+			if !want.MatchString(events) || strings.Contains(events, "key=secret") {
+				return fmt.Errorf("the log has %s", events)
+			}
+			return nil
+		})
+	})
+}
+
+// The role's name has every character that means something in a configuration language, and the
+// list of accounts is nearly as long as the command allows.
 func TestARequirementReachesTheNodeAsItWasWritten(t *testing.T) {
 	slow(t)
 	s := newSite(t, 1, nodetest.Options{}) // and without TLS
 	s.must(t, "PUT", "/_security/role/a%20%22b'%24host%3B%7Buri%7D%23%25%5Bsrc%5D+%26%60", `{}`)
 	token := s.create(t, "apps/odd", `a \"b'$host;{uri}#%[src]+&`+"`")
 	eachProgram(t, func(t *testing.T, p program) {
-		g := s.start(t, p, generator.Options{Require: []string{`role=a "b'$host;{uri}#%25[src]+%26` + "`", "account=apps/*"}})
+		g := s.start(t, p, generator.Options{Require: []string{`role=a "b'$host;{uri}#%25[src]+%26` + "`", "account=apps/*" + strings.Repeat(",other/account", 130)}})
 		g.ask("GET", "/", "", bearer(token)...).has(t, "with the role", 200)
 		g.ask("GET", "/", "", bearer(s.ci)...).has(t, "without it", 403)
 	})

@@ -1,0 +1,42 @@
+package gateways
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+
+	generator "jeton/internal/gateway"
+	"jeton/internal/testkit"
+)
+
+// The controller needs Kubernetes. What it copies from the two ConfigMaps into nginx's
+// configuration does not.
+func TestNginxRunsTheConfigMapsForIngressNginx(t *testing.T) {
+	slow(t)
+	need(t, "nginx")
+	s := newSite(t, 1, withTLS)
+	config, err := generator.Generate("ingress-nginx", s.complete(generator.Options{CAFile: "/etc/nginx/jeton-ca.crt", TokenHeader: "X-API-Key"}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	address, balancer := testkit.FreeAddress(t), testkit.FreeAddress(t)
+	var controller, headers struct{ Data map[string]string }
+	documents := yaml.NewDecoder(strings.NewReader(strings.ReplaceAll(config.Text, "127.0.0.1:9199", balancer)))
+	if err := documents.Decode(&controller); err != nil {
+		t.Fatal(err)
+	}
+	if err := documents.Decode(&headers); err != nil {
+		t.Fatal(err)
+	}
+	check := "proxy_pass http://" + balancer + "/_jeton/auth/;"
+	for name, value := range headers.Data {
+		check += fmt.Sprintf("proxy_set_header '%s' '%s';", name, value)
+	}
+	g := nginx.run(t, address, fmt.Sprintf("%s server { listen %s; location / { %s } }", controller.Data["http-snippet"], address, check), "", s.CACert())
+	if r := g.ask("GET", "/?account=apps/ci", "", "X-API-Key", s.ci); r.status != 200 || r.header.Get("Remote-User") != "apps/ci" {
+		t.Errorf("%+v", r)
+	}
+	g.ask("GET", "/", "", "X-API-Key", s.cron, "X-Jeton-Require", "account=*").has(t, "another account", 403)
+}
