@@ -32,10 +32,17 @@ type acknowledged struct {
 	Acknowledged bool `json:"acknowledged"`
 }
 
+// manyMembers make an object long. A buffer for all of it would cost more for each member the more
+// there are.
+const manyMembers = 256
+
 // respond writes a response in the format that the client asked for.
 func respond(c echo.Context, r *request, a answer) error {
 	if a.stream != nil {
 		return sendStream(c, a.status, textType, a.stream)
+	}
+	if o, ok := a.json.(object); ok && len(o) > manyMembers && a.status == http.StatusOK {
+		a.long = true
 	}
 	if a.long && !r.pretty && r.filter.empty() {
 		return sendStream(c, a.status, r.media.contentType(), a.json.(object).send)
