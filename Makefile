@@ -14,6 +14,7 @@ IMAGES    ?= 60
 SEED      ?= 0
 TIME      ?= 20s
 ETCD      ?=
+OAUTH2PROXY ?= v7.15.6
 LOAD      ?=
 FAULTSTIMEOUT ?= 2h
 IMAGE     ?= jeton:dev
@@ -138,11 +139,13 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 
 # ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
-load: build ## three processes beside an empty handler, bare Raft and etcd: rates, memory, restarts, failover
+# nginx, HAProxy and Caddy come from the system's packages.
+load: build ## three nodes behind real gateways, beside their limits and peers: rates, memory, restarts, failover
+	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	cd test && $(GO) build -o ../bin/load ./load
 	@[ -z "$(ETCD)" ] || { mkdir -p bin/etcd-src && cd bin/etcd-src && { [ -f go.mod ] || $(GO) mod init etcd; } && \
 		$(GO) get go.etcd.io/etcd/server/v3@$(ETCD) && $(GO) build -o ../etcd go.etcd.io/etcd/server/v3; }
-	bin/load -program bin/jeton $(if $(ETCD),-etcd bin/etcd) $(LOAD)
+	bin/load -program bin/jeton -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 fuzz: ## every fuzz test for FUZZTIME each
 	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \

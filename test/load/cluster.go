@@ -38,7 +38,7 @@ type process struct {
 }
 
 func newCluster(dir string, n int) *cluster {
-	c := &cluster{client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000}}}
+	c := &cluster{client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000, TLSClientConfig: ownServers}}}
 	var names, hosts []string
 	for i := range n {
 		names, hosts = append(names, fmt.Sprintf("node%d", i)), append(hosts, freeAddress())

@@ -25,6 +25,7 @@ import (
 // Jeton does: this program starts itself again with one of these arguments.
 const (
 	emptyHandler = "serve-empty-handler" // ADDRESS
+	emptyTLS     = "serve-empty-tls"     // ADDRESS FILE, with a certificate and its key
 	bareRaft     = "serve-bare-raft"     // DIRECTORY HTTP-ADDRESS RAFT-ADDRESS..., its own first
 )
 
@@ -41,6 +42,8 @@ func serveLimit(args []string) {
 			}{"elastic/fleet-server", true})
 		})
 		err = http.ListenAndServe(args[1], e)
+	case len(args) == 3 && args[0] == emptyTLS:
+		err = http.ListenAndServeTLS(args[1], args[2], args[2], http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	case len(args) > 3 && args[0] == bareRaft:
 		err = serveRaft(args[1], args[2], args[3:])
 	default:
@@ -115,12 +118,29 @@ func (p *processes) run(url, log string, program string, args ...string) error {
 	defer file.Close()
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = file, file
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM} // lets nginx stop its workers
 	if err := cmd.Start(); err != nil {
 		return err
 	}
 	p.urls, p.pids = append(p.urls, url), append(p.pids, cmd.Process.Pid)
 	return nil
+}
+
+// listening waits until the latest process accepts connections.
+func (p *processes) listening() (err error) {
+	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
+		var conn *connection
+		if conn, err = dial(p.urls[len(p.urls)-1]); err == nil {
+			return conn.Close()
+		}
+	}
+	return err
+}
+
+func (p *processes) stop() {
+	for _, pid := range p.pids {
+		_ = syscall.Kill(pid, syscall.SIGTERM)
+	}
 }
 
 func startEmptyHandler(dir string) (*processes, error) {

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command load measures a cluster of three processes beside the limits of the same machine:
-// an empty HTTP handler, bare Raft and, on request, etcd. Compare the ratios, not the rates.
+// empty servers, bare Raft and, on request, oauth2-proxy and etcd. Compare the ratios, not the rates.
 //
 //	make load
 package main
@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the last on one cluster.
-var parts = []string{"state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first and the last on one cluster.
+var parts = []string{"gateway", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -37,6 +37,11 @@ var (
 	turns   = flag.Int("turns", 7, "how many turns each measurement of a rate gets")
 	lasts   = flag.Duration("time", time.Second, "how long a turn lasts")
 	etcd    = flag.String("etcd", "", "measure this `program` too")
+
+	gateways    = flag.String("gateways", "nginx,haproxy,caddy", "measure through these `programs`")
+	connections = numbersFlag("connections", []int{16, 64}, "how many clients a gateway has, in turn")
+	inUse       = flag.Duration("in-use", 70*time.Second, "for how long to watch the memory while all tokens are used; nodes record uses once a minute")
+	oauth2Proxy = flag.String("oauth2-proxy", "", "measure this `program` too, behind nginx")
 )
 
 func main() {
@@ -57,6 +62,21 @@ func measure(dir string) error {
 	if err := checkFlags(); err != nil {
 		return err
 	}
+	if wanted("gateway") {
+		if err := measureGateways(dir); err != nil {
+			return fmt.Errorf("gateway: %w", err)
+		}
+	}
+	if *only != "gateway" {
+		if err := measureCluster(dir); err != nil {
+			return err
+		}
+	}
+	printAims()
+	return nil
+}
+
+func measureCluster(dir string) error {
 	c := newCluster(dir, *nodes)
 	defer c.stop(syscall.SIGKILL)
 	if err := c.start(); err != nil {
@@ -86,7 +106,7 @@ func measure(dir string) error {
 	}{
 		{"idle", func() error { return measureIdle(c, other) }},
 		{"flood", func() error { return measureFlood(c, empty, busy) }},
-		{"authenticate", func() error { return measureAuthentications(c, empty, busy, tokens) }},
+		{"authenticate", func() error { return measureAuthentications(c, empty, tokens) }},
 		{"create", func() error { return measureWrites(c, other, dir) }},
 		{"snapshot", func() error { return measureSnapshots(c) }},
 		{"failover", func() error { return measureFailover(c, tokens[0]) }},
@@ -99,7 +119,6 @@ func measure(dir string) error {
 			return fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
-	printAims()
 	return nil
 }
 

@@ -123,9 +123,12 @@ func processorTime(pids []int) (total time.Duration) {
 // compare gives the subjects turns one after the other, so that what else happens on the
 // machine meets all of them, and prints a table. The order is random, because a turn leaves work
 // to the next one, such as a snapshot.
-func compare(subjects ...*subject) error {
+func compare(subjects ...*subject) error { return compareAt(*clients, subjects...) }
+
+// compareAt is compare with these numbers of clients.
+func compareAt(counts []int, subjects ...*subject) error {
 	for range *turns {
-		for _, n := range *clients {
+		for _, n := range counts {
 			for _, i := range rand.Perm(len(subjects)) {
 				if err := subjects[i].turn(n, *lasts); err != nil {
 					return err
@@ -135,7 +138,7 @@ func compare(subjects ...*subject) error {
 	}
 	fmt.Printf("\n%-34s %8s %12s %8s %8s %10s %9s\n", "", "clients", "operations/s", "p50 ms", "p99 ms", "CPU µs/op", "of row 1")
 	for _, s := range subjects {
-		for _, n := range *clients {
+		for _, n := range counts {
 			r := s.rows[n]
 			fmt.Printf("%-34s %8d %12.0f %8.2f %8.2f %10.0f", s.name, n, r.rate(), percentile(r.took, 50), percentile(r.took, 99), r.cpu())
 			if s.limit != nil {

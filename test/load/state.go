@@ -92,7 +92,7 @@ func measureFill(c *cluster) (tokens []string, err error) {
 	printUsageHeader()
 	_, _ = c.watch("without tokens", func() error { return nil })
 	_, err = c.watch(fmt.Sprintf("create %d tokens", *fill), func() (err error) {
-		tokens, err = c.newTokens(*fill)
+		tokens, err = c.newTokens(*fill, func(int) string { return tokenPath })
 		return err
 	})
 	return tokens, err

@@ -45,31 +45,18 @@ func revocations(url string) func() (client, error) {
 	return requests(url, func(int64) []byte { return request(http.MethodPut, userPath+"/_disable", asElastic) })
 }
 
-// measureAuthentications compares authentications with an empty handler. A node keeps the responses
-// for the busy tokens, but not for all.
-func measureAuthentications(c *cluster, empty *processes, busy, all []string) error {
+// measureAuthentications compares GET /_security/_authenticate with an empty handler. The aims for
+// checking a token are those of measureGateways.
+func measureAuthentications(c *cluster, empty *processes, tokens []string) error {
 	leader, follower, err := c.roles()
 	if err != nil {
 		return err
 	}
-	fmt.Printf("\nauthenticate with %d tokens in turn:", len(busy))
-	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], busy))
-	atLeader := newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, busy))
-	if err := compare(limit, atLeader, newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, busy))); err != nil {
-		return err
-	}
-	for _, n := range *clients {
-		atLeast(0.9, atLeader.ratio(limit, n), "authenticate / empty handler, clients: %d", n)
-		atMost(5, atLeader.rows[n].cpu()-limit.rows[n].cpu(), "  µs of CPU above it (negative: below)")
-	}
-	// Not in the same turns: these requests evict the kept responses.
-	clear(limit.rows)
-	fmt.Print("\nauthenticate with more tokens than a node keeps responses for; there is no aim:")
-	_, err = c.watch("authenticate with all tokens", func() error {
-		defer printUsageHeader()
-		return compare(limit, newSubject(fmt.Sprintf("authenticate, %d tokens", len(all)), limit, c.pids(), authentications(leader.url, all)))
-	})
-	return err
+	fmt.Printf("\nauthenticate with %d tokens in turn:", len(tokens))
+	limit := newSubject("limit: an empty handler", nil, empty.pids, authentications(empty.urls[0], tokens))
+	return compare(limit,
+		newSubject("authenticate, leader", limit, c.pids(), authentications(leader.url, tokens)),
+		newSubject("authenticate, follower", limit, c.pids(), authentications(follower.url, tokens)))
 }
 
 // measureWrites compares changes with bare Raft and, unless it is nil, etcd.
@@ -195,14 +182,14 @@ func (c *cluster) newUser() error {
 }
 
 // newTokens creates service tokens through all nodes alike, and returns their bearer values.
-func (c *cluster) newTokens(n int) ([]string, error) {
+func (c *cluster) newTokens(n int, path func(i int) string) ([]string, error) {
 	tokens := make([]string, n)
 	creating, ctx := errgroup.WithContext(context.Background())
 	creating.SetLimit(64)
 	for i := 0; i < n && ctx.Err() == nil; i++ {
 		creating.Go(func() error {
 			var answer struct{ Token struct{ Value string } }
-			body, err := c.do(http.MethodPost, c.nodes[i%len(c.nodes)].url+tokenPath+randomName(), "")
+			body, err := c.do(http.MethodPost, c.nodes[i%len(c.nodes)].url+path(i)+randomName(), "")
 			if err == nil {
 				err = json.Unmarshal(body, &answer)
 			}

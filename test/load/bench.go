@@ -1,0 +1,165 @@
+//go:build linux
+
+package main
+
+import (
+	"crypto"
+	"crypto/rand"
+	"crypto/rsa"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"jeton/internal/gateway"
+)
+
+// authorizer is what a gateway asks about each request.
+type authorizer struct {
+	processes
+	caFile string
+	path   string // replaces Jeton's; "" keeps it
+}
+
+// bench has what the measurements through gateways need besides Jeton.
+type bench struct {
+	dir     string
+	service string // URL
+	empty   authorizer
+	peer    *authorizer // nil without -oauth2-proxy
+	jwts    []string    // for the peer, as values of an Authorization header
+}
+
+func startBench(dir string) (*bench, error) {
+	address := freeAddress()
+	b := &bench{dir: dir, service: "http://" + address}
+	// nginx is the cheapest service, so that the rate depends on the check as much as possible.
+	err := b.startProgram(new(processes), "nginx", address, "server { listen "+address+"; return 200 ok; }")
+	if err != nil {
+		return nil, err
+	}
+	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	if err != nil {
+		return nil, err
+	}
+	pair, public := filepath.Join(dir, "pair.pem"), filepath.Join(dir, "public.pem")
+	if err := writeKeys(key, pair, public); err != nil {
+		return nil, err
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return nil, err
+	}
+	address, b.empty.caFile = freeAddress(), pair
+	if err := b.empty.run("https://"+address, filepath.Join(dir, "tls.log"), self, emptyTLS, address, pair); err != nil {
+		return nil, err
+	}
+	if err := b.empty.listening(); err != nil || *oauth2Proxy == "" {
+		return b, err
+	}
+	return b, b.startPeer(key, pair, public)
+}
+
+// startPeer starts oauth2-proxy, which verifies JWTs of the usual kind, RS256, and logs nothing.
+func (b *bench) startPeer(key *rsa.PrivateKey, pair, public string) error {
+	const issuer = "https://issuer.invalid" // never asked
+	encode := base64.RawURLEncoding.EncodeToString
+	for i := range busyTokens {
+		signed := encode([]byte(`{"alg":"RS256","typ":"JWT"}`)) + "." + encode(fmt.Appendf(nil,
+			`{"iss":%q,"aud":"load","sub":"service-%d","email":"service-%[2]d@example.com","exp":%d}`, issuer, i, time.Now().Add(24*time.Hour).Unix()))
+		sum := sha256.Sum256([]byte(signed))
+		signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, sum[:])
+		if err != nil {
+			return err
+		}
+		b.jwts = append(b.jwts, "Bearer "+signed+"."+encode(signature))
+	}
+	address := freeAddress()
+	b.peer = &authorizer{caFile: pair, path: "/oauth2/auth"}
+	err := b.peer.run("https://"+address, filepath.Join(b.dir, "oauth2-proxy.log"), *oauth2Proxy,
+		"--http-address=", "--https-address="+address, "--tls-cert-file="+pair, "--tls-key-file="+pair,
+		"--provider=oidc", "--client-id=load", "--client-secret=unused", "--cookie-secret="+strings.Repeat("x", 32),
+		"--skip-oidc-discovery", "--oidc-issuer-url="+issuer, "--login-url="+issuer, "--redeem-url="+issuer, "--oidc-public-key-file="+public,
+		"--skip-jwt-bearer-tokens", "--email-domain=*", "--set-xauthrequest", "--upstream=static://200",
+		"--request-logging=false", "--auth-logging=false")
+	if err != nil {
+		return err
+	}
+	return b.peer.listening()
+}
+
+// writeKeys writes a self-signed certificate with its key, and the public key alone.
+func writeKeys(key *rsa.PrivateKey, pair, public string) error {
+	template := &x509.Certificate{
+		DNSNames: []string{gateway.SharedName}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
+		IsCA: true, BasicConstraintsValid: true,
+	}
+	template.Subject.CommonName = gateway.SharedName
+	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return err
+	}
+	der, err := x509.MarshalPKIXPublicKey(key.Public())
+	if err != nil {
+		return err
+	}
+	encode := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
+	return errors.Join(
+		os.WriteFile(pair, append(encode("CERTIFICATE", certificate), encode("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(key))...), 0o600),
+		os.WriteFile(public, encode("PUBLIC KEY", der), 0o600))
+}
+
+// startGateway starts a gateway with the configuration that `jeton gateway` prints, and returns its
+// address.
+func (b *bench) startGateway(p *processes, name string, asked authorizer) (string, error) {
+	address := freeAddress()
+	config, err := gateway.Generate(name, gateway.Options{
+		Nodes: asked.urls, CAFile: asked.caFile, Require: []string{requirement}, Service: b.service, Listen: address,
+	})
+	if err != nil {
+		return "", err
+	}
+	if asked.path != "" {
+		config.Text = strings.ReplaceAll(config.Text, "/_jeton/auth/", asked.path)
+	}
+	return address, b.startProgram(p, name, address, config.Text)
+}
+
+// startProgram adds what a gateway needs to run outside its usual directories, and without a log.
+func (b *bench) startProgram(p *processes, name, address, config string) error {
+	dir := filepath.Join(b.dir, name+"-"+port(address))
+	file, script := filepath.Join(dir, "config"), filepath.Join(dir, "jeton.lua")
+	command := []string{name}
+	switch name {
+	case "nginx":
+		config = "daemon off; pid nginx.pid; worker_processes auto; events { worker_connections 4096; }\n" +
+			"http { access_log off; keepalive_requests 1000000000; client_body_temp_path tmp; proxy_temp_path tmp;\n" +
+			"fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;\n" + config + "}\n"
+		command = append(command, "-p", dir, "-e", "stderr", "-c", file)
+	case "haproxy":
+		config = strings.ReplaceAll(config, "/etc/haproxy/jeton.lua", script)
+		command = append(command, "-db", "-f", file)
+	case "caddy":
+		config = "{\nadmin off\n}\n" + config
+		command = []string{"env", "XDG_DATA_HOME=" + dir, "XDG_CONFIG_HOME=" + dir, name, "run", "--adapter", "caddyfile", "--config", file}
+	default:
+		return errors.New("-gateways: choose from nginx, haproxy and caddy")
+	}
+	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(file, []byte(config), 0o600), os.WriteFile(script, []byte(gateway.Lua), 0o600)); err != nil {
+		return err
+	}
+	if err := p.run("http://"+address, dir+".log", command[0], command[1:]...); err != nil {
+		return fmt.Errorf("%w: install %s, or leave it out of -gateways", err, name)
+	}
+	if err := p.listening(); err != nil {
+		log, _ := os.ReadFile(dir + ".log")
+		return fmt.Errorf("%w\n%s", err, log)
+	}
+	return nil
+}

@@ -1,0 +1,118 @@
+//go:build linux
+
+package main
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	accounts     = 100
+	accessTokens = 20_000
+)
+
+// estate is a cluster with TLS, and the credentials of a company's services. Each is the value of
+// an Authorization header.
+type estate struct {
+	*cluster
+	bearers   []string // service tokens
+	passwords []string // the same tokens in the scheme Basic
+	access    []string
+}
+
+// startEstate returns a cluster that must be stopped, also with an error.
+func startEstate(dir string, settings ...string) (*estate, error) {
+	e := &estate{cluster: newCluster(dir, *nodes)}
+	for _, p := range e.nodes {
+		p.url = strings.Replace(p.url, "http:", "https:", 1)
+		for _, setting := range append(settings, "xpack.security.http.ssl.enabled=true", "path.logs="+p.data+"-logs") {
+			p.args = append(p.args, "-E", setting)
+		}
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return e, err
+	}
+	if err := e.start(); err != nil {
+		return e, err
+	}
+	address := e.nodes[0].url
+	if _, err := e.do(http.MethodPut, address+"/_security/role/reader", `{"cluster":["monitor"]}`); err != nil {
+		return e, err
+	}
+	accountPath := func(i int) string { return fmt.Sprintf("/_security/service/apps/service-%d", i%accounts) }
+	for i := range accounts {
+		if _, err := e.do(http.MethodPut, address+accountPath(i), `{"roles":["reader"]}`); err != nil {
+			return e, err
+		}
+	}
+	tokens, err := e.newTokens(*fill, func(i int) string { return accountPath(i) + "/credential/token/" })
+	for _, value := range tokens {
+		e.bearers = append(e.bearers, "Bearer "+value)
+		e.passwords = append(e.passwords, "Basic "+base64.StdEncoding.EncodeToString([]byte("git:"+value)))
+	}
+	return e, err
+}
+
+// createAccessTokens creates each with a different service token.
+func (e *estate) createAccessTokens() error {
+	const clients = 32
+	e.access = make([]string, min(accessTokens, len(e.bearers)))
+	var creating errgroup.Group
+	for first := range clients {
+		creating.Go(func() error {
+			conn, err := dial(e.nodes[0].url)
+			if err != nil {
+				return err
+			}
+			defer conn.Close()
+			for i := first; i < len(e.access); i += clients {
+				status, body, err := conn.ask(formRequest("/oauth2/token", e.bearers[i], clientCredentials))
+				if err != nil {
+					return err
+				}
+				var issued struct {
+					Value string `json:"access_token"`
+				}
+				if json.Unmarshal(body, &issued) != nil || issued.Value == "" {
+					return fmt.Errorf("POST /oauth2/token: %d %s", status, body)
+				}
+				e.access[i] = "Bearer " + issued.Value
+			}
+			return nil
+		})
+	}
+	return creating.Wait()
+}
+
+func (e *estate) authorizer() authorizer {
+	a := authorizer{caFile: filepath.Join(e.nodes[0].data, "ca.crt")}
+	for _, p := range e.nodes {
+		a.urls = append(a.urls, p.url)
+	}
+	return a
+}
+
+// sum adds up a metric without labels over all nodes.
+func (e *estate) sum(metric string) (sum float64, err error) {
+	for _, p := range e.nodes {
+		text, err := e.do(http.MethodGet, p.url+"/metrics", "")
+		if err != nil {
+			return 0, err
+		}
+		var value float64
+		_, after, _ := strings.Cut(string(text), "\n"+metric+" ")
+		if _, err := fmt.Sscan(after, &value); err != nil {
+			return 0, fmt.Errorf("metric %s: %w", metric, err)
+		}
+		sum += value
+	}
+	return sum, nil
+}
