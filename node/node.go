@@ -392,7 +392,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.client.announce()
 	}
 	if n.cluster != nil {
-		n.recordLastUses(ctx)
+		n.recordUses(ctx, time.Second)
 		n.cluster.HandOver(ctx)
 		n.cluster.Snapshot(ctx)
 	}

@@ -17,6 +17,8 @@ func (n *Node) keepTokens() {
 		select {
 		case <-tick.C:
 			n.upkeep(n.ctx)
+		case <-n.security.ManyUses():
+			n.recordUses(n.ctx, upkeepTime)
 		case <-n.ctx.Done():
 			return
 		}
@@ -26,9 +28,7 @@ func (n *Node) keepTokens() {
 func (n *Node) upkeep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
 	defer cancel()
-	if err := n.security.NoteUses(ctx); err != nil {
-		n.log.Debug("cannot record the latest uses of tokens; trying again later", "error", err)
-	}
+	n.recordUses(ctx, upkeepTime)
 	if n.Leads() {
 		if err := n.admin.DropAbandonedRestore(ctx); err != nil {
 			n.log.Debug("cannot delete what a restore has left behind; trying again later", "error", err)
@@ -43,12 +43,12 @@ func (n *Node) upkeep(ctx context.Context) {
 	}
 }
 
-// recordLastUses records the latest token uses before a stop. It takes a second at most.
-func (n *Node) recordLastUses(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
+// recordUses records the latest uses of tokens. Those that it cannot record in time stay pending.
+func (n *Node) recordUses(ctx context.Context, within time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, within)
 	defer cancel()
 	if err := n.security.NoteUses(ctx); err != nil {
-		n.log.Debug("cannot record the latest uses of tokens before the stop", "error", err)
+		n.log.Debug("cannot record the latest uses of tokens", "error", err)
 	}
 }
 

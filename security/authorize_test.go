@@ -330,6 +330,7 @@ var withoutIdentity = map[string]string{
 	"AuthenticatePassword": "creates the identity",
 	"Basis":                "deprecated; does nothing",
 	"Remember":             "deprecated; does nothing",
+	"ManyUses":             "says only when to call NoteUses",
 	"Recall":               "deprecated; does nothing",
 	"Throttle":             "only pauses, before anybody is authenticated",
 	"Sheds":                "two counts",

@@ -79,7 +79,7 @@ func New(c Config) (*Service, error) {
 		files:      c.Files,
 		hashing:    c.PasswordHashing,
 		requireTLS: c.RequireTLS,
-		uses:       new(uses),
+		uses:       &uses{many: make(chan struct{}, 1)},
 		now:        c.Now,
 	}
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit}

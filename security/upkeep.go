@@ -18,6 +18,8 @@ const (
 	// maxNotedUses limits one proposal. That many tokens fit into one log entry even with
 	// the longest names.
 	maxNotedUses = 1000
+	// manyUses is how many pending uses are worth recording at once.
+	manyUses = 4 * maxNotedUses
 )
 
 // uses has the tokens that were used on this node in an hour that the state does not have
@@ -25,6 +27,7 @@ const (
 type uses struct {
 	mu      sync.RWMutex
 	pending map[fsm.TokenKey]use
+	many    chan struct{} // see ManyUses
 }
 
 type use struct {
@@ -55,7 +58,17 @@ func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
 		u.pending = map[fsm.TokenKey]use{}
 	}
 	u.pending[key] = use{t.ID, hour}
+	if len(u.pending)%manyUses == 0 {
+		select {
+		case u.many <- struct{}{}:
+		default:
+		}
+	}
 }
+
+// ManyUses receives a value when NoteUses should be called before its time. Pending uses keep
+// replaced records in memory, and at the start of an hour every token in use has one.
+func (s *Service) ManyUses() <-chan struct{} { return s.uses.many }
 
 // list returns the pending uses, in the order of their tokens' names. They stay pending until they
 // are dropped.

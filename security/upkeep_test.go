@@ -358,3 +358,16 @@ func TestAPurgeThatFailsIsTriedAgain(t *testing.T) {
 		t.Error("the token is still there")
 	}
 }
+
+func TestManyPendingUsesAskToBeRecordedEarly(t *testing.T) {
+	n := oneNode(t)
+	for i := range manyUses {
+		if len(n.ManyUses()) != 0 {
+			t.Fatalf("asked after %d uses", i)
+		}
+		n.uses.note(&fsm.ServiceToken{Account: fleet, Name: fmt.Sprint("token", i)}, n.world.Now)
+	}
+	if len(n.ManyUses()) == 0 {
+		t.Error("not asked")
+	}
+}
