@@ -35,6 +35,13 @@ func (s *Service) AuthorizeEarly(ctx context.Context, who Identity, username, ac
 	return s.Authorize(ctx, who, action)
 }
 
+// authorizeOwn replaces Authorize for a change of the caller's own credential, which needs no
+// privilege. The command must name that credential, so that it fails once the credential is invalid.
+func (s *Service) authorizeOwn(ctx context.Context, who Identity, action string) {
+	CompleteAnyway(ctx)
+	s.audit.access(ctx, who, action, nil)
+}
+
 // checkAction checks the caller's current credential and roles. They may have changed
 // since the caller was authenticated: reading the body can take half a minute.
 func checkAction(ctx context.Context, r *replica, who Identity, action string) error {

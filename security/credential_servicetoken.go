@@ -44,7 +44,6 @@ func (c *serviceTokenCredential) identify(d *directory, state *fsm.State) (Ident
 		return Identity{}, errInvalid
 	}
 	who.secret, who.serviceToken, who.Expires = secret, record, expires
-	who.tokenID, who.byToken = record.ID, true
 	return who, nil
 }
 

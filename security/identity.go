@@ -79,15 +79,12 @@ type Identity struct {
 	// secret is the stored hash of the secret that the caller presented; nil: an access
 	// token. It is a pointer because fmt then prints an address.
 	secret *fsm.Sensitive
-	// userID is the id of the native or reserved user's record, tokenID that of the
-	// service token. They distinguish it from a later one with the same name.
-	userID, tokenID string
+	// userID is the id of the native or reserved user's record. It distinguishes the user from a
+	// later one with the same name.
+	userID string
 	// serviceToken is the record of the index-backed token that the caller presented. It is nil
 	// for every other credential, also for an access token that was created with one.
 	serviceToken *fsm.ServiceToken
-	// byToken: the caller presented the service token itself, not an access token that
-	// was created with it.
-	byToken bool
 }
 
 // Authenticated is a caller that runs as another user.

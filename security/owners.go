@@ -113,7 +113,6 @@ func (p *parent) owner(d *directory, state *fsm.State) (Identity, error) {
 	}
 	// The token has the rights of its owner, but not those that need the parent's secret.
 	who.Type, who.secret, who.serviceToken = TypeToken, nil, nil
-	who.byToken, who.tokenID = false, ""
 	return who, nil
 }
 

@@ -173,7 +173,7 @@ func (s *Service) authorizePassword(ctx context.Context, who Identity, name stri
 	if who.is(name) && who.deniedRunAs == "" && account.GrantedToSelf(account.ActionChangePassword) {
 		switch who.Realm {
 		case realmNative, realmReserved:
-			s.audit.access(ctx, who, account.ActionChangePassword, nil)
+			s.authorizeOwn(ctx, who, account.ActionChangePassword)
 			return true, nil
 		case realmFile:
 			return false, fileUserError(name)

@@ -40,7 +40,10 @@ type proposer struct {
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
-	who, actions := requestOf(ctx).allowed()
+	who, actions, err := requestOf(ctx).allowed()
+	if err != nil {
+		return "", false, err
+	}
 	for _, action := range actions {
 		if err := checkAction(ctx, p.replica, who, action); err != nil {
 			p.audit.access(ctx, who, action, err)

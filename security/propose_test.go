@@ -6,6 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/servicetest"
+	"jeton/security/account"
 )
 
 func TestARepeatedCreateDoesNotConflictWithItself(t *testing.T) {
@@ -106,5 +107,30 @@ func TestALaggingNodeDoesNotRefuseASupportedChange(t *testing.T) {
 	}
 	if err := third.CheckLevel(t.Context(), later); err != nil {
 		t.Error(err)
+	}
+}
+
+type anyURL struct{}
+
+func (anyURL) AuditedURL() (path, query string) { return "/", "" }
+
+func TestAChangeNeedsEveryPrivilegeThatItsRequestWasAuthorizedFor(t *testing.T) {
+	n := oneNode(t)
+	n.role("both", "manage_token", "monitor")
+	who := n.user("ann", "both")
+	ctx := WithRequest(t.Context(), &Request{ID: "id", URL: anyURL{}})
+	propose := func() error {
+		_, _, err := n.Propose(ctx, &fsm.DeleteRole{Name: "absent"})
+		return err
+	}
+	if err := propose(); !errors.Is(err, errNotAuthorized) {
+		t.Errorf("without any authorization: %v", err)
+	}
+	if err := errors.Join(n.Authorize(ctx, who, account.ActionCreateToken), n.Authorize(ctx, who, account.ActionHealth), propose()); err != nil {
+		t.Fatal(err)
+	}
+	n.role("both", "monitor")
+	if err := propose(); !isPermissionError(err) {
+		t.Errorf("without the first privilege: %v", err)
 	}
 }

@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 
@@ -35,6 +36,7 @@ type Request struct {
 
 	changer Identity // the identity that makes the request's changes
 	needs   []string // all actions that it was authorized for
+	exempt  bool     // its changes need no privilege
 }
 
 // allow records that the request's changes depend on this identity being allowed the action.
@@ -49,14 +51,21 @@ func (r *Request) allow(who Identity, action string) {
 	}
 }
 
-// allowed returns what allow has recorded.
-func (r *Request) allowed() (who Identity, actions []string) {
+// errNotAuthorized is a mistake in an operation.
+var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
+
+// allowed returns what allow has recorded. It fails for a client's request that nothing has
+// authorized. What this node or another member does by itself needs no privilege.
+func (r *Request) allowed() (who Identity, actions []string, err error) {
 	if r == nil {
-		return Identity{}, nil
+		return Identity{}, nil, nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.changer, r.needs
+	if r.URL != nil && len(r.needs) == 0 && !r.exempt {
+		return Identity{}, nil, errNotAuthorized
+	}
+	return r.changer, r.needs, nil
 }
 
 // CompleteAnyway lets an operation finish what it has begun even if the caller loses its
@@ -65,7 +74,7 @@ func CompleteAnyway(ctx context.Context) {
 	if r := requestOf(ctx); r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.needs = nil
+		r.needs, r.exempt = nil, true
 	}
 }
 

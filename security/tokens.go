@@ -102,7 +102,7 @@ func (s *Service) DeleteServiceToken(ctx context.Context, who Identity, namespac
 	action := account.TokenAction(namespace, account.ActionDeleteServiceToken)
 	itself := who.authenticatedWith(namespace, service, name)
 	if itself {
-		s.audit.access(ctx, who, action, nil)
+		s.authorizeOwn(ctx, who, action)
 	} else if err := s.Authorize(ctx, who, action); err != nil {
 		return false, err
 	}
