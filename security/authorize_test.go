@@ -76,6 +76,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"AllCredentialsSeq", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.AllCredentialsSeq(ctx, who, -1)
+			return err
+		},
+	},
+	{
 		"SearchTokens", "cluster:admin/xpack/security/service_account/credential/list",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
