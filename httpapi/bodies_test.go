@@ -226,7 +226,11 @@ func TestABodyThatMayHoldASecretIsNeverTakenFromTheURL(t *testing.T) {
 			continue
 		}
 		a := askHandler(handler, method, rt.path+"?source=%7B%22password%22%3A%22hush%22%7D&source_content_type=application/json", "")
-		if a.Code != http.StatusBadRequest || !strings.Contains(a.Body.String(), "unrecognized parameters: [source]") || strings.Contains(a.Body.String(), "hush") {
+		want := "unrecognized parameters: [source]"
+		if rt.body == formBody { // OAuth 2.0 ignores unknown parameters
+			want = "is missing"
+		}
+		if a.Code != http.StatusBadRequest || !strings.Contains(a.Body.String(), want) || strings.Contains(a.Body.String(), "hush") {
 			t.Errorf("%s %s: %d %s", method, rt.path, a.Code, a.Body)
 		}
 	}
