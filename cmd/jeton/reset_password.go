@@ -79,7 +79,7 @@ func (p *program) resetPassword(ctx context.Context, o resetOptions) error {
 	case o.auto && o.interactive:
 		return usageErrorf("use only one of --auto and --interactive")
 	}
-	if err := checkConfigDir(p.configDir(o.local.config)); err != nil && p.isConfigDirNamed(o.local.config) {
+	if err := checkConfigDir(p.configDir(o.local.config)); err != nil {
 		return fmt.Errorf("the config directory cannot be used, name it with --config: %w", err)
 	}
 	c, err := p.localClient(o.local, clientTimeout)

@@ -122,7 +122,7 @@ func (p *program) nodeOptions(o startOptions) (node.Options, error) {
 
 // unreadSettings warns if the node reads no jeton.yml, but there is one in a usual place.
 func (p *program) unreadSettings(c configFlags) (warnings []string) {
-	if c.dir != "" || p.getenv("JETON_PATH_CONF") != "" || exists(filepath.Join(p.configDir(c), "jeton.yml")) {
+	if p.isConfigDirNamed(c) || exists(filepath.Join(p.configDir(c), "jeton.yml")) {
 		return nil
 	}
 	for _, path := range []string{"jeton.yml", "/etc/jeton/jeton.yml"} {
