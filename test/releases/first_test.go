@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -39,9 +40,26 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 	n.stop()
 	nodes[1].stop()
 	nodes[2].signal(syscall.SIGKILL)
+
+	// An old node that starts after a new one does not form a cluster with it either.
+	n.launch(next)
+	n.until("runs", func() bool {
+		status, _ := n.try("", http.MethodGet, "/livez", "")
+		return status == http.StatusOK
+	})
+	nodes[1].launch(old)
+	n.until("has stopped, or has made the old node stop", func() bool { return n.hasEnded() || nodes[1].hasEnded() })
+	n.stop()
+	nodes[1].stop()
+
 	n.launch(next)
 	nodes[1].start(next)
-	n.waitReady()
+	for _, n := range nodes[:2] {
+		n.until("knows a member's key", func() bool {
+			members, err := os.ReadFile(n.path("data", "raft", "members.json"))
+			return err == nil && regexp.MustCompile(`"keys":\{[^}]*":"[^"]`).Match(members)
+		})
+	}
 
 	// A node that was left out stops at the first entry that it cannot read, and loses nothing.
 	nodes[2].launch(old)

@@ -61,6 +61,12 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 		goal := w.acknowledged.Load() + 12
 		nodes[0].until("has taken more writes", func() bool { return w.acknowledged.Load() >= goal })
 	}
+	// A node can go back while others still run the old release.
+	for _, program := range []string{next, old} {
+		nodes[1].stop()
+		nodes[1].start(program)
+		writeMore()
+	}
 	// First a new node leads old ones, then an old node leads new ones and is upgraded.
 	for _, s := range []struct{ upgraded, leader *node }{{nodes[1], nodes[1]}, {nodes[2], nodes[0]}, {nodes[0], nodes[2]}} {
 		writeMore()
