@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"jeton/fsm"
@@ -43,4 +44,26 @@ func (d *discard) WriteHeader(int)     {}
 func (d *discard) Write(p []byte) (int, error) {
 	d.bytes += len(p)
 	return len(p), nil
+}
+
+// BenchmarkGateway is a check as the generated configurations ask for it, without a network.
+func BenchmarkGateway(b *testing.B) {
+	h := handlerOf(newWorld())
+	for name, authorization := range map[string]string{
+		"service token": known("Bearer $worker"),
+		"access token":  known("Bearer $access"),
+		"password":      strings.TrimPrefix(basicHeader("git", "$worker"), "Authorization: "),
+	} {
+		b.Run(name, func(b *testing.B) {
+			request := httptest.NewRequest(http.MethodGet, gatewayPath+"/", nil)
+			request.Header = http.Header{"Authorization": {authorization}, requireHeader: {"role=viewer,superuser,editor&users=true"}}
+			b.ReportAllocs()
+			for b.Loop() {
+				client := &discard{header: http.Header{}}
+				if h.ServeHTTP(client, request); client.header["Remote-User"] == nil {
+					b.Fatal("refused")
+				}
+			}
+		})
+	}
 }
