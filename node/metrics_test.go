@@ -163,9 +163,9 @@ func TestAJoiningNodeHasOnlyItsOwnMetrics(t *testing.T) {
 	}
 }
 
-// Nobody can use a metric that docs/operations.md does not describe.
+// Nobody can use a metric that docs/metrics.md does not describe.
 func TestEveryMetricIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/operations.md")
+	page, err := os.ReadFile("../docs/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,7 +177,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	}
 	for _, f := range families {
 		if name := f.GetName(); strings.HasPrefix(name, "jeton_") && !bytes.Contains(page, []byte("`"+name)) {
-			t.Errorf("docs/operations.md has no %s", name)
+			t.Errorf("docs/metrics.md has no %s", name)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-# Rules for Prometheus; docs/operations.md, "Monitoring", says how to use them.
+# Rules for Prometheus; docs/monitoring.md says how to use them.
 # One job scrapes the nodes of one cluster, and its name begins with "jeton".
 groups:
   - name: jeton
@@ -26,7 +26,7 @@ groups:
             correct the credentials of the scrape, which needs the privilege
             monitor; after 503, use a user from the node's files. Otherwise
             start the node. If its disk is lost, replace the node as
-            docs/operations.md says. If it was removed from the cluster, remove
+            docs/recovery.md says. If it was removed from the cluster, remove
             the target.
 
       - alert: JetonNoLeader
