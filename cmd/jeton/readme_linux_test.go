@@ -32,16 +32,16 @@ func lastBlock(section, language string) string {
 	return strings.TrimPrefix(block, "```"+language+"\n") + "\n"
 }
 
-// readmeSteps are the README's commands for several machines.
-func readmeSteps(t *testing.T) []string {
+// joinSteps are the documented commands that admit a second machine with a join token.
+func joinSteps(t *testing.T) []string {
 	t.Helper()
-	_, block, _ := strings.Cut(documented(t, "README.md", "Run a cluster on several machines"), "```sh\n")
+	_, block, _ := strings.Cut(documented(t, "docs/operations.md", "Let a node join"), "```sh\n")
 	block, _, _ = strings.Cut(block, "```")
 	var steps []string
 	for line := range strings.Lines(block) {
 		command, _, _ := strings.Cut(line, "#")
 		if command = strings.TrimSpace(command); command != "" {
-			steps = append(steps, command)
+			steps = append(steps, strings.Replace(command, "jeton ", "bin/jeton ", 1))
 		}
 	}
 	return steps
@@ -85,15 +85,20 @@ func TestTheREADMEProtectsAServiceWithNginx(t *testing.T) {
 	welcome := readUntil(t, stdout, "jeton token revoke")
 	_, export, _ := strings.Cut(welcome, "export ")
 	export, _, _ = strings.Cut(export, "\n")
-	_, node, _ := strings.Cut(export, "http://")
-	node, _, _ = strings.Cut(node, " ")
 
 	gateway := testkit.FreeAddress(t)
-	here := strings.NewReplacer("127.0.0.1:9200", node, "127.0.0.1:8080", testkit.FreeAddress(t), "127.0.0.1:8000", gateway)
-	_, config, _ := strings.Cut(section, "```nginx\n")
-	config, _, _ = strings.Cut(config, "```")
+	here := strings.NewReplacer("127.0.0.1:8080", testkit.FreeAddress(t), "127.0.0.1:8000", gateway)
+	run := func(script string) outcome {
+		shell := exec.Command("sh", "-ec", "exec 2>&1; export "+export+"\n"+here.Replace(script))
+		shell.Dir = dir
+		shell.Env = []string{runAsJeton + "=1", "PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")}
+		return finish(t, shell)
+	}
+	if o := run(lastBlock(section, "sh")); o.code != exitOK {
+		t.Fatalf("the README's commands write no configuration: %s", o.stdout)
+	}
 	file := filepath.Join(dir, "nginx.conf")
-	writeFile(t, file, "daemon off; pid "+dir+"/pid; events {}\nhttp { access_log off;\n"+here.Replace(config)+"}\n")
+	writeFile(t, file, "daemon off; pid "+dir+"/pid; events {}\nhttp { access_log off; include "+dir+"/jeton.conf; }\n")
 	nginx := exec.Command("nginx", "-e", "stderr", "-c", file)
 	nginx.Stderr = os.Stderr
 	if err := nginx.Start(); err != nil {
@@ -111,7 +116,7 @@ func TestTheREADMEProtectsAServiceWithNginx(t *testing.T) {
 		return err
 	})
 
-	script, want := "exec 2>&1; export "+export+"\n", ""
+	var script, want string
 	for i, block := range strings.Split(section, "```") {
 		lines, ok := strings.CutPrefix(block, "console\n")
 		if i%2 == 0 || !ok {
@@ -119,16 +124,13 @@ func TestTheREADMEProtectsAServiceWithNginx(t *testing.T) {
 		}
 		for line := range strings.Lines(lines) {
 			if typed, ok := strings.CutPrefix(line, "$ "); ok {
-				script += here.Replace(typed)
+				script += typed
 			} else {
 				want += line
 			}
 		}
 	}
-	shell := exec.Command("sh", "-ec", strings.ReplaceAll(script, "curl ", "curl -sS "))
-	shell.Dir = dir
-	shell.Env = []string{runAsJeton + "=1", "PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")}
-	if o := finish(t, shell); o.stdout != want {
+	if o := run(strings.ReplaceAll(script, "curl ", "curl -sS ")); o.stdout != want {
 		t.Errorf("the README's commands print\n%s\nnot\n%s", o.stdout, want)
 	}
 }
@@ -142,17 +144,17 @@ func (m *machines) typed(i int, p *process, command string) *exec.Cmd {
 	return cmd
 }
 
-// The test runs the README's commands. Before it starts the new node as the README says, it
+// The test runs the documented commands. Before it starts the new node as they say, it
 // starts it once without network.host.
-func TestTheREADMEStepsWorkOnTwoMachines(t *testing.T) {
+func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	m := newMachines(t, 2)
-	steps := readmeSteps(t)
-	if len(steps) != 8 || steps[0] != "make build" {
-		t.Fatalf("the README has other steps: %q", steps)
+	steps := joinSteps(t)
+	if len(steps) != 7 {
+		t.Fatalf("the page has other steps: %q", steps)
 	}
-	bootstrap, login, joinToken, join, list := steps[1], steps[2:5], steps[5], steps[6], steps[7]
+	bootstrap, login, joinToken, join, list := steps[0], steps[1:4], steps[4], steps[5], steps[6]
 	first, second := newProcess(t, "first"), newProcess(t, "second")
 	install(t, first.dir)
 	install(t, second.dir)
