@@ -8,6 +8,7 @@
 // does the same for operations on the cluster, with [Service.Authorize], [Service.Fresh] and
 // [Service.Propose].
 //
-// The package knows nothing of echo, Raft or the wire format: the cluster is behind the
-// interfaces Log and Peers, and httpapi turns results and errors into responses.
+// The package knows nothing of echo or Raft: the cluster is behind the interfaces Log and
+// Peers, and httpapi turns results and errors into responses. Some results, such as
+// [TokenInfo] and [CreatedToken], define the JSON of those responses.
 package security
