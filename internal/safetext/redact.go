@@ -22,10 +22,12 @@ var secrets = []struct {
 }{
 	{
 		// Tokens are recognised by their first characters, so that truncated and
-		// percent-encoded ones are found too. An OAuth token has 56 characters, and one
-		// that was decoded from a query or a form has spaces in place of its plus signs.
+		// percent-encoded ones are found too. A join token continues with encoded JSON, which
+		// tells it from a host called jeton1. An OAuth token continues with the top byte of a
+		// time, which tells it from a word. It has 56 characters, and one that was decoded
+		// from a query or a form has spaces in place of its plus signs.
 		marks:   []string{"AAEAA", "jeton1.", "AQE", "AQI"},
-		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.)[\w+/%-]{24,}|AQ[EI](?:[\w+/% -]{48,53}[\w+/%-]*|[\w+/%-]{40,}))=*`),
+		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
 	},
 	{
 		marks:   []string{"asic", "ASIC"},
@@ -40,7 +42,7 @@ var secrets = []struct {
 
 // secretParameter matches a parameter whose name says that its value is secret. A password
 // has no form by which it could be recognised.
-var secretParameter = regexp.MustCompile(`((?:^|[?&;])(?i:[\w.-]*(?:secret|password|passphrase|token)|authorization)=)[^&\s\[\]"\\]+`)
+var secretParameter = regexp.MustCompile(`((?:^|[?&;])(?i:[\w.%-]*(?:secret|pass(?:word|wd|phrase)?|pwd|token|api_?key|assertion)|authorization)=)[^&\s\[\]"\\]+`)
 
 // Redact replaces the credentials in a message: those that RedactTokens finds, and query
 // parameters such as client_secret. It cannot recognise a password that stands by itself.

@@ -72,13 +72,20 @@ func TestRedactTellsCredentialsFromProse(t *testing.T) {
 		"/?h=basic%20a2ltOmh1c2g%3D":                "/?h=basic%20[redacted]",
 		"Bearer eyJhbGciOiJub25lIn0.e30.c2ln, then": "Bearer [redacted], then",
 		"uri [/t?a=1&client_secret=hush&b=2]":       "uri [/t?a=1&client_secret=[redacted]&b=2]",
+		"/?pwd=a&passwd=b&api_key=c&x%5Fsecret=d":   "/?pwd=[redacted]&passwd=[redacted]&api_key=[redacted]&x%5Fsecret=[redacted]",
 		"password=hush":                             "password=[redacted]",
 	} {
 		if got := safetext.Redact(text); got != want || safetext.Redact(got) != want {
 			t.Errorf("%q became %q, want %q", text, got, want)
 		}
 	}
-	for _, text := range []string{"use Basic authentication or a Bearer token", `Basic realm="security"`, "role [basic users]", "/_security/user/AQE", "?grant_type=password&token_name=ci"} {
+	for _, text := range []string{
+		"use Basic authentication or a Bearer token", `Basic realm="security"`, "role [basic users]", "/_security/user/AQE", "?grant_type=password&token_name=ci",
+		"reads the AQI sensors of all stations and writes their daily reports",
+		"role AQI-readers-in-production does not exist and was therefore ignored",
+		"cannot reach https://jeton1.internal/_security/service/apps/ci",
+		"node jeton1.jeton-headless-production-eu.svc does not answer",
+	} {
 		if got := safetext.Redact(text); got != text {
 			t.Errorf("%q became %q", text, got)
 		}
