@@ -148,4 +148,3 @@ func (s *server) gatewayStatus(ctx context.Context, r *request, err error) int {
 	s.logFailure(ctx, r, err, known)
 	return http.StatusServiceUnavailable
 }
-

@@ -148,11 +148,14 @@ func unescaped(text string) string {
 	return plain
 }
 
+// withoutWrapping removes the quotes that jq prints without -r, and the mark at the start of a file.
+var withoutWrapping = strings.NewReplacer(`"`, "", "'", "", byteOrderMark, "")
+
 // tokenText undoes what happens to a token on its way through scripts and clients. No token has a
-// percent sign or white space, so this never turns one token into another. Without it, a revocation
-// would find no token and still answer 200.
+// percent sign, a quote or white space, so this never turns one token into another. Without it, a
+// revocation would find no token and still answer 200.
 func tokenText(sent string) string {
-	text := strings.TrimLeft(unescaped(sent), " \t")
+	text := strings.TrimLeft(withoutWrapping.Replace(unescaped(sent)), " \t")
 	if scheme, rest, _ := strings.Cut(text, " "); strings.EqualFold(scheme, "Bearer") {
 		text = rest
 	}

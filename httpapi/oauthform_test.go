@@ -81,7 +81,7 @@ func TestTokenRequestsOfDeployedClients(t *testing.T) {
 
 func TestATokenIsRevokedHoweverAScriptPassesIt(t *testing.T) {
 	access := known("$access")
-	for i, sent := range []string{access, access + "\n", " " + access + " ", "Bearer " + access, url.QueryEscape(access), strings.ReplaceAll(access, "+", " ")} {
+	for i, sent := range []string{access, access + "\n", " " + access + " ", "Bearer " + access, `"` + access + "\"\n", "\ufeff" + access, url.QueryEscape(access), strings.ReplaceAll(access, "+", " ")} {
 		h := oauthHandler(nil)
 		formRequest{uri: revokePath, authorization: asElastic, body: "token_type_hint=other&token=" + url.QueryEscape(sent)}.send(h)
 		a := formRequest{uri: introspectPath, authorization: asElastic, body: "token=" + url.QueryEscape(access)}.send(h)
