@@ -11,12 +11,24 @@ import (
 )
 
 func unknownSetting(name, origin string) error {
+	if meant := withoutValue(name); meant != name && isSetting(meant) {
+		return fmt.Errorf("setting [%s] in %s must be written as name: value, with a space after the colon", meant, origin)
+	}
 	unknown := fmt.Sprintf("unknown setting [%s] in %s: ", strings.Trim(quoted(name), `"`), origin)
 	nearest := nearestTo(name, append(allNames(), clustersettings.Names()...))
 	if isSetting(nearest) {
 		return fmt.Errorf("%sdid you mean [%s]?", unknown, nearest)
 	}
 	return fmt.Errorf("%s%s", unknown, useClusterSettings(nearest))
+}
+
+// withoutValue cuts a name off where a wrong separator has joined its value to it. The value may be
+// a secret.
+func withoutValue(name string) string {
+	if at := strings.IndexAny(name, " \t:="); at >= 0 {
+		return name[:at]
+	}
+	return name
 }
 
 // useClusterSettings says how to change a setting of the cluster.

@@ -60,3 +60,16 @@ func TestAHostileFileIsRefusedInLittleMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestAFlagWithoutItsEqualsSignDoesNotRepeatTheValue(t *testing.T) {
+	for _, flag := range []string{"cluster.join_secret: hunter2", "cluster.join_secret hunter2==", "cluster.join_secret:hunter2=", "hunter2"} {
+		if _, _, err := load(t, "", []string{flag}, nil, fakeMachine()); err == nil || !strings.Contains(err.Error(), "name=value") || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%q: %v", flag, err)
+		}
+	}
+	for _, file := range []string{"cluster.join_secret=hunter2: x\n", "http.port: 1\ncluster.join_secret:hunter2\n", "cluster:\n  join_secret:hunter2\n", "cluster.join_secret: [hunter2\n", "cluster.join_secret: {hunter2}\n", "cluster.join_secret: !hunter2 x\n"} {
+		if _, _, err := load(t, file, nil, nil, fakeMachine()); err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%q: %v", file, err)
+		}
+	}
+}

@@ -134,8 +134,11 @@ func readOverrides(overrides []string) (source, error) {
 	values := map[string]string{}
 	for _, o := range overrides {
 		name, text, found := strings.Cut(o, "=")
-		if !found {
-			return source{}, fmt.Errorf("-E %s: allowed is name=value", quoted(o))
+		if meant := withoutValue(name); !found || meant != name {
+			if !isSetting(meant) { // it may be a secret without its name
+				return source{}, errors.New("-E has a value without the name of a setting: allowed is name=value")
+			}
+			return source{}, fmt.Errorf("-E %s: allowed is name=value", quoted(meant))
 		}
 		if !isSetting(name) {
 			return source{}, unknownSetting(name, origin)

@@ -75,7 +75,7 @@ func (d *yamlFile) mapping(prefix string, m *yaml.Node) error {
 		switch {
 		case value.Kind == yaml.MappingNode && len(name) > maxNameLength:
 			return fmt.Errorf("%s is nested more deeply, or has a longer name, than any setting", d.at(key.Line))
-		case value.Kind == yaml.MappingNode:
+		case value.Kind == yaml.MappingNode && !isSecret(name): // the keys of {a secret} are no names
 			if err := d.mapping(name+".", value); err != nil {
 				return err
 			}
