@@ -114,9 +114,12 @@ func (p *program) misplacedSecrets(cmd *cobra.Command) (secrets []string) {
 	return secrets
 }
 
+// pathForm matches how people begin and end the names of files with secrets.
+var pathForm = regexp.MustCompile(`(?i)^(~|\.\.?)/|\.(txt|token|password|passphrase|pass|pw|secret|key|pem|env)$`)
+
 func looksLikePath(s string) bool {
 	dir, _ := filepath.Split(s)
-	return exists(s) || filepath.IsAbs(s) || exists(dir) || dir == "~/"
+	return exists(s) || filepath.IsAbs(s) || exists(dir) || pathForm.MatchString(s)
 }
 
 // notef prints a line to standard error, for a command that continues.

@@ -181,3 +181,13 @@ func TestErrorsDoNotRepeatAMisplacedSecret(t *testing.T) {
 		"status --url http://127.0.0.1:1/@@", "node remove @@", "service-tokens delete @@ a")
 	check(nodetest.Password, "user password @@", "status --user @@")
 }
+
+func TestAMissingFileIsNamedIfItsNameIsNoPassword(t *testing.T) {
+	t.Parallel()
+	o := newOperator(t)
+	for _, file := range []string{"token.txt", "secrets/kim.password", "./secrets/kim", "../no/such"} {
+		if got := o.run("user", "create", "kim", "--new-password-file", file); got.code != exitFailed || !strings.Contains(got.stderr, file) {
+			t.Errorf("%s: %+v", file, got)
+		}
+	}
+}
