@@ -17,7 +17,7 @@ type files struct {
 	dir          string
 	users, roles []byte
 	current      *Users
-	rolesOf      map[string][]string // also of names without a hash
+	rolesOf      map[string][]string
 }
 
 func readFiles(dir string) (*files, error) {
@@ -73,7 +73,8 @@ func (f *files) withRoles(name string, want []string) ([]replacement, error) {
 		return ok || n == name
 	}
 	lines := removeFromRoles(localfile.NewLines(f.roles).WithNames(isUser), name, want)
-	for _, role := range without(want, f.rolesOf[name]) {
+	before, _ := parseRoles(f.roles, isUser) // a deleted user with this name may have left roles
+	for _, role := range without(want, before[name]) {
 		lines = addToRole(lines, role, name)
 	}
 	text := lines.Bytes()

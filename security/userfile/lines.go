@@ -26,7 +26,7 @@ func userLine(name string, hash token.Hash) (string, error) {
 // checkRole returns an error if parsing the line of the role would give another name.
 func checkRole(role string) error {
 	if text := role + ":"; localfile.IsEntry(text) {
-		if r, users, err := roleEntry(text); err == nil && r == role && users == nil {
+		if r, _, err := roleEntry(text); err == nil && r == role {
 			return nil
 		}
 	}
@@ -52,7 +52,7 @@ func addToRole(lines localfile.Lines, role, user string) localfile.Lines {
 			return entry
 		}
 		done = true
-		return roleLine(role, append(users, user))
+		return roleLine(role, append(slices.Collect(users), user))
 	})
 	if done {
 		return lines
@@ -64,8 +64,12 @@ func addToRole(lines localfile.Lines, role, user string) localfile.Lines {
 // lines that are then empty.
 func removeFromRoles(lines localfile.Lines, user string, keep []string) localfile.Lines {
 	return lines.Rewrite(func(entry string) string {
-		role, users, err := roleEntry(entry)
-		if err != nil || !slices.Contains(users, user) || slices.Contains(keep, role) {
+		role, names, err := roleEntry(entry)
+		if err != nil || slices.Contains(keep, role) {
+			return entry
+		}
+		users := slices.Collect(names)
+		if !slices.Contains(users, user) {
 			return entry
 		}
 		if users = slices.DeleteFunc(users, func(u string) bool { return u == user }); len(users) == 0 {

@@ -3,6 +3,7 @@ package userfile
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
@@ -81,8 +82,8 @@ func parseUsers(data []byte) (map[string]token.Hash, []LineError) {
 	return hashes, wrong
 }
 
-// parseRoles returns the roles by user, sorted and each once. isUser tells a name that
-// resembles a comment from a comment.
+// parseRoles returns the roles of the names for which isUser is true, sorted and each once.
+// isUser also tells a name that resembles a comment from a comment.
 func parseRoles(data []byte, isUser func(string) bool) (map[string][]string, []LineError) {
 	rolesOf := map[string][]string{}
 	lines := map[string]int{}
@@ -92,15 +93,17 @@ func parseRoles(data []byte, isUser func(string) bool) (map[string][]string, []L
 			return err
 		}
 		// The words after a comma in such a comment must not get the role.
-		if slices.ContainsFunc(users, func(user string) bool { return resemblesComment(user) && !isUser(user) }) {
-			return errComment
+		for user := range users {
+			if resemblesComment(user) && !isUser(user) {
+				return errComment
+			}
 		}
-		for _, user := range users {
+		for user := range users {
 			if reserved(user) {
 				err = ErrNoEffect
 				continue
 			}
-			if has := rolesOf[user]; len(has) == 0 || has[len(has)-1] != role {
+			if has := rolesOf[user]; isUser(user) && (len(has) == 0 || has[len(has)-1] != role) {
 				rolesOf[user] = append(has, role)
 			}
 		}
@@ -168,7 +171,8 @@ func userEntry(text string) (name string, hash token.Hash, err error) {
 	return name, hash, nil
 }
 
-func roleEntry(text string) (role string, users []string, err error) {
+// roleEntry returns the users as a sequence, because a line may have millions.
+func roleEntry(text string) (role string, users iter.Seq[string], err error) {
 	role, list, ok := strings.Cut(text, ":")
 	if !ok {
 		return "", nil, errNoColon
@@ -176,16 +180,16 @@ func roleEntry(text string) (role string, users []string, err error) {
 	if role = strings.TrimSpace(role); !validName(role) {
 		return "", nil, errRoleName
 	}
-	for user := range strings.SplitSeq(list, ",") {
-		user = strings.TrimSpace(user)
-		if user == "" {
-			continue
+	users = func(yield func(string) bool) {
+		for user := range strings.SplitSeq(list, ",") {
+			if user = strings.TrimSpace(user); user != "" && !yield(user) {
+				return
+			}
 		}
+	}
+	for user := range users {
 		if !validName(user) || strings.Contains(user, ":") {
 			return "", nil, errUserName
-		}
-		if len(users) == 0 || users[len(users)-1] != user {
-			users = append(users, user)
 		}
 	}
 	return role, users, nil

@@ -3,6 +3,8 @@ package userfile_test
 import (
 	"errors"
 	"log/slog"
+	"runtime"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -105,4 +107,19 @@ func TestARecoveryUserIsASuperuserUntilItIsDeletedOrTheNodeRestarts(t *testing.T
 	done(t)(userfile.DeleteRecovery(data, "helper"))
 	expectGone(t, store, "helper")
 	expectAbsent(t, data, userfile.RecoveryFile)
+}
+
+func TestNamesThatAreNoUsersTakeNoMemory(t *testing.T) {
+	roles := []byte("admins:ann")
+	for i := 0; len(roles) < 1<<20; i++ {
+		roles = strconv.AppendInt(append(roles, ','), int64(i), 36)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	all, _ := userfile.Parse([]byte(line("ann", hashA)), roles)
+	runtime.ReadMemStats(&after)
+	expectUser(t, all, "ann", passwordA, "admins")
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 4<<20 {
+		t.Errorf("a file of 1 MiB took %d MiB", allocated>>20)
+	}
 }

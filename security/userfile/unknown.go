@@ -34,7 +34,7 @@ func unknownNames(roles []byte, users *Users) (wrong []LineError) {
 				report("%q is not a built-in role; did you mean %q?", role, lower)
 			}
 		}
-		for _, name := range names {
+		for name := range names {
 			if len(wrong) >= maxUnknownNames {
 				return wrong
 			}

@@ -93,7 +93,7 @@ func Open(dir string, log *slog.Logger) *Store {
 	s.follow(filepath.Join(dir, RolesFile), func(data []byte) (wrong []LineError) {
 		s.roles = data
 		s.checkNames()
-		_, wrong = parseRoles(data, keyOf(s.commentLike))
+		_, wrong = parseRoles(data, s.isUser)
 		return wrong
 	})
 	s.follow(filepath.Join(dir, UsersFile), func(data []byte) (wrong []LineError) {
@@ -112,6 +112,11 @@ func (s *Store) follow(path string, load func(data []byte) []LineError) {
 		defer s.mu.Unlock()
 		s.publish(path, load(data))
 	}))
+}
+
+func (s *Store) isUser(name string) bool {
+	_, ok := s.hashes[name]
+	return ok || s.commentLike[name]
 }
 
 func (s *Store) remember(names iter.Seq[string]) {
@@ -158,7 +163,7 @@ func (s *Store) Close() {
 // holds the lock and has parsed the file at path.
 func (s *Store) publish(path string, wrong []LineError) {
 	s.warn(path, wrong)
-	rolesOf, _ := parseRoles(s.roles, keyOf(s.commentLike))
+	rolesOf, _ := parseRoles(s.roles, s.isUser)
 	users := combine(s.hashes, rolesOf)
 	for name, hash := range s.recovery {
 		users.byName[name] = User{name, hash, []string{"superuser"}}
