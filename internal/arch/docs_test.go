@@ -18,17 +18,9 @@ var (
 
 // A pattern without a test would pass, and show nothing.
 func TestTheDocumentsNameTestsThatExist(t *testing.T) {
-	documents, err := filepath.Glob("../../docs/*.md")
-	if err != nil || len(documents) == 0 {
-		t.Fatal(documents, err)
-	}
 	checked := 0
-	for _, document := range append(documents, "../../README.md", "../../CONTRIBUTING.md") {
-		text, err := os.ReadFile(document)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, found := range command.FindAllStringSubmatch(string(text), -1) {
+	for _, document := range pages(t, repository) {
+		for _, found := range command.FindAllStringSubmatch(read(t, repository, document), -1) {
 			patterns := strings.ReplaceAll(found[2]+found[3], `\|`, "|") // in a table
 			if patterns == "^$" {
 				continue // benchmarks only
@@ -37,7 +29,7 @@ func TestTheDocumentsNameTestsThatExist(t *testing.T) {
 			for _, pattern := range strings.Split(patterns, "|") {
 				name, _, _ := strings.Cut(pattern, "/")
 				if !regexp.MustCompile("(?m)" + name).MatchString(names) {
-					t.Errorf("%s: no test in %s matches %s", filepath.Base(document), found[1], pattern)
+					t.Errorf("%s: no test in %s matches %s", document, found[1], pattern)
 				}
 				checked++
 			}
@@ -45,6 +37,29 @@ func TestTheDocumentsNameTestsThatExist(t *testing.T) {
 	}
 	if checked == 0 {
 		t.Error("no document names a test")
+	}
+}
+
+// The checklist is of use only for the version that Jeton has, and while its names are the code's.
+func TestTheRaftChecklistFollowsTheCode(t *testing.T) {
+	checklist := read(t, repository, "docs/raft.md")
+	version := regexp.MustCompile(`hashicorp/raft v\S+`).FindString(read(t, repository, "go.mod"))
+	if version == "" || !strings.Contains(checklist, version+" ") {
+		t.Errorf("go.mod has %q; work through docs/raft.md, then update the version there", version)
+	}
+	if !command.MatchString(checklist) {
+		t.Error("docs/raft.md names no test")
+	}
+	var code strings.Builder
+	for _, name := range files(t, repository) {
+		if strings.HasPrefix(name, "cluster/") && !strings.HasSuffix(name, "_test.go") {
+			code.WriteString(read(t, repository, name))
+		}
+	}
+	for _, found := range regexp.MustCompile("`([a-z]\\w+)`").FindAllStringSubmatch(checklist, -1) {
+		if !regexp.MustCompile(`\n(?:type|func|func \(.*?\)) ` + found[1] + `\b`).MatchString(code.String()) {
+			t.Errorf("docs/raft.md names %s, which cluster does not declare", found[1])
+		}
 	}
 }
 
