@@ -209,10 +209,15 @@ func prune(dir string, keep int, written string) error {
 	if err != nil {
 		return err
 	}
-	if tooLarge(dir, written) {
-		files = slices.DeleteFunc(files, func(f ownFile) bool { return !tooLarge(dir, f.name) })
+	restorable := slices.DeleteFunc(slices.Clone(files), func(f ownFile) bool { return tooLarge(dir, f.name) })
+	var replaced []string // by newer backups that can be restored
+	if !tooLarge(dir, written) {
+		replaced = superfluous(restorable, keep, written)
 	}
 	for _, name := range superfluous(files, keep, written) {
+		if !tooLarge(dir, name) && !slices.Contains(replaced, name) {
+			continue
+		}
 		if err := os.Remove(filepath.Join(dir, name)); err != nil {
 			return err
 		}

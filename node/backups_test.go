@@ -171,19 +171,31 @@ func TestCheckingTheBackupDirectoryLeavesNoFile(t *testing.T) {
 }
 
 func TestABackupThatIsTooLargeDisplacesNoneThatCanBeRestored(t *testing.T) {
+	const small, large = 1, backup.MaxSize + 1
 	dir := t.TempDir()
-	var names []string
-	for i, size := range []int64{1, backup.MaxSize + 1, backup.MaxSize + 1} {
-		names = append(names, fmt.Sprintf(backupName, "20260504T120000.000Z", i))
-		path := filepath.Join(dir, names[i])
-		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, size)); err != nil {
+	for i, step := range []struct {
+		size int64
+		left []uint64
+	}{
+		{small, []uint64{0}},
+		{large, []uint64{0, 1}},
+		{large, []uint64{0, 1, 2}},
+		{large, []uint64{0, 2, 3}},
+		{small, []uint64{0, 3, 4}},
+		{small, []uint64{4, 5}},
+	} {
+		name := fmt.Sprintf(backupName, "20260504T120000.000Z", i)
+		path := filepath.Join(dir, name)
+		if err := errors.Join(os.WriteFile(path, nil, 0o600), os.Truncate(path, step.size), prune(dir, 2, name)); err != nil {
 			t.Fatal(err)
 		}
-	}
-	if err := prune(dir, 1, names[2]); err != nil {
-		t.Fatal(err)
-	}
-	if left, err := ownBackups(dir); err != nil || len(left) != 2 || left[0].name != names[0] || left[1].name != names[2] {
-		t.Errorf("%v, %v", left, err)
+		files, err := ownBackups(dir)
+		var left []uint64
+		for _, f := range files {
+			left = append(left, f.index)
+		}
+		if err != nil || !slices.Equal(left, step.left) {
+			t.Fatalf("after backup %d, %v are left, want %v (%v)", i, left, step.left, err)
+		}
 	}
 }
