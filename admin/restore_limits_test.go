@@ -171,3 +171,15 @@ func TestAFailedSaveLogsItsReason(t *testing.T) {
 		t.Errorf("%v; the log has %s", err, &log)
 	}
 }
+
+// A million service tokens are 235 MiB of text, and take about 190 MiB once they are restored.
+func TestAMillionTokensAreRefusedOnlyIfTheyDoNotFit(t *testing.T) {
+	n := oneNode(t)
+	for room, fits := range map[int64]bool{190 << 20: false, 256 << 20: true} {
+		n.room = func(int64) int64 { return room }
+		st := staging{service: n.Service, upload: &upload{size: 235 << 20}, commit: &fsm.CommitRestore{Records: fsm.Counts{ServiceTokens: 1_000_000}}}
+		if err := st.checkRoom(t.Context(), footprint{bytes: chunkSize}); fits != (err == nil) {
+			t.Errorf("with %d MiB to spare: %v", room>>20, err)
+		}
+	}
+}

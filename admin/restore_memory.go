@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"jeton/fsm"
 	"jeton/security"
@@ -27,6 +26,9 @@ const (
 	// perRecord and perName are the bytes that a record and an item of its list take in
 	// memory, beyond their text.
 	perRecord, perName = 96, 24
+	// savedPerToken is how many bytes less than its text a service token takes: it is packed
+	// without the names of its fields.
+	savedPerToken = 64
 )
 
 // TooLargeError refuses a backup that is above the size limit, or does not fit a member's
@@ -62,11 +64,18 @@ func (s *Service) roomFor(r roomRequest) (response roomResponse) {
 }
 
 // footprint is a number of records, for estimating their memory.
-type footprint struct{ bytes, records, names int64 }
+type footprint struct {
+	bytes   int64 // of their text
+	tokens  int64 // service tokens
+	records int64 // of all other kinds
+	names   int64 // in their lists
+}
 
 func footprintOf(r fsm.Restorable, size int) footprint {
 	f := footprint{bytes: int64(size), records: 1}
 	switch {
+	case r.ServiceToken != nil:
+		f.tokens, f.records = 1, 0
 	case r.User != nil:
 		f.names = int64(len(r.User.Roles))
 	case r.ServiceAccount != nil:
@@ -78,13 +87,14 @@ func footprintOf(r fsm.Restorable, size int) footprint {
 }
 
 func (f footprint) plus(g footprint) footprint {
-	return footprint{f.bytes + g.bytes, f.records + g.records, f.names + g.names}
+	return footprint{f.bytes + g.bytes, f.tokens + g.tokens, f.records + g.records, f.names + g.names}
 }
 
 // memory estimates what the records take on a member if they are staged in entries of that
 // size. The allocator rounds sizes up by an eighth.
 func (f footprint) memory(entrySize int64) int64 {
-	return (f.bytes+min(f.bytes, entriesInFlight*entrySize))/8*9 + f.records*perRecord + f.names*perName
+	text := f.bytes + min(f.bytes, entriesInFlight*entrySize)
+	return text/8*9 - f.tokens*savedPerToken + f.records*perRecord + f.names*perName
 }
 
 // budget is what a restore knows about the members' memory.
@@ -107,10 +117,7 @@ func (st *staging) checkRoom(ctx context.Context, next footprint) error {
 	if err := st.upload.measure(st.service.tempDir); err != nil {
 		return err
 	}
-	rest := footprint{bytes: max(0, st.upload.size-st.upload.read)}
-	// The counts have not been verified yet, but no record is shorter than 16 bytes.
-	rest.records = max(0, min(int64(st.commit.Records.All())-after.records, rest.bytes/16))
-	needed, held := after.plus(rest).memory(entrySize), b.staged.memory(entrySize)
+	needed, held := after.plus(st.unread(after)).memory(entrySize), b.staged.memory(entrySize)
 	rooms, _ := st.service.askRoom(ctx, roomRequest{Stage: st.commit.Stage, Wanted: needed - held})
 	if b.capacity == nil {
 		b.capacity = map[string]int64{}
@@ -126,6 +133,18 @@ func (st *staging) checkRoom(ctx context.Context, next footprint) error {
 		}
 	}
 	return nil
+}
+
+// unread estimates the records that follow those that were read. The counts in the backup's
+// header have not been verified yet, so it believes no more than the remaining bytes can hold.
+func (st *staging) unread(read footprint) footprint {
+	const shortestToken, shortestRecord = 100, 16 // bytes
+	counts, bytes := st.commit.Records, max(0, st.upload.size-st.upload.read)
+	return footprint{
+		bytes:   bytes,
+		tokens:  max(0, min(int64(counts.ServiceTokens)-read.tokens, bytes/shortestToken)),
+		records: max(0, min(int64(counts.All()-counts.ServiceTokens)-read.records, bytes/shortestRecord)),
+	}
 }
 
 // askRoom returns the members' responses by name, and the names of those that gave none.
@@ -146,19 +165,4 @@ func (s *Service) askRoom(ctx context.Context, request roomRequest) (rooms map[s
 		}
 	}
 	return rooms, unknown
-}
-
-// checkLargeEntry refuses a chunk that may exceed fsm.MaxEntry unless every member can apply
-// it. The releases that can are those that report their room.
-func (st *staging) checkLargeEntry(ctx context.Context, c chunk) error {
-	const envelope = 512 // more than the other fields of the entry
-	if c.bytes+envelope <= fsm.MaxEntry {
-		return nil
-	}
-	if _, unknown := st.service.askRoom(ctx, roomRequest{}); len(unknown) > 0 {
-		slices.Sort(unknown)
-		return &NodeError{NodeConflict, "the backup has a record of 1 MiB, which older releases cannot restore, and the members [" + strings.Join(unknown, ", ") +
-			"] run such a release or do not answer; nothing was changed: upgrade, start or remove them first"}
-	}
-	return nil
 }
