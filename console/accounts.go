@@ -19,24 +19,26 @@ type accountRow struct {
 }
 
 func (c *console) accounts(r *request) (view, error) {
-	all, err := c.Security.ServiceAccounts(r.Context(), r.who, "", "", []string{security.BuiltIn, security.UserManaged})
-	if err != nil {
-		return view{}, err
-	}
-	uses, err := c.Security.TokenUses(r.Context(), r.who)
-	if err != nil && as[*security.PermissionError](err) == nil {
-		return view{}, err
-	}
 	data := struct {
 		Rows []accountRow
 		Uses bool // the caller may see the tokens
 		pager
-	}{Uses: err == nil, pager: pagerOf(r, "accounts")}
-	builtInLast(all, func(a security.ServiceAccount) bool { return a.Type == security.BuiltIn })
-	for _, a := range all {
-		if strings.Contains(a.Principal, data.Text) && data.take() {
-			data.Rows = append(data.Rows, accountRow{a, uses[a.Principal]})
-		}
+	}{pager: pagerOf(r, "accounts")}
+	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, data.search())
+	if err != nil {
+		return view{}, err
+	}
+	principals := make([]string, len(found.Items))
+	for i, a := range found.Items {
+		principals[i] = a.Principal
+	}
+	uses, err := c.Security.TokenUsesOf(r.Context(), r.who, principals)
+	if err != nil && as[*security.PermissionError](err) == nil {
+		return view{}, err
+	}
+	data.Total, data.Uses = found.Total, err == nil
+	for _, a := range found.Items {
+		data.Rows = append(data.Rows, accountRow{a, uses[a.Principal]})
 	}
 	return view{"accounts", "Service accounts", data}, nil
 }

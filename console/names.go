@@ -4,11 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"html/template"
+	"math"
 	"net/http"
 	"regexp"
 	"slices"
 	"strings"
 
+	"jeton/security"
 	"jeton/security/account"
 )
 
@@ -68,11 +70,11 @@ func (c *console) enteredRoles(r *request, held []string) ([]string, error) {
 	// Somebody who types the role reports,superuser without quotes must not grant superuser.
 	known := slices.Clone(held)
 	if strings.Contains(text, ",") && r.may(account.ActionGetRole, "") {
-		all, err := c.Security.Roles(r.Context(), r.who, nil)
+		found, err := c.Security.SearchRoles(r.Context(), r.who, security.NameSearch{Text: ",", Limit: math.MaxInt})
 		if err != nil {
 			return nil, err
 		}
-		for _, role := range all {
+		for _, role := range found.Items {
 			known = append(known, role.Name)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+
+	"jeton/security"
 )
 
 // pageSize is how many rows a page has.
@@ -25,6 +27,11 @@ func pagerOf(r *request, name string) pager {
 }
 
 func (p *pager) from() int { return (p.Page - 1) * pageSize }
+
+// search selects the page in a list of names.
+func (p *pager) search() security.NameSearch {
+	return security.NameSearch{Text: p.Text, Offset: p.from(), Limit: pageSize}
+}
 
 // take counts a row, and reports whether it is on the page.
 func (p *pager) take() bool {

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -18,16 +17,14 @@ type userRow struct {
 }
 
 func (c *console) users(r *request) (view, error) {
-	all, err := c.Security.Users(r.Context(), r.who, nil)
 	data := struct {
 		Rows []userRow
 		pager
 	}{pager: pagerOf(r, "users")}
-	builtInLast(all, isReserved)
-	for _, u := range all {
-		if strings.Contains(u.Username, data.Text) && data.take() {
-			data.Rows = append(data.Rows, userRow{u, isReserved(u)})
-		}
+	found, err := c.Security.SearchUsers(r.Context(), r.who, data.search())
+	data.Total = found.Total
+	for _, u := range found.Items {
+		data.Rows = append(data.Rows, userRow{u, isReserved(u)})
 	}
 	return view{"users", "Users", data}, err
 }
@@ -35,19 +32,6 @@ func (c *console) users(r *request) (view, error) {
 func isReserved(u security.User) bool {
 	_, ok := account.LookupReservedUser(u.Username)
 	return ok
-}
-
-// builtInLast puts what somebody has created first.
-func builtInLast[T any](all []T, builtIn func(T) bool) {
-	slices.SortStableFunc(all, func(a, b T) int {
-		switch {
-		case builtIn(a) == builtIn(b):
-			return 0
-		case builtIn(b):
-			return -1
-		}
-		return 1
-	})
 }
 
 // userOf returns the user that a request names.
@@ -170,21 +154,16 @@ var usefulPrivileges = []struct{ Name, Grants string }{
 }
 
 func (c *console) roles(r *request) (view, error) {
-	all, err := c.Security.Roles(r.Context(), r.who, nil)
 	data := struct {
 		Rows       []roleRow
 		Privileges any
 		pager
 	}{Privileges: usefulPrivileges, pager: pagerOf(r, "roles")}
-	reserved := func(role security.Role) bool {
-		_, ok := account.ReservedRole(role.Name)
-		return ok
-	}
-	builtInLast(all, reserved)
-	for _, role := range all {
-		if strings.Contains(role.Name, data.Text) && data.take() {
-			data.Rows = append(data.Rows, roleRow{role, reserved(role)})
-		}
+	found, err := c.Security.SearchRoles(r.Context(), r.who, data.search())
+	data.Total = found.Total
+	for _, role := range found.Items {
+		_, reserved := account.ReservedRole(role.Name)
+		data.Rows = append(data.Rows, roleRow{role, reserved})
 	}
 	return view{"roles", "Roles", data}, err
 }

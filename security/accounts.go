@@ -253,12 +253,17 @@ func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body [
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
+	return accountIndex(state).Run(ctx, search)
+}
+
+// accountIndex returns the index of the user-managed accounts.
+func accountIndex(state *fsm.State) query.Index[ServiceAccount] {
 	accounts := state.ServiceAccountList()
 	return query.Index[ServiceAccount]{
 		Field: "username", Len: accounts.Len(), Record: accountRecord,
 		Name:  func(i int) string { return accounts.At(i).Name },
 		Value: func(i int) ServiceAccount { return shownAccount(accounts.At(i)) },
-	}.Run(ctx, search)
+	}
 }
 
 func accountRecord(a ServiceAccount) query.Record {

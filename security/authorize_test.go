@@ -60,6 +60,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"SearchServiceAccounts", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.SearchServiceAccounts(ctx, who, NameSearch{})
+			return err
+		},
+	},
+	{
 		"RotateServiceToken", "cluster:admin/xpack/security/service_account/token/rotate",
 		[]string{"manage_service_account", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -96,6 +104,14 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.TokenUses(ctx, who)
+			return err
+		},
+	},
+	{
+		"TokenUsesOf", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.TokenUsesOf(ctx, who, nil)
 			return err
 		},
 	},
@@ -156,6 +172,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"SearchUsers", "cluster:admin/xpack/security/user/get",
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.SearchUsers(ctx, who, NameSearch{})
+			return err
+		},
+	},
+	{
 		"DeleteUser", "cluster:admin/xpack/security/user/delete",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -206,6 +230,14 @@ var useCases = []struct {
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.Roles(ctx, who, []string{"superuser"})
+			return err
+		},
+	},
+	{
+		"SearchRoles", "cluster:admin/xpack/security/role/get",
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.SearchRoles(ctx, who, NameSearch{})
 			return err
 		},
 	},

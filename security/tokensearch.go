@@ -52,18 +52,26 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		account, name string
 		expires       int64
 	}
+	var page TokenPage
 	var found []match
+	end := max(0, q.Offset) + q.Limit
+	dropBeyondPage := func() {
+		if q.ExpiresWithin > 0 {
+			slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.expires, b.expires) })
+		}
+		found = found[:min(len(found), end)]
+	}
 	for t := range all {
-		if q.selects(&t, now) {
-			found = append(found, match{t.Account, t.Name, t.Expires})
+		if !q.selects(&t, now) {
+			continue
+		}
+		page.Total++
+		if found = append(found, match{t.Account, t.Name, t.Expires}); len(found)/2 > end {
+			dropBeyondPage()
 		}
 	}
-	if q.ExpiresWithin > 0 {
-		slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.expires, b.expires) })
-	}
-	page := TokenPage{Total: len(found)}
-	from := max(0, min(q.Offset, len(found)))
-	for _, m := range found[from:min(from+q.Limit, len(found))] {
+	dropBeyondPage()
+	for _, m := range found[max(0, min(q.Offset, len(found))):] {
 		t, _ := state.ServiceToken(m.account, m.name)
 		page.Tokens = append(page.Tokens, tokenInfo(t, now))
 	}
@@ -90,6 +98,11 @@ type TokenUse struct {
 
 // TokenUses sums up the tokens of every account that has any, by NAMESPACE/SERVICE.
 func (s *Service) TokenUses(ctx context.Context, who Identity) (map[string]TokenUse, error) {
+	return s.TokenUsesOf(ctx, who, nil)
+}
+
+// TokenUsesOf is like TokenUses, but reads only the tokens of these accounts; nil means all.
+func (s *Service) TokenUsesOf(ctx context.Context, who Identity, accounts []string) (map[string]TokenUse, error) {
 	if err := s.checkAllCredentials(ctx, who); err != nil {
 		return nil, err
 	}
@@ -98,9 +111,16 @@ func (s *Service) TokenUses(ctx context.Context, who Identity) (map[string]Token
 		return nil, err
 	}
 	uses := map[string]TokenUse{}
-	for t := range state.AllServiceTokens() {
+	add := func(t fsm.ServiceToken) bool {
 		u := uses[t.Account]
 		uses[t.Account] = TokenUse{u.Tokens + 1, max(u.LastUsed, t.LastUsed)}
+		return true
+	}
+	if accounts == nil {
+		state.AllServiceTokens()(add)
+	}
+	for _, principal := range unique(accounts) {
+		state.ServiceTokens(principal)(add)
 	}
 	return uses, nil
 }

@@ -30,6 +30,10 @@ func TestTokensAreSearched(t *testing.T) {
 		{TokenSearch{Limit: 9, UnusedFor: 30 * day}, "ends-second later old ends-first", 4},
 		{TokenSearch{Limit: 9, ExpiresWithin: 30 * day}, "later ends-second", 2},
 		{TokenSearch{Limit: 9, ExpiresWithin: 7 * day}, "later", 1},
+		{TokenSearch{Limit: 1, ExpiresWithin: 30 * day}, "later", 2},
+		{TokenSearch{Limit: 1, UnusedFor: 30 * day}, "ends-second", 4},
+		{TokenSearch{Limit: 1, Offset: 1, Text: "/"}, "gone", 6},
+		{TokenSearch{UnusedFor: 30 * day}, "", 4},
 	} {
 		page, err := n.SearchTokens(t.Context(), elastic, c.search)
 		var names []string
@@ -42,6 +46,10 @@ func TestTokensAreSearched(t *testing.T) {
 	}
 	uses, err := n.TokenUses(t.Context(), elastic)
 	if err != nil || uses[fleet].Tokens != 2 || uses["apps/worker"].Tokens != 4 {
+		t.Error(uses, err)
+	}
+	uses, err = n.TokenUsesOf(t.Context(), elastic, []string{fleet})
+	if err != nil || uses[fleet].Tokens != 2 || len(uses) != 1 {
 		t.Error(uses, err)
 	}
 }
