@@ -12,11 +12,13 @@ import (
 // written as JSON.
 const compactVersion = 2
 
+var rareInCreate = fieldsExcept[CreateServiceToken]("Token", "UserManaged")
+
 // appendCompact appends the compact entry of the proposal, or returns nil if it has none. Its texts
 // must be the same in JSON, or a snapshot would change them.
 func appendCompact(b []byte, p Proposal) []byte {
 	c, ok := p.Command.(*CreateServiceToken)
-	if !ok || c.Roles != nil || c.Token.Metadata != nil || c.Token.Previous != nil {
+	if !ok || rareInCreate.anySet(c) || rareInToken.anySet(&c.Token) {
 		return nil
 	}
 	t, userManaged := &c.Token, int64(0)

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -9,6 +11,27 @@ import (
 // read one of them. So they are read and written here, as long as they have exactly the
 // form in which they are written and no character that JSON escapes. Everything else is
 // left to encoding/json, with the same result.
+
+// rareInToken has the fields for which this file and compact.go have no place. They leave a token
+// that has one to encoding/json. A new field is rare without being named here.
+var rareInToken = fieldsExcept[ServiceToken]("Account", "Name", "ID", "Hash", "Created", "Creator", "Expires", "LastUsed")
+
+// fieldSet has the positions of some fields of the struct T.
+type fieldSet[T any] []int
+
+func fieldsExcept[T any](names ...string) (set fieldSet[T]) {
+	for field := range reflect.TypeFor[T]().Fields() {
+		if !slices.Contains(names, field.Name) {
+			set = append(set, field.Index[0])
+		}
+	}
+	return set
+}
+
+func (set fieldSet[T]) anySet(record *T) bool {
+	v := reflect.ValueOf(record).Elem()
+	return slices.ContainsFunc(set, func(i int) bool { return !v.Field(i).IsZero() })
+}
 
 // scanner reads JSON from the beginning of text. Once something is unexpected, failed is
 // true and the results mean nothing.
@@ -120,7 +143,7 @@ func scanLine(text string) (l line, ok bool) {
 
 // appendServiceToken appends the JSON of the token, or returns nil if that is not simple.
 func appendServiceToken(b []byte, t *ServiceToken) []byte {
-	if t.Metadata != nil || t.Previous != nil || t.Created < 0 || t.Expires < 0 || t.LastUsed < 0 {
+	if rareInToken.anySet(t) || t.Created < 0 || t.Expires < 0 || t.LastUsed < 0 {
 		return nil
 	}
 	for _, text := range []string{t.Account, t.Name, t.ID, string(t.Hash), t.Creator.Principal, t.Creator.Realm} {
