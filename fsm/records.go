@@ -268,11 +268,6 @@ type Counts struct {
 	ReplacementPairs      int `json:"successions"`
 }
 
-// All is the sum.
-func (c Counts) All() int {
-	return c.Users + c.Roles + c.ApplicationPrivileges + c.ServiceAccounts + c.ServiceTokens + c.OAuthTokens + c.ReplacementPairs
-}
-
 // Restored is the report of the last restore.
 type Restored struct {
 	ID     string       `json:"id"`

@@ -259,10 +259,7 @@ type merge[T comparable] struct {
 
 // merged returns the restored tree. It shares all unchanged records with the present
 // tree.
-func merged[T interface {
-	comparable
-	keyed
-}](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
+func merged[T comparableKeyed](r *report, present, backup *tree[T], m merge[T]) *tree[T] {
 	var none T
 	after := present
 	for was := range walk(backup, "") {

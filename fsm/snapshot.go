@@ -59,51 +59,40 @@ type snapshot struct {
 
 // WriteTo implements io.WriterTo.
 func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
-	out := newLineWriter(w)
+	out, state := newLineWriter(w), s.state
 	out.text(snapshotHeader)
-	out.line(line{Meta: &meta{Index: s.state.index, Horizon: s.horizon}})
-	if s.state.cluster != nil {
-		out.line(line{Cluster: s.state.cluster})
-	}
-	if s.state.ca != nil {
-		out.line(line{CA: s.state.ca})
-	}
-	writeAll(out, s.state.users, func(r *User) Restorable { return Restorable{User: r} })
-	writeAll(out, s.state.members, func(r *Member) line { return line{Member: r} })
-	writeAll(out, s.state.removed, func(r *memberID) line { return line{Removed: r} })
-	writeAll(out, s.state.joinTokens, func(r *JoinToken) line { return line{JoinToken: r} })
-	for t := range s.state.AllServiceTokens() {
+	out.line(line{Meta: &meta{Index: state.index, Horizon: s.horizon}})
+	out.line(line{Cluster: state.cluster})
+	out.line(line{CA: state.ca})
+	out.records(state, userKind)
+	writeAll(out, state.members, func(r *Member) line { return line{Member: r} })
+	writeAll(out, state.removed, func(r *memberID) line { return line{Removed: r} })
+	writeAll(out, state.joinTokens, func(r *JoinToken) line { return line{JoinToken: r} })
+	for t := range state.AllServiceTokens() {
 		out.serviceToken(&t)
 	}
-	writeAll(out, s.state.roles, func(r *Role) Restorable { return Restorable{Role: r} })
-	writeAll(out, s.state.privileges, func(r *ApplicationPrivilege) Restorable { return Restorable{ApplicationPrivilege: r} })
-	writeAll(out, s.state.serviceAccounts, func(r *ServiceAccount) Restorable { return Restorable{ServiceAccount: r} })
-	if s.state.oauthSince != 0 {
-		out.line(Restorable{OAuthSince: s.state.oauthSince})
+	out.records(state, rightsKinds...)
+	out.line(line{Restorable: Restorable{OAuthSince: state.oauthSince}})
+	out.records(state, laterKinds...)
+	out.line(line{Settings: state.settings})
+	out.line(line{Level: state.level})
+	writeAll(out, state.replicas, func(r *memberID) line { return line{Replica: r} })
+	out.line(line{Autopilot: state.autopilot})
+	out.line(line{CARotation: state.rotation})
+	out.line(line{Restored: state.restored})
+	if state.stage != nil {
+		out.line(line{Stage: &state.stage.stageMeta})
+		for r := range state.stage.records.Restorables {
+			out.line(line{Staged: &r})
+		}
 	}
-	writeAll(out, s.state.oauthTokens, func(r *OAuthToken) Restorable { return Restorable{OAuthToken: r} })
-	writeAll(out, s.state.replacementPairs, func(r *ReplacementPair) Restorable { return Restorable{ReplacementPair: r} })
-	if s.state.settings != nil {
-		out.line(line{Settings: s.state.settings})
-	}
-	if s.state.level != 0 {
-		out.line(line{Level: s.state.level})
-	}
-	writeAll(out, s.state.replicas, func(r *memberID) line { return line{Replica: r} })
-	if s.state.autopilot != nil {
-		out.line(line{Autopilot: s.state.autopilot})
-	}
-	if s.state.rotation != nil {
-		out.line(line{CARotation: s.state.rotation})
-	}
-	s.state.writeRestore(out)
 	for i := range s.outcomes {
 		out.line(line{Outcome: &s.outcomes[i]})
 	}
 	return out.finish()
 }
 
-func writeAll[T keyed, L any](out *lineWriter, t *tree[T], wrap func(T) L) {
+func writeAll[T keyed](out *lineWriter, t *tree[T], wrap func(T) line) {
 	for r := range walk(t, "") {
 		out.line(wrap(r))
 	}
@@ -133,13 +122,25 @@ func (w *lineWriter) bytes(b []byte) {
 	w.n, w.err = w.n+int64(n), err
 }
 
-// line writes a line, or a Restorable, which has the same form.
+// line writes a line, or a Restorable, which has the same form. It skips an empty line.
 func (w *lineWriter) line(record any) {
+	if record == (line{}) {
+		return
+	}
 	data, err := json.Marshal(record)
 	if err != nil && w.err == nil {
 		w.err = fmt.Errorf("snapshot: %w", err)
 	}
 	w.bytes(append(data, '\n'))
+}
+
+func (w *lineWriter) records(s *State, of ...kind) {
+	for _, k := range of {
+		k.each(s, func(r Restorable) bool {
+			w.line(r)
+			return w.err == nil
+		})
+	}
 }
 
 func (w *lineWriter) serviceToken(t *ServiceToken) {
@@ -248,7 +249,7 @@ func readError(err error) error {
 	return fmt.Errorf("snapshot: %w", err)
 }
 
-func (l line) into(s *State, m *memory) error {
+func (l *line) into(s *State, m *memory) error {
 	switch {
 	case l.Meta != nil:
 		s.index, m.horizon = l.Meta.Index, l.Meta.Horizon

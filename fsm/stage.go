@@ -3,7 +3,6 @@ package fsm
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 	"log/slog"
 )
 
@@ -76,75 +75,6 @@ func (s *State) Lineage() []string {
 	return s.cluster.Lineage
 }
 
-// Counts are the numbers of records that a backup of the state holds.
-func (s *State) Counts() Counts {
-	return Counts{
-		Users: s.users.Len(), Roles: s.roles.Len(), ApplicationPrivileges: s.privileges.Len(),
-		ServiceAccounts: s.serviceAccounts.Len(), ServiceTokens: s.tokens.Len(),
-		OAuthTokens: s.oauthTokens.Len(), ReplacementPairs: s.replacementPairs.Len(),
-	}
-}
-
-// Restorables yields what a backup of the state holds, always in the same order.
-func (s *State) Restorables(yield func(Restorable) bool) {
-	_ = (s.oauthSince == 0 || yield(Restorable{OAuthSince: s.oauthSince})) &&
-		each(s.users, yield, func(r *User) Restorable { return Restorable{User: r} }) &&
-		each(s.roles, yield, func(r *Role) Restorable { return Restorable{Role: r} }) &&
-		each(s.privileges, yield, func(r *ApplicationPrivilege) Restorable { return Restorable{ApplicationPrivilege: r} }) &&
-		each(s.serviceAccounts, yield, func(r *ServiceAccount) Restorable { return Restorable{ServiceAccount: r} }) &&
-		each(s.tokens, yield, func(r PackedToken) Restorable { return Restorable{ServiceToken: new(r.unpack())} }) &&
-		each(s.oauthTokens, yield, func(r *OAuthToken) Restorable { return Restorable{OAuthToken: r} }) &&
-		each(s.replacementPairs, yield, func(r *ReplacementPair) Restorable { return Restorable{ReplacementPair: r} })
-}
-
-func each[T keyed](t *tree[T], yield func(Restorable) bool, wrap func(T) Restorable) bool {
-	for r := range walk(t, "") {
-		if !yield(wrap(r)) {
-			return false
-		}
-	}
-	return true
-}
-
-// writeRestore writes the last restore and the stage into a snapshot.
-func (s *State) writeRestore(out *lineWriter) {
-	if s.restored != nil {
-		out.line(line{Restored: s.restored})
-	}
-	if s.stage == nil {
-		return
-	}
-	out.line(line{Stage: &s.stage.stageMeta})
-	for r := range s.stage.records.Restorables {
-		out.line(line{Staged: &r})
-	}
-}
-
-// into adds the record to a state. Its error wraps ErrUnreadable.
-func (r Restorable) into(s *State) error {
-	switch {
-	case r.User != nil:
-		s.users = put(s.users, r.User)
-	case r.ServiceToken != nil:
-		s.putServiceToken(r.ServiceToken)
-	case r.Role != nil:
-		s.roles = put(s.roles, r.Role)
-	case r.ApplicationPrivilege != nil:
-		s.privileges = put(s.privileges, r.ApplicationPrivilege)
-	case r.ServiceAccount != nil:
-		s.serviceAccounts = put(s.serviceAccounts, r.ServiceAccount)
-	case r.OAuthSince != 0:
-		s.oauthSince = r.OAuthSince
-	case r.OAuthToken != nil:
-		s.putOAuthToken(r.OAuthToken)
-	case r.ReplacementPair != nil:
-		s.replacementPairs = put(s.replacementPairs, r.ReplacementPair)
-	default:
-		return fmt.Errorf("%w: a record of a kind that this release does not know; run a newer release", ErrUnreadable)
-	}
-	return nil
-}
-
 // StageRestore adds records of a backup to the stage. The first chunk begins a new stage
 // and drops another restore's, because there may be only one.
 type StageRestore struct {
@@ -175,8 +105,8 @@ func (c *StageRestore) apply(next *State) Code {
 		return Full
 	}
 	records := *before.records
-	for _, r := range c.Records {
-		if r.into(&records) != nil {
+	for i := range c.Records {
+		if c.Records[i].into(&records) != nil {
 			return Incomplete
 		}
 	}

@@ -23,6 +23,12 @@ type tree[T keyed] struct {
 // keyed is a record of a tree. Its key must never change. Each comparison in a leaf calls key.
 type keyed interface{ key() string }
 
+// comparableKeyed is a record whose zero value stands for none.
+type comparableKeyed interface {
+	comparable
+	keyed
+}
+
 // maxWidth bounds the records or children of a node. A change copies one node of each level, so wider
 // nodes make changes slower, and narrower ones make look-ups slower.
 const maxWidth = 32
@@ -212,6 +218,9 @@ func walk[T keyed](t *tree[T], prefix string) iter.Seq[T] {
 		}
 	}
 }
+
+// each yields all records in key order, and returns false if yield did.
+func each[T keyed](t *tree[T], yield func(T) bool) bool { return t == nil || t.ascend("", yield) }
 
 // ascend yields everything from the first key on, until yield returns false.
 func (t *tree[T]) ascend(first string, yield func(T) bool) bool {

@@ -28,6 +28,7 @@ type Reader struct {
 	ca       CA
 	settings fsm.Settings
 	seen     fsm.Counts
+	left     int // records that meta still promises
 }
 
 // NewReader reads what comes before the records. Errors: ErrNoBackup, ErrVersion,
@@ -64,7 +65,7 @@ func (r *Reader) readHead() error {
 			return damaged("its line %q is missing", want)
 		}
 	}
-	r.meta, r.ca, r.settings = *l.Meta, *l.CA, *l.Settings
+	r.meta, r.ca, r.settings, r.left = *l.Meta, *l.CA, *l.Settings, l.Meta.Counts.All()
 	if r.meta.ClusterUUID == "" || len(r.meta.Lineage) > maxLineage {
 		return damaged("it does not name its cluster")
 	}
@@ -94,41 +95,42 @@ func (r *Reader) Next() (fsm.Restorable, error) {
 	l, err := r.next()
 	switch {
 	case err != nil:
+		l = new(line)
 	case l.SHA256 != "":
 		err = r.end()
 	default:
-		err = r.count(l.Restorable)
+		err = r.count(&l.Restorable)
 	}
 	r.err = err
 	return l.Restorable, err
 }
 
 // next reads a line. At the last one it verifies the checksum.
-func (r *Reader) next() (line, error) {
+func (r *Reader) next() (*line, error) {
 	raw, err := r.readLine()
 	if err != nil {
-		return line{}, err
+		return nil, err
 	}
 	var l line
 	d := json.NewDecoder(bytes.NewReader(raw))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&l); err != nil {
 		if strings.Contains(err.Error(), "unknown field") {
-			return line{}, fmt.Errorf("%w: it has a record that this release does not know: %w", ErrVersion, err)
+			return nil, fmt.Errorf("%w: it has a record that this release does not know: %w", ErrVersion, err)
 		}
-		return line{}, damaged("a line is not JSON of a backup")
+		return nil, damaged("a line is not JSON of a backup")
 	}
 	if d.More() || !l.one() {
-		return line{}, damaged("a line does not have exactly one record")
+		return nil, damaged("a line does not have exactly one record")
 	}
 	if l.SHA256 != "" {
 		if string(raw) != seal(r.digest) {
-			return line{}, errChecksum
+			return nil, errChecksum
 		}
-		return l, nil
+		return &l, nil
 	}
 	r.digest.Write(raw)
-	return l, nil
+	return &l, nil
 }
 
 // one reports whether exactly one field is set.
@@ -176,26 +178,13 @@ func (r *Reader) end() error {
 	return io.EOF
 }
 
-func (r *Reader) count(record fsm.Restorable) error {
-	switch {
-	case record.User != nil:
-		r.seen.Users++
-	case record.Role != nil:
-		r.seen.Roles++
-	case record.ApplicationPrivilege != nil:
-		r.seen.ApplicationPrivileges++
-	case record.ServiceAccount != nil:
-		r.seen.ServiceAccounts++
-	case record.ServiceToken != nil:
-		r.seen.ServiceTokens++
-	case record.OAuthToken != nil:
-		r.seen.OAuthTokens++
-	case record.ReplacementPair != nil:
-		r.seen.ReplacementPairs++
-	case record.OAuthSince == 0:
+func (r *Reader) count(record *fsm.Restorable) error {
+	if r.seen.Add(record) {
+		r.left--
+	} else if record.OAuthSince == 0 {
 		return damaged("a line of its header is among the records")
 	}
-	if r.seen.All() > r.meta.Counts.All() {
+	if r.left < 0 {
 		return errCounts // at once, because the counts are part of the memory estimate
 	}
 	return nil

@@ -1,0 +1,137 @@
+package fsm
+
+import (
+	"fmt"
+	"slices"
+)
+
+// kinds has the kinds of records that backups contain, in their order there. Snapshots, backups,
+// stages and counts follow from this table; restore_plan.go has the rule that restores each kind.
+// It has parts because a snapshot has other lines between them. Stored files fix both orders, so
+// a new kind goes at the end of laterKinds.
+var kinds = slices.Concat([]kind{userKind}, rightsKinds, []kind{tokenKind}, laterKinds)
+
+var userKind = kindOf(func(c *Counts) *int { return &c.Users },
+	func(s *State) **tree[*User] { return &s.users },
+	func(r *Restorable) **User { return &r.User })
+
+var rightsKinds = []kind{
+	kindOf(func(c *Counts) *int { return &c.Roles },
+		func(s *State) **tree[*Role] { return &s.roles },
+		func(r *Restorable) **Role { return &r.Role }),
+	kindOf(func(c *Counts) *int { return &c.ApplicationPrivileges },
+		func(s *State) **tree[*ApplicationPrivilege] { return &s.privileges },
+		func(r *Restorable) **ApplicationPrivilege { return &r.ApplicationPrivilege }),
+	kindOf(func(c *Counts) *int { return &c.ServiceAccounts },
+		func(s *State) **tree[*ServiceAccount] { return &s.serviceAccounts },
+		func(r *Restorable) **ServiceAccount { return &r.ServiceAccount }),
+}
+
+// tokenKind is written out because the state holds its records in another form.
+var tokenKind = kind{
+	count: func(c *Counts) *int { return &c.ServiceTokens },
+	size:  func(s *State) int { return s.tokens.Len() },
+	is:    func(r *Restorable) bool { return r.ServiceToken != nil },
+	put:   func(s *State, r *Restorable) { s.putServiceToken(r.ServiceToken) },
+	each: func(s *State, yield func(Restorable) bool) bool {
+		return each(s.tokens, func(t PackedToken) bool { return yield(Restorable{ServiceToken: new(t.unpack())}) })
+	},
+}
+
+var laterKinds = []kind{
+	kindOf(func(c *Counts) *int { return &c.OAuthTokens },
+		func(s *State) **tree[*OAuthToken] { return &s.oauthTokens },
+		func(r *Restorable) **OAuthToken { return &r.OAuthToken },
+	).putBy(func(s *State, r *Restorable) { s.putOAuthToken(r.OAuthToken) }),
+	kindOf(func(c *Counts) *int { return &c.ReplacementPairs },
+		func(s *State) **tree[*ReplacementPair] { return &s.replacementPairs },
+		func(r *Restorable) **ReplacementPair { return &r.ReplacementPair }),
+}
+
+// kind connects a tree of State with its fields in Restorable and Counts.
+type kind struct {
+	count func(*Counts) *int
+	size  func(*State) int
+	is    func(*Restorable) bool
+	put   func(*State, *Restorable)
+	each  func(s *State, yield func(Restorable) bool) bool // false if yield has stopped it
+}
+
+func kindOf[T comparableKeyed](count func(*Counts) *int, records func(*State) **tree[T], field func(*Restorable) *T) kind {
+	var none T
+	return kind{
+		count: count,
+		size:  func(s *State) int { return (*records(s)).Len() },
+		is:    func(r *Restorable) bool { return *field(r) != none },
+		put:   func(s *State, r *Restorable) { *records(s) = put(*records(s), *field(r)) },
+		each: func(s *State, yield func(Restorable) bool) bool {
+			var r Restorable
+			return each(*records(s), func(record T) bool {
+				*field(&r) = record
+				return yield(r)
+			})
+		},
+	}
+}
+
+// putBy is for a kind that has a second index.
+func (k kind) putBy(put func(*State, *Restorable)) kind {
+	k.put = put
+	return k
+}
+
+// Restorables yields what a backup of the state holds, always in the same order.
+func (s *State) Restorables(yield func(Restorable) bool) {
+	more := s.oauthSince == 0 || yield(Restorable{OAuthSince: s.oauthSince})
+	for _, k := range kinds {
+		more = more && k.each(s, yield)
+	}
+}
+
+// kind returns the record's row of the table, or nil if it has none.
+func (r *Restorable) kind() *kind {
+	for i := range kinds {
+		if kinds[i].is(r) {
+			return &kinds[i]
+		}
+	}
+	return nil
+}
+
+// into adds the record to a state. Its error wraps ErrUnreadable.
+func (r *Restorable) into(s *State) error {
+	switch k := r.kind(); {
+	case k != nil:
+		k.put(s, r)
+	case r.OAuthSince != 0:
+		s.oauthSince = r.OAuthSince
+	default:
+		return fmt.Errorf("%w: a record of a kind that this release does not know; run a newer release", ErrUnreadable)
+	}
+	return nil
+}
+
+// Counts are the numbers of records that a backup of the state holds.
+func (s *State) Counts() (c Counts) {
+	for _, k := range kinds {
+		*k.count(&c) = k.size(s)
+	}
+	return c
+}
+
+// Add counts the record, and reports whether it is of a kind that is counted.
+func (c *Counts) Add(r *Restorable) bool {
+	k := r.kind()
+	if k != nil {
+		*k.count(c)++
+	}
+	return k != nil
+}
+
+// All is the sum.
+func (c Counts) All() (sum int) {
+	for _, k := range kinds {
+		sum += *k.count(&c)
+	}
+	return sum
+}
