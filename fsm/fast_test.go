@@ -34,6 +34,7 @@ func TestWhatIsReadAndWrittenFasterIsTheSame(t *testing.T) {
 			damage(t, entry)
 			if compact, err := Decode(entry); err == nil {
 				data, _ := encodeJSON(compact)
+				markFirstRelease(compact) // only the first release wrote such a create as JSON
 				if slow, err := Decode(data); err != nil || !reflect.DeepEqual(compact, slow) {
 					t.Fatalf("read %q as %+v, but its JSON as %+v, %v", entry, compact.Command, slow.Command, err)
 				}
