@@ -79,6 +79,15 @@ var endings = map[string]map[string]ending{
 		}),
 		"revoked":               onAccessToken(func(s *stage, p pair) { s.revoke(p.access) }),
 		"refresh token revoked": onAccessToken(func(s *stage, p pair) { s.revoke(p.refresh) }),
+		"later refresh token revoked": onAccessToken(func(s *stage, p pair) {
+			s.revoke(pairOf(s.t, s.change(http.MethodPost, oauth, refreshGrant(p.refresh))).refresh)
+		}),
+		"earlier refresh token revoked": func(s *stage) (held, func()) {
+			h := s.user()
+			first := pairOf(s.t, s.change(http.MethodPost, oauth, passwordGrant(h.user, h.password)))
+			second := pairOf(s.t, s.change(http.MethodPost, oauth, refreshGrant(first.refresh)))
+			return held{user: h.user, token: second.access, derived: true}, func() { s.revoke(first.refresh) }
+		},
 	},
 	// No node can create one. The tests of the first release's data directories end those in them.
 	"unboundCredential": {},
