@@ -89,7 +89,7 @@ var endings = map[string]map[string]ending{
 			return held{user: h.user, token: second.access, derived: true}, func() { s.revoke(first.refresh) }
 		},
 	},
-	// No node can create one. The tests of the first release's data directories end those in them.
+	// No node can create one. security/firstrelease_test.go stores and ends them.
 	"unboundCredential": {},
 	"fileTokenCredential": {
 		"deleted": func(s *stage) (held, func()) {

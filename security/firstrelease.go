@@ -11,7 +11,6 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
-	"jeton/security/userfile"
 )
 
 // This file keeps working what the first release stored and later ones would not create:
@@ -44,12 +43,11 @@ func isUnbound(owner fsm.Owner) bool {
 	return json.Unmarshal(owner.Details, &d) == nil && d.unbound()
 }
 
-// unboundOwner identifies an owner as the first release did: a file user by the recorded
-// roles, a service account by the id of its token, and any other user by id.
+// unboundOwner identifies an owner whose secret is not known: a native user or an index-backed
+// token by its id, and a user or token of a file by its name in this node's file.
 func (d *directory) unboundOwner(state *fsm.State, owner fsm.Owner) (Identity, bool) {
 	var details struct {
-		UserID       string   `json:"user_id"`
-		Roles        []string `json:"roles"`
+		UserID       string `json:"user_id"`
 		ServiceToken struct {
 			serviceTokenDetails
 			ID string `json:"id"`
@@ -60,7 +58,9 @@ func (d *directory) unboundOwner(state *fsm.State, owner fsm.Owner) (Identity, b
 	}
 	switch owner.Realm {
 	case realmFile.Name:
-		return d.fileIdentity(state, userfile.User{Name: owner.Username, Roles: details.Roles}), true
+		if u, ok := d.fileUser(owner.Username); ok {
+			return d.fileIdentity(state, u), true
+		}
 	case realmNative.Name, realmReserved.Name:
 		if u, ok := state.User(owner.Username); ok && u.ID == details.UserID && !u.Disabled {
 			return d.userIdentity(state, u), true
@@ -69,10 +69,9 @@ func (d *directory) unboundOwner(state *fsm.State, owner fsm.Owner) (Identity, b
 		t := details.ServiceToken
 		record, ok := state.ServiceToken(owner.Username, t.Name)
 		valid := ok && record.ID == t.ID && (record.Expires == 0 || d.now().UnixMilli() < record.Expires)
-		if t.Type == TokenTypeFile || t.Type == TokenTypeIndex && valid {
-			namespace, service, _ := strings.Cut(owner.Username, "/")
-			builtIn, _ := account.Lookup(namespace, service)
-			return d.serviceAccount(state, owner.Username, builtIn, TokenRef(t.serviceTokenDetails))
+		_, inFile := d.fileToken(owner.Username, t.Name)
+		if t.Type == TokenTypeFile && inFile || t.Type == TokenTypeIndex && valid {
+			return d.serviceAccount(state, owner.Username, builtInAccount(owner.Username), TokenRef(t.serviceTokenDetails))
 		}
 	}
 	return Identity{}, false

@@ -93,11 +93,13 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 // that checks them after the upgrade. Golden directories cannot, because these expire.
 func issueOAuthTokens(old string, nodes []*node) (check func()) {
 	n := nodes[0]
-	n.command(old, "users", "useradd", "lee", "-p", "lee-password", "-r", "reader", "--config", "config")
-	n.until("knows its file user", func() bool {
-		status, _ := n.try(basic("lee", "lee-password"), http.MethodGet, whoAmI, "")
-		return status == http.StatusOK
-	})
+	for _, n := range nodes {
+		n.command(old, "users", "useradd", "lee", "-p", "lee-password", "-r", "reader", "--config", "config")
+		n.until("knows its file user", func() bool {
+			status, _ := n.try(basic("lee", "lee-password"), http.MethodGet, whoAmI, "")
+			return status == http.StatusOK
+		})
+	}
 	n.do(http.MethodPut, "/_security/user/ada", `{"password":"ada-password","roles":["reader"]}`)
 	ada, unused := n.do(http.MethodPost, grants, passwordGrant("ada", "ada-password")), n.do(http.MethodPost, grants, passwordGrant("ada", "ada-password"))
 	owners := map[string]response{
