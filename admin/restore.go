@@ -119,6 +119,9 @@ func (s *Service) restoredBefore(ctx context.Context, r RestoreRequest, done *fs
 	// command changes nothing, but waits for them.
 	again := staging{service: s, commit: &fsm.CommitRestore{ID: done.ID, By: done.By, Source: done.Source, BringBack: done.BringBack}}
 	report, err := again.switchOver(ctx)
+	if errors.Is(err, errOtherRestore) { // it followed this one, and did not prevent it
+		return RestoreReport{}, &RestoreError{ID: r.ID, Err: peer.ErrOutcomeUnknown}
+	}
 	if err == nil && ca != nil {
 		report.CA = s.followCA(ctx, in.CA(), ca, report)
 	}

@@ -183,3 +183,20 @@ func TestAMillionTokensAreRefusedOnlyIfTheyDoNotFit(t *testing.T) {
 		}
 	}
 }
+
+// The first attempt has changed the state, so its repetition must not say that nothing happened.
+func TestARepeatedRestoreThatAnotherOneOvertakesIsNotReportedAsFailed(t *testing.T) {
+	n := oneNode(t)
+	other, text := n.world.node(), n.backup("")
+	n.mustRestore(RestoreRequest{ID: "r1", Body: strings.NewReader(text)})
+	n.world.BeforeCommit = func([]byte) {
+		n.world.BeforeCommit = nil
+		if _, err := other.RestoreBackup(t.Context(), n.operator, RestoreRequest{ID: "r2", Body: strings.NewReader(text)}); err != nil {
+			t.Error(err)
+		}
+	}
+	_, err := n.restoreFrom(RestoreRequest{ID: "r1", Body: strings.NewReader(text)})
+	if _, unknown := errors.AsType[*RestoreError](err); !unknown {
+		t.Errorf("error %v, want an unknown outcome", err)
+	}
+}
