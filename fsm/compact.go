@@ -15,7 +15,8 @@ const compactVersion = 2
 var rareInCreate = fieldsExcept[CreateServiceToken]("Token", "UserManaged")
 
 // appendCompact appends the compact entry of the proposal, or returns nil if it has none. Its texts
-// must be the same in JSON, or a snapshot would change them.
+// must be the same in JSON, or a snapshot would change them. Which proposals it accepts is part of
+// the format, because markFirstRelease depends on it: only a new field may make it decline more.
 func appendCompact(b []byte, p Proposal) []byte {
 	c, ok := p.Command.(*CreateServiceToken)
 	if !ok || rareInCreate.anySet(c) || rareInToken.anySet(&c.Token) {
