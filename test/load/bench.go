@@ -151,7 +151,7 @@ func (b *bench) startProgram(p *processes, name, address, config string) error {
 	default:
 		return errors.New("-gateways: choose from nginx, haproxy and caddy")
 	}
-	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(file, []byte(config), 0o600), os.WriteFile(script, []byte(gateway.Lua), 0o600)); err != nil {
+	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(file, []byte(config), 0o600), os.WriteFile(script, []byte(gateway.Script(name)), 0o600)); err != nil {
 		return err
 	}
 	if err := p.run("http://"+address, dir+".log", command[0], command[1:]...); err != nil {
