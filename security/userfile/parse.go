@@ -94,7 +94,8 @@ func parseRoles(data []byte, isUser func(string) bool) (map[string][]string, []L
 		}
 		// The words after a comma in such a comment must not get the role.
 		for user := range users {
-			if resemblesComment(user) && !isUser(user) {
+			before, _, marked := strings.Cut(user, "#")
+			if (resemblesComment(user) || marked && isUser(before)) && !isUser(user) {
 				return errComment
 			}
 		}

@@ -22,7 +22,7 @@ func TestACommentGivesNobodyARole(t *testing.T) {
 			t.Errorf("%q: %v", comment, wrong)
 		}
 	}
-	for _, comment := range []string{"# also eve, bob", " ; also eve, bob", " // also eve, bob"} {
+	for _, comment := range []string{"# also eve, bob", "#also eve, bob", " ; also eve, bob", " // also eve, bob"} {
 		all, wrong := userfile.Parse(users, []byte("admins:ann"+comment))
 		expectUser(t, all, "bob", passwordA)
 		expectWrong(t, comment, wrong, "users_roles", 1)
