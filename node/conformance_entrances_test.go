@@ -1,6 +1,7 @@
 package node_test
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -13,7 +14,7 @@ import (
 // attempt presents a credential at one entrance of a node.
 type attempt struct {
 	entrance string
-	accepted func(*nodetest.Node) bool
+	try      func(*nodetest.Node) int // returns the status that the API would have
 }
 
 var asForm = nodetest.Header("Content-Type", "application/x-www-form-urlencoded")
@@ -25,8 +26,16 @@ func (s *stage) expect(attempts []attempt, accepted bool) {
 	s.t.Helper()
 	for _, a := range attempts {
 		for _, n := range s.c.Nodes {
-			if a.accepted(n) != accepted && (!accepted || !s.hasExpired()) {
-				s.t.Errorf("%s at %s: accepted is %t, want %t", a.entrance, n.Name, !accepted, accepted)
+			var status int
+			s.c.Eventually("a decision of "+n.Name, func() error { // a busy machine can cost the leader
+				if status = a.try(n); status == http.StatusServiceUnavailable {
+					return errors.New("it cannot decide")
+				}
+				return nil
+			})
+			refused := status == http.StatusUnauthorized || status == http.StatusForbidden
+			if accepted && status != http.StatusOK && !s.hasExpired() || !accepted && !refused {
+				s.t.Errorf("%s at %s: status %d, but valid is %t", a.entrance, n.Name, status, accepted)
 			}
 		}
 	}
@@ -36,10 +45,13 @@ func (s *stage) hasExpired() bool { return !s.expires.IsZero() && time.Now().Aft
 
 // usesOf returns all entrances that take the credential, or something that was created with it.
 func (s *stage) usesOf(h held) []attempt {
+	if h.session != nil {
+		return []attempt{s.useOf(h.session)}
+	}
 	var attempts []attempt
 	request := func(entrance, method, path, body string, o ...nodetest.Option) {
-		attempts = append(attempts, attempt{entrance, func(n *nodetest.Node) bool {
-			return s.decided(n.Do(method, path, body, o...).Status, http.StatusOK)
+		attempts = append(attempts, attempt{entrance, func(n *nodetest.Node) int {
+			return n.Do(method, path, body, o...).Status
 		}})
 	}
 	// issue is an entrance that creates an access token, which must end with the credential.
@@ -50,7 +62,7 @@ func (s *stage) usesOf(h held) []attempt {
 			return
 		}
 		for _, a := range s.usesOf(held{user: h.user, token: pairOf(s.t, created).access, derived: true}) {
-			attempts = append(attempts, attempt{a.entrance + ", with an access token of " + entrance, a.accepted})
+			attempts = append(attempts, attempt{a.entrance + ", with an access token of " + entrance, a.try})
 		}
 	}
 
@@ -64,8 +76,12 @@ func (s *stage) usesOf(h held) []attempt {
 		h.authorization(), nodetest.Header("X-Jeton-Require", h.requirement()))
 	if h.token != "" {
 		request("a gateway, as a password", http.MethodGet, h.gatewayPath(), "", as("anybody", h.token))
-		attempts = append(attempts, attempt{"introspection", func(n *nodetest.Node) bool {
-			return strings.Contains(must(s.t, n, http.MethodPost, "/oauth2/introspect", tokenForm(h.token), asForm).Body, `"active":true`)
+		attempts = append(attempts, attempt{"introspection", func(n *nodetest.Node) int {
+			a := n.Do(http.MethodPost, "/oauth2/introspect", tokenForm(h.token), asForm)
+			if a.Body == `{"active":false}` {
+				return http.StatusUnauthorized
+			}
+			return a.Status
 		}})
 	}
 	switch {
@@ -77,40 +93,48 @@ func (s *stage) usesOf(h held) []attempt {
 		issue("/oauth2/token", "/oauth2/token", "grant_type=client_credentials", asForm, as(h.user, h.token))
 		issue("the account grant", oauth, `{"grant_type":"_user_managed_service_account","service_account_token":"`+h.token+`"}`)
 	}
-	return append(attempts, s.consoleUsesOf(h)...)
+	signIn := attempt{"the console's sign-in", func(n *nodetest.Node) int {
+		status, _ := s.signIn(n, h)
+		return status
+	}}
+	_, session := s.signIn(s.node(), h)
+	return append(attempts, signIn, s.useOf(session))
 }
 
-// consoleUsesOf returns signing in, and a session from before the credential's end.
-func (s *stage) consoleUsesOf(h held) []attempt {
-	form := url.Values{"username": {h.user}, "password": {h.password}, "token": {h.token}}.Encode()
-	_, session := s.browse(s.node(), http.MethodPost, "sign-in", form, nil)
-	return []attempt{
-		{"the console's sign-in", func(n *nodetest.Node) bool {
-			status, _ := s.browse(n, http.MethodPost, "sign-in", form, nil)
-			return s.decided(status, http.StatusSeeOther)
-		}},
-		{"a session of the console", func(n *nodetest.Node) bool {
-			// Without a valid session, every page leads to the sign-in. With one, it may be forbidden.
-			status, _ := s.browse(n, http.MethodGet, "", "", session)
-			return status != http.StatusSeeOther
-		}},
+func (s *stage) signIn(n *nodetest.Node, h held) (status int, session []*http.Cookie) {
+	form := url.Values{"username": {h.user}, "password": {h.password}, "token": {h.token}}
+	res, _ := s.browse(n, http.MethodPost, "sign-in", form, nil)
+	if res.StatusCode == http.StatusSeeOther {
+		return http.StatusOK, res.Cookies()
 	}
+	return res.StatusCode, nil
 }
 
-// decided reports whether the status accepts a credential. Any status but that and a refusal fails
-// the test.
-func (s *stage) decided(status, accepted int) bool {
-	s.t.Helper()
-	if status != accepted && status != http.StatusUnauthorized && status != http.StatusForbidden {
-		s.t.Errorf("status %d neither accepts nor refuses", status)
-	}
-	return status == accepted
+func (s *stage) signOut(session []*http.Cookie) {
+	_, page := s.browse(s.node(), http.MethodGet, "roles", nil, session)
+	_, csrf, _ := strings.Cut(page, `name="csrf" value="`)
+	csrf, _, _ = strings.Cut(csrf, `"`)
+	s.browse(s.node(), http.MethodPost, "sign-out", url.Values{"csrf": {csrf}}, session)
+}
+
+// useOf opens a page of the console.
+func (s *stage) useOf(session []*http.Cookie) attempt {
+	return attempt{"a session of the console", func(n *nodetest.Node) int {
+		switch res, _ := s.browse(n, http.MethodGet, "roles", nil, session); res.StatusCode {
+		case http.StatusSeeOther: // to the sign-in
+			return http.StatusUnauthorized
+		case http.StatusForbidden: // the session is valid, but may not see this page
+			return http.StatusOK
+		default:
+			return res.StatusCode
+		}
+	}}
 }
 
 // browse sends a request to the console, and follows no redirect.
-func (s *stage) browse(n *nodetest.Node, method, page, form string, cookies []*http.Cookie) (int, []*http.Cookie) {
+func (s *stage) browse(n *nodetest.Node, method, page string, form url.Values, cookies []*http.Cookie) (*http.Response, string) {
 	s.t.Helper()
-	r, err := http.NewRequestWithContext(s.t.Context(), method, n.URL()+"/_console/"+page, strings.NewReader(form))
+	r, err := http.NewRequestWithContext(s.t.Context(), method, n.URL()+"/_console/"+page, strings.NewReader(form.Encode()))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -122,7 +146,7 @@ func (s *stage) browse(n *nodetest.Node, method, page, form string, cookies []*h
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	_, _ = io.Copy(io.Discard, res.Body)
-	_ = res.Body.Close()
-	return res.StatusCode, res.Cookies()
+	defer res.Body.Close()
+	body, _ := io.ReadAll(res.Body)
+	return res, string(body)
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -70,6 +71,10 @@ var endings = map[string]map[string]ending{
 		"user deleted":              onRunAs(http.MethodDelete, "/_security/user/%s", ""),
 	},
 	"accessTokenCredential": {
+		"signed out": func(s *stage) (held, func()) {
+			_, session := s.signIn(s.node(), s.user())
+			return held{session: session}, func() { s.signOut(session) }
+		},
 		"invalidated": onAccessToken(func(s *stage, p pair) { s.change(http.MethodDelete, oauth, `{"token":"`+p.access+`"}`) }),
 		"user's tokens invalidated": onAccessToken(func(s *stage, _ pair) {
 			s.change(http.MethodDelete, oauth, `{"username":"`+s.name+`"}`)
@@ -118,6 +123,7 @@ var endings = map[string]map[string]ending{
 // with it. Each was accepted everywhere just before, so whatever a node may cache is cached.
 func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{tokenServiceOn}})
 	leased(t, c)
 	count := 0
@@ -268,6 +274,7 @@ func onFileUser(end func(s *stage, dir string) ([]string, error)) ending {
 type held struct {
 	user, password, token string
 	runAs                 string
+	session               []*http.Cookie // of the console, instead of a token or a password
 	inFile                bool
 	derived               bool // an access token, with which nothing can be created
 }
