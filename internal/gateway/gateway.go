@@ -7,6 +7,7 @@ package gateway
 import (
 	"embed"
 	"fmt"
+	"net/textproto"
 	"slices"
 	"strings"
 	"text/template"
@@ -93,6 +94,7 @@ func Generate(name string, o Options) (Config, error) {
 }
 
 var functions = template.FuncMap{
+	"canonical":  textproto.CanonicalMIMEHeaderKey,
 	"kubernetes": inKubernetes,
 	"lower":      strings.ToLower,
 	"replace":    func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },

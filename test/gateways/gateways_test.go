@@ -23,8 +23,12 @@ func TestGateways(t *testing.T) {
 		t.Run("identity", func(t *testing.T) { s.tellsTheServiceWhoCalls(t, g) })
 		t.Run("hostile", func(t *testing.T) { s.refusesHostileRequests(t, g) })
 		t.Run("query", func(t *testing.T) {
-			for _, path := range []string{"/users?role=reader", "/users?role=nobody", "/users?a=%zz;b", "/a%0d%0ab"} {
-				g.ask("GET", path, "", bearer(s.ci)...).shows(t, path, asCI)
+			for _, path := range []string{"/users?role=reader", "/users?role=nobody", "/users?a=%zz;b", "/a%0d%0ab", "/@scope%2Fpackage"} {
+				r := g.ask("GET", path, "", bearer(s.ci)...)
+				r.shows(t, path, asCI)
+				if seen := r.header.Get("Seen-Path"); strings.Contains(path, "%2F") && seen != path {
+					t.Errorf("%s reaches the service as %s", path, seen)
+				}
 			}
 			g.ask("GET", "/", "", bearer(s.ci, "X-Jeton-Require", "role=nobody")...).has(t, "a client's requirement", 200)
 		})
@@ -56,10 +60,17 @@ func TestGateways(t *testing.T) {
 func (s *site) tellsTheServiceWhoCalls(t *testing.T, g *gateway) {
 	for _, method := range []string{"GET", "POST", "DELETE", "OPTIONS"} {
 		// A proxy removes the headers that Connection names.
-		g.ask(method, "/orders?account=*", "a body", forged(bearer(s.ci, "Connection", "Remote-User, Remote-Groups, X-Jeton-Token")...)...).shows(t, method, asCI)
+		r := g.ask(method, "/orders?account=*", "a body", forged(bearer(s.ci, "Connection", "Remote-User, Remote-Groups, X-Jeton-Token")...)...)
+		r.shows(t, method, asCI)
+		if seen := r.header.Get("Seen-Connection"); strings.Contains(seen, "Remote") {
+			t.Errorf("a proxy behind the gateway would remove the identity: Connection is %s", seen)
+		}
 	}
 	// After this upgrade, the gateway would not see the client's further requests.
 	g.ask("GET", "/", "", bearer(s.ci, "Connection", "Upgrade, HTTP2-Settings", "Upgrade", "h2c", "HTTP2-Settings", "")...).shows(t, "h2c", asCI)
+	if r := g.ask("GET", "/", "", bearer(s.ci, "Connection", "Upgrade", "Upgrade", "websocket, h2c")...); strings.Contains(r.body, "h2c") {
+		t.Errorf("the service is offered h2c beside WebSocket: %s", r.body)
+	}
 }
 
 func basic(user, password string) []string {

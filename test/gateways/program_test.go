@@ -135,12 +135,11 @@ func (p program) run(t *testing.T, address, config, script string, ca []byte) *g
 	write(t, dir, "jeton.lua", script)
 	cmd := exec.Command(p.binary, p.write(t, dir, strings.ReplaceAll(config, "/etc/"+p.binary, dir))...)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
-	serve(t, cmd, address)
-	return &gateway{name: p.name, url: "http://" + address, client: newClient(t)}
+	return &gateway{name: p.name, url: "http://" + address, log: serve(t, cmd, address), client: newClient(t)}
 }
 
 // serve runs a server until the test ends, and returns when it listens.
-func serve(t *testing.T, cmd *exec.Cmd, address string) {
+func serve(t *testing.T, cmd *exec.Cmd, address string) (logFile string) {
 	t.Helper()
 	log, err := os.Create(filepath.Join(t.TempDir(), "log")) // Apache opens /dev/stderr again
 	if err != nil {
@@ -167,7 +166,7 @@ func serve(t *testing.T, cmd *exec.Cmd, address string) {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
 			_ = conn.Close()
-			return
+			return log.Name()
 		}
 		select {
 		case <-exited:

@@ -51,5 +51,12 @@ func TestPublishedConfigurationsKeepWorking(t *testing.T) {
 		g.ask("POST", "/orders?account=*", "a body", bearer(s.ci, "Remote-User", "admin")...).shows(t, "apps/ci", want)
 		g.ask("GET", "/?account=*", "", bearer(s.cron)...).has(t, "another account", refused)
 		g.ask("GET", "/", "").has(t, "no token", 401)
+
+		// The token expires, so Apache would cache it but for OIDCOAuthTokenIntrospectionInterval.
+		const path = accounts + "apps/ci/credential/token/revoked"
+		token := s.must(t, "POST", path, `{"expiration":"1d"}`).JSON(t)["token"].(map[string]any)["value"].(string)
+		g.ask("GET", "/", "", bearer(token)...).has(t, "before its revocation", 200)
+		s.must(t, "DELETE", path, "")
+		g.ask("GET", "/", "", bearer(token)...).has(t, "after its revocation", 401)
 	})
 }

@@ -90,10 +90,12 @@ func (s *site) create(t *testing.T, name string, roles ...string) string {
 }
 
 // echo is the service. It answers with the headers that may say who called, in sorted lines, and
-// states the size of the body in a header.
+// states the body's size, the path and Connection in headers.
 func echo(w http.ResponseWriter, r *http.Request) {
 	size, _ := io.Copy(io.Discard, r.Body)
 	w.Header().Set("Body-Size", fmt.Sprint(size))
+	w.Header().Set("Seen-Path", r.URL.EscapedPath())
+	w.Header().Set("Seen-Connection", strings.Join(r.Header["Connection"], ","))
 	var lines []string
 	for name, values := range r.Header {
 		for _, v := range values {
@@ -127,6 +129,7 @@ func bearer(token string, more ...string) []string {
 // gateway is a running gateway.
 type gateway struct {
 	name, url string
+	log       string // the file with its output
 	client    *http.Client
 }
 
@@ -157,12 +160,17 @@ func (g *gateway) ask(method, path, body string, headers ...string) response {
 
 // askRaw sends the method and the path as they are.
 func (g *gateway) askRaw(method, path, token string) response {
+	return g.send(fmt.Sprintf("%s %s HTTP/1.1\r\nHost: api.example\r\nAuthorization: Bearer %s\r\n", method, path, token))
+}
+
+// send sends a request line and headers as they are.
+func (g *gateway) send(head string) response {
 	conn, err := net.Dial("tcp", strings.TrimPrefix(g.url, "http://"))
 	if err != nil {
 		return read(nil, err)
 	}
 	defer func() { _ = conn.Close() }()
-	if _, err := fmt.Fprintf(conn, "%s %s HTTP/1.1\r\nHost: api.example\r\nAuthorization: Bearer %s\r\nConnection: close\r\n\r\n", method, path, token); err != nil {
+	if _, err := io.WriteString(conn, head+"Connection: close\r\n\r\n"); err != nil {
 		return read(nil, err)
 	}
 	return read(http.ReadResponse(bufio.NewReader(conn), nil))

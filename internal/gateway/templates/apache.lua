@@ -65,6 +65,7 @@ end
 
 function check(r)
     local env, given = r.subprocess_env, r.headers_in
+    if r.method == "CONNECT" then return 405 end -- a tunnel would carry unchecked requests
     local credentials = given[env.JETON_HEADER or "Authorization"] or ""
     given[env.JETON_HEADER or "Authorization"] = nil
     for name in pairs(r:headers_in_table()) do
@@ -73,6 +74,7 @@ function check(r)
     -- A client must not remove the identity by naming it in Connection.
     local hop = (given.Connection or ""):lower()
     if hop:match("remote") or hop:match("jeton") then given.Connection = "close" end
+    if (given.Upgrade or ""):lower():match("h2") then given.Upgrade = nil end -- also a tunnel
     if env.JETON_PUBLIC then return apache2.DECLINED end
 
     local status, headers = decide(r, table.concat({
