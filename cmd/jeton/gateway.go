@@ -50,8 +50,9 @@ The command asks the cluster for its nodes, which needs the privilege monitor. W
 	flags.BoolVar(&o.WebSocket, "websocket", false, "the service accepts WebSockets")
 	flags.StringSliceVar(&o.Public, "public", nil, "`paths` that need no token, with everything below them, such as /healthz")
 	flags.BoolVar(&o.Preflight, "cors-preflight", false, "let CORS preflight requests reach the service without a token")
-	flags.StringVar(&o.TokenHeader, "token-header", "", "`header` with the token, such as X-API-Key; the service then gets the caller's Authorization")
+	flags.StringVar(&o.TokenHeader, "token-header", "", "`header` with the bare token, such as X-API-Key; the service then gets the caller's Authorization")
 	flags.BoolVar(&lua, "lua", false, "print the script that the configuration of haproxy or apache loads, instead of the configuration")
+	flags.StringVar(&o.LuaFile, "lua-file", "", "`file` on the gateway with that script (default: jeton.lua in the gateway's directory)")
 	f.register(flags)
 
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

@@ -26,6 +26,7 @@ type Options struct {
 	Host        string // the name by which callers reach the gateway; the default is any
 	Certificate string // the gateway's file with its certificate and key; the default is no TLS
 	CAFile      string // the gateway's file with the nodes' CA; the default is in its directory
+	LuaFile     string // the gateway's file with its Script; the default is in its directory
 	NodeName    string // a name in the certificates of all nodes; the default is SharedName
 
 	GRPC        bool     // the service speaks gRPC
@@ -87,6 +88,9 @@ func Generate(name string, o Options) (Config, error) {
 		return Config{}, err
 	}
 	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile}
+	if Script(name) != "" {
+		config.Steps = append(config.Steps, "Save its script: jeton gateway "+name+" --lua > "+v.LuaFile)
+	}
 	if warning := k.warning(v); warning != "" {
 		config.Steps = append(config.Steps, warning)
 	}

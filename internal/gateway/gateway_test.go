@@ -63,7 +63,12 @@ func TestNoOptionCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
 	valid := documented()
 	valid.Listen, valid.Host, valid.Certificate, valid.CAFile = "127.0.0.1:80", "api.example", "/api.pem", "/ca.crt"
 	valid.NodeName, valid.Public, valid.TokenHeader = "nodes.example", []string{"/docs"}, "X-API-Key"
-	generate(t, "nginx", valid)
+	valid.LuaFile = "/opt/ask.lua"
+	for _, name := range []string{"haproxy", "apache"} {
+		if !strings.Contains(generate(t, name, valid), " "+valid.LuaFile) {
+			t.Errorf("%s does not load %s", name, valid.LuaFile)
+		}
+	}
 	for field := range reflect.TypeFor[Options]().Fields() {
 		if field.Type.Kind() == reflect.Bool {
 			continue
@@ -76,7 +81,7 @@ func TestNoOptionCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
 			} else {
 				value.SetString(value.String() + hostile)
 			}
-			config, err := Generate("nginx", o)
+			config, err := Generate("haproxy", o)
 			if err == nil && (field.Name != "Require" || strings.Contains(config.Text, hostile)) {
 				t.Errorf("%s takes %q", field.Name, hostile)
 			}
@@ -129,6 +134,7 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 		{"nginx", func(o *Options) { o.Public = []string{"/a/*"} }, "everything below it"},
 		{"nginx", func(o *Options) { o.TokenHeader = "remote-user" }, "another purpose"},
 		{"nginx", func(o *Options) { o.GRPC, o.WebSocket = true, true }, "exclude each other"},
+		{"nginx", func(o *Options) { o.LuaFile = "/ask.lua" }, "only for haproxy and apache"},
 		{"apache", func(o *Options) { o.GRPC = true }, "not available for apache"},
 		{"traefik", func(o *Options) { o.TokenHeader = "X-API-Key" }, "not available for traefik"},
 		{"ingress-nginx", func(o *Options) { o.Preflight = true }, "not available for ingress-nginx"},

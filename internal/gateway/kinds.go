@@ -11,7 +11,7 @@ import (
 // templates/NAME.lua.
 type kind struct {
 	name  string
-	dir   string   // has the CA file by default
+	dir   string   // has the CA file and the script by default
 	steps []string // what the operator does with the configuration
 	// refuse returns why the gateway cannot do what the values ask for, or nil.
 	refuse func(values) error
@@ -23,14 +23,12 @@ var kinds = []kind{
 	}},
 	{name: "haproxy", dir: "/etc/haproxy", steps: []string{
 		"Save this as /etc/haproxy/haproxy.cfg, and add your user, chroot and log lines to its global section.",
-		"Save its script: jeton gateway haproxy --lua > /etc/haproxy/jeton.lua",
 	}},
 	{name: "caddy", dir: "/etc/caddy", steps: []string{
 		"Save this as /etc/caddy/Caddyfile.",
 	}},
 	{name: "apache", dir: "/etc/apache2", refuse: refuseForApache, steps: []string{
 		"Save this as /etc/apache2/sites-enabled/jeton.conf. If another site has the same port, give --host or remove that site.",
-		"Save its script: jeton gateway apache --lua > /etc/apache2/jeton.lua",
 		"Install what it needs: apt install lua-socket lua-sec && a2enmod lua proxy_http setenvif ssl",
 	}},
 	{name: "traefik", dir: "/etc/traefik", refuse: refuseForTraefik, steps: []string{

@@ -23,6 +23,7 @@ type values struct {
 
 	Host, Certificate, TokenHeader string
 	CAFile, NodeName               string // empty if the nodes do not use TLS
+	LuaFile                        string
 	GRPC, WebSocket, Preflight     bool
 	// Public is a regular expression, without anchors, for public paths as the client wrote them.
 	Public string
@@ -84,6 +85,7 @@ func (o Options) check(k kind) (v values, err error) {
 	if v.Nodes[0].TLS {
 		v.CAFile, v.NodeName = cmp.Or(o.CAFile, k.dir+"/jeton-ca.crt"), cmp.Or(o.NodeName, SharedName)
 	}
+	v.LuaFile = cmp.Or(o.LuaFile, k.dir+"/jeton.lua")
 	const file = "an absolute path of letters, digits and . _ - + @"
 	for _, c := range []struct {
 		flag, value string
@@ -93,6 +95,7 @@ func (o Options) check(k kind) (v values, err error) {
 		{"--host", o.Host, hostName, "a host name, such as api.example"},
 		{"--node-name", o.NodeName, hostName, "a host name"},
 		{"--ca-file", o.CAFile, filePath, file},
+		{"--lua-file", o.LuaFile, filePath, file},
 		{"--certificate", o.Certificate, filePath, file},
 		{"--token-header", o.TokenHeader, headerName, "a header name of letters, digits and dashes, such as X-API-Key"},
 	} {
@@ -103,6 +106,8 @@ func (o Options) check(k kind) (v values, err error) {
 	switch {
 	case !v.Nodes[0].TLS && (o.CAFile != "" || o.NodeName != ""):
 		return v, errors.New("--ca-file and --node-name have no effect, because the nodes do not use TLS")
+	case o.LuaFile != "" && Script(k.name) == "":
+		return v, errors.New("--lua-file is only for haproxy and apache")
 	case v.Service.TLS && v.Service.isIP():
 		return v, errors.New("--service must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
 	case reservedHeader.MatchString(o.TokenHeader):
