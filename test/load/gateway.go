@@ -41,7 +41,7 @@ func measureGateways(dir string) error {
 	if err != nil {
 		return err
 	}
-	for name := range strings.SplitSeq(*gateways, ",") {
+	for name := range strings.FieldsSeq(strings.ReplaceAll(*gateways, ",", " ")) {
 		if err := measureThrough(b, name, plain, audited); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
