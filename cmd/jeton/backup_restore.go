@@ -29,9 +29,10 @@ func (p *program) backupRestoreCommand(f *clientFlags) *cobra.Command {
 		Use:   "restore FILE|-",
 		Short: "Restore a backup from a file or stdin",
 		Long: `Replace the cluster's users, roles, service accounts and tokens with those of a
-backup, on all nodes at once. What was revoked since the backup stays revoked. What
-was created since is deleted. The output lists both. The members, the CA and the
-cluster settings stay as they are. Try it with --dry-run first.`,
+backup, on all nodes at once. What this cluster has revoked since the backup stays
+revoked. What was created since is deleted. The output lists both. The members and
+the cluster settings stay as they are, and so does the CA unless you give the
+backup's passphrase. Try it with --dry-run first.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
