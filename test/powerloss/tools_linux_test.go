@@ -105,6 +105,8 @@ func entriesOf(dir string) (map[string]string, error) {
 			found["user "+name] = short(u.Hash) + " " + strings.Join(u.Roles, ",")
 		}
 	}
+	// The tools write two files, in the order that leaves a name without a user, and so without effect.
+	wrongUsers = slices.DeleteFunc(wrongUsers, func(e userfile.LineError) bool { return errors.Is(e, userfile.ErrUnknownName) })
 	if len(wrongTokens)+len(wrongUsers) > 0 {
 		return nil, fmt.Errorf("lines that cannot be read: %v %v", wrongTokens, wrongUsers)
 	}
