@@ -38,16 +38,17 @@ const (
 // Cluster is this node's part in the cluster. It holds what everything needs, such as Raft
 // and the connections to the other nodes. Each larger task has a type with its own state.
 type Cluster struct {
-	cfg    Config
-	timing Timing
-	log    *slog.Logger
-	raft   *raft.Raft
-	fsm    *raftstore.FSM
-	wire   wire
-	store  *raftstore.Store
-	disk   diskWatch
-	book   *peer.AddressBook
-	port   *peer.Port // nil in a simulation
+	cfg     Config
+	timing  Timing
+	log     *slog.Logger
+	raft    *raft.Raft
+	opening sync.WaitGroup // Raft's goroutines start before raft is set, and must wait for it
+	fsm     *raftstore.FSM
+	wire    wire
+	store   *raftstore.Store
+	disk    diskWatch
+	book    *peer.AddressBook
+	port    *peer.Port // nil in a simulation
 	// newRaft is raft.NewRaft. The simulation wraps the arguments, to pause Raft's goroutines.
 	newRaft func(*raft.Config, raft.FSM, raft.LogStore, raft.StableStore, raft.SnapshotStore, raft.Transport) (*raft.Raft, error)
 

@@ -20,6 +20,7 @@ type deposedTransport struct {
 // AppendEntries implements raft.Transport. Raft gets the response of a follower in the later term,
 // which ends the goroutine.
 func (t deposedTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) error {
+	t.c.opening.Wait()
 	if term := t.c.raft.CurrentTerm(); term > args.Term {
 		*resp = raft.AppendEntriesResponse{RPCHeader: headerOf(string(id)), Term: term}
 		return nil

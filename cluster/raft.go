@@ -73,7 +73,10 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	voting := votingTransport{&idleTransport{earlyTransport: early, c: c}, c.toRaft}
 	log := earlyLog{watchedLog{&retryLog{LogStore: c.store.Log, c: c}, &c.disk, c.commits.wrote}, early, c}
 	stable := &orderedVotes{StableStore: watchedStable{c.store.Stable, &c.disk}}
-	if c.raft, err = c.newRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting); err != nil {
+	c.opening.Add(1)
+	c.raft, err = c.newRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting)
+	c.opening.Done()
+	if err != nil {
 		return fmt.Errorf("open Raft: %w", err)
 	}
 	c.background.Go(func() { c.deliver(voting) })
