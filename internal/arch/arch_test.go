@@ -63,7 +63,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer", "internal/shell"},
+		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "security/workload", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer", "internal/shell"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -83,6 +83,16 @@ var rules = []rule{
 		pkg:     "security/rolefile",
 		ours:    []string{"security/account", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
+	},
+	{
+		pkg:      "security/workload",
+		ours:     []string{"internal/wildcard"},
+		foreign:  []string{"github.com/go-jose/go-jose/v4"},
+		noStdlib: []string{"net", "os"},
+	},
+	{
+		pkg:     "internal/testissuer",
+		foreign: []string{"github.com/go-jose/go-jose/v4"},
 	},
 	{
 		pkg:  "security/query",
