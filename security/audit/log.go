@@ -119,6 +119,10 @@ func (l *Log) Close(ctx context.Context) error {
 	return fmt.Errorf("%d events of the audit log were not written: %w", left, ctx.Err())
 }
 
+// linger is the pause after a write. A busy node then writes many events at a time, instead of
+// waking a thread and making two system calls for each.
+const linger = 5 * time.Millisecond
+
 // run writes the queue until Close.
 func (l *Log) run() {
 	defer close(l.done)
@@ -126,6 +130,7 @@ func (l *Log) run() {
 		select {
 		case <-l.queue.wake:
 			l.drain()
+			time.Sleep(linger)
 		case <-l.stop:
 			l.drain()
 			l.out.close()
