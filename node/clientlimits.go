@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"jeton/internal/connlimit"
+	"jeton/internal/rawconn"
 )
 
 // Limits of the client port that no setting changes.
@@ -68,7 +68,7 @@ func (l limitedListener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.connections.Accept(conn), nil
+	return l.connections.Accept(rawconn.Wrap(conn)), nil
 }
 
 type clientConnKey struct{}
@@ -85,8 +85,8 @@ func clientConn(ctx context.Context) *connlimit.Conn {
 
 // accepted returns the connection as the listener accepted it, below TLS.
 func accepted(conn net.Conn) net.Conn {
-	if secure, ok := conn.(*tls.Conn); ok {
-		return secure.NetConn()
+	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
+		return accepted(wrapper.NetConn())
 	}
 	return conn
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"jeton/httpapi"
+	"jeton/internal/fastpath"
 	"jeton/node/settings"
 )
 
@@ -63,6 +64,7 @@ func (p *clientPort) serve(handler *httpapi.Handler, own *certificates, log *slo
 		ConnState:   p.drain.track,
 		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
+	fastpath.Install(p.server, httpapi.IsGatewayCheck)
 	listener := limitedListener{p.listener, p.limits.connections}
 	if !p.settings.HTTPTLS() {
 		go func() { _ = p.server.Serve(listener) }()

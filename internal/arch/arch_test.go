@@ -33,7 +33,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/shell"},
+		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -63,7 +63,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "security/workload", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer", "internal/shell"},
+		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer", "internal/shell"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -83,16 +83,6 @@ var rules = []rule{
 		pkg:     "security/rolefile",
 		ours:    []string{"security/account", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
-	},
-	{
-		pkg:      "security/workload",
-		ours:     []string{"internal/wildcard"},
-		foreign:  []string{"github.com/go-jose/go-jose/v4"},
-		noStdlib: []string{"net", "os"},
-	},
-	{
-		pkg:     "internal/testissuer",
-		foreign: []string{"github.com/go-jose/go-jose/v4"},
 	},
 	{
 		pkg:  "security/query",
@@ -140,6 +130,13 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/connlimit",
+	},
+	{
+		pkg:     "internal/fastpath",
+		foreign: []string{"golang.org/x/net"},
+	},
+	{
+		pkg: "internal/rawconn",
 	},
 	{
 		pkg:     "internal/localfile",

@@ -99,6 +99,17 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 		peer = newSubject("oauth2-proxy, JWTs", limit, b.peer.pids, checks(address, path, b.jwts))
 		all = append(all, peer)
 	}
+	var ordinary *subject
+	if name == "nginx" {
+		asked := plain.authorizer()
+		asked.head = true
+		address, err := b.startGateway(&running, name, asked)
+		if err != nil {
+			return err
+		}
+		ordinary = newSubject("service tokens, no fast path", limit, plain.pids(), checks(address, path, plain.bearers))
+		all = append(all, ordinary)
+	}
 	fmt.Printf("\nthrough %s:", name)
 	if err := compareAt(*connections, all...); err != nil {
 		return err
@@ -111,6 +122,9 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 			}
 		}
 		atLeast(0.7, audit.ratio(credentials[0], n), "%s, %d connections: with / without the audit log", name, n)
+		if ordinary != nil {
+			atLeast(1.15, credentials[0].ratio(ordinary, n), "%s, %d connections: with / without the fast path", name, n)
+		}
 	}
 	return nil
 }
