@@ -37,6 +37,8 @@ type Proposal struct {
 	// dropped.
 	Seen    uint64
 	Command Command
+	// Guard, if set, must hold for the command to be applied.
+	Guard *Guard
 }
 
 // Format implements fmt.Formatter for every verb: a proposal prints as the type
@@ -54,11 +56,15 @@ type entry struct {
 	Seen    uint64          `json:"seen"`
 	Type    string          `json:"type"`
 	Command json.RawMessage `json:"command"`
+	Guard   *Guard          `json:"guard"`
 }
 
 // Encode returns the log entry of p: a compact one if it can, else EntryVersion and JSON.
 func Encode(p Proposal) (data []byte, err error) {
-	if data = appendCompact(make([]byte, 0, 256), p); data == nil {
+	if p.Guard == nil {
+		data = appendCompact(make([]byte, 0, 256), p)
+	}
+	if data == nil {
 		data, err = encodeJSON(p)
 	}
 	if err == nil && len(data) > entryLimit(p.Command) {
@@ -76,7 +82,8 @@ func encodeJSON(p Proposal) ([]byte, error) {
 		Seen    uint64  `json:"seen"`
 		Type    string  `json:"type"`
 		Command Command `json:"command"`
-	}{p.ID, p.Seen, NameOf(p.Command), p.Command})
+		Guard   *Guard  `json:"guard,omitempty"`
+	}{p.ID, p.Seen, NameOf(p.Command), p.Command, p.Guard})
 	return append([]byte{EntryVersion}, data...), err
 }
 
@@ -121,8 +128,10 @@ func decodeJSON(data []byte) (Proposal, error) {
 	if err := decodeStrict(e.Command, command); err != nil {
 		return Proposal{}, fmt.Errorf("command %s: %w", e.Type, err)
 	}
-	p := Proposal{ID: e.ID, Seen: e.Seen, Command: command}
-	markFirstRelease(p)
+	p := Proposal{ID: e.ID, Seen: e.Seen, Command: command, Guard: e.Guard}
+	if p.Guard == nil {
+		markFirstRelease(p)
+	}
 	return p, nil
 }
 

@@ -61,6 +61,9 @@ func (m *Machine) Check(data []byte) error {
 	if err != nil {
 		return err
 	}
+	if err := m.Current().reachedGuard(p.Guard); err != nil {
+		return err
+	}
 	return m.Current().reached(p.Command)
 }
 
@@ -85,7 +88,7 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 		}
 		code := Forgotten
 		if p.Seen >= m.memory.horizon {
-			code = p.Command.apply(&next)
+			code = p.applyTo(&next)
 		}
 		m.memory.put(Outcome{ID: p.ID, Index: index, Code: code})
 	}

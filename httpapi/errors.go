@@ -236,6 +236,8 @@ func unauthorized(r *request, e *security.PermissionError) *fault {
 	switch {
 	case e.RunAs != "":
 		reason += fmt.Sprintf(", because %s is unauthorized to run as [%s]", caller, e.RunAs)
+	case e.Outside != "":
+		reason += ", because " + e.Outside
 	case len(e.GrantedBy) > 0:
 		reason += fmt.Sprintf(", this action is granted by the cluster privileges [%s]", strings.Join(e.GrantedBy, ","))
 	}

@@ -71,9 +71,11 @@ func (a AccountSettings) check() (faults []string) {
 
 // PutServiceAccount creates or replaces a user-managed service account. Its roles need not
 // exist, and may grant more than the caller holds: a caller that may put accounts may put
-// roles too.
+// roles too, and a delegate gives only those of its delegation.
 func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace, service string, a AccountSettings) (created bool, err error) {
-	if err := s.Authorize(ctx, who, account.ActionPutServiceAccount); err != nil {
+	principal := namespace + "/" + service
+	ctx, _, err = s.authorizeClaim(ctx, who, claim{account.ActionPutServiceAccount, []string{principal}, a.Roles})
+	if err != nil {
 		return false, err
 	}
 	if err := s.CheckTLS(featurePutAccount); err != nil {
@@ -82,7 +84,6 @@ func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace
 	if faults := append(s.checkAccountName(namespace, service), a.check()...); faults != nil {
 		return false, &ValidationError{faults}
 	}
-	principal := namespace + "/" + service
 	code, again, err := s.Propose(ctx, &fsm.PutServiceAccount{Account: fsm.ServiceAccount{
 		Name: principal, Roles: slices.Compact(slices.Sorted(slices.Values(a.Roles))), Disabled: !a.Enabled, Description: a.Description,
 		CreatedBy: who.Creator(), CreatedAt: s.now().UnixMilli(),
@@ -101,7 +102,8 @@ func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace
 // DeleteServiceAccount removes a user-managed service account. An account with tokens is
 // removed only with force; the tokens stay, but are no longer accepted.
 func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namespace, service string, force bool) (found bool, err error) {
-	if err := s.Authorize(ctx, who, account.ActionDeleteServiceAccount); err != nil {
+	ctx, err = s.authorizeAccounts(ctx, who, account.ActionDeleteServiceAccount, namespace+"/"+service)
+	if err != nil {
 		return false, err
 	}
 	if err := s.CheckTLS(featureDeleteAccount); err != nil {
@@ -128,7 +130,8 @@ func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namesp
 // namespace, else only BuiltIn accounts: clients that do not ask for types expect no
 // others. An unknown namespace or service has no accounts.
 func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, service string, types []string) ([]ServiceAccount, error) {
-	if err := s.Authorize(ctx, who, account.ActionGetServiceAccounts); err != nil {
+	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
+	if err != nil {
 		return nil, err
 	}
 	if err := s.CheckTLS(featureServiceAccounts); err != nil {
@@ -165,7 +168,7 @@ func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, 
 	}
 	list = slices.DeleteFunc(list, func(a ServiceAccount) bool {
 		ns, svc, _ := strings.Cut(a.Principal, "/")
-		return namespace != "" && namespace != ns || service != "" && service != svc
+		return namespace != "" && namespace != ns || service != "" && service != svc || !visible.has(a.Principal)
 	})
 	slices.SortFunc(list, func(a, b ServiceAccount) int { return cmp.Compare(a.Principal, b.Principal) })
 	return list, nil
@@ -239,7 +242,8 @@ var accountFields = query.Fields{
 
 // QueryServiceAccounts searches the user-managed service accounts.
 func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body []byte) (query.Page[ServiceAccount], error) {
-	if err := s.Authorize(ctx, who, account.ActionQueryServiceAccount); err != nil {
+	visible, err := s.authorizeList(ctx, who, account.ActionQueryServiceAccount)
+	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
 	if err := s.CheckTLS(featureServiceAccounts); err != nil {
@@ -253,16 +257,21 @@ func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body [
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	return accountIndex(state).Run(ctx, search)
+	return accountIndex(state, visible).Run(ctx, search)
 }
 
-// accountIndex returns the index of the user-managed accounts.
-func accountIndex(state *fsm.State) query.Index[ServiceAccount] {
-	accounts := state.ServiceAccountList()
+// accountIndex returns the index of the visible user-managed accounts.
+func accountIndex(state *fsm.State, v visible) query.Index[ServiceAccount] {
+	all := state.ServiceAccountList()
+	count, at := all.Len(), all.At
+	if !v.all {
+		some := visibleAccounts(state, v)
+		count, at = len(some), func(i int) *fsm.ServiceAccount { return some[i] }
+	}
 	return query.Index[ServiceAccount]{
-		Field: "username", Len: accounts.Len(), Record: accountRecord,
-		Name:  func(i int) string { return accounts.At(i).Name },
-		Value: func(i int) ServiceAccount { return shownAccount(accounts.At(i)) },
+		Field: "username", Len: count, Record: accountRecord,
+		Name:  func(i int) string { return at(i).Name },
+		Value: func(i int) ServiceAccount { return shownAccount(at(i)) },
 	}
 }
 

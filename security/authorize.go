@@ -27,12 +27,19 @@ func (s *Service) Authorize(ctx context.Context, who Identity, action string) er
 
 // AuthorizeEarly lets the server refuse a request before it reads the body; username is
 // the user that the request is about, if any. The operation authorizes the caller again, and
-// it alone decides what callers may do for themselves. Errors: those of Authorize.
+// it alone decides what callers may do for themselves or by delegation. Errors: those of Authorize.
 func (s *Service) AuthorizeEarly(ctx context.Context, who Identity, username, action string) error {
 	if who.isSelf(username) && account.GrantedToSelf(action) {
 		return nil
 	}
-	return s.Authorize(ctx, who, action)
+	if who.May(action) || account.EffectOf(action) == account.NotDelegable {
+		return s.Authorize(ctx, who, action)
+	}
+	_, _, err := checkClaims(ctx, s.replica, s.directory, who, []claim{{action: action}})
+	if err != nil {
+		s.audit.access(ctx, who, action, err)
+	}
+	return err
 }
 
 // authorizeOwn replaces Authorize for a change of the caller's own credential, which needs no

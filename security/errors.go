@@ -116,6 +116,8 @@ type PermissionError struct {
 	RunAs string
 	// Unmet is what a gateway requires and the caller lacks; "" for any other refusal.
 	Unmet string
+	// Outside says why the caller's delegation does not cover the request; "" for any other refusal.
+	Outside string
 }
 
 func (e *PermissionError) Error() string {

@@ -67,7 +67,8 @@ func (s *Service) SearchRoles(ctx context.Context, who Identity, q NameSearch) (
 
 // SearchServiceAccounts returns a page of the user-managed and built-in service accounts.
 func (s *Service) SearchServiceAccounts(ctx context.Context, who Identity, q NameSearch) (Page[ServiceAccount], error) {
-	if err := s.Authorize(ctx, who, account.ActionGetServiceAccounts); err != nil {
+	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
+	if err != nil {
 		return Page[ServiceAccount]{}, err
 	}
 	if err := s.CheckTLS(featureServiceAccounts); err != nil {
@@ -77,7 +78,8 @@ func (s *Service) SearchServiceAccounts(ctx context.Context, who Identity, q Nam
 	if err != nil {
 		return Page[ServiceAccount]{}, err
 	}
-	return pageOf(q, accountIndex(state), indexOf(builtInAccounts(), func(a ServiceAccount) string { return a.Principal })), nil
+	builtIn := slices.DeleteFunc(builtInAccounts(), func(a ServiceAccount) bool { return !visible.has(a.Principal) })
+	return pageOf(q, accountIndex(state, visible), indexOf(builtIn, func(a ServiceAccount) string { return a.Principal })), nil
 }
 
 // indexOf sorts a short list by name, and returns its index.

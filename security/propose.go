@@ -32,35 +32,68 @@ func (s *Service) ProposeIn(ctx context.Context, term uint64, c fsm.Command) (co
 
 // proposer makes all changes to the cluster's state: it commits commands to the log.
 type proposer struct {
-	log     Log
-	peers   Peers
-	state   *fsm.Machine
-	replica *replica
-	audit   *auditTrail
+	log       Log
+	peers     Peers
+	state     *fsm.Machine
+	replica   *replica
+	audit     *auditTrail
+	directory *directory
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
-	who, actions, err := requestOf(ctx).allowed()
+	for {
+		guard, err := p.authorizeAgain(ctx)
+		if err != nil {
+			return "", false, err
+		}
+		code, again, err = p.carryOut(ctx, term, c, guard)
+		switch {
+		case code == fsm.Outdated && again:
+			code, err = "", ErrOutcomeUnknown
+		case code == fsm.Outdated:
+			continue // this node's state now has the change that came first
+		}
+		p.audit.command(ctx, c, code, again, err)
+		return code, again, err
+	}
+}
+
+// authorizeAgain checks everything that the request was authorized for. It returns the guard that
+// a delegated change needs, if any.
+func (p *proposer) authorizeAgain(ctx context.Context) (*fsm.Guard, error) {
+	who, actions, claims, err := requestOf(ctx).allowed()
 	if err != nil {
-		return "", false, err
+		return nil, err
 	}
 	for _, action := range actions {
 		if err := checkAction(ctx, p.replica, who, action); err != nil {
 			p.audit.access(ctx, who, action, err)
-			return "", false, err
+			return nil, err
 		}
 	}
-	code, again, err = p.carryOut(ctx, term, c)
-	p.audit.command(ctx, c, code, again, err)
-	return code, again, err
+	if claims == nil {
+		return nil, nil
+	}
+	now, state, err := checkClaims(ctx, p.replica, p.directory, who, claims)
+	if refused, ok := errors.AsType[*PermissionError](err); ok {
+		p.audit.access(ctx, who, refused.Action, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return guardOf(state, now, claims), nil
 }
 
-func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
-	if err := p.checkLevel(ctx, c); err != nil {
+func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, guard *fsm.Guard) (code fsm.Code, again bool, err error) {
+	needed := fsm.LevelOf(c)
+	if guard != nil {
+		needed = max(needed, fsm.GuardLevel)
+	}
+	if err := p.requireLevel(ctx, needed); err != nil {
 		return "", false, err
 	}
 	for {
-		proposal := fsm.Proposal{ID: rand.Text(), Seen: p.state.Index(), Command: c}
+		proposal := fsm.Proposal{ID: rand.Text(), Seen: p.state.Index(), Command: c, Guard: guard}
 		entry, err := fsm.Encode(proposal)
 		if errors.Is(err, fsm.ErrTooLarge) {
 			return "", again, ErrTooLarge
@@ -128,7 +161,10 @@ func (s *Service) CheckLevel(ctx context.Context, c fsm.Command) error {
 }
 
 func (p *proposer) checkLevel(ctx context.Context, c fsm.Command) error {
-	needed := fsm.LevelOf(c)
+	return p.requireLevel(ctx, fsm.LevelOf(c))
+}
+
+func (p *proposer) requireLevel(ctx context.Context, needed int) error {
 	if needed <= p.state.Current().Level() {
 		return nil
 	}

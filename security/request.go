@@ -36,6 +36,7 @@ type Request struct {
 
 	changer Identity // the identity that makes the request's changes
 	needs   []string // all actions that it was authorized for
+	claims  []claim  // and all that a delegation has permitted
 	exempt  bool     // its changes need no privilege
 }
 
@@ -51,21 +52,30 @@ func (r *Request) allow(who Identity, action string) {
 	}
 }
 
+// allowClaim is allow for what a delegation has permitted.
+func (r *Request) allowClaim(who Identity, c claim) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.changer = who; !slices.ContainsFunc(r.claims, c.equal) {
+		r.claims = append(r.claims, c)
+	}
+}
+
 // errNotAuthorized is a mistake in an operation.
 var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
 
 // allowed returns what allow has recorded. It fails for a client's request that nothing has
 // authorized. What this node or another member does by itself needs no privilege.
-func (r *Request) allowed() (who Identity, actions []string, err error) {
+func (r *Request) allowed() (who Identity, actions []string, claims []claim, err error) {
 	if r == nil {
-		return Identity{}, nil, nil
+		return Identity{}, nil, nil, nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.URL != nil && len(r.needs) == 0 && !r.exempt {
-		return Identity{}, nil, errNotAuthorized
+	if r.URL != nil && len(r.needs)+len(r.claims) == 0 && !r.exempt {
+		return Identity{}, nil, nil, errNotAuthorized
 	}
-	return r.changer, r.needs, nil
+	return r.changer, r.needs, r.claims, nil
 }
 
 // CompleteAnyway lets an operation finish what it has begun even if the caller loses its
@@ -74,7 +84,7 @@ func CompleteAnyway(ctx context.Context) {
 	if r := requestOf(ctx); r != nil {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		r.needs, r.exempt = nil, true
+		r.needs, r.claims, r.exempt = nil, nil, true
 	}
 }
 

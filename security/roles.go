@@ -44,6 +44,12 @@ func (s *Service) putRole(ctx context.Context, r Role) (fsm.Code, error) {
 	if _, err := account.ParseDescriptor(account.NewWork(ctx), descriptor); err != nil {
 		return "", err
 	}
+	// An older node cannot read a role with a delegation: there it would grant nothing at all.
+	if _, delegates := r.Descriptor.Delegation(); delegates {
+		if err := s.proposer.requireLevel(ctx, fsm.GuardLevel); err != nil {
+			return "", err
+		}
+	}
 	code, again, err := s.Propose(ctx, &fsm.PutRole{Role: fsm.Role{Name: r.Name, Descriptor: descriptor}})
 	if err == nil && again && code != fsm.OK {
 		err = ErrOutcomeUnknown // an earlier attempt may have created or changed it

@@ -82,7 +82,7 @@ func New(c Config) (*Service, error) {
 		uses:       &uses{many: make(chan struct{}, 1)},
 		now:        c.Now,
 	}
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit}
+	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,

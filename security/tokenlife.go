@@ -51,7 +51,8 @@ func (o TokenOptions) check() (json.RawMessage, error) {
 // remains valid for the grace period: nil means 24 h, 0 ends it at once, and 30 d is the
 // maximum. Any older secret ends at once. The token's expiration does not change.
 func (s *Service) RotateServiceToken(ctx context.Context, who Identity, namespace, service, name string, grace *time.Duration) (CreatedToken, error) {
-	if err := s.Authorize(ctx, who, account.TokenAction(namespace, account.ActionRotateServiceToken)); err != nil {
+	ctx, err := s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionRotateServiceToken), namespace+"/"+service)
+	if err != nil {
 		return CreatedToken{}, err
 	}
 	if err := s.CheckTLS(featureRotateToken); err != nil {

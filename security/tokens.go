@@ -35,7 +35,8 @@ func (t CreatedToken) LogValue() slog.Value { return slog.StringValue("token " +
 
 // CreateServiceToken creates an index-backed token; an empty name means a random one.
 func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespace, service, name string, o TokenOptions) (CreatedToken, error) {
-	if err := s.Authorize(ctx, who, account.TokenAction(namespace, account.ActionCreateServiceToken)); err != nil {
+	ctx, err := s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionCreateServiceToken), namespace+"/"+service)
+	if err != nil {
 		return CreatedToken{}, err
 	}
 	if err := s.CheckTLS(featureCreateToken); err != nil {
@@ -103,7 +104,7 @@ func (s *Service) DeleteServiceToken(ctx context.Context, who Identity, namespac
 	itself := who.authenticatedWith(namespace, service, name)
 	if itself {
 		s.authorizeOwn(ctx, who, action)
-	} else if err := s.Authorize(ctx, who, action); err != nil {
+	} else if ctx, err = s.authorizeAccounts(ctx, who, action, namespace+"/"+service); err != nil {
 		return false, err
 	}
 	if err := s.CheckTLS(featureDeleteToken); err != nil {
@@ -186,7 +187,8 @@ type TokenInfo struct {
 // ones of all nodes or of this one. An unknown account has none. An expired token is
 // listed for another week.
 func (s *Service) Credentials(ctx context.Context, who Identity, namespace, service string, allNodes bool) (Credentials, error) {
-	if err := s.Authorize(ctx, who, account.ActionGetServiceCredentials); err != nil {
+	ctx, err := s.authorizeAccounts(ctx, who, account.ActionGetServiceCredentials, namespace+"/"+service)
+	if err != nil {
 		return Credentials{}, err
 	}
 	if err := s.CheckTLS(featureCredentials); err != nil {
@@ -256,12 +258,13 @@ func (s *Service) gatherFileTokens(ctx context.Context, principal string) ([]Fil
 // and this node may not know the latest ones of other nodes yet.
 const minUnused = time.Hour
 
-// checkAllCredentials returns an error if the caller may not see the tokens of all accounts.
-func (s *Service) checkAllCredentials(ctx context.Context, who Identity) error {
-	if err := s.Authorize(ctx, who, account.ActionAllCredentials); err != nil {
-		return err
+// checkAllCredentials returns the accounts whose tokens the caller may list.
+func (s *Service) checkAllCredentials(ctx context.Context, who Identity) (visible, error) {
+	v, err := s.authorizeList(ctx, who, account.ActionAllCredentials)
+	if err != nil {
+		return v, err
 	}
-	return s.CheckTLS(featureCredentials)
+	return v, s.CheckTLS(featureCredentials)
 }
 
 // AllCredentials lists the index-backed tokens of all accounts, sorted by account and name.
@@ -278,7 +281,8 @@ func (s *Service) AllCredentials(ctx context.Context, who Identity, unusedFor ti
 // AllCredentialsSeq is like AllCredentials, but reads each token from the state when it is
 // yielded, so that its memory does not grow with the number of tokens.
 func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor time.Duration) (count int, tokens iter.Seq[TokenInfo], err error) {
-	if err := s.checkAllCredentials(ctx, who); err != nil {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
 		return 0, nil, err
 	}
 	if unusedFor != 0 && unusedFor < minUnused {
@@ -292,7 +296,7 @@ func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor
 	since := now.Add(-unusedFor).UnixMilli()
 	listed := func(t *fsm.ServiceToken) bool { return unusedFor == 0 || lastTouched(t) <= since }
 	var accounts []string
-	for t := range state.AllServiceTokens() {
+	for t := range visible.tokens(state.AllServiceTokens()) {
 		if !listed(&t) {
 			continue
 		}

@@ -28,7 +28,8 @@ type TokenPage struct {
 // SearchTokens searches the tokens of all accounts. It copies only the tokens that it returns,
 // so that it stays fast with very many.
 func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch) (TokenPage, error) {
-	if err := s.checkAllCredentials(ctx, who); err != nil {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
 		return TokenPage{}, err
 	}
 	state, err := s.Fresh(ctx)
@@ -36,7 +37,7 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		return TokenPage{}, err
 	}
 	now := s.now()
-	if q.Text == "" && q.UnusedFor == 0 && q.ExpiresWithin == 0 {
+	if visible.all && q.Text == "" && q.UnusedFor == 0 && q.ExpiresWithin == 0 {
 		list := state.ServiceTokenList(q.Account)
 		page := TokenPage{Total: list.Len()}
 		for i := max(0, q.Offset); i < list.Len() && len(page.Tokens) < q.Limit; i++ {
@@ -61,7 +62,7 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		}
 		found = found[:min(len(found), end)]
 	}
-	for t := range all {
+	for t := range visible.tokens(all) {
 		if !q.selects(&t, now) {
 			continue
 		}
@@ -103,7 +104,8 @@ func (s *Service) TokenUses(ctx context.Context, who Identity) (map[string]Token
 
 // TokenUsesOf is like TokenUses, but reads only the tokens of these accounts; nil means all.
 func (s *Service) TokenUsesOf(ctx context.Context, who Identity, accounts []string) (map[string]TokenUse, error) {
-	if err := s.checkAllCredentials(ctx, who); err != nil {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
 		return nil, err
 	}
 	state, err := s.Fresh(ctx)
@@ -117,10 +119,10 @@ func (s *Service) TokenUsesOf(ctx context.Context, who Identity, accounts []stri
 		return true
 	}
 	if accounts == nil {
-		state.AllServiceTokens()(add)
+		visible.tokens(state.AllServiceTokens())(add)
 	}
 	for _, principal := range unique(accounts) {
-		state.ServiceTokens(principal)(add)
+		visible.tokens(state.ServiceTokens(principal))(add)
 	}
 	return uses, nil
 }

@@ -189,6 +189,9 @@ func (r *reader) global(into *Global) func(name string) error {
 	return func(string) error {
 		return r.object("global", fields{others: func(category string) error {
 			return r.object(category, fields{others: func(operation string) error {
+				if category == delegationCategory && operation == delegationOperation {
+					return r.delegation(into)
+				}
 				if !slices.Contains(globalOperations[category], operation) {
 					return r.unexpected(category+"."+operation, "global")
 				}
