@@ -91,9 +91,11 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"s.peers.SetVoting":          {"setVoting"},
 		"s.peers.TransferLeadership": {"TransferLeadership"},
 		"p.carryOut":                 {"propose", "endUnboundTokens"}, // which completes an audited change
-		"checkAction":                {"Authorize", "propose"},
-		"denied":                     {"checkAction"},
-		"&PermissionError":           {"denied", "AuthorizeGateway"},
+		"checkAction":                {"Authorize", "authorizeAgain"},
+		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
+		"d.judge":                    {"checkClaims"},
+		"denied":                     {"checkAction", "checkClaims", "judge"},
+		"&PermissionError":           {"denied", "judge", "AuthorizeGateway"},
 	}
 	seen := map[string]bool{}
 	check := func(f *ast.FuncDecl) {
