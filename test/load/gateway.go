@@ -20,18 +20,22 @@ const requirement = "account=apps/*&role=reader"
 // measureGateways measures the path that users take: a gateway with the generated configuration
 // asks three nodes over TLS.
 func measureGateways(dir string) error {
+	audited, err := startEstate(filepath.Join(dir, "audited"),
+		"xpack.security.audit.enabled=true", "xpack.security.audit.logfile.events.include=_all")
+	defer audited.stop(syscall.SIGKILL)
+	if err != nil {
+		return err
+	}
+	// Both clusters record the first use of each token before their rates are measured.
+	if err := audited.useAll(0); err != nil {
+		return err
+	}
 	plain, err := startEstate(filepath.Join(dir, "plain"))
 	defer plain.stop(syscall.SIGKILL)
 	if err != nil {
 		return err
 	}
 	if err := plain.measureMemory(); err != nil {
-		return err
-	}
-	audited, err := startEstate(filepath.Join(dir, "audited"),
-		"xpack.security.audit.enabled=true", "xpack.security.audit.logfile.events.include=_all")
-	defer audited.stop(syscall.SIGKILL)
-	if err != nil {
 		return err
 	}
 	if err := plain.createAccessTokens(); err != nil {
@@ -184,19 +188,22 @@ func formRequest(path, authorization, form string) []byte {
 func (e *estate) measureMemory() error {
 	e.peakMemory = 0
 	printUsageHeader()
-	_, err := e.watch(fmt.Sprintf("use all %d tokens at each node", len(e.bearers)), func() error {
-		var using errgroup.Group
-		for _, p := range e.nodes {
-			for first := range 4 {
-				using.Go(func() error { return e.useFor(*inUse, p, first, 4) })
-			}
-		}
-		return using.Wait()
-	})
+	_, err := e.watch(fmt.Sprintf("use all %d tokens at each node", len(e.bearers)), func() error { return e.useAll(*inUse) })
 	if len(e.bearers) == 100_000 {
 		atMost(100, float64(e.peakMemory), "100000 tokens, all in use: peak MiB of memory")
 	}
 	return err
+}
+
+// useAll uses every token at every node.
+func (e *estate) useAll(lasts time.Duration) error {
+	var using errgroup.Group
+	for _, p := range e.nodes {
+		for first := range 4 {
+			using.Go(func() error { return e.useFor(lasts, p, first, 4) })
+		}
+	}
+	return using.Wait()
 }
 
 // useFor uses every step-th token at least once, and then again until the time has passed.
