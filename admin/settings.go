@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"jeton/cluster/peer"
@@ -32,6 +33,12 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 	change, set, err := clustersettings.Parse(texts)
 	if err != nil {
 		return nil, &security.ArgumentError{Reason: err.Error()}
+	}
+	switch err := s.security.CheckLevel(ctx, &change.PutSettings); {
+	case errors.Is(err, security.ErrUpgradeFirst):
+		change = change.WithoutTokenResets()
+	case err != nil:
+		return nil, err
 	}
 	return set, s.putSettings(ctx, who, change)
 }

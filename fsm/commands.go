@@ -62,6 +62,14 @@ var commands = []command{
 	{"drop_restore", 2, false, func() Command { return new(DropRestore) }},
 	{"commit_restore", 2, true, func() Command { return new(CommitRestore) }},
 	{"admit_seeded_member", 2, false, func() Command { return new(AdmitSeededMember) }},
+
+	{"put_issuer", 3, true, func() Command { return new(PutIssuer) }},
+	{"set_issuer_keys", 3, true, func() Command { return new(SetIssuerKeys) }},
+	{"note_issuer_fetch", 3, false, func() Command { return new(NoteIssuerFetch) }},
+	{"delete_issuer", 3, true, func() Command { return new(DeleteIssuer) }},
+	{"put_trust", 3, true, func() Command { return new(PutTrust) }},
+	{"delete_trust", 3, true, func() Command { return new(DeleteTrust) }},
+	{"import_service_tokens", 3, false, func() Command { return new(ImportServiceTokens) }},
 }
 
 var (
@@ -124,6 +132,16 @@ const (
 	Incomplete Code = "incomplete"
 	// Full: a limit is reached; nothing changed.
 	Full Code = "full"
+	// PreconditionFailed: the command's Condition does not hold; nothing changed.
+	PreconditionFailed Code = "precondition_failed"
+	// HasTrusts: the account or the issuer still has trusts; nothing changed.
+	HasTrusts Code = "has_trusts"
+	// NoIssuer: the trust's issuer does not exist; nothing changed.
+	NoIssuer Code = "no_issuer"
+	// Replayed: the JWT had already been used; nothing changed.
+	Replayed Code = "replayed"
+	// KeyTaken: another token has the imported key; nothing changed.
+	KeyTaken Code = "key_taken"
 	// Forgotten: the outcome of an earlier attempt with this proposal id may have been
 	// dropped. This attempt changed nothing; an earlier one may have.
 	Forgotten Code = "forgotten"

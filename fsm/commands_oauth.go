@@ -3,11 +3,19 @@ package fsm
 // CreateOAuthToken adds an OAuth token.
 type CreateOAuthToken struct {
 	Token OAuthToken `json:"token"`
+	// SingleUse is the JWT that is exchanged for the token, if it may be exchanged only once.
+	SingleUse *UsedJWT `json:"single_use,omitempty"`
 }
 
 func (c *CreateOAuthToken) apply(next *State) Code {
 	if _, taken := next.OAuthToken(c.Token.ID); taken {
 		return Exists
+	}
+	if c.SingleUse != nil {
+		if _, used := next.UsedJWT(c.SingleUse.Digest); used {
+			return Replayed
+		}
+		next.usedJWTs = putIn(next.draft, next.usedJWTs, c.SingleUse)
 	}
 	if next.oauthSince == 0 {
 		next.oauthSince = c.Token.Created
@@ -134,6 +142,8 @@ type PurgeExpired struct {
 	// ServiceTokens are tokens that expired before ServiceTokensBefore.
 	ServiceTokens       []TokenKey `json:"service_tokens,omitempty"`
 	ServiceTokensBefore int64      `json:"service_tokens_before,omitempty"`
+	// UsedJWTs are digests of JWTs whose Until has passed.
+	UsedJWTs []string `json:"used_jwts,omitempty"`
 }
 
 // TokenKey names one service token.
@@ -155,7 +165,12 @@ func (c *PurgeExpired) apply(next *State) Code {
 	}
 	for _, k := range c.ServiceTokens {
 		if t, there := next.ServiceToken(k.Account, k.Name); there && t.Expires != 0 && t.Expires < c.ServiceTokensBefore {
-			next.tokens = remove(next.tokens, tokenKey(k.Account, k.Name))
+			next.removeServiceToken(t)
+		}
+	}
+	for _, digest := range c.UsedJWTs {
+		if u, there := next.UsedJWT(digest); there && u.Until <= c.Now {
+			next.usedJWTs = remove(next.usedJWTs, digest)
 		}
 	}
 	return OK

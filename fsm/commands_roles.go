@@ -7,11 +7,15 @@ import (
 
 // PutRole adds or replaces a role.
 type PutRole struct {
-	Role Role `json:"role"`
+	Role Role      `json:"role"`
+	If   Condition `json:"if,omitempty"`
 }
 
 func (c *PutRole) apply(next *State) Code {
 	known, there := next.Role(c.Role.Name)
+	if !holds(c.If, known) {
+		return PreconditionFailed
+	}
 	if there && sameRecord(known, &c.Role) {
 		return Unchanged
 	}
@@ -38,11 +42,16 @@ func created(there bool) Code {
 
 // DeleteRole removes a role.
 type DeleteRole struct {
-	Name string `json:"name"`
+	Name string    `json:"name"`
+	If   Condition `json:"if,omitempty"`
 }
 
 func (c *DeleteRole) apply(next *State) Code {
-	if _, there := next.Role(c.Name); !there {
+	known, there := next.Role(c.Name)
+	if !holds(c.If, known) {
+		return PreconditionFailed
+	}
+	if !there {
 		return NotFound
 	}
 	next.roles = remove(next.roles, c.Name)
@@ -80,10 +89,14 @@ type PutServiceAccount struct {
 	// Account has the caller and the time of this change in CreatedBy and CreatedAt, even
 	// if the account exists.
 	Account ServiceAccount `json:"account"`
+	If      Condition      `json:"if,omitempty"`
 }
 
 func (c *PutServiceAccount) apply(next *State) Code {
 	known, there := next.ServiceAccount(c.Account.Name)
+	if !holds(c.If, known) {
+		return PreconditionFailed
+	}
 	if !there && next.hasTokens(c.Account.Name) {
 		return HasTokens
 	}
@@ -99,27 +112,30 @@ func (c *PutServiceAccount) apply(next *State) Code {
 	return created(there)
 }
 
-// DeleteServiceAccount removes a user-managed service account. An account with tokens is
-// removed only with Force; its tokens stay and are no longer accepted.
+// DeleteServiceAccount removes a user-managed service account. An account with tokens or
+// trusts is removed only with Force. Its trusts are removed with it; its tokens stay and are no
+// longer accepted.
 type DeleteServiceAccount struct {
-	Name  string `json:"name"`
-	Force bool   `json:"force,omitempty"`
+	Name  string    `json:"name"`
+	Force bool      `json:"force,omitempty"`
+	If    Condition `json:"if,omitempty"`
 }
 
 func (c *DeleteServiceAccount) apply(next *State) Code {
-	if _, there := next.ServiceAccount(c.Name); !there {
+	known, there := next.ServiceAccount(c.Name)
+	switch {
+	case !holds(c.If, known):
+		return PreconditionFailed
+	case !there:
 		return NotFound
-	}
-	if !c.Force && next.hasTokens(c.Name) {
+	case !c.Force && next.hasTokens(c.Name):
 		return HasTokens
+	case !c.Force && nonEmpty(next.Trusts(c.Name)):
+		return HasTrusts
 	}
+	next.removeTrusts(next.Trusts(c.Name))
 	next.serviceAccounts = remove(next.serviceAccounts, c.Name)
 	return OK
 }
 
-func (s *State) hasTokens(account string) bool {
-	for range s.ServiceTokens(account) {
-		return true
-	}
-	return false
-}
+func (s *State) hasTokens(account string) bool { return nonEmpty(s.ServiceTokens(account)) }

@@ -12,6 +12,11 @@ type PutSettings struct {
 	// Outstanding is how long answers under the settings of that version may
 	// outlive them, in milliseconds.
 	Outstanding int64 `json:"outstanding"`
+
+	// These change TokenSettings.
+	Issuer      *string   `json:"issuer,omitempty"`
+	Audiences   *[]string `json:"audiences,omitempty"`    // a pointer keeps the type comparable
+	MaxLifetime *int64    `json:"max_lifetime,omitempty"` // milliseconds
 }
 
 func (c *PutSettings) apply(next *State) Code {
@@ -23,13 +28,31 @@ func (c *PutSettings) apply(next *State) Code {
 	assign(&settings.Consistency, c.Consistency)
 	assign(&settings.Lease, c.Lease)
 	assign(&settings.MaxAge, c.MaxAge)
+	rest := c.applyToTokens(next)
 	if settings == before {
-		return Unchanged
+		return rest
 	}
 	// Answers under the settings before those may be valid for even longer.
 	settings.Outstanding = max(before.Outstanding, c.Outstanding)
 	settings.Version = next.index
 	next.settings = &settings
+	return OK
+}
+
+func (c *PutSettings) applyToTokens(next *State) Code {
+	before := next.TokenSettings()
+	settings := before
+	assign(&settings.Issuer, c.Issuer)
+	assign(&settings.Audiences, c.Audiences)
+	assign(&settings.MaxLifetime, c.MaxLifetime)
+	switch {
+	case sameRecord(&settings, &before):
+		return Unchanged
+	case settings.unset():
+		next.tokenSettings = nil
+	default:
+		next.tokenSettings = &settings
+	}
 	return OK
 }
 

@@ -20,7 +20,7 @@ func (c *CreateServiceToken) apply(next *State) Code {
 	if _, taken := next.ServiceToken(c.Token.Account, c.Token.Name); taken {
 		return Exists
 	}
-	next.putServiceToken(&c.Token)
+	next.addServiceToken(&c.Token)
 	return OK
 }
 
@@ -37,7 +37,7 @@ func (c *DeleteServiceToken) apply(next *State) Code {
 	if !there || c.ID != "" && t.ID != c.ID {
 		return NotFound
 	}
-	next.tokens = remove(next.tokens, tokenKey(c.Account, c.Name))
+	next.removeServiceToken(t)
 	return OK
 }
 
@@ -49,6 +49,9 @@ type RotateServiceToken struct {
 	ID            string    `json:"id"`             // that the token must have
 	Hash          Sensitive `json:"hash"`           // of the new secret
 	PreviousUntil int64     `json:"previous_until"` // Unix milliseconds; 0: it ends at once
+	// Expires, if not nil, is the token's new expiration; 0 is never. It does not extend the life
+	// of the previous secret.
+	Expires *int64 `json:"expires,omitempty"`
 
 	// With UserManaged, the account must still exist and have these Roles. Only the first
 	// release wrote the two fields, and the second cannot read them.
@@ -72,16 +75,24 @@ func (c *RotateServiceToken) apply(next *State) Code {
 	if c.PreviousUntil != 0 {
 		rotated.Previous = &PreviousSecret{Hash: t.Hash, Until: c.PreviousUntil}
 	}
-	next.putServiceToken(&rotated)
+	if c.Expires != nil {
+		rotated.Expires = *c.Expires
+		if rotated.Previous != nil && t.Expires != 0 {
+			rotated.Previous.Until = min(c.PreviousUntil, t.Expires)
+		}
+	}
+	next.unindexImported(t)
+	next.addServiceToken(&rotated)
 	return OK
 }
 
 // NoteTokenUses records when one node last saw tokens being used.
 type NoteTokenUses struct {
-	Uses []TokenUse `json:"uses"`
+	Uses   []TokenUse `json:"uses"`
+	Trusts []TokenUse `json:"trusts,omitempty"`
 }
 
-// TokenUse is when a token was last used.
+// TokenUse is when a token or a trust was last used.
 type TokenUse struct {
 	Account string `json:"account"`
 	Name    string `json:"name"`
@@ -98,6 +109,15 @@ func (c *NoteTokenUses) apply(next *State) Code {
 		used := *t
 		used.LastUsed = u.At
 		next.putServiceToken(&used)
+	}
+	for _, u := range c.Trusts {
+		t, there := next.Trust(u.Account, u.Name)
+		if !there || t.ID != u.ID || t.LastUsed >= u.At {
+			continue
+		}
+		used := *t
+		used.LastUsed = u.At
+		next.trusts = put(next.trusts, &used) // TrustsVersion stays
 	}
 	return OK
 }

@@ -32,7 +32,7 @@ var tokenKind = kind{
 	count: func(c *Counts) *int { return &c.ServiceTokens },
 	size:  func(s *State) int { return s.tokens.Len() },
 	is:    func(r *Restorable) bool { return r.ServiceToken != nil },
-	put:   func(s *State, r *Restorable) { s.putServiceToken(r.ServiceToken) },
+	put:   func(s *State, r *Restorable) { s.addServiceToken(r.ServiceToken) },
 	each: func(s *State, yield func(Restorable) bool) bool {
 		return each(s.tokens, func(t PackedToken) bool { return yield(Restorable{ServiceToken: new(t.unpack())}) })
 	},
@@ -46,6 +46,16 @@ var laterKinds = []kind{
 	kindOf(func(c *Counts) *int { return &c.ReplacementPairs },
 		func(s *State) **tree[*ReplacementPair] { return &s.replacementPairs },
 		func(r *Restorable) **ReplacementPair { return &r.ReplacementPair }),
+	kindOf(func(c *Counts) *int { return &c.Issuers },
+		func(s *State) **tree[*Issuer] { return &s.issuers },
+		func(r *Restorable) **Issuer { return &r.Issuer }),
+	kindOf(func(c *Counts) *int { return &c.Trusts },
+		func(s *State) **tree[*Trust] { return &s.trusts },
+		func(r *Restorable) **Trust { return &r.Trust },
+	).putBy(func(s *State, r *Restorable) { s.setTrusts(put(s.trusts, r.Trust)) }),
+	kindOf(func(c *Counts) *int { return &c.UsedJWTs },
+		func(s *State) **tree[*UsedJWT] { return &s.usedJWTs },
+		func(r *Restorable) **UsedJWT { return &r.UsedJWT }),
 }
 
 // kind connects a tree of State with its fields in Restorable and Counts.
@@ -83,6 +93,7 @@ func (k kind) putBy(put func(*State, *Restorable)) kind {
 // Restorables yields what a backup of the state holds, always in the same order.
 func (s *State) Restorables(yield func(Restorable) bool) {
 	more := s.oauthSince == 0 || yield(Restorable{OAuthSince: s.oauthSince})
+	more = more && (s.tokenSettings == nil || yield(Restorable{TokenSettings: s.tokenSettings}))
 	for _, k := range kinds {
 		more = more && k.each(s, yield)
 	}
@@ -105,6 +116,8 @@ func (r *Restorable) into(s *State) error {
 		k.put(s, r)
 	case r.OAuthSince != 0:
 		s.oauthSince = r.OAuthSince
+	case r.TokenSettings != nil:
+		s.tokenSettings = r.TokenSettings
 	default:
 		return fmt.Errorf("%w: a record of a kind that this release does not know; run a newer release", ErrUnreadable)
 	}

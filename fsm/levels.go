@@ -10,13 +10,18 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 2
+const Level = 3
 
 // ErrAboveLevel: a command is of a level that the cluster has not reached.
 var ErrAboveLevel = errors.New("not every member of the cluster runs a release that knows this change, and nothing was changed: upgrade those of older releases first; `jeton node list` shows the versions")
 
 // LevelOf is the level that a cluster must have reached for the command.
-func LevelOf(c Command) int { return commandsByType[reflect.TypeOf(c)].level }
+func LevelOf(c Command) int {
+	if usesLevel3(c) {
+		return 3
+	}
+	return commandsByType[reflect.TypeOf(c)].level
+}
 
 // RaiseLevel raises the cluster's level. The leader proposes it after every server in the
 // cluster has reported the newest level that it supports.

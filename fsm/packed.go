@@ -21,6 +21,7 @@ func pack(t *ServiceToken) PackedToken {
 	for _, n := range []int64{int64(len(t.Account)), t.Created, t.Expires, t.LastUsed} {
 		b = appendNumber(b, n)
 	}
+	b = appendList(b, t.Roles)
 	if t.Previous != nil {
 		b = appendNumber(appendText(b, string(t.Previous.Hash)), t.Previous.Until)
 	}
@@ -45,6 +46,7 @@ func (p PackedToken) unpack() (t ServiceToken) {
 	slash := f.number()
 	t.Account, t.Name = key[:slash], key[slash+1:]
 	t.Created, t.Expires, t.LastUsed = f.number(), f.number(), f.number()
+	t.Roles = f.list()
 	if f != "" {
 		t.Previous = &PreviousSecret{Hash: Sensitive(f.text()), Until: f.number()}
 	}
@@ -70,6 +72,18 @@ func appendText(b []byte, text string) []byte {
 	return append(appendNumber(b, int64(len(text))), text...)
 }
 
+// appendList appends 0 for nil, or else the length plus one and the texts.
+func appendList(b []byte, list []string) []byte {
+	if list == nil {
+		return appendNumber(b, 0)
+	}
+	b = appendNumber(b, int64(len(list))+1)
+	for _, text := range list {
+		b = appendText(b, text)
+	}
+	return b
+}
+
 // fields is what is left to read of texts and numbers. If it is damaged, the results mean nothing.
 type fields string
 
@@ -85,4 +99,16 @@ func (f *fields) text() string {
 	text := (*f)[:size]
 	*f = (*f)[size:]
 	return string(text)
+}
+
+func (f *fields) list() []string {
+	size := uint64(f.number())
+	if size == 0 {
+		return nil
+	}
+	list := make([]string, min(size-1, uint64(len(*f))))
+	for i := range list {
+		list[i] = f.text()
+	}
+	return list
 }

@@ -38,6 +38,9 @@ type ServiceToken struct {
 	LastUsed int64           `json:"last_used,omitempty"`
 	// Previous is the secret before the last rotation, which stays valid for a while.
 	Previous *PreviousSecret `json:"previous,omitempty"`
+	// Roles narrows the token to those of its account's roles. nil is all of them, whereas an
+	// empty list is none.
+	Roles []string `json:"roles,omitzero"`
 }
 
 // PreviousSecret is the previous secret of a rotated token.
@@ -143,6 +146,10 @@ type OAuthToken struct {
 	// Id of the request that invalidated them, so that the request can count them.
 	AccessInvalidatedBy  string `json:"access_invalidated_by,omitempty"`
 	RefreshInvalidatedBy string `json:"refresh_invalidated_by,omitempty"`
+
+	Roles []string `json:"roles,omitzero"` // as in ServiceToken
+	// Audiences are the services to which the token is bound; without any it is not bound.
+	Audiences []string `json:"audiences,omitempty"`
 }
 
 // Owner is the user or service account that a token authenticates.
@@ -236,6 +243,11 @@ type Restorable struct {
 	OAuthSince      int64            `json:"oauth_since,omitempty"`
 	OAuthToken      *OAuthToken      `json:"oauth_token,omitempty"`
 	ReplacementPair *ReplacementPair `json:"succession,omitempty"`
+
+	TokenSettings *TokenSettings `json:"token_settings,omitempty"`
+	Issuer        *Issuer        `json:"issuer,omitempty"`
+	Trust         *Trust         `json:"trust,omitempty"`
+	UsedJWT       *UsedJWT       `json:"used_jwt,omitempty"`
 }
 
 // Format implements fmt.Formatter for every verb: fmt would not call the Format methods
@@ -266,6 +278,9 @@ type Counts struct {
 	ServiceTokens         int `json:"service_tokens"`
 	OAuthTokens           int `json:"oauth_tokens"`
 	ReplacementPairs      int `json:"successions"`
+	Issuers               int `json:"issuers,omitempty"`
+	Trusts                int `json:"trusts,omitempty"`
+	UsedJWTs              int `json:"used_jwts,omitempty"`
 }
 
 // Restored is the report of the last restore.
@@ -307,6 +322,9 @@ const (
 	KindServiceAccount       = "service_account"
 	KindRole                 = "role"
 	KindApplicationPrivilege = "application_privilege"
+	KindIssuer               = "issuer"
+	KindTrust                = "trust"
+	KindSetting              = "setting"
 )
 
 // The values of Listing.What.

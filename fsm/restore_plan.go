@@ -80,6 +80,10 @@ func (p *planner) credentials(after *State) {
 		both: p.bothTokens,
 		gone: func(t PackedToken) (PackedToken, string) { return goneCredential(p, t, t.unpack().Expires) },
 	})
+	after.imported = nil
+	for t := range after.AllServiceTokens() {
+		after.indexImported(&t)
+	}
 	after.users = merged(&p.report, p.present.users, p.backup.users, merge[*User]{
 		kind: KindUser, name: func(u *User) string { return u.Name },
 		both:  p.bothUsers,

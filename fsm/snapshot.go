@@ -75,6 +75,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	out.line(line{Restorable: Restorable{OAuthSince: state.oauthSince}})
 	out.records(state, laterKinds...)
 	out.line(line{Settings: state.settings})
+	out.line(line{Restorable: Restorable{TokenSettings: state.tokenSettings}})
 	out.line(line{Level: state.level})
 	writeAll(out, state.replicas, func(r *memberID) line { return line{Replica: r} })
 	out.line(line{Autopilot: state.autopilot})
@@ -198,6 +199,7 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 		digest.Write(raw)
 		if l.ServiceToken != nil {
 			tokens = append(tokens, pack(l.ServiceToken))
+			state.indexImported(l.ServiceToken)
 			continue
 		}
 		if err := l.into(state, memory); err != nil {

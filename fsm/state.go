@@ -14,6 +14,7 @@ type State struct {
 	ca         *CA
 	users      *tree[*User]
 	tokens     *tree[PackedToken]
+	imported   *tree[importedKey] // finds tokens by their imported keys
 	members    *tree[*Member]
 	joinTokens *tree[*JoinToken]
 	removed    *tree[*memberID] // ids of members that were removed
@@ -29,6 +30,12 @@ type State struct {
 	// oauthSince is when the first OAuth token was created, in Unix milliseconds; 0 if
 	// there was none.
 	oauthSince int64
+
+	issuers       *tree[*Issuer]
+	trusts        *tree[*Trust]
+	trustsVersion TrustsVersion // see setTrusts
+	usedJWTs      *tree[*UsedJWT]
+	tokenSettings *TokenSettings // nil while all are unset
 
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised
@@ -228,6 +235,17 @@ func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinToken
 // while it walks the tokens, and cannot undo it with an earlier copy of the state.
 func (s *State) putServiceToken(t *ServiceToken) {
 	s.tokens = putIn(s.draft, s.tokens, pack(t))
+}
+
+// addServiceToken is putServiceToken for a token that is not in the index of imported keys.
+func (s *State) addServiceToken(t *ServiceToken) {
+	s.putServiceToken(t)
+	s.indexImported(t)
+}
+
+func (s *State) removeServiceToken(t *ServiceToken) {
+	s.tokens = remove(s.tokens, tokenKey(t.Account, t.Name))
+	s.unindexImported(t)
 }
 
 // memberID is the id of a member, as a record.

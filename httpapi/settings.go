@@ -37,7 +37,11 @@ func (r *request) settingsForm(settings []clustersettings.Setting, set bool) obj
 		if r.flag("flat_settings") {
 			path = []string{s.Name}
 		}
-		if s.Set == set {
+		switch {
+		case s.Set != set:
+		case clustersettings.IsList(s.Name):
+			body = body.nest(path, strings.FieldsFunc(s.Value, func(c rune) bool { return c == ',' }))
+		default:
 			body = body.nest(path, s.Value)
 		}
 	}

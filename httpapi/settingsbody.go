@@ -70,12 +70,17 @@ func (p *settingsParser) setting(name string, into *[]sentSetting) reader {
 			return err
 		case token == json.Delim('{'):
 			return p.Members("", func(key string) error { return p.setting(name+"."+key, into)() })
-		case token == json.Delim('['):
+		case token == json.Delim('[') && !clustersettings.IsList(name):
 			return p.wrongType("failed to parse field [%s]: its value is of the wrong type", name)
 		case len(*into) == maxSettings:
 			return p.refuse("more than [%d] settings", maxSettings)
 		case slices.ContainsFunc(*into, func(s sentSetting) bool { return s.name == name }):
 			return p.Duplicate(name, "")
+		}
+		if token == json.Delim('[') {
+			if token, err = p.elements(name); err != nil {
+				return err
+			}
 		}
 		text, isText := token.(string)
 		if !isText { // a number or boolean, as the client wrote it
@@ -87,6 +92,22 @@ func (p *settingsParser) setting(name string, into *[]sentSetting) reader {
 		}
 		*into = append(*into, sent)
 		return nil
+	}
+}
+
+// elements reads the rest of a list of strings, and returns them with commas between them.
+func (p *settingsParser) elements(name string) (string, error) {
+	var list []string
+	for {
+		token, err := p.Next()
+		if err != nil || token == json.Delim(']') {
+			return strings.Join(list, ","), err
+		}
+		text, isText := token.(string)
+		if !isText || strings.Contains(text, ",") {
+			return "", p.wrongType("failed to parse field [%s]: its elements must be strings without commas", name)
+		}
+		list = append(list, text)
 	}
 }
 

@@ -181,7 +181,7 @@ func (r *Reader) end() error {
 func (r *Reader) count(record *fsm.Restorable) error {
 	if r.seen.Add(record) {
 		r.left--
-	} else if record.OAuthSince == 0 {
+	} else if record.OAuthSince == 0 && record.TokenSettings == nil {
 		return damaged("a line of its header is among the records")
 	}
 	if r.left < 0 {

@@ -97,6 +97,9 @@ type Counts struct {
 	ServiceTokens         int `json:"service_tokens"`
 	OAuthTokens           int `json:"oauth_tokens"`
 	ReplacementPairs      int `json:"successions"`
+	Issuers               int `json:"issuers,omitempty"`
+	Trusts                int `json:"trusts,omitempty"`
+	UsedJWTs              int `json:"used_jwts,omitempty"`
 }
 
 // RestoredRecords are records of one kind with the same outcome.

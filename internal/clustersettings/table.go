@@ -17,9 +17,11 @@ import (
 type row struct {
 	name string
 	kind kind
-	// initial is the default; least and most are the bounds of a number or a time.
+	// initial is the default, if there is one; least and most are the bounds of a number or a time.
 	initial, least, most string
 	words                []string // the values of a wordSetting
+	// invalid says what a textSetting or an element of a listSetting must be, or "" if it is that.
+	invalid func(string) string
 
 	get func(*stored) value
 	put func(*Change, value)
@@ -31,6 +33,8 @@ const (
 	timeSetting kind = iota // kept in milliseconds
 	numberSetting
 	wordSetting
+	textSetting
+	listSetting // given and shown with commas between its elements
 )
 
 // value points to one value in the form that the state has; zero means the
@@ -38,12 +42,14 @@ const (
 type value struct {
 	word   *string
 	number *int64
+	list   *[]string
 }
 
 // stored has the settings as the state stores them.
 type stored struct {
 	fsm.Settings
 	fsm.AutopilotSettings
+	fsm.TokenSettings
 }
 
 // Change has new values of settings; a nil field keeps the setting.
@@ -103,6 +109,21 @@ var table = []row{
 		get: func(k *stored) value { return value{number: &k.Stabilization} },
 		put: func(c *Change, v value) { c.Stabilization = v.number },
 	},
+	{
+		name: "oauth.audiences", kind: listSetting, invalid: invalidAudience,
+		get: func(k *stored) value { return value{list: &k.Audiences} },
+		put: func(c *Change, v value) { c.Audiences = v.list },
+	},
+	{
+		name: "oauth.issuer", kind: textSetting, invalid: invalidIssuer,
+		get: func(k *stored) value { return value{word: &k.Issuer} },
+		put: func(c *Change, v value) { c.Issuer = v.word },
+	},
+	{
+		name: "service_token.max_lifetime", kind: timeSetting, least: "1m", most: "36500d",
+		get: func(k *stored) value { return value{number: &k.MaxLifetime} },
+		put: func(c *Change, v value) { c.MaxLifetime = v.number },
+	},
 }
 
 // Names are the names of all settings of the cluster, in order.
@@ -114,9 +135,17 @@ func Names() []string {
 	return names
 }
 
+// IsList reports whether the value of the setting is a list, which has commas between its elements.
+func IsList(name string) bool {
+	return slices.ContainsFunc(table, func(s row) bool { return s.name == name && s.kind == listSetting })
+}
+
 // defaults are the default values.
 var defaults = func() (k stored) {
 	for _, s := range table {
+		if s.initial == "" {
+			continue
+		}
 		v, err := s.parse(s.initial)
 		if err != nil {
 			panic(err)
@@ -138,7 +167,7 @@ type Setting struct {
 
 // All returns all settings of a state, in the order of their names.
 func All(state *fsm.State) []Setting {
-	k := stored{state.Settings(), state.Autopilot()}
+	k := stored{state.Settings(), state.Autopilot(), state.TokenSettings()}
 	settings := make([]Setting, len(table))
 	for i, s := range table {
 		text := s.text(s.get(&k))
@@ -150,8 +179,10 @@ func All(state *fsm.State) []Setting {
 // text returns "" for a value that is not set.
 func (s row) text(v value) string {
 	switch {
-	case s.kind == wordSetting:
+	case s.kind == wordSetting || s.kind == textSetting:
 		return *v.word
+	case s.kind == listSetting:
+		return strings.Join(*v.list, ",")
 	case *v.number == 0:
 		return ""
 	case s.kind == timeSetting:
@@ -169,12 +200,14 @@ func Parse(texts map[string]*string) (change Change, set []Setting, err error) {
 		if !named {
 			continue
 		}
-		v := value{word: new(""), number: new(int64(0))}
+		v := value{word: new(""), number: new(int64(0)), list: &[]string{}}
 		if text != nil {
 			if v, err = s.parse(*text); err != nil {
 				return Change{}, nil, err
 			}
-			set = append(set, Setting{Name: s.name, Value: s.text(v), Set: true})
+		}
+		if shown := s.text(v); shown != "" {
+			set = append(set, Setting{Name: s.name, Value: shown, Set: true})
 		}
 		s.put(&change, v)
 	}
@@ -182,6 +215,12 @@ func Parse(texts map[string]*string) (change Change, set []Setting, err error) {
 }
 
 func (s row) parse(text string) (value, error) {
+	if s.kind == listSetting {
+		return s.parseList(text)
+	}
+	if s.kind == textSetting {
+		return value{word: &text}, s.check(text)
+	}
 	if s.kind == wordSetting {
 		if !slices.Contains(s.words, text) {
 			return value{}, s.refuse(text, "one of ["+strings.Join(s.words, ", ")+"]")

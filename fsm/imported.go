@@ -1,0 +1,129 @@
+package fsm
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"log/slog"
+	"strings"
+)
+
+// An imported key is a service token whose hash has a special form. Its callers present the key
+// without the token's name, so an index finds the token by the key's SHA-256.
+const importedPrefix = "{IMPORTED}"
+
+// KeySum is the SHA-256 of an imported key.
+type KeySum = [sha256.Size]byte
+
+// ImportedHash returns the ServiceToken.Hash of an imported key. It contains the token's ID as
+// a native hash contains a salt: importing a revoked key again must not revive its access tokens.
+func ImportedHash(sum KeySum, tokenID string) Sensitive {
+	return Sensitive(importedPrefix + hex.EncodeToString(sum[:]) + "$" + tokenID)
+}
+
+// ImportedSum is the reverse of ImportedHash. It returns false for any other hash.
+func ImportedSum(hash Sensitive) (sum KeySum, ok bool) {
+	const digits = 2 * sha256.Size
+	text, ok := strings.CutPrefix(string(hash), importedPrefix)
+	if !ok || len(text) < digits {
+		return sum, false
+	}
+	_, err := hex.Decode(sum[:], []byte(text[:digits]))
+	return sum, err == nil
+}
+
+// ImportedSum returns the SHA-256 of the imported key that is the token's secret, or else its
+// previous secret. A rotation gives a native secret, so a token has at most one.
+func (t *ServiceToken) ImportedSum() (sum KeySum, ok bool) {
+	if sum, ok = ImportedSum(t.Hash); ok || t.Previous == nil {
+		return sum, ok
+	}
+	return ImportedSum(t.Previous.Hash)
+}
+
+// ImportedToken returns the token whose secret or previous secret is the key with that SHA-256.
+// The caller checks which of them it is, and whether it has expired.
+func (s *State) ImportedToken(sum KeySum) (*ServiceToken, bool) {
+	entry, there := get(s.imported, string(sum[:]))
+	if !there {
+		return nil, false
+	}
+	packed, _ := get(s.tokens, entry.tokenKey())
+	return new(packed.unpack()), true
+}
+
+// ImportedKeys is the number of tokens that ImportedToken can find.
+func (s *State) ImportedKeys() int { return s.imported.Len() }
+
+// importedKey is an entry of the index: a KeySum, then the key of its token.
+type importedKey string
+
+func (k importedKey) key() string      { return string(k[:sha256.Size]) }
+func (k importedKey) tokenKey() string { return string(k[sha256.Size:]) }
+
+// indexImported adds the token to the index if it has an imported key.
+func (s *State) indexImported(t *ServiceToken) {
+	if sum, ok := t.ImportedSum(); ok {
+		s.imported = putIn(s.draft, s.imported, importedKey(string(sum[:])+tokenKey(t.Account, t.Name)))
+	}
+}
+
+func (s *State) unindexImported(t *ServiceToken) {
+	if sum, ok := t.ImportedSum(); ok {
+		s.imported = remove(s.imported, string(sum[:]))
+	}
+}
+
+// ImportServiceTokens adds tokens with imported keys, all or none. It skips those that were
+// imported before, and its outcome is Unchanged if that leaves none.
+type ImportServiceTokens struct {
+	Tokens []ServiceToken `json:"tokens"`
+	// UserManaged are the accounts that must still exist.
+	UserManaged []string `json:"user_managed,omitempty"`
+}
+
+// LogValue implements slog.LogValuer.
+func (c ImportServiceTokens) LogValue() slog.Value { return printed(c) }
+
+func (c *ImportServiceTokens) apply(next *State) Code {
+	for _, name := range c.UserManaged {
+		if _, there := next.ServiceAccount(name); !there {
+			return NotFound
+		}
+	}
+	// A separate draft leaves next alone if a token is refused.
+	after, outcome := *next, Unchanged
+	after.draft = new(draft)
+	for i := range c.Tokens {
+		switch code := after.CheckImport(&c.Tokens[i]); code {
+		case OK:
+			after.addServiceToken(&c.Tokens[i])
+			outcome = OK
+		case Unchanged:
+		default:
+			return code
+		}
+	}
+	next.tokens, next.imported = after.tokens, after.imported
+	return outcome
+}
+
+// CheckImport returns what importing the token would do: OK; Unchanged if the token of that name
+// has the key, also as its previous secret; Exists if it has a different one; KeyTaken if a token
+// with a different name has the key; Incomplete if the token has no ImportedHash.
+func (s *State) CheckImport(t *ServiceToken) Code {
+	sum, ok := ImportedSum(t.Hash)
+	name := tokenKey(t.Account, t.Name)
+	entry, keyTaken := get(s.imported, string(sum[:]))
+	_, nameTaken := get(s.tokens, name)
+	switch {
+	case !ok || t.Previous != nil:
+		return Incomplete
+	case keyTaken && entry.tokenKey() == name:
+		return Unchanged
+	case keyTaken:
+		return KeyTaken
+	case nameTaken:
+		return Exists
+	}
+	return OK
+}
