@@ -75,10 +75,11 @@ func (s *server) answerGateway(c echo.Context) error {
 		return err
 	}
 	// All of them are always set, so that a gateway overwrites those that the client sent.
-	h["Remote-User"], h["Remote-Groups"], h["X-Jeton-Token"] = []string{who.Username}, []string{groupsOf(who)}, []string{""}
+	values := []string{who.Username, groupsOf(who), ""}
 	if who.Token != nil {
-		h["X-Jeton-Token"][0] = who.Token.Name
+		values[2] = who.Token.Name
 	}
+	h["Remote-User"], h["Remote-Groups"], h["X-Jeton-Token"] = values[0:1:1], values[1:2:2], values[2:]
 	return c.NoContent(http.StatusOK)
 }
 
@@ -119,7 +120,11 @@ func (g gatewayClaims) Audited() audit.Gateway {
 // groupsOf lists the caller's roles. It leaves out a role whose name has a comma, which services
 // would read as several roles.
 func groupsOf(who security.Identity) string {
-	return strings.Join(slices.DeleteFunc(slices.Clone(who.Roles), func(role string) bool { return strings.Contains(role, ",") }), ",")
+	roles, hasComma := who.Roles, func(role string) bool { return strings.Contains(role, ",") }
+	if slices.ContainsFunc(roles, hasComma) {
+		roles = slices.DeleteFunc(slices.Clone(roles), hasComma)
+	}
+	return strings.Join(roles, ",")
 }
 
 // gatewayStatus returns the status for an error, and logs what the empty answer does not say.

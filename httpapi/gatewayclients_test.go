@@ -67,9 +67,9 @@ func TestAGatewayCanOfferBasicAlone(t *testing.T) {
 }
 
 func TestARequirementCanNameARoleWithAComma(t *testing.T) {
-	want, why := parseRequirement("role=" + url.QueryEscape(`viewer,reports\,superuser,a\b`))
-	if why != "" || !slices.Equal(want.Conditions[0].Values, []string{"viewer", "reports,superuser", `a\b`}) {
-		t.Errorf("%q %s", want.Conditions, why)
+	want, err := parseRequirement("role=" + url.QueryEscape(`viewer,reports\,superuser,a\b`))
+	if err != nil || !slices.Equal(want.Conditions[0].Values, []string{"viewer", "reports,superuser", `a\b`}) {
+		t.Errorf("%q %v", want.Conditions, err)
 	}
 }
 

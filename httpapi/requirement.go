@@ -1,17 +1,16 @@
 package httpapi
 
 import (
-	"maps"
 	"net/http"
 	"net/url"
-	"slices"
 	"strings"
 
+	"jeton/internal/requirement"
 	"jeton/security"
 )
 
-// requirement is what a gateway requires of a caller, and how it wants callers to be challenged.
-type requirement struct {
+// statedRequirement is what a gateway requires of a caller, and how it wants callers to be challenged.
+type statedRequirement struct {
 	security.GatewayRequirement
 	text string // as the gateway has written it
 	// basicOnly is for clients that can send a token only as a password. nginx 1.22 passes on
@@ -23,7 +22,7 @@ const gatewayBasicChallenge = `Basic realm="security", charset="UTF-8"`
 
 // challenges are those of RFC 6750 and RFC 7617. Browsers ask for a password when they are offered
 // Basic, so it is offered only if the gateway asks for it or admits users.
-func (want requirement) challenges(e *security.AuthenticationError) []string {
+func (want statedRequirement) challenges(e *security.AuthenticationError) []string {
 	if want.basicOnly {
 		return []string{gatewayBasicChallenge}
 	}
@@ -44,25 +43,25 @@ type requirementError struct{ why, todo string }
 func (e *requirementError) Error() string { return e.why }
 
 // requirementOf returns what the gateway requires. It never returns what a client has written.
-func requirementOf(hr *http.Request) (requirement, error) {
+func requirementOf(hr *http.Request) (statedRequirement, error) {
 	const example = "?account=NAMESPACE/SERVICE, ?role=NAME or ?privilege=APPLICATION:PRIVILEGE"
 	text, todo := hr.URL.RawQuery, "in the gateway's configuration, add "+example+" to the address "+gatewayPath
 	if hr.URL.EscapedPath() == gatewayPath {
 		for _, uri := range hr.Header.Values(forwardedURIHeader) {
 			if _, query, _ := strings.Cut(uri, "?"); query != "" && sameQuery(text, query) {
-				return requirement{}, &requirementError{"its query is the one that the client sent", todo}
+				return statedRequirement{}, &requirementError{"its query is the one that the client sent", todo}
 			}
 		}
 	} else {
 		text = hr.Header.Get(requireHeader)
 		todo = "in the gateway's configuration, set the header " + requireHeader + " to account=NAMESPACE/SERVICE, role=NAME or privilege=APPLICATION:PRIVILEGE"
 		if len(hr.Header.Values(requireHeader)) > 1 { // users=true of a client would loosen the gateway's
-			return requirement{}, &requirementError{"it has several requirements, and the client may have sent one", todo}
+			return statedRequirement{}, &requirementError{"it has several requirements, and the client may have sent one", todo}
 		}
 	}
-	want, why := parseRequirement(text)
-	if why != "" {
-		return requirement{}, &requirementError{why, todo}
+	want, err := parseRequirement(text)
+	if err != nil {
+		return statedRequirement{}, &requirementError{err.Error(), todo}
 	}
 	return want, nil
 }
@@ -74,54 +73,20 @@ func sameQuery(a, b string) bool {
 	return one.Encode() == other.Encode()
 }
 
-// parseRequirement returns why a requirement is invalid, or "".
-func parseRequirement(text string) (want requirement, why string) {
-	want.text = text
-	values, err := url.ParseQuery(text)
-	if err != nil {
-		return want, "its requirement is not a valid query string"
-	}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		for _, value := range values[name] {
-			kind := security.GatewayConditionKind(name)
-			switch kind {
-			case "users":
-				if len(values[name]) > 1 || value != "true" && value != "false" {
-					return want, "[users] must be true or false"
-				}
-				want.Users = value == "true"
-				continue
-			case "challenge":
-				if len(values[name]) > 1 || value != "basic" {
-					return want, "[challenge] must be basic"
-				}
-				want.basicOnly = true
-				continue
-			case security.RequireAccount, security.RequireRole, security.RequirePrivilege:
-			default:
-				return want, "its requirement has an unknown parameter"
-			}
-			list := splitValues(value)
-			if slices.Contains(list, "") || kind == security.RequirePrivilege && !strings.Contains(value, ":") {
-				return want, "the value of [" + name + "] in its requirement is invalid"
-			}
-			want.Conditions = append(want.Conditions, security.GatewayCondition{Kind: kind, Values: list})
+func parseRequirement(text string) (statedRequirement, error) {
+	parameters, err := requirement.Parse(text)
+	want := statedRequirement{text: text}
+	for _, p := range parameters {
+		switch p.Name {
+		case requirement.Users:
+			want.Users = p.Value == "true"
+		case requirement.Challenge:
+			want.basicOnly = true
+		case requirement.Audience:
+			want.Audience = p.Value
+		default:
+			want.Conditions = append(want.Conditions, security.GatewayCondition{Kind: security.GatewayConditionKind(p.Name), Values: p.Values()})
 		}
 	}
-	if len(want.Conditions) == 0 {
-		return want, "it states no requirement"
-	}
-	return want, ""
-}
-
-// splitValues splits a list at its commas. A comma after a backslash is part of a name.
-func splitValues(list string) (values []string) {
-	for value := range strings.SplitSeq(list, ",") {
-		if last := len(values) - 1; last >= 0 && strings.HasSuffix(values[last], `\`) {
-			values[last] = strings.TrimSuffix(values[last], `\`) + "," + value
-		} else {
-			values = append(values, value)
-		}
-	}
-	return values
+	return want, err
 }

@@ -169,7 +169,7 @@ func expectServiceIdentity(t *testing.T, who Identity, ref *TokenRef) {
 func expectIdentity(t *testing.T, got, want Identity) {
 	t.Helper()
 	got.privileges, got.missing, got.secret, got.userID = nil, nil, nil, ""
-	got.credential, got.directory, got.serviceToken = nil, nil, nil
+	got.credential, got.directory, got.judgedIn, got.serviceToken = nil, nil, nil, nil
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("identity\n%+v, want\n%+v", got, want)
 	}

@@ -13,7 +13,8 @@ import (
 //
 // identify is the only code that judges a credential: when a caller presents it, whenever the
 // request is authorized again, and whenever an access token that was created with it is used. Its
-// result is never cached, so a credential becomes invalid with the record that it depends on.
+// result never outlives the request, so a credential becomes invalid with the record that it
+// depends on.
 //
 // A new kind needs a case where it is parsed, a case in parentOf if access tokens can be created
 // with it, and a row in the conformance test of package node. Without the cases it is refused, and
@@ -41,7 +42,7 @@ func (d *directory) identify(c credential, state *fsm.State) (Identity, error) {
 	if err != nil {
 		return Identity{}, err
 	}
-	who.credential, who.directory = c, d
+	who.credential, who.directory, who.judgedIn = c, d, state
 	return who, nil
 }
 

@@ -2,7 +2,6 @@ package security
 
 import (
 	"context"
-	"crypto/subtle"
 	"errors"
 
 	"jeton/fsm"
@@ -80,5 +79,5 @@ func explained(err error) error {
 
 // sameHash compares in constant time. An empty stored hash matches no secret.
 func sameHash(stored fsm.Sensitive, secret token.Secret) bool {
-	return subtle.ConstantTimeCompare([]byte(stored.Reveal()), []byte(token.HashOAuth(secret))) == 1
+	return token.VerifyOAuth(stored.Reveal(), secret)
 }

@@ -18,6 +18,9 @@ type GatewayRequirement struct {
 	// Users also admits users. Otherwise only service accounts pass, so that the password
 	// of an administrator never opens a service.
 	Users bool
+	// Audience names the service behind the gateway. An access token that is bound to services
+	// passes only if this is one of them. Other credentials pass whatever it is.
+	Audience string
 }
 
 // GatewayCondition holds if one of its values does.
@@ -56,7 +59,7 @@ func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want Gatew
 	var refusal error
 	if unmet == "" {
 		look := func(state *fsm.State) (bool, error) {
-			if now, refusal = s.directory.identify(who.credential, state); refusal != nil {
+			if now, refusal = who.in(state); refusal != nil {
 				return false, nil
 			}
 			work := account.NewWork(ctx)
@@ -123,7 +126,7 @@ func (r GatewayRequirement) unmetBy(work *account.Work, who Identity, resolve ac
 			case RequireAccount:
 				return who.ServiceAccount && wildcard.MatchStars(value, who.Username)
 			case RequireRole:
-				return slices.Contains(who.existingRoles(), value)
+				return slices.Contains(who.Roles, value) && !slices.Contains(who.missing, value)
 			case RequirePrivilege:
 				application, privilege, ok := strings.Cut(value, ":")
 				return ok && who.privileges.Check(work, account.PrivilegesRequest{Application: []account.ApplicationPrivileges{{
@@ -139,7 +142,11 @@ func (r GatewayRequirement) unmetBy(work *account.Work, who Identity, resolve ac
 	return ""
 }
 
-// existingRoles are the assigned roles that exist. Deleting a role takes it from everybody.
+// existingRoles are the assigned roles that exist. Deleting a role takes it from everybody. The
+// result must not be modified.
 func (id Identity) existingRoles() []string {
+	if len(id.missing) == 0 {
+		return slices.Clip(id.Roles)
+	}
 	return slices.DeleteFunc(slices.Clone(id.Roles), func(name string) bool { return slices.Contains(id.missing, name) })
 }

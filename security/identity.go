@@ -74,6 +74,7 @@ type Identity struct {
 	// before a role was added must not get the role with the old password.
 	credential credential
 	directory  *directory
+	judgedIn   *fsm.State // the state that accepted the credential
 	// runner is RunBy in the form that an OAuth token stores.
 	runner *fsm.Owner
 	// secret is the stored hash of the secret that the caller presented; nil: an access
@@ -109,6 +110,16 @@ func (id Identity) May(action string) bool {
 	}
 	also := account.AlsoNeeds(action)
 	return id.privileges.Grants(action) && (also == "" || id.privileges.Grants(also))
+}
+
+// in returns the caller according to a state. The steps of one request mostly see the same state, so
+// the credential is judged again only if the state differs or the credential has expired. Errors:
+// those of identify.
+func (id Identity) in(state *fsm.State) (Identity, error) {
+	if id.judgedIn == state && (id.Expires == 0 || id.directory.now().UnixMilli() < id.Expires) {
+		return id, nil
+	}
+	return id.directory.identify(id.credential, state)
 }
 
 // reloadedIn returns the caller with the roles that it has in another state. If its

@@ -167,6 +167,11 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	if err != nil {
 		return IssuedToken{}, err
 	}
+	return o.issueAs(ctx, client, owner, kept, refreshable)
+}
+
+// issueAs is issue for a caller that already has the result of ownerOf.
+func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool) (IssuedToken, error) {
 	if err := o.checkOwner(ctx, kept); err != nil {
 		return IssuedToken{}, err
 	}
@@ -189,13 +194,16 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	}
 	// An administrator who revokes a credential and then invalidates its tokens must have
 	// stopped this one too, even if it was created between the two.
-	state := o.state.Current()
-	if !owner.validIn(state) {
-		return IssuedToken{}, o.audit.revokedMeanwhile(ctx, owner, account.ActionCreateToken)
+	now := owner
+	if owner.credential != nil {
+		var refusal error
+		if now, refusal = owner.in(o.state.Current()); refusal != nil {
+			return IssuedToken{}, o.audit.revokedMeanwhile(ctx, owner, account.ActionCreateToken)
+		}
 	}
 	end := record.Expires
-	if secretEnd := owner.reloadedIn(state).Expires; secretEnd != 0 {
-		end = min(end, secretEnd) // the secret may have been rotated meanwhile
+	if now.Expires != 0 {
+		end = min(end, now.Expires) // the secret may have been rotated meanwhile
 	}
 	return issued(pair, owner, time.Duration(end-record.Created)*time.Millisecond), nil
 }

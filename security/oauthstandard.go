@@ -44,20 +44,20 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, scope 
 			return IssuedToken{}, &GrantError{invalidScope, fmt.Sprintf("service account [%s] does not have the role [%s]", who.Username, role)}
 		}
 	}
-	if err := o.checkSecret(ctx, who); err != nil {
+	owner, err := ownerOf(who)
+	if err != nil {
 		return IssuedToken{}, err
 	}
-	t, err := o.issue(ctx, clientOf(who), who, false)
+	if err := o.checkSecret(ctx, owner); err != nil {
+		return IssuedToken{}, err
+	}
+	t, err := o.issueAs(ctx, clientOf(who), who, owner, false)
 	t.Scope = who.Scope()
 	return t, err
 }
 
 // checkSecret refuses a token above maxTokensOfSecret.
-func (o *oauthServer) checkSecret(ctx context.Context, who Identity) error {
-	owner, err := ownerOf(who)
-	if err != nil {
-		return err
-	}
+func (o *oauthServer) checkSecret(ctx context.Context, owner fsm.Owner) error {
 	// The owner's details have the digest of the secret.
 	return o.checkRoom(ctx, owner,
 		func(state *fsm.State) bool {
@@ -74,7 +74,7 @@ func (o *oauthServer) checkSecret(ctx context.Context, who Identity) error {
 // leaves out names that a scope cannot have: [a b] would look like the roles a and b. So
 // would [a,b] behind a gateway that makes Remote-Groups of the scope.
 func (id Identity) Scope() string {
-	return strings.Join(slices.DeleteFunc(id.existingRoles(), func(role string) bool {
+	return strings.Join(slices.DeleteFunc(slices.Clone(id.existingRoles()), func(role string) bool {
 		return strings.ContainsFunc(role, func(c rune) bool { return c <= ' ' || c > '~' || strings.ContainsRune(`",\`, c) })
 	}), " ")
 }

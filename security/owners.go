@@ -6,9 +6,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/token"
 )
 
 // ownerDetails are what a token stores about its owner besides name and realm, so that
@@ -61,7 +63,7 @@ func userIDOf(owner fsm.Owner) string {
 // guessed.
 func digestOf(hash fsm.Sensitive) string {
 	sum := sha256.Sum256([]byte(hash))
-	return hex.EncodeToString(sum[:16])
+	return string(hex.AppendEncode(make([]byte, 0, 32), sum[:16]))
 }
 
 // parent is the credential with which an OAuth token was created. A token that was created with
@@ -74,6 +76,9 @@ type parent struct {
 
 // parentOf is the reverse of ownerOf.
 func parentOf(owner fsm.Owner) *parent {
+	if name, digest, ok := serviceTokenIn(owner.Details); ok && owner.Realm == realmServiceAccount.Name {
+		return &parent{realm: owner.Realm, credential: &serviceTokenCredential{owner.Username, name, byDigest(digest)}}
+	}
 	var d ownerDetails
 	if err := json.Unmarshal(owner.Details, &d); err != nil {
 		return &parent{}
@@ -97,6 +102,16 @@ func parentOf(owner fsm.Owner) *parent {
 		p.credential = &fileTokenCredential{owner.Username, t.Name, proof}
 	}
 	return p
+}
+
+// serviceTokenIn reads the details that ownerOf writes for an index-backed token, and declines any
+// other text. Most access tokens have them, and encoding/json would double the cost of their check.
+func serviceTokenIn(details []byte) (name, digest string, ok bool) {
+	rest, begins := strings.CutPrefix(string(details), `{"service_token":{"name":"`)
+	rest, ends := strings.CutSuffix(rest, `"}`)
+	name, digest, found := strings.Cut(rest, `","type":"`+TokenTypeIndex+`"},"secret":"`)
+	// Neither has a quotation mark or an escape if it has the alphabet of a name.
+	return name, digest, begins && ends && found && token.ValidName(name) && token.ValidName(digest)
 }
 
 // owner returns the current identity of the token's owner. Errors: errDisabled, errParentInvalid.

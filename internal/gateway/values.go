@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"jeton/internal/requirement"
 )
 
 // values are checked options, as templates see them.
@@ -17,7 +19,7 @@ type values struct {
 	// ID sets this configuration's names apart from those of another one in the same gateway.
 	ID      string
 	Nodes   []address
-	Require requirement
+	Require requirement.Requirement
 	Service address
 	Listen  address
 
@@ -112,7 +114,7 @@ func (o Options) check(k kind) (v values, err error) {
 		return v, errors.New("--service must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
 	case reservedHeader.MatchString(o.TokenHeader):
 		return v, fmt.Errorf("--token-header cannot be %s, which has another purpose: choose a name such as X-API-Key", o.TokenHeader)
-	case o.TokenHeader != "" && v.Require.has("challenge"):
+	case o.TokenHeader != "" && v.Require.Has(requirement.Challenge):
 		return v, errors.New("--token-header and the requirement challenge exclude each other: clients answer a challenge in Authorization")
 	case o.GRPC && o.WebSocket:
 		return v, errors.New("--grpc and --websocket exclude each other: give each protocol its own configuration and port")

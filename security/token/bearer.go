@@ -15,6 +15,9 @@ const MaxBearerLength = 4096
 // reserved byte, and the version of the format.
 const bearerMagic = "\x00\x01\x00\x01"
 
+// encodedMagic is how base64 of bearerMagic begins, whatever follows it.
+const encodedMagic = "AAEAA"
+
 // Bearer is a service account token as its owner presents it.
 type Bearer struct {
 	Namespace string // not empty, without '/' and ':'
@@ -28,15 +31,15 @@ type Bearer struct {
 // UTF-8. False means that it is not a service account token at all. Apart from padding,
 // each token has exactly one text.
 func ParseBearer(text string) (Bearer, bool) {
-	if len(text) > MaxBearerLength {
+	if len(text) > MaxBearerLength || !strings.HasPrefix(text, encodedMagic) {
 		return Bearer{}, false
 	}
-	encoding := base64.RawStdEncoding
+	encoding := strictUnpadded
 	if strings.HasSuffix(text, "=") {
-		encoding = base64.StdEncoding
+		encoding = strictPadded
 	}
-	raw, err := decodeBase64(encoding, text)
-	if err != nil {
+	raw, ok := appendDecoded(make([]byte, 0, 192), encoding, text) // room on the stack for usual names
+	if !ok {
 		return Bearer{}, false
 	}
 	body, ok := strings.CutPrefix(string(raw), bearerMagic)
@@ -44,11 +47,12 @@ func ParseBearer(text string) (Bearer, bool) {
 		return Bearer{}, false
 	}
 	qualified, secret, ok := strings.Cut(body, ":")
-	parts := strings.Split(qualified, "/")
-	if !ok || len(parts) != 3 || parts[0] == "" || parts[1] == "" || !ValidName(parts[2]) {
+	namespace, rest, _ := strings.Cut(qualified, "/")
+	service, name, _ := strings.Cut(rest, "/")
+	if !ok || namespace == "" || service == "" || !ValidName(name) {
 		return Bearer{}, false
 	}
-	return Bearer{parts[0], parts[1], parts[2], SecretFrom(secret)}, true
+	return Bearer{namespace, service, name, SecretFrom(secret)}, true
 }
 
 // Encode returns the text for ParseBearer, without padding. It contains the secret.
@@ -64,17 +68,23 @@ func (b Bearer) QualifiedName() string { return b.Account() + "/" + b.Name }
 
 var errBase64 = errors.New("not canonical base64 of the standard alphabet")
 
+var strictPadded, strictUnpadded = base64.StdEncoding.Strict(), base64.RawStdEncoding.Strict()
+
 // decodeBase64 accepts only the text that the encoding itself produces. The standard
 // decoder also accepts line breaks and ignores trailing bits.
 func decodeBase64(encoding *base64.Encoding, text string) ([]byte, error) {
-	if strings.ContainsAny(text, "\r\n") {
-		return nil, errBase64
-	}
-	b, err := encoding.Strict().DecodeString(text)
-	if err != nil {
+	b, ok := appendDecoded(nil, encoding.Strict(), text)
+	if !ok {
 		return nil, errBase64 // one text for all errors
 	}
 	return b, nil
+}
+
+// appendDecoded is decodeBase64 for a strict encoding and the caller's buffer. Line breaks would
+// make the text longer than the encoding of its bytes.
+func appendDecoded(to []byte, strict *base64.Encoding, text string) ([]byte, bool) {
+	b, err := strict.AppendDecode(to, []byte(text))
+	return b, err == nil && strict.EncodedLen(len(b)-len(to)) == len(text)
 }
 
 // NameRule is the rule for token names in the words of the API. `invalid service token

@@ -58,6 +58,18 @@ func (h digestHash) verify(secret string) bool {
 	}
 }
 
+// verifySSHA256 is parseDigest and verify without an allocation, for the hash that each request with
+// an index-backed token needs.
+func verifySSHA256(text, secret string) bool {
+	saltText := min(len(text), strictPadded.EncodedLen(ssha256Salt))
+	input, ok := appendDecoded(append(make([]byte, 0, 64), secret...), strictPadded, text[:saltText])
+	if !ok || len(input) != len(secret)+ssha256Salt {
+		return false
+	}
+	sum := sha256.Sum256(input)
+	return subtle.ConstantTimeCompare(strictPadded.AppendEncode(make([]byte, 0, 64), sum[:]), []byte(text[saltText:])) == 1
+}
+
 func (digestHash) algorithm() Algorithm { return Algorithm{} }
 
 // HashFast returns the {SSHA256} of a secret with a random salt. It is for secrets of 128

@@ -83,6 +83,9 @@ func (h Hash) Verify(secret Secret) bool { return h.parts != nil && (*h.parts).v
 
 // VerifyText combines ParseHash and Verify; it returns false if the text is not a hash.
 func VerifyText(text string, secret Secret) bool {
+	if rest, ok := strings.CutPrefix(text, prefixSSHA256); ok {
+		return verifySSHA256(rest, secret.Reveal())
+	}
 	parts, err := takeApart(text)
 	return err == nil && parts.verify(secret.Reveal())
 }

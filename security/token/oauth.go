@@ -3,6 +3,7 @@ package token
 import (
 	"bytes"
 	"crypto/sha256"
+	"crypto/subtle"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
@@ -65,16 +66,16 @@ func ParseOAuth(text Secret) (OAuth, bool) {
 	if len(text.Reveal()) != base64.StdEncoding.EncodedLen(oauthSize) {
 		return OAuth{}, false
 	}
-	raw, err := decodeBase64(base64.StdEncoding, text.Reveal())
-	if err != nil || len(raw) != oauthSize || raw[0] != oauthVersion {
+	raw, ok := appendDecoded(make([]byte, 0, oauthSize), strictPadded, text.Reveal())
+	if !ok || len(raw) != oauthSize || raw[0] != oauthVersion {
 		return OAuth{}, false
 	}
 	kind, id := OAuthKind(raw[1]), raw[oauthHeaderSize:][:oauthIDSize]
 	if kind != AccessToken && kind != RefreshToken {
 		return OAuth{}, false
 	}
-	milli := binary.BigEndian.Uint64(append(make([]byte, 8-oauthTimeSize), id[:oauthTimeSize]...))
-	return OAuth{ID: hex.EncodeToString(id), Kind: kind, Made: time.UnixMilli(int64(milli))}, true
+	milli := binary.BigEndian.Uint64(id) >> (64 - 8*oauthTimeSize)
+	return OAuth{ID: string(hex.AppendEncode(make([]byte, 0, 2*oauthIDSize), id)), Kind: kind, Made: time.UnixMilli(int64(milli))}, true
 }
 
 // HashOAuth returns the stored hash of a token: the hexadecimal SHA-256 of its text. It
@@ -82,4 +83,10 @@ func ParseOAuth(text Secret) (OAuth, bool) {
 func HashOAuth(text Secret) string {
 	sum := sha256.Sum256([]byte(text.Reveal()))
 	return hex.EncodeToString(sum[:])
+}
+
+// VerifyOAuth reports, in constant time, whether stored is the HashOAuth of the text.
+func VerifyOAuth(stored string, text Secret) bool {
+	sum := sha256.Sum256([]byte(text.Reveal()))
+	return subtle.ConstantTimeCompare(hex.AppendEncode(make([]byte, 0, 2*sha256.Size), sum[:]), []byte(stored)) == 1
 }
