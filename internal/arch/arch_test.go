@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell"},
+		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -154,7 +154,11 @@ var rules = []rule{
 		pkg: "internal/timevalue",
 	},
 	{
-		pkg: "internal/gateway",
+		pkg:  "internal/gateway",
+		ours: []string{"internal/requirement"},
+	},
+	{
+		pkg: "internal/requirement",
 	},
 	{
 		pkg:     "internal/yamltext",
