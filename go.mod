@@ -25,6 +25,7 @@ require (
 	golang.org/x/sync v0.25.0
 	golang.org/x/sys v0.51.0
 	golang.org/x/term v0.49.0
+	jeton/client v0.0.0
 	pgregory.net/rapid v1.3.0
 )
 
@@ -56,3 +57,5 @@ require (
 	golang.org/x/text v0.45.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )
+
+replace jeton/client => ./client

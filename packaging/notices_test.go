@@ -29,6 +29,9 @@ func TestTheNoticesHaveTheLicenseOfEachModuleInTheBinary(t *testing.T) {
 	}
 	notices := run("sh", "packaging/scripts/notices.sh")
 	for _, module := range info.Deps {
+		if module.Path == "jeton/client" { // under Jeton's LICENSE
+			continue
+		}
 		_, license, found := strings.Cut(notices, "\n"+module.Path+" "+module.Version+"\n")
 		license, _, _ = strings.Cut(license, "\n-----")
 		if !found || !strings.Contains(strings.ToLower(license), "copyright") {

@@ -19,6 +19,7 @@ require (
 	golang.org/x/sync v0.25.0
 	golang.org/x/sys v0.51.0
 	jeton v0.0.0
+	jeton/client v0.0.0
 	pgregory.net/rapid v1.3.0
 )
 
@@ -67,3 +68,5 @@ require (
 )
 
 replace jeton => ../
+
+replace jeton/client => ../client

@@ -6,6 +6,7 @@ FROM golang:1.26 AS build
 ENV GOTOOLCHAIN=auto
 WORKDIR /src
 COPY go.mod go.sum ./
+COPY client/go.mod client/
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -buildvcs=false -o /image/jeton ./cmd/jeton && mkdir /image/empty /image/doc

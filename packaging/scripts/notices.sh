@@ -17,7 +17,7 @@ licenses() {
 
 modules=$(for os in linux darwin windows; do
 	CGO_ENABLED=0 GOOS=$os "$go" list -deps \
-		-f '{{with .Module}}{{if not .Main}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/jeton
+		-f '{{with .Module}}{{if and (not .Main) (ne .Path "jeton/client")}}{{.Path}} {{.Version}} {{.Dir}}{{end}}{{end}}' ./cmd/jeton
 done)
 echo "Jeton contains the Go standard library and the modules below, under these licenses.
 The source code of a module is at https://proxy.golang.org/MODULE/@v/VERSION.zip."

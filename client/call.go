@@ -1,0 +1,271 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// maxValue bounds a response, or one element of a list, in bytes.
+const maxValue = 16 << 20
+
+// open sends body, unless it is nil, as JSON.
+func (c *Client) open(ctx context.Context, method, path string, body any) (*response, error) {
+	var data []byte
+	if body != nil {
+		var err error
+		if data, err = json.Marshal(body); err != nil {
+			return nil, invalidf("%v", err)
+		}
+	}
+	req, err := http.NewRequestWithContext(ctx, method, path, bytes.NewReader(data))
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Accept", "application/json")
+	if body != nil {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	resp, err := c.Do(req)
+	if err != nil {
+		return nil, err
+	}
+	return c.newResponse(req, resp), nil
+}
+
+// result is a response's JSON. It is complete if it has what only Jeton would send: a proxy's
+// login page also comes with status 200, but confirms nothing.
+type result interface{ complete() bool }
+
+// call sends a request and decodes the response.
+func (c *Client) call(ctx context.Context, method, path string, body any, into result) error {
+	r, err := c.open(ctx, method, path, body)
+	if err != nil {
+		return err
+	}
+	return r.whole(into)
+}
+
+// created is the response to a PUT.
+type created struct{ Created *bool }
+
+func (r *created) complete() bool { return r.Created != nil }
+
+func (c *Client) put(ctx context.Context, path string, body any) (isNew bool, err error) {
+	var r created
+	if err := c.call(ctx, http.MethodPut, path, body, &r); err != nil {
+		return false, err
+	}
+	return *r.Created, nil
+}
+
+// found is the response to a DELETE.
+type found struct{ Found bool }
+
+func (r *found) complete() bool { return r.Found }
+
+func (c *Client) delete(ctx context.Context, path string) error {
+	return c.call(ctx, http.MethodDelete, path, nil, &found{})
+}
+
+// response reads JSON piece by piece.
+type response struct {
+	*http.Response
+	method, node string
+	change       bool
+	decoder      *json.Decoder
+	left         int   // bytes that the current value may still have
+	broken       error // of the connection
+}
+
+func (c *Client) newResponse(req *http.Request, resp *http.Response) *response {
+	r := &response{Response: resp, method: req.Method, node: c.URL(), change: isChange(req), left: maxValue}
+	r.decoder = json.NewDecoder(r)
+	return r
+}
+
+func (r *response) Read(p []byte) (int, error) {
+	if r.left <= 0 {
+		return 0, io.EOF
+	}
+	n, err := r.Body.Read(p)
+	if r.left -= n; err != nil && err != io.EOF {
+		r.broken = err
+	}
+	return n, err
+}
+
+// unreadable returns the error for a response that was cut off or has the wrong form.
+func (r *response) unreadable() error {
+	if r.broken != nil {
+		err := &url.Error{Op: r.method, URL: r.node, Err: r.broken}
+		if r.change {
+			return unknownError{err}
+		}
+		return &unavailableError{err}
+	}
+	e := &Error{Status: r.StatusCode, Reason: "the response is not the expected JSON: is " + r.node + " a Jeton node?", Response: r.Response}
+	if r.change {
+		e.kind = ErrOutcomeUnknown
+	}
+	return e
+}
+
+// close reads to the end first, so that the connection can be used again.
+func (r *response) close() {
+	_, _ = io.CopyN(io.Discard, r.Body, 512)
+	_ = r.Body.Close()
+}
+
+func (r *response) whole(into result) error {
+	defer r.close()
+	if r.value(into) != nil || !into.complete() {
+		return r.unreadable()
+	}
+	return nil
+}
+
+func (r *response) value(into any) error {
+	if r.left = maxValue; r.decoder.Decode(into) != nil {
+		return r.unreadable()
+	}
+	return nil
+}
+
+// each calls read for each member of the object or array that begins here. read must consume the
+// value. The elements of an array have no key.
+func (r *response) each(read func(key string) error) error {
+	open, err := r.decoder.Token()
+	if err != nil || open != json.Delim('{') && open != json.Delim('[') {
+		return r.unreadable()
+	}
+	for r.decoder.More() {
+		var key string
+		if open == json.Delim('{') {
+			token, err := r.decoder.Token()
+			if err != nil {
+				return r.unreadable()
+			}
+			key, _ = token.(string)
+		}
+		if err := read(key); err != nil {
+			return err
+		}
+	}
+	if _, err := r.decoder.Token(); err != nil {
+		return r.unreadable()
+	}
+	return nil
+}
+
+// eachIn is each for one member of the object that begins here. It skips the others.
+func (r *response) eachIn(member string, read func(key string) error) error {
+	seen := false
+	err := r.each(func(key string) error {
+		if key != member {
+			return r.value(new(json.RawMessage))
+		}
+		seen = true
+		return r.each(read)
+	})
+	if err == nil && !seen {
+		return r.unreadable()
+	}
+	return err
+}
+
+var errStopped = errors.New("the caller stopped the iteration")
+
+// list iterates over the response of a GET, or over one of its members if member is not empty.
+// convert receives each value in its wire form W, with its key.
+func list[W, T any](ctx context.Context, c *Client, path, member string, convert func(W, string) T) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) {
+		var zero T
+		r, err := c.open(ctx, http.MethodGet, path, nil)
+		if err != nil {
+			yield(zero, err)
+			return
+		}
+		defer r.close()
+		read := func(key string) error {
+			var wire W
+			if err := r.value(&wire); err != nil {
+				return err
+			}
+			if !yield(convert(wire, key), nil) {
+				return errStopped
+			}
+			return nil
+		}
+		if member == "" {
+			err = r.each(read)
+		} else {
+			err = r.eachIn(member, read)
+		}
+		if err != nil && !errors.Is(err, errStopped) {
+			yield(zero, err)
+		}
+	}
+}
+
+// failed returns a list that has only an error.
+func failed[T any](err error) iter.Seq2[T, error] {
+	return func(yield func(T, error) bool) { yield(*new(T), err) }
+}
+
+// only returns the element of a list that matches. what names it in an error.
+func only[T any](all iter.Seq2[T, error], what string, matches func(T) bool) (T, error) {
+	var zero T
+	for v, err := range all {
+		switch {
+		case errors.Is(err, ErrNotFound):
+		case err != nil:
+			return zero, err
+		case matches(v):
+			return v, nil
+		}
+	}
+	return zero, fmt.Errorf("%w: %s", ErrNotFound, printable(what))
+}
+
+// segment escapes a name for a path. Routes are matched before they are unescaped, so it also
+// escapes what makes a name look like a word of a route, such as _rotate, or like "..".
+func segment(name string) string {
+	escaped := url.PathEscape(name)
+	if strings.HasPrefix(name, "_") || name == "." || name == ".." {
+		return fmt.Sprintf("%%%X", name[0]) + escaped[1:]
+	}
+	return escaped
+}
+
+// timeValue formats a duration as the API reads it, in the largest unit that is exact.
+func timeValue(d time.Duration) string {
+	for _, unit := range []struct {
+		length time.Duration
+		suffix string
+	}{{24 * time.Hour, "d"}, {time.Hour, "h"}, {time.Minute, "m"}, {time.Second, "s"}, {time.Millisecond, "ms"}} {
+		if d%unit.length == 0 {
+			return strconv.FormatInt(int64(d/unit.length), 10) + unit.suffix
+		}
+	}
+	return strconv.FormatInt(int64(d), 10) + "nanos"
+}
+
+// millis is a time in the API: Unix milliseconds, or 0 for none.
+type millis int64
+
+func (m millis) time() time.Time {
+	if m == 0 {
+		return time.Time{}
+	}
+	return time.UnixMilli(int64(m))
+}

@@ -1,0 +1,168 @@
+package client
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// Config says where a cluster is, and who manages it.
+type Config struct {
+	// URL is the address of a node, such as https://node0.example:9200, or of several nodes,
+	// separated by commas. The first is preferred until it fails.
+	URL string
+
+	// CAFile names a file with the CA certificates to trust instead of the system's. It is read
+	// once.
+	CAFile string
+
+	// Transport, if set, sends the requests to the nodes, and CAFile must be empty. It must not
+	// repeat requests that it has sent. The default uses the proxy of the environment, and waits
+	// ten seconds for a connection and a minute for a response.
+	Transport http.RoundTripper
+
+	// Token, or User with Password, authenticates the calls that read and change the cluster.
+	// Protect, Login and Transport never send them.
+	Token    Source
+	User     string
+	Password Secret
+}
+
+// FromEnv returns the configuration in JETON_URL, JETON_CACERT, JETON_TOKEN, JETON_USER and
+// JETON_PASSWORD. A password without a user is that of the user elastic.
+func FromEnv() Config {
+	// A value from a Kubernetes Secret often ends with a line break.
+	getenv := func(name string) string { return strings.TrimRight(os.Getenv(name), "\r\n") }
+	config := Config{URL: getenv("JETON_URL"), CAFile: getenv("JETON_CACERT"), User: getenv("JETON_USER"), Password: Secret(getenv("JETON_PASSWORD"))}
+	if token := getenv("JETON_TOKEN"); token != "" {
+		config.Token = Static(token)
+	}
+	if config.User == "" && config.Password != "" {
+		config.User = "elastic"
+	}
+	return config
+}
+
+// A Client sends requests to the nodes of one cluster. It follows no redirects, which could take
+// credentials to another server.
+type Client struct {
+	nodes     []*url.URL
+	transport http.RoundTripper
+	token     Source
+	user      string
+	password  func() Secret // a function, because fmt prints unexported fields as they are
+
+	current atomic.Int32              // index of the node to ask first
+	heard   atomic.Pointer[time.Time] // when a node last decided a request
+}
+
+// New returns a Client. It does not contact the cluster.
+func New(config Config) (*Client, error) {
+	switch {
+	case strings.TrimSpace(config.URL) == "":
+		return nil, errors.New("jeton: no node is configured: set Config.URL or JETON_URL")
+	case config.Token != nil && config.User != "":
+		return nil, errors.New("jeton: a token and a user exclude each other")
+	case (config.User == "") != (config.Password == ""):
+		return nil, errors.New("jeton: give both a user and a password, or neither")
+	case config.Transport != nil && config.CAFile != "":
+		return nil, errors.New("jeton: a CA file and a transport exclude each other: configure the CA in the transport")
+	}
+	c := &Client{transport: config.Transport, token: config.Token, user: config.User, password: func() Secret { return config.Password }}
+	for address := range strings.SplitSeq(config.URL, ",") {
+		node, err := parseNode(strings.TrimSpace(address))
+		if err != nil {
+			return nil, err
+		}
+		c.nodes = append(c.nodes, node)
+	}
+	if c.transport == nil {
+		var err error
+		if c.transport, err = newTransport(config.CAFile); err != nil {
+			return nil, err
+		}
+	}
+	return c, nil
+}
+
+// URL returns the address of the node that the next request goes to first.
+func (c *Client) URL() string { return c.nodes[c.current.Load()].String() }
+
+// parseNode does not repeat the address in its errors, because it may contain a password.
+func parseNode(address string) (*url.URL, error) {
+	if strings.Contains(address, "@") {
+		return nil, errors.New("jeton: a node's address must not contain credentials")
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" || u.Fragment != "" {
+		return nil, errors.New("jeton: a node's address must have the form https://host:port or http://host:port")
+	}
+	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), ""
+	return u, nil
+}
+
+func newTransport(caFile string) (*http.Transport, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if caFile != "" {
+		pem, err := readText(caFile)
+		if err != nil {
+			return nil, fmt.Errorf("jeton: cannot read the CA: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM([]byte(pem)) {
+			return nil, fmt.Errorf("jeton: %s contains no PEM certificate", caFile)
+		}
+	}
+	return &http.Transport{
+		Proxy:                 http.ProxyFromEnvironment,
+		DialContext:           (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		TLSClientConfig:       config,
+		TLSHandshakeTimeout:   connectTimeout,
+		ResponseHeaderTimeout: time.Minute, // above a node's request.timeout
+		MaxIdleConnsPerHost:   256,         // Protect needs one for each concurrent request
+		IdleConnTimeout:       90 * time.Second,
+		DisableCompression:    true,
+	}, nil
+}
+
+// Do sends any request of the API, with failover. The request's URL is a path, such as
+// /_cluster/health. Do adds the Client's credentials, unless the request has an Authorization
+// header. A status other than 2xx is an [*Error]. Otherwise the caller must close the response's
+// body.
+//
+// Do assumes that every method but GET and HEAD changes something. As in net/http, an
+// Idempotency-Key header, whose value may be nil, marks a request as safe to repeat.
+//
+// If no node can decide, the error wraps each node's error, in the order of [Config.URL].
+func (c *Client) Do(req *http.Request) (*http.Response, error) {
+	if req.Body != nil {
+		defer req.Body.Close()
+	}
+	if req.URL.Host != "" || !strings.HasPrefix(req.URL.Path, "/") {
+		return nil, invalidf("the URL of a request must be a path, such as /_cluster/health")
+	}
+	req = req.Clone(req.Context())
+	if req.Header == nil {
+		req.Header = http.Header{}
+	}
+	switch {
+	case req.Header.Get("Authorization") != "":
+	case c.user != "":
+		req.SetBasicAuth(c.user, c.password().Reveal())
+	case c.token != nil:
+		token, err := c.token.read(req.Context())
+		if err != nil {
+			return nil, err
+		}
+		req.Header.Set("Authorization", "Bearer "+token.Reveal())
+	}
+	return c.send(req)
+}

@@ -1,0 +1,3 @@
+module jeton/client
+
+go 1.24.0

@@ -1,0 +1,153 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+)
+
+// Login says how a program proves that it is a service account, and what it asks for.
+type Login struct {
+	Account string // NAMESPACE/SERVICE
+
+	// Set one of these: a token of the account, or the JWT of a workload that the account trusts.
+	Token Source
+	JWT   Source
+
+	// Roles, if not nil, limits the access token to these of the account's roles.
+	Roles []string
+	// Audience binds the access token to one of the services in the cluster setting
+	// oauth.audiences. Jeton ignores it while that setting is empty.
+	Audience string
+}
+
+// An AccessToken is a short-lived bearer token.
+type AccessToken struct {
+	Value   Secret
+	Roles   []string // its OAuth 2.0 scope
+	Expires time.Time
+}
+
+type accessTokenResponse struct {
+	Value     Secret `json:"access_token"`
+	ExpiresIn int64  `json:"expires_in"` // seconds
+	Scope     string
+}
+
+func (r *accessTokenResponse) complete() bool { return r.Value != "" }
+
+// Login gets one access token. Use it until it expires, because a cluster limits their number.
+// [Client.Transport] does that for you.
+//
+// If the cluster asks for a moment, as it does while it fetches the new key of a JWT's issuer,
+// Login tries again for up to five seconds.
+func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
+	form, err := l.form(ctx)
+	if err != nil {
+		return AccessToken{}, err
+	}
+	for giveUp := time.Now().Add(5 * time.Second); ; {
+		token, err := c.login(ctx, form, l.Roles)
+		var busy *Error
+		if !errors.As(err, &busy) || busy.kind != ErrUnavailable || busy.Response.Header.Get("Retry-After") == "" || time.Now().After(giveUp) {
+			return token, err
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return token, err
+		}
+	}
+}
+
+func (c *Client) login(ctx context.Context, form url.Values, roles []string) (AccessToken, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/oauth2/token", strings.NewReader(form.Encode()))
+	if err != nil {
+		return AccessToken{}, err
+	}
+	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	start := time.Now()
+	resp, err := c.send(req)
+	if err != nil {
+		return AccessToken{}, err
+	}
+	var r accessTokenResponse
+	if err := c.newResponse(req, resp).whole(&r); err != nil {
+		return AccessToken{}, err
+	}
+	token := AccessToken{r.Value, strings.Fields(r.Scope), start.Add(time.Duration(r.ExpiresIn) * time.Second)}
+	if roles != nil && slices.ContainsFunc(token.Roles, func(role string) bool { return !slices.Contains(roles, role) }) {
+		return AccessToken{}, errors.New("jeton: the cluster cannot limit an access token to some roles yet: upgrade all of its nodes")
+	}
+	return token, nil
+}
+
+func (l Login) form(ctx context.Context) (url.Values, error) {
+	if _, err := accountPath(l.Account); err != nil {
+		return nil, err
+	}
+	// A scope separates roles by spaces, and an empty one asks for all roles.
+	unfit := func(role string) bool { return role == "" || strings.ContainsFunc(role, unicode.IsSpace) }
+	switch {
+	case (l.Token == nil) == (l.JWT == nil):
+		return nil, invalidf("a login needs either a token or a JWT")
+	case l.Roles != nil && len(l.Roles) == 0 || slices.ContainsFunc(l.Roles, unfit):
+		return nil, invalidf("a login can ask only for one or more roles without spaces in their names")
+	}
+	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {l.Account}}
+	if l.Roles != nil {
+		form.Set("scope", strings.Join(l.Roles, " "))
+	}
+	if l.Audience != "" {
+		form.Set("audience", l.Audience)
+	}
+	source, parameter := l.Token, "client_secret"
+	if l.JWT != nil {
+		source, parameter = l.JWT, "client_assertion"
+		form.Set("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer")
+	}
+	secret, err := source.read(ctx)
+	form.Set(parameter, secret.Reveal())
+	return form, err
+}
+
+// ActionsJWT returns a Source that requests a new JWT for a job of GitHub Actions or Forgejo
+// Actions. The job has the first two arguments in the variables ACTIONS_ID_TOKEN_REQUEST_URL and
+// ACTIONS_ID_TOKEN_REQUEST_TOKEN. The audience is the cluster setting oauth.issuer, unless the
+// issuer's record in Jeton names another.
+func ActionsJWT(requestURL, requestToken, audience string) Source {
+	return func(ctx context.Context) (Secret, error) {
+		u, err := url.Parse(requestURL)
+		switch {
+		case err != nil || u.Host == "" || requestToken == "":
+			return "", errors.New("the job may not request a JWT: give it 'permissions: id-token: write' on GitHub, or 'enable-openid-connect: true' on Forgejo")
+		case audience == "":
+			return "", errors.New("the audience of the job's JWT is empty")
+		}
+		query := u.Query()
+		query.Set("audience", audience)
+		u.RawQuery = query.Encode()
+
+		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+		defer cancel()
+		req := &http.Request{Method: http.MethodGet, URL: u, Header: http.Header{"Authorization": {"Bearer " + requestToken}, "Accept": {"application/json"}}}
+		resp, err := http.DefaultTransport.RoundTrip(req.WithContext(ctx)) // follows no redirect
+		if err != nil {
+			return "", fmt.Errorf("cannot request the job's JWT from %s: %w", u.Host, err)
+		}
+		defer resp.Body.Close()
+		var body struct{ Value Secret }
+		if resp.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(resp.Body, maxFile)).Decode(&body) != nil || body.Value == "" {
+			return "", fmt.Errorf("%s did not give the job a JWT (HTTP %d)", u.Host, resp.StatusCode)
+		}
+		return body.Value, nil
+	}
+}

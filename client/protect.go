@@ -1,0 +1,174 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+)
+
+// checkTimeout bounds how long a request waits for the cluster's decision.
+const checkTimeout = 5 * time.Second
+
+// A Caller is who sent a request that [Client.Protect] has passed on.
+type Caller struct {
+	Name  string   // NAMESPACE/SERVICE, or the name of a user
+	Roles []string // without those that have a comma in their name
+	Token string   // the name of its service token, if it used one
+}
+
+type callerKey struct{}
+
+// CallerFrom returns the caller in the context of a request that [Client.Protect] has passed on.
+func CallerFrom(ctx context.Context) (Caller, bool) {
+	caller, ok := ctx.Value(callerKey{}).(Caller)
+	return caller, ok
+}
+
+// Protect returns a handler that asks Jeton about each request, and calls next only if the
+// request's credential meets every requirement. A requirement is one of:
+//
+//	account=apps/*             the caller is such a service account
+//	role=deploy                it has this role
+//	privilege=inventory:read   it has this application privilege
+//	audience=https://a.example names this service, so that tokens that are bound to it pass
+//	users=true                 users may pass too
+//	challenge=basic            a 401 offers Basic, for clients such as git
+//
+// Commas separate alternatives, as in role=deploy,admin. One of the first three is needed. Write
+// & and % in a name as %26 and %25.
+// Protect panics on a malformed requirement, as [http.Handle] does on a malformed pattern.
+//
+// Other requests get a 401 or 403. If no node decides within five seconds, they get a 503, and
+// the cause goes to the default logger of log/slog.
+//
+// As behind a gateway, next does not see the Authorization header, and finds the caller in the
+// headers Remote-User, Remote-Groups and X-Jeton-Token. [CallerFrom] is more convenient.
+func (c *Client) Protect(next http.Handler, requirements ...string) http.Handler {
+	query, err := requirementQuery(requirements)
+	if err != nil {
+		panic(err)
+	}
+	return &guard{client: c, next: next, url: &url.URL{Path: "/_jeton/auth", RawQuery: query}}
+}
+
+// requirementQuery refuses what would lock out every caller.
+func requirementQuery(requirements []string) (string, error) {
+	query := url.Values{}
+	for requirement := range strings.SplitSeq(strings.Join(requirements, "&"), "&") {
+		name, escaped, _ := strings.Cut(requirement, "=")
+		value, err := url.PathUnescape(escaped) // a plus sign stands for itself, as in role=c++
+		valid := !slices.Contains(strings.Split(value, ","), "")
+		switch name {
+		case "role":
+		case "audience":
+			valid = valid && !query.Has(name)
+		case "account":
+			valid = valid && strings.ContainsAny(value, "/*")
+		case "privilege":
+			valid = valid && strings.Contains(value, ":")
+		case "users":
+			valid = !query.Has(name) && (value == "true" || value == "false")
+		case "challenge":
+			valid = !query.Has(name) && value == "basic"
+		default:
+			valid = false
+		}
+		if err != nil || !valid {
+			return "", fmt.Errorf("jeton: invalid requirement %q: write it like account=apps/*, role=deploy or privilege=inventory:read", requirement)
+		}
+		query.Add(name, value)
+	}
+	if !query.Has("account") && !query.Has("role") && !query.Has("privilege") {
+		return "", errors.New("jeton: say who may pass, with account=NAMESPACE/SERVICE, role=NAME or privilege=APPLICATION:PRIVILEGE")
+	}
+	return query.Encode(), nil
+}
+
+type guard struct {
+	client *Client
+	next   http.Handler
+	url    *url.URL
+	logged atomic.Int64 // the Unix second of the last log line
+}
+
+func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	identity, err := g.check(r)
+	if err != nil {
+		g.refuse(w, r, err)
+		return
+	}
+	caller := Caller{Name: identity.Get("Remote-User"), Token: identity.Get("X-Jeton-Token")}
+	if roles := identity.Get("Remote-Groups"); roles != "" {
+		caller.Roles = strings.Split(roles, ",")
+	}
+	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
+	r.Header = withIdentity(r.Header, identity)
+	g.next.ServeHTTP(w, r)
+}
+
+// check returns the headers of Jeton's response if the request may pass.
+func (g *guard) check(r *http.Request) (http.Header, error) {
+	ctx, cancel := context.WithTimeout(r.Context(), checkTimeout)
+	defer cancel()
+	address, _, _ := net.SplitHostPort(r.RemoteAddr)
+	req := &http.Request{Method: http.MethodGet, URL: g.url, Header: http.Header{
+		"Authorization": r.Header["Authorization"],
+		// For the audit log. The query is left out, because it may contain secrets.
+		"X-Forwarded-For":    {address},
+		"X-Forwarded-Host":   {r.Host},
+		"X-Forwarded-Method": {r.Method},
+		"X-Forwarded-Uri":    {r.URL.EscapedPath()},
+	}}
+	resp, err := g.client.send(req.WithContext(ctx))
+	if err != nil {
+		return nil, err
+	}
+	_ = resp.Body.Close()
+	if resp.Header.Get("Remote-User") == "" { // a wrong address must not let everybody pass
+		return nil, fmt.Errorf("jeton: the response names no caller: is %s a Jeton node?", g.client.URL())
+	}
+	return resp.Header, nil
+}
+
+func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
+	status := http.StatusServiceUnavailable
+	var e *Error
+	if errors.As(err, &e) && (e.kind == ErrUnauthenticated || e.kind == ErrForbidden || e.Status == http.StatusRequestHeaderFieldsTooLarge) {
+		status = e.Status
+		for _, challenge := range e.Response.Header.Values("WWW-Authenticate") {
+			w.Header().Add("WWW-Authenticate", challenge)
+		}
+	} else if now := time.Now().Unix(); r.Context().Err() == nil && g.logged.Swap(now) != now {
+		slog.ErrorContext(r.Context(), "cannot check a request's credential, responding with 503", "error", err)
+	}
+	http.Error(w, http.StatusText(status), status)
+}
+
+// withIdentity returns the headers of a request with Jeton's statements about the caller, in place
+// of its credential and of what it claims about itself.
+func withIdentity(request, identity http.Header) http.Header {
+	header := make(http.Header, len(request)+len(identityHeaders))
+	for name, values := range request {
+		// Some frameworks behind a reverse proxy read Remote_User as Remote-User.
+		claims := func(own string) bool { return strings.EqualFold(strings.ReplaceAll(name, "_", "-"), own) }
+		if name != "Authorization" && !slices.ContainsFunc(identityHeaders, claims) {
+			header[name] = values
+		}
+	}
+	for _, name := range identityHeaders {
+		if values := identity[name]; values != nil {
+			header[name] = values
+		}
+	}
+	return header
+}
+
+var identityHeaders = []string{"Remote-User", "Remote-Groups", "X-Jeton-Token"}

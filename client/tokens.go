@@ -1,0 +1,172 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"net/http"
+	"time"
+)
+
+// A Token describes a service token. Its value is shown only once, in an [IssuedToken].
+type Token struct {
+	Account  string
+	Name     string
+	Roles    []string        // as in TokenOptions
+	Metadata json.RawMessage // as in TokenOptions
+
+	// A zero time means never.
+	Created       time.Time
+	Expires       time.Time
+	LastUsed      time.Time // the beginning of the hour
+	PreviousUntil time.Time // the end of the last rotation's grace period
+}
+
+// An IssuedToken is a token that was just created or rotated.
+type IssuedToken struct {
+	Name          string
+	Value         Secret // the bearer token
+	Expires       time.Time
+	PreviousUntil time.Time // until when the value before a rotation works
+}
+
+// TokenOptions are the optional settings of a new token.
+type TokenOptions struct {
+	// Lifetime is the time until the token expires. Zero means never.
+	Lifetime time.Duration
+	// Roles limits the token to these of its account's roles. Nil means all of them, and an empty
+	// slice means none.
+	Roles []string
+	// Metadata is a JSON object that Jeton stores with the token.
+	Metadata json.RawMessage
+}
+
+// RotateOptions are the optional settings of a rotation.
+type RotateOptions struct {
+	// Grace is how long the old value still works. Zero means 24 hours, and a negative value,
+	// such as NoGrace, revokes it at once.
+	Grace time.Duration
+	// Lifetime is the time until the new value expires. Zero keeps the token's expiry.
+	Lifetime time.Duration
+}
+
+// NoGrace, as [RotateOptions.Grace], revokes the old value at once.
+const NoGrace time.Duration = -1
+
+type wireToken struct {
+	Account       string `json:"service_account"`
+	Name          string
+	Roles         []string
+	Metadata      json.RawMessage
+	Creation      millis
+	Expiration    millis
+	LastUsed      millis `json:"last_used"`
+	PreviousUntil millis `json:"previous_secret_valid_until"`
+}
+
+func (w wireToken) token(account, name string) Token {
+	return Token{account, name, w.Roles, w.Metadata, w.Creation.time(), w.Expiration.time(), w.LastUsed.time(), w.PreviousUntil.time()}
+}
+
+type issueRequest struct {
+	Expiration string          `json:"expiration,omitzero"`
+	Grace      string          `json:"grace_period,omitzero"`
+	Roles      []string        `json:"roles,omitzero"`
+	Metadata   json.RawMessage `json:"metadata,omitempty"`
+}
+
+type issueResponse struct {
+	Token struct {
+		Name       string
+		Value      Secret
+		Expiration millis
+	}
+	PreviousUntil millis `json:"previous_secret_valid_until"`
+}
+
+func (r *issueResponse) complete() bool { return r.Token.Value != "" }
+
+// credentialPath returns the path of an account's token or trust.
+func credentialPath(account, kind, name string) (string, error) {
+	path, err := accountPath(account)
+	if err == nil && name == "" {
+		err = invalidf("the %s's name is empty", kind)
+	}
+	return path + "/credential/" + kind + "/" + segment(name), err
+}
+
+// CreateToken creates a token for an account. If the name is empty, Jeton chooses one. If the name
+// is taken, the error is [ErrExists].
+//
+// After [ErrOutcomeUnknown], revoke the token and create it again: its value cannot be recovered.
+func (c *Client) CreateToken(ctx context.Context, account, name string, o TokenOptions) (IssuedToken, error) {
+	path, err := accountPath(account)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	if path += "/credential/token"; name != "" {
+		path += "/" + segment(name)
+	}
+	return c.issue(ctx, path, o.Lifetime, issueRequest{Roles: o.Roles, Metadata: o.Metadata})
+}
+
+// RotateToken gives a token a new value. At most two values work at a time, so rotating again
+// revokes the oldest at once, also after [ErrOutcomeUnknown].
+func (c *Client) RotateToken(ctx context.Context, account, name string, o RotateOptions) (IssuedToken, error) {
+	path, err := credentialPath(account, "token", name)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	var body issueRequest
+	switch {
+	case o.Grace < 0:
+		body.Grace = "0"
+	case o.Grace > 0:
+		body.Grace = timeValue(o.Grace)
+	}
+	return c.issue(ctx, path+"/_rotate", o.Lifetime, body)
+}
+
+func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration, body issueRequest) (IssuedToken, error) {
+	switch {
+	case lifetime < 0:
+		return IssuedToken{}, invalidf("a token's lifetime must not be negative")
+	case lifetime > 0:
+		body.Expiration = timeValue(lifetime)
+	}
+	var r issueResponse
+	if err := c.call(ctx, http.MethodPost, path, body, &r); err != nil {
+		return IssuedToken{}, err
+	}
+	return IssuedToken{r.Token.Name, r.Token.Value, r.Token.Expiration.time(), r.PreviousUntil.time()}, nil
+}
+
+// RevokeToken deletes a token. When it returns nil, no node accepts the token, or any access token
+// that was made from it.
+func (c *Client) RevokeToken(ctx context.Context, account, name string) error {
+	path, err := credentialPath(account, "token", name)
+	if err != nil {
+		return err
+	}
+	return c.delete(ctx, path)
+}
+
+// Tokens lists the tokens of an account, without those in the nodes' files. An account that does
+// not exist has none. An error ends the list.
+func (c *Client) Tokens(ctx context.Context, account string) iter.Seq2[Token, error] {
+	path, err := accountPath(account)
+	if err != nil {
+		return failed[Token](err)
+	}
+	return list(ctx, c, path+"/credential?detail=true", "tokens", func(w wireToken, name string) Token { return w.token(account, name) })
+}
+
+// AllTokens is like [Client.Tokens] for all accounts. If unusedFor is positive, it lists only
+// tokens that were neither used nor created within that time, which must be an hour or more.
+func (c *Client) AllTokens(ctx context.Context, unusedFor time.Duration) iter.Seq2[Token, error] {
+	path := accountsPath + "/_credentials"
+	if unusedFor != 0 {
+		path += "?unused_for=" + timeValue(unusedFor)
+	}
+	return list(ctx, c, path, "credentials", func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
+}

@@ -1,0 +1,150 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"strings"
+	"sync"
+	"time"
+)
+
+const (
+	loginTimeout = time.Minute
+	// loginPause separates logins that nobody is waiting for, and those after a 401. A service
+	// that refuses every token must not use up the account's 1,000 access tokens.
+	loginPause = 5 * time.Second
+)
+
+// Transport returns an [http.RoundTripper] that adds an access token to each request, and sends
+// it with base, or with [http.DefaultTransport] if base is nil.
+//
+// It logs in on the first request. After four fifths of the token's lifetime, a request renews it
+// in the background, so a short outage of Jeton goes unnoticed. After a 401 it logs in again, at
+// most once in five seconds, and repeats the request if its body allows that.
+//
+// Every server that you call through it receives the token. A redirect gets it only while scheme,
+// host and port stay the same.
+func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
+	if base == nil {
+		base = http.DefaultTransport
+	}
+	return &loginTransport{base: base, login: func(ctx context.Context) (AccessToken, error) { return c.Login(ctx, l) }}
+}
+
+type loginTransport struct {
+	base  http.RoundTripper
+	login func(context.Context) (AccessToken, error)
+
+	mu        sync.Mutex
+	current   *AccessToken // nil if there is none
+	renewAt   time.Time
+	discarded time.Time     // when a 401 last made it give up a token
+	pending   *pendingLogin // nil if no login is running
+}
+
+// pendingLogin is a login that all waiting requests share.
+type pendingLogin struct {
+	done  chan struct{} // closed when the other fields are set
+	token AccessToken
+	err   error
+}
+
+func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if leftOrigin(req) {
+		return t.base.RoundTrip(req)
+	}
+	token, err := t.token(req.Context())
+	if err != nil {
+		if req.Body != nil {
+			_ = req.Body.Close()
+		}
+		return nil, err
+	}
+	resp, err := t.base.RoundTrip(withToken(req, token))
+	if err != nil || resp.StatusCode != http.StatusUnauthorized || !t.discard(token) || isStream(req) {
+		return resp, err
+	}
+	_ = resp.Body.Close()
+	if token, err = t.token(req.Context()); err != nil {
+		return nil, err
+	}
+	again := withToken(req, token)
+	if req.GetBody != nil {
+		if again.Body, err = req.GetBody(); err != nil {
+			return nil, err
+		}
+	}
+	return t.base.RoundTrip(again)
+}
+
+func withToken(req *http.Request, token *AccessToken) *http.Request {
+	req = req.Clone(req.Context())
+	if req.Header == nil {
+		req.Header = http.Header{}
+	}
+	req.Header.Set("Authorization", "Bearer "+token.Value.Reveal())
+	return req
+}
+
+// leftOrigin reports whether the redirects that led to req ever changed the origin. Another
+// server must neither get the token nor choose where it is used.
+func leftOrigin(req *http.Request) bool {
+	for req.Response != nil {
+		from := req.Response.Request
+		if from == nil || from.URL.Scheme != req.URL.Scheme || !strings.EqualFold(from.URL.Host, req.URL.Host) {
+			return true
+		}
+		req = from
+	}
+	return false
+}
+
+// token returns a valid access token. It waits for a login only if there is none.
+func (t *loginTransport) token(ctx context.Context) (*AccessToken, error) {
+	t.mu.Lock()
+	now, token := time.Now(), t.current
+	valid := token != nil && now.Before(token.Expires)
+	if t.pending == nil && (!valid || !now.Before(t.renewAt)) {
+		t.pending = &pendingLogin{done: make(chan struct{})}
+		go t.renew(context.WithoutCancel(ctx), t.pending) // other requests may still need it
+	}
+	pending := t.pending
+	t.mu.Unlock()
+	if valid {
+		return token, nil
+	}
+	select {
+	case <-pending.done:
+		return &pending.token, pending.err
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func (t *loginTransport) renew(ctx context.Context, p *pendingLogin) {
+	defer close(p.done)
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	p.token, p.err = t.login(ctx)
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.pending, t.renewAt = nil, time.Now().Add(loginPause)
+	if p.err == nil {
+		t.current, t.renewAt = &p.token, time.Now().Add(time.Until(p.token.Expires)*4/5)
+	}
+}
+
+// discard gives up a token that a service has refused, and reports whether another is worth trying.
+func (t *loginTransport) discard(refused *AccessToken) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.current != refused {
+		return true
+	}
+	if time.Since(t.discarded) < loginPause {
+		return false
+	}
+	t.current, t.discarded = nil, time.Now()
+	return true
+}
