@@ -5,15 +5,15 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptrace"
 	"net/url"
-	"slices"
 	"strings"
 	"time"
 
+	jetonclient "jeton/client"
 	"jeton/internal/shell"
 )
 
@@ -22,15 +22,54 @@ const (
 	maxAnswer     = 16 << 20    // bytes
 )
 
-// client sends requests to one node. It follows no redirects, which could take the
-// credentials to another server.
+// client is how a command reaches a cluster. Package jeton/client sends the requests and fails
+// over. This type adds the command's credentials and timeouts, and errors that name its flags.
 type client struct {
-	base          *url.URL
-	others        []*url.URL // the next ones to try if base does not answer
+	api           *jetonclient.Client
+	nodes         int
+	base          *url.URL // the node that was asked last
 	http          *http.Client
 	authorization string // header; "" for none
 	noCA          bool   // the node on this machine has no CA yet
 	flags         string // by which the user chose the cluster and the credentials
+}
+
+// to returns a copy of c for other nodes.
+func (c client) to(nodes ...*url.URL) (*client, error) {
+	addresses := make([]string, len(nodes))
+	for i, node := range nodes {
+		addresses[i] = node.String()
+	}
+	var err error
+	c.nodes, c.base = len(nodes), nodes[0]
+	c.api, err = jetonclient.New(jetonclient.Config{URL: strings.Join(addresses, ","), Transport: &c})
+	return &c, err
+}
+
+// at returns a client for another node of the cluster, at host:port.
+func (c *client) at(address string) *client {
+	other, _ := c.to(&url.URL{Scheme: c.base.Scheme, Host: address}) // its requests report an invalid address
+	return other
+}
+
+// senderKey is the context key of the copy of a client that sends a request.
+type senderKey struct{}
+
+// sentWith returns a context whose requests have the credentials of c, and are sent by h.
+func (c *client) sentWith(ctx context.Context, h *http.Client) context.Context {
+	return context.WithValue(ctx, senderKey{}, &client{http: h, authorization: c.authorization})
+}
+
+// RoundTrip sends a request to one node, for c.api.
+func (c *client) RoundTrip(req *http.Request) (*http.Response, error) {
+	if sender, ok := req.Context().Value(senderKey{}).(*client); ok {
+		c = sender
+	}
+	if c.authorization != "" {
+		req = req.Clone(req.Context())
+		req.Header.Set("Authorization", c.authorization)
+	}
+	return c.http.Do(req)
 }
 
 // command returns a command for copying that reaches the same cluster as this client.
@@ -77,7 +116,7 @@ func (c *client) do(ctx context.Context, r request, answer any) error {
 }
 
 func (c *client) send(ctx context.Context, r request) ([]byte, error) {
-	resp, err := c.ask(ctx, c.http, r)
+	resp, err := c.open(ctx, c.http, r)
 	if err != nil {
 		return nil, err
 	}
@@ -85,53 +124,38 @@ func (c *client) send(ctx context.Context, r request) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	switch {
 	case err != nil:
-		return nil, c.noResponse(r, err)
+		return nil, c.noResponse(r.changes(), err)
 	case len(data) > maxAnswer:
 		return nil, fmt.Errorf("the response of %s is larger than %d bytes", c.base.Redacted(), maxAnswer)
-	case resp.StatusCode/100 != 2:
-		return nil, c.refusal(r, resp, data)
 	}
 	return data, nil
 }
 
-// ask returns the response of the first node that gives one. Later requests go to the same node.
-func (c *client) ask(ctx context.Context, h *http.Client, r request) (*http.Response, error) {
-	for left := len(c.others); ; left-- {
-		resp, nothingHappened, err := c.askOne(ctx, h, r)
-		switch {
-		case !nothingHappened || ctx.Err() != nil || len(c.others) == 0:
-			return resp, err
-		case left == 0 && err != nil:
-			return nil, fmt.Errorf("none of the %d nodes can answer; the last one: %w", len(c.others)+1, err)
-		case left == 0:
-			return resp, nil
-		case err == nil:
-			resp.Body.Close()
-		}
-		c.base, c.others = c.others[0], append(slices.Clone(c.others[1:]), c.base)
+// open returns the response of the first node that decides. A status other than 2xx is a
+// *serverError.
+func (c *client) open(ctx context.Context, h *http.Client, r request) (*http.Response, error) {
+	if c.api == nil {
+		return nil, fmt.Errorf("%q is not the address of a node", c.base.Host)
 	}
-}
-
-// askOne asks the node at base. nothingHappened means that another node can be asked: the request
-// was not sent, only reads, or was refused with a 503, which a node sends only if it changed nothing.
-func (c *client) askOne(ctx context.Context, h *http.Client, r request) (resp *http.Response, nothingHappened bool, err error) {
-	sent := false
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { sent = true }})
-	req, err := c.newRequest(ctx, r)
+	req, err := newRequest(c.sentWith(ctx, h), r)
 	if err != nil {
-		return nil, false, err
+		return nil, err
 	}
-	resp, err = h.Do(req)
-	switch {
-	case err != nil && sent:
-		return nil, !r.changes(), c.noResponse(r, err)
-	case err != nil:
-		return nil, true, c.explain(err)
-	}
-	return resp, resp.StatusCode == http.StatusServiceUnavailable && r.stream == nil, nil
+	resp, err := c.api.Do(req)
+	return resp, c.explained(err)
 }
 
-func (c *client) newRequest(ctx context.Context, r request) (*http.Request, error) {
+// ask is like open, but returns a response of any status.
+func (c *client) ask(ctx context.Context, h *http.Client, r request) (*http.Response, error) {
+	resp, err := c.open(ctx, h, r)
+	if refused, ok := errors.AsType[*jetonclient.Error](err); ok {
+		refused.Response.Body = io.NopCloser(bytes.NewReader(refused.Body))
+		return refused.Response, nil
+	}
+	return resp, err
+}
+
+func newRequest(ctx context.Context, r request) (*http.Request, error) {
 	var body io.Reader
 	contentType := "application/json"
 	switch {
@@ -144,7 +168,7 @@ func (c *client) newRequest(ctx context.Context, r request) (*http.Request, erro
 		}
 		body = bytes.NewReader(data)
 	}
-	req, err := http.NewRequestWithContext(ctx, r.method, c.base.String()+r.path, body)
+	req, err := http.NewRequestWithContext(ctx, r.method, r.path, body)
 	if err != nil {
 		return nil, err
 	}
@@ -152,21 +176,21 @@ func (c *client) newRequest(ctx context.Context, r request) (*http.Request, erro
 		req.Header.Set("Content-Type", contentType)
 	}
 	req.Header.Set("Accept", cmp.Or(r.accept, "application/json"))
-	if c.authorization != "" {
-		req.Header.Set("Authorization", c.authorization)
+	if r.reads {
+		req.Header["Idempotency-Key"] = nil // another node may be asked
 	}
 	return req, nil
 }
 
-// at returns a client for another node of the cluster, at host:port.
-func (c *client) at(address string) *client {
-	other := *c
-	other.base, other.others = &url.URL{Scheme: c.base.Scheme, Host: address}, nil
-	return &other
-}
-
 // streamTimeout bounds a download or an upload. A node stops them earlier.
 const streamTimeout = 6 * time.Minute
+
+// streaming returns an HTTP client for a download or an upload.
+func (c *client) streaming() *http.Client {
+	h := *c.http
+	h.Timeout = streamTimeout
+	return &h
+}
 
 // upload sends the text as it is read, and decodes the JSON response into answer.
 func (c *client) upload(ctx context.Context, path string, text io.Reader, answer any) error {
@@ -182,25 +206,16 @@ func (c *client) upload(ctx context.Context, path string, text io.Reader, answer
 // download passes the response to take as it arrives. A status other than 2xx is a
 // *serverError.
 func (c *client) download(ctx context.Context, r request, take func(io.Reader) error) error {
-	h := *c.http
-	h.Timeout = streamTimeout
-	resp, err := c.ask(ctx, &h, r)
+	resp, err := c.open(ctx, c.streaming(), r)
 	if err != nil {
 		return err
 	}
 	defer resp.Body.Close()
-	if resp.StatusCode/100 != 2 {
-		data, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer))
-		if err != nil {
-			return c.noResponse(r, err)
-		}
-		return c.refusal(r, resp, data)
-	}
 	failing := &failingReader{from: resp.Body}
 	err = take(failing)
 	switch {
 	case failing.err != nil && r.changes():
-		return c.noResponse(r, failing.err)
+		return c.noResponse(true, failing.err)
 	case failing.err != nil:
 		return fmt.Errorf("the response of %s was cut off: %w", c.where(), failing.err)
 	}
@@ -220,60 +235,4 @@ func (r *failingReader) Read(p []byte) (int, error) {
 		r.err = err
 	}
 	return n, err
-}
-
-// serverError is a response with a status other than 2xx.
-type serverError struct {
-	status int
-	reason string
-	body   []byte
-}
-
-func (e *serverError) Error() string { return fmt.Sprintf("%s (HTTP %d)", e.reason, e.status) }
-
-func newServerError(resp *http.Response, body []byte) *serverError {
-	e := &serverError{status: resp.StatusCode, body: body, reason: errorReason(body)}
-	location := resp.Header.Get("Location")
-	switch {
-	case e.status/100 == 3 && location != "":
-		e.reason = fmt.Sprintf("the server redirects to %q, which this command does not follow: give the right address with --url", location)
-	case e.status == http.StatusBadRequest && strings.Contains(string(body), "HTTP request to an HTTPS server"):
-		e.reason = "the server speaks TLS: use https:// in --url"
-	}
-	return e
-}
-
-// untrustedError means that no trusted CA signed the certificate of the server.
-type untrustedError struct{ at string }
-
-func (e *untrustedError) Error() string {
-	return fmt.Sprintf("the certificate of %s is signed by an unknown authority: give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT", e.at)
-}
-
-// noCAError means that the file with the trusted CAs does not exist.
-type noCAError struct{ path string }
-
-func (e *noCAError) Error() string {
-	return fmt.Sprintf("the CA file %s does not exist: give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT", e.path)
-}
-
-// errorReason finds the reason in Elasticsearch's error envelope, whose error is an object or
-// a string.
-func errorReason(body []byte) string {
-	var envelope struct{ Error json.RawMessage }
-	var object struct{ Reason string }
-	var text string
-	if json.Unmarshal(body, &envelope) == nil {
-		if json.Unmarshal(envelope.Error, &object) == nil && object.Reason != "" {
-			reason, invalid := strings.CutPrefix(object.Reason, "Validation Failed: 1: ")
-			if invalid && !strings.Contains(reason, ";2: ") { // the only error needs no number
-				return visible(strings.TrimSuffix(reason, ";"))
-			}
-			return visible(object.Reason)
-		}
-		if json.Unmarshal(envelope.Error, &text) == nil && text != "" {
-			return visible(text)
-		}
-	}
-	return "the server refused the request"
 }

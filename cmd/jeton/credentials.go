@@ -38,9 +38,13 @@ type clientFlags struct {
 	tokenFile    string
 }
 
-func (f *clientFlags) register(flags *pflag.FlagSet) {
+func (f *clientFlags) registerAddress(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "url", "", "address of any node, or of several, separated by commas: if one does not answer, the next is asked (JETON_URL; default "+defaultURL+")")
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
+}
+
+func (f *clientFlags) register(flags *pflag.FlagSet) {
+	f.registerAddress(flags)
 	flags.StringVar(&f.user, "user", "", "user name (JETON_USER; default elastic when there is a password)")
 	flags.StringVar(&f.passwordFile, "password-file", "", "`file` with the user's password, - for stdin (JETON_PASSWORD; a terminal is asked)")
 	flags.StringVar(&f.token, "token", "", "bearer token; others may see it in the list of processes (JETON_TOKEN)")
@@ -60,6 +64,16 @@ func (f clientFlags) words() string {
 
 // client makes the client for the flags and the environment.
 func (p *program) client(f clientFlags) (*client, error) {
+	c, err := p.anonymousClient(f)
+	if err != nil {
+		return nil, err
+	}
+	c.authorization, err = p.authorization(f)
+	return c, err
+}
+
+// anonymousClient is like client, but ignores all credentials.
+func (p *program) anonymousClient(f clientFlags) (*client, error) {
 	var nodes []*url.URL
 	for address := range strings.SplitSeq(cmp.Or(f.url, p.getenv("JETON_URL"), defaultURL), ",") {
 		u, err := parseURL(strings.TrimSpace(address))
@@ -72,11 +86,7 @@ func (p *program) client(f clientFlags) (*client, error) {
 	if err != nil {
 		return nil, err
 	}
-	authorization, err := p.authorization(f)
-	if err != nil {
-		return nil, err
-	}
-	return &client{base: nodes[0], others: nodes[1:], http: h, authorization: authorization, flags: f.words()}, nil
+	return client{http: h, flags: f.words()}.to(nodes...)
 }
 
 // withClient is the RunE of a command that begins with a client.

@@ -120,7 +120,7 @@ func (p *program) localClient(f localFlags, timeout time.Duration) (*client, err
 		return nil, err
 	}
 	h.Timeout = timeout
-	return &client{base: base, http: h, noCA: noCA}, nil
+	return client{http: h, noCA: noCA}.to(base)
 }
 
 // localURL is the address of a node with these settings, from its own machine.

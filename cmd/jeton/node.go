@@ -196,7 +196,7 @@ longer control the machine afterwards, replace cluster.join_secret on the other 
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, _ []string) error {
-		if len(c.others) > 0 {
+		if c.nodes > 1 {
 			return usageErrorf("give the address of one node, the one to remove, with --url")
 		}
 		if err := c.do(ctx, request{method: http.MethodPost, path: "/_jeton/nodes/_local/_leave"}, nil); err != nil {

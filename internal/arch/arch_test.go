@@ -28,7 +28,7 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell"},
+		ours:    []string{"client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell"},
 		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term"},
 	},
 	{
@@ -192,7 +192,8 @@ var rules = []rule{
 		pkg: "internal/arch",
 	},
 	{
-		pkg: "examples/go-service",
+		pkg:  "examples/go-service",
+		ours: []string{"client"},
 	},
 }
 
