@@ -1,0 +1,173 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+)
+
+type loginOptions struct {
+	cluster     clientFlags // only the address, the CA and the token file
+	jwtFile     string
+	jwtAudience string
+	roles       []string
+	scope       string
+	audience    string
+}
+
+func (p *program) loginCommand() *cobra.Command {
+	var o loginOptions
+	cmd := &cobra.Command{
+		Use:   "login NAMESPACE/SERVICE",
+		Short: "Exchange the JWT of a CI job or a pod for an access token, and print it",
+		Long: `Exchange the JWT of a CI job or a pod for an access token of a service account that
+trusts it. Only the access token is printed to stdout, and nothing is stored:
+
+    curl -H "Authorization: Bearer $(jeton login apps/deploy)" https://api.example/deploy
+
+The JWT comes from the first of these that is present:
+
+    a file            --jwt-file or JETON_JWT_FILE, such as a pod's projected token
+    GitLab CI         JETON_JWT, which you declare under id_tokens
+    GitHub, Forgejo   the runner, if the job has 'permissions: id-token: write' (GitHub)
+                      or 'enable-openid-connect: true' (Forgejo)
+
+The JWT's audience must be the cluster setting oauth.issuer, unless its issuer in Jeton
+names another.`,
+		Args: cobra.MatchAll(cobra.ExactArgs(1), accountArg),
+	}
+	flags := cmd.Flags()
+	o.cluster.registerAddress(flags)
+	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with the JWT, - for stdin (JETON_JWT_FILE)")
+	flags.StringVar(&o.jwtAudience, "jwt-audience", "", "`audience` of the JWT to request from GitHub or Forgejo (default the issuer in the cluster's discovery document)")
+	flags.StringVar(&o.cluster.tokenFile, "token-file", "", "`file` with a token of the account, to use instead of a JWT; - for stdin")
+	flags.StringSliceVar(&o.roles, "role", nil, "limit the access token to this `role`; repeat it, or separate several by commas")
+	flags.StringVar(&o.scope, "scope", "", "like --role, with the `roles` separated by spaces")
+	flags.StringVar(&o.audience, "audience", "", "bind the access token to this `service` of the setting oauth.audiences")
+	output := outputFlag(flags, "value", "json")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		// An unset variable must not result in a wider token, or in another identity.
+		for _, name := range []string{"jwt-file", "jwt-audience", "token-file", "role", "scope", "audience"} {
+			if flags.Changed(name) && strings.Trim(flags.Lookup(name).Value.String(), "[] ") == "" {
+				return usageErrorf("the value of --%s is empty", name)
+			}
+		}
+		if o.cluster.tokenFile != "" && o.jwtFile+o.jwtAudience != "" {
+			return usageErrorf("give --token-file or a JWT, not both")
+		}
+		return nil
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		token, err := p.login(cmd.Context(), args[0], o)
+		if err != nil {
+			return err
+		}
+		view := struct {
+			AccessToken string   `json:"access_token"`
+			Roles       []string `json:"roles"`
+			Expiration  int64    `json:"expiration"` // Unix milliseconds
+		}{token.Value.Reveal(), token.Roles, token.Expires.UnixMilli()}
+		return p.print(output, view, func(w io.Writer) error {
+			_, err := fmt.Fprintln(w, visible(view.AccessToken))
+			return err
+		})
+	}
+	return cmd
+}
+
+func (p *program) login(ctx context.Context, account string, o loginOptions) (none jetonclient.AccessToken, err error) {
+	c, err := p.anonymousClient(o.cluster)
+	if err != nil {
+		return none, err
+	}
+	l := jetonclient.Login{Account: account, Roles: append(o.roles, strings.Fields(o.scope)...), Audience: o.audience}
+	if o.cluster.tokenFile != "" {
+		token, err := p.readToken(o.cluster.tokenFile)
+		if err != nil {
+			return none, fmt.Errorf("--token-file: %w", err)
+		}
+		l.Token = jetonclient.Static(token)
+	} else {
+		jwt, err := p.workloadJWT(ctx, c, o)
+		if err != nil {
+			return none, err
+		}
+		l.JWT = jetonclient.Static(jwt)
+	}
+	token, err := c.api.Login(ctx, l)
+	err = c.explained(err)
+	switch {
+	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
+		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use", c.where())
+	case errors.Is(err, jetonclient.ErrUnauthenticated) && l.JWT != nil:
+		return none, fmt.Errorf("cannot log in as %s: %w; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'", account, err)
+	case err != nil:
+		return none, fmt.Errorf("cannot log in as %s: %w", account, err)
+	}
+	return token, nil
+}
+
+// workloadJWT finds the JWT that the platform has given to this process.
+func (p *program) workloadJWT(ctx context.Context, c *client, o loginOptions) (string, error) {
+	file, variable := cmp.Or(o.jwtFile, p.getenv("JETON_JWT_FILE")), p.getenv("JETON_JWT")
+	requestURL := p.getenv("ACTIONS_ID_TOKEN_REQUEST_URL")
+	switch {
+	case o.jwtAudience != "" && file+variable != "":
+		return "", usageErrorf("--jwt-audience cannot change a JWT in a file or in JETON_JWT: set the audience where that JWT is declared")
+	case file != "":
+		jwt, err := p.readToken(file)
+		if err != nil {
+			return "", fmt.Errorf("the JWT of --jwt-file or JETON_JWT_FILE: %w", err)
+		}
+		return jwt, nil
+	case variable != "":
+		return variable, nil
+	case requestURL == "":
+		return "", errors.New("found no JWT: " + p.howToGetJWT())
+	}
+	audience := o.jwtAudience
+	if audience == "" {
+		var err error
+		if audience, err = c.discoveredIssuer(ctx); err != nil {
+			return "", err
+		}
+	}
+	jwt, err := jetonclient.ActionsJWT(requestURL, p.getenv("ACTIONS_ID_TOKEN_REQUEST_TOKEN"), audience)(ctx)
+	return jwt.Reveal(), err
+}
+
+// howToGetJWT gives the advice for the platform that this process seems to run on.
+func (p *program) howToGetJWT() string {
+	switch {
+	case p.getenv("FORGEJO_ACTIONS") != "": // before GitHub, whose variables Forgejo sets too
+		return "add 'enable-openid-connect: true' to the workflow"
+	case p.getenv("GITHUB_ACTIONS") != "":
+		return "give the job 'permissions: id-token: write'"
+	case p.getenv("GITLAB_CI") != "":
+		return "add 'id_tokens: {JETON_JWT: {aud: AUDIENCE}}' to the job, with the cluster setting oauth.issuer as AUDIENCE"
+	case p.getenv("KUBERNETES_SERVICE_HOST") != "":
+		return "mount a projected service account token whose audience is the cluster setting oauth.issuer, and name it with --jwt-file or JETON_JWT_FILE"
+	}
+	return "give one with --jwt-file or JETON_JWT, or run this command in a job of GitHub Actions, Forgejo Actions or GitLab CI"
+}
+
+// discoveredIssuer returns the cluster's name, which is the default audience of JWTs.
+func (c *client) discoveredIssuer(ctx context.Context) (string, error) {
+	var metadata struct{ Issuer string }
+	if err := c.do(ctx, request{method: http.MethodGet, path: "/.well-known/oauth-authorization-server"}, &metadata); err != nil {
+		return "", fmt.Errorf("cannot read the cluster's discovery document: %w", err)
+	}
+	if u, err := url.Parse(metadata.Issuer); err != nil || u.Host == "" {
+		return "", fmt.Errorf("the discovery document of %s names no issuer: give the JWT's audience with --jwt-audience", c.where())
+	}
+	return metadata.Issuer, nil
+}
