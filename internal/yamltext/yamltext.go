@@ -24,36 +24,47 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d %s", e.Line, 
 // Parse returns the top node of the text's only document, or nil if it has no content. The
 // text is a result of localfile.Decode. The error is a *SyntaxError.
 func Parse(text string) (*yaml.Node, error) {
+	tops, err := parseText(text, false)
+	if len(tops) == 0 {
+		return nil, err
+	}
+	return tops[0], nil
+}
+
+// ParseAll is Parse for a text with any number of documents. It leaves out the empty ones.
+func ParseAll(text string) ([]*yaml.Node, error) { return parseText(text, true) }
+
+func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if strings.Contains(text, "\u00a0") { // text that is copied from a web page has no-break spaces
 		text = indentAndKey.ReplaceAllStringFunc(text, strings.NewReplacer("\u00a0", " ").Replace)
 	}
-	root, err := parse(text)
+	tops, err := parse(text, several)
 	if err != nil && strings.Contains(text, "\t") {
 		// The library also refuses a tab before a comment and in a blank line. These are replaced
 		// only now, because in a valid document such a line may be part of a block scalar.
 		text = tabsBeforeNothing.ReplaceAllStringFunc(text, strings.NewReplacer("\t", " ").Replace)
-		root, err = parse(text)
+		tops, err = parse(text, several)
 	}
 	if err != nil {
 		return nil, explain(text, err)
 	}
-	return root, nil
+	return tops, nil
 }
 
-func parse(text string) (top *yaml.Node, err error) {
+func parse(text string, several bool) (tops []*yaml.Node, err error) {
 	decoder := yaml.NewDecoder(strings.NewReader(text))
 	for {
 		var document yaml.Node
 		switch err := decoder.Decode(&document); {
 		case errors.Is(err, io.EOF):
-			return top, nil
+			return tops, nil
 		case err != nil:
 			return nil, err
 		case IsNull(document.Content[0]): // such as after a last `---`
-		case top != nil:
+		case len(tops) > 0 && !several:
 			return nil, &SyntaxError{document.Line, "begins a second YAML document: the file must hold one"}
 		default:
-			top = document.Content[0]
+			tops = append(tops, document.Content[0])
 		}
 	}
 }

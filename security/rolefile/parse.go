@@ -100,7 +100,24 @@ func (s segment) parse() (name string, descriptor *account.Descriptor, err error
 	if key.Kind != yaml.ScalarNode {
 		return "", nil, errOneRole
 	}
-	name = key.Value
+	return parseRole(key.Value, value)
+}
+
+// ParseRole parses one role of a YAML document that has more than roles. Like Parse, it accepts
+// a pattern without effect, but it does not report it.
+func ParseRole(name, value *yaml.Node) (*account.Descriptor, *Error) {
+	_, descriptor, err := parseRole(name.Value, value)
+	if descriptor != nil {
+		return descriptor, nil
+	}
+	line := name.Line
+	if at, ok := errors.AsType[*nodeError](err); ok {
+		line = at.line
+	}
+	return nil, &Error{line, name.Value, err}
+}
+
+func parseRole(name string, value *yaml.Node) (string, *account.Descriptor, error) {
 	if err := account.CheckName("role", name); err != nil {
 		return "", nil, fmt.Errorf("has an invalid name: %w", err)
 	}

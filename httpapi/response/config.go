@@ -1,0 +1,50 @@
+package response
+
+import "encoding/json"
+
+// RecordKind is a kind of record that `jeton apply` manages.
+type RecordKind string
+
+// The kinds of records.
+const (
+	RoleRecord    RecordKind = "role"
+	IssuerRecord  RecordKind = "issuer"
+	AccountRecord RecordKind = "account"
+	TrustRecord   RecordKind = "trust"
+)
+
+// Config is the response of GET /_jeton/config: what the caller may see of one state.
+type Config struct {
+	// Account is the service account that asked. It is empty for a user.
+	Account string   `json:"account,omitempty"`
+	Records []Record `json:"records"`
+}
+
+// Record is a role, an issuer, a service account or a trust.
+type Record struct {
+	Kind RecordKind `json:"kind"`
+	// Name is NAMESPACE/SERVICE for an account, and NAMESPACE/SERVICE/NAME for a trust.
+	Name string `json:"name"`
+	// ETag is the value for if_match. It changes whenever Body does.
+	ETag string `json:"etag,omitempty"`
+	// Body is what a PUT of the record takes. A change without it is a deletion.
+	Body json.RawMessage `json:"body,omitempty"`
+}
+
+// CheckedChanges is the response of POST /_jeton/config/_check, in the order of the request.
+type CheckedChanges struct {
+	Changes []CheckedChange `json:"changes"`
+}
+
+// CheckedChange says what would happen to one change.
+type CheckedChange struct {
+	// Error is the reason why it would be refused. The other fields are then empty.
+	Error string `json:"error,omitempty"`
+	// Body is the record as it would be stored, with its defaults.
+	Body     json.RawMessage `json:"body,omitempty"`
+	Warnings []string        `json:"warnings,omitempty"`
+	// MissingRoles are the roles that the record names and that do not exist.
+	MissingRoles []string `json:"missing_roles,omitempty"`
+	// Tokens are the names of the service tokens of an account that would be deleted.
+	Tokens []string `json:"tokens,omitempty"`
+}

@@ -1,0 +1,132 @@
+package apply
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"jeton/httpapi/response"
+)
+
+// Action is what a step does to its record.
+type Action string
+
+// The actions.
+const (
+	Create Action = "create"
+	Update Action = "update"
+	Delete Action = "delete"
+)
+
+// Step is one request that changes the cluster.
+type Step struct {
+	Action Action `json:"action"`
+	ID
+	// Before and After are the record as it is stored and as it will be.
+	Before json.RawMessage `json:"before,omitempty"`
+	After  json.RawMessage `json:"after,omitempty"`
+	// Outcome is empty until the plan is run. Error is the reason if it is Failed or Unknown.
+	Outcome Outcome `json:"outcome,omitempty"`
+	Error   string  `json:"error,omitempty"`
+
+	Body json.RawMessage `json:"-"` // to send
+	ETag string          `json:"-"` // of Before
+}
+
+// Plan is the steps that make a cluster match the files.
+type Plan struct {
+	Steps []Step `json:"steps"`
+	// Warnings are about what is allowed, but probably not meant.
+	Warnings []string `json:"warnings,omitempty"`
+
+	caller string // the service account that runs the plan, if it is one
+}
+
+// NewPlan compares the wanted records with the actual ones.
+//
+// An account that lists its trusts loses the others. With prune, the namespaces of the wanted
+// accounts lose every account and trust that is not wanted. Roles and issuers belong to no
+// namespace and are never deleted.
+func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
+	p := &Plan{Steps: []Step{}, caller: actual.Account}
+	existing, namespaces := byID(actual), map[string]bool{}
+	for id, want := range w.records {
+		if id.Kind == Account {
+			namespaces[id.namespace()] = true
+		}
+		switch have, exists := existing[id]; {
+		case !exists:
+			p.Steps = append(p.Steps, Step{Action: Create, ID: id, After: want.stored, Body: want.body})
+		case !same(id.Kind, have.Body, want.stored):
+			p.Steps = append(p.Steps, Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag})
+		}
+	}
+	for _, have := range actual.Records {
+		id := idOf(have)
+		if _, wanted := w.records[id]; wanted || id.Kind != Account && id.Kind != Trust || !namespaces[id.namespace()] {
+			continue
+		}
+		switch owner, listed := w.records[ID{Account, id.account()}]; {
+		case prune || owner.listsTrusts:
+			p.Steps = append(p.Steps, Step{Action: Delete, ID: id, Before: have.Body, ETag: have.ETag})
+		case listed:
+			p.warn(owner.at, "%s is not in the file and stays; to delete it, write `trusts: {}` or add --prune", id)
+		}
+	}
+	p.sort()
+	return p
+}
+
+func byID(c response.Config) map[ID]response.Record {
+	records := make(map[ID]response.Record, len(c.Records))
+	for _, r := range c.Records {
+		records[idOf(r)] = r
+	}
+	return records
+}
+
+// same reports whether two bodies mean the same.
+func same(kind Kind, a, b json.RawMessage) bool {
+	return reflect.DeepEqual(essence(kind, a), essence(kind, b))
+}
+
+func (p *Plan) warn(at Position, format string, args ...any) {
+	p.Warnings = append(p.Warnings, Problem{at, fmt.Sprintf(format, args...)}.String())
+}
+
+var (
+	putOrder    = []Kind{Role, Issuer, Account, Trust}
+	deleteOrder = []Kind{Trust, Token, Account}
+)
+
+// phase orders the steps. Those of one phase do not depend on each other. A record is created
+// before those that refer to it, and deleted after them. The caller's own account comes last,
+// because a change to it can revoke the credential that the other steps need.
+func (p *Plan) phase(s Step) int {
+	phase := slices.Index(putOrder, s.Kind)
+	if s.Action == Delete {
+		phase = len(putOrder) + slices.Index(deleteOrder, s.Kind)
+	}
+	if p.caller != "" && s.account() == p.caller {
+		phase += len(putOrder) + len(deleteOrder)
+	}
+	return phase
+}
+
+func (p *Plan) sort() {
+	slices.SortFunc(p.Steps, func(a, b Step) int {
+		return cmp.Or(cmp.Compare(p.phase(a), p.phase(b)), cmp.Compare(a.Name, b.Name))
+	})
+}
+
+// Count returns the number of steps with this action and kind.
+func (p *Plan) Count(action Action, kind Kind) (n int) {
+	for _, s := range p.Steps {
+		if s.Action == action && s.Kind == kind {
+			n++
+		}
+	}
+	return n
+}

@@ -1,0 +1,146 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"jeton/httpapi/response"
+)
+
+// Cluster is the API of a cluster.
+type Cluster interface {
+	// Config returns the records that the caller may see.
+	Config(ctx context.Context) (response.Config, error)
+	// Check says what would happen to each change, and changes nothing.
+	Check(ctx context.Context, changes []response.Record) ([]response.CheckedChange, error)
+	// Do sends one step. It is called concurrently. The error is ErrConflict if the record is
+	// not the planned one, and wraps ErrUnknown if the change may have been made.
+	Do(ctx context.Context, s Step) error
+}
+
+// Errors of Cluster.Do.
+var (
+	ErrConflict = errors.New("somebody else changed it after the plan was made")
+	ErrUnknown  = errors.New("the change may have been made")
+)
+
+// Prepare returns a plan whose steps the cluster would accept. It changes nothing. The error is
+// Problems if the cluster would refuse some steps.
+func Prepare(ctx context.Context, c Cluster, w *Wanted, prune bool) (*Plan, error) {
+	if prune && len(w.empty) > 0 {
+		return nil, w.empty
+	}
+	actual, err := c.Config(ctx)
+	if err != nil {
+		return nil, err
+	}
+	checked, err := check(ctx, c, NewPlan(w, actual, prune).Steps)
+	if err != nil {
+		return nil, err
+	}
+	// The cluster has added defaults, such as the URL of a preset. Records that seemed to differ
+	// may now be equal.
+	w = &Wanted{records: maps.Clone(w.records)}
+	for id, result := range checked {
+		if want, ok := w.records[id]; ok && result.Body != nil {
+			want.stored = result.Body
+			w.records[id] = want
+		}
+	}
+	p := NewPlan(w, actual, prune)
+	return p, p.annotate(w, checked).err()
+}
+
+// annotate adds the cluster's warnings and the tokens of deleted accounts to the plan, and returns
+// what prevents it.
+func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange) (problems Problems) {
+	var tokens []Step
+	for _, s := range p.Steps {
+		result, want := checked[s.ID], w.records[s.ID]
+		switch {
+		case result.Error != "" && s.Action == Delete:
+			problems = append(problems, Problem{w.records[ID{Account, s.account()}].at, fmt.Sprintf("%s cannot be deleted: %s", s.ID, result.Error)})
+		case result.Error != "":
+			problems = append(problems, Problem{want.about(result.Error), fmt.Sprintf("%s: %s", s.ID, result.Error)})
+		case s.Action == Delete && s.ID == ID{Account, p.caller}:
+			problems = append(problems, Problem{Text: fmt.Sprintf("--prune would delete %s, which you are signed in as: add it to the files", s.ID)})
+		}
+		for _, warning := range result.Warnings {
+			p.warn(want.about(warning), "%s: %s", s.ID, warning)
+		}
+		for _, role := range result.MissingRoles {
+			if _, wanted := w.records[ID{Role, role}]; !wanted {
+				p.warn(want.about("["+role+"]"), "%s: role %s does not exist", s.ID, role)
+			}
+		}
+		for _, token := range result.Tokens {
+			tokens = append(tokens, Step{Action: Delete, ID: ID{Token, s.Name + "/" + token}})
+		}
+	}
+	p.Steps = append(p.Steps, tokens...)
+	p.sort()
+	return problems
+}
+
+// about returns the position that a message of the cluster is about.
+func (w wanted) about(message string) Position {
+	if w.node == nil {
+		return w.at
+	}
+	return Position{w.at.File, lineAbout(message, w.node, w.at.Line)}
+}
+
+// Limits of one request, below those of a node.
+const (
+	batchChanges = 500
+	batchBytes   = 256 << 10
+)
+
+// check asks the cluster about the steps. A trust is checked against its issuer as it will be, so
+// the issuer's step precedes it in every request.
+func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.CheckedChange, error) {
+	issuers := map[string]Step{}
+	for _, s := range steps {
+		if s.Kind == Issuer {
+			issuers[s.Name] = s
+		}
+	}
+	checked := make(map[ID]response.CheckedChange, len(steps))
+	for len(steps) > 0 {
+		var batch []response.Record
+		size := 0
+		add := func(s Step) {
+			batch, size = append(batch, response.Record{Kind: s.Kind, Name: s.Name, Body: s.Body}), size+len(s.Name)+len(s.Body)
+		}
+		for ; len(steps) > 0 && len(batch) < batchChanges && (size == 0 || size+len(steps[0].Body) < batchBytes); steps = steps[1:] {
+			issuer, changes := issuers[issuerOf(steps[0])]
+			if changes && !slices.ContainsFunc(batch, func(r response.Record) bool { return idOf(r) == issuer.ID }) {
+				add(issuer)
+			}
+			add(steps[0])
+		}
+		results, err := c.Check(ctx, batch)
+		if err != nil {
+			return nil, err
+		}
+		if len(results) != len(batch) {
+			return nil, fmt.Errorf("the node has checked %d changes instead of %d", len(results), len(batch))
+		}
+		for i, result := range results {
+			checked[idOf(batch[i])] = result
+		}
+	}
+	return checked, nil
+}
+
+// issuerOf returns the issuer of a trust that is put, or "".
+func issuerOf(s Step) string {
+	if s.Kind != Trust {
+		return ""
+	}
+	name, _ := decode(s.Body)["issuer"].(string)
+	return name
+}

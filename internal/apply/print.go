@@ -1,0 +1,81 @@
+package apply
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"jeton/internal/safetext"
+)
+
+var signs = map[Action]string{Create: "+", Update: "~", Delete: "-"}
+
+// String returns the plan for people: each step with the fields that it changes, and a summary.
+func (p *Plan) String() string {
+	if len(p.Steps) == 0 {
+		return "No changes: the cluster matches the files.\n"
+	}
+	var b strings.Builder
+	counts := map[Action]int{}
+	for _, s := range p.Steps {
+		counts[s.Action]++
+		fmt.Fprintf(&b, "%s %s%s\n", signs[s.Action], safetext.Line(s.ID.String()), s.consequence())
+		for _, line := range s.details() {
+			fmt.Fprintf(&b, "    %s\n", safetext.Line(line))
+		}
+	}
+	fmt.Fprintf(&b, "\nPlan: %d to create, %d to update, %d to delete.\n", counts[Create], counts[Update], counts[Delete])
+	return b.String()
+}
+
+// consequence says which credentials stop working.
+func (s Step) consequence() string {
+	changes := func(key string) bool { return compact(decode(s.Before)[key]) != compact(decode(s.After)[key]) }
+	switch {
+	case s.Action == Create:
+	case s.Kind == Token:
+		return " (is revoked)"
+	case s.Kind == Trust, s.Kind == Issuer && (changes("url") || changes("audience")):
+		return " (revokes the access tokens obtained through it)"
+	case s.Kind == Account && s.Action == Update && changes("enabled") && decode(s.After)["enabled"] == false:
+		return " (its tokens are refused while it is disabled)"
+	}
+	return ""
+}
+
+// details returns a line for each field that the step sets or changes.
+func (s Step) details() (lines []string) {
+	if s.Action == Delete {
+		return nil
+	}
+	before, after := map[string]string{}, map[string]string{}
+	flatten(before, "", essence(s.Kind, s.Before))
+	flatten(after, "", essence(s.Kind, s.After))
+	keys := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
+	slices.Sort(keys)
+	shown := func(values map[string]string, key string) string {
+		return cmp.Or(values[key], defaults[s.Kind][key], "(not set)")
+	}
+	for _, key := range slices.Compact(keys) {
+		switch {
+		case s.Action == Create:
+			lines = append(lines, key+": "+after[key])
+		case before[key] != after[key]:
+			lines = append(lines, key+": "+shown(before, key)+" -> "+shown(after, key))
+		}
+	}
+	return lines
+}
+
+// flatten adds the leaves of an object as JSON, with keys such as claims.ref.
+func flatten(into map[string]string, prefix string, o object) {
+	for key, value := range o {
+		if inner, ok := value.(object); ok && len(inner) > 0 {
+			flatten(into, prefix+key+".", inner)
+		} else {
+			into[prefix+key] = compact(value)
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package apply
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"jeton/internal/localfile"
+	"jeton/internal/yamltext"
+	"jeton/security/rolefile"
+)
+
+// Wanted is what the files say.
+type Wanted struct {
+	records map[ID]wanted
+	// empty has an error for each file without content. Such a file may have been truncated,
+	// so it prevents pruning.
+	empty Problems
+}
+
+// wanted is a record of the files.
+type wanted struct {
+	at   Position
+	node *yaml.Node      // for finding the line that an error of the cluster is about
+	body json.RawMessage // to send
+	// stored is the body as the cluster would store it. Until the cluster has said so, it is body.
+	stored      json.RawMessage
+	listsTrusts bool // an account has the key trusts, so it must have no others
+}
+
+// field is a key of a record, which has the same name in the API.
+type field struct {
+	key  string
+	read func(r *reader, name string, n *yaml.Node) any
+}
+
+// fields has the keys of each kind, in the order in which they are exported. Package rolefile
+// reads roles.
+var fields = map[Kind][]field{
+	Issuer: {
+		{"preset", (*reader).text},
+		{"url", (*reader).text},
+		{"audience", (*reader).text},
+		{"jwks_url", (*reader).text},
+		{"jwks", (*reader).keySet},
+	},
+	Account: {
+		{"description", (*reader).prose},
+		{"enabled", (*reader).boolean},
+		{"roles", (*reader).names},
+		{"trusts", nil}, // records of their own
+	},
+	Trust: {
+		{"description", (*reader).prose},
+		{"issuer", (*reader).text},
+		{"claims", (*reader).claims},
+		{"roles", (*reader).narrowing},
+		{"single_use", (*reader).boolean},
+	},
+}
+
+func keysOf(kind Kind) (keys []string) {
+	for _, f := range fields[kind] {
+		keys = append(keys, f.key)
+	}
+	return keys
+}
+
+// Read returns the records of the files. The error is Problems, with everything that is wrong
+// with their form. Whether the values are acceptable is for the cluster to say.
+func Read(files []File) (*Wanted, error) {
+	r := &reader{Wanted: Wanted{records: map[ID]wanted{}}, anchors: map[*yaml.Node]int{}}
+	for _, f := range files {
+		r.size += len(f.Data)
+	}
+	if r.size > MaxSize {
+		return nil, errTooLarge
+	}
+	for _, f := range files {
+		if before := len(r.problems); !r.read(f) && len(r.problems) == before {
+			r.empty = append(r.empty, Problem{Position{File: f.Name}, "the file is empty; if that is intended, write `accounts: {}`"})
+		}
+	}
+	if len(r.empty) == len(files) {
+		return nil, r.empty
+	}
+	return &r.Wanted, r.problems.err()
+}
+
+type reader struct {
+	Wanted
+	problems Problems
+
+	file    string
+	subject string // begins the messages about the record that is being read
+
+	size       int                // bytes of the input, and of what its aliases stand for
+	anchors    map[*yaml.Node]int // their sizes
+	unresolved bool               // an alias was refused, so the tree is incomplete
+}
+
+func (r *reader) fail(n *yaml.Node, format string, args ...any) {
+	r.failAt(n.Line, fmt.Sprintf(format, args...))
+}
+
+func (r *reader) failAt(line int, text string) {
+	r.problems = append(r.problems, Problem{Position{r.file, line}, r.subject + text})
+}
+
+// read reads a file, and reports whether it has content.
+func (r *reader) read(f File) (content bool) {
+	r.file = f.Name
+	text, err := localfile.Decode(f.Data)
+	if e, ok := errors.AsType[*localfile.EncodingError](err); ok {
+		r.failAt(e.Line, "the line "+e.Err.Error())
+	}
+	documents, err := yamltext.ParseAll(text)
+	if e, ok := errors.AsType[*yamltext.SyntaxError](err); ok {
+		r.failAt(e.Line, "the line "+e.Reason)
+	}
+	for _, document := range documents {
+		if document, _ = r.resolve(document); r.unresolved {
+			return true
+		}
+		content = r.document(document) || content
+	}
+	return content
+}
+
+var sections = map[string]Kind{"roles": Role, "issuers": Issuer, "accounts": Account}
+
+func (r *reader) document(n *yaml.Node) (content bool) {
+	for key, section := range r.members("the file", n) {
+		kind, known := sections[key.Value]
+		if !known {
+			if !strings.HasPrefix(key.Value, "x-") { // a place for anchors, as in Docker Compose
+				r.unknown(key, []string{"roles", "issuers", "accounts"})
+			}
+			continue
+		}
+		content = content || !yamltext.IsNull(section)
+		for name, value := range r.members(key.Value, section) {
+			r.record(ID{kind, r.word("a name", name)}, name, value)
+		}
+	}
+	return content
+}
+
+func (r *reader) record(id ID, name, n *yaml.Node) {
+	defer func(outer string) { r.subject = outer }(r.subject)
+	r.subject = fmt.Sprintf("%.300s: ", id)
+	if first, twice := r.records[id]; twice {
+		r.fail(name, "it is also defined at %s: keep one", first.at)
+		return
+	}
+	if id.Kind == Account && !accountName.MatchString(id.Name) {
+		r.fail(name, "the name must have the form NAMESPACE/SERVICE, such as apps/ci; if this is a key of an account, indent it further")
+		return
+	}
+	w := wanted{at: Position{r.file, name.Line}, node: n}
+	if id.Kind == Role {
+		w.body = r.role(name, n)
+	} else {
+		w.body, w.listsTrusts = r.body(id, n)
+	}
+	w.stored = w.body
+	r.records[id] = w
+}
+
+var accountName = regexp.MustCompile(`^[^/]+/[^/]+$`)
+
+func (r *reader) body(id ID, n *yaml.Node) (_ json.RawMessage, listsTrusts bool) {
+	body, known := object{}, fields[id.Kind]
+	if id.Kind == Account {
+		body["roles"] = []string{} // the API requires it
+	}
+	for key, value := range r.members("the value", n) {
+		switch i := slices.IndexFunc(known, func(f field) bool { return f.key == key.Value }); {
+		case i < 0:
+			r.unknown(key, keysOf(id.Kind))
+		case key.Value == "trusts":
+			listsTrusts = true
+			for name, trust := range r.members("trusts", value) {
+				r.record(ID{Trust, id.Name + "/" + r.word("a name", name)}, name, trust)
+			}
+		default:
+			if v := known[i].read(r, key.Value, value); v != nil {
+				body[key.Value] = v
+			}
+		}
+	}
+	return json.RawMessage(compact(body)), listsTrusts
+}
+
+// roleKeys has the keys of a role, by the name that the API's errors give their object.
+var roleKeys = map[string][]string{
+	"role":           {"description", "cluster", "global", "indices", "applications", "run_as", "metadata", "remote_indices", "remote_cluster"},
+	"indices":        {"names", "privileges", "field_security", "query", "allow_restricted_indices"},
+	"applications":   {"application", "privileges", "resources"},
+	"remote_indices": {"clusters", "names", "privileges", "field_security", "query", "allow_restricted_indices"},
+	"remote_cluster": {"clusters", "privileges"},
+}
+
+var unexpectedField = regexp.MustCompile(`unexpected field \[(.*)\] in \[(\w+)\]`)
+
+// role returns the role as the cluster stores it. It reports each field's error, where the
+// parser would stop at the first.
+func (r *reader) role(name, n *yaml.Node) json.RawMessage {
+	descriptor, wrong := rolefile.ParseRole(name, n)
+	if wrong == nil {
+		body, _ := json.Marshal(descriptor) // it was parsed from JSON
+		return body
+	}
+	before := len(r.problems)
+	if n.Kind == yaml.MappingNode && !errors.Is(wrong, rolefile.ErrReserved) {
+		for key, value := range r.members("the value", n) {
+			part := &yaml.Node{Kind: yaml.MappingNode, Line: key.Line, Content: []*yaml.Node{key, value}}
+			if _, wrong := rolefile.ParseRole(name, part); wrong != nil {
+				r.roleError(wrong, part)
+			}
+		}
+	}
+	if len(r.problems) == before {
+		r.roleError(wrong, n)
+	}
+	return nil
+}
+
+func (r *reader) roleError(e *rolefile.Error, n *yaml.Node) {
+	text := e.Err.Error()
+	line := lineAbout(text, n, e.Line)
+	if match := unexpectedField.FindStringSubmatch(text); match != nil && roleKeys[match[2]] != nil {
+		r.unknown(&yaml.Node{Value: match[1], Line: line}, roleKeys[match[2]])
+	} else if errors.Is(e, rolefile.ErrReserved) {
+		r.failAt(e.Line, "it is built in and cannot be changed: choose another name")
+	} else {
+		r.failAt(line, "it "+text)
+	}
+}
+
+var bracketed = regexp.MustCompile(`\[([^\[\]]+)\]`)
+
+// lineAbout returns the line of the first key or value that a message of the API names in
+// brackets, or otherwise if it names none.
+func lineAbout(message string, n *yaml.Node, otherwise int) int {
+	for _, match := range bracketed.FindAllStringSubmatch(message, 3) {
+		if line := lineOf(match[1], n); line > 0 {
+			return line
+		}
+	}
+	return otherwise
+}
+
+func lineOf(word string, n *yaml.Node) int {
+	if n.Value == word {
+		return n.Line
+	}
+	for _, child := range n.Content {
+		if line := lineOf(word, child); line > 0 {
+			return line
+		}
+	}
+	return 0
+}

@@ -1,0 +1,196 @@
+package apply
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"jeton/httpapi/response"
+	"jeton/internal/safetext"
+)
+
+// Kind is a kind of record.
+type Kind = response.RecordKind
+
+// The kinds of records. Files have no tokens: a plan only revokes those of an account that it
+// deletes.
+const (
+	Role         = response.RoleRecord
+	Issuer       = response.IssuerRecord
+	Account      = response.AccountRecord
+	Trust        = response.TrustRecord
+	Token   Kind = "token"
+)
+
+// ID identifies a record. The name of a trust or a token begins with that of its account.
+type ID struct {
+	Kind Kind   `json:"kind"`
+	Name string `json:"name"`
+}
+
+func idOf(r response.Record) ID { return ID{r.Kind, r.Name} }
+
+func (id ID) String() string { return string(id.Kind) + " " + id.Name }
+
+// Split returns the account that the record is or belongs to, if any, and the rest of its name.
+func (id ID) Split() (account, name string) {
+	if id.Kind == Role || id.Kind == Issuer {
+		return "", id.Name
+	}
+	namespace, rest, _ := strings.Cut(id.Name, "/")
+	service, name, _ := strings.Cut(rest, "/")
+	return namespace + "/" + service, name
+}
+
+func (id ID) account() string {
+	account, _ := id.Split()
+	return account
+}
+
+func (id ID) namespace() string {
+	namespace, _, _ := strings.Cut(id.account(), "/")
+	return namespace
+}
+
+// object is a decoded JSON object. Its numbers are json.Number.
+type object = map[string]any
+
+// decode returns a record's body in a form in which equal bodies are deeply equal.
+func decode(body json.RawMessage) object {
+	var o object
+	d := json.NewDecoder(bytes.NewReader(body))
+	d.UseNumber()
+	_ = d.Decode(&o) // a body that is not an object differs from every wanted one
+	normalize(o)
+	return o
+}
+
+// normalize spells numbers as they are after a way through YAML, which reads 1.0 as 1.
+func normalize(value any) any {
+	switch v := value.(type) {
+	case object:
+		for key := range v {
+			v[key] = normalize(v[key])
+		}
+	case []any:
+		for i := range v {
+			v[i] = normalize(v[i])
+		}
+	case json.Number:
+		if i, err := v.Int64(); err == nil {
+			return json.Number(strconv.FormatInt(i, 10))
+		}
+		if _, err := strconv.ParseUint(v.String(), 10, 64); err == nil {
+			return v
+		}
+		if f, err := v.Float64(); err == nil {
+			return json.Number(compact(f))
+		}
+	}
+	return value
+}
+
+// compact returns a decoded value as JSON on one line.
+func compact(value any) string {
+	var b strings.Builder
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	_ = e.Encode(value) // it came from JSON or from a string
+	return strings.TrimSuffix(b.String(), "\n")
+}
+
+// defaults has, as JSON, the values that mean the same as a field that is left out. The roles
+// of a trust have none: without the field it has all roles of its account.
+var defaults = map[Kind]map[string]string{
+	Role: {
+		"cluster": "[]", "indices": "[]", "applications": "[]", "run_as": "[]", "metadata": "{}",
+		"transient_metadata": `{"enabled":true}`,
+	},
+	Account: {"enabled": "true", "description": `""`},
+	Trust:   {"single_use": "false", "description": `""`},
+}
+
+// essence returns a record's body without the fields that have their defaults.
+func essence(kind Kind, body json.RawMessage) object {
+	o := decode(body)
+	for key, value := range o {
+		if text, ok := defaults[kind][key]; ok && compact(value) == text {
+			delete(o, key)
+		}
+	}
+	return o
+}
+
+// Position is a line of a file. Line is 0 for the whole file.
+type Position struct {
+	File string
+	Line int
+}
+
+func (p Position) String() string {
+	if p.Line == 0 {
+		return p.File
+	}
+	return fmt.Sprintf("%s:%d", p.File, p.Line)
+}
+
+// Problem is an error or a warning.
+type Problem struct {
+	At   Position // zero if it is about something that the files do not have
+	Text string
+}
+
+func (p Problem) String() string {
+	if p.At.File == "" {
+		return p.Text
+	}
+	return p.At.String() + ": " + p.Text
+}
+
+// Problems is the error for input that cannot be applied.
+type Problems []Problem
+
+// maxShown limits the lines of an error.
+const maxShown = 100
+
+func (ps Problems) Error() string {
+	lines := make([]string, len(ps))
+	for i, p := range ps {
+		lines[i] = p.String()
+	}
+	return "nothing was changed, because of " + count(len(ps), "error") + ":" + list(lines)
+}
+
+// err returns the problems in the order of the files, or nil.
+func (ps Problems) err() error {
+	if len(ps) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(ps, func(a, b Problem) int {
+		return cmp.Or(cmp.Compare(a.At.File, b.At.File), cmp.Compare(a.At.Line, b.At.Line))
+	})
+	return slices.Compact(ps)
+}
+
+// list returns up to maxShown lines, each after a line feed.
+func list(lines []string) string {
+	if more := len(lines) - maxShown; more > 0 {
+		lines = append(lines[:maxShown:maxShown], fmt.Sprintf("and %d more", more))
+	}
+	var b strings.Builder
+	for _, line := range lines {
+		b.WriteString("\n" + safetext.Line(line))
+	}
+	return b.String()
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return strconv.Itoa(n) + " " + noun
+}

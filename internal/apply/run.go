@@ -1,0 +1,156 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+)
+
+// Outcome is what has become of a step.
+type Outcome string
+
+// The outcomes.
+const (
+	Done     Outcome = "done"
+	Failed   Outcome = "failed" // nothing happened
+	Unknown  Outcome = "unknown"
+	NotTried Outcome = "not_tried"
+)
+
+// Width is the number of requests in flight. Concurrent changes share a write to the log.
+const Width = 256
+
+// Run carries out the plan, sets the outcome of every step, and calls progress with the number of
+// steps that have one. After a failure, or once ctx is done, it starts no more steps, and waits for
+// those in flight so that their outcomes are known.
+func (p *Plan) Run(ctx context.Context, c Cluster, progress func(finished int)) error {
+	for i := range p.Steps {
+		p.Steps[i].Outcome = NotTried
+	}
+	r := &run{cluster: c, progress: progress}
+	pruning := false
+	for rest := p.Steps; len(rest) > 0 && !r.stopped && ctx.Err() == nil; {
+		n := 1
+		for n < len(rest) && p.phase(rest[n]) == p.phase(rest[0]) {
+			n++
+		}
+		if rest[0].Action == Delete && !pruning {
+			pruning = true
+			r.confirmDeletions(ctx, rest)
+		}
+		r.phase(ctx, rest[:n])
+		rest = rest[n:]
+	}
+	return p.failure(r.err)
+}
+
+type run struct {
+	cluster  Cluster
+	progress func(finished int)
+	err      error // of a request that is not a step
+
+	mu        sync.Mutex
+	finished  int
+	stopped   bool
+	conflicts []*Step
+}
+
+func (r *run) phase(ctx context.Context, steps []Step) {
+	var workers sync.WaitGroup
+	next := 0
+	take := func() *Step {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if next == len(steps) || r.stopped || ctx.Err() != nil {
+			return nil
+		}
+		next++
+		return &steps[next-1]
+	}
+	for range min(Width, len(steps)) {
+		workers.Go(func() {
+			for s := take(); s != nil; s = take() {
+				r.finish(s, r.cluster.Do(context.WithoutCancel(ctx), *s))
+			}
+		})
+	}
+	workers.Wait()
+	r.settleConflicts(ctx)
+}
+
+func (r *run) finish(s *Step, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	switch {
+	case err == nil:
+		s.Outcome = Done
+	case errors.Is(err, ErrConflict):
+		s.Outcome, s.Error, r.conflicts = Failed, err.Error(), append(r.conflicts, s)
+	case errors.Is(err, ErrUnknown):
+		s.Outcome, s.Error, r.stopped = Unknown, err.Error(), true
+	default:
+		s.Outcome, s.Error, r.stopped = Failed, err.Error(), true
+	}
+	r.finished++
+	r.progress(r.finished)
+}
+
+// settleConflicts accepts the conflicts in which somebody else made the same change, as a second
+// run of the same pipeline does. Any other conflict stops the run.
+func (r *run) settleConflicts(ctx context.Context) {
+	if len(r.conflicts) == 0 {
+		return
+	}
+	config, err := r.cluster.Config(ctx)
+	now := byID(config)
+	for _, s := range r.conflicts {
+		have, exists := now[s.ID]
+		if err == nil && exists == (s.Action != Delete) && same(s.Kind, have.Body, s.After) {
+			s.Outcome, s.Error = Done, ""
+		} else {
+			r.stopped = true
+		}
+	}
+	r.conflicts = nil
+}
+
+// confirmDeletions stops the run if an account that it would delete has changed. The deletion
+// itself would be refused too, but only after the account's tokens are revoked.
+func (r *run) confirmDeletions(ctx context.Context, steps []Step) {
+	deletesAccount := func(s Step) bool { return s.Action == Delete && s.Kind == Account }
+	if !slices.ContainsFunc(steps, deletesAccount) {
+		return
+	}
+	config, err := r.cluster.Config(ctx)
+	r.err, r.stopped = err, err != nil
+	now := byID(config)
+	for i, s := range steps {
+		if have, exists := now[s.ID]; deletesAccount(s) && exists && have.ETag != s.ETag {
+			steps[i].Outcome, steps[i].Error, r.stopped = Failed, ErrConflict.Error(), true
+		}
+	}
+}
+
+// failure returns nil if every step is done. Otherwise it describes the steps that were tried.
+func (p *Plan) failure(cause error) error {
+	lines := map[Outcome][]string{}
+	for _, s := range p.Steps {
+		line := fmt.Sprintf("%s: %s %s", s.Outcome, s.Action, s.ID)
+		if s.Error != "" {
+			line += ": " + s.Error
+		}
+		lines[s.Outcome] = append(lines[s.Outcome], line)
+	}
+	if len(lines[Done]) == len(p.Steps) {
+		return nil
+	}
+	text := fmt.Sprintf("stopped after %d of %s: %d failed, %d unknown, %d not tried",
+		len(lines[Done]), count(len(p.Steps), "change"), len(lines[Failed]), len(lines[Unknown]), len(lines[NotTried]))
+	text += list(lines[Done]) + list(lines[Unknown]) + list(lines[Failed])
+	if cause != nil {
+		text += "\n" + cause.Error()
+	}
+	return errors.New(text + "\nThe command is safe to repeat: it makes a new plan for what is left. Add --dry-run to see that plan first.")
+}

@@ -1,0 +1,187 @@
+package apply
+
+import (
+	"encoding/json"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"jeton/internal/levenshtein"
+	"jeton/internal/safetext"
+	"jeton/internal/yamltext"
+)
+
+// members yields the keys and values of a map. A missing value is an empty map.
+func (r *reader) members(name string, n *yaml.Node) iter.Seq2[*yaml.Node, *yaml.Node] {
+	return func(yield func(key, value *yaml.Node) bool) {
+		if n.Kind != yaml.MappingNode {
+			if !yamltext.IsNull(n) {
+				r.fail(n, "%s must be a map, with lines of the form `key: value`", name)
+			}
+			return
+		}
+		lines := map[string]int{}
+		for member := range slices.Chunk(n.Content, 2) {
+			key, value := member[0], member[1]
+			if key.Kind != yaml.ScalarNode {
+				r.fail(key, "%s has a key that is not a string", name)
+				continue
+			}
+			if line, twice := lines[key.Value]; twice {
+				r.fail(key, "%s has the key %s twice, first in line %d: keep one", name, quote(key.Value), line)
+				continue
+			}
+			if lines[key.Value] = key.Line; !yield(key, value) {
+				return
+			}
+		}
+	}
+}
+
+// literal returns a scalar as it is written. YAML would make 042 the number 34, and 1.10 the
+// number 1.1.
+func (r *reader) literal(name string, n *yaml.Node) string {
+	switch tag := n.ShortTag(); {
+	case n.Kind != yaml.ScalarNode:
+		r.fail(n, "%s must be one string; put it in quotes if it begins with [ or {, or has a colon", name)
+	case tag == "!!null":
+		r.fail(n, "%s has no value; put the value in quotes if it is null or begins with # or &", name)
+	case !slices.Contains([]string{"!!str", "!!int", "!!float", "!!bool", "!!timestamp"}, tag):
+		r.fail(n, "%s begins with !, which makes it a YAML tag: put it in quotes", name)
+	}
+	return n.Value
+}
+
+// word is literal for a value that must match something exactly.
+func (r *reader) word(name string, n *yaml.Node) string {
+	if n.Style == 0 && strings.IndexAny(n.Value, "“”„‘’") == 0 {
+		r.fail(n, `%s has typographic quotes: use plain ones (")`, name)
+	}
+	return r.literal(name, n)
+}
+
+// The following methods read the value of a field. They return nil to leave it out.
+
+func (r *reader) text(name string, n *yaml.Node) any { return r.word(name, n) }
+
+func (r *reader) prose(name string, n *yaml.Node) any {
+	if yamltext.IsNull(n) {
+		return nil
+	}
+	return r.literal(name, n)
+}
+
+// boolean also knows the words of YAML 1.1, which the library reads as strings.
+func (r *reader) boolean(name string, n *yaml.Node) any {
+	switch strings.ToLower(n.Value) {
+	case "true", "yes", "on":
+		return true
+	case "false", "no", "off":
+		return false
+	}
+	r.fail(n, "%s must be true or false", name)
+	return nil
+}
+
+// names reads a list or a single name, and sorts it as the cluster does.
+func (r *reader) names(name string, n *yaml.Node) any {
+	items := n.Content
+	switch {
+	case yamltext.IsNull(n):
+	case n.Kind == yaml.MappingNode, n.Kind == yaml.ScalarNode && (strings.Contains(n.Value, ",") || strings.HasPrefix(n.Value, "-")):
+		r.fail(n, "%s must be a list, such as [read, write]", name)
+		return nil
+	case n.Kind == yaml.ScalarNode:
+		items = []*yaml.Node{n}
+	}
+	names := []string{}
+	for _, item := range items {
+		names = append(names, r.word("an item of "+name, item))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// narrowing is names for a trust, where no list and an empty list are opposites.
+func (r *reader) narrowing(name string, n *yaml.Node) any {
+	if yamltext.IsNull(n) {
+		r.fail(n, "%s has no value: write [] for no roles, or remove the line for all roles of the account", name)
+	}
+	return r.names(name, n)
+}
+
+func (r *reader) claims(name string, n *yaml.Node) any {
+	claims := map[string]string{}
+	for key, value := range r.members(name, n) {
+		claims[r.word("a claim's name", key)] = r.word("the claim "+quote(key.Value), value)
+	}
+	return claims
+}
+
+// keySet reads a JWKS, written as YAML or as a string of JSON.
+func (r *reader) keySet(name string, n *yaml.Node) any {
+	if n.Kind == yaml.ScalarNode && json.Valid([]byte(n.Value)) {
+		return json.RawMessage(n.Value)
+	}
+	if n.Kind != yaml.MappingNode {
+		r.fail(n, `%s must be a key set, such as {"keys": [...]}`, name)
+		return nil
+	}
+	return r.tree(name, n, 0)
+}
+
+// tree reads a part of a key set, which has no numbers.
+func (r *reader) tree(name string, n *yaml.Node, depth int) any {
+	const maxDepth = 8
+	switch {
+	case depth > maxDepth:
+		r.fail(n, "%s is nested too deeply", name)
+		return nil
+	case n.Kind == yaml.MappingNode:
+		o := object{}
+		for key, value := range r.members(name, n) {
+			o[key.Value] = r.tree(name, value, depth+1)
+		}
+		return o
+	case n.Kind == yaml.SequenceNode:
+		items := []any{}
+		for _, item := range n.Content {
+			items = append(items, r.tree(name, item, depth+1))
+		}
+		return items
+	}
+	return r.word(name, n)
+}
+
+// unknown reports a key that is not among the known ones.
+func (r *reader) unknown(key *yaml.Node, known []string) {
+	advice := "the keys here are " + strings.Join(known, ", ")
+	if near := nearest(key.Value, known); near != "" {
+		advice = fmt.Sprintf("did you mean %q?", near)
+	}
+	if slices.Contains([]string{"token", "tokens", "password", "secret"}, key.Value) {
+		advice = "these files hold no secrets: add a trust, or run `jeton token create`"
+	}
+	r.fail(key, "unknown key %s; %s", quote(key.Value), advice)
+}
+
+// nearest returns the known word that was probably meant, or "".
+func nearest(word string, known []string) (near string) {
+	const longest = 64 // the cost of a comparison is the product of the lengths
+	limit := min(len(word)/3+1, 3)
+	for _, candidate := range known {
+		if max(len(word), len(candidate)) > longest {
+			continue
+		}
+		if d := levenshtein.Distance(strings.ToLower(word), candidate); d <= limit {
+			near, limit = candidate, d-1
+		}
+	}
+	return near
+}
+
+// quote returns a word of the input for a message.
+func quote(word string) string { return fmt.Sprintf("%.100q", safetext.Redact(word)) }
