@@ -32,14 +32,19 @@ func (p *Plan) String() string {
 
 // consequence says which credentials stop working.
 func (s Step) consequence() string {
-	changes := func(key string) bool { return compact(decode(s.Before)[key]) != compact(decode(s.After)[key]) }
+	before, after := essence(s.Kind, s.Before), essence(s.Kind, s.After)
+	changes := func(keys ...string) bool {
+		return slices.ContainsFunc(keys, func(key string) bool { return compact(before[key]) != compact(after[key]) })
+	}
 	switch {
 	case s.Action == Create:
 	case s.Kind == Token:
 		return " (is revoked)"
-	case s.Kind == Trust, s.Kind == Issuer && (changes("url") || changes("audience")):
+	case s.Kind == Trust && changes("issuer", "claims", "roles", "single_use"), s.Kind == Issuer && changes("url", "audience"):
 		return " (revokes the access tokens obtained through it)"
-	case s.Kind == Account && s.Action == Update && changes("enabled") && decode(s.After)["enabled"] == false:
+	case s.Kind == Issuer && changes("jwks", "jwks_url"):
+		return " (revokes the access tokens obtained with keys that it loses)"
+	case s.Kind == Account && changes("enabled") && after["enabled"] == false:
 		return " (its tokens are refused while it is disabled)"
 	}
 	return ""

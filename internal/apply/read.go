@@ -48,12 +48,15 @@ var fields = map[Kind][]field{
 		{"audience", (*reader).text},
 		{"jwks_url", (*reader).text},
 		{"jwks", (*reader).keySet},
+		{"ca", (*reader).text},
+		{"bearer_token_file", (*reader).text},
+		{"allow_private_addresses", (*reader).boolean},
 	},
 	Account: {
 		{"description", (*reader).prose},
 		{"enabled", (*reader).boolean},
 		{"roles", (*reader).names},
-		{"trusts", nil}, // records of their own
+		{"trusts", nil}, // each is a record
 	},
 	Trust: {
 		{"description", (*reader).prose},

@@ -110,6 +110,7 @@ var defaults = map[Kind]map[string]string{
 		"cluster": "[]", "indices": "[]", "applications": "[]", "run_as": "[]", "metadata": "{}",
 		"transient_metadata": `{"enabled":true}`,
 	},
+	Issuer:  {"allow_private_addresses": "false"},
 	Account: {"enabled": "true", "description": `""`},
 	Trust:   {"single_use": "false", "description": `""`},
 }

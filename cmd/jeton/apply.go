@@ -1,0 +1,193 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/apply"
+	"jeton/internal/localfile"
+)
+
+// exitDrift is the exit code of apply --check if the cluster differs from the files.
+const exitDrift = 2
+
+var errDrift = errors.New("the cluster differs from the files")
+
+type applyOptions struct {
+	paths                     []string
+	dryRun, check, prune, yes bool
+	output                    *choice
+}
+
+func (p *program) applyCommand() *cobra.Command {
+	var f clientFlags
+	var o applyOptions
+	cmd := &cobra.Command{
+		Use:   "apply -f FILE|DIR",
+		Short: "Make roles, issuers, accounts and trusts match YAML files",
+		Long: `Make roles, issuers, accounts and trusts match YAML files, which hold no secret:
+
+    roles:
+      shop-read: {}
+    accounts:
+      shop/api:
+        roles: [shop-read]
+        trusts:
+          main:
+            issuer: github
+            claims: {repository_id: 42, ref: refs/heads/main}
+
+The command checks everything, prints its plan, and then makes the changes. It is safe to
+repeat. 'jeton export' writes such a file for what the cluster has.
+
+An account that has the key trusts loses the trusts that it does not list. Nothing else is
+deleted without --prune. Roles and issuers are never deleted.`,
+		Args: cobra.NoArgs,
+		PreRunE: func(*cobra.Command, []string) error {
+			if len(o.paths) == 0 || slices.Contains(o.paths, "") {
+				return usageErrorf("name a file or a directory with -f")
+			}
+			return nil
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml and .yaml files, or - for stdin; repeat it for several")
+	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
+	flags.BoolVar(&o.check, "check", false, "like --dry-run, but exit with 2 if there is a difference")
+	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens")
+	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning")
+	o.output = outputFlag(flags, "text", "json")
+	f.register(flags)
+	cmd.RunE = p.withClient(&f, func(ctx context.Context, c *client, _ []string) error { return p.apply(ctx, c, o) })
+	return cmd
+}
+
+func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
+	wanted, err := p.readWanted(o.paths)
+	if err != nil {
+		return err
+	}
+	cluster := newConfigAPI(c)
+	plan, err := apply.Prepare(ctx, cluster, wanted, o.prune)
+	if err != nil {
+		return err
+	}
+	for _, warning := range plan.Warnings {
+		p.notef("warning: %s", warning)
+	}
+	if o.dryRun || o.check || len(plan.Steps) == 0 {
+		if err := p.print(o.output, plan, text(plan.String())); err != nil || !o.check || len(plan.Steps) == 0 {
+			return err
+		}
+		return errDrift
+	}
+
+	forPeople := p.stdout
+	if o.output.value == "json" {
+		forPeople = p.stderr
+	}
+	if _, err := io.WriteString(forPeople, plan.String()); err != nil {
+		return fmt.Errorf("cannot print the plan, and nothing was changed: %w", err)
+	}
+	if o.prune && !o.yes {
+		if err := p.confirmPruning(plan); err != nil {
+			return err
+		}
+	}
+	if err := p.runPlan(ctx, plan, cluster); err != nil {
+		return errors.Join(err, p.print(o.output, plan, text("")))
+	}
+	if err := p.print(o.output, plan, text("Applied.\n")); err != nil {
+		return fmt.Errorf("the plan was applied, but this result could not be printed: %w", err)
+	}
+	return nil
+}
+
+func (p *program) readWanted(paths []string) (*apply.Wanted, error) {
+	var files []apply.File
+	for _, path := range paths {
+		found, err := p.inputFiles(path)
+		if err != nil {
+			return nil, fmt.Errorf("%w; nothing was changed", err)
+		}
+		files = append(files, found...)
+	}
+	return apply.Read(files)
+}
+
+func (p *program) inputFiles(path string) ([]apply.File, error) {
+	if path != "-" {
+		return apply.Files(path)
+	}
+	data, name, err := p.readInput(path, apply.MaxSize)
+	return []apply.File{{Name: name, Data: data}}, err
+}
+
+// confirmPruning returns nil if the plan deletes nothing, or if the answer is yes.
+func (p *program) confirmPruning(plan *apply.Plan) error {
+	accounts, trusts := plan.Count(apply.Delete, apply.Account), plan.Count(apply.Delete, apply.Trust)
+	if accounts+trusts == 0 {
+		return nil
+	}
+	fmt.Fprintf(p.stderr, "This deletes accounts (%d) and trusts (%d), and revokes tokens (%d) for good. Continue? [y/N] ", accounts, trusts, plan.Count(apply.Delete, apply.Token))
+	answer, err := p.readAnswer()
+	if !isTerminalIn(p.stdin) {
+		fmt.Fprintln(p.stderr) // no terminal has echoed a line feed
+	}
+	if answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); err != nil || answer != "y" && answer != "yes" {
+		return errors.New("nothing was changed: the answer was not y; in a pipeline, skip the question with --yes")
+	}
+	return nil
+}
+
+// runPlan lets the requests in flight finish after a signal, so that it can say what was done. A
+// second signal stops the process at once.
+func (p *program) runPlan(ctx context.Context, plan *apply.Plan, cluster apply.Cluster) error {
+	ctx, stop := untilSignal(ctx)
+	defer stop()
+	context.AfterFunc(ctx, stop)
+	if !isTerminal(p.stderr) {
+		return plan.Run(ctx, cluster, func(int) {})
+	}
+	var shown time.Time
+	defer fmt.Fprint(p.stderr, "\r\x1b[K")
+	return plan.Run(ctx, cluster, func(finished int) {
+		if time.Since(shown) > 100*time.Millisecond {
+			shown = time.Now()
+			fmt.Fprintf(p.stderr, "\rApplying: %d of %d", finished, len(plan.Steps))
+		}
+	})
+}
+
+func (p *program) exportCommand() *cobra.Command {
+	var f clientFlags
+	cmd := &cobra.Command{
+		Use:   "export [NAMESPACE...]",
+		Short: "Print roles, issuers, accounts and trusts as a file for 'jeton apply'",
+		Long: `Print the roles, issuers, accounts and trusts that you may see, as a file that 'jeton apply'
+applies without a change. With namespaces, print only their accounts and trusts.
+
+The file holds no token, password or user, so it is not a backup: see 'jeton backup save'.`,
+	}
+	outputFlag(cmd.Flags(), "yaml")
+	f.register(cmd.Flags())
+	cmd.RunE = p.withClient(&f, func(ctx context.Context, c *client, namespaces []string) error {
+		actual, err := newConfigAPI(c).Config(ctx)
+		if err != nil {
+			return err
+		}
+		file, err := apply.Export(actual, namespaces)
+		if err == nil {
+			_, err = p.stdout.Write(file)
+		}
+		return err
+	})
+	return cmd
+}
