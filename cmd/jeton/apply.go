@@ -60,7 +60,7 @@ deleted without --prune. Roles and issuers are never deleted.`,
 	flags := cmd.Flags()
 	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml and .yaml files, or - for stdin; repeat it for several")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
-	flags.BoolVar(&o.check, "check", false, "like --dry-run, but exit with 2 if there is a difference")
+	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
 	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens")
 	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning")
 	o.output = outputFlag(flags, "text", "json")
@@ -75,7 +75,7 @@ func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
 		return err
 	}
 	cluster := newConfigAPI(c)
-	plan, err := apply.Prepare(ctx, cluster, wanted, o.prune)
+	plan, err := apply.Prepare(ctx, cluster, wanted, apply.Options{Prune: o.prune, CompareOnly: o.check})
 	if err != nil {
 		return err
 	}

@@ -40,7 +40,9 @@ type CheckedChanges struct {
 type CheckedChange struct {
 	// Error is the reason why it would be refused. The other fields are then empty.
 	Error string `json:"error,omitempty"`
-	// Body is the record as it would be stored, with its defaults.
+	// Denied is the reason why the caller may not make a change that is otherwise valid.
+	Denied string `json:"denied,omitempty"`
+	// Body is an issuer as it would be stored, with the defaults of its preset.
 	Body     json.RawMessage `json:"body,omitempty"`
 	Warnings []string        `json:"warnings,omitempty"`
 	// MissingRoles are the roles that the record names and that do not exist.

@@ -1,11 +1,11 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"slices"
 
 	"jeton/httpapi/response"
 )
@@ -17,27 +17,36 @@ type Cluster interface {
 	// Check says what would happen to each change, and changes nothing.
 	Check(ctx context.Context, changes []response.Record) ([]response.CheckedChange, error)
 	// Do sends one step. It is called concurrently. The error is ErrConflict if the record is
-	// not the planned one, and wraps ErrUnknown if the change may have been made.
+	// not the planned one, and an *UnknownError if the change may have been made.
 	Do(ctx context.Context, s Step) error
 }
 
-// Errors of Cluster.Do.
-var (
-	ErrConflict = errors.New("somebody else changed it after the plan was made")
-	ErrUnknown  = errors.New("the change may have been made")
-)
+// ErrConflict refuses a step that would overwrite another change.
+var ErrConflict = errors.New("somebody else changed it after the plan was made")
+
+// UnknownError is the error of a step that may have been done.
+type UnknownError struct{ Err error }
+
+func (e *UnknownError) Error() string { return e.Err.Error() }
+
+// Options change what Prepare plans.
+type Options struct {
+	Prune bool // see NewPlan
+	// CompareOnly is for a plan that will not be run. It may have steps that the caller is not allowed.
+	CompareOnly bool
+}
 
 // Prepare returns a plan whose steps the cluster would accept. It changes nothing. The error is
 // Problems if the cluster would refuse some steps.
-func Prepare(ctx context.Context, c Cluster, w *Wanted, prune bool) (*Plan, error) {
-	if prune && len(w.empty) > 0 {
+func Prepare(ctx context.Context, c Cluster, w *Wanted, o Options) (*Plan, error) {
+	if o.Prune && len(w.empty) > 0 {
 		return nil, w.empty
 	}
 	actual, err := c.Config(ctx)
 	if err != nil {
 		return nil, err
 	}
-	checked, err := check(ctx, c, NewPlan(w, actual, prune).Steps)
+	checked, err := check(ctx, c, NewPlan(w, actual, o.Prune).Steps)
 	if err != nil {
 		return nil, err
 	}
@@ -50,22 +59,25 @@ func Prepare(ctx context.Context, c Cluster, w *Wanted, prune bool) (*Plan, erro
 			w.records[id] = want
 		}
 	}
-	p := NewPlan(w, actual, prune)
-	return p, p.annotate(w, checked).err()
+	p := NewPlan(w, actual, o.Prune)
+	return p, p.annotate(w, checked, o).err()
 }
 
 // annotate adds the cluster's warnings and the tokens of deleted accounts to the plan, and returns
 // what prevents it.
-func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange) (problems Problems) {
+func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange, o Options) (problems Problems) {
 	var tokens []Step
 	for _, s := range p.Steps {
 		result, want := checked[s.ID], w.records[s.ID]
+		if !o.CompareOnly {
+			result.Error = cmp.Or(result.Error, result.Denied)
+		}
 		switch {
 		case result.Error != "" && s.Action == Delete:
 			problems = append(problems, Problem{w.records[ID{Account, s.account()}].at, fmt.Sprintf("%s cannot be deleted: %s", s.ID, result.Error)})
 		case result.Error != "":
 			problems = append(problems, Problem{want.about(result.Error), fmt.Sprintf("%s: %s", s.ID, result.Error)})
-		case s.Action == Delete && s.ID == ID{Account, p.caller}:
+		case s.Action == Delete && s.ID == ID{Account, p.caller} && !o.CompareOnly:
 			problems = append(problems, Problem{Text: fmt.Sprintf("--prune would delete %s, which you are signed in as: add it to the files", s.ID)})
 		}
 		for _, warning := range result.Warnings {
@@ -99,26 +111,28 @@ const (
 	batchBytes   = 256 << 10
 )
 
-// check asks the cluster about the steps. A trust is checked against its issuer as it will be, so
-// the issuer's step precedes it in every request.
+// check asks the cluster about the steps. A trust is checked against its issuer and its account as
+// they will be, so their steps precede it in the same request.
 func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.CheckedChange, error) {
-	issuers := map[string]Step{}
+	puts := map[ID]Step{}
 	for _, s := range steps {
-		if s.Kind == Issuer {
-			issuers[s.Name] = s
+		if s.Action != Delete {
+			puts[s.ID] = s
 		}
 	}
 	checked := make(map[ID]response.CheckedChange, len(steps))
 	for len(steps) > 0 {
 		var batch []response.Record
-		size := 0
+		size, added := 0, map[ID]bool{}
 		add := func(s Step) {
-			batch, size = append(batch, response.Record{Kind: s.Kind, Name: s.Name, Body: s.Body}), size+len(s.Name)+len(s.Body)
+			batch = append(batch, response.Record{Kind: s.Kind, Name: s.Name, Body: s.Body})
+			size, added[s.ID] = size+len(s.Name)+len(s.Body), true
 		}
 		for ; len(steps) > 0 && len(batch) < batchChanges && (size == 0 || size+len(steps[0].Body) < batchBytes); steps = steps[1:] {
-			issuer, changes := issuers[issuerOf(steps[0])]
-			if changes && !slices.ContainsFunc(batch, func(r response.Record) bool { return idOf(r) == issuer.ID }) {
-				add(issuer)
+			for _, id := range steps[0].needs() {
+				if needed, changes := puts[id]; changes && !added[id] {
+					add(needed)
+				}
 			}
 			add(steps[0])
 		}
@@ -136,11 +150,11 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 	return checked, nil
 }
 
-// issuerOf returns the issuer of a trust that is put, or "".
-func issuerOf(s Step) string {
-	if s.Kind != Trust {
-		return ""
+// needs returns the issuer and the account of a trust that is put.
+func (s Step) needs() []ID {
+	if s.Kind != Trust || s.Action == Delete {
+		return nil
 	}
-	name, _ := decode(s.Body)["issuer"].(string)
-	return name
+	issuer, _ := decode(s.Body)["issuer"].(string)
+	return []ID{{Issuer, issuer}, {Account, s.account()}}
 }

@@ -83,12 +83,12 @@ func (r *run) phase(ctx context.Context, steps []Step) {
 func (r *run) finish(s *Step, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	switch {
+	switch _, unknown := errors.AsType[*UnknownError](err); {
 	case err == nil:
 		s.Outcome = Done
 	case errors.Is(err, ErrConflict):
 		s.Outcome, s.Error, r.conflicts = Failed, err.Error(), append(r.conflicts, s)
-	case errors.Is(err, ErrUnknown):
+	case unknown:
 		s.Outcome, s.Error, r.stopped = Unknown, err.Error(), true
 	default:
 		s.Outcome, s.Error, r.stopped = Failed, err.Error(), true

@@ -1,0 +1,102 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/security/account"
+)
+
+// Rehearsal says what would happen to changes, and makes none. It judges a trust as if the
+// issuers and accounts that were rehearsed before it had been put.
+type Rehearsal struct {
+	s        *Service
+	who      Identity
+	state    *fsm.State
+	accounts map[string]AccountSettings
+}
+
+// Verdict is what would happen to a change.
+type Verdict struct {
+	// Err refuses the change for its content, or because the caller may not even see the record.
+	// Denied is a *PermissionError for a change that somebody else could make.
+	Err, Denied  error
+	Warnings     []string
+	MissingRoles []string
+	Tokens       []string // of an account that would be deleted
+}
+
+// Rehearse needs only the privilege to read, so that a caller who may change nothing can still
+// compare the cluster with files. It fails if the cluster cannot make conditional changes yet.
+func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error) {
+	if _, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts); err != nil {
+		return nil, err
+	}
+	if err := s.CheckTLS(featurePutAccount); err != nil {
+		return nil, err
+	}
+	if err := s.CheckLevel(ctx, &fsm.PutServiceAccount{If: fsm.IfAbsent}); err != nil {
+		return nil, err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, accounts: map[string]AccountSettings{}}, nil
+}
+
+// judge begins a verdict. read is the action that shows the record.
+func (r *Rehearsal) judge(read string, c claim) Verdict {
+	denied := r.s.directory.judge(r.state, r.who, c)
+	if hidden := r.s.directory.judge(r.state, r.who, claim{action: read, accounts: c.accounts}); hidden != nil {
+		return Verdict{Err: cmp.Or(denied, hidden)}
+	}
+	return Verdict{Denied: denied}
+}
+
+// PutRole rehearses Service.PutRole for a descriptor that was parsed.
+func (r *Rehearsal) PutRole(name string) Verdict {
+	v := r.judge(account.ActionGetRole, claim{action: account.ActionPutRole})
+	v.Err = cmp.Or(v.Err, checkRoleName(name))
+	return v
+}
+
+// PutServiceAccount rehearses Service.PutServiceAccount.
+func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdict {
+	r.accounts[principal] = a
+	v := r.judge(account.ActionGetServiceAccounts, claim{account.ActionPutServiceAccount, []string{principal}, a.Roles})
+	if v.Err != nil {
+		return v
+	}
+	namespace, service, _ := strings.Cut(principal, "/")
+	if faults := append(r.s.checkAccountName(namespace, service), a.check()...); faults != nil {
+		return Verdict{Err: &ValidationError{faults}}
+	}
+	if _, exists := r.state.ServiceAccount(principal); !exists && r.state.ServiceTokenList(principal).Len() > 0 {
+		return Verdict{Err: leftoverTokens(principal)}
+	}
+	for _, name := range a.Roles {
+		if _, exists := r.s.directory.roleNamed(r.state, name); !exists && (v.Denied == nil || r.who.May(account.ActionGetRole)) {
+			v.MissingRoles = append(v.MissingRoles, name)
+		}
+	}
+	return v
+}
+
+// DeleteServiceAccount rehearses the deletion of an account's tokens, and then of the account.
+func (r *Rehearsal) DeleteServiceAccount(principal string) Verdict {
+	accounts := []string{principal}
+	v := r.judge(account.ActionGetServiceCredentials, claim{action: account.ActionDeleteServiceAccount, accounts: accounts})
+	if v.Err != nil {
+		return v
+	}
+	for t := range r.state.ServiceTokens(principal) {
+		v.Tokens = append(v.Tokens, t.Name)
+	}
+	if namespace, _, _ := strings.Cut(principal, "/"); v.Denied == nil && v.Tokens != nil {
+		v.Denied = r.s.directory.judge(r.state, r.who, claim{action: account.TokenAction(namespace, account.ActionDeleteServiceToken), accounts: accounts})
+	}
+	return v
+}
