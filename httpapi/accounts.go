@@ -57,19 +57,24 @@ type created struct {
 	Created bool `json:"created"`
 }
 
-// putServiceAccount replaces the whole account: a field that is left out gets its default.
-func (s *server) putServiceAccount(ctx context.Context, r *request) (answer, error) {
+// decodeAccount reads a whole account: a field that is left out gets its default.
+func (r *request) decodeAccount() (security.AccountSettings, error) {
 	a := security.AccountSettings{Enabled: true}
 	err := r.decodeBody("put_user_managed_service_account_request", map[string]any{
 		"roles":       &texts{into: &a.Roles},
 		"enabled":     &lenientBool{&a.Enabled},
 		"description": &a.Description,
 	})
+	if err == nil && a.Roles == nil {
+		err = illegalArgument("Required [roles]")
+	}
+	return a, err
+}
+
+func (s *server) putServiceAccount(ctx context.Context, r *request) (answer, error) {
+	a, err := r.decodeAccount()
 	if err != nil {
 		return answer{}, err
-	}
-	if a.Roles == nil {
-		return answer{}, illegalArgument("Required [roles]")
 	}
 	isNew, err := s.security.PutServiceAccount(ctx, r.who, r.segment("namespace"), r.segment("service"), a)
 	return ok(created{isNew}), err

@@ -71,7 +71,7 @@ type accountBody struct {
 }
 
 func rawJSON(record any) json.RawMessage {
-	body, _ := json.Marshal(record) // it was read from JSON
+	body, _ := encode(record) // it was read from JSON
 	return body
 }
 

@@ -56,6 +56,9 @@ var errorTable = []errorRow{
 	forError(func(_ *request, e *security.EmptyPathError) *fault { return validationFailed(e.Error()) }),
 	forError(func(_ *request, e *security.UnknownAccountError) *fault { return illegalArgument("%s", e.Error()) }),
 	forError(tokenExists),
+	forSentinel(security.ErrPreconditionFailed, func(_ *request, err error) *fault {
+		return &fault{status: http.StatusPreconditionFailed, kind: "version_conflict_engine_exception", reason: err.Error()}
+	}),
 	forError(func(_ *request, e *admin.NodeError) *fault {
 		row, ok := nodeErrors[e.Kind]
 		if !ok {

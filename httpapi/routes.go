@@ -78,6 +78,8 @@ const (
 	findCA         = "look at GET /_jeton/ca; sending the same request again is safe"
 	findJoinTokens = "nothing needs to be undone: an unused join token expires by itself. Create another one"
 
+	configPath = "/_jeton/config"
+
 	backupPath  = "/_jeton/backup"
 	restorePath = backupPath + "/_restore"
 	findRestore = "look at GET " + restorePath
@@ -97,8 +99,8 @@ var routes = []route{
 	{methods: "GET", path: servicePath, handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: servicePath + "/:namespace", handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: accountPath, handler: (*server).serviceAccounts, params: accountParams},
-	{methods: "PUT", path: accountPath, handler: (*server).putServiceAccount, params: writeParams, body: requiredBody, action: account.ActionPutServiceAccount, findOut: findAccount},
-	{methods: "DELETE", path: accountPath, handler: (*server).deleteServiceAccount, params: forceParams, findOut: findAccount},
+	{methods: "PUT", path: accountPath, handler: conditional((*server).putServiceAccount), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutServiceAccount, findOut: findAccount},
+	{methods: "DELETE", path: accountPath, handler: conditional((*server).deleteServiceAccount), params: withConditions(forceParams), findOut: findAccount},
 	{methods: "GET POST", path: queryPath + "/service", handler: (*server).queryServiceAccounts, params: accountQueryParams, body: optionalBody, action: account.ActionQueryServiceAccount, reads: true},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
@@ -130,8 +132,8 @@ var routes = []route{
 	{methods: "POST", path: rolesPath, handler: (*server).putRoles, params: writeParams, body: requiredBody, action: account.ActionBulkPutRole, findOut: findRole},
 	{methods: "DELETE", path: rolesPath, handler: (*server).deleteRoles, params: writeParams, body: requiredBody, action: account.ActionBulkDeleteRole, findOut: findRole},
 	{methods: "GET", path: rolePath, handler: (*server).roles},
-	{methods: "PUT POST", path: rolePath, handler: (*server).putRole, params: writeParams, body: requiredBody, action: account.ActionPutRole, findOut: findRole},
-	{methods: "DELETE", path: rolePath, handler: (*server).deleteRole, params: writeParams, findOut: findRole},
+	{methods: "PUT POST", path: rolePath, handler: conditional((*server).putRole), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutRole, findOut: findRole},
+	{methods: "DELETE", path: rolePath, handler: conditional((*server).deleteRole), params: withConditions(writeParams), findOut: findRole},
 	{methods: "POST", path: rolePath + "/_clear_cache", handler: (*server).clearRoleCache, reads: true},
 	{methods: "GET POST", path: queryPath + "/role", handler: (*server).queryRoles, params: sourceParams, body: optionalBody, action: account.ActionQueryRole, reads: true},
 
@@ -156,6 +158,9 @@ var routes = []route{
 	{methods: "GET", path: "/metrics", handler: (*server).metrics},
 	{methods: "GET HEAD", path: "/livez", handler: (*server).live, params: probeParams, open: true},
 	{methods: "GET HEAD", path: "/readyz", handler: (*server).ready, params: probeParams, open: true, timeout: probeTimeout},
+
+	{methods: "GET", path: configPath, handler: (*server).config},
+	{methods: "POST", path: configPath + "/_check", handler: (*server).checkChanges, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
 
 	{methods: "GET", path: "/_jeton/nodes", handler: (*server).members},
 	{methods: "DELETE", path: "/_jeton/nodes/:name", handler: (*server).removeNode, findOut: findMembers},

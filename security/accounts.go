@@ -94,9 +94,13 @@ func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace
 	case again && code != fsm.OK:
 		return false, ErrOutcomeUnknown // an earlier attempt may have created it
 	case code == fsm.HasTokens:
-		return false, &ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"}
+		return false, leftoverTokens(principal)
 	}
 	return code == fsm.OK, nil
+}
+
+func leftoverTokens(principal string) error {
+	return &ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"}
 }
 
 // DeleteServiceAccount removes a user-managed service account. An account with tokens is

@@ -19,7 +19,13 @@ import (
 // It checks every action that the request was authorized for again, because the request may have
 // waited for a hash or for the rest of a backup.
 func (s *Service) Propose(ctx context.Context, c fsm.Command) (code fsm.Code, again bool, err error) {
-	if code, again, err = s.proposer.propose(ctx, peer.AnyTerm, c); err == nil {
+	addCondition(ctx, c)
+	switch code, again, err = s.proposer.propose(ctx, peer.AnyTerm, c); {
+	case code == fsm.PreconditionFailed && again:
+		err = ErrOutcomeUnknown // an earlier attempt may be what changed the record
+	case code == fsm.PreconditionFailed:
+		err = ErrPreconditionFailed
+	case err == nil:
 		err = s.proposer.endUnboundTokens(ctx, c, code, s.now())
 	}
 	return code, again, err

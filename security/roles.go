@@ -28,13 +28,20 @@ func (s *Service) PutRole(ctx context.Context, who Identity, name string, d acco
 	return code == fsm.OK, err
 }
 
+func checkRoleName(name string) error {
+	if _, reserved := account.ReservedRole(name); reserved {
+		return &ArgumentError{"role [" + name + "] is reserved and cannot be modified."}
+	}
+	if err := account.CheckName("role", name); err != nil {
+		return invalid(err.Error())
+	}
+	return nil
+}
+
 // putRole returns OK, Replaced or Unchanged.
 func (s *Service) putRole(ctx context.Context, r Role) (fsm.Code, error) {
-	if _, reserved := account.ReservedRole(r.Name); reserved {
-		return "", &ArgumentError{"role [" + r.Name + "] is reserved and cannot be modified."}
-	}
-	if err := account.CheckName("role", r.Name); err != nil {
-		return "", invalid(err.Error())
+	if err := checkRoleName(r.Name); err != nil {
+		return "", err
 	}
 	descriptor, err := json.Marshal(r.Descriptor)
 	if err != nil {
