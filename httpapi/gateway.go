@@ -65,7 +65,8 @@ func (s *server) answerGateway(c echo.Context) error {
 	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: gatewayClaims{hr, want.text}})
 	defer cancel()
 	var who security.Identity
-	if err = s.identify(ctx, r, ""); err == nil {
+	r.who, err = s.security.AuthenticateAtGateway(ctx, r.authorization)
+	if r.read = r.report.Read(); err == nil {
 		who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
 	}
 	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind != security.NotTried {

@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,9 +38,17 @@ func (s *server) createAccessToken(ctx context.Context, r *request) (answer, err
 	default:
 		return answer{}, &security.GrantError{Code: "unsupported_grant_type", Description: "only client_credentials is supported here"}
 	}
-	t, err := s.security.CreateAccessToken(ctx, r.who, strings.Fields(strings.Join(r.form["scope"], " ")))
+	t, err := s.security.CreateAccessTokenFor(ctx, r.who, r.accessRequest())
 	s.logTokenLimit(r, err)
 	return ok(standardToken{t.AccessToken, "Bearer", int64(t.ExpiresIn / time.Second), t.Scope}), err
+}
+
+// accessRequest reads how the client wants its token to be limited. Each parameter may be repeated.
+func (r *request) accessRequest() security.AccessRequest {
+	return security.AccessRequest{
+		Scope:     strings.Fields(strings.Join(r.form["scope"], " ")),
+		Audiences: slices.Concat(r.form["resource"], r.form["audience"]),
+	}
 }
 
 // logTokenLimit tells the operator about a client that has too many tokens. Few clients show the
@@ -60,13 +70,18 @@ func (s *server) revokeToken(ctx context.Context, r *request) (answer, error) {
 
 // introspection is the response of RFC 7662, section 2.2.
 type introspection struct {
-	Active    bool   `json:"active"`
-	Scope     string `json:"scope,omitempty"`
-	ClientID  string `json:"client_id,omitempty"` // a service account
-	Username  string `json:"username,omitempty"`
-	TokenType string `json:"token_type,omitempty"`
-	Expires   int64  `json:"exp,omitempty"` // Unix seconds
-	Subject   string `json:"sub,omitempty"`
+	Active    bool     `json:"active"`
+	Scope     string   `json:"scope,omitempty"`
+	ClientID  string   `json:"client_id,omitempty"` // a service account
+	Username  string   `json:"username,omitempty"`
+	TokenType string   `json:"token_type,omitempty"`
+	Expires   int64    `json:"exp,omitempty"` // Unix seconds
+	Subject   string   `json:"sub,omitempty"`
+	Issuer    string   `json:"iss,omitempty"`
+	Issued    int64    `json:"iat,omitempty"` // Unix seconds
+	Audiences []string `json:"aud,omitempty"`
+	// TokenName names the service token, or the one with which the access token was created.
+	TokenName string `json:"token_name,omitempty"`
 }
 
 func (s *server) introspectToken(ctx context.Context, r *request) (answer, error) {
@@ -80,7 +95,11 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 	}
 	body := introspection{
 		Active: true, Scope: owner.Scope(), Username: owner.Username, TokenType: "Bearer",
-		Expires: owner.Expires / 1000, Subject: owner.Username,
+		Expires: owner.Expires / 1000, Subject: owner.Username, Issuer: s.oauthIssuer(), Issued: owner.Issued / 1000,
+		Audiences: owner.Audiences,
+	}
+	if owner.Token != nil {
+		body.TokenName = owner.Token.Name
 	}
 	if owner.ServiceAccount {
 		body.ClientID = owner.Username
@@ -88,24 +107,28 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 	return ok(body), nil
 }
 
+// oauthIssuer is the cluster's name if it has one, else this node's address.
+func (s *server) oauthIssuer() string { return cmp.Or(s.security.OAuthIssuer(), s.url) }
+
 // serverMetadata is the response of RFC 8414. Its URLs never depend on the request: a client that
 // trusts the issuer would send its secret to a host that somebody else has chosen.
 func (s *server) serverMetadata(context.Context, *request) (answer, error) {
 	if !s.tokenService {
 		return answer{}, security.ErrTokensDisabled
 	}
+	issuer := s.oauthIssuer()
 	methods := []string{"client_secret_basic", "client_secret_post"}
 	return ok(object{
-		{"issuer", s.url},
-		{"token_endpoint", s.url + standardTokenPath},
+		{"issuer", issuer},
+		{"token_endpoint", issuer + standardTokenPath},
 		{"token_endpoint_auth_methods_supported", methods},
 		{"grant_types_supported", []string{"client_credentials"}},
 		// The list is required, and validators refuse an empty one. There is no authorization
 		// endpoint, and "none" is the registered type that returns no credential.
 		{"response_types_supported", []string{"none"}},
-		{"revocation_endpoint", s.url + revokePath},
+		{"revocation_endpoint", issuer + revokePath},
 		{"revocation_endpoint_auth_methods_supported", methods},
-		{"introspection_endpoint", s.url + introspectPath},
+		{"introspection_endpoint", issuer + introspectPath},
 		{"introspection_endpoint_auth_methods_supported", append(methods, "Bearer")},
 	}), nil
 }

@@ -21,15 +21,24 @@ func (r *request) decodeTokenOptions() (security.TokenOptions, error) {
 	}
 	var expiration *string
 	p := newParser("create_service_token_request", r.body)
-	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata)}
+	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata), "roles": &texts{into: &o.Roles}}
 	err := p.document(func(key string) any { return fields[key] })
-	if err != nil || expiration == nil {
-		return o, err
-	}
-	if o.Expiration, err = parseTime("expiration", *expiration); err == nil && o.Expiration <= 0 {
-		err = illegalArgument("[expiration] must be greater than zero, but was [%s]: leave it out for a token that never expires", *expiration)
+	if err == nil {
+		o.Expiration, err = parseExpiration(expiration, "for a token that never expires")
 	}
 	return o, err
+}
+
+// parseExpiration returns 0 if there is none; without says what that means.
+func parseExpiration(text *string, without string) (time.Duration, error) {
+	if text == nil {
+		return 0, nil
+	}
+	expiration, err := parseTime("expiration", *text)
+	if err == nil && expiration <= 0 {
+		err = illegalArgument("[expiration] must be greater than zero, but was [%s]: leave it out %s", *text, without)
+	}
+	return expiration, err
 }
 
 type rotatedToken struct {
@@ -38,26 +47,31 @@ type rotatedToken struct {
 	PreviousUntil int64                 `json:"previous_secret_valid_until,omitempty"` // Unix milliseconds
 }
 
-// rotateToken takes an optional `grace_period`, during which the old secret stays valid.
+// rotateToken takes an optional `grace_period`, during which the old secret stays valid, and an
+// optional `expiration` of the new one.
 func (s *server) rotateToken(ctx context.Context, r *request) (answer, error) {
-	grace, err := r.decodeGrace()
+	rotation, err := r.decodeRotation()
 	if err != nil {
 		return answer{}, err
 	}
-	t, err := s.security.RotateServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), grace)
+	t, err := s.security.RenewServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), rotation)
 	return ok(rotatedToken{true, t, t.PreviousUntil}), err
 }
 
-func (r *request) decodeGrace() (*time.Duration, error) {
-	var text *string
-	if err := r.decodeBody("rotate_service_token_request", map[string]any{"grace_period": &text}); err != nil || text == nil {
-		return nil, err
+func (r *request) decodeRotation() (rotation security.Rotation, err error) {
+	var text, expiration *string
+	if err := r.decodeBody("rotate_service_token_request", map[string]any{"grace_period": &text, "expiration": &expiration}); err != nil {
+		return rotation, err
+	}
+	if rotation.Expiration, err = parseExpiration(expiration, "to keep the token's"); err != nil || text == nil {
+		return rotation, err
 	}
 	grace, err := parseTime("grace_period", *text)
 	if err == nil && grace < 0 {
 		err = illegalArgument("[grace_period] must not be negative, but was [%s]: [0] revokes the old secret at once", *text)
 	}
-	return &grace, err
+	rotation.Grace = &grace
+	return rotation, err
 }
 
 type accountCredential struct {

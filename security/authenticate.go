@@ -18,7 +18,7 @@ const maxCredential = 8 << 10
 // Authenticate returns the identity for the value of an Authorization header ("" if there
 // is none). If runAs is not empty, the caller wants to run as that user.
 func (s *Service) Authenticate(ctx context.Context, authorization, runAs string) (Identity, error) {
-	who, err := s.authenticate(ctx, authorization)
+	who, err := refuseBound(s.authenticate(ctx, authorization))
 	s.audit.authentication(ctx, who, err)
 	if err != nil || runAs == "" {
 		return who, err
@@ -26,6 +26,14 @@ func (s *Service) Authenticate(ctx context.Context, authorization, runAs string)
 	acting, err := s.authenticator.runAs(ctx, who, runAs)
 	s.audit.runAs(ctx, who, acting, err)
 	return acting, err
+}
+
+// AuthenticateAtGateway is Authenticate for AuthorizeGateway. It also accepts access tokens that are
+// bound to services.
+func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization string) (Identity, error) {
+	who, err := s.authenticate(ctx, authorization)
+	s.audit.authentication(ctx, who, err)
+	return who, err
 }
 
 // AuthenticatePassword is Authenticate for a form. Unlike the scheme Basic, it allows a colon in the

@@ -170,6 +170,7 @@ func expectIdentity(t *testing.T, got, want Identity) {
 	t.Helper()
 	got.privileges, got.missing, got.secret, got.userID = nil, nil, nil, ""
 	got.credential, got.directory, got.judgedIn, got.serviceToken = nil, nil, nil, nil
+	got.Issued = 0
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("identity\n%+v, want\n%+v", got, want)
 	}

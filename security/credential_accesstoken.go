@@ -40,10 +40,14 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 		c.parent = parentOf(record.Owner)
 	}
 	who, err := c.parent.owner(d, state)
+	if err != nil {
+		return Identity{}, err
+	}
 	if who.Expires == 0 || who.Expires > record.Expires {
 		who.Expires = record.Expires
 	}
-	return who, err
+	who.Issued, who.Audiences = record.Created, record.Audiences
+	return d.narrowed(state, who, record.Roles), nil
 }
 
 // byAccessToken returns the identity for an access token that accepts returns true for.

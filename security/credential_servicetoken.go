@@ -43,8 +43,8 @@ func (c *serviceTokenCredential) identify(d *directory, state *fsm.State) (Ident
 		}
 		return Identity{}, errInvalid
 	}
-	who.secret, who.serviceToken, who.Expires = secret, record, expires
-	return who, nil
+	who.secret, who.serviceToken, who.Issued, who.Expires = secret, record, record.Created, expires
+	return d.narrowed(state, who, record.Roles), nil
 }
 
 // byServiceToken tries the node's own file first, then the replicated state.

@@ -108,6 +108,8 @@ func (r GatewayRequirement) refusesKind(who Identity) string {
 		return "a credential"
 	case len(r.Conditions) == 0:
 		return "a requirement"
+	case len(who.Audiences) > 0 && !slices.Contains(who.Audiences, r.Audience):
+		return "a token that is not bound to another service: the gateway must state audience=" + strings.Join(who.Audiences, " or ")
 	case who.ServiceAccount:
 		return ""
 	case !r.Users:

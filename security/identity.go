@@ -46,7 +46,7 @@ const (
 // the zero value may do nothing.
 type Identity struct {
 	Username string
-	Roles    []string // as assigned
+	Roles    []string // as assigned, without those that a narrow credential lacks
 	FullName *string  // nil is JSON null
 	Email    *string  // nil is JSON null
 	Token    *TokenRef
@@ -58,6 +58,10 @@ type Identity struct {
 	// Expires is when the token that the caller presented expires, in Unix milliseconds; 0:
 	// never.
 	Expires int64
+	// Issued is when that token was created, in Unix milliseconds; 0: it is not known.
+	Issued int64
+	// Audiences are the services to which that token is bound. Without any, it is not bound.
+	Audiences []string
 
 	// RunBy is the user that runs as Username; nil: the caller is Username.
 	RunBy *Authenticated
@@ -67,6 +71,8 @@ type Identity struct {
 
 	privileges account.Roles
 	missing    []string // assigned roles that do not exist
+	// limit has all roles that a narrow credential can ever have; nil: it is not narrow.
+	limit []string
 	// deniedRunAs is the user that the caller wants to run as but may not.
 	deniedRunAs string
 	// credential is what the caller presented, and directory is where to judge it again.
@@ -105,8 +111,8 @@ func (id Identity) AuthenticationRealm() Realm {
 // May reports whether the caller's role descriptors grant the action, and the second one
 // that some actions need. Operations use Authorize, which does not rely on an outdated role.
 func (id Identity) May(action string) bool {
-	if id.Username == "" || id.deniedRunAs != "" {
-		return false // not authenticated, or not allowed to run as the requested user
+	if id.Username == "" || id.deniedRunAs != "" || len(id.Audiences) > 0 {
+		return false // not authenticated, not allowed to run as the requested user, or bound to a service
 	}
 	also := account.AlsoNeeds(action)
 	return id.privileges.Grants(action) && (also == "" || id.privileges.Grants(also))
@@ -116,7 +122,7 @@ func (id Identity) May(action string) bool {
 // the credential is judged again only if the state differs or the credential has expired. Errors:
 // those of identify.
 func (id Identity) in(state *fsm.State) (Identity, error) {
-	if id.judgedIn == state && (id.Expires == 0 || id.directory.now().UnixMilli() < id.Expires) {
+	if id.credential == nil || id.judgedIn == state && (id.Expires == 0 || id.directory.now().UnixMilli() < id.Expires) {
 		return id, nil
 	}
 	return id.directory.identify(id.credential, state)

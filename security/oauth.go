@@ -33,7 +33,7 @@ type IssuedToken struct {
 	AccessToken  string
 	RefreshToken string // "" if there is none
 	ExpiresIn    time.Duration
-	Scope        string // "" if none was requested
+	Scope        string // the roles; in Elasticsearch's grants, "full" or "" for a token that is not narrow
 	// Authentication is the identity that the token authenticates.
 	Authentication Identity
 }
@@ -59,7 +59,7 @@ const (
 	maxTokensOfOwner = 50_000
 )
 
-// fullScope is the only scope.
+// fullScope is Elasticsearch's only scope.
 const fullScope = "full"
 
 // CreateOAuthToken grants an OAuth token: for a user whose password the caller has, for a
@@ -103,8 +103,12 @@ func (o *oauthServer) create(ctx context.Context, who Identity, r TokenRequest) 
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	if r.Scope != nil {
+	switch {
+	case issued.Authentication.limit != nil:
+	case r.Scope != nil:
 		issued.Scope = fullScope
+	default:
+		issued.Scope = ""
 	}
 	return issued, nil
 }
@@ -115,13 +119,13 @@ func (o *oauthServer) grantPassword(ctx context.Context, who Identity, r TokenRe
 	if err != nil {
 		return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
 	}
-	return o.issue(ctx, clientOf(who), owner, true)
+	return o.issueScoped(ctx, clientOf(who), owner, r.Scope, true)
 }
 
 // grantClientCredentials creates a token for the caller. It has no refresh token, because
 // the caller can request another one. It needs a password: if an access token could
 // create the next one, access would never expire.
-func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, _ TokenRequest) (IssuedToken, error) {
+func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, r TokenRequest) (IssuedToken, error) {
 	switch {
 	case who.ServiceAccount:
 		return IssuedToken{}, ErrServiceAccountGrant
@@ -132,7 +136,7 @@ func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, 
 	if who.RunBy != nil {
 		client = fsm.Client{Username: who.RunBy.Username, Realm: who.RunBy.Realm.Name}
 	}
-	return o.issue(ctx, client, who, false)
+	return o.issueScoped(ctx, client, who, r.Scope, false)
 }
 
 // grantServiceAccount creates a token for the user-managed service account whose token the
@@ -149,7 +153,7 @@ func (o *oauthServer) grantServiceAccount(ctx context.Context, _ Identity, r Tok
 	if err != nil {
 		return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
 	}
-	return o.issue(ctx, clientOf(owner), owner, false)
+	return o.issueScoped(ctx, clientOf(owner), owner, r.Scope, false)
 }
 
 // kerberosPrincipal is the principal of a Kerberos ticket that was not decrypted.
@@ -160,8 +164,17 @@ func (o *oauthServer) grantKerberos(ctx context.Context, _ Identity, _ TokenRequ
 	return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, &AuthenticationError{Kind: BadUser, Principal: kerberosPrincipal})
 }
 
-// issue creates a token that authenticates owner. It becomes invalid with the secret that
-// owner, or the user that runs as owner, presented.
+// issueScoped is issue with the scope of one of Elasticsearch's grants.
+func (o *oauthServer) issueScoped(ctx context.Context, client fsm.Client, owner Identity, scope *string, refreshable bool) (IssuedToken, error) {
+	owner, err := o.narrowByText(ctx, owner, scope)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	return o.issue(ctx, client, owner, refreshable)
+}
+
+// issue creates a token that authenticates owner, as narrow and as bound as owner is. It becomes
+// invalid with the secret that owner, or the user that runs as owner, presented.
 func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identity, refreshable bool) (IssuedToken, error) {
 	kept, err := ownerOf(owner)
 	if err != nil {
@@ -177,6 +190,7 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	}
 	pair := token.NewPair(o.now())
 	record := o.recordOf(pair, kept, client)
+	record.Roles, record.Audiences = owner.limit, owner.Audiences
 	if owner.Expires != 0 {
 		record.Expires = min(record.Expires, owner.Expires)
 		if owner.Expires-record.Created < time.Second.Milliseconds() {
@@ -194,12 +208,9 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	}
 	// An administrator who revokes a credential and then invalidates its tokens must have
 	// stopped this one too, even if it was created between the two.
-	now := owner
-	if owner.credential != nil {
-		var refusal error
-		if now, refusal = owner.in(o.state.Current()); refusal != nil {
-			return IssuedToken{}, o.audit.revokedMeanwhile(ctx, owner, account.ActionCreateToken)
-		}
+	now, refusal := owner.in(o.state.Current())
+	if refusal != nil {
+		return IssuedToken{}, o.audit.revokedMeanwhile(ctx, owner, account.ActionCreateToken)
 	}
 	end := record.Expires
 	if now.Expires != 0 {
@@ -231,7 +242,10 @@ func clientOf(who Identity) fsm.Client {
 }
 
 func issued(pair token.Pair, owner Identity, expiresIn time.Duration) IssuedToken {
-	return IssuedToken{AccessToken: pair.Access.Reveal(), RefreshToken: pair.Refresh.Reveal(), ExpiresIn: expiresIn, Authentication: owner}
+	return IssuedToken{
+		AccessToken: pair.Access.Reveal(), RefreshToken: pair.Refresh.Reveal(), ExpiresIn: expiresIn,
+		Scope: owner.grantedScope(), Authentication: owner,
+	}
 }
 
 // TokenLimitError is the GrantError for an owner that has too many tokens.
@@ -285,6 +299,7 @@ const (
 	invalidRequest       = "invalid_request"
 	invalidGrant         = "invalid_grant"
 	invalidScope         = "invalid_scope"
+	invalidTarget        = "invalid_target"
 	unauthorizedClient   = "unauthorized_client"
 	unsupportedGrant     = "unsupported_grant_type"
 	unsupportedTokenType = "unsupported_token_type"

@@ -45,11 +45,19 @@ func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenReq
 	if !ok {
 		return IssuedToken{}, refusedGrant(notRefreshed)
 	}
-	pair, life, err := o.refresh(ctx, who, old, *r.RefreshToken)
+	narrow, err := o.narrowByText(ctx, o.directory.narrowed(state, owner, old.Roles), r.Scope)
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return issued(pair, owner, life), nil
+	pair, life, err := o.refresh(ctx, who, old, narrow.limit, *r.RefreshToken)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	// A repeated request gets the first one's pair, whose scope may differ.
+	if record, ok := o.state.Current().OAuthToken(pair.ID); ok {
+		narrow = o.directory.narrowed(state, owner, record.Roles)
+	}
+	return issued(pair, narrow, life), nil
 }
 
 // unknownRefresh refuses a token that does not exist. One that is older than refreshLife
@@ -61,9 +69,9 @@ func (o *oauthServer) unknownRefresh(presented token.OAuth) error {
 	return refusedGrant(notRefreshed)
 }
 
-// refresh proposes a new pair, and returns it with the time for which its access token is valid.
-// If another refresh of the token was applied first, it returns that one's pair.
-func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthToken, presented token.Secret) (token.Pair, time.Duration, error) {
+// refresh proposes a new pair that is narrowed to the roles, and returns it with the time for which
+// its access token is valid. If another refresh was applied first, it returns that one's pair.
+func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthToken, roles []string, presented token.Secret) (token.Pair, time.Duration, error) {
 	client := clientOf(who)
 	// The limit is the reason only if nothing else refuses the refresh.
 	if old.Refreshed == 0 && old.RefreshInvalidatedBy == "" && old.Client == client && old.Until > o.now().UnixMilli() {
@@ -80,12 +88,14 @@ func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthT
 	if err != nil {
 		return token.Pair{}, 0, err
 	}
+	record := o.recordOf(pair, owner, client)
+	record.Roles, record.Audiences = roles, old.Audiences
 	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.RefreshOAuthToken{
 		ID:      old.ID,
 		Refresh: old.Refresh,
 		Client:  client,
 		Now:     o.now().UnixMilli(),
-		New:     o.recordOf(pair, owner, client),
+		New:     record,
 		Sealed:  fsm.Sensitive(sealed),
 	})
 	if err != nil {

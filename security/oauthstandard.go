@@ -19,30 +19,30 @@ import (
 // service account: a client that wants a new one for each request would fill the state.
 const maxTokensOfSecret = 1000
 
-// CreateAccessToken creates an access token for a service account that authenticated with
-// an index-backed token. The access token ends with that token. Its scope is the account's
-// roles; scope has those that the client asks for.
+// CreateAccessToken is CreateAccessTokenFor with only a scope.
 func (s *Service) CreateAccessToken(ctx context.Context, who Identity, scope []string) (IssuedToken, error) {
+	return s.CreateAccessTokenFor(ctx, who, AccessRequest{Scope: scope})
+}
+
+// CreateAccessTokenFor creates an access token for a service account that authenticated with
+// an index-backed token. The access token becomes invalid with that token, and is never wider.
+func (s *Service) CreateAccessTokenFor(ctx context.Context, who Identity, r AccessRequest) (IssuedToken, error) {
 	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 		return IssuedToken{}, err
 	}
-	return s.oauth.createForAccount(ctx, who, scope)
+	return s.oauth.createForAccount(ctx, who, r)
 }
 
-func (o *oauthServer) createForAccount(ctx context.Context, who Identity, scope []string) (IssuedToken, error) {
+func (o *oauthServer) createForAccount(ctx context.Context, who Identity, r AccessRequest) (IssuedToken, error) {
 	if !o.settings.Enabled {
 		return IssuedToken{}, ErrTokensDisabled
 	}
 	if who.serviceToken == nil {
 		return IssuedToken{}, &GrantError{InvalidClient, "only service accounts get access tokens here: send the account as client_id, and as client_secret a token that was created through the API"}
 	}
-	for _, role := range scope {
-		if slices.Contains(who.missing, role) {
-			return IssuedToken{}, &GrantError{invalidScope, fmt.Sprintf("service account [%s] has the role [%s], but that role does not exist: create it", who.Username, role)}
-		}
-		if !slices.Contains(who.existingRoles(), role) {
-			return IssuedToken{}, &GrantError{invalidScope, fmt.Sprintf("service account [%s] does not have the role [%s]", who.Username, role)}
-		}
+	who, err := o.narrow(ctx, who, r)
+	if err != nil {
+		return IssuedToken{}, err
 	}
 	owner, err := ownerOf(who)
 	if err != nil {
@@ -51,9 +51,7 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, scope 
 	if err := o.checkSecret(ctx, owner); err != nil {
 		return IssuedToken{}, err
 	}
-	t, err := o.issueAs(ctx, clientOf(who), who, owner, false)
-	t.Scope = who.Scope()
-	return t, err
+	return o.issueAs(ctx, clientOf(who), who, owner, false)
 }
 
 // checkSecret refuses a token above maxTokensOfSecret.
@@ -77,6 +75,15 @@ func (id Identity) Scope() string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(id.existingRoles()), func(role string) bool {
 		return strings.ContainsFunc(role, func(c rune) bool { return c <= ' ' || c > '~' || strings.ContainsRune(`",\`, c) })
 	}), " ")
+}
+
+// grantedScope is Scope for the client that has requested the token. Libraries raise an error if it
+// differs from what they asked for, so a narrow token's has every name that a request can have.
+func (id Identity) grantedScope() string {
+	if id.limit == nil {
+		return id.Scope()
+	}
+	return strings.Join(slices.DeleteFunc(slices.Clone(id.existingRoles()), func(role string) bool { return strings.Contains(role, " ") }), " ")
 }
 
 // IntrospectToken returns the identity that a service token or an access token

@@ -46,9 +46,9 @@ func (s *Service) StartSession(ctx context.Context, who Identity) (IssuedToken, 
 // AuthenticateSession returns the identity of a session. An access token of the token service
 // is a session too, where the service is on.
 func (s *Service) AuthenticateSession(ctx context.Context, session token.Secret) (Identity, error) {
-	who, err := s.oauth.byAccessToken(ctx, session, func(t *fsm.OAuthToken) bool {
+	who, err := refuseBound(s.oauth.byAccessToken(ctx, session, func(t *fsm.OAuthToken) bool {
 		return isSession(t) || s.oauth.settings.Enabled
-	})
+	}))
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }

@@ -1,19 +1,22 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/timevalue"
 	"jeton/security/account"
 	"jeton/security/token"
 )
 
 // TokenOptions are the optional properties of a new service token.
 type TokenOptions struct {
-	Expiration time.Duration   // 0 is never
+	Expiration time.Duration   // 0 is never, or as long as the cluster allows
 	Metadata   json.RawMessage // an object; nil is none
+	Roles      []string        // the token has only those of its account's roles; nil is all
 }
 
 // The limits of TokenOptions.
@@ -22,6 +25,8 @@ const (
 	maxTokenMetadata = 16 << 10 // bytes, without whitespace
 )
 
+const expirationRule = "the expiration must be above 0 and at most 3650d"
+
 // How long the previous secret of a rotated token remains valid.
 const (
 	defaultGrace = 24 * time.Hour
@@ -29,10 +34,10 @@ const (
 )
 
 // check validates the options and returns the metadata to store.
-func (o TokenOptions) check() (json.RawMessage, error) {
-	var reasons []string
+func (o TokenOptions) check(principal string) (json.RawMessage, error) {
+	reasons := checkRoleLimit(principal, o.Roles)
 	if o.Expiration < 0 || o.Expiration > maxExpiration {
-		reasons = append(reasons, "the expiration must be above 0 and at most 3650d")
+		reasons = append(reasons, expirationRule)
 	}
 	metadata, reason := compactMetadata(o.Metadata)
 	if len(metadata) > maxTokenMetadata {
@@ -47,11 +52,41 @@ func (o TokenOptions) check() (json.RawMessage, error) {
 	return metadata, nil
 }
 
-// RotateServiceToken gives an index-backed token a new secret. The previous secret
-// remains valid for the grace period: nil means 24 h, 0 ends it at once, and 30 d is the
-// maximum. Any older secret ends at once. The token's expiration does not change.
+// limitExpiry applies the setting service_token.max_lifetime to a secret that is created now and is
+// to expire then, both in Unix milliseconds. One that would never expire (0) gets the longest
+// lifetime, and a later time is an *ArgumentError.
+func limitExpiry(state *fsm.State, now, expires int64) (int64, error) {
+	longest := state.TokenSettings().MaxLifetime
+	switch {
+	case longest == 0:
+		return expires, nil
+	case expires > now+longest:
+		return 0, &ArgumentError{"the cluster setting service_token.max_lifetime allows new tokens to last at most " +
+			timevalue.Text(time.Duration(longest)*time.Millisecond) + ": choose an earlier expiration, or leave it out to get that one"}
+	}
+	return cmp.Or(expires, now+longest), nil
+}
+
+// Rotation has the optional properties of a rotation.
+type Rotation struct {
+	// Grace is how long the previous secret remains valid, but never beyond its own expiration: nil
+	// means 24 h, 0 revokes it at once, and 30 d is the maximum.
+	Grace *time.Duration
+	// Expiration is the lifetime of the new secret, from now. With 0, the token expires when it
+	// would have, unless the cluster allows less.
+	Expiration time.Duration
+}
+
+// RotateServiceToken is RenewServiceToken without a new expiration.
 func (s *Service) RotateServiceToken(ctx context.Context, who Identity, namespace, service, name string, grace *time.Duration) (CreatedToken, error) {
-	ctx, err := s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionRotateServiceToken), namespace+"/"+service)
+	return s.RenewServiceToken(ctx, who, namespace, service, name, Rotation{Grace: grace})
+}
+
+// RenewServiceToken gives an index-backed token a new secret, which has the same roles. Any secret
+// before the previous one is revoked at once.
+func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
+	action := account.TokenAction(namespace, account.ActionRotateServiceToken)
+	ctx, err := s.authorizeAccounts(ctx, who, action, namespace+"/"+service)
 	if err != nil {
 		return CreatedToken{}, err
 	}
@@ -61,36 +96,58 @@ func (s *Service) RotateServiceToken(ctx context.Context, who Identity, namespac
 	if err := checkTokenPath(namespace, service, name); err != nil {
 		return CreatedToken{}, err
 	}
-	if grace != nil && (*grace < 0 || *grace > maxGrace) {
+	if r.Grace != nil && (*r.Grace < 0 || *r.Grace > maxGrace) {
 		return CreatedToken{}, &ArgumentError{"the previous secret of a token can stay valid for 0 to 30d"}
 	}
-	bearer := token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}
-	record, until, err := s.rotate(ctx, bearer, grace)
+	if r.Expiration < 0 || r.Expiration > maxExpiration {
+		return CreatedToken{}, invalid(expirationRule)
+	}
+	record, err := s.tokenToRotate(ctx, namespace, service, name)
 	if err != nil {
 		return CreatedToken{}, err
 	}
-	return CreatedToken{Name: name, Value: bearer.Encode(), Expires: record.Expires, PreviousUntil: until}, nil
+	if err := s.checkNotWider(ctx, who, action, record.Account, record.Roles); err != nil {
+		return CreatedToken{}, err
+	}
+	return s.rotate(ctx, record, token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}, r)
 }
 
-// rotate proposes the new secret. It returns the token before the rotation, and until
-// when its previous secret is valid.
-func (s *Service) rotate(ctx context.Context, b token.Bearer, grace *time.Duration) (*fsm.ServiceToken, int64, error) {
-	record, err := s.tokenToRotate(ctx, b.Namespace, b.Service, b.Name)
+// rotate proposes the new secret.
+func (s *Service) rotate(ctx context.Context, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
+	now := s.now()
+	expires, err := renewedExpiry(s.state.Current(), record, now.UnixMilli(), r.Expiration)
 	if err != nil {
-		return nil, 0, err
+		return CreatedToken{}, err
 	}
 	c := &fsm.RotateServiceToken{
 		Account: record.Account, Name: record.Name, ID: record.ID,
-		Hash: fsm.Sensitive(token.HashFast(b.Secret).Text()), PreviousUntil: previousUntil(record, s.now(), grace),
+		Hash: fsm.Sensitive(token.HashFast(b.Secret).Text()), PreviousUntil: previousUntil(record, now, r.Grace),
+	}
+	if r.Expiration > 0 || expires != record.Expires {
+		c.Expires, c.PreviousUntil = &expires, min(c.PreviousUntil, expires)
 	}
 	code, again, err := s.Propose(ctx, c)
 	switch {
-	case err != nil || code == fsm.OK:
-		return record, c.PreviousUntil, err
+	case err != nil:
+		return CreatedToken{}, err
+	case code == fsm.OK:
+		return CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, PreviousUntil: c.PreviousUntil}, nil
 	case again:
-		return nil, 0, ErrOutcomeUnknown // an earlier attempt may have rotated it
+		return CreatedToken{}, ErrOutcomeUnknown // an earlier attempt may have rotated it
 	}
-	return nil, 0, &TokenUnknownError{Principal: record.Account, Name: record.Name}
+	return CreatedToken{}, &TokenUnknownError{Principal: record.Account, Name: record.Name}
+}
+
+// renewedExpiry returns when a token expires that is rotated now. The longest lifetime also applies
+// if none is requested: a token from before that setting must not yield secrets that last for ever.
+func renewedExpiry(state *fsm.State, t *fsm.ServiceToken, now int64, lifetime time.Duration) (int64, error) {
+	if lifetime > 0 {
+		return limitExpiry(state, now, now+lifetime.Milliseconds())
+	}
+	if expires, err := limitExpiry(state, now, t.Expires); err == nil {
+		return expires, nil
+	}
+	return limitExpiry(state, now, 0)
 }
 
 // tokenToRotate finds the token in an up-to-date state.

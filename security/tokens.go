@@ -35,7 +35,8 @@ func (t CreatedToken) LogValue() slog.Value { return slog.StringValue("token " +
 
 // CreateServiceToken creates an index-backed token; an empty name means a random one.
 func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespace, service, name string, o TokenOptions) (CreatedToken, error) {
-	ctx, err := s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionCreateServiceToken), namespace+"/"+service)
+	action := account.TokenAction(namespace, account.ActionCreateServiceToken)
+	ctx, err := s.authorizeAccounts(ctx, who, action, namespace+"/"+service)
 	if err != nil {
 		return CreatedToken{}, err
 	}
@@ -51,8 +52,11 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 	if token.Redact(name) != name {
 		return CreatedToken{}, invalid("the name of a token must not have the form of a token: the audit log would not show it")
 	}
-	metadata, err := o.check()
+	metadata, err := o.check(namespace + "/" + service)
 	if err != nil {
+		return CreatedToken{}, err
+	}
+	if err := s.checkNotWider(ctx, who, action, namespace+"/"+service, o.Roles); err != nil {
 		return CreatedToken{}, err
 	}
 	bearer := token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}
@@ -64,9 +68,13 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 		Created:  s.now().UnixMilli(),
 		Creator:  who.Creator(),
 		Metadata: metadata,
+		Roles:    roleLimit(o.Roles),
 	}
 	if o.Expiration > 0 {
 		record.Expires = record.Created + o.Expiration.Milliseconds()
+	}
+	if record.Expires, err = limitExpiry(s.state.Current(), record.Created, record.Expires); err != nil {
+		return CreatedToken{}, err
 	}
 	if err := s.create(ctx, namespace, service, record); err != nil {
 		return CreatedToken{}, err
@@ -181,6 +189,7 @@ type TokenInfo struct {
 	LastUsed      int64           `json:"last_used,omitempty"`                   // the hour; 0: never
 	PreviousUntil int64           `json:"previous_secret_valid_until,omitempty"` // until when the secret before the last rotation is valid; 0: it is not
 	Metadata      json.RawMessage `json:"metadata"`
+	Roles         []string        `json:"roles,omitzero"` // to which it is narrowed; nil: it is not
 }
 
 // Credentials lists the tokens of an account: the index-backed ones, and the file-backed
@@ -224,7 +233,7 @@ func (s *Service) Credentials(ctx context.Context, who Identity, namespace, serv
 func tokenInfo(t *fsm.ServiceToken, now time.Time) TokenInfo {
 	info := TokenInfo{
 		Account: t.Account, Name: t.Name, Created: t.Created, Creator: t.Creator,
-		Expires: t.Expires, LastUsed: t.LastUsed, Metadata: shownMetadata(t.Metadata),
+		Expires: t.Expires, LastUsed: t.LastUsed, Metadata: shownMetadata(t.Metadata), Roles: t.Roles,
 	}
 	if t.Previous != nil && t.Previous.Until > now.UnixMilli() {
 		info.PreviousUntil = t.Previous.Until
