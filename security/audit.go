@@ -237,11 +237,15 @@ func changeBy(c fsm.Command) audit.Change {
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:
-		return changed("create_service_token", "create.service_token", serviceToken(c.Token.Account, c.Token.Name)...)
+		return changed("create_service_token", "create.service_token", append(serviceToken(c.Token.Account, c.Token.Name), limits(c.Token.Roles, nil)...)...)
 	case *fsm.DeleteServiceToken:
 		return changed("delete_service_token", "delete.service_token", serviceToken(c.Account, c.Name)...)
 	case *fsm.RotateServiceToken:
-		return changed("rotate_service_token", "change.service_token", serviceToken(c.Account, c.Name)...)
+		fields := serviceToken(c.Account, c.Name)
+		if c.Expires != nil {
+			fields = append(fields, is("expiration", *c.Expires))
+		}
+		return changed("rotate_service_token", "change.service_token", fields...)
 	case *fsm.PutServiceAccount:
 		return changed("put_user_managed_service_account", "put.service_account", is("name", c.Account.Name), is("enabled", !c.Account.Disabled), is("roles", c.Account.Roles))
 	case *fsm.DeleteServiceAccount:
@@ -270,9 +274,9 @@ func changeBy(c fsm.Command) audit.Change {
 
 	// The id of an OAuth token is part of its text, so it is not shown.
 	case *fsm.CreateOAuthToken:
-		return changed("create_token", "create.token.user", is("name", c.Token.Owner.Username), is("realm", c.Token.Owner.Realm))
+		return changed("create_token", "create.token.user", oauthToken(&c.Token)...)
 	case *fsm.RefreshOAuthToken:
-		return changed("refresh_token", "change.token.user", is("name", c.New.Owner.Username), is("realm", c.New.Owner.Realm))
+		return changed("refresh_token", "change.token.user", oauthToken(&c.New)...)
 	case *fsm.InvalidateOAuthToken:
 		kind := "refresh_token"
 		if c.Access != "" {
@@ -322,6 +326,21 @@ func changeOfCluster(c fsm.Command) audit.Change {
 func serviceToken(principal, name string) []audit.Field {
 	namespace, service, _ := strings.Cut(principal, "/")
 	return []audit.Field{is("namespace", namespace), is("service", service), is("name", name)}
+}
+
+func oauthToken(t *fsm.OAuthToken) []audit.Field {
+	return append([]audit.Field{is("name", t.Owner.Username), is("realm", t.Owner.Realm)}, limits(t.Roles, t.Audiences)...)
+}
+
+// limits are the fields of a token that is narrow or bound.
+func limits(roles, audiences []string) (fields []audit.Field) {
+	if roles != nil {
+		fields = append(fields, is("roles", roles))
+	}
+	if len(audiences) > 0 {
+		fields = append(fields, is("audiences", audiences))
+	}
+	return fields
 }
 
 // recordsSuccess reports whether requests with valid credentials are audited.

@@ -95,7 +95,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
 		"d.judge":                    {"checkClaims"},
 		"denied":                     {"checkAction", "checkClaims", "judge"},
-		"&PermissionError":           {"denied", "judge", "AuthorizeGateway"},
+		"&PermissionError":           {"denied", "judge", "checkNotWider", "AuthorizeGateway"},
 	}
 	seen := map[string]bool{}
 	check := func(f *ast.FuncDecl) {
@@ -149,7 +149,7 @@ func TestEveryUseCaseAuditsItsAuthorization(t *testing.T) {
 				n.Audited.Recorded()
 				_ = o.Call(WithRequest(t.Context(), &Request{ID: "r1"}), c.who)
 				access := slices.DeleteFunc(n.Audited.Recorded(), func(s string) bool { return !strings.HasPrefix(s, "access_") })
-				everybodys := slices.Contains([]string{"WhoAmI", "HasPrivileges", "UserPrivileges", "ChangePassword", "CreateAccessToken", "IntrospectToken", "RevokeToken", "StartSession", "EndSession"}, o.Name)
+				everybodys := slices.Contains([]string{"WhoAmI", "HasPrivileges", "UserPrivileges", "ChangePassword", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession"}, o.Name)
 				if len(access) != 1 || !strings.HasPrefix(access[0], c.want) && !everybodys {
 					t.Errorf("%s recorded %q, want one %s", o.Name, access, c.want)
 				}

@@ -68,6 +68,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"RenewServiceToken", "cluster:admin/xpack/security/service_account/token/rotate",
+		[]string{"manage_service_account", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.RenewServiceToken(ctx, who, "elastic", "", "_bad name", Rotation{})
+			return err
+		},
+	},
+	{
 		"RotateServiceToken", "cluster:admin/xpack/security/service_account/token/rotate",
 		[]string{"manage_service_account", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -394,7 +402,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "IntrospectToken", "RevokeToken", "StartSession", "EndSession"}
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

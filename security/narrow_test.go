@@ -38,8 +38,8 @@ func (n *node) limitedAccess(who Identity, r AccessRequest) IssuedToken {
 	return i
 }
 
-// expectRoles checks the roles that a credential shows, and those that a gateway finds.
-func (n *node) expectRoles(authorization string, want ...string) {
+// expectHolds checks the roles that a credential shows, and those that a gateway finds.
+func (n *node) expectHolds(authorization string, want ...string) {
 	n.world.T.Helper()
 	who := n.expectAccepted(authorization)
 	passed := slices.DeleteFunc([]string{"admin", "read", "write"}, func(role string) bool {
@@ -74,9 +74,9 @@ func TestANarrowCredentialHasTheRolesThatItsAccountHasToo(t *testing.T) {
 		{[]string{"admin", "read"}, []string{"read"}},
 	} {
 		n.account(true, step.account...)
-		n.expectRoles(service, step.want...)
-		n.expectRoles(accessOf(scoped), step.want...)
-		n.expectRoles(none)
+		n.expectHolds(service, step.want...)
+		n.expectHolds(accessOf(scoped), step.want...)
+		n.expectHolds(none)
 	}
 	listed := n.credentials("apps/worker")
 	if got := asJSON(t, [][]string{listed["narrow"].Roles, listed["none"].Roles}); got != `[["read","write"],[]]` {
@@ -90,12 +90,12 @@ func TestNothingMadeFromANarrowTokenIsWider(t *testing.T) {
 	b := n.createOwn("narrow", TokenOptions{Roles: []string{"admin", "read"}})
 	narrow := n.expectAccepted(presented(b))
 
-	n.expectRoles(accessOf(n.limitedAccess(narrow, AccessRequest{})), "admin", "read")
+	n.expectHolds(accessOf(n.limitedAccess(narrow, AccessRequest{})), "admin", "read")
 	expectCode(t, second(n.CreateAccessToken(ctx, narrow, []string{"write"})), invalidScope, "limited to the roles [admin,read]")
 	byGrant := n.grant(elastic, TokenRequest{
 		GrantType: new("_user_managed_service_account"), ServiceToken: new(token.SecretFrom(b.Encode())), Scope: new("full"),
 	})
-	if n.expectRoles(accessOf(byGrant), "admin", "read"); byGrant.Scope != "admin read" {
+	if n.expectHolds(accessOf(byGrant), "admin", "read"); byGrant.Scope != "admin read" {
 		t.Errorf("scope %q", byGrant.Scope)
 	}
 	session, err := n.StartSession(ctx, narrow)
@@ -125,8 +125,8 @@ func TestNothingMadeFromANarrowTokenIsWider(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n.expectRoles("Bearer "+rotated.Value, "admin", "read")
-	n.expectRoles(presented(b), "admin", "read")
+	n.expectHolds("Bearer "+rotated.Value, "admin", "read")
+	n.expectHolds(presented(b), "admin", "read")
 }
 
 func TestRolesAreRefusedWhereTheyCannotApply(t *testing.T) {
@@ -151,20 +151,20 @@ func TestARefreshKeepsOrNarrowsTheScope(t *testing.T) {
 		return r
 	}
 	first := n.grant(client, scoped(passwordGrant("ann"), "write read"))
-	n.expectRoles(accessOf(first), "read", "write")
+	n.expectHolds(accessOf(first), "read", "write")
 	expectCode(t, second(n.CreateOAuthToken(t.Context(), client, scoped(refreshGrant(first.RefreshToken), "admin"))), invalidScope, "limited")
 
 	same := n.grant(client, scoped(refreshGrant(first.RefreshToken), "FULL"))
-	n.expectRoles(accessOf(same), "read", "write")
+	n.expectHolds(accessOf(same), "read", "write")
 	repeated := n.grant(client, scoped(refreshGrant(first.RefreshToken), "read"))
 	if repeated.AccessToken != same.AccessToken || repeated.Scope != "read write" {
 		t.Errorf("a repeated refresh has the scope %q", repeated.Scope)
 	}
 	less := n.grant(client, scoped(refreshGrant(same.RefreshToken), "read"))
-	n.expectRoles(accessOf(less), "read")
-	n.expectRoles(accessOf(n.grant(client, refreshGrant(less.RefreshToken))), "read")
+	n.expectHolds(accessOf(less), "read")
+	n.expectHolds(accessOf(n.grant(client, refreshGrant(less.RefreshToken))), "read")
 
-	n.expectRoles(accessOf(n.grant(n.native("ann"), scoped(clientCredentials(), "read"))), "read")
+	n.expectHolds(accessOf(n.grant(n.native("ann"), scoped(clientCredentials(), "read"))), "read")
 	// A role that the user has lost is not mistaken for a scope to ignore.
 	expectCode(t, second(n.CreateOAuthToken(t.Context(), client, scoped(passwordGrant(owner), "read"))), invalidScope, "does not have the role [read]")
 }
@@ -236,4 +236,16 @@ func TestABoundTokenPassesOnlyAGatewayThatStatesItsAudience(t *testing.T) {
 	}
 	n.propose(&fsm.PutSettings{Audiences: &[]string{}})
 	expectPasses(bound, orders)
+}
+
+func TestTheAuditLogHasTheLimitsOfANewToken(t *testing.T) {
+	n := narrowNode(t)
+	n.propose(&fsm.PutSettings{Audiences: &[]string{orders}})
+	n.limitedAccess(n.worker([]string{"read", "write"}), AccessRequest{Scope: []string{"read"}, Audiences: []string{orders}})
+	log := strings.Join(n.Audited.Recorded(), "\n")
+	for _, want := range []string{" roles=[read write]", "realm=_service_account roles=[read] audiences=[" + orders + "]"} {
+		if !strings.Contains(log, want) {
+			t.Errorf("no %q in\n%s", want, log)
+		}
+	}
 }

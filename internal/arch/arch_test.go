@@ -63,7 +63,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/wildcard", "cluster/peer", "internal/shell"},
+		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
