@@ -88,7 +88,7 @@ func normalize(value any) any {
 			return v
 		}
 		if f, err := v.Float64(); err == nil {
-			return json.Number(compact(f))
+			return json.Number(compact(cmp.Or(f, 0))) // not -0
 		}
 	}
 	return value
