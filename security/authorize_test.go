@@ -60,6 +60,22 @@ var useCases = []struct {
 		},
 	},
 	{
+		"Configuration", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.Configuration(ctx, who)
+			return err
+		},
+	},
+	{
+		"Rehearse", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.Rehearse(ctx, who)
+			return err
+		},
+	},
+	{
 		"SearchServiceAccounts", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

@@ -28,7 +28,7 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell"},
+		ours:    []string{"internal/apply", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell"},
 		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term"},
 	},
 	{
@@ -113,6 +113,11 @@ var rules = []rule{
 		pkg:     "cluster/raftstore",
 		ours:    []string{"cluster/peer", "internal/localfile", "internal/logthrottle"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog"},
+	},
+	{
+		pkg:     "internal/apply",
+		ours:    []string{"httpapi/response", "security/rolefile", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
 		pkg: "internal/memory",
