@@ -6,14 +6,20 @@
 #
 # The steps in between do not get the secret. They send the access token with: curl --header @FILE
 # It is valid for 20 minutes, so create it just before the first step that needs it.
-set -eu
+set -euf
 umask 077
 usage="usage: access-token.sh create|revoke FILE"
 file=${2:?$usage}
 
+# JETON_URL may list several nodes, separated by commas. Both requests are safe to repeat at the next.
 # Secrets come through a pipe: every user of the machine can see the arguments of curl.
 ask() {
-	curl --config - --fail --silent --show-error --max-time 10 ${JETON_CACERT:+--cacert "$JETON_CACERT"} "$JETON_URL/oauth2/$1"
+	config=$(cat) IFS=', '
+	for node in ${JETON_URL:?}; do
+		printf '%s\n' "$config" |
+			curl --config - --fail --silent --show-error --max-time 10 ${JETON_CACERT:+--cacert "$JETON_CACERT"} "${node%/}/oauth2/$1" &&
+			return
+	done
 }
 
 case $1 in

@@ -3,7 +3,8 @@
 usage: client.py ACCOUNT TOKEN_FILE URL
 
 TOKEN_FILE has a token of the service account, which is sent to Jeton alone. The environment has
-JETON_URL and JETON_CACERT. This needs Python 3.9 or newer.
+JETON_URL, with one node or several separated by commas, and JETON_CACERT.
+This needs Python 3.9 or newer.
 """
 import json
 import os
@@ -17,7 +18,8 @@ from urllib.request import Request, urlopen
 
 class Client:
     def __init__(self, jeton, account, token_file, ca_file=None):
-        self.jeton, self.account, self.token_file = jeton, account, token_file
+        self.nodes = [node.strip().rstrip("/") for node in jeton.split(",")]
+        self.account, self.token_file = account, token_file
         self.tls = ssl.create_default_context(cafile=ca_file)
         self.renew()
 
@@ -26,10 +28,22 @@ class Client:
         with open(self.token_file, encoding="ascii") as file:
             secret = file.read().strip()
         form = {"grant_type": "client_credentials", "client_id": self.account, "client_secret": secret}
-        with urlopen(self.jeton + "/oauth2/token", urlencode(form).encode(), timeout=10, context=self.tls) as response:
-            answer = json.load(response)
+        answer = self._request_token(urlencode(form).encode())
         self.access_token = answer["access_token"]
         self.renew_at = time.monotonic() + 0.9 * answer["expires_in"]
+
+    def _request_token(self, form):
+        """Asks the nodes in turn. That is safe: an access token that got lost just expires."""
+        for _ in self.nodes:
+            try:
+                with urlopen(self.nodes[0] + "/oauth2/token", form, timeout=10, context=self.tls) as response:
+                    return json.load(response)
+            except OSError as error:
+                if isinstance(error, HTTPError) and error.code < 500:
+                    raise
+                failure = error
+            self.nodes = self.nodes[1:] + self.nodes[:1]
+        raise failure
 
     def open(self, url, data=None):
         """Like urlopen, with an access token. If the service refuses it, this tries a new one."""
@@ -62,3 +76,5 @@ if __name__ == "__main__":
             time.sleep(1)
     except HTTPError as error:
         sys.exit(f"{error.url}: {error}")
+    except OSError as error:
+        sys.exit(error)

@@ -118,6 +118,10 @@ func ciRunner(t *testing.T, e *example) {
 	needs(t, "curl")
 	e.run(e.documented(0))
 	secret := e.run("jeton token create apps/ci github 2>/dev/null")
+	out, err := e.command("JETON_ACCOUNT=apps/ci JETON_TOKEN=wrong examples/ci-runner/access-token.sh create wrong.token").CombinedOutput()
+	if _, absent := os.Stat(filepath.Join(e.dir, "wrong.token")); err == nil || absent == nil || !strings.Contains(string(out), "401") {
+		t.Errorf("a refused job: %v %s", err, out)
+	}
 
 	var workflow struct {
 		Env  map[string]string

@@ -23,7 +23,7 @@ const (
 
 // jeton is a node with TLS for clients.
 type jeton struct {
-	url  string
+	url  string   // JETON_URL: a node that is down, then this one
 	bin  string   // has the programs
 	path string   // PATH=…, with bin
 	env  []string // path, and what `jeton dev` prints
@@ -51,6 +51,8 @@ func startJeton(t *testing.T) *jeton {
 		ready.Env = j.env
 		return ready.Run() == nil
 	})
+	j.url = "https://" + testkit.FreeAddress(t) + "," + j.url
+	j.env = append(j.env, "JETON_URL="+j.url)
 	return j
 }
 
