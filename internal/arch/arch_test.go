@@ -28,12 +28,12 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"internal/apply", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell"},
+		ours:    []string{"internal/apply", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term"},
 	},
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell"},
+		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell"},
+		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -63,7 +63,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell"},
+		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -83,6 +83,14 @@ var rules = []rule{
 		pkg:     "security/rolefile",
 		ours:    []string{"security/account", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
+	},
+	{
+		pkg:  "security/trust",
+		ours: []string{"security/token", "security/workload"},
+	},
+	{
+		pkg:  "internal/keyfetch",
+		ours: []string{"security/trust", "internal/localfile"},
 	},
 	{
 		pkg:  "security/query",
