@@ -39,6 +39,7 @@ var errorTable = []errorRow{
 	forError(grantFault),
 	forError(tlsRequired),
 	forError(tokenUnknown),
+	forError(recordNotFound),
 	forError(unauthorized),
 	forError(func(_ *request, e *security.ArgumentError) *fault { return illegalArgument("%s", e.Reason) }),
 	forError(func(_ *request, e *security.ValidationError) *fault { return validationFailed(e.Reasons...) }),

@@ -103,6 +103,17 @@ var routes = []route{
 	{methods: "DELETE", path: accountPath, handler: conditional((*server).deleteServiceAccount), params: withConditions(forceParams), findOut: findAccount},
 	{methods: "GET POST", path: queryPath + "/service", handler: (*server).queryServiceAccounts, params: accountQueryParams, body: optionalBody, action: account.ActionQueryServiceAccount, reads: true},
 
+	{methods: "GET", path: issuersPath, handler: (*server).issuers, params: unusedParams},
+	{methods: "GET", path: issuerPath, handler: (*server).issuer},
+	{methods: "PUT", path: issuerPath, handler: conditional((*server).putIssuer), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutIssuer, findOut: findIssuer},
+	{methods: "DELETE", path: issuerPath, handler: conditional((*server).deleteIssuer), params: withConditions(forceParams), findOut: findIssuer},
+	{methods: "POST", path: issuerPath + "/_refresh", handler: (*server).refreshIssuer, reads: true},
+	{methods: "GET", path: servicePath + "/_trusts", handler: (*server).trusts, params: trustsParams},
+	{methods: "GET", path: trustsPath, handler: (*server).trusts, params: trustsParams},
+	{methods: "GET", path: trustPath, handler: (*server).trust},
+	{methods: "PUT", path: trustPath, handler: conditional((*server).putTrust), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutTrust, findOut: findTrust},
+	{methods: "DELETE", path: trustPath, handler: conditional((*server).deleteTrust), params: withConditions(writeParams), findOut: findTrust},
+
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "POST", path: oldTokenPath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "DELETE", path: tokenServicePath, handler: (*server).invalidateOAuthTokens, body: requiredBody, action: account.ActionInvalidateToken, findOut: findInvalidated},

@@ -83,12 +83,9 @@ type accountCredential struct {
 // allCredentials lists the tokens of all accounts, or with ?unused_for= those that nobody has
 // used for that time.
 func (s *server) allCredentials(ctx context.Context, r *request) (answer, error) {
-	var unusedFor time.Duration
-	if text, given := r.params["unused_for"]; given {
-		var err error
-		if unusedFor, err = parseTime("unused_for", text); err != nil {
-			return answer{}, err
-		}
+	unusedFor, err := r.unusedFor()
+	if err != nil {
+		return answer{}, err
 	}
 	count, tokens, err := s.security.AllCredentialsSeq(ctx, r.who, unusedFor)
 	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err

@@ -103,8 +103,8 @@ func leftoverTokens(principal string) error {
 	return &ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"}
 }
 
-// DeleteServiceAccount removes a user-managed service account. An account with tokens is
-// removed only with force; the tokens stay, but are no longer accepted.
+// DeleteServiceAccount removes a user-managed service account. An account with tokens or
+// trusts is removed only with force, and its trusts with it; the tokens stay, but are no longer accepted.
 func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namespace, service string, force bool) (found bool, err error) {
 	ctx, err = s.authorizeAccounts(ctx, who, account.ActionDeleteServiceAccount, namespace+"/"+service)
 	if err != nil {
@@ -125,6 +125,8 @@ func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namesp
 		return false, ErrOutcomeUnknown // an earlier attempt may have deleted it
 	case code == fsm.HasTokens:
 		return false, &ArgumentError{"cannot delete service account [" + principal + "] because it has service tokens; delete the tokens first, or set force=true to delete the account and leave its tokens in place"}
+	case code == fsm.HasTrusts:
+		return false, &ArgumentError{"cannot delete service account [" + principal + "] because it has trusts; delete the trusts first, or set force=true to delete them with the account"}
 	}
 	return code == fsm.OK, nil
 }

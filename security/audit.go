@@ -233,7 +233,7 @@ func is(name string, value any) audit.Field { return audit.Field{Name: name, Val
 // that no node proposes.
 func changeBy(c fsm.Command) audit.Change {
 	switch c := c.(type) {
-	case *fsm.NoteTokenUses, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
+	case *fsm.NoteTokenUses, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:
@@ -250,6 +250,23 @@ func changeBy(c fsm.Command) audit.Change {
 		return changed("put_user_managed_service_account", "put.service_account", is("name", c.Account.Name), is("enabled", !c.Account.Disabled), is("roles", c.Account.Roles))
 	case *fsm.DeleteServiceAccount:
 		return changed("delete_user_managed_service_account", "delete.service_account", is("name", c.Name), is("force", c.Force))
+	case *fsm.ImportServiceTokens:
+		names := make([]string, len(c.Tokens))
+		for i, t := range c.Tokens {
+			names[i] = t.Account + "/" + t.Name
+		}
+		return changed("import_service_tokens", "create.service_tokens", is("names", names))
+
+	case *fsm.PutIssuer:
+		return changed("put_issuer", "put.issuer", issuerFields(&c.Issuer)...)
+	case *fsm.SetIssuerKeys:
+		return changed("change_issuer_keys", "change.issuer", is("name", c.Name), is("keys", thumbprints(c.Keys)))
+	case *fsm.DeleteIssuer:
+		return changed("delete_issuer", "delete.issuer", is("name", c.Name), is("force", c.Force))
+	case *fsm.PutTrust:
+		return changed("put_trust", "put.trust", trustFields(&c.Trust)...)
+	case *fsm.DeleteTrust:
+		return changed("delete_trust", "delete.trust", serviceToken(c.Account, c.Name)...)
 
 	case *fsm.PutUser:
 		return changed("put_user", "put.user", is("name", c.User.Name), is("enabled", !c.User.Disabled), is("roles", c.User.Roles), is("has_password", c.User.Password != ""))

@@ -10,6 +10,7 @@ import (
 	"jeton/internal/servicetest"
 	"jeton/security/account"
 	"jeton/security/token"
+	"jeton/security/trust"
 )
 
 // useCases calls every use case with arguments that each of them would refuse,
@@ -136,6 +137,61 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.TokenUsesOf(ctx, who, nil)
+			return err
+		},
+	},
+	{
+		"PutIssuer", "cluster:admin/xpack/security/issuer/put",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.PutIssuer(ctx, who, "", trust.Issuer{})
+			return err
+		},
+	},
+	{
+		"RefreshIssuer", "cluster:admin/xpack/security/issuer/put",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return s.RefreshIssuer(ctx, who, "")
+		},
+	},
+	{
+		"DeleteIssuer", "cluster:admin/xpack/security/issuer/delete",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.DeleteIssuer(ctx, who, "", true)
+			return err
+		},
+	},
+	{
+		"Issuers", "cluster:admin/xpack/security/issuer/get",
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.Issuers(ctx, who, IssuerFilter{UnusedFor: -1})
+			return err
+		},
+	},
+	{
+		"PutTrust", "cluster:admin/xpack/security/user_managed_service_account/trust/put",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.PutTrust(ctx, who, "elastic", "", "", trust.Trust{})
+			return err
+		},
+	},
+	{
+		"DeleteTrust", "cluster:admin/xpack/security/user_managed_service_account/trust/delete",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.DeleteTrust(ctx, who, "elastic", "", "")
+			return err
+		},
+	},
+	{
+		"Trusts", "cluster:admin/xpack/security/service_account/trust/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.Trusts(ctx, who, TrustFilter{UnusedFor: -1})
 			return err
 		},
 	},
@@ -404,6 +460,8 @@ var withoutIdentity = map[string]string{
 	"CatchUp":               "the program that runs the node",
 	"Topics":                "other nodes ask, over mutual TLS",
 	"NoteUses":              "the node records the tokens that it has accepted",
+	"KeepKeys":              "the leader fetches the keys of issuers",
+	"FetchedKeys":           "the node's metrics, which need their own privilege",
 	"Purge":                 "the leader drops expired records",
 	"AuditProposal":         "the node records what a member has proposed",
 	"AuditWrongSecret":      "the node records a refused node",

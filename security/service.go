@@ -14,7 +14,7 @@ import (
 	"jeton/security/userfile"
 )
 
-// Config is what a Service needs; all fields but Auditor are required.
+// Config is what a Service needs; all fields but DefaultIssuer and Auditor are required.
 type Config struct {
 	Log   Log
 	Peers Peers
@@ -32,6 +32,9 @@ type Config struct {
 	// AuthTimeout bounds how long an authentication waits for a round with the
 	// leader.
 	AuthTimeout time.Duration
+	// DefaultIssuer, if not "", is what the first trust sets oauth.issuer to if that is not set.
+	// It is for a cluster on one machine, which has no public name.
+	DefaultIssuer string
 	// Auditor records decisions; nil: they are not recorded.
 	Auditor Auditor
 	Now     func() time.Time
@@ -49,18 +52,21 @@ type Service struct {
 	audit         *auditTrail    // records decisions
 	replica       *replica       // reads the cluster's state
 	proposer      *proposer      // changes it
+	keys          *keyKeeper     // fetches the keys of issuers
 	directory     *directory     // finds users, service accounts and roles
 	verifier      *verifier      // compares secrets with slow hashes
 	authenticator *authenticator // checks passwords and service tokens
 	oauth         *oauthServer   // issues and checks OAuth 2.0 tokens
 
-	peers      Peers
-	state      *fsm.Machine
-	files      *tokenfile.Store
-	hashing    token.Algorithm // of new passwords
-	requireTLS bool
-	uses       *uses
-	now        func() time.Time
+	peers         Peers
+	state         *fsm.Machine
+	files         *tokenfile.Store
+	hashing       token.Algorithm // of new passwords
+	requireTLS    bool
+	uses          *uses
+	trustUses     *trustUses
+	defaultIssuer string
+	now           func() time.Time
 }
 
 // New returns a Service. It fails if PasswordHashing fails.
@@ -70,19 +76,22 @@ func New(c Config) (*Service, error) {
 		return nil, err
 	}
 	s := &Service{
-		audit:      &auditTrail{c.Auditor, c.Now},
-		replica:    &replica{log: c.Log, state: c.State, timeout: c.AuthTimeout},
-		directory:  &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, now: c.Now},
-		verifier:   newVerifier(),
-		peers:      c.Peers,
-		state:      c.State,
-		files:      c.Files,
-		hashing:    c.PasswordHashing,
-		requireTLS: c.RequireTLS,
-		uses:       &uses{many: make(chan struct{}, 1)},
-		now:        c.Now,
+		audit:         &auditTrail{c.Auditor, c.Now},
+		replica:       &replica{log: c.Log, state: c.State, timeout: c.AuthTimeout},
+		directory:     &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, now: c.Now},
+		verifier:      newVerifier(),
+		peers:         c.Peers,
+		state:         c.State,
+		files:         c.Files,
+		hashing:       c.PasswordHashing,
+		requireTLS:    c.RequireTLS,
+		uses:          &uses{many: make(chan struct{}, 1)},
+		trustUses:     &trustUses{},
+		defaultIssuer: c.DefaultIssuer,
+		now:           c.Now,
 	}
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
+	s.keys = newKeyKeeper(s.proposer, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,

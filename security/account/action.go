@@ -59,6 +59,11 @@ const (
 	ActionDeleteServiceAccount = "cluster:admin/xpack/security/user_managed_service_account/delete"
 	ActionQueryServiceAccount  = "cluster:admin/xpack/security/service_account/query"
 
+	// An issuer decides who can use the trusts of any account, so changing one needs manage_security.
+	ActionPutIssuer    = "cluster:admin/xpack/security/issuer/put"
+	ActionDeleteIssuer = "cluster:admin/xpack/security/issuer/delete"
+	ActionGetIssuers   = "cluster:admin/xpack/security/issuer/get"
+
 	// ActionClearCache is one action for all security caches, so manage_service_account
 	// does not cover it.
 	ActionClearCache = "cluster:admin/xpack/security/cache/clear"

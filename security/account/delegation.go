@@ -79,6 +79,7 @@ var delegable = map[string]Effect{
 	ActionQueryServiceAccount:   GivesNothing,
 	ActionGetServiceCredentials: GivesNothing,
 	ActionAllCredentials:        GivesNothing,
+	ActionGetIssuers:            GivesNothing,
 	ActionGetTrusts:             GivesNothing,
 	ActionClearCache:            GivesNothing,
 	ActionDeleteServiceAccount:  GivesNothing,
@@ -98,7 +99,7 @@ func EffectOf(action string) Effect { return delegable[action] }
 // takeovers are the actions, beside those that give something to an account, with which a
 // caller can become somebody else or change what a role grants.
 var takeovers = []string{
-	ActionPutUser, ActionChangePassword, ActionSetEnabled, ActionPutRole, ActionBulkPutRole, ActionPutPrivileges,
+	ActionPutUser, ActionChangePassword, ActionSetEnabled, ActionPutRole, ActionBulkPutRole, ActionPutPrivileges, ActionPutIssuer,
 	ActionCreateServiceToken, ActionRotateServiceToken,
 	AlsoNeeds(ActionSaveBackup), AlsoNeeds(ActionRestoreBackup), AlsoNeeds(ActionCreateJoinToken), AlsoNeeds(ActionRotateCA),
 }

@@ -128,6 +128,8 @@ var clusterPrivileges = [...]privilege{
 		"cluster:admin/xpack/security/user/list_privileges",
 		"cluster:admin/xpack/security/user/has_privileges",
 		"cluster:admin/xpack/security/service_account/query",
+		ActionGetIssuers,
+		ActionGetTrusts,
 	}},
 	{name: "read_slm", allow: []string{
 		"cluster:admin/slm/status",
