@@ -4,10 +4,13 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"jeton/security/trust"
 )
 
 // accountInfo is a service account in the output of -o json.
@@ -171,9 +174,32 @@ func (p *program) accountShowCommand(f *clientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return p.print(output, a, table{accountHeader, [][]string{a.row()}}.write)
+		trusts, err := c.trustsOf(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		shown := accountWithTrusts{a, trusts}
+		return p.print(output, shown, shown.write)
 	})
 	return cmd
+}
+
+// accountWithTrusts is the output of account show.
+type accountWithTrusts struct {
+	accountInfo
+	Trusts []trust.Info `json:"trusts,omitempty"`
+}
+
+func (a accountWithTrusts) write(w io.Writer) error {
+	if err := (table{accountHeader, [][]string{a.row()}}).write(w); err != nil || len(a.Trusts) == 0 {
+		return err
+	}
+	fmt.Fprintln(w)
+	trusts := table{header: trustHeader}
+	for _, t := range a.Trusts {
+		trusts.rows = append(trusts.rows, trustRow(t))
+	}
+	return trusts.write(w)
 }
 
 var accountHeader = []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}
@@ -206,7 +232,7 @@ func (p *program) accountDeleteCommand(f *clientFlags) *cobra.Command {
 		Short: "Delete a service account",
 		Args:  cobra.MatchAll(cobra.ExactArgs(1), accountArg),
 	}
-	cmd.Flags().BoolVar(&force, "force", false, "also revoke and delete its tokens")
+	cmd.Flags().BoolVar(&force, "force", false, "also revoke and delete its tokens and trusts")
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
 		remove := c.deleteAccount
@@ -221,7 +247,7 @@ func (p *program) accountDeleteCommand(f *clientFlags) *cobra.Command {
 	return cmd
 }
 
-// deleteAccount deletes an account that has no tokens.
+// deleteAccount deletes an account that has no tokens and no trusts.
 func (c *client) deleteAccount(ctx context.Context, name string) error {
 	err := c.do(ctx, request{method: http.MethodDelete, path: accountURL(name)}, nil)
 	if isNotFound(err) {
@@ -232,7 +258,17 @@ func (c *client) deleteAccount(ctx context.Context, name string) error {
 	}
 	const shown = 10
 	tokens, e := c.firstTokens(ctx, name, shown+1)
-	if e != nil || len(tokens) == 0 {
+	if e != nil {
+		return err
+	}
+	if trusts, _ := c.trustsOf(ctx, name); len(trusts) > 0 {
+		has := "trusts"
+		if len(tokens) > 0 {
+			has = "tokens and trusts"
+		}
+		return fmt.Errorf("account %s has %s; list the trusts with: %s; to delete it with them: %s", name, has, c.command("jeton trust list", "", name), c.command("jeton account delete", "--force", name))
+	}
+	if len(tokens) == 0 {
 		return err
 	}
 	if len(tokens) > shown {

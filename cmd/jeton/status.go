@@ -84,6 +84,7 @@ func (c *client) status(ctx context.Context, limit int) (clusterStatus, error) {
 	if err := c.tokenStatus(ctx, &s, limit); err != nil {
 		s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
 	}
+	s.Attention = append(s.Attention, c.trustStatus(ctx)...)
 	return s, nil
 }
 

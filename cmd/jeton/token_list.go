@@ -127,7 +127,7 @@ func (c *client) indexTokens(ctx context.Context, unused string, yield func(toke
 var tokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL"}
 
 func (t tokenInfo) row() []string {
-	nodes, expires, used, old := "all", "", "", ""
+	nodes, expires, used, old := "all", "", usedHour(t.LastUsed), ""
 	if t.Type == "file" {
 		nodes = strings.Join(t.Nodes, ",")
 	}
@@ -136,10 +136,6 @@ func (t tokenInfo) row() []string {
 	}
 	if t.Expired {
 		expires = "expired " + expires
-	}
-	if t.LastUsed != 0 {
-		// The API has the beginning of the hour, which may be before the token was created.
-		used = minute(t.LastUsed) + time.UnixMilli(t.LastUsed).Add(time.Hour).Format("-15:04")
 	}
 	if t.PreviousUntil != 0 {
 		old = minute(t.PreviousUntil)
