@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"jeton/fsm"
@@ -72,18 +73,27 @@ type footprint struct {
 }
 
 func footprintOf(r fsm.Restorable, size int) footprint {
-	f := footprint{bytes: int64(size), records: 1}
-	switch {
-	case r.ServiceToken != nil:
-		f.tokens, f.records = 1, 0
-	case r.User != nil:
-		f.names = int64(len(r.User.Roles))
-	case r.ServiceAccount != nil:
-		f.names = int64(len(r.ServiceAccount.Roles))
-	case r.ApplicationPrivilege != nil:
-		f.names = int64(len(r.ApplicationPrivilege.Actions))
+	if r.ServiceToken != nil {
+		return footprint{bytes: int64(size), tokens: 1} // its lists are packed too
 	}
-	return f
+	return footprint{bytes: int64(size), records: 1, names: namesIn(reflect.ValueOf(r))}
+}
+
+// namesIn counts the strings in a record's lists and maps, so that a new kind needs no case here.
+func namesIn(v reflect.Value) (names int64) {
+	switch kind := v.Kind(); {
+	case kind == reflect.Pointer && !v.IsNil():
+		return namesIn(v.Elem())
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			names += namesIn(v.Field(i))
+		}
+	case kind == reflect.Map:
+		return 2 * int64(v.Len())
+	case kind == reflect.Slice && v.Type().Elem().Kind() != reflect.Uint8:
+		return int64(v.Len())
+	}
+	return names
 }
 
 func (f footprint) plus(g footprint) footprint {

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"fmt"
+	"io"
 	"testing"
 )
 
@@ -107,5 +108,72 @@ func BenchmarkInvalidateOAuthTokens(b *testing.B) {
 	for b.Loop() {
 		next := *s.Current()
 		invalidate.apply(&next)
+	}
+}
+
+// BenchmarkCreate compares the two kinds of tokens that are created at high rates. A create is
+// encoded, checked by the leader, and applied in a batch; a snapshot is per token.
+func BenchmarkCreate(b *testing.B) {
+	const (
+		stored, batch = 20_000, 20
+		now           = 1767225600000
+		sum           = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"
+	)
+	details := []byte(`{"service_token":{"name":"token-00000001","type":"_service_account_index"},"secret":"` + sum[:32] + `"}`)
+	accessToken := func(i int) Command {
+		return &CreateOAuthToken{Token: OAuthToken{
+			ID: fmt.Sprintf("%032x", i), Access: sum, Created: now, Expires: now + int64(i), Until: now + int64(i),
+			Owner: Owner{worker, "_service_account", details}, Client: Client{worker, "_service_account"},
+		}}
+	}
+	serviceToken := func(i int) Command {
+		return &CreateServiceToken{Token: ServiceToken{
+			Account: worker, Name: tokenName(i), ID: sum[:26], Hash: Sensitive("{SSHA256}" + sum[:56]), Created: now, Creator: Creator{"elastic", "reserved"},
+		}}
+	}
+	for _, kind := range []struct {
+		name   string
+		level  int
+		create func(int) Command
+	}{{"service token", Level, serviceToken}, {"access token", Level, accessToken}, {"access token at level 2", 2, accessToken}} {
+		base := &State{level: kind.level}
+		for i := range stored {
+			kind.create(i).apply(base)
+		}
+		proposals, entries := make([]Proposal, batch), make([][]byte, batch)
+		for i := range proposals {
+			proposals[i] = Proposal{ID: fmt.Sprintf("%026d", i), Command: kind.create(stored + i)}
+		}
+		b.Run(kind.name+"/create", func(b *testing.B) {
+			m := New()
+			b.ReportAllocs()
+			for n := 0; b.Loop(); n++ {
+				i := n % batch
+				if i == 0 {
+					m.memory.order = m.memory.order[:0]
+					clear(m.memory.outcomes)
+					m.current.Store(base)
+				}
+				var err error
+				if entries[i], err = EncodeAt(kind.level, proposals[i]); err == nil {
+					err = m.Check(entries[i])
+				}
+				if err == nil && i == batch-1 {
+					err = m.Apply(1, entries...)
+				}
+				if err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+		b.Run(kind.name+"/snapshot", func(b *testing.B) {
+			b.ReportAllocs()
+			for b.Loop() {
+				if _, err := (&snapshot{state: base}).WriteTo(io.Discard); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*stored), "ns/token")
+		})
 	}
 }

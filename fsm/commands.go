@@ -128,7 +128,7 @@ const (
 	// Changed: the record has changed since the proposer read it; this command changed
 	// nothing.
 	Changed Code = "changed"
-	// Incomplete: the staged backup is not what the command expects; nothing changed.
+	// Incomplete: the staged backup or the token is not what the command expects; nothing changed.
 	Incomplete Code = "incomplete"
 	// Full: a limit is reached; nothing changed.
 	Full Code = "full"

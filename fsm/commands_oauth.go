@@ -20,7 +20,7 @@ func (c *CreateOAuthToken) apply(next *State) Code {
 	if next.oauthSince == 0 {
 		next.oauthSince = c.Token.Created
 	}
-	next.putOAuthToken(&c.Token)
+	next.addOAuthToken(&c.Token)
 	return OK
 }
 

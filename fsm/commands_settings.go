@@ -45,14 +45,10 @@ func (c *PutSettings) applyToTokens(next *State) Code {
 	assign(&settings.Issuer, c.Issuer)
 	assign(&settings.Audiences, c.Audiences)
 	assign(&settings.MaxLifetime, c.MaxLifetime)
-	switch {
-	case sameRecord(&settings, &before):
+	if sameRecord(&settings, &before) {
 		return Unchanged
-	case settings.unset():
-		next.tokenSettings = nil
-	default:
-		next.tokenSettings = &settings
 	}
+	next.setTokenSettings(settings)
 	return OK
 }
 

@@ -20,7 +20,10 @@ func (c *CreateServiceToken) apply(next *State) Code {
 	if _, taken := next.ServiceToken(c.Token.Account, c.Token.Name); taken {
 		return Exists
 	}
-	next.addServiceToken(&c.Token)
+	if _, imported := c.Token.ImportedSum(); imported {
+		return Incomplete // only ImportServiceTokens keeps such keys unique
+	}
+	next.putServiceToken(&c.Token)
 	return OK
 }
 
@@ -69,6 +72,9 @@ func (c *RotateServiceToken) apply(next *State) Code {
 	}
 	if c.rolesChanged(next) {
 		return NotFound
+	}
+	if _, imported := ImportedSum(c.Hash); imported {
+		return Incomplete // as in CreateServiceToken
 	}
 	rotated := *t
 	rotated.Hash, rotated.Previous = c.Hash, nil

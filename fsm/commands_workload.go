@@ -26,16 +26,22 @@ func (c *PutIssuer) apply(next *State) Code {
 	if there && known.URL == issuer.URL && known.Audience == issuer.Audience {
 		issuer.ID = known.ID
 	}
-	switch {
-	case issuer.Pasted:
+	if issuer.Pasted {
 		issuer.Keys, issuer.Confirmed = known.dated(issuer.Keys, c.Issuer.Created), c.Issuer.Created
-	case !known.Pasted && known.URL == issuer.URL && known.JWKSURL == issuer.JWKSURL:
-		issuer.Keys, issuer.Confirmed = known.Keys, known.Confirmed
-	default: // the previous source of the keys is no longer trusted
-		issuer.Keys, issuer.Confirmed = nil, 0
+	} else {
+		issuer.inheritKeys(known)
 	}
 	next.issuers = put(next.issuers, &issuer)
 	return created(there)
+}
+
+// inheritKeys gives the issuer the keys of the one that it replaces, but only if they were fetched
+// from the same source.
+func (i *Issuer) inheritKeys(previous *Issuer) {
+	i.Keys, i.Confirmed = nil, 0
+	if !previous.Pasted && previous.URL == i.URL && previous.JWKSURL == i.JWKSURL {
+		i.Keys, i.Confirmed = previous.Keys, previous.Confirmed
+	}
 }
 
 // dated returns the keys with Added: that of the issuer's present key, or now for a new one.

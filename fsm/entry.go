@@ -10,7 +10,7 @@ import (
 )
 
 // EntryVersion is the first byte of a log entry in JSON: the version of its format. The other
-// format is compactVersion.
+// formats are compactVersion and compactOAuthVersion.
 const EntryVersion = 1
 
 // MaxEntry bounds a log entry, in bytes. Only one that stages a single record may be larger.
@@ -60,8 +60,16 @@ type entry struct {
 }
 
 // Encode returns the log entry of p: a compact one if it can, else EntryVersion and JSON.
-func Encode(p Proposal) (data []byte, err error) {
-	if p.Guard == nil {
+func Encode(p Proposal) (data []byte, err error) { return EncodeAt(1, p) }
+
+// EncodeAt is Encode for a cluster that has reached the feature level, and so can read more kinds
+// of compact entries.
+func EncodeAt(level int, p Proposal) (data []byte, err error) {
+	switch _, oauth := p.Command.(*CreateOAuthToken); {
+	case p.Guard != nil:
+	case oauth && level >= compactOAuthLevel:
+		data = appendCompactOAuth(make([]byte, 0, 384), p)
+	default:
 		data = appendCompact(make([]byte, 0, 256), p)
 	}
 	if data == nil {
@@ -96,8 +104,10 @@ func Decode(data []byte) (p Proposal, err error) {
 		p, err = decodeJSON(data[1:])
 	case len(data) > 0 && data[0] == compactVersion:
 		p, err = decodeCompact(data)
+	case len(data) > 0 && data[0] == compactOAuthVersion:
+		p, err = decodeCompactOAuth(data)
 	default:
-		err = fmt.Errorf("log entry whose version is not %d or %d; run a newer release", EntryVersion, compactVersion)
+		err = fmt.Errorf("log entry whose version is not %d to %d; run a newer release", EntryVersion, compactOAuthVersion)
 	}
 	if err == nil && len(data) > entryLimit(p.Command) {
 		err = errEntrySize(data)

@@ -169,3 +169,30 @@ func appendServiceToken(b []byte, t *ServiceToken) []byte {
 	}
 	return append(b, '}')
 }
+
+// rareInOAuthToken is rareInToken for appendOAuthToken.
+var rareInOAuthToken = fieldsExcept[OAuthToken]("ID", "Access", "Refresh", "Created", "Expires", "Until", "Owner", "Client")
+
+// appendOAuthToken appends the JSON of the token, or returns nil if that is not simple. A busy
+// token endpoint causes many snapshots. They are rarely read, so encoding/json reads these lines.
+func appendOAuthToken(b []byte, t *OAuthToken) []byte {
+	if rareInOAuthToken.anySet(t) || !t.plain() {
+		return nil
+	}
+	b = append(append(b, `{"id":"`...), t.ID...)
+	b = append(append(b, `","access":"`...), t.Access...)
+	if t.Refresh != "" {
+		b = append(append(b, `","refresh":"`...), t.Refresh...)
+	}
+	b = strconv.AppendInt(append(b, `","created":`...), t.Created, 10)
+	b = strconv.AppendInt(append(b, `,"expires":`...), t.Expires, 10)
+	b = strconv.AppendInt(append(b, `,"until":`...), t.Until, 10)
+	b = append(append(b, `,"owner":{"username":"`...), t.Owner.Username...)
+	b = append(append(append(b, `","realm":"`...), t.Owner.Realm...), '"')
+	if len(t.Owner.Details) > 0 {
+		b = append(append(b, `,"details":`...), t.Owner.Details...)
+	}
+	b = append(append(b, `},"client":{"username":"`...), t.Client.Username...)
+	b = append(append(b, `","realm":"`...), t.Client.Realm...)
+	return append(b, `"}}`...)
+}

@@ -67,21 +67,33 @@ func TestEntriesOfEveryVersionAreRead(t *testing.T) {
 
 func TestEntriesAreWrittenByteForByte(t *testing.T) {
 	for name, p := range goldenProposals {
-		entry := encode(t, p)
-		wantGolden(t, fmt.Sprintf("testdata/entry/v%d/%s.bin", entry[0], name), entry)
+		for _, entry := range [][]byte{encode(t, p), encodeAt(t, Level, p)} {
+			wantGolden(t, fmt.Sprintf("testdata/entry/v%d/%s.bin", entry[0], name), entry)
+		}
 	}
 }
 
-const snapshotFile = "testdata/snapshot/v1.txt"
+var goldenSnapshots = map[string]func() *snapshot{
+	"testdata/snapshot/v1.txt":        goldenLevel2Snapshot,
+	"testdata/snapshot/v1-level3.txt": goldenSnapshot,
+}
 
 // Before the next test, which reads what -update writes here.
 func TestTheSnapshotIsWrittenByteForByte(t *testing.T) {
-	wantGolden(t, snapshotFile, goldenSnapshotBytes(t))
+	for file, golden := range goldenSnapshots {
+		wantGolden(t, file, snapshotBytes(t, golden()))
+	}
 }
 
 func TestTheGoldenSnapshotIsRead(t *testing.T) {
-	golden, m := goldenSnapshot(), New()
-	if err := m.Restore(bytes.NewReader(read(t, snapshotFile))); err != nil {
+	for file, golden := range goldenSnapshots {
+		t.Run(file, func(t *testing.T) { wantSnapshotRead(t, file, golden()) })
+	}
+}
+
+func wantSnapshotRead(t *testing.T, file string, golden *snapshot) {
+	m := New()
+	if err := m.Restore(bytes.NewReader(read(t, file))); err != nil {
 		t.Fatal(err)
 	}
 	wantContents(t, contentsOf(m.Current()), contentsOf(golden.state))

@@ -215,6 +215,12 @@ var (
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenLevel2Snapshot()
+	addLevel3(golden)
+	return golden
+}
+
+func goldenLevel2Snapshot() *snapshot {
 	golden := goldenCluster()
 	addSecurity(golden)
 	addSettings(golden)

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
-	"fmt"
 )
 
 // GuardLevel is the feature level that a proposal with a Guard needs.
@@ -52,12 +51,4 @@ func (p Proposal) applyTo(next *State) Code {
 		return Outdated
 	}
 	return p.Command.apply(next)
-}
-
-// reachedGuard returns an error for a guard that some member may not support.
-func (s *State) reachedGuard(g *Guard) error {
-	if g == nil || s.Level() >= GuardLevel {
-		return nil
-	}
-	return fmt.Errorf("%w (a delegated change needs feature level %d, and the cluster is at %d)", ErrAboveLevel, GuardLevel, s.Level())
 }

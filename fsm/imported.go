@@ -47,7 +47,10 @@ func (s *State) ImportedToken(sum KeySum) (*ServiceToken, bool) {
 	if !there {
 		return nil, false
 	}
-	packed, _ := get(s.tokens, entry.tokenKey())
+	packed, there := get(s.tokens, entry.tokenKey())
+	if !there {
+		return nil, false
+	}
 	return new(packed.unpack()), true
 }
 
@@ -71,6 +74,19 @@ func (s *State) unindexImported(t *ServiceToken) {
 	if sum, ok := t.ImportedSum(); ok {
 		s.imported = remove(s.imported, string(sum[:]))
 	}
+}
+
+// reindexImported builds the index from the tokens, and reports whether no two have the same key.
+func (s *State) reindexImported() bool {
+	s.imported = nil
+	keys := 0
+	for t := range s.AllServiceTokens() {
+		if _, ok := t.ImportedSum(); ok {
+			s.indexImported(&t)
+			keys++
+		}
+	}
+	return keys == s.imported.Len()
 }
 
 // ImportServiceTokens adds tokens with imported keys, all or none. It skips those that were

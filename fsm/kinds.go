@@ -11,24 +11,25 @@ import (
 // a new kind goes at the end of laterKinds.
 var kinds = slices.Concat([]kind{userKind}, rightsKinds, []kind{tokenKind}, laterKinds)
 
-var userKind = kindOf(func(c *Counts) *int { return &c.Users },
+var userKind = kindOf("users", func(c *Counts) *int { return &c.Users },
 	func(s *State) **tree[*User] { return &s.users },
 	func(r *Restorable) **User { return &r.User })
 
 var rightsKinds = []kind{
-	kindOf(func(c *Counts) *int { return &c.Roles },
+	kindOf("roles", func(c *Counts) *int { return &c.Roles },
 		func(s *State) **tree[*Role] { return &s.roles },
 		func(r *Restorable) **Role { return &r.Role }),
-	kindOf(func(c *Counts) *int { return &c.ApplicationPrivileges },
+	kindOf("application privileges", func(c *Counts) *int { return &c.ApplicationPrivileges },
 		func(s *State) **tree[*ApplicationPrivilege] { return &s.privileges },
 		func(r *Restorable) **ApplicationPrivilege { return &r.ApplicationPrivilege }),
-	kindOf(func(c *Counts) *int { return &c.ServiceAccounts },
+	kindOf("service accounts", func(c *Counts) *int { return &c.ServiceAccounts },
 		func(s *State) **tree[*ServiceAccount] { return &s.serviceAccounts },
 		func(r *Restorable) **ServiceAccount { return &r.ServiceAccount }),
 }
 
 // tokenKind is written out because the state holds its records in another form.
 var tokenKind = kind{
+	name:  "service tokens",
 	count: func(c *Counts) *int { return &c.ServiceTokens },
 	size:  func(s *State) int { return s.tokens.Len() },
 	is:    func(r *Restorable) bool { return r.ServiceToken != nil },
@@ -39,27 +40,28 @@ var tokenKind = kind{
 }
 
 var laterKinds = []kind{
-	kindOf(func(c *Counts) *int { return &c.OAuthTokens },
+	kindOf("OAuth tokens", func(c *Counts) *int { return &c.OAuthTokens },
 		func(s *State) **tree[*OAuthToken] { return &s.oauthTokens },
 		func(r *Restorable) **OAuthToken { return &r.OAuthToken },
 	).putBy(func(s *State, r *Restorable) { s.putOAuthToken(r.OAuthToken) }),
-	kindOf(func(c *Counts) *int { return &c.ReplacementPairs },
+	kindOf("", func(c *Counts) *int { return &c.ReplacementPairs },
 		func(s *State) **tree[*ReplacementPair] { return &s.replacementPairs },
 		func(r *Restorable) **ReplacementPair { return &r.ReplacementPair }),
-	kindOf(func(c *Counts) *int { return &c.Issuers },
+	kindOf("issuers", func(c *Counts) *int { return &c.Issuers },
 		func(s *State) **tree[*Issuer] { return &s.issuers },
 		func(r *Restorable) **Issuer { return &r.Issuer }),
-	kindOf(func(c *Counts) *int { return &c.Trusts },
+	kindOf("trusts", func(c *Counts) *int { return &c.Trusts },
 		func(s *State) **tree[*Trust] { return &s.trusts },
 		func(r *Restorable) **Trust { return &r.Trust },
 	).putBy(func(s *State, r *Restorable) { s.setTrusts(put(s.trusts, r.Trust)) }),
-	kindOf(func(c *Counts) *int { return &c.UsedJWTs },
+	kindOf("used JWTs", func(c *Counts) *int { return &c.UsedJWTs },
 		func(s *State) **tree[*UsedJWT] { return &s.usedJWTs },
 		func(r *Restorable) **UsedJWT { return &r.UsedJWT }),
 }
 
 // kind connects a tree of State with its fields in Restorable and Counts.
 type kind struct {
+	name  string // for people, in the plural; "" if they need not know the kind
 	count func(*Counts) *int
 	size  func(*State) int
 	is    func(*Restorable) bool
@@ -67,9 +69,10 @@ type kind struct {
 	each  func(s *State, yield func(Restorable) bool) bool // false if yield has stopped it
 }
 
-func kindOf[T comparableKeyed](count func(*Counts) *int, records func(*State) **tree[T], field func(*Restorable) *T) kind {
+func kindOf[T comparableKeyed](name string, count func(*Counts) *int, records func(*State) **tree[T], field func(*Restorable) *T) kind {
 	var none T
 	return kind{
+		name:  name,
 		count: count,
 		size:  func(s *State) int { return (*records(s)).Len() },
 		is:    func(r *Restorable) bool { return *field(r) != none },
@@ -139,6 +142,15 @@ func (c *Counts) Add(r *Restorable) bool {
 		*k.count(c)++
 	}
 	return k != nil
+}
+
+// Named yields the counts that are of interest to people, each after a name such as "service tokens".
+func (c Counts) Named(yield func(name string, count int) bool) {
+	for _, k := range kinds {
+		if k.name != "" && !yield(k.name, *k.count(&c)) {
+			return
+		}
+	}
 }
 
 // All is the sum.

@@ -23,6 +23,18 @@ func LevelOf(c Command) int {
 	return commandsByType[reflect.TypeOf(c)].level
 }
 
+// levelOfEntry is LevelOf for a whole entry, whose guard or encoding may need a higher level.
+func levelOfEntry(data []byte, p Proposal) int {
+	level := LevelOf(p.Command)
+	if p.Guard != nil {
+		level = max(level, GuardLevel)
+	}
+	if data[0] == compactOAuthVersion {
+		level = max(level, compactOAuthLevel)
+	}
+	return level
+}
+
 // RaiseLevel raises the cluster's level. The leader proposes it after every server in the
 // cluster has reported the newest level that it supports.
 type RaiseLevel struct {
@@ -63,7 +75,7 @@ func (m *Machine) decode(data []byte) (Proposal, error) {
 	if err != nil {
 		return p, err
 	}
-	level := LevelOf(p.Command)
+	level := levelOfEntry(data, p)
 	if c, ok := p.Command.(*RaiseLevel); ok {
 		level = c.Level
 	}
@@ -74,9 +86,9 @@ func (m *Machine) decode(data []byte) (Proposal, error) {
 }
 
 // reached returns an error for a command that some member may not support.
-func (s *State) reached(c Command) error {
-	if LevelOf(c) <= s.Level() {
+func (s *State) reached(c Command, needed int) error {
+	if needed <= s.Level() {
 		return nil
 	}
-	return fmt.Errorf("%w (%s needs feature level %d, and the cluster is at %d)", ErrAboveLevel, NameOf(c), LevelOf(c), s.Level())
+	return fmt.Errorf("%w (%s needs feature level %d, and the cluster is at %d)", ErrAboveLevel, NameOf(c), needed, s.Level())
 }

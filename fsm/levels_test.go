@@ -53,11 +53,11 @@ func TestACommandAboveTheClustersLevelIsRefused(t *testing.T) {
 	s.mustDo(bootstrap())
 	state := *s.Current()
 	later := &SetMemberVoting{}
-	if err := state.reached(later); !errors.Is(err, ErrAboveLevel) || !strings.Contains(err.Error(), "upgrade") {
+	if err := state.reached(later, LevelOf(later)); !errors.Is(err, ErrAboveLevel) || !strings.Contains(err.Error(), "upgrade") {
 		t.Errorf("got %v, want ErrAboveLevel", err)
 	}
 	state.level = Level
-	if err := state.reached(later); err != nil {
+	if err := state.reached(later, LevelOf(later)); err != nil {
 		t.Errorf("at its level: %v", err)
 	}
 	raise := encode(t, Proposal{ID: "raise", Command: s.everybody()})

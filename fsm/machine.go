@@ -61,10 +61,7 @@ func (m *Machine) Check(data []byte) error {
 	if err != nil {
 		return err
 	}
-	if err := m.Current().reachedGuard(p.Guard); err != nil {
-		return err
-	}
-	return m.Current().reached(p.Command)
+	return m.Current().reached(p.Command, levelOfEntry(data, p))
 }
 
 // Apply applies the entries at the given log index, in their order, and publishes one state with

@@ -79,6 +79,10 @@ func wantIndexed(t rapid.TB, s *State) {
 	if !reflect.DeepEqual(got, want) || s.byOwner.Len() != s.oauthTokens.Len() {
 		t.Errorf("by owner there are %v, by id %v", got, want)
 	}
+	rebuilt := *s
+	if !rebuilt.reindexImported() || !reflect.DeepEqual(all(s.imported), all(rebuilt.imported)) {
+		t.Errorf("the index of imported keys has %q, the tokens %q", all(s.imported), all(rebuilt.imported))
+	}
 }
 
 // ids of tokens, in the order in which they come.

@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"iter"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -26,22 +25,24 @@ func ownerKey(t *OAuthToken) string {
 	if t.AccessInvalidatedBy != "" {
 		end = 0
 	}
-	return detailsPrefix(t.Owner) + sortableTime(end) + t.ID
+	return string(append(appendOwnerUntil(make([]byte, 0, 256), t.Owner, end), t.ID...))
 }
 
-// ownerPrefix quotes the names, so that no name ends within another one.
-func ownerPrefix(username, realm string) string {
-	return strconv.Quote(realm) + strconv.Quote(username)
+// appendOwner prefixes the names with their lengths, so that no name ends within another one.
+func appendOwner(b []byte, username, realm string) []byte {
+	return appendText(appendText(b, realm), username)
 }
 
-func detailsPrefix(o Owner) string {
+func ownerPrefix(username, realm string) string { return string(appendOwner(nil, username, realm)) }
+
+// appendOwnerUntil appends an ownerKey up to the token's id. The time is its last timeSize bytes.
+func appendOwnerUntil(b []byte, o Owner, millis int64) []byte {
 	digest := sha256.Sum256(o.Details)
-	return ownerPrefix(o.Username, o.Realm) + string(digest[:8])
+	b = append(appendOwner(b, o.Username, o.Realm), digest[:8]...)
+	return binary.BigEndian.AppendUint64(b, uint64(max(0, millis)))
 }
 
-func sortableTime(millis int64) string {
-	return string(binary.BigEndian.AppendUint64(nil, uint64(max(0, millis))))
-}
+const timeSize = 8
 
 // OAuthTokensOf yields the OAuth tokens of an owner, the oldest first.
 func (s *State) OAuthTokensOf(username, realm string) iter.Seq[*OAuthToken] {
@@ -64,6 +65,6 @@ func (s *State) OAuthTokenList(username, realm string) List[*OAuthToken] {
 // ValidAccessTokens counts the access tokens that have exactly this owner, including its details,
 // and are neither invalidated nor expired at now, in Unix milliseconds. It takes logarithmic time.
 func (s *State) ValidAccessTokens(owner Owner, now int64) int {
-	prefix := detailsPrefix(owner)
-	return s.byOwner.through(prefix) - s.byOwner.through(prefix+sortableTime(now))
+	untilNow := string(appendOwnerUntil(make([]byte, 0, 256), owner, now))
+	return s.byOwner.through(untilNow[:len(untilNow)-timeSize]) - s.byOwner.through(untilNow)
 }

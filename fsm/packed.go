@@ -39,10 +39,7 @@ func (p PackedToken) unpack() (t ServiceToken) {
 	f := fields(p.Fields)
 	key := f.text()
 	t.ID, t.Hash, t.Creator.Principal, t.Creator.Realm = f.text(), Sensitive(f.text()), f.text(), f.text()
-	if metadata := f.text(); metadata != "" {
-		// Callers must not modify records. A copy would cost each walk up to 16 KiB a token.
-		t.Metadata = unsafe.Slice(unsafe.StringData(metadata), len(metadata))
-	}
+	t.Metadata = f.raw()
 	slash := f.number()
 	t.Account, t.Name = key[:slash], key[slash+1:]
 	t.Created, t.Expires, t.LastUsed = f.number(), f.number(), f.number()
@@ -99,6 +96,16 @@ func (f *fields) text() string {
 	text := (*f)[:size]
 	*f = (*f)[size:]
 	return string(text)
+}
+
+// raw returns a text as bytes, or nil if it is empty. They are not copied: callers must not modify
+// records, and a copy would cost each walk up to 16 KiB a token.
+func (f *fields) raw() []byte {
+	text := f.text()
+	if text == "" {
+		return nil
+	}
+	return unsafe.Slice(unsafe.StringData(text), len(text))
 }
 
 func (f *fields) list() []string {

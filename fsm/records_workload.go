@@ -87,10 +87,6 @@ type TokenSettings struct {
 	MaxLifetime int64    `json:"max_lifetime,omitempty"` // of new service tokens, in milliseconds
 }
 
-func (t TokenSettings) unset() bool {
-	return t.Issuer == "" && len(t.Audiences) == 0 && t.MaxLifetime == 0
-}
-
 func (i *Issuer) key() string  { return i.Name }
 func (t *Trust) key() string   { return tokenKey(t.Account, t.Name) }
 func (u *UsedJWT) key() string { return u.Digest }

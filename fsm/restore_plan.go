@@ -36,7 +36,12 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	cluster.Lineage = lineage
 	after.cluster = &cluster
 	p.credentials(&after)
+	if !after.reindexImported() {
+		return nil, Incomplete
+	}
 	p.contents(&after)
+	p.workloads(&after)
+	p.tokenSettings(&after)
 	after.restored = &Restored{
 		ID: c.ID, At: c.Now, By: c.By, Source: c.Source, Foreign: !known, BringBack: c.BringBack,
 		ReservedPassword: p.reservedPassword(&after), Counts: after.Counts(), Listings: p.report.listings,
@@ -80,10 +85,6 @@ func (p *planner) credentials(after *State) {
 		both: p.bothTokens,
 		gone: func(t PackedToken) (PackedToken, string) { return goneCredential(p, t, t.unpack().Expires) },
 	})
-	after.imported = nil
-	for t := range after.AllServiceTokens() {
-		after.indexImported(&t)
-	}
 	after.users = merged(&p.report, p.present.users, p.backup.users, merge[*User]{
 		kind: KindUser, name: func(u *User) string { return u.Name },
 		both:  p.bothUsers,
@@ -138,6 +139,9 @@ func (p *planner) accountWasGone(name string) bool {
 
 func sameSecret(a, b ServiceToken) bool {
 	if a.ID != b.ID || a.Hash != b.Hash || a.Expires != b.Expires || (a.Previous == nil) != (b.Previous == nil) {
+		return false
+	}
+	if !slices.Equal(a.Roles, b.Roles) || (a.Roles == nil) != (b.Roles == nil) {
 		return false
 	}
 	return a.Previous == nil || *a.Previous == *b.Previous

@@ -51,11 +51,15 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"rotation":         func(s *State) { s.rotation = nil },
 		"restored":         func(s *State) { s.restored = nil },
 		"stage":            func(s *State) { s.stage = nil },
+		"issuers":          func(s *State) { s.issuers = empty.issuers },
+		"trusts":           func(s *State) { s.trusts = empty.trusts },
+		"usedJWTs":         func(s *State) { s.usedJWTs = empty.usedJWTs },
+		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}
 	fields := slices.Sorted(maps.Keys(clear))
 	for field := range reflect.TypeFor[State]().Fields() {
-		// The epoch and the draft are local to the node, and byOwner is derived from oauthTokens.
-		if field.Name != "epoch" && field.Name != "draft" && field.Name != "byOwner" && !slices.Contains(fields, field.Name) {
+		// The epoch and the draft are local to the node, and the others are derived from records.
+		if !slices.Contains([]string{"epoch", "draft", "byOwner", "imported", "trustsVersion"}, field.Name) && !slices.Contains(fields, field.Name) {
 			t.Errorf("this test does not know %s", field.Name)
 		}
 	}

@@ -138,20 +138,28 @@ func (w *lineWriter) line(record any) {
 func (w *lineWriter) records(s *State, of ...kind) {
 	for _, k := range of {
 		k.each(s, func(r Restorable) bool {
-			w.line(r)
+			if r.OAuthToken == nil || !w.fast(appendOAuthToken(append(w.short[:0], `{"oauth_token":`...), r.OAuthToken)) {
+				w.line(r)
+			}
 			return w.err == nil
 		})
 	}
 }
 
 func (w *lineWriter) serviceToken(t *ServiceToken) {
-	data := appendServiceToken(append(w.short[:0], `{"service_token":`...), t)
-	if data == nil {
+	if !w.fast(appendServiceToken(append(w.short[:0], `{"service_token":`...), t)) {
 		w.line(Restorable{ServiceToken: new(*t)}) // a copy, so that t need not be allocated
-		return
+	}
+}
+
+// fast completes and writes a line of fast.go, unless that has declined the record.
+func (w *lineWriter) fast(data []byte) (written bool) {
+	if data == nil {
+		return false
 	}
 	w.short = append(data, "}\n"...)
 	w.bytes(w.short)
+	return true
 }
 
 func (w *lineWriter) finish() (int64, error) {

@@ -271,8 +271,14 @@ func (s *State) putOAuthToken(t *OAuthToken) {
 	if previous, there := s.OAuthToken(t.ID); there && ownerKey(previous) != ownerKey(t) {
 		s.byOwner = remove(s.byOwner, ownerKey(previous))
 	}
-	s.oauthTokens = put(s.oauthTokens, t)
-	s.byOwner = put(s.byOwner, owned(t))
+	s.addOAuthToken(t)
+}
+
+// addOAuthToken is putOAuthToken if no record has the id. Like putServiceToken, it may modify the
+// trees in place; replacing a token does not disturb a walk of OAuthTokens.
+func (s *State) addOAuthToken(t *OAuthToken) {
+	s.oauthTokens = putIn(s.draft, s.oauthTokens, t)
+	s.byOwner = putIn(s.draft, s.byOwner, owned(t))
 }
 
 func (s *State) removeOAuthToken(t *OAuthToken) {

@@ -48,6 +48,18 @@ func (s *State) TokenSettings() TokenSettings {
 	return *s.tokenSettings
 }
 
+// setTokenSettings keeps no record of unset settings, so that older releases can read a backup
+// that needs nothing else of level 3.
+func (s *State) setTokenSettings(settings TokenSettings) {
+	if len(settings.Audiences) == 0 {
+		settings.Audiences = nil // as after a snapshot
+	}
+	s.tokenSettings = &settings
+	if settings.Issuer == "" && settings.Audiences == nil && settings.MaxLifetime == 0 {
+		s.tokenSettings = nil
+	}
+}
+
 // IssuersVersion is a key for what is derived from the issuers. Two states with equal versions
 // have the same issuers.
 type IssuersVersion struct{ issuers *tree[*Issuer] }

@@ -27,7 +27,7 @@ func (s *story) do(c Command) Code {
 // propose applies the proposal unchanged and returns its outcome.
 func (s *story) propose(p Proposal) Code {
 	s.t.Helper()
-	if err := s.Apply(s.Index()+1, encode(s.t, p)); err != nil {
+	if err := s.Apply(s.Index()+1, encodeAt(s.t, Level, p)); err != nil {
 		s.t.Fatalf("apply %s: %v", p, err)
 	}
 	o, known := s.Outcome(p.ID)
@@ -57,7 +57,12 @@ func (s *story) restore(data []byte) {
 
 func encode(t rapid.TB, p Proposal) []byte {
 	t.Helper()
-	data, err := Encode(p)
+	return encodeAt(t, 1, p)
+}
+
+func encodeAt(t rapid.TB, level int, p Proposal) []byte {
+	t.Helper()
+	data, err := EncodeAt(level, p)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,6 +102,11 @@ type contents struct {
 	Settings         Settings
 	Level            int
 
+	Issuers       []Issuer
+	Trusts        []Trust
+	UsedJWTs      []UsedJWT
+	TokenSettings TokenSettings
+
 	Replicas   []string
 	Autopilot  AutopilotSettings
 	CARotation CARotation
@@ -122,6 +132,11 @@ func contentsOf(s *State) contents {
 		ReplacementPairs: values(s.replacementPairs),
 		Settings:         s.Settings(),
 		Level:            s.Level(),
+
+		Issuers:       values(s.issuers),
+		Trusts:        values(s.trusts),
+		UsedJWTs:      values(s.usedJWTs),
+		TokenSettings: s.TokenSettings(),
 
 		Replicas:   keys(s.replicas),
 		Autopilot:  s.Autopilot(),

@@ -100,7 +100,7 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 	}
 	for {
 		proposal := fsm.Proposal{ID: rand.Text(), Seen: p.state.Index(), Command: c, Guard: guard}
-		entry, err := fsm.Encode(proposal)
+		entry, err := fsm.EncodeAt(p.state.Current().Level(), proposal)
 		if errors.Is(err, fsm.ErrTooLarge) {
 			return "", again, ErrTooLarge
 		}

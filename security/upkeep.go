@@ -128,6 +128,9 @@ const (
 	// replacementMargin allows for nodes whose clocks differ: on one of them
 	// refreshWindow may not have ended yet.
 	replacementMargin = refreshWindow
+	// usedJWTMargin allows for such nodes, and for an exchange that is still on its way into the
+	// log: if the record were dropped first, the JWT could be used again.
+	usedJWTMargin = 10 * time.Minute
 )
 
 // Purge drops up to 500 expired records in one entry; more is true if there may be
@@ -135,7 +138,7 @@ const (
 // it.
 func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 	c := overdue(s.state.Current(), s.now())
-	named := len(c.OAuthTokens) + len(c.ReplacementPairs) + len(c.ServiceTokens)
+	named := len(c.OAuthTokens) + len(c.ReplacementPairs) + len(c.ServiceTokens) + len(c.UsedJWTs)
 	if named == 0 {
 		return false, nil
 	}
@@ -165,6 +168,10 @@ func overdue(state *fsm.State, now time.Time) *fsm.PurgeExpired {
 		return t.Expires != 0 && t.Expires < c.ServiceTokensBefore
 	}) {
 		c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
+	}
+	usedBefore := now.Add(-usedJWTMargin).UnixMilli()
+	for u := range first(&room, state.UsedJWTs(), func(u *fsm.UsedJWT) bool { return u.Until < usedBefore }) {
+		c.UsedJWTs = append(c.UsedJWTs, u.Digest)
 	}
 	return c
 }

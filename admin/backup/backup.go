@@ -70,6 +70,9 @@ func damaged(format string, args ...any) error {
 type Meta struct {
 	fsm.BackupSource
 	Counts fsm.Counts `json:"counts"`
+	// ImportedKeys is how many of the service tokens have one. It makes older releases refuse the
+	// backup: they would restore those tokens, and then accept none of them.
+	ImportedKeys int `json:"imported_keys,omitempty"`
 }
 
 // MadeAt is when the backup was made, by its maker's clock.
@@ -114,7 +117,7 @@ func (b Backup) Meta() Meta {
 	if c := b.State.Cluster(); c != nil {
 		source.ClusterUUID, source.ClusterName = c.UUID, c.Name
 	}
-	return Meta{source, b.State.Counts()}
+	return Meta{source, b.State.Counts(), b.State.ImportedKeys()}
 }
 
 // WriteTo implements io.WriterTo.

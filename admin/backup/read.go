@@ -24,11 +24,12 @@ type Reader struct {
 	size   int64 // bytes so far
 	err    error // sticky
 
-	meta     Meta
-	ca       CA
-	settings fsm.Settings
-	seen     fsm.Counts
-	left     int // records that meta still promises
+	meta          Meta
+	ca            CA
+	settings      fsm.Settings
+	tokenSettings fsm.TokenSettings
+	seen          fsm.Counts
+	left          int // records that meta still promises
 }
 
 // NewReader reads what comes before the records. Errors: ErrNoBackup, ErrVersion,
@@ -85,6 +86,10 @@ func (r *Reader) CA() CA { return r.ca }
 
 // Settings are those of the backup's cluster.
 func (r *Reader) Settings() fsm.Settings { return r.settings }
+
+// TokenSettings are those of the backup's cluster. They are among its records, so they are known
+// once those have been read.
+func (r *Reader) TokenSettings() fsm.TokenSettings { return r.tokenSettings }
 
 // Next returns the next record, and io.EOF after the last one if the backup is complete.
 // Errors: ErrDamaged, ErrVersion, ErrTooLarge, and those of reading.
@@ -179,9 +184,12 @@ func (r *Reader) end() error {
 }
 
 func (r *Reader) count(record *fsm.Restorable) error {
-	if r.seen.Add(record) {
+	switch {
+	case r.seen.Add(record):
 		r.left--
-	} else if record.OAuthSince == 0 && record.TokenSettings == nil {
+	case record.TokenSettings != nil:
+		r.tokenSettings = *record.TokenSettings
+	case record.OAuthSince == 0:
 		return damaged("a line of its header is among the records")
 	}
 	if r.left < 0 {

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/admin/backup"
+	"jeton/fsm"
 	"jeton/httpapi/response"
 )
 
@@ -54,14 +55,18 @@ type backupSettings struct {
 	Consistency string `json:"auth.consistency"`
 	Lease       int64  `json:"auth.lease_in_millis"`
 	MaxAge      int64  `json:"auth.available.max_age_in_millis"`
+
+	Issuer      string   `json:"oauth.issuer,omitempty"`
+	Audiences   []string `json:"oauth.audiences,omitempty"`
+	MaxLifetime int64    `json:"service_token.max_lifetime_in_millis,omitempty"`
 }
 
 func newBackupInfo(file string, r *backup.Reader) backupInfo {
-	meta, settings := r.Meta(), r.Settings()
+	meta, settings, tokens := r.Meta(), r.Settings(), r.TokenSettings()
 	return backupInfo{
 		File: file, ClusterName: meta.ClusterName, ClusterUUID: meta.ClusterUUID, Former: append([]string{}, meta.Lineage...),
 		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
-		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge},
+		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
 		Counts:   response.Counts(meta.Counts),
 	}
 }
@@ -72,8 +77,9 @@ func (p *program) backupSaveCommand(f *clientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE|-",
 		Short: "Save a backup of the cluster's state to a file, or to stdout",
-		Long: `Save a backup of the cluster's state: users, roles, service accounts, tokens and
-settings. Any node can make it, and asks the leader for the latest state first.
+		Long: `Save a backup of the cluster's state: users, roles, service accounts, tokens, issuers,
+trusts and settings. Any node can make it, and asks the leader for the latest state
+first.
 
 Only you can read the file: it contains hashes of passwords and tokens. It contains
 the key of the cluster's CA only with --passphrase-file, encrypted. An incomplete or
@@ -193,12 +199,10 @@ func (i backupInfo) table() table {
 	add("by jeton", i.Version)
 	add("CA key", map[bool]string{true: "encrypted", false: "not included"}[i.CAKey])
 	add("auth.consistency", i.Settings.Consistency)
-	add("users", strconv.Itoa(i.Counts.Users))
-	add("roles", strconv.Itoa(i.Counts.Roles))
-	add("application privileges", strconv.Itoa(i.Counts.ApplicationPrivileges))
-	add("service accounts", strconv.Itoa(i.Counts.ServiceAccounts))
-	add("service tokens", strconv.Itoa(i.Counts.ServiceTokens))
-	add("OAuth tokens", strconv.Itoa(i.Counts.OAuthTokens))
+	add("oauth.issuer", i.Settings.Issuer)
+	for name, count := range fsm.Counts(i.Counts).Named {
+		add(name, strconv.Itoa(count))
+	}
 	return t
 }
 
