@@ -30,7 +30,9 @@ reach a service. The configuration goes to stdout, and the next steps to stderr:
 A requirement is account=NAMESPACE/SERVICE, role=NAME or
 privilege=APPLICATION:PRIVILEGE. Of values separated by commas, one is enough; of
 several requirements, all must hold. Add users=true to admit users too, and
-challenge=basic for clients that send the token as a password, such as git.
+challenge=basic for clients that send the token as a password, such as git. Add
+audience=URI to name the service: an access token that is bound to a service passes
+only a gateway that names it.
 
 The command asks the cluster for its nodes, which needs the privilege monitor. With
 --node it needs no cluster. Run it again when the nodes change.`,

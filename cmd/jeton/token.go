@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,23 +39,28 @@ func tokenPath(account, name string) string {
 }
 
 func (p *program) tokenCreateCommand(f *clientFlags) *cobra.Command {
-	var expires apiTime
+	var body tokenBody
 	cmd := &cobra.Command{
 		Use:   "create NAMESPACE/SERVICE [NAME]",
 		Short: "Create a token and print its bearer value",
 		Long: `Create a token, with a random name if you give none. Only its bearer value is printed to
-stdout. It is not shown again.`,
+stdout, or written to --output-file. It is not shown again.
+
+The token has all roles of its account. With --role it has only those that you name, and
+only while the account has them; --role '' gives it none.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), accountArg),
 	}
-	cmd.Flags().Var(&expires, "expires", "`time` until the token expires, such as 12h or 90d (default never)")
-	output := outputFlag(cmd.Flags(), "value", "json")
-	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		r := request{method: http.MethodPost, path: tokenPath(args[0], strings.Join(args[1:], ""))}
-		if expires != "" {
-			r.body = map[string]apiTime{"expiration": expires}
+	cmd.Flags().Var(&body.Expiration, "expires", "`time` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
+	roles := roleFlag(cmd.Flags(), "token")
+	output := tokenOutputFlags(cmd.Flags())
+	cmd.RunE = p.withClient(f, output.reserving(func(ctx context.Context, c *client, args []string) (err error) {
+		if cmd.Flags().Changed("role") {
+			if body.Roles, err = p.tokenRoles(ctx, c, args[0], *roles); err != nil {
+				return err
+			}
 		}
 		var answer json.RawMessage
-		err := c.do(ctx, r, &answer)
+		err = c.do(ctx, body.post(tokenPath(args[0], strings.Join(args[1:], ""))), &answer)
 		if isStatus(err, http.StatusConflict) && len(args) == 2 {
 			err = fmt.Errorf("token %s/%s already exists; give it a new value with: %s", args[0], args[1], c.command("jeton token rotate", "", args...))
 		}
@@ -63,63 +68,57 @@ stdout. It is not shown again.`,
 			return missingOr(ctx, err, c.account, args[0])
 		}
 		return p.printToken(c, output, "created", args[0], answer)
-	})
+	}))
 	return cmd
 }
 
-// printToken prints the response of the server, or only the value of the token.
-func (p *program) printToken(c *client, output *choice, verb, account string, answer json.RawMessage) error {
-	var response struct {
-		Token struct {
-			Name, Value string
-			Expiration  int64
+// tokenBody is the body of a request to create or rotate a token.
+type tokenBody struct {
+	Expiration apiTime  `json:"expiration,omitzero"`
+	Grace      apiTime  `json:"grace_period,omitzero"`
+	Roles      []string `json:"roles,omitzero"`
+}
+
+// post returns a request without a body if there is nothing to say, as older releases need.
+func (b tokenBody) post(path string) request {
+	r := request{method: http.MethodPost, path: path}
+	if b.Expiration != "" || b.Grace != "" || b.Roles != nil {
+		r.body = b
+	}
+	return r
+}
+
+// tokenRoles resolves --role, and warns about roles that the token will not have for now.
+func (p *program) tokenRoles(ctx context.Context, c *client, account string, values []string) ([]string, error) {
+	a, unread := c.account(ctx, account) // the caller may not be allowed to read it
+	roles, err := p.roles(ctx, c, values, a.Roles)
+	for _, role := range roles {
+		if unread == nil && a.Roles != nil && !slices.Contains(a.Roles, role) {
+			p.notef("warning: %s does not have the role %s, so the token lacks it until the account gets it", account, role)
 		}
-		PreviousUntil int64 `json:"previous_secret_valid_until"`
 	}
-	if err := json.Unmarshal(answer, &response); err != nil || response.Token.Value == "" {
-		return fmt.Errorf("the response of the server has no token")
-	}
-	name := account + "/" + response.Token.Name
-	done := verb + " " + name
-	if at := response.Token.Expiration; at != 0 {
-		done += ", which expires " + minute(at)
-	}
-	if at := response.PreviousUntil; at != 0 {
-		done += "; the old value works until " + minute(at)
-	}
-	err := p.print(output, answer, func(w io.Writer) error {
-		p.notef("%s", done)
-		_, err := fmt.Fprintln(w, visible(response.Token.Value))
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("token %s was %s, but its value could not be printed: %w; revoke every earlier value and get a new one with: %s",
-			name, verb, err, c.command("jeton token rotate", "--grace 0", account, response.Token.Name))
-	}
-	return nil
+	return roles, err
 }
 
 func (p *program) tokenRotateCommand(f *clientFlags) *cobra.Command {
-	var grace apiTime
+	var body tokenBody
 	cmd := &cobra.Command{
 		Use:   "rotate NAMESPACE/SERVICE NAME",
 		Short: "Give a token a new value and print it",
-		Long: `Give a token a new value. Only that is printed to stdout. It is not shown again.
+		Long: `Give a token a new value. Only that is printed to stdout, or written to --output-file. It
+is not shown again.
 
 The old value works until the end of --grace: replace it everywhere before. If the output
-is lost, rotate again. That revokes the oldest value at once. The time at which the token
-expires does not change.`,
+is lost, rotate again. That revokes the oldest value at once. The token keeps its roles.
+Without --expires it also keeps the time at which it expires.`,
 		Args: cobra.MatchAll(cobra.ExactArgs(2), accountArg),
 	}
-	cmd.Flags().Var(&grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
-	output := outputFlag(cmd.Flags(), "value", "json")
-	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		r := request{method: http.MethodPost, path: tokenPath(args[0], args[1]) + "/_rotate"}
-		if grace != "" {
-			r.body = map[string]apiTime{"grace_period": grace}
-		}
+	cmd.Flags().Var(&body.Grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
+	cmd.Flags().Var(&body.Expiration, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
+	output := tokenOutputFlags(cmd.Flags())
+	cmd.RunE = p.withClient(f, output.reserving(func(ctx context.Context, c *client, args []string) error {
 		var answer json.RawMessage
-		err := missingOr(ctx, c.do(ctx, r, &answer), c.account, args[0])
+		err := missingOr(ctx, c.do(ctx, body.post(tokenPath(args[0], args[1])+"/_rotate"), &answer), c.account, args[0])
 		if isStatus(err, http.StatusNotFound) {
 			err = fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.command("jeton token create", "", args...))
 		}
@@ -127,7 +126,7 @@ expires does not change.`,
 			return err
 		}
 		return p.printToken(c, output, "rotated", args[0], answer)
-	})
+	}))
 	return cmd
 }
 

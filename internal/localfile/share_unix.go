@@ -129,3 +129,13 @@ func syncDir(dir string) error {
 	}
 	return err
 }
+
+// keepOwner gives f the owner of the file that it will replace, and its group if possible.
+func keepOwner(f *os.File, existing fs.FileInfo) error {
+	want := ownerOf(existing)
+	got, err := giveTo(f, want)
+	if err == nil && got.uid != want.uid {
+		err = fmt.Errorf("it belongs to %s, who could not read the new file: run the command as that user or as root", userName(want.uid))
+	}
+	return err
+}

@@ -1,0 +1,85 @@
+package main
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+const newValue = `{"token":{"name":"t","value":"AAEAAWVs+/x"}}`
+
+// expectOnlyFile checks a file's content, and that no temporary file is left beside it.
+func expectOnlyFile(t *testing.T, path, want string) {
+	t.Helper()
+	got, err := os.ReadFile(path)
+	if entries, _ := os.ReadDir(filepath.Dir(path)); err != nil || string(got) != want || len(entries) != 1 {
+		t.Errorf("%q among %v, %v; want %q", got, entries, err, want)
+	}
+}
+
+func TestAnOutputFileIsReplacedOnlyByANewValue(t *testing.T) {
+	a := newAPI(t, map[string]string{
+		"POST " + credentialURL + "/token/t":         `409 {"error":"exists"}`,
+		"POST " + credentialURL + "/token/t/_rotate": newValue,
+	})
+	file := filepath.Join(t.TempDir(), "ci.token")
+	if err := os.WriteFile(file, []byte("the old value\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	a.run(t, "token", "create", "elastic/fleet-server", "t", "--output-file", file).expect(t, exitFailed, "", "jeton: token elastic/fleet-server/t already exists")
+	expectOnlyFile(t, file, "the old value\n")
+
+	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--expires", "90d", "--output-file", file).expect(t, exitOK, "", "rotated elastic/fleet-server/t\n")
+	expectOnlyFile(t, file, "AAEAAWVs+/x\n")
+	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 && runtime.GOOS != "windows" {
+		t.Errorf("%v, %v", info, err)
+	}
+	if got := a.lastRequest(); !strings.HasSuffix(got, `_rotate {"expiration":"90d"}`) {
+		t.Errorf("asked %s", got)
+	}
+}
+
+func TestNoTokenIsCreatedForAFileThatCannotBeWritten(t *testing.T) {
+	a, dir := newAPI(t, nil), t.TempDir()
+	for _, path := range []string{dir, filepath.Join(dir, "missing", "ci.token"), filepath.Join(dir, "new") + "/"} {
+		a.run(t, "token", "create", "apps/ci", "--output-file", path).expect(t, exitFailed, "", "jeton: cannot write "+path+", and nothing was changed")
+	}
+	a.run(t, "token", "create", "apps/ci", "--output-file", "").expect(t, exitUsage, "", "jeton: --output-file is empty")
+	if len(a.requests) > 0 {
+		t.Errorf("asked %v", a.requests)
+	}
+}
+
+func TestAValueIsNotLostIfItsFileCannotBeReplacedAfterAll(t *testing.T) {
+	a, file := newAPI(t, nil), filepath.Join(t.TempDir(), "ci.token")
+	a.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_ = os.Mkdir(file, 0o700)
+		_, _ = w.Write([]byte(newValue))
+	})
+	o := a.run(t, "token", "create", "apps/ci", "--output-file", file)
+	_, savedIn, _ := strings.Cut(strings.TrimSpace(o.stderr), "; the value is in ")
+	if saved, err := os.ReadFile(savedIn); o.code != exitFailed || o.stdout != "" || string(saved) != "AAEAAWVs+/x\n" {
+		t.Errorf("%+v: %q, %v", o, saved, err)
+	}
+}
+
+func TestRolesNarrowANewToken(t *testing.T) {
+	const account = "/_security/service/apps/ci"
+	a := newAPI(t, map[string]string{
+		"GET " + account: `{"apps/ci":{"roles":["read","write"]}}`,
+		"POST " + account + "/credential/token/t": newValue,
+	})
+	for role, want := range map[string]struct{ body, stderr string }{
+		"read": {`{"roles":["read"]}`, "created"},
+		"":     {`{"roles":[]}`, "created"}, // an unset variable must not give all roles
+		"reed": {`{"roles":["reed"]}`, "warning: apps/ci does not have the role reed"},
+	} {
+		o := a.run(t, "token", "create", "apps/ci", "t", "--role", role)
+		if o.code != exitOK || !strings.Contains(o.stderr, want.stderr) || !strings.HasSuffix(a.lastRequest(), want.body) {
+			t.Errorf("--role %q: %+v after %s", role, o, a.lastRequest())
+		}
+	}
+}
