@@ -36,6 +36,10 @@ var endings = map[string]map[string]ending{
 				s.serviceToken("")
 			}
 		},
+		"narrow, and deleted": func(s *stage) (held, func()) {
+			return s.serviceToken(`{"roles":[]}`), func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
+		},
+		"renewed": onServiceToken(http.MethodPost, "/credential/token/t/_rotate", `{"grace_period":"0","expiration":"90d"}`),
 		"deleted by itself": func(s *stage) (held, func()) {
 			h := s.serviceToken("")
 			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "", nodetest.Bearer(h.token)) }
