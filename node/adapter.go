@@ -29,12 +29,13 @@ type adapter struct {
 	admin    *admin.Service
 	certs    *certificates
 	cluster  atomic.Pointer[cluster.Cluster]
-	names    sync.Map                 // id → peer.Node, the latest that the state knew
-	leaving  atomic.Bool              // this node asked to be removed
-	waiting  atomic.Pointer[string]   // what the node waits for while it has no cluster
-	others   atomic.Pointer[[]string] // members of other clusters at discovery.seed_hosts, as text
-	opened   chan struct{}            // closed once the cluster is open
-	closing  <-chan struct{}          // closed when the node stops
+	names    sync.Map                       // id → peer.Node, the latest that the state knew
+	leaving  atomic.Bool                    // this node asked to be removed
+	waiting  atomic.Pointer[string]         // what the node waits for while it has no cluster
+	others   atomic.Pointer[[]string]       // members of other clusters at discovery.seed_hosts, as text
+	expiring atomic.Pointer[expiringTokens] // as of the last upkeep
+	opened   chan struct{}                  // closed once the cluster is open
+	closing  <-chan struct{}                // closed when the node stops
 }
 
 var (

@@ -21,6 +21,7 @@ type reading struct {
 	level    int // the cluster's feature level
 	backups  backupStats
 	clients  clientStats
+	expiring expiringTokens
 	// Requests that were refused because too many secrets were waiting to be hashed.
 	shedSource, shedNode uint64
 	// open: this node is part of a cluster. Otherwise the fields below are not set.
@@ -48,6 +49,9 @@ func (a *adapter) reading() reading {
 	state := a.state.Current()
 	r := reading{index: state.Index(), settings: clustersettings.AuthOf(state), level: state.Level()}
 	r.shedSource, r.shedNode = a.security.Sheds()
+	if counted := a.expiring.Load(); counted != nil {
+		r.expiring = *counted
+	}
 	if c := a.cluster.Load(); c != nil {
 		r.open, r.stats, r.members = true, c.Stats(), a.Members()
 		r.overview, r.leaderReports = a.Overview()
@@ -113,6 +117,7 @@ func nodeNumbers() []nodeNumber {
 	const members, membersHelp = "jeton_cluster_members", "Members of the cluster as this node knows them, by whether they vote."
 	const sheds, shedsHelp = "jeton_sheds_total", "Requests that were refused because too many passwords and file tokens were waiting to be hashed, from the same source or in total."
 	const evictions, evictionsHelp = "jeton_http_evictions_total", "Idle connections that were closed, and answers that were aborted because their client did not receive them, to make room for other clients."
+	const expiring, expiringHelp = "jeton_service_tokens_expiring", "Service tokens that were used in the last 32 days and expire within this time. They are counted once a minute."
 	const mode, modeHelp = "jeton_consistency_mode", "1 for the value of the setting auth.consistency, 0 for the others."
 	return []nodeNumber{
 		{name: "jeton_state_index", help: "Log index of the last command that this node has applied.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.index) }},
@@ -132,6 +137,10 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_backup_failures_total", help: "Scheduled backups that failed; the log says why.", kind: counter, always: true, of: func(r reading) float64 { return float64(r.backups.failures) }},
 		{name: "jeton_backup_size_bytes", help: "Size of the newest backup since the start; 0: there is none since.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.backups.size) }},
 		{name: "jeton_backup_duration_seconds", help: "Time that the newest backup since the start took.", kind: gauge, always: true, of: func(r reading) float64 { return r.backups.took.Seconds() }},
+
+		{name: expiring, help: expiringHelp, label: "within", value: "1d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.day) }},
+		{name: expiring, help: expiringHelp, label: "within", value: "7d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.week) }},
+		{name: expiring, help: expiringHelp, label: "within", value: "30d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.month) }},
 
 		{name: members, help: membersHelp, label: "role", value: "voter", kind: gauge, of: func(r reading) float64 { return r.membersByVote(true) }},
 		{name: members, help: membersHelp, label: "role", value: "nonvoter", kind: gauge, of: func(r reading) float64 { return r.membersByVote(false) }},

@@ -8,8 +8,8 @@ import (
 // upkeepTime bounds one run of the upkeep.
 const upkeepTime = 10 * time.Second
 
-// keepTokens records when tokens were last used and, on the leader, purges expired records,
-// at every UpkeepInterval. What fails is retried at the next one.
+// keepTokens records when tokens were last used, counts those that expire soon and, on the leader,
+// purges expired records, at every UpkeepInterval. What fails is retried at the next one.
 func (n *Node) keepTokens() {
 	tick := time.NewTicker(n.opts.upkeepInterval())
 	defer tick.Stop()
@@ -29,6 +29,7 @@ func (n *Node) upkeep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
 	defer cancel()
 	n.recordUses(ctx, upkeepTime)
+	n.adapter.expiring.Store(new(countExpiring(n.state.Current(), time.Now())))
 	if n.Leads() {
 		if err := n.admin.DropAbandonedRestore(ctx); err != nil {
 			n.log.Debug("cannot delete what a restore has left behind; trying again later", "error", err)

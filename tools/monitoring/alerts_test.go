@@ -75,6 +75,10 @@ func stories() []story {
 		{"the clocks went apart once", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 0x5 1x30`}, 20 * m, []string{node2}},
 		{"the clocks went apart before this process", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 3x2 0x30`}, 20 * m, nil},
 
+		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x30`, `jeton_service_tokens_expiring{instance="node1", job="jeton", within="7d"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
+		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
+		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},
+
 		{"backups fail", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, []string{node0}},
 		{"backups continue", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0+60x30`}, 20 * m, nil},
 		{"no backups are wanted", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 0x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, nil},
