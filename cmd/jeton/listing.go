@@ -17,15 +17,26 @@ type tableWriter struct {
 	w      *bufio.Writer
 	widths []int
 	rows   [][]string
+	// optional is the heading of a last column that only some rows have, until it is shown or too late.
+	optional string
 }
+
+// optionalColumn marks the heading of a last column that is left out unless a row has it.
+const optionalColumn = "\x00"
 
 func newTableWriter(w io.Writer, header []string) *tableWriter {
 	t := &tableWriter{w: bufio.NewWriterSize(w, 64<<10), widths: make([]int, len(header))}
+	if name, ok := strings.CutSuffix(header[len(header)-1], optionalColumn); ok {
+		t.optional, header = name, header[:len(header)-1]
+	}
 	_ = t.add(header) // one row does not fill a block
 	return t
 }
 
 func (t *tableWriter) add(row []string) error {
+	if t.optional != "" && len(row) == len(t.widths) {
+		t.rows[0], t.optional = append(t.rows[0], t.optional), ""
+	}
 	cells := make([]string, len(row))
 	for i, cell := range row {
 		cells[i] = cmp.Or(visible(cell), "-")
@@ -45,7 +56,7 @@ func (t *tableWriter) flush() error {
 		}
 		_, _ = t.w.WriteString(row[last] + "\n") // Flush returns the error
 	}
-	t.rows = t.rows[:0]
+	t.rows, t.optional = t.rows[:0], ""
 	return t.w.Flush()
 }
 

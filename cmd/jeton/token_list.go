@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/http"
@@ -22,7 +23,13 @@ type tokenInfo struct {
 	Type           string   `json:"type"`  // index or file
 	Nodes          []string `json:"nodes"` // with the file token; empty for an index token, which is on every node
 	Expired        bool     `json:"expired"`
+	tokenRecord
+}
+
+// tokenRecord is what the API lists about an index token.
+type tokenRecord struct {
 	tokenTimes
+	Roles []string `json:"roles,omitzero"` // to which it is narrowed; nil: it has all of its account's
 }
 
 // tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
@@ -33,7 +40,7 @@ type tokenTimes struct {
 	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
 }
 
-func indexToken(account, name string, t tokenTimes) tokenInfo {
+func indexToken(account, name string, t tokenRecord) tokenInfo {
 	expired := t.Expires != 0 && t.Expires <= time.Now().UnixMilli()
 	return tokenInfo{account, name, "index", []string{}, expired, t}
 }
@@ -46,7 +53,7 @@ func (p *program) tokenListCommand(f *clientFlags) *cobra.Command {
 		Long: `List the tokens of a service account, or of all accounts.
 
 File tokens are listed only if you name their account, and without --unused. NODES says
-which nodes have them in their file.
+which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
 
 Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
 not recorded. An expired token stays in the list for a week.`,
@@ -102,7 +109,7 @@ func (c *client) tokensOf(ctx context.Context, account string, yield func(tokenI
 	}
 	get := request{method: http.MethodGet, path: credentialPath(account) + "?detail=true", accept: acceptNodes}
 	err := c.readList(ctx, get, "tokens", map[string]any{"nodes_credentials": &files}, func(r *jsonReader) error {
-		return readMembers(r, func(name string, t tokenTimes) error { return yield(indexToken(account, name, t)) })
+		return readMembers(r, func(name string, t tokenRecord) error { return yield(indexToken(account, name, t)) })
 	})
 	for _, name := range slices.Sorted(maps.Keys(files.Tokens)) {
 		if err == nil {
@@ -120,11 +127,11 @@ func (c *client) indexTokens(ctx context.Context, unused string, yield func(toke
 		get.path += "?unused_for=" + url.QueryEscape(unused)
 	}
 	return c.readList(ctx, get, "credentials", nil, func(r *jsonReader) error {
-		return readElements(r, func(t tokenInfo) error { return yield(indexToken(t.ServiceAccount, t.Name, t.tokenTimes)) })
+		return readElements(r, func(t tokenInfo) error { return yield(indexToken(t.ServiceAccount, t.Name, t.tokenRecord)) })
 	})
 }
 
-var tokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL"}
+var tokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "ONLY ROLES" + optionalColumn}
 
 func (t tokenInfo) row() []string {
 	nodes, expires, used, old := "all", "", usedHour(t.LastUsed), ""
@@ -140,7 +147,11 @@ func (t tokenInfo) row() []string {
 	if t.PreviousUntil != 0 {
 		old = minute(t.PreviousUntil)
 	}
-	return []string{t.Name, nodes, expires, used, old}
+	row := []string{t.Name, nodes, expires, used, old}
+	if t.Roles != nil {
+		row = append(row, cmp.Or(roleList(t.Roles), "(none)"))
+	}
+	return row
 }
 
 // qualifiedRow is the row in a table with the tokens of several accounts.
