@@ -1,0 +1,140 @@
+package main
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/safetext"
+	"jeton/internal/timevalue"
+	"jeton/security"
+)
+
+// auditResult is the response of GET /_jeton/audit, and the output of -o json.
+type auditResult struct {
+	Nodes  []security.AuditNode `json:"nodes"`
+	More   bool                 `json:"more"`
+	Events []struct {
+		Time     int64           `json:"time"` // Unix milliseconds
+		Node     string          `json:"node"`
+		Action   string          `json:"action"`
+		Outcome  string          `json:"outcome"`
+		User     string          `json:"user,omitempty"`
+		Address  string          `json:"address,omitempty"`
+		Sentence string          `json:"sentence"`
+		Event    json.RawMessage `json:"event"`
+	} `json:"events"`
+}
+
+func (p *program) auditCommand() *cobra.Command {
+	var f clientFlags
+	var account, token, action string
+	var since, until moment
+	var limit int
+	only := &choice{choices: []string{"changes", "refusals", "unknown"}}
+	cmd := &cobra.Command{
+		Use:   "audit",
+		Short: "Search the audit logs of all nodes",
+		Long: `Search the audit logs of all nodes, and print the newest events first. A warning names
+each node whose events are missing.
+
+    jeton audit --only changes --since 24h
+    jeton audit --account apps/ci --token-name build`,
+		Args: cobra.NoArgs,
+	}
+	flags := cmd.Flags()
+	f.register(flags)
+	flags.StringVar(&account, "account", "", "events by or about this account or user; the `name` may have * and ?")
+	flags.StringVar(&token, "token-name", "", "events by or about the service token with this `name`")
+	flags.StringVar(&action, "action", "", "events whose action contains this `text`, such as delete_service_token")
+	flags.Var(only, "only", "only changes, refusals, or changes whose outcome is unknown")
+	flags.Var(&since, "since", "events from this time on: an age such as 2h, or '2026-05-04 13:00' in local time")
+	flags.Var(&until, "until", "events up to this time")
+	flags.IntVar(&limit, "limit", 100, "how many events to print at most")
+	output := outputFlag(flags, "table", "json")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		// --token is the caller's own credential in every command, and easily taken for a filter.
+		if own := flags.Lookup("token"); own != nil && own.Changed && len(own.Value.String()) < 20 {
+			return usageErrorf("--token is your own credential; to see the events of a token, give --token-name")
+		}
+		if all := account + " " + token + " " + action; safetext.RedactTokens(all) != all {
+			return usageErrorf("a filter has the value of a token, and takes only names; find them with: jeton token inspect --value-file -")
+		}
+		if limit < 1 {
+			return usageErrorf("--limit must be at least 1")
+		}
+		return nil
+	}
+	cmd.RunE = p.withClient(&f, func(ctx context.Context, c *client, _ []string) error {
+		query := url.Values{"limit": {strconv.Itoa(limit)}}
+		for name, value := range map[string]string{
+			"account": account, "token_name": token, "action": action, "only": only.value, "since": string(since), "until": string(until),
+		} {
+			if value != "" {
+				query.Set(name, value)
+			}
+		}
+		var result auditResult
+		if err := c.do(ctx, request{method: http.MethodGet, path: "/_jeton/audit?" + query.Encode()}, &result); err != nil {
+			return err
+		}
+		return p.printAudit(output, result)
+	})
+	return cmd
+}
+
+func (p *program) printAudit(output *choice, result auditResult) error {
+	searched := slices.ContainsFunc(result.Nodes, func(n security.AuditNode) bool {
+		return n.Status == security.AuditSearched || n.Status == security.AuditPartial
+	})
+	t := table{header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT"}}
+	for _, e := range result.Events {
+		t.rows = append(t.rows, []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, e.Address, e.Action, e.Sentence})
+	}
+	if searched || output.value == "json" {
+		if err := p.print(output, result, t.write); err != nil {
+			return err
+		}
+	}
+	for _, n := range result.Nodes {
+		if n.Problem != "" {
+			p.notef("warning: %s", n.Problem)
+		}
+	}
+	if n := len(result.Events); result.More && n > 0 {
+		p.notef("older events match too: raise --limit, or go on with --until %s", time.UnixMilli(result.Events[n-1].Time).UTC().Format(time.RFC3339Nano))
+	}
+	if !searched {
+		return errors.New("no node's audit log could be searched")
+	}
+	return nil
+}
+
+// moment is the value of a flag with a point in time, in the form that the API reads.
+type moment string
+
+func (m *moment) String() string { return string(*m) }
+
+func (m *moment) Type() string { return "time" }
+
+func (m *moment) Set(text string) error {
+	if ago, err := timevalue.Parse("", text); err == nil && ago >= 0 {
+		*m = moment(text)
+		return nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
+		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
+			*m = moment(t.UTC().Format(time.RFC3339Nano))
+			return nil
+		}
+	}
+	return errors.New("must be an age such as 2h or 7d, or a time such as 2026-05-04, '2026-05-04 13:00' or 2026-05-04T13:00:00Z")
+}

@@ -1,0 +1,81 @@
+package audit
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/internal/wildcard"
+)
+
+// Query selects events. Its zero fields select everything.
+type Query struct {
+	// Account is the caller, or the account or user that was changed. It may have * and ?.
+	Account string `json:"account,omitempty"`
+	// Token is the name of the caller's service token, or of the one that was changed.
+	Token string `json:"token,omitempty"`
+	// Action is part of event.action, or of the action that was allowed or refused.
+	Action string    `json:"action,omitempty"`
+	Only   Class     `json:"only,omitempty"`
+	Since  time.Time `json:"since,omitzero"`
+	Until  time.Time `json:"until,omitzero"` // inclusive
+	// Limit is how many of the newest events to return.
+	Limit int `json:"limit"`
+}
+
+// Class is a group of events that a Query can be limited to.
+type Class string
+
+// The classes.
+const (
+	Changes         Class = "changes"
+	Refusals        Class = "refusals"
+	UnknownOutcomes Class = "unknown"
+)
+
+// OnlyChanges reports whether the query can select nothing but changes, so that the far longer
+// logs of requests need not be read.
+func (q Query) OnlyChanges() bool {
+	_, isChange := deeds[q.Action]
+	return isChange || q.Only == Changes || q.Only == UnknownOutcomes
+}
+
+func (q Query) selects(r Record) bool {
+	switch {
+	case q.OnlyChanges() && !r.IsChange(),
+		q.Only == Refusals && r.Outcome != Refused,
+		q.Only == UnknownOutcomes && r.Outcome != Unknown,
+		!strings.Contains(r.Action, q.Action) && !strings.Contains(r.fields.Action, q.Action):
+		return false
+	}
+	// With both an account and a token, the token must be that account's.
+	asCaller := q.isAccount(r.User, r.RunBy, r.fields.RunAs) && (q.Token == "" || q.Token == r.fields.Token)
+	asObject := q.isAccount(r.subjects()...) && (q.Token == "" || r.kind == "service_token" && q.Token == r.text("name"))
+	return asCaller || asObject
+}
+
+func (q Query) isAccount(names ...string) bool {
+	return q.Account == "" || slices.ContainsFunc(names, func(name string) bool {
+		return name == q.Account || name != "" && wildcard.Match(q.Account, name)
+	})
+}
+
+// sieve returns a test that is much cheaper than parsing a line, and false only for lines that
+// the query does not select.
+func (q Query) sieve() func(line []byte) bool {
+	// A line may have a name in parts, or with escapes. Runs of other characters are in it as they are.
+	special := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`/*?\"<>&%`, r) }
+	var needles [][]byte
+	for _, text := range []string{q.Token, q.Account, q.Action} {
+		for _, run := range strings.FieldsFunc(text, special) {
+			needles = append(needles, []byte(run))
+		}
+	}
+	return func(line []byte) bool {
+		if q.Only == Refusals && !bytes.Contains(line, []byte(`_denied"`)) && !bytes.Contains(line, []byte(`_failed"`)) {
+			return false
+		}
+		return !slices.ContainsFunc(needles, func(needle []byte) bool { return !bytes.Contains(line, needle) })
+	}
+}

@@ -1,0 +1,97 @@
+package audit
+
+import (
+	"bytes"
+	"encoding/json"
+	"net/url"
+	"strings"
+)
+
+// Record is a line of the log, with what is needed to select and describe it.
+type Record struct {
+	Entry
+	Node string          // the name of the node that wrote it
+	Line json.RawMessage // as in the file
+
+	fields struct {
+		NodeID      string `json:"node.id"`
+		NodeName    string `json:"node.name"`
+		Type        string `json:"event.type"`
+		Token       string `json:"authentication.token.name"`
+		RunAs       string `json:"user.run_as.name"`
+		Realm       string `json:"realm"`
+		Member      string `json:"origin.node.id"`
+		Action      string `json:"action"`
+		Method      string `json:"request.method"`
+		Path        string `json:"url.path"`
+		Requirement string `json:"gateway.requirement"`
+		Host        string `json:"gateway.claimed.host"`
+		ClientPath  string `json:"gateway.claimed.path"`
+		ClientVerb  string `json:"gateway.claimed.method"`
+		Dropped     uint64 `json:"dropped.count"`
+
+		Put, Create, Change, Delete, Invalidate map[string]any
+	}
+	kind   string         // of the changed object, such as service_token
+	object map[string]any // its fields
+}
+
+// ParseRecord reads a line of the log.
+func ParseRecord(line []byte) (r Record, ok bool) {
+	if r.Entry, ok = parseEntry(line); !ok || json.Unmarshal(line, &r.fields) != nil {
+		return Record{}, false
+	}
+	f := &r.fields
+	r.Node, r.Line = f.NodeName, bytes.Clone(bytes.TrimSpace(line))
+	for _, changed := range []map[string]any{f.Put, f.Create, f.Change, f.Delete, f.Invalidate} {
+		if changed != nil {
+			r.kind, r.object = innermost("", changed)
+		}
+	}
+	return r, true
+}
+
+func innermost(name string, object map[string]any) (string, map[string]any) {
+	for key, value := range object {
+		if inner, ok := value.(map[string]any); ok && len(object) == 1 {
+			return innermost(key, inner)
+		}
+	}
+	return name, object
+}
+
+// IsChange reports whether the event is a change, and not a decision about a request.
+func (r Record) IsChange() bool { return r.fields.Type == SecurityConfigChange.String() }
+
+// text returns a field of the changed object.
+func (r Record) text(name string) string {
+	value, _ := r.object[name].(string)
+	return value
+}
+
+// subjects returns the accounts or users that the event is about, beside the caller.
+func (r Record) subjects() []string {
+	switch {
+	case r.text("service") != "":
+		return []string{r.text("namespace") + "/" + r.text("service")}
+	case r.text("account") != "":
+		return []string{r.text("account")}
+	case r.kind == "service_account" || r.kind == "user":
+		return []string{r.text("name")}
+	}
+	var names []string
+	list, _ := r.object["accounts"].([]any)
+	for _, name := range list {
+		if name, ok := name.(string); ok {
+			names = append(names, name)
+		}
+	}
+	// A refused request names its account only in the path.
+	if rest, ok := strings.CutPrefix(r.fields.Path, "/_security/service/"); ok && r.Outcome == Refused {
+		if parts := strings.Split(rest, "/"); len(parts) >= 2 {
+			name, _ := url.PathUnescape(parts[0] + "/" + parts[1])
+			names = append(names, name)
+		}
+	}
+	return names
+}

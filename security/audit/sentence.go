@@ -1,0 +1,175 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+)
+
+// Sentence says in plain words what happened. It has no full stop, because it may end with a
+// name. It contains text from clients, which must be escaped wherever it is shown.
+func (r Record) Sentence() string {
+	f := &r.fields
+	switch r.Action {
+	case "access_granted":
+		return r.actor() + " was allowed " + r.request()
+	case "access_denied":
+		return r.actor() + " was refused " + r.request()
+	case "authentication_success":
+		return r.actor() + " authenticated"
+	case "authentication_failed":
+		return r.failure()
+	case "anonymous_access_denied":
+		return "A caller without credentials was refused " + r.request()
+	case "run_as_granted":
+		return r.actor() + " ran as " + word(f.RunAs)
+	case "run_as_denied":
+		return r.actor() + " was not allowed to run as " + word(f.RunAs)
+	case "events_dropped":
+		return fmt.Sprintf("The node dropped %d events, because it could not write them fast enough", f.Dropped)
+	}
+	if r.Outcome == Unknown {
+		return r.actor() + " " + r.deed() + ", or tried to: the outcome is unknown"
+	}
+	return r.actor() + " " + r.deed()
+}
+
+func (r Record) actor() string {
+	switch {
+	case r.User == "" && r.fields.Member != "":
+		return "A request through another node"
+	case r.User == "":
+		return "The cluster"
+	case r.RunBy != "":
+		return word(r.RunBy) + ", as " + word(r.User) + ","
+	case r.fields.Token != "":
+		return word(r.User) + " (token " + word(r.fields.Token) + ")"
+	}
+	return word(r.User)
+}
+
+// The paths at which the console creates and invalidates the access tokens that are its sessions.
+const (
+	signInPath  = "/_console/sign-in"
+	signOutPath = "/_console/sign-out"
+)
+
+// request names what the caller asked for.
+func (r Record) request() string {
+	f := &r.fields
+	switch {
+	case f.ClientPath != "":
+		return strings.TrimSpace(f.ClientVerb+" "+f.Host+f.ClientPath) + " at a gateway"
+	case f.Path == "/_jeton/auth" || strings.HasPrefix(f.Path, "/_jeton/auth/") || f.Requirement != "":
+		return "through a gateway"
+	case f.Path != "":
+		return strings.TrimSpace(f.Method + " " + f.Path)
+	}
+	return cmp.Or(f.Action, "access")
+}
+
+func (r Record) failure() string {
+	switch {
+	case strings.HasPrefix(r.fields.Realm, "_join_"):
+		return "A node failed to join: its token or secret is wrong"
+	case r.User == "":
+		return "A caller with an invalid credential was refused " + r.request()
+	case r.fields.Path == signInPath:
+		return r.actor() + " failed to sign in to the console"
+	}
+	return r.actor() + " failed to authenticate"
+}
+
+// deeds are the predicates of changes, by event.action. {FIELD} is a field of the changed
+// object, and {account} the account that it belongs to.
+var deeds = map[string]string{
+	"put_user":            "saved the user {name} with the roles {roles}",
+	"delete_user":         "deleted the user {name}",
+	"change_password":     "changed the password of {name}",
+	"change_enable_user":  "enabled the user {name}",
+	"change_disable_user": "disabled the user {name}",
+
+	"put_role":          "saved the role {name}",
+	"delete_role":       "deleted the role {name}",
+	"put_privileges":    "saved the privilege {name} of the application {application}",
+	"delete_privileges": "deleted the privilege {privileges} of the application {application}",
+
+	"put_user_managed_service_account":    "saved the account {name} with the roles {roles}",
+	"delete_user_managed_service_account": "deleted the account {name}",
+	"create_service_token":                "created the token {name} of {account}",
+	"delete_service_token":                "revoked the token {name} of {account}",
+	"rotate_service_token":                "rotated the token {name} of {account}",
+
+	"create_token":      "obtained an access token for {name}",
+	"refresh_token":     "refreshed an access token of {name}",
+	"invalidate_token":  "revoked an OAuth token",
+	"invalidate_tokens": "revoked the OAuth tokens of the user {name} in the realm {realm}",
+
+	"found_cluster":        "bootstrapped the cluster {name}",
+	"put_cluster_settings": "changed the cluster settings {names}",
+	"raise_level":          "raised the feature level to {level}",
+	"create_join_token":    "created a join token",
+	"save_backup":          "saved a backup",
+	"restore_backup":       "restored a backup",
+
+	"remove_node":         "removed the node {node}",
+	"leave_node":          "made the node {node} leave",
+	"promote_node":        "made the node {node} a voter",
+	"demote_node":         "made the node {node} a non-voter",
+	"transfer_leadership": "transferred the leadership",
+	"admit_node":          "admitted the node {node}",
+	"update_node":         "updated the record of the node {node}",
+	"set_node_voting":     "set voting to {voting} for the node {node}",
+	"retire_node":         "retired the node {node}",
+
+	"begin_ca_rotation":   "began to rotate the CA",
+	"release_ca_rotation": "released the rotation of the CA",
+	"switch_ca":           "switched to the new CA",
+	"finish_ca_rotation":  "finished rotating the CA",
+}
+
+// deed is the predicate of a change.
+func (r Record) deed() string {
+	template, known := deeds[r.Action]
+	switch {
+	case r.Action == "create_token" && r.fields.Path == signInPath:
+		return "signed in to the console"
+	case r.Action == "invalidate_token" && r.fields.Path == signOutPath:
+		return "signed out of the console"
+	case r.Action == "create_token" && r.text("name") == r.User:
+		return "obtained an access token"
+	case r.Action == "invalidate_tokens" && r.text("realm") == "":
+		template = "revoked the OAuth tokens of {name}"
+	case r.Action == "invalidate_tokens" && r.text("name") == "":
+		template = "revoked the OAuth tokens of the realm {realm}"
+	case !known: // of a newer release
+		return strings.TrimSuffix("made the change "+word(r.Action)+": "+r.Detail, ": ")
+	}
+	if r.field("roles") == "" {
+		template = strings.Replace(template, "with the roles {roles}", "without roles", 1)
+	}
+	if r.object["enabled"] == false {
+		template += ", disabled"
+	}
+	var b strings.Builder
+	for template != "" {
+		var text, name string
+		text, template, _ = strings.Cut(template, "{")
+		name, template, _ = strings.Cut(template, "}")
+		b.WriteString(text + r.field(name))
+	}
+	return b.String()
+}
+
+// field returns the value of a placeholder in deeds.
+func (r Record) field(name string) string {
+	switch value := r.object[name]; {
+	case value != nil:
+		return words(value)
+	case name == "account":
+		return word(strings.Join(r.subjects(), " "))
+	case name == "node":
+		return word(cmp.Or(r.text("name"), r.text("id")))
+	}
+	return ""
+}
