@@ -43,6 +43,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicFileTokens: func(_ context.Context, account []byte) ([]byte, error) {
 			return json.Marshal(s.files.Current().Names(string(account)))
 		},
+		topicAudit:       s.searchLocalAudit,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },
 		topicClearRealms: func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalRealms(body) },
 	}

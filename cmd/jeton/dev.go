@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -27,6 +28,21 @@ type devOptions struct {
 	transport devPorts
 	data      string // "" for a temporary directory
 	logLevel  slog.Level
+	settings  []string // of every node, as name=value
+}
+
+// sets reports whether -E has the setting.
+func (o devOptions) sets(name string) bool {
+	return slices.ContainsFunc(o.settings, func(s string) bool { return strings.HasPrefix(s, name+"=") })
+}
+
+// devOwnSettings are the settings that the nodes of a dev cluster cannot share.
+var devOwnSettings = []struct{ name, instead string }{
+	{"node.name", ""},
+	{"path.data", "; use --data"},
+	{"path.logs", "; with --data DIR, the logs are in DIR/NODE/data/logs"},
+	{"http.port", "; use --http-port"},
+	{"transport.port", "; use --transport-port"},
 }
 
 func (p *program) devCommand() *cobra.Command {
@@ -39,7 +55,11 @@ func (p *program) devCommand() *cobra.Command {
 
 With --data, the data is kept: the next 'jeton dev' with the same directory starts the
 cluster again, on the same ports. Each node has its own directory, client port and
-cluster port.`,
+cluster port.
+
+-E gives every node a setting, for this run:
+
+    jeton dev -E xpack.security.audit.enabled=true`,
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
@@ -47,11 +67,17 @@ cluster port.`,
 	flags.Uint16Var(&o.http.first, o.http.flag, 9200, "client port of node0; the other nodes use the next ones; 0 for any free ports")
 	flags.Uint16Var(&o.transport.first, o.transport.flag, 9300, "cluster port of node0; the other nodes use the next ones; 0 for any free ports")
 	flags.StringVar(&o.data, "data", "", "`directory` of the cluster (default a temporary one, which is deleted at the end)")
+	flags.StringArrayVarP(&o.settings, "setting", "E", nil, "a setting of every node, as `name=value`; may be repeated")
 	flags.TextVar(&o.logLevel, "log-level", slog.LevelWarn, "lowest `level` to log to stderr: error, warn, info, debug")
 	flags.BoolVarP(&verbose, "verbose", "v", false, "log at level info")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if flags.Changed("nodes") && (o.nodes < 1 || o.nodes > maxDevNodes) {
 			return usageErrorf("--nodes must be from 1 to %d", maxDevNodes)
+		}
+		for _, own := range devOwnSettings {
+			if o.sets(own.name) {
+				return usageErrorf("-E cannot set %s, which differs from node to node%s", own.name, own.instead)
+			}
 		}
 		if verbose {
 			o.logLevel = min(o.logLevel, slog.LevelInfo)
@@ -197,10 +223,10 @@ func planDevNode(dir string, i int, o devOptions, reserved *reservedPorts) (devN
 		fmt.Sprint("http.port=", httpPort),
 		fmt.Sprint("transport.port=", transportPort),
 	}
-	if previous.TokenEnabled == nil { // from a release without the token service
+	if previous.TokenEnabled == nil && !o.sets(devTokenService) { // from a release without the token service
 		overrides = append(overrides, devTokenService+"=true")
 	}
-	n.settings, _, err = settings.Load(n.configDir, overrides, nil)
+	n.settings, _, err = settings.Load(n.configDir, append(overrides, o.settings...), nil)
 	return n, err
 }
 

@@ -4,9 +4,12 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"jeton/security/account"
 )
 
 // roleInfo is a role in the output of -o json.
@@ -16,6 +19,7 @@ type roleInfo struct {
 
 	summary struct {
 		Cluster      []string
+		Global       account.Global
 		Applications []applicationPrivileges
 		Metadata     reservedMark
 	}
@@ -26,7 +30,11 @@ func (r roleInfo) row() []string {
 	for _, a := range r.summary.Applications {
 		applications = append(applications, a.Application+":"+strings.Join(a.Privileges, ","))
 	}
-	return []string{r.Name, strings.Join(r.summary.Cluster, ","), strings.Join(applications, " ")}
+	cluster := r.summary.Cluster
+	if d, ok := (account.Descriptor{Global: r.summary.Global}).Delegation(); ok {
+		cluster = append(slices.Clip(cluster), "accounts:"+strings.Join(d.Names, ","))
+	}
+	return []string{r.Name, strings.Join(cluster, ","), strings.Join(applications, " ")}
 }
 
 func (p *program) roleCommand() *cobra.Command {
@@ -59,6 +67,7 @@ type applicationPrivileges struct {
 
 func (p *program) roleCreateCommand(f *clientFlags) *cobra.Command {
 	var applications []string
+	var delegation account.Delegation
 	var file string
 	var replace bool
 	cmd := &cobra.Command{
@@ -70,6 +79,10 @@ like:
 
     jeton role create inventory-read --application inventory:read
 
+With --manage, its holders manage some service accounts and their credentials themselves:
+
+    jeton role create shop-admin --manage 'shop/*' --may-grant 'shop-*'
+
 For all other privileges, such as those in the cluster itself, write the role as JSON:
 
     echo '{"cluster":["monitor"]}' > role.json
@@ -77,11 +90,16 @@ For all other privileges, such as those in the cluster itself, write the role as
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringArrayVar(&applications, "application", nil, "`APPLICATION:PRIVILEGE[,PRIVILEGE]` on all resources; repeat it for several applications")
+	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
+	cmd.Flags().StringSliceVar(&delegation.Roles, "may-grant", nil, "`pattern` of the roles that they may give to those accounts; may be repeated")
 	cmd.Flags().StringVar(&file, "file", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
 	cmd.Flags().BoolVar(&replace, "replace", false, "replace a role that exists")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if file != "" && len(applications) > 0 {
 			return usageErrorf("give --application or --file, not both")
+		}
+		if err := checkDelegationFlags(cmd, delegation); err != nil {
+			return err
 		}
 		if file == "" && cmd.Flags().Changed("file") { // such as an unset variable
 			return usageErrorf("the value of --file is empty; leave the flag out to create a role without privileges")
@@ -90,7 +108,7 @@ For all other privileges, such as those in the cluster itself, write the role as
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		descriptor, err := p.descriptor(applications, file)
+		descriptor, err := p.descriptor(applications, delegation, file)
 		if err != nil {
 			return err
 		}
@@ -108,7 +126,7 @@ For all other privileges, such as those in the cluster itself, write the role as
 }
 
 // descriptor is the body of the request that creates a role.
-func (p *program) descriptor(applications []string, file string) (any, error) {
+func (p *program) descriptor(applications []string, delegation account.Delegation, file string) (any, error) {
 	if file != "" {
 		return p.readRoleFile(file)
 	}
@@ -120,7 +138,29 @@ func (p *program) descriptor(applications []string, file string) (any, error) {
 		}
 		list = append(list, applicationPrivileges{application, strings.Split(privileges, ","), []string{"*"}})
 	}
-	return map[string]any{"applications": list}, nil
+	descriptor := map[string]any{"applications": list}
+	if len(delegation.Names) > 0 {
+		descriptor["global"] = delegation.Global()
+	}
+	return descriptor, nil
+}
+
+func checkDelegationFlags(cmd *cobra.Command, d account.Delegation) error {
+	given := cmd.Flags().Changed
+	switch {
+	case !given("manage") && !given("may-grant"):
+		return nil
+	case given("file"):
+		return usageErrorf("give --manage or --file, not both")
+	case len(d.Names) == 0:
+		return usageErrorf("name the accounts that the role manages, as in --manage 'shop/*'")
+	}
+	for _, pattern := range d.Names {
+		if !strings.ContainsAny(pattern, "/*?") {
+			return usageErrorf("--manage %s matches no account, because their names have the form NAMESPACE/SERVICE; for a whole namespace, add /*", visible(pattern))
+		}
+	}
+	return nil
 }
 
 func (p *program) roleListCommand(f *clientFlags) *cobra.Command {
@@ -171,7 +211,7 @@ func (p *program) roleShowCommand(f *clientFlags) *cobra.Command {
 func (p *program) roleDeleteCommand(f *clientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "delete NAME",
-		Short: "Delete a role: accounts and users that have it lose its privileges at once",
+		Short: "Delete a role: accounts and users that have it are named, and lose its privileges at once",
 		Args:  cobra.ExactArgs(1),
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
@@ -183,6 +223,7 @@ func (p *program) roleDeleteCommand(f *clientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		p.noteHolders(ctx, c, args[0])
 		return p.changed(output, args[0], "deleted")
 	})
 	return cmd

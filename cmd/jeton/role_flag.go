@@ -51,12 +51,3 @@ func roleList(roles []string) string {
 	_ = csv.NewWriter(&b).WriteAll([][]string{roles}) // a Builder does not fail
 	return strings.TrimSuffix(b.String(), "\n")
 }
-
-// warnMissingRoles names roles that do not exist. They may be created later.
-func (p *program) warnMissingRoles(ctx context.Context, c *client, names []string) {
-	for _, name := range names {
-		if _, err := c.role(ctx, name); isMissing(err) {
-			p.notef("warning: %v", err)
-		}
-	}
-}
