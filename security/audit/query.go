@@ -49,16 +49,13 @@ func (q Query) selects(r Record) bool {
 		!strings.Contains(r.Action, q.Action) && !strings.Contains(r.fields.Action, q.Action):
 		return false
 	}
-	// With both an account and a token, the token must be that account's.
-	asCaller := q.isAccount(r.User, r.RunBy, r.fields.RunAs) && (q.Token == "" || q.Token == r.fields.Token)
-	asObject := q.isAccount(r.subjects()...) && (q.Token == "" || r.kind == "service_token" && q.Token == r.text("name"))
-	return asCaller || asObject
+	callers := []subject{{r.User, r.fields.Token}, {account: r.RunBy}, {account: r.fields.RunAs}}
+	return slices.ContainsFunc(append(callers, r.subjects()...), q.isAbout)
 }
 
-func (q Query) isAccount(names ...string) bool {
-	return q.Account == "" || slices.ContainsFunc(names, func(name string) bool {
-		return name == q.Account || name != "" && wildcard.Match(q.Account, name)
-	})
+func (q Query) isAbout(s subject) bool {
+	return (q.Token == "" || q.Token == s.token) &&
+		(q.Account == "" || q.Account == s.account || s.account != "" && wildcard.Match(q.Account, s.account))
 }
 
 // sieve returns a test that is much cheaper than parsing a line, and false only for lines that

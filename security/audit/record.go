@@ -3,7 +3,9 @@ package audit
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"net/url"
+	"path"
 	"strings"
 )
 
@@ -69,29 +71,35 @@ func (r Record) text(name string) string {
 	return value
 }
 
-// subjects returns the accounts or users that the event is about, beside the caller.
-func (r Record) subjects() []string {
-	switch {
-	case r.text("service") != "":
-		return []string{r.text("namespace") + "/" + r.text("service")}
-	case r.text("account") != "":
-		return []string{r.text("account")}
-	case r.kind == "service_account" || r.kind == "user":
-		return []string{r.text("name")}
-	}
-	var names []string
-	list, _ := r.object["accounts"].([]any)
-	for _, name := range list {
-		if name, ok := name.(string); ok {
-			names = append(names, name)
+// subject is an account or a user that an event is about, with the name of its service token if any.
+type subject struct{ account, token string }
+
+// subjects returns what the event is about, beside the caller.
+func (r Record) subjects() (all []subject) {
+	switch r.kind {
+	case "service_token":
+		return []subject{{r.account(), r.text("name")}}
+	case "trust":
+		return []subject{{account: r.account()}}
+	case "service_account", "user":
+		return []subject{{account: r.text("name")}}
+	case "service_tokens":
+		names, _ := r.object["names"].([]any)
+		for _, name := range names {
+			account, token := path.Split(fmt.Sprint(name))
+			all = append(all, subject{strings.TrimSuffix(account, "/"), token})
 		}
+		return all
 	}
 	// A refused request names its account only in the path.
 	if rest, ok := strings.CutPrefix(r.fields.Path, "/_security/service/"); ok && r.Outcome == Refused {
 		if parts := strings.Split(rest, "/"); len(parts) >= 2 {
-			name, _ := url.PathUnescape(parts[0] + "/" + parts[1])
-			names = append(names, name)
+			account, _ := url.PathUnescape(parts[0] + "/" + parts[1])
+			return []subject{{account: account}}
 		}
 	}
-	return names
+	return nil
 }
+
+// account returns the account of a changed token or trust.
+func (r Record) account() string { return r.text("namespace") + "/" + r.text("service") }

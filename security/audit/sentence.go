@@ -99,6 +99,13 @@ var deeds = map[string]string{
 	"create_service_token":                "created the token {name} of {account}",
 	"delete_service_token":                "revoked the token {name} of {account}",
 	"rotate_service_token":                "rotated the token {name} of {account}",
+	"import_service_tokens":               "imported {tokens}",
+
+	"put_issuer":         "saved the issuer {name} with the URL {url}",
+	"delete_issuer":      "deleted the issuer {name}",
+	"change_issuer_keys": "replaced the keys of the issuer {name}",
+	"put_trust":          "saved the trust {name} of {account}, for {claims} from the issuer {issuer}",
+	"delete_trust":       "deleted the trust {name} of {account}",
 
 	"create_token":      "obtained an access token for {name}",
 	"refresh_token":     "refreshed an access token of {name}",
@@ -161,13 +168,24 @@ func (r Record) deed() string {
 	return b.String()
 }
 
+// tokens names the tokens of an import.
+func (r Record) tokens() string {
+	all := r.subjects()
+	if len(all) == 1 {
+		return "the token " + word(all[0].token) + " of " + word(all[0].account)
+	}
+	return fmt.Sprintf("%d tokens", len(all))
+}
+
 // field returns the value of a placeholder in deeds.
 func (r Record) field(name string) string {
 	switch value := r.object[name]; {
 	case value != nil:
 		return words(value)
 	case name == "account":
-		return word(strings.Join(r.subjects(), " "))
+		return word(r.account())
+	case name == "tokens":
+		return r.tokens()
 	case name == "node":
 		return word(cmp.Or(r.text("name"), r.text("id")))
 	}
