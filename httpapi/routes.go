@@ -173,6 +173,10 @@ var routes = []route{
 	{methods: "GET", path: configPath, handler: (*server).config},
 	{methods: "POST", path: configPath + "/_check", handler: (*server).checkChanges, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
 
+	{methods: "GET", path: "/_jeton/audit", handler: (*server).searchAudit, params: auditParams},
+	{methods: "GET", path: "/_jeton/role", handler: (*server).roleNames},
+	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},
+
 	{methods: "GET", path: "/_jeton/nodes", handler: (*server).members},
 	{methods: "DELETE", path: "/_jeton/nodes/:name", handler: (*server).removeNode, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/nodes/:name/_promote", handler: (*server).promoteNode, findOut: findMembers},

@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/servicetest"
 	"jeton/security/account"
+	"jeton/security/audit"
 	"jeton/security/token"
 	"jeton/security/trust"
 )
@@ -192,6 +193,30 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.Trusts(ctx, who, TrustFilter{UnusedFor: -1})
+			return err
+		},
+	},
+	{
+		"SearchAudit", "cluster:admin/xpack/security/audit/get",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.SearchAudit(ctx, who, audit.Query{Limit: -1})
+			return err
+		},
+	},
+	{
+		"RoleHolders", "cluster:admin/xpack/security/user/get",
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.RoleHolders(ctx, who, nil)
+			return err
+		},
+	},
+	{
+		"RoleNames", "cluster:admin/xpack/security/role/get",
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.RoleNames(ctx, who)
 			return err
 		},
 	},
