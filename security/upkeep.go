@@ -38,15 +38,19 @@ type use struct {
 // note records a use. It is called for each authentication, so it is fast if the token's
 // hour is already recorded, and allocates only once per token and hour.
 func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
+	u.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, t.ID, t.LastUsed, now)
+}
+
+// noteAt is note for a token or a trust whose record has this id and this last use.
+func (u *uses) noteAt(key fsm.TokenKey, id string, lastUsed int64, now time.Time) {
 	hour := now.Truncate(time.Hour).UnixMilli()
-	if t.LastUsed >= hour {
+	if lastUsed >= hour {
 		return
 	}
-	key := fsm.TokenKey{Account: t.Account, Name: t.Name}
 	u.mu.RLock()
 	known, there := u.pending[key]
 	u.mu.RUnlock()
-	if there && known.id == t.ID && known.hour >= hour {
+	if there && known.id == id && known.hour >= hour {
 		return
 	}
 	u.mu.Lock()
@@ -57,7 +61,7 @@ func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
 	if u.pending == nil {
 		u.pending = map[fsm.TokenKey]use{}
 	}
-	u.pending[key] = use{t.ID, hour}
+	u.pending[key] = use{id, hour}
 	if len(u.pending)%manyUses == 0 {
 		select {
 		case u.many <- struct{}{}:
@@ -97,26 +101,50 @@ func (u *uses) drop(done fsm.TokenUse) {
 	}
 }
 
-// NoteUses proposes the uses of tokens on this node that the state does not have yet, up
-// to 1000 tokens in one entry. After an error, the next call proposes them again.
+// NoteUses proposes the uses of tokens and trusts on this node that the state does not have yet,
+// up to 1000 in one entry. After an error, the next call proposes them again.
 func (s *Service) NoteUses(ctx context.Context) error {
-	unrecorded := slices.DeleteFunc(s.uses.list(), func(use fsm.TokenUse) bool {
+	tokens := s.uses.unrecorded(func(use fsm.TokenUse) bool {
 		t, ok := s.state.Current().ServiceToken(use.Account, use.Name)
-		needless := !ok || t.ID != use.ID || t.LastUsed >= use.At
+		return ok && t.ID == use.ID && t.LastUsed < use.At
+	})
+	for some := range slices.Chunk(tokens, maxNotedUses) {
+		if err := s.recordUses(ctx, s.uses, some, &fsm.NoteTokenUses{Uses: some}); err != nil {
+			return err
+		}
+	}
+	trusts := s.trustUses.unrecorded(func(use fsm.TokenUse) bool {
+		t, ok := s.state.Current().Trust(use.Account, use.Name)
+		return ok && t.ID == use.ID && t.LastUsed < use.At
+	})
+	for some := range slices.Chunk(trusts, maxNotedUses) {
+		if err := s.recordUses(ctx, &s.trustUses.uses, some, &fsm.NoteTokenUses{Trusts: some}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// unrecorded returns the pending uses that are news to the state, and drops the others.
+func (u *uses) unrecorded(isNews func(fsm.TokenUse) bool) []fsm.TokenUse {
+	return slices.DeleteFunc(u.list(), func(use fsm.TokenUse) bool {
+		needless := !isNews(use)
 		if needless {
-			s.uses.drop(use)
+			u.drop(use)
 		}
 		return needless
 	})
-	for some := range slices.Chunk(unrecorded, maxNotedUses) {
-		if _, _, err := s.Propose(ctx, &fsm.NoteTokenUses{Uses: some}); err != nil {
-			return err
-		}
-		for _, use := range some {
-			s.uses.drop(use)
-		}
-		clear(some) // their texts keep the replaced records in memory
+}
+
+// recordUses proposes c, which has some of the pending uses, and then drops those.
+func (s *Service) recordUses(ctx context.Context, pending *uses, some []fsm.TokenUse, c *fsm.NoteTokenUses) error {
+	if _, _, err := s.Propose(ctx, c); err != nil {
+		return err
 	}
+	for _, use := range some {
+		pending.drop(use)
+	}
+	clear(some) // their texts keep the replaced records in memory
 	return nil
 }
 
