@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
 	"maps"
+	"strings"
 
 	"jeton/httpapi/response"
 	"jeton/security"
@@ -58,8 +60,14 @@ func (s *server) config(ctx context.Context, r *request) (answer, error) {
 	for _, role := range c.Roles {
 		add(response.RoleRecord, role.Name, role.ETag, role.Value)
 	}
+	for _, i := range c.Issuers {
+		add(response.IssuerRecord, i.Name, i.ETag, i.Value)
+	}
 	for _, a := range c.Accounts {
 		add(response.AccountRecord, a.Name, a.ETag, accountBody{orEmpty(a.Value.Roles), a.Value.Enabled, a.Value.Description})
+	}
+	for _, t := range c.Trusts {
+		add(response.TrustRecord, t.Name, t.ETag, t.Value)
 	}
 	return ok(body), err
 }
@@ -96,6 +104,9 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		}
 		f, known := describe(r, err)
 		s.logFailure(ctx, r, err, known)
+		if e, ok := errors.AsType[*security.ValidationError](err); ok {
+			return r.redact(strings.Join(e.Reasons, "; ")) // without Elasticsearch's numbering
+		}
 		return f.reason
 	}
 	body := response.CheckedChanges{Changes: []response.CheckedChange{}}
@@ -114,12 +125,24 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 // rehearse also returns the record as it would be stored, if the cluster adds defaults to its kind.
 func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Record) (_ security.Verdict, stored json.RawMessage) {
 	put, deletes := &request{body: c.Body}, c.Body == nil
+	parts := append(strings.SplitN(c.Name, "/", 3), "", "")
+	principal, trustName := parts[0]+"/"+parts[1], parts[2]
 	switch {
 	case c.Kind == response.RoleRecord && !deletes:
 		if _, err := account.ParseDescriptor(account.NewWork(ctx), c.Body); err != nil {
 			return security.Verdict{Err: err}, nil
 		}
 		return rehearsal.PutRole(c.Name), nil
+	case c.Kind == response.IssuerRecord && !deletes:
+		settings, err := put.decodeIssuer()
+		if err != nil {
+			return security.Verdict{Err: err}, nil
+		}
+		v, settings := rehearsal.PutIssuer(c.Name, settings)
+		if v.Err == nil {
+			stored = rawJSON(settings)
+		}
+		return v, stored
 	case c.Kind == response.AccountRecord && deletes:
 		return rehearsal.DeleteServiceAccount(c.Name), nil
 	case c.Kind == response.AccountRecord:
@@ -128,6 +151,14 @@ func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Rec
 			return security.Verdict{Err: err}, nil
 		}
 		return rehearsal.PutServiceAccount(c.Name, a), nil
+	case c.Kind == response.TrustRecord && deletes:
+		return rehearsal.DeleteTrust(principal), nil
+	case c.Kind == response.TrustRecord:
+		t, err := put.decodeTrust()
+		if err != nil {
+			return security.Verdict{Err: err}, nil
+		}
+		return rehearsal.PutTrust(principal, trustName, t), nil
 	}
 	return security.Verdict{Err: illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust")}, nil
 }

@@ -95,7 +95,8 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
 		"d.judge":                    {"checkClaims"},
 		"denied":                     {"checkAction", "checkClaims", "judge"},
-		"&PermissionError":           {"denied", "judge", "checkNotWider", "AuthorizeGateway"},
+		"&PermissionError":           {"denied", "judge", "widening", "AuthorizeGateway"},
+		"widening":                   {"checkNotWider", "PutTrust"}, // that of Rehearsal, which attempts nothing
 	}
 	seen := map[string]bool{}
 	check := func(f *ast.FuncDecl) {

@@ -1,16 +1,22 @@
 package security
 
 import (
+	"bytes"
 	"context"
+	"slices"
 
+	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/trust"
 )
 
 // Configuration is what administrators have configured, apart from users and secrets. Each list is
 // sorted.
 type Configuration struct {
 	Roles    []Tagged[account.Descriptor]
+	Issuers  []Tagged[trust.Issuer]
 	Accounts []Tagged[AccountSettings]
+	Trusts   []Tagged[trust.Trust] // named NAMESPACE/SERVICE/NAME
 }
 
 // Tagged is a record with the ETag for IfMatch.
@@ -42,8 +48,25 @@ func (s *Service) Configuration(ctx context.Context, who Identity) (c Configurat
 			}
 		}
 	}
+	if who.May(account.ActionGetIssuers) { // a delegate can list issuers, but they are not its configuration
+		for i := range state.Issuers() {
+			c.Issuers = append(c.Issuers, Tagged[trust.Issuer]{i.Name, i.ETag(), sortedSettings(*i)})
+		}
+	}
 	for _, a := range visibleAccounts(state, visible) {
 		c.Accounts = append(c.Accounts, Tagged[AccountSettings]{a.Name, a.ETag(), shownAccount(a).AccountSettings})
+		if state.TrustList(a.Name).Len() == 0 || !who.MayOn(account.ActionGetTrusts, a.Name) {
+			continue
+		}
+		for t := range state.Trusts(a.Name) {
+			c.Trusts = append(c.Trusts, Tagged[trust.Trust]{a.Name + "/" + t.Name, t.ETag(), trustSettings(t)})
+		}
 	}
 	return c, nil
+}
+
+// sortedSettings is issuerSettings with the keys in one order, because their order means nothing.
+func sortedSettings(i fsm.Issuer) trust.Issuer {
+	i.Keys = slices.SortedFunc(slices.Values(i.Keys), func(a, b fsm.IssuerKey) int { return bytes.Compare(a.JWK, b.JWK) })
+	return issuerSettings(&i)
 }

@@ -75,14 +75,21 @@ func checkRoleLimit(principal string, roles []string) (faults []string) {
 // checkNotWider keeps a narrow credential from getting a wider one of its own account. Every
 // operation that gives somebody a credential calls it, with the roles to which that is narrowed.
 func (s *Service) checkNotWider(ctx context.Context, who Identity, action, principal string, roles []string) error {
+	err := widening(who, action, principal, roles)
+	if err != nil {
+		s.audit.access(ctx, who, action, err)
+	}
+	return err
+}
+
+// widening is checkNotWider without the audit event.
+func widening(who Identity, action, principal string, roles []string) error {
 	if who.limit == nil || !who.ServiceAccount || who.Username != principal ||
 		roles != nil && len(intersection(roles, who.limit)) == len(roles) {
 		return nil
 	}
-	err := &PermissionError{Action: action, Caller: who, Outside: fmt.Sprintf(
+	return &PermissionError{Action: action, Caller: who, Outside: fmt.Sprintf(
 		"its credential is limited to the roles [%s], and can give its own account only credentials with some of those", strings.Join(who.limit, ","))}
-	s.audit.access(ctx, who, action, err)
-	return err
 }
 
 // AccessRequest is how a client wants an access token to be limited. The zero value asks for all

@@ -7,6 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/trust"
 )
 
 // Rehearsal says what would happen to changes, and makes none. It judges a trust as if the
@@ -15,7 +16,8 @@ type Rehearsal struct {
 	s        *Service
 	who      Identity
 	state    *fsm.State
-	accounts map[string]AccountSettings
+	issuers  map[string]*fsm.Issuer // nil for one that was refused
+	accounts map[string]bool        // those that would be put
 }
 
 // Verdict is what would happen to a change.
@@ -44,16 +46,16 @@ func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error
 	if err != nil {
 		return nil, err
 	}
-	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, accounts: map[string]AccountSettings{}}, nil
+	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, issuers: map[string]*fsm.Issuer{}, accounts: map[string]bool{}}, nil
 }
 
 // judge begins a verdict. read is the action that shows the record.
 func (r *Rehearsal) judge(read string, c claim) Verdict {
 	denied := r.s.directory.judge(r.state, r.who, c)
-	if hidden := r.s.directory.judge(r.state, r.who, claim{action: read, accounts: c.accounts}); hidden != nil {
-		return Verdict{Err: cmp.Or(denied, hidden)}
+	if r.who.May(read) || c.accounts != nil && r.who.MayOn(read, c.accounts[0]) {
+		return Verdict{Denied: denied}
 	}
-	return Verdict{Denied: denied}
+	return Verdict{Err: cmp.Or(denied, r.s.directory.judge(r.state, r.who, claim{action: read}))}
 }
 
 // PutRole rehearses Service.PutRole for a descriptor that was parsed.
@@ -63,9 +65,27 @@ func (r *Rehearsal) PutRole(name string) Verdict {
 	return v
 }
 
+// PutIssuer rehearses Service.PutIssuer, and returns the settings as Configuration would show them.
+func (r *Rehearsal) PutIssuer(name string, settings trust.Issuer) (Verdict, trust.Issuer) {
+	r.issuers[name] = nil
+	v := r.judge(account.ActionGetIssuers, claim{action: account.ActionPutIssuer})
+	if v.Err != nil {
+		return v, settings
+	}
+	record, warnings, err := r.s.prepareIssuer(r.who, name, settings)
+	if err == nil {
+		err = checkIssuerFits(r.state, &record)
+	}
+	if err != nil {
+		return Verdict{Err: err}, settings
+	}
+	r.issuers[name], v.Warnings = &record, warnings
+	return v, sortedSettings(record)
+}
+
 // PutServiceAccount rehearses Service.PutServiceAccount.
 func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdict {
-	r.accounts[principal] = a
+	r.accounts[principal] = true
 	v := r.judge(account.ActionGetServiceAccounts, claim{account.ActionPutServiceAccount, []string{principal}, a.Roles})
 	if v.Err != nil {
 		return v
@@ -77,8 +97,11 @@ func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdi
 	if _, exists := r.state.ServiceAccount(principal); !exists && r.state.ServiceTokenList(principal).Len() > 0 {
 		return Verdict{Err: leftoverTokens(principal)}
 	}
+	if v.Denied != nil {
+		return v // a delegate must not learn about the roles of others
+	}
 	for _, name := range a.Roles {
-		if _, exists := r.s.directory.roleNamed(r.state, name); !exists && (v.Denied == nil || r.who.May(account.ActionGetRole)) {
+		if _, exists := r.s.directory.roleNamed(r.state, name); !exists {
 			v.MissingRoles = append(v.MissingRoles, name)
 		}
 	}
@@ -99,4 +122,35 @@ func (r *Rehearsal) DeleteServiceAccount(principal string) Verdict {
 		v.Denied = r.s.directory.judge(r.state, r.who, claim{action: account.TokenAction(namespace, account.ActionDeleteServiceToken), accounts: accounts})
 	}
 	return v
+}
+
+// PutTrust rehearses Service.PutTrust.
+func (r *Rehearsal) PutTrust(principal, name string, t trust.Trust) Verdict {
+	v := r.judge(account.ActionGetTrusts, claim{action: account.ActionPutTrust, accounts: []string{principal}})
+	_, exists := r.state.ServiceAccount(principal)
+	switch {
+	case v.Err != nil:
+		return v
+	case r.accounts[principal] && r.who.MayOn(account.ActionPutTrust, principal):
+		v.Denied = nil // it was about the account's present roles, and its new ones have been judged
+	case !r.accounts[principal] && !exists:
+		return Verdict{Err: &UnknownAccountError{principal}}
+	}
+	issuer, rehearsed := r.issuers[t.Issuer]
+	if rehearsed && issuer == nil {
+		return v // the issuer's error is enough
+	}
+	if !rehearsed {
+		issuer, _ = r.state.Issuer(t.Issuer)
+	}
+	_, warnings, err := r.s.prepareTrust(r.state, r.who, issuer, principal, name, t)
+	if err != nil {
+		return Verdict{Err: err}
+	}
+	return Verdict{Denied: cmp.Or(v.Denied, widening(r.who, account.ActionPutTrust, principal, t.Roles)), Warnings: warnings}
+}
+
+// DeleteTrust rehearses Service.DeleteTrust.
+func (r *Rehearsal) DeleteTrust(principal string) Verdict {
+	return r.judge(account.ActionGetTrusts, claim{action: account.ActionDeleteTrust, accounts: []string{principal}})
 }

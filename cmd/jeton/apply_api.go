@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strings"
 
+	jetonclient "jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/apply"
 )
@@ -76,7 +76,7 @@ func mayHaveHappened(err error) bool {
 	if refused, ok := errors.AsType[*serverError](err); ok {
 		return refused.status >= http.StatusInternalServerError && refused.status != http.StatusServiceUnavailable
 	}
-	return errors.Is(err, errNotExpected) || err != nil && strings.Contains(err.Error(), outcomeUnknown)
+	return errors.Is(err, errNotExpected) || errors.Is(err, jetonclient.ErrOutcomeUnknown)
 }
 
 func recordURL(id apply.ID) string {
@@ -85,9 +85,9 @@ func recordURL(id apply.ID) string {
 	case apply.Role:
 		return roleURL(name)
 	case apply.Issuer:
-		return "/_jeton/issuer/" + segment(name)
+		return issuerURL(name)
 	case apply.Trust:
-		return credentialPath(account) + "/trust/" + segment(name)
+		return trustURL(account, name)
 	case apply.Token:
 		return tokenPath(account, name)
 	default:

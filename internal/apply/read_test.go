@@ -6,11 +6,14 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"jeton/internal/testkit"
+	"jeton/security"
+	"jeton/security/trust"
 )
 
 // filesOf names the texts a.yml, b.yml and so on.
@@ -159,6 +162,20 @@ func TestInputThatIsEmptyOrTooLargeIsRefused(t *testing.T) {
 	} {
 		_, err := Read(filesOf(c.text))
 		testkit.WantError(t, err, c.want)
+	}
+}
+
+// A PUT replaces the whole record, so apply would erase a field that the files cannot have.
+func TestTheFilesHaveEveryFieldThatAPutReplaces(t *testing.T) {
+	for kind, settings := range map[Kind]reflect.Type{
+		Account: reflect.TypeFor[security.AccountSettings](), Issuer: reflect.TypeFor[trust.Issuer](), Trust: reflect.TypeFor[trust.Trust](),
+	} {
+		for field := range settings.Fields() {
+			key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+			if !slices.Contains(keysOf(kind), key) && !slices.Contains(keysOf(kind), strings.ToLower(field.Name)) {
+				t.Errorf("the files lack the field %s of %s", field.Name, settings)
+			}
+		}
 	}
 }
 
