@@ -169,12 +169,14 @@ var goldenProposals = map[string]Proposal{
 		CA:          CA{Certificate: "-----BEGIN CERTIFICATE-----\nMIIB+next/==\n-----END CERTIFICATE-----\n", Key: "-----BEGIN GOLDEN KEY-----\nMIGH+next/==\n-----END GOLDEN KEY-----\n"},
 		Fingerprint: "5eed", Held: true,
 	}},
-	"release_ca_rotation": {ID: "9f1c0202", Seen: 201, Command: &ReleaseCARotation{Fingerprint: "5eed"}},
-	"switch_ca":           {ID: "9f1c0203", Seen: 202, Command: &SwitchCA{Fingerprint: "5eed"}},
-	"finish_ca_rotation":  {ID: "9f1c0204", Seen: 203, Command: &FinishCARotation{Fingerprint: "5eed"}},
-	"stage_restore":       goldenStaging,
-	"drop_restore":        goldenDrop,
-	"commit_restore":      goldenSwitch,
+	"release_ca_rotation":             {ID: "9f1c0202", Seen: 201, Command: &ReleaseCARotation{Fingerprint: "5eed"}},
+	"switch_ca":                       {ID: "9f1c0203", Seen: 202, Command: &SwitchCA{Fingerprint: "5eed"}},
+	"finish_ca_rotation":              {ID: "9f1c0204", Seen: 203, Command: &FinishCARotation{Fingerprint: "5eed"}},
+	"switch_ca-of_a_version":          {ID: "9f1c0205", Seen: 204, Command: &SwitchCA{Fingerprint: "5eed", Version: 202}},
+	"finish_ca_rotation-of_a_version": {ID: "9f1c0206", Seen: 205, Command: &FinishCARotation{Fingerprint: "5eed", Version: 203}},
+	"stage_restore":                   goldenStaging,
+	"drop_restore":                    goldenDrop,
+	"commit_restore":                  goldenSwitch,
 }
 
 // Records with every field set, as far as one record can have them all: new fields belong here.

@@ -44,8 +44,8 @@ func TestTheGoldenEntriesHaveEveryFieldOfEveryCommand(t *testing.T) {
 		text, _ := json.Marshal(p.Command)
 		written[NameOf(p.Command)] = append(written[NameOf(p.Command)], text...)
 	}
-	// The golden logs of the releases have these.
-	exempt := []string{"CreateServiceToken.Roles", "RotateServiceToken.Roles", "RotateServiceToken.UserManaged", "SwitchCA.Version", "FinishCARotation.Version"}
+	// Only the first release wrote these; see firstrelease_test.go.
+	exempt := []string{"CreateServiceToken.Roles", "RotateServiceToken.Roles", "RotateServiceToken.UserManaged"}
 	for typ, c := range commandsByType {
 		for field := range typ.Elem().Fields() {
 			key, _, _ := bytes.Cut([]byte(field.Tag.Get("json")), []byte(","))

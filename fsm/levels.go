@@ -15,7 +15,8 @@ const Level = 3
 // ErrAboveLevel: a command is of a level that the cluster has not reached.
 var ErrAboveLevel = errors.New("not every member of the cluster runs a release that knows this change, and nothing was changed: upgrade those of older releases first; `jeton node list` shows the versions")
 
-// LevelOf is the level that a cluster must have reached for the command.
+// LevelOf is the level that a cluster must have reached for the command, with the fields that
+// it has.
 func LevelOf(c Command) int {
 	if usesLevel3(c) {
 		return 3

@@ -46,6 +46,8 @@ func TestRefusedSettingsChangeNothing(t *testing.T) {
 		`{"persistent":null}`:            "an object is expected",
 		`{"persistent":{"auth":"lease"}`: "the body is not well-formed JSON",
 		`{"persistent":{"auth.lease":"1s","auth":{"lease":"2s"}}}`:  "Duplicate field 'auth.lease'",
+		`{"persistent":{"oauth.audiences":["a",["b"]]}}`:            "its elements must be strings",
+		`{"persistent":{"oauth.audiences":["a,b"]}}`:                "strings without commas",
 		`{"persistent":{"auth.lease":["1s"]}}`:                      "failed to parse field [auth.lease]",
 		`{"persistent":{"auth.lease":"1s","a":1}}`:                  "persistent setting [a], not recognized",
 		`{"persistent":{"auth":null}}`:                              "persistent setting [auth], not recognized",

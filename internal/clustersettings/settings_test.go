@@ -57,7 +57,7 @@ func TestOutstandingAnswersCountForTheLongestOfAllSettings(t *testing.T) {
 
 func TestTheLimitsThemselvesAreValid(t *testing.T) {
 	for _, s := range table {
-		if s.kind == wordSetting {
+		if s.kind != timeSetting && s.kind != numberSetting {
 			continue
 		}
 		for _, limit := range []string{s.least, s.most} {

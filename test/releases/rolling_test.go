@@ -48,6 +48,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	old, next := release(t, latestRelease), current(t)
 	nodes := newCluster(t, old)
 	nodes[0].command(old, "account", "create", "apps/ci", "--role", "viewer")
+	nodes[0].createToken("apps/ci", "renewed", "")
 
 	w, done := &writer{want: map[string]int{}}, make(chan struct{})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -78,6 +79,9 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 			_, _, err := s.leader.tryCommand(old, "node", "transfer-leadership", s.leader.name)
 			return err == nil
 		})
+		if s.upgraded != nodes[0] {
+			wantLevel2(s.upgraded, nodes[0])
+		}
 	}
 	writeMore()
 	stopWriting()
@@ -91,6 +95,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 		}
 	}
 	t.Logf("checked %d tokens at each node", len(w.want))
+	wantLevel3(t, old, next, nodes)
 	wantCommandsOfLatestRelease(old, nodes)
 }
 

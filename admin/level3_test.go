@@ -1,0 +1,123 @@
+package admin
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"jeton/admin/backup"
+	"jeton/fsm"
+	"jeton/security"
+)
+
+// atLevel2 is a cluster whose other member runs an older release.
+func atLevel2(t *testing.T) *node {
+	n := newWorld(t).node()
+	n.propose(&fsm.BootstrapCluster{Cluster: fsm.Cluster{UUID: "old"}, Member: fsm.Member(n.Member.Node)})
+	n.propose(&fsm.RaiseLevel{Level: 2, Members: []string{n.Member.ID}})
+	n.world.Level = 2
+	n.world.node()
+	return n
+}
+
+func TestTheSettingsOfTokensAreInForceOnEveryNodeUntilTheyAreReset(t *testing.T) {
+	n := oneNode(t)
+	other := n.world.node()
+	n.putSettings("oauth.issuer=https://jeton.example", "oauth.audiences= https://api.example, shop,,shop", "service_token.max_lifetime=2160h", "autopilot.min_quorum=5")
+	n.Log.ExpectTrips(1, 0)
+	other.expectSettings("autopilot.min_quorum=5", "oauth.audiences=https://api.example,shop", "oauth.issuer=https://jeton.example", "service_token.max_lifetime=90d")
+	n.putSettings("oauth.audiences=", "service_token.max_lifetime", "autopilot.min_quorum")
+	other.expectSettings("oauth.issuer=https://jeton.example")
+}
+
+func TestAnInvalidSettingOfTokensIsRefused(t *testing.T) {
+	n := oneNode(t)
+	for change, want := range map[string]string{
+		"oauth.issuer=":                                 "an https URL",
+		"oauth.issuer=jeton.example":                    "an https URL",
+		"oauth.issuer=http://jeton.example":             "an https URL",
+		"oauth.issuer=https://jeton.example/":           "without a final slash",
+		"oauth.issuer=https://jeton.example?":           "a query",
+		"oauth.issuer=https://me@jeton.example":         "without a user",
+		"oauth.issuer=https://jeton.example\n":          "the characters of a URI",
+		"oauth.audiences=shop,a b":                      "the characters of a URI",
+		"oauth.audiences=https://api.example#part":      "without a fragment",
+		"oauth.audiences=" + strings.Repeat("a", 1025):  "at most 1024",
+		"oauth.audiences=" + strings.Repeat("a,", 1001): "at most 1000 elements",
+		"service_token.max_lifetime=59s":                ">= [1m]",
+	} {
+		if _, err := n.PutClusterSettings(t.Context(), n.operator, texts(change)); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.60q: %v, want %q", change, err, want)
+		}
+	}
+	n.Log.ExpectTrips(0, 0)
+}
+
+func TestDuringAnUpgradeTheSettingsOfTokensCanOnlyBeReset(t *testing.T) {
+	n := atLevel2(t)
+	_, err := n.PutClusterSettings(t.Context(), n.operator, texts("auth.lease=3s", "oauth.issuer=https://jeton.example"))
+	if !errors.Is(err, security.ErrUpgradeFirst) || !strings.Contains(err.Error(), "[node-1]") {
+		t.Errorf("%v, want the name of the older node", err)
+	}
+	n.expectSettings()
+	n.putSettings("auth.lease=3s", "oauth.issuer", "oauth.audiences", "service_token.max_lifetime")
+	n.expectSettings("auth.lease=3s")
+}
+
+// The first backup with every kind of record that level 3 added. Never change it.
+const level3Backup = "testdata/level3.backup"
+
+func openLevel3Backup(t *testing.T) *bytes.Reader {
+	text, err := os.ReadFile(level3Backup)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return bytes.NewReader(text)
+}
+
+func TestABackupOfLevel3IsRestoredIntoANewCluster(t *testing.T) {
+	n := oneNode(t)
+	report := n.mustRestore(RestoreRequest{Body: openLevel3Backup(t)})
+	if c := report.Counts; c.Issuers != 1 || c.Trusts != 1 || c.UsedJWTs != 1 || c.ServiceTokens != 2 {
+		t.Errorf("counts %+v", c)
+	}
+	n.expectSettings("oauth.audiences=https://api.example,shop", "oauth.issuer=https://jeton.example", "service_token.max_lifetime=90d")
+	state := n.state.Current()
+	if imported, there := state.ImportedToken(fsm.KeySum{1}); !there || imported.Name != "imported" {
+		t.Errorf("the imported key leads to %+v", imported)
+	}
+	if narrow, _ := state.ServiceToken("apps/ci", "narrow"); narrow.Roles == nil {
+		t.Error("a token without roles has all of its account's")
+	}
+	if bound, _ := state.OAuthToken("1"); !slices.Equal(bound.Audiences, []string{"shop"}) || !slices.Equal(bound.Roles, []string{"viewer"}) {
+		t.Errorf("the access token is %+v", bound)
+	}
+	if again, err := backup.Check(strings.NewReader(n.backup(""))); err != nil || again.Meta().ImportedKeys != 1 || again.TokenSettings().Issuer == "" {
+		t.Errorf("the next backup lacks something: %v", err)
+	}
+}
+
+func TestABackupOfLevel3IsRefusedDuringAnUpgrade(t *testing.T) {
+	n := atLevel2(t)
+	if _, err := n.restoreFrom(RestoreRequest{Body: openLevel3Backup(t)}); !errors.Is(err, security.ErrUpgradeFirst) {
+		t.Errorf("%v, want ErrUpgradeFirst", err)
+	}
+	n.expectNothingStaged()
+}
+
+func TestTheFootprintOfARecordCountsItsListsAndMaps(t *testing.T) {
+	for want, r := range []fsm.Restorable{
+		{Role: &fsm.Role{Descriptor: json.RawMessage(`{"cluster":[]}`)}},
+		{User: &fsm.User{Roles: []string{"a"}}},
+		{OAuthToken: &fsm.OAuthToken{Roles: []string{"a"}, Audiences: []string{"b"}}},
+		{Trust: &fsm.Trust{Roles: []string{"a"}, Claims: map[string]string{"ref": "main"}}},
+	} {
+		if got := footprintOf(r, 0).names; got != int64(want) {
+			t.Errorf("%d names, want %d", got, want)
+		}
+	}
+}
