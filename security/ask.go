@@ -44,6 +44,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 			return json.Marshal(s.files.Current().Names(string(account)))
 		},
 		topicAudit:       s.searchLocalAudit,
+		topicFetchKeys:   s.keys.receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },
 		topicClearRealms: func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalRealms(body) },
 	}

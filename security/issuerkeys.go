@@ -66,10 +66,13 @@ type fetchRequest struct {
 
 // fetchPlan says when the leader fetches an issuer's keys.
 type fetchPlan struct {
-	settings string // identifies those of the last fetch
-	running  bool
-	next     time.Time
-	pause    time.Duration // after the last failure; 0 after a success
+	// id and version are those of the record that the last fetch left. Any other record was put or
+	// restored since, and is due at once.
+	id      string
+	version uint64
+	running bool
+	next    time.Time
+	pause   time.Duration // after the last failure; 0 after a success
 
 	unknownKey  bool      // one was reported since the last fetch began
 	nextUnknown time.Time // the earliest fetch for that reason
@@ -193,7 +196,7 @@ func (k *keyKeeper) due(leads bool) (due []*fsm.Issuer) {
 		if k.plans[issuer.Name] == nil {
 			k.plans[issuer.Name] = &fetchPlan{}
 		}
-		if k.plans[issuer.Name].begin(issuer.ID+issuer.ETag(), now) {
+		if k.plans[issuer.Name].begin(issuer, now) {
 			due = append(due, issuer)
 		}
 	}
@@ -201,22 +204,25 @@ func (k *keyKeeper) due(leads bool) (due []*fsm.Issuer) {
 }
 
 // begin reports whether a fetch is due, and if so notes that it runs.
-func (p *fetchPlan) begin(settings string, now time.Time) bool {
+func (p *fetchPlan) begin(issuer *fsm.Issuer, now time.Time) bool {
 	forUnknownKey := p.unknownKey && !now.Before(p.nextUnknown)
-	if p.running || settings == p.settings && now.Before(p.next) && !forUnknownKey {
+	if p.running || issuer.ID == p.id && issuer.Version == p.version && now.Before(p.next) && !forUnknownKey {
 		return false
 	}
 	if forUnknownKey {
 		p.nextUnknown = now.Add(unknownKeyPause)
 	}
-	p.settings, p.running, p.unknownKey, p.next = settings, true, false, now.Add(keyRefresh)
+	p.id, p.version = issuer.ID, issuer.Version
+	p.running, p.unknownKey, p.next = true, false, now.Add(keyRefresh)
 	return true
 }
 
 // end plans the retry of a failed fetch, unless another fetch is due earlier.
-func (p *fetchPlan) end(failed bool, now time.Time) {
-	p.running = false
-	if !failed {
+func (p *fetchPlan) end(fetched, recorded bool, now time.Time) {
+	if p.running = false; recorded {
+		p.version++
+	}
+	if fetched && recorded {
 		p.pause = 0
 		return
 	}
@@ -248,7 +254,7 @@ func (k *keyKeeper) refresh(ctx context.Context, source KeySource, issuer *fsm.I
 	recorded := k.record(ctx, source.Log, c)
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.plans[issuer.Name].end(err != nil || !recorded, k.now())
+	k.plans[issuer.Name].end(err == nil, recorded, k.now())
 	k.wakeUp()
 }
 
@@ -274,7 +280,7 @@ func (k *keyKeeper) record(ctx context.Context, log *slog.Logger, c fsm.Command)
 	if err != nil {
 		log.Debug("cannot record the result of fetching keys; trying again later", "error", err)
 	}
-	return err == nil && code != fsm.Changed
+	return err == nil && code == fsm.OK
 }
 
 // fetchErrorText returns an error, which may quote the issuer, in a form that is safe to store and show.
