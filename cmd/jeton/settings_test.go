@@ -1,0 +1,25 @@
+package main
+
+import (
+	"slices"
+	"testing"
+)
+
+func TestSettingsAreChangedInOneRequest(t *testing.T) {
+	a := newAPI(t, map[string]string{"PUT /_cluster/settings": `{"acknowledged":true,"persistent":{}}`})
+	env := []string{"JETON_URL=" + a.URL}
+	for _, wrong := range [][]string{{"auth.lease"}, {"=2s"}, {"auth.lease=2s", "auth.lease=3s"}} {
+		jeton(t, env, "", append([]string{"settings", "set"}, wrong...)...).expect(t, exitUsage, "", "NAME=VALUE")
+	}
+	jeton(t, env, "", "settings", "set", "oauth.issuer=https://a.example/x=y", "auth.lease=").expect(t, exitOK, "set auth.lease, oauth.issuer\n", "")
+	want := `PUT /_cluster/settings?flat_settings=true {"persistent":{"auth.lease":null,"oauth.issuer":"https://a.example/x=y"}}`
+	if !slices.Equal(a.requests, []string{want}) {
+		t.Errorf("sent %q", a.requests)
+	}
+}
+
+func TestSettingsAreListedAsTheyAreSet(t *testing.T) {
+	a := newAPI(t, map[string]string{"GET /_cluster/settings": `{"persistent":{"oauth.audiences":["a","b"]},"defaults":{"auth.lease":"5s"}}`})
+	jeton(t, nil, "", "settings", "list", "--url", a.URL).expect(t, exitOK,
+		"NAME             VALUE  SOURCE\noauth.audiences  a,b    set\nauth.lease       5s     default\n", "")
+}
