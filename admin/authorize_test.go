@@ -203,6 +203,8 @@ var withoutIdentity = map[string]string{
 	"DropAbandonedRestore": "the leader drops an abandoned restore",
 	"CreateLocalJoinToken": "the program that runs the node",
 	"SaveLocalBackup":      "the program that runs the node",
+	"LocalNodes":           "the program that runs the node",
+	"LocalRemoveNode":      "the program that runs the node",
 }
 
 // Nothing may be looked at before the identity.

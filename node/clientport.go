@@ -191,6 +191,7 @@ func (p *clientPort) shutdown(ctx context.Context) error {
 // none when it is called.
 type drain struct {
 	stopping atomic.Bool
+	unready  atomic.Bool // set by pod.shedClients
 	mu       sync.Mutex
 	open     map[net.Conn]http.ConnState
 }
@@ -215,7 +216,7 @@ func (d *drain) track(c net.Conn, s http.ConnState) {
 // could not know whether that was processed.
 func (d *drain) last(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if d.stopping.Load() {
+		if d.stopping.Load() || d.unready.Load() {
 			w.Header().Set("Connection", "close")
 		}
 		next.ServeHTTP(w, r)

@@ -87,6 +87,7 @@ type Node struct {
 	rates    console.Rates
 	backups  *backups
 	audit    auditLog // nil if the audit log is off
+	pod      *pod     // nil outside of a StatefulSet
 
 	ctx        context.Context // canceled when the node stops
 	cancel     context.CancelFunc
@@ -115,6 +116,9 @@ func (n *Node) start(ctx context.Context) error {
 	s := n.opts.Settings
 	var err error
 	if n.id, err = openIdentity(s.PathData); err != nil {
+		return err
+	}
+	if n.pod, err = n.openPod(); err != nil {
 		return err
 	}
 	how, err := n.startup()
@@ -149,7 +153,7 @@ func (n *Node) start(ctx context.Context) error {
 	if n.opts.Now == nil {
 		n.opts.Now = time.Now
 	}
-	n.certs = &certificates{id: n.id, hosts: hostsOf(s), state: n.state, now: n.opts.Now, log: n.log}
+	n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, now: n.opts.Now, log: n.log}
 	n.adapter = &adapter{
 		state: n.state,
 		certs: n.certs,
@@ -198,6 +202,10 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(n.keepTokens)
 	if s.BackupInterval > 0 {
 		n.background.Go(n.backups.keep)
+	}
+	if n.pod != nil {
+		n.background.Go(n.pod.lead)
+		n.background.Go(n.pod.shedClients)
 	}
 	return nil
 }

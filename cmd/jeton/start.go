@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"runtime/debug"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -169,14 +170,22 @@ func runNode(ctx context.Context, o node.Options) error {
 	ignoreHangups(o.Logger)
 	ctx, ignoreSignals := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer ignoreSignals()
+	var running atomic.Pointer[node.Node]
+	mayStop := make(chan struct{})
 	ended := make(chan error, 1)
-	go func() { ended <- startAndStop(ctx, o, ignoreSignals) }()
+	go func() {
+		ended <- startAndStop(ctx, o, running.Store, func() { ignoreSignals(); <-mayStop })
+	}()
 	select {
 	case err := <-ended:
 		return err
 	case <-ctx.Done():
 	}
 	ignoreSignals() // so that a second signal ends the process
+	if n := running.Load(); n != nil {
+		n.WaitUntilDispensable(context.WithoutCancel(ctx))
+	}
+	close(mayStop)
 	select {
 	case err := <-ended:
 		return err
@@ -186,8 +195,8 @@ func runNode(ctx context.Context, o node.Options) error {
 }
 
 // startAndStop runs a node until ctx ends, or until the node stops by itself. Then it calls
-// endContext and stops the node.
-func startAndStop(ctx context.Context, o node.Options, endContext func()) error {
+// endContext, which may delay the stop, and stops the node.
+func startAndStop(ctx context.Context, o node.Options, started func(*node.Node), endContext func()) error {
 	n, err := node.Start(ctx, o)
 	if err != nil && ctx.Err() != nil {
 		return fmt.Errorf("interrupted while starting: %w", err)
@@ -195,6 +204,7 @@ func startAndStop(ctx context.Context, o node.Options, endContext func()) error 
 	if err != nil {
 		return err
 	}
+	started(n)
 	go announce(ctx, n, o.Logger)
 	select {
 	case <-n.Done():

@@ -33,7 +33,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch"},
+		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -129,6 +129,9 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/memory",
+	},
+	{
+		pkg: "internal/kubernetes",
 	},
 	{
 		pkg: "internal/freshness",

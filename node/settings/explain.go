@@ -97,6 +97,8 @@ func (all *sources) withoutEffect(s Settings) (warnings []string) {
 			"there is no audit log: set [xpack.security.audit.enabled] to true"},
 		{s.BackupInterval == 0, []string{"backup."},
 			"this node makes no backups: set [backup.interval], for example to 6h"},
+		{s.KubernetesStatefulSet == "", []string{"kubernetes.ca_config_map"},
+			"this node does not use Kubernetes' API: set [kubernetes.stateful_set]"},
 		{s.HTTPHost != "" && s.TransportHost != "", []string{"network.host"},
 			"[http.host] and [transport.host] are both set"},
 	} {

@@ -55,6 +55,9 @@ type Settings struct {
 	BackupPath           string // "" = PathData/backups
 	BackupPassphraseFile string // "" = backups do not contain the CA's key
 
+	KubernetesStatefulSet string // the one that runs this node; "" = the node does not use Kubernetes' API
+	KubernetesCAConfigMap string // "" = the CA certificate is not published
+
 	LoggerLevel  slog.Level
 	LoggerFormat string // "text", "json", or "" = text on a terminal, else json
 

@@ -53,6 +53,9 @@ func (s *Settings) table() []setting {
 		{"backup.path", "", pathFormat(&s.BackupPath)},
 		{"backup.passphrase_file", "", pathFormat(&s.BackupPassphraseFile)},
 
+		{"kubernetes.stateful_set", "", nameFormat(&s.KubernetesStatefulSet)},
+		{"kubernetes.ca_config_map", "", nameFormat(&s.KubernetesCAConfigMap)},
+
 		{"logger.level", "info", levelFormat(&s.LoggerLevel)},
 		{"logger.format", "", choiceFormat(&s.LoggerFormat, "text", "json")},
 

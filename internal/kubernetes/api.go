@@ -1,0 +1,146 @@
+// Package kubernetes is what a node needs from Kubernetes when it runs in a StatefulSet: three
+// requests to the API server, and the rules for stopping and removing nodes. Kubernetes' own
+// client would double the size of the program.
+package kubernetes
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+const (
+	credentialsDir = "/var/run/secrets/kubernetes.io/serviceaccount"
+	requestTimeout = 5 * time.Second
+	maxResponse    = 4 << 20 // bytes; Kubernetes stores no larger object
+)
+
+var (
+	// ErrNotFound means that the object does not exist.
+	ErrNotFound = errors.New("not found")
+	// ErrDenied means that the pod's service account is deleted or lacks the permission.
+	ErrDenied = errors.New("denied to the pod's service account")
+)
+
+// API is the API server, as the pod's service account uses it within its namespace.
+type API struct {
+	base      string // URL
+	dir       string // with the service account's files
+	namespace string
+	http      *http.Client
+}
+
+// InCluster returns the API server of the pod that this program runs in.
+func InCluster() (*API, error) {
+	host, port := os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT")
+	if host == "" || port == "" {
+		return nil, errors.New("KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are unset, so this is not a pod")
+	}
+	return open("https://"+net.JoinHostPort(host, port), credentialsDir)
+}
+
+func open(base, dir string) (*API, error) {
+	namespace, err := os.ReadFile(filepath.Join(dir, "namespace"))
+	if err != nil {
+		return nil, fmt.Errorf("the pod needs automountServiceAccountToken: %w", err)
+	}
+	ca, err := os.ReadFile(filepath.Join(dir, "ca.crt"))
+	roots := x509.NewCertPool()
+	if err != nil || !roots.AppendCertsFromPEM(ca) {
+		return nil, errors.Join(fmt.Errorf("%s has no certificate of the API server's CA", dir), err)
+	}
+	return &API{base: base, dir: dir, namespace: strings.TrimSpace(string(namespace)), http: &http.Client{
+		Transport:     &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, IdleConnTimeout: time.Minute},
+		Timeout:       requestTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}}, nil
+}
+
+// ServiceNames returns the names by which pods reach a Service of this namespace.
+func (a *API) ServiceNames(service string) []string {
+	qualified := service + "." + a.namespace
+	return []string{service, qualified, qualified + ".svc", qualified + ".svc.cluster.local"}
+}
+
+// object has the fields of a pod or a StatefulSet that matter here.
+type object struct {
+	Metadata struct {
+		// DeletionTimestamp is when the grace period of an object that is being deleted ends.
+		DeletionTimestamp time.Time `json:"deletionTimestamp"`
+	} `json:"metadata"`
+	Spec struct {
+		Replicas int `json:"replicas"`
+	} `json:"spec"`
+}
+
+// Replicas returns how many pods the StatefulSet is meant to have: none once it is being deleted.
+func (a *API) Replicas(ctx context.Context, statefulSet string) (int, error) {
+	set, err := a.do(ctx, http.MethodGet, a.url("apis/apps/v1", "statefulsets", statefulSet), nil)
+	if errors.Is(err, ErrNotFound) || !set.Metadata.DeletionTimestamp.IsZero() {
+		return 0, nil
+	}
+	return set.Spec.Replicas, err
+}
+
+// Deadline returns when Kubernetes kills a pod that is being deleted. It is zero for other pods.
+func (a *API) Deadline(ctx context.Context, pod string) (time.Time, error) {
+	found, err := a.do(ctx, http.MethodGet, a.url("api/v1", "pods", pod), nil)
+	return found.Metadata.DeletionTimestamp, err
+}
+
+// Publish sets one key of an existing ConfigMap.
+func (a *API) Publish(ctx context.Context, configMap, key, value string) error {
+	patch, err := json.Marshal(map[string]map[string]string{"data": {key: value}})
+	if err == nil {
+		_, err = a.do(ctx, http.MethodPatch, a.url("api/v1", "configmaps", configMap), patch)
+	}
+	return err
+}
+
+func (a *API) url(group, resource, name string) string {
+	return strings.Join([]string{a.base, group, "namespaces", url.PathEscape(a.namespace), resource, url.PathEscape(name)}, "/")
+}
+
+func (a *API) do(ctx context.Context, method, address string, patch []byte) (found object, err error) {
+	token, err := os.ReadFile(filepath.Join(a.dir, "token")) // the kubelet replaces it regularly
+	if err != nil {
+		return found, err
+	}
+	req, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(patch))
+	if err != nil {
+		return found, err
+	}
+	req.Header.Set("Authorization", "Bearer "+strings.TrimSpace(string(token)))
+	req.Header.Set("Content-Type", "application/merge-patch+json")
+	resp, err := a.http.Do(req)
+	if err != nil {
+		return found, err
+	}
+	defer func() { _ = resp.Body.Close() }()
+	switch resp.StatusCode {
+	case http.StatusOK:
+		err = json.NewDecoder(io.LimitReader(resp.Body, maxResponse)).Decode(&found)
+	case http.StatusNotFound:
+		err = ErrNotFound
+	case http.StatusUnauthorized, http.StatusForbidden:
+		err = ErrDenied
+	default:
+		err = errors.New(resp.Status)
+	}
+	if err != nil {
+		return object{}, fmt.Errorf("%s %s: %w", method, req.URL.Path, err)
+	}
+	return found, nil
+}

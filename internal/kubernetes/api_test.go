@@ -1,0 +1,55 @@
+package kubernetes
+
+import (
+	"encoding/pem"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// The real API server is in test/kubernetes. This one gives the responses that are hard to
+// get from it.
+func TestOnlyADeletedStatefulSetHasNoReplicas(t *testing.T) {
+	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch name := filepath.Base(r.URL.Path); {
+		case r.Header.Get("Authorization") != "Bearer secret", name == "forbidden":
+			w.WriteHeader(http.StatusForbidden)
+		case r.URL.Path == "/apis/apps/v1/namespaces/shop/statefulsets/jeton":
+			_, _ = io.WriteString(w, `{"spec":{"replicas":5}}`)
+		case name == "deleting":
+			_, _ = io.WriteString(w, `{"metadata":{"deletionTimestamp":"2026-05-04T12:00:00Z"},"spec":{"replicas":5}}`)
+		case name == "overloaded":
+			w.WriteHeader(http.StatusTooManyRequests)
+		default:
+			w.WriteHeader(http.StatusNotFound)
+		}
+	}))
+	defer server.Close()
+	dir := t.TempDir()
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
+	for name, content := range map[string]string{"namespace": "shop", "token": "secret\n", "ca.crt": string(ca)} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	api, err := open(server.URL, dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for name, want := range map[string]int{"jeton": 5, "deleting": 0, "deleted": 0} {
+		if got, err := api.Replicas(t.Context(), name); got != want || err != nil {
+			t.Errorf("%s has %d replicas, %v; want %d", name, got, err, want)
+		}
+	}
+	if _, err := api.Replicas(t.Context(), "forbidden"); !errors.Is(err, ErrDenied) {
+		t.Errorf("without the permission: %v", err)
+	}
+	if _, err := api.Replicas(t.Context(), "overloaded"); err == nil || errors.Is(err, ErrDenied) {
+		t.Errorf("from an overloaded server: %v", err)
+	}
+}

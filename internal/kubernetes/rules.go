@@ -1,0 +1,68 @@
+package kubernetes
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+)
+
+// MinReplicas is the size of the smallest cluster that survives losing a node. A StatefulSet
+// with fewer replicas is being shut down, not made smaller: it keeps all its members.
+const MinReplicas = 3
+
+// Voter is a voting member of the cluster. Its pod has the same name.
+type Voter struct {
+	Name     string
+	Answers  bool
+	Healthy  bool
+	Deadline time.Time // as API.Deadline returns it
+}
+
+// Awaited returns the voters that self must wait for before it stops, or none if it may stop.
+// It waits if the cluster has a majority, and would lose it without self.
+//
+// Pods that are deleted together stop in the order of their deadlines. Each counts the earlier
+// ones as gone, so no two rely on each other.
+func Awaited(self string, voters []Voter) []string {
+	i := slices.IndexFunc(voters, func(v Voter) bool { return v.Name == self })
+	if i < 0 {
+		return nil
+	}
+	var answering, staying int
+	var awaited []string
+	for _, v := range voters {
+		if v.Answers {
+			answering++
+		}
+		switch {
+		case v.Name == self:
+		case v.Answers && v.Healthy && !v.stopsBefore(voters[i]):
+			staying++
+		default:
+			awaited = append(awaited, v.Name)
+		}
+	}
+	switch majority := len(voters)/2 + 1; {
+	case staying >= majority, answering < majority:
+		return nil
+	case len(awaited) == 0:
+		return []string{"a third voter"} // a lost node is being replaced
+	}
+	return awaited
+}
+
+// stopsBefore reports whether v's pod is being deleted, and has its turn before other's. Among
+// equals the highest ordinal is first, as in an update.
+func (v Voter) stopsBefore(other Voter) bool {
+	return !v.Deadline.IsZero() && cmp.Or(v.Deadline.Compare(other.Deadline), strings.Compare(other.Name, v.Name)) < 0
+}
+
+// Surplus reports whether the member is a pod that the StatefulSet gave up when it was scaled
+// down to replicas. Members with other names, such as those outside Kubernetes, never are.
+func Surplus(member, statefulSet string, replicas int) bool {
+	suffix, ours := strings.CutPrefix(member, statefulSet+"-")
+	ordinal, err := strconv.Atoi(suffix)
+	return ours && err == nil && replicas >= MinReplicas && ordinal >= replicas
+}
