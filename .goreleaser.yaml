@@ -49,6 +49,7 @@ archives:
       - docs/*.md
       - packaging/systemd/*
       - packaging/kubernetes/*
+      - packaging/helm/**/*
       - src: bin/package/man/*
         dst: man
         strip_parent: true

@@ -205,7 +205,12 @@ func TestThePodHasOnlyThePrivilegesItNeeds(t *testing.T) {
 	if own["allowPrivilegeEscalation"] != false || own["readOnlyRootFilesystem"] != true || !slices.Equal(own.texts("capabilities", "drop"), []string{"ALL"}) {
 		t.Errorf("%v", own)
 	}
-	if pod["automountServiceAccountToken"] != false || pod["enableServiceLinks"] != false {
-		t.Error("the pod gets a Kubernetes token, or variables that look like settings")
+	if pod["enableServiceLinks"] != false {
+		t.Error("the pod gets variables that look like settings")
+	}
+	for _, rule := range manifest(t, "Role", "jeton").list("rules") {
+		if len(rule.texts("resourceNames")) == 0 {
+			t.Errorf("the pod may %v all %v", rule["verbs"], rule["resources"])
+		}
 	}
 }

@@ -1,3 +1,4 @@
+# Rendered from packaging/helm/jeton.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -13,3 +14,11 @@ data:
     cluster.initial_master_nodes: [jeton-0, jeton-1, jeton-2]
     discovery.seed_hosts: [jeton-0.jeton-nodes, jeton-1.jeton-nodes, jeton-2.jeton-nodes]
     cluster.join_secret_file: /run/secrets/jeton/join_secret
+---
+# The leader writes the cluster's CA certificate here, as ca.crt, for clients to mount.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: jeton-ca
+  labels:
+    app.kubernetes.io/name: jeton

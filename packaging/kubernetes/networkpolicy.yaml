@@ -1,3 +1,4 @@
+# Rendered from packaging/helm/jeton.
 # Only Jeton's pods may reach the cluster port; the client port is open to all. This
 # needs a network plugin that enforces policies.
 apiVersion: networking.k8s.io/v1

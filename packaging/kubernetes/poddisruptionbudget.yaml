@@ -1,3 +1,4 @@
+# Rendered from packaging/helm/jeton.
 # A cluster of three nodes survives the loss of one, but not of two.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,3 +1,4 @@
+# Rendered from packaging/helm/jeton.
 # The names of the nodes: jeton-0.jeton-nodes and so on. They resolve
 # before a node is ready, because it only becomes ready once others have found it.
 apiVersion: v1
@@ -6,6 +7,7 @@ metadata:
   name: jeton-nodes
   labels:
     app.kubernetes.io/name: jeton
+    app.kubernetes.io/component: nodes
 spec:
   clusterIP: None
   publishNotReadyAddresses: true
@@ -27,6 +29,7 @@ metadata:
   labels:
     app.kubernetes.io/name: jeton
 spec:
+  type: ClusterIP
   selector:
     app.kubernetes.io/name: jeton
   ports:

@@ -1,3 +1,4 @@
+# Rendered from packaging/helm/jeton.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -12,6 +13,9 @@ spec:
   # Updates one pod at a time, once the previous one has been ready for a while.
   updateStrategy:
     type: RollingUpdate
+    # With this field, a pod that you delete during an update returns updated.
+    rollingUpdate:
+      partition: 0
   minReadySeconds: 10
   selector:
     matchLabels:
@@ -20,19 +24,24 @@ spec:
     metadata:
       labels:
         app.kubernetes.io/name: jeton
+      annotations:
+        # A node reads jeton.yml only when it starts.
+        checksum/settings: "e6d6310c1f314a6ba6bd095116bf9538f81ba2a4834ef2f62a4137cd5be4c5d5"
     spec:
       serviceAccountName: jeton
-      automountServiceAccountToken: false
+      automountServiceAccountToken: true
+      # Without the feature gate MaxUnavailableStatefulSet, an update deletes a pod even while
+      # another is down. That node then keeps running until the majority is safe without it, for
+      # at most this long. Otherwise it stops within 30 s.
+      terminationGracePeriodSeconds: 86400
       # Variables for services, such as JETON_PORT, would look like settings.
       enableServiceLinks: false
-      # A clean shutdown takes up to 25 s.
-      terminationGracePeriodSeconds: 30
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 65532
+        runAsNonRoot: true
+        runAsUser: 65532
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
@@ -44,7 +53,13 @@ spec:
               app.kubernetes.io/name: jeton
       containers:
         - name: jeton
-          image: jeton
+          image: "jeton:dev"
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           args: [start]
           env:
             - name: JETON_NODE_NAME
@@ -61,8 +76,18 @@ spec:
               value: /var/lib/jeton/data
             - name: ELASTIC_PASSWORD_FILE
               value: /run/secrets/jeton/elastic_password
+            # Not in jeton.yml, where an older release would refuse them.
+            - name: JETON_KUBERNETES_STATEFUL_SET
+              value: jeton
+            - name: JETON_KUBERNETES_CA_CONFIG_MAP
+              value: jeton-ca
+            # For commands that you run with kubectl exec.
+            - name: JETON_URL
+              value: https://127.0.0.1:9200
+            - name: JETON_CACERT
+              value: /var/lib/jeton/data/ca.crt
             - name: GOMEMLIMIT # four fifths of the memory limit below
-              value: 800MiB
+              value: 819MiB
           ports:
             - name: https
               containerPort: 9200
@@ -78,6 +103,7 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 360
+            terminationGracePeriodSeconds: 35
           livenessProbe:
             httpGet:
               path: /livez
@@ -86,6 +112,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
+            terminationGracePeriodSeconds: 35
           readinessProbe:
             httpGet:
               path: /readyz
@@ -94,17 +121,17 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 3
             failureThreshold: 2
+          # The Service sends new connections for a moment after the pod is deleted.
+          lifecycle:
+            preStop:
+              sleep:
+                seconds: 5
           resources:
+            limits:
+              memory: 1Gi
             requests:
               cpu: 250m
               memory: 256Mi
-            limits:
-              memory: 1Gi
-          securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop: [ALL]
           volumeMounts:
             - name: data
               mountPath: /var/lib/jeton
@@ -120,7 +147,7 @@ spec:
             name: jeton
         - name: secrets
           secret:
-            secretName: jeton
+            secretName: "jeton"
             defaultMode: 0440
   volumeClaimTemplates:
     - metadata:

@@ -1,0 +1,333 @@
+# Rules for Prometheus; docs/monitoring.md says how to use them.
+# One job scrapes the nodes of one cluster, and its name begins with "jeton".
+groups:
+  - name: jeton
+    rules:
+      - alert: JetonNotWatched
+        expr: absent(up{job=~"jeton.*"})
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Prometheus scrapes no Jeton node
+          description: >-
+            None of these alerts can fire. Add a job whose name begins with
+            "jeton", with every node as a target.
+
+      - alert: JetonNodeDown
+        expr: up{job=~"jeton.*"} == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} does not answer Prometheus"
+          description: >-
+            Prometheus' list of targets shows the reason. After 401 or 403,
+            correct the credentials of the scrape, which needs the privilege
+            monitor; after 503, use a user from the node's files. Otherwise
+            start the node. If its disk is lost, replace the node as
+            docs/recovery.md says. If it was removed from the cluster, remove
+            the target.
+
+      - alert: JetonNoLeader
+        expr: max by (job) (jeton_cluster_leader_known) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No node of {{ $labels.job }} knows a leader"
+          description: >-
+            Writes fail, and soon logins too, except with credentials from a
+            node's own files. More than half of the voters must reach each other
+            on the cluster port: start those that are down, then check the
+            network and the clocks. The nodes' logs say why elections fail.
+
+      - alert: JetonNodeWithoutLeader
+        expr: jeton_cluster_leader_known == 0 and on (job) max by (job) (jeton_cluster_leader_known) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader, others do"
+          description: >-
+            Writes at this node fail, and logins too once its lease has expired.
+            Route clients by /readyz. Check its log, and the network between its
+            cluster port and the others, in both directions.
+
+      - alert: JetonToleranceLost
+        expr: >-
+          max by (job) (jeton_failure_tolerance) == 0
+          and on (job) max by (job) (jeton_cluster_members{role="voter"}) >= 3
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.job }} stops when one more node fails"
+          description: >-
+            "jeton node list" shows which member is silent, unwell or behind.
+            Start it, fix its network, or replace it if it is lost.
+
+      - alert: JetonMemberCleanedUp
+        expr: increase(jeton_autopilot_removals_total[1h]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} removed a dead member of {{ $labels.job }}"
+          description: >-
+            The member was unreachable for
+            autopilot.dead_server_last_contact_threshold; the leader's log names
+            it. Add a new node in its place. The old machine can join again only
+            with an empty path.data.
+
+      - alert: JetonElectionsOften
+        expr: max by (job) (changes(jeton_cluster_term[15m])) > 3
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leader of {{ $labels.job }} keeps changing"
+          description: >-
+            Each election stops writes for a moment and may delay revocations.
+            Look for an overloaded leader, a node that restarts in a loop, and
+            packet loss.
+
+      - alert: JetonNodeWithoutLease
+        expr: jeton_lease_remaining_seconds == 0 unless on (job, instance) jeton_consistency_mode{mode="quorum"} == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} holds no lease"
+          description: >-
+            It asks the leader for each login, or cannot decide any. If
+            /readyz?verbose fails there, check the leader and the network. If it
+            passes, watch jeton_state_index and jeton_clock_anomalies_total: the
+            node is behind, or its clock jumps. Restart it if neither changes.
+
+      - alert: JetonBarrierTimeouts
+        expr: increase(jeton_barrier_timeouts_total[10m]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} could not confirm that a revocation is in force everywhere"
+          description: >-
+            Somebody who deleted or disabled something got a 500
+            outcome_unknown_exception: an unreachable member may have accepted
+            it until its lease expired. Repeat the request. Keep auth.lease
+            shorter than request.timeout, and find the member with "jeton node
+            list".
+
+      - alert: JetonTakeAwaysWait
+        expr: >-
+          rate(jeton_barrier_seconds_total[15m]) / rate(jeton_barriers_total[15m]) > 1
+          and increase(jeton_barriers_total[15m]) > 1.5
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Revocations wait {{ $value | humanizeDuration }} at {{ $labels.instance }}"
+          description: >-
+            They wait for the lease of an unreachable member. "jeton node list"
+            shows it: start it, fix its network, or remove it with "jeton node
+            remove".
+
+      - alert: JetonSheds
+        expr: rate(jeton_sheds_total[5m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} answers callers with a 503"
+          description: >-
+            Too many passwords and file tokens wait to be checked, from one
+            address (limit="source") or in all (limit="node"): here {{
+            $labels.limit }}. Usually somebody is guessing passwords. Find the
+            sender in the audit log and block it before it reaches the nodes.
+
+      - alert: JetonUndecided
+        expr: sum by (job, instance) (rate(jeton_authentications_total{outcome="undecided"}[5m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot decide who some callers are"
+          description: >-
+            They get a 503 and try again. Either the node reaches no leader in
+            time, or too many callers wait: see /readyz?verbose at the node and
+            the alerts about leaders, leases and sheds.
+
+      - alert: JetonServerErrors
+        expr: >-
+          sum by (job, instance) (rate(jeton_http_requests_total{code="5xx"}[5m]))
+          / sum by (job, instance) (rate(jeton_http_requests_total[5m])) > 0.05
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the answers of {{ $labels.instance }} are server errors"
+          description: >-
+            First follow any alert about the leader or leases. Otherwise
+            jeton_http_requests_total shows the routes, and the node's log the
+            errors.
+
+      - alert: JetonClockAnomalies
+        expr: increase(jeton_clock_anomalies_total[1h]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} jumped"
+          description: >-
+            The machine is frozen at times, for a snapshot or a migration, or
+            its clock is set by hand. Let NTP adjust the clock in small steps.
+            If a machine must be frozen together with its clock, set
+            auth.consistency to quorum: see docs/consistency.md.
+
+      - alert: JetonAuditEventsDropped
+        expr: increase(jeton_audit_dropped_total[15m]) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} dropped {{ $value | humanize }} events of the audit log"
+          description: >-
+            They are lost; lines with event.action events_dropped have the
+            period. The disk of path.logs is full, hangs or is too slow, or
+            nobody reads a pipe there. The node's log has the error, if any.
+
+      - alert: JetonAuditWriteErrors
+        expr: increase(jeton_audit_write_errors_total[15m]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log"
+          description: >-
+            Events wait, and are dropped when there are too many. The node's log
+            has the error; usually the disk of path.logs is full or the
+            directory has the wrong owner. The node retries each second and
+            needs no restart.
+
+      - alert: JetonCommitsSlow
+        expr: rate(raft_commitTime_sum[5m]) / rate(raft_commitTime_count[5m]) > 250
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Commits at {{ $labels.instance }} take {{ $value | humanize }} ms on average"
+          description: >-
+            Every change waits that long. raft_boltdb_storeLogs shows the disk's
+            share, and jeton_bbolt_freelist_bytes whether the log file has
+            become slow. The rest is the network to the other voters.
+
+      - alert: JetonLeaderLosesContact
+        expr: max without (quantile) (avg_over_time((raft_leader_lastContact{quantile="0.99"} >= 0)[5m:1m])) > 650
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The leader {{ $labels.instance }} often hears nothing from a follower for {{ $value | humanize }} ms"
+          description: >-
+            If it loses the majority, there is an election. Check the network
+            between the nodes and the load of the followers.
+
+      - alert: JetonClientsEvicted
+        expr: sum by (job, instance) (rate(jeton_http_evictions_total[5m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} closes client connections to make room for others"
+          description: >-
+            Clients need more connections, or leave more answers unread, than
+            the node has memory or open files for. If they are all yours, raise
+            GOMEMLIMIT or the limit of open files. Otherwise block the sender
+            before it reaches the nodes.
+
+      - alert: JetonFewFilesLeft
+        expr: process_open_fds{job=~"jeton.*"} / process_max_fds{job=~"jeton.*"} > 0.8
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open files"
+          description: >-
+            At the limit, the node accepts no connection and cannot write its
+            log. Raise the service's limit of open files, and look for clients
+            that open connections and do not reuse them.
+
+      - alert: JetonCertificateExpires
+        expr: jeton_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} ({{ $labels.kind }}) expires in {{ $value | humanizeDuration }}"
+          description: >-
+            kind="http": clients will refuse it. Replace your own files; the
+            node reads them without a restart. kind="node": the node should have
+            renewed it months ago, and its log says why it could not. kind="ca":
+            run "jeton ca rotate".
+
+      - alert: JetonCertificateNotValidYet
+        expr: jeton_certificate_not_before_timestamp_seconds > time()
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Clients refuse a certificate of {{ $labels.instance }} ({{ $labels.kind }}): it is not valid yet"
+          description: >-
+            It was made while a clock was ahead, or the clients' clock is
+            behind. kind="http": replace your own files. kind="ca": run "jeton
+            ca rotate", which accepts such a certificate.
+
+      - alert: JetonCertificateRenewalFails
+        expr: increase(jeton_certificate_renewal_failures_total[30m]) > 1.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot renew its certificate"
+          description: >-
+            The node retries each minute, and usually has months left. Its log
+            has the reason: most often path.data cannot be written.
+
+      - alert: JetonTLSFilesBad
+        expr: jeton_tls_files_bad == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the new TLS files ({{ $labels.files }})"
+          description: >-
+            The previous ones stay in use until you correct the files, and will
+            expire. After a restart, the node would not start. Its log says what
+            is wrong: a certificate and key that do not match, or a file that is
+            missing or not PEM.
+
+      - alert: JetonCARotationWaits
+        expr: max by (job) (jeton_ca_rotation_stage{stage=~"trusting|renewing"}) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The CA rotation of {{ $labels.job }} waits for a node"
+          description: >-
+            "jeton ca status" names the node: start it, or remove it with "jeton
+            node remove". Meanwhile both CAs are trusted, and nothing is lost.
+
+      - alert: JetonBackupOld
+        expr: >-
+          jeton_backup_interval_seconds > 0
+          and time() - jeton_backup_last_success_timestamp_seconds > 3 * jeton_backup_interval_seconds
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has made no backup for three times backup.interval"
+          description: >-
+            The node's log has the reason: usually the disk is full or the node
+            may not write to the directory. "jeton backup save" makes a backup
+            by hand.

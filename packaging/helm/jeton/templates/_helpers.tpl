@@ -1,0 +1,97 @@
+{{/* The name of the release's objects. A StatefulSet's name has room for 52 characters. */}}
+{{- define "jeton.name" -}}
+{{- $name := ternary .Release.Name (printf "%s-jeton" .Release.Name) (contains "jeton" .Release.Name) -}}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) -}}
+{{- fail (printf "%q cannot name a Service and a StatefulSet: choose a release name that begins with a letter, has no dot, and has at most 46 characters" $name) -}}
+{{- end -}}
+{{- $name -}}
+{{- end -}}
+
+{{/* The label that selects the nodes. A StatefulSet's selector can never change. */}}
+{{- define "jeton.label" -}}
+app.kubernetes.io/name: {{ include "jeton.name" . }}
+{{- end -}}
+
+{{- define "jeton.image" -}}
+{{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+{{- end -}}
+
+{{- define "jeton.secret" -}}
+{{ .Values.existingSecret | default (include "jeton.name" .) | quote }}
+{{- end -}}
+
+{{/* The name by which other pods reach the Service and verify the certificate. */}}
+{{- define "jeton.host" -}}
+{{ .Values.tls.serverName | default (printf "%s.%s.svc" (include "jeton.name" .) .Release.Namespace) }}
+{{- end -}}
+
+{{/* Where ca.crt is, as a source of a projected volume. */}}
+{{- define "jeton.caSource" -}}
+{{- with .Values.tls.existingSecret -}}
+secret:
+  name: {{ quote . }}
+{{- else -}}
+configMap:
+  name: {{ include "jeton.name" . }}-ca
+{{- end -}}
+{{- end -}}
+
+{{/* What the nodes' pods and the Job's have in common. */}}
+{{- define "jeton.pod" -}}
+# Variables for services, such as JETON_PORT, would look like settings.
+enableServiceLinks: false
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+{{- range $field := list "priorityClassName" "nodeSelector" "tolerations" }}
+{{- with get $.Values $field }}
+{{ toYaml (dict $field .) }}
+{{- end }}
+{{- end }}
+{{- end -}}
+
+{{- define "jeton.container" -}}
+image: {{ include "jeton.image" . }}
+imagePullPolicy: {{ .Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+{{- end -}}
+
+{{/* The nodes' jeton.yml. It must not depend on replicas, or scaling would restart every pod. */}}
+{{- define "jeton.settings" -}}
+{{- $name := include "jeton.name" . -}}
+cluster.name: {{ $name }}
+# The nodes that bootstrap the cluster. Do not change this when you add nodes.
+cluster.initial_master_nodes: [{{ $name }}-0, {{ $name }}-1, {{ $name }}-2]
+discovery.seed_hosts: [{{ $name }}-0.{{ $name }}-nodes, {{ $name }}-1.{{ $name }}-nodes, {{ $name }}-2.{{ $name }}-nodes]
+cluster.join_secret_file: /run/secrets/jeton/join_secret
+{{- if .Values.tls.existingSecret }}
+xpack.security.http.ssl.certificate: /run/secrets/jeton-tls/tls.crt
+xpack.security.http.ssl.key: /run/secrets/jeton-tls/tls.key
+{{- else }}
+{{- with append (.Values.certificateNames | default list) .Values.tls.serverName | compact }}
+http.certificate_names: {{ toJson . }}
+{{- end }}
+{{- end }}
+{{- with .Values.backup }}
+{{- if .enabled }}
+backup.interval: {{ .interval }}
+backup.keep: {{ .keep }}
+backup.path: {{ ternary "/var/lib/jeton/backups" "/var/backups/jeton/${JETON_NODE_NAME}" (empty .existingClaim) }}
+{{- if .includeCA }}
+backup.passphrase_file: /run/secrets/jeton/backup_passphrase
+{{- end }}
+{{- end }}
+{{- end }}
+{{- with .Values.settings }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}

@@ -1,0 +1,101 @@
+{{- $name := include "jeton.name" . -}}
+{{- $url := printf "https://%s:9200" (include "jeton.host" .) -}}
+{{- $settings := deepCopy (.Values.clusterSettings | default dict) -}}
+{{- $files := dict -}}
+{{- with .Values.apply.file }}{{ $_ := set $files "file.yml" . }}{{ end -}}
+{{- if .Values.trustServiceAccounts.enabled -}}
+{{- $_ := set $files "kubernetes.yml" (toYaml (dict "issuers" (dict "kubernetes" .Values.trustServiceAccounts.issuer))) -}}
+{{- $_ := set $settings "oauth.issuer" (get $settings "oauth.issuer" | default $url) -}}
+{{- end -}}
+
+{{- /* Each step is a container, because the image has no shell. */ -}}
+{{- $steps := list (list "health" "--wait-for-status=yellow" "--timeout=4m") -}}
+{{- with $settings -}}
+{{- $step := list "settings" "set" -}}
+{{- range $setting, $value := . -}}
+{{- $text := ternary (join "," $value) (toJson $value) (has (kindOf $value) (list "string" "slice")) -}}
+{{- $step = append $step (printf "%s=%s" $setting $text) -}}
+{{- end -}}
+{{- $steps = append $steps $step -}}
+{{- end -}}
+
+{{- if $files -}}
+{{- $steps = append $steps (concat (list "apply" "-f" "/etc/jeton/apply") (ternary (list "--prune" "--yes") list .Values.apply.prune)) -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-apply
+  labels:
+    {{- include "jeton.label" . | nindent 4 }}
+{{- /* Only UTF-8 can be data. A file in UTF-16 has zero bytes. */}}
+{{- $binary := contains "\x00" (.Values.apply.file | default "") }}
+{{ ternary "binaryData" "data" $binary }}:
+  {{- range $file, $text := $files }}
+  {{ $file }}: {{ ternary (b64enc $text) $text $binary | quote }}
+  {{- end }}
+---
+{{ end -}}
+
+{{- if rest $steps -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-apply
+  labels:
+    {{- include "jeton.label" . | nindent 4 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed
+spec:
+  # An attempt fails while an upgrade has not yet reached the feature level that it needs.
+  backoffLimit: 4
+  template:
+    metadata:
+      # Not the nodes' label, by which the Service would select this pod.
+      labels:
+        {{- include "jeton.label" . | nindent 8 }}-apply
+    spec:
+      restartPolicy: Never
+      automountServiceAccountToken: false
+      {{- include "jeton.pod" . | nindent 6 }}
+      {{- range $field, $list := dict "initContainers" (initial $steps) "containers" (list (last $steps)) }}
+      {{ $field }}:
+        {{- range $list }}
+        - name: {{ first . }}
+          {{- include "jeton.container" $ | nindent 10 }}
+          args: {{ concat . (list "--url" $url "--cacert" "/run/secrets/jeton/ca.crt" "--password-file" "/run/secrets/jeton/elastic_password") | toJson }}
+          {{- with $.Values.resources }}
+          resources:
+            {{- toYaml . | nindent 12 }}
+          {{- end }}
+          volumeMounts:
+            - name: secrets
+              mountPath: /run/secrets/jeton
+            {{- if $files }}
+            - name: files
+              mountPath: /etc/jeton/apply
+            {{- end }}
+        {{- end }}
+      {{- end }}
+      volumes:
+        # The pod starts once the cluster has published its CA.
+        - name: secrets
+          projected:
+            defaultMode: 0440
+            sources:
+              - secret:
+                  name: {{ include "jeton.secret" . }}
+                  items:
+                    - key: elastic_password
+                      path: elastic_password
+              - {{ include "jeton.caSource" . | indent 16 | trim }}
+                  items:
+                    - key: ca.crt
+                      path: ca.crt
+        {{- if $files }}
+        - name: files
+          configMap:
+            name: {{ $name }}-apply
+        {{- end }}
+{{- end }}

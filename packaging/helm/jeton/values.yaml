@@ -1,0 +1,109 @@
+# docs/kubernetes.md shows how to use these values.
+
+# From 3 to 9; an odd number is best. Nodes join and leave the cluster by themselves.
+replicas: 3
+
+image:
+  repository: jeton
+  # By default the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+  # Names of Secrets.
+  pullSecrets: []
+
+# A Secret with the keys join_secret and elastic_password. Without one, the chart generates a
+# Secret once. Tools that only render the chart, such as Argo CD, need an existing one.
+existingSecret: ""
+
+# Each node's volume. Kubernetes refuses to change these after the installation.
+storage:
+  size: 1Gi
+  # By default the cluster's default class.
+  className: ""
+
+# GOMEMLIMIT is four fifths of the memory limit, which must be in Mi or Gi.
+resources:
+  requests:
+    cpu: 250m
+    memory: 256Mi
+  limits:
+    memory: 1Gi
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+# Names and addresses in the nodes' certificates, besides the Service's names up to
+# NAME.NAMESPACE.svc.cluster.local.
+certificateNames: []
+
+# Your own certificate for clients, instead of one from the cluster's CA.
+tls:
+  # A Secret with the keys tls.crt, tls.key and ca.crt, as cert-manager writes it.
+  existingSecret: ""
+  # A name in that certificate that leads to the Service; by default NAME.NAMESPACE.svc.
+  serverName: ""
+
+backup:
+  enabled: false
+  interval: 6h
+  keep: 28
+  # A ReadWriteMany claim, in which each pod gets a directory. Without one, backups are on
+  # the node's own volume, and are lost with it.
+  existingClaim: ""
+  # Include the CA's key, encrypted with the key backup_passphrase of the Secret.
+  includeCA: false
+
+# For the Prometheus Operator. An existing Secret also needs the keys prometheus_password and
+# users, which has the line that `htpasswd -nB prometheus` prints for that password.
+serviceMonitor:
+  enabled: false
+  interval: 30s
+  # The labels by which your Prometheus selects ServiceMonitors and PrometheusRules.
+  labels: {}
+  # The alert rules cover all Jeton clusters of a Prometheus, so one release needs them.
+  rules: true
+
+# More settings for each node's jeton.yml, such as logger.level: debug.
+settings: {}
+
+# After each installation and upgrade, a Job brings the following into the cluster. It signs
+# in with elastic_password. What you take out of these values stays in the cluster.
+
+# Settings of the cluster, such as oauth.issuer. An empty value restores the default.
+clusterSettings: {}
+
+# Create the issuer "kubernetes" for this cluster's service account tokens. Unless you set
+# oauth.issuer, which is their audience, it becomes https://NAME.NAMESPACE.svc:9200.
+trustServiceAccounts:
+  enabled: false
+  # The issuer's fields, as in a file for `jeton apply`.
+  issuer:
+    preset: kubernetes
+
+apply:
+  # The text of a file for `jeton apply`: --set-file apply.file=accounts.yml
+  file: ""
+  # Delete the accounts that the file does not list, with their tokens, in the namespaces that
+  # it names.
+  prune: false
+
+# How long a deleted pod keeps running if the cluster would lose its majority without it.
+# Any other pod stops within seconds.
+terminationGracePeriodSeconds: 86400
+
+# Set a field to null where the platform assigns it, as OpenShift does with the IDs.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+
+podAnnotations: {}
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+affinity: {}
