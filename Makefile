@@ -20,13 +20,14 @@ FAULTSTIMEOUT ?= 2h
 IMAGE     ?= jeton:dev
 ENGINE    ?= docker
 VERSION   ?=
+STORY     ?= .
 CADDY     ?= v2.11.9
 BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Benchmark' . | xargs -r -n 1 dirname | sort -u)
 
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test releases golden
+.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -44,7 +45,7 @@ install: ## install bin/jeton and its systemd service, as root; docs/operations.
 
 check: SHORT = -short
 check: PLATFORMS = darwin/arm64 windows/amd64
-check: format vet lint api vuln cross clients test race monitoring compose ## everything that must hold before a change lands
+check: format vet lint api vuln cross clients test race monitoring compose chart ## everything that must hold before a change lands
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
@@ -104,6 +105,16 @@ compose: ## docker-compose.yml, by the loader of Docker Compose v2
 # With -v, so that a skip is seen: it says in one line what is not there.
 compose-test: ## docker-compose.yml on a Docker engine, broken while clients use it: 4 minutes; docs/testing.md
 	cd test && $(GO) test ./compose -compose -v -count 1 -timeout 15m $(SHORT)
+
+# Never from the cache: it does not see files outside of the module of the tools.
+chart: ## lint and render the Helm chart; packaging/kubernetes must be what it renders
+	cd tools && $(GO) test -vet=off -count 1 ./manifests
+
+# Not a part of check: it needs root, and the first run compiles Kubernetes into bin/kubernetes.
+kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Projected runs one; docs/testing.md
+	GO="$(GO)" sh test/kubernetes/programs/build.sh bin/kubernetes
+	GO="$(GO)" sh test/kubernetes/images.sh $(RELEASE)
+	cd test && $(GO) test ./kubernetes -exec 'sh cluster.sh' -run '$(STORY)' -v -count 1 -timeout 1h
 
 # A module of its own, because official clients take minutes to compile.
 clients: ## all of test/: official clients, broken processes, power cuts, the model

@@ -1,0 +1,36 @@
+#!/bin/sh
+# Saves the images of the tests in bin/kubernetes/images.tar, and leaves none in Docker:
+# images.sh RELEASE, from the root of the repository. Nothing is pulled. The manifests of that
+# release go to bin/kubernetes/release.
+set -eu
+for program in docker nginx curl; do
+	command -v $program >/dev/null || { echo "No images were made: $program is not installed." >&2; exit 1; }
+done
+images="jeton-test:release jeton-test:current jeton-test:next jeton-test-tools:latest"
+work=$(mktemp -d)
+# shellcheck disable=SC2064,SC2086 # expanded now, and split into words
+trap "rm -rf '$work'; docker image rm $images >/dev/null 2>&1 || true" EXIT
+
+# An upgrade from current to next replaces every pod.
+sh packaging/scripts/image.sh docker jeton-test:current current >/dev/null
+docker tag jeton-test:current jeton-test:next
+
+mkdir "$work/release"
+git archive "$1" | tar -x -C "$work/release"
+(cd "$work/release" && sh packaging/scripts/image.sh docker jeton-test:release release >/dev/null)
+rm -rf bin/kubernetes/release
+cp -r "$work/release/packaging/kubernetes" bin/kubernetes/release
+
+# This machine's nginx and curl, with their libraries. The image is also each pod's sandbox.
+tools=$(for program in nginx curl sh cat sleep; do command -v $program; done)
+# shellcheck disable=SC2086
+libraries=$(ldd $tools | grep -o '[[:space:]]/[^ ]*' | sort -u)
+mkdir -p "$work/tools/tmp" "$work/tools/var/lib/nginx"
+chmod 1777 "$work/tools/tmp" "$work/tools/var/lib/nginx"
+# shellcheck disable=SC2086
+cp --dereference --parents $tools $libraries "$work/tools"
+tar -c -C "$work/tools" . | docker import --change 'ENTRYPOINT ["sleep", "infinity"]' --change 'USER 65534' \
+	--change 'ENV PATH=/usr/sbin:/usr/bin:/bin' - jeton-test-tools:latest >/dev/null
+
+# shellcheck disable=SC2086
+docker save --output bin/kubernetes/images.tar $images
