@@ -70,12 +70,8 @@ deleted without --prune. Roles and issuers are never deleted.`,
 }
 
 func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
-	wanted, err := p.readWanted(o.paths)
-	if err != nil {
-		return err
-	}
 	cluster := newConfigAPI(c)
-	plan, err := apply.Prepare(ctx, cluster, wanted, apply.Options{Prune: o.prune, CompareOnly: o.check})
+	plan, err := p.plan(ctx, cluster, o)
 	if err != nil {
 		return err
 	}
@@ -110,16 +106,24 @@ func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
 	return nil
 }
 
-func (p *program) readWanted(paths []string) (*apply.Wanted, error) {
+func (p *program) plan(ctx context.Context, cluster apply.Cluster, o applyOptions) (*apply.Plan, error) {
 	var files []apply.File
-	for _, path := range paths {
+	for _, path := range o.paths {
 		found, err := p.inputFiles(path)
 		if err != nil {
 			return nil, fmt.Errorf("%w; nothing was changed", err)
 		}
 		files = append(files, found...)
 	}
-	return apply.Read(files)
+	options := apply.Options{Prune: o.prune, CompareOnly: o.check}
+	wanted, err := apply.Read(files)
+	if problems, ok := errors.AsType[apply.Problems](err); ok {
+		err = problems.Complete(ctx, cluster, wanted, options)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return apply.Prepare(ctx, cluster, wanted, options)
 }
 
 func (p *program) inputFiles(path string) ([]apply.File, error) {

@@ -21,7 +21,7 @@ func (r *reader) resolve(n *yaml.Node) (resolved *yaml.Node, size int) {
 			r.fail(n, "the aliases make the input larger than 16 MiB")
 		}
 		r.unresolved = true
-		return &yaml.Node{Kind: yaml.MappingNode}, 0
+		return mapping(), 0
 	}
 	size = len(n.Value) + 2
 	for i, child := range n.Content {

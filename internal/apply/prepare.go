@@ -3,6 +3,7 @@ package apply
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -61,6 +62,18 @@ func Prepare(ctx context.Context, c Cluster, w *Wanted, o Options) (*Plan, error
 	}
 	p := NewPlan(w, actual, o.Prune)
 	return p, p.annotate(w, checked, o).err()
+}
+
+// Complete adds the cluster's objections to the errors of Read, so that one run shows both. If the
+// cluster does not respond, there are none.
+func (ps Problems) Complete(ctx context.Context, c Cluster, w *Wanted, o Options) error {
+	if len(w.records) == 0 {
+		return ps
+	}
+	o.Prune = false // records are missing
+	_, err := Prepare(ctx, c, w, o)
+	more, _ := errors.AsType[Problems](err)
+	return append(ps, more...).err()
 }
 
 // annotate adds the cluster's warnings and the tokens of deleted accounts to the plan, and returns
@@ -129,7 +142,7 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 			size, added[s.ID] = size+len(s.Name)+len(s.Body), true
 		}
 		for ; len(steps) > 0 && len(batch) < batchChanges && (size == 0 || size+len(steps[0].Body) < batchBytes); steps = steps[1:] {
-			for _, id := range steps[0].needs() {
+			for _, id := range needs(steps[0].ID, steps[0].Body) {
 				if needed, changes := puts[id]; changes && !added[id] {
 					add(needed)
 				}
@@ -151,10 +164,10 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 }
 
 // needs returns the issuer and the account of a trust that is put.
-func (s Step) needs() []ID {
-	if s.Kind != Trust || s.Action == Delete {
+func needs(id ID, body json.RawMessage) []ID {
+	if id.Kind != Trust || body == nil {
 		return nil
 	}
-	issuer, _ := decode(s.Body)["issuer"].(string)
-	return []ID{{Issuer, issuer}, {Account, s.account()}}
+	issuer, _ := decode(body)["issuer"].(string)
+	return []ID{{Issuer, issuer}, {Account, id.account()}}
 }

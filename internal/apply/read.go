@@ -75,9 +75,9 @@ func keysOf(kind Kind) (keys []string) {
 }
 
 // Read returns the records of the files. The error is Problems, with everything that is wrong
-// with their form. Whether the values are acceptable is for the cluster to say.
+// with their form. The result then has the well-formed records, for Problems.Complete.
 func Read(files []File) (*Wanted, error) {
-	r := &reader{Wanted: Wanted{records: map[ID]wanted{}}, anchors: map[*yaml.Node]int{}}
+	r := &reader{Wanted: Wanted{records: map[ID]wanted{}}, malformed: map[ID]bool{}, anchors: map[*yaml.Node]int{}}
 	for _, f := range files {
 		r.size += len(f.Data)
 	}
@@ -90,17 +90,23 @@ func Read(files []File) (*Wanted, error) {
 		}
 	}
 	if len(r.empty) == len(files) {
-		return nil, r.empty
+		return &r.Wanted, r.empty
+	}
+	for id, w := range r.records {
+		if r.malformed[id] || slices.ContainsFunc(needs(id, w.body), func(needed ID) bool { return r.malformed[needed] }) {
+			delete(r.records, id)
+		}
 	}
 	return &r.Wanted, r.problems.err()
 }
 
 type reader struct {
 	Wanted
-	problems Problems
+	problems  Problems
+	malformed map[ID]bool
 
 	file    string
-	subject string // begins the messages about the record that is being read
+	current ID // the record that is being read, if any
 
 	size       int                // bytes of the input, and of what its aliases stand for
 	anchors    map[*yaml.Node]int // their sizes
@@ -112,7 +118,10 @@ func (r *reader) fail(n *yaml.Node, format string, args ...any) {
 }
 
 func (r *reader) failAt(line int, text string) {
-	r.problems = append(r.problems, Problem{Position{r.file, line}, r.subject + text})
+	if r.current != (ID{}) {
+		r.malformed[r.current], text = true, fmt.Sprintf("%.300s: %s", r.current, text)
+	}
+	r.problems = append(r.problems, Problem{Position{r.file, line}, text})
 }
 
 // read reads a file, and reports whether it has content.
@@ -155,8 +164,8 @@ func (r *reader) document(n *yaml.Node) (content bool) {
 }
 
 func (r *reader) record(id ID, name, n *yaml.Node) {
-	defer func(outer string) { r.subject = outer }(r.subject)
-	r.subject = fmt.Sprintf("%.300s: ", id)
+	defer func(outer ID) { r.current = outer }(r.current)
+	r.current = id
 	if first, twice := r.records[id]; twice {
 		r.fail(name, "it is also defined at %s: keep one", first.at)
 		return
@@ -220,10 +229,10 @@ func (r *reader) role(name, n *yaml.Node) json.RawMessage {
 		return body
 	}
 	before := len(r.problems)
-	if n.Kind == yaml.MappingNode && !errors.Is(wrong, rolefile.ErrReserved) {
+	if _, badName := rolefile.ParseRole(name, mapping()); badName == nil && n.Kind == yaml.MappingNode {
 		for key, value := range r.members("the value", n) {
-			part := &yaml.Node{Kind: yaml.MappingNode, Line: key.Line, Content: []*yaml.Node{key, value}}
-			if _, wrong := rolefile.ParseRole(name, part); wrong != nil {
+			part := &yaml.Node{Kind: yaml.MappingNode, Content: []*yaml.Node{key, value}}
+			if _, wrong := rolefile.ParseRole(&yaml.Node{Value: name.Value, Line: key.Line}, part); wrong != nil {
 				r.roleError(wrong, part)
 			}
 		}
