@@ -120,6 +120,7 @@ account tokens and OAuth 2.0 tokens, with the users and roles behind them.
 To try it, run 'jeton dev': it starts a whole cluster on this machine.
 
 The exit code is 0 for success, 1 for a failure and 64 for a wrong command line.
+apply --check exits with 2 if it finds a difference.
 service-tokens and users have the exit codes of the Elasticsearch tools that
 they copy.`,
 	},
@@ -131,9 +132,13 @@ they copy.`,
 		p.settingsCommand(),
 		p.accountCommand(),
 		p.tokenCommand(),
+		p.issuerCommand(),
+		p.trustCommand(),
 		p.loginCommand(),
 		p.roleCommand(),
 		p.userCommand(),
+		p.applyCommand(),
+		p.exportCommand(),
 		p.gatewayCommand(),
 		p.backupCommand(),
 		p.joinSecretCommand(),
@@ -239,6 +244,8 @@ func (p *program) report(cmd *cobra.Command, err error) int {
 	switch {
 	case err == nil:
 		return exitOK
+	case errors.Is(err, errDrift): // the plan has been printed
+		return exitDrift
 	case errors.As(err, &tool):
 		tool.message = p.errorText(cmd, tool.message)
 		return tool.report(p.stderr)

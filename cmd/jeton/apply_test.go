@@ -1,0 +1,318 @@
+package main
+
+import (
+	"crypto/ed25519"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+
+	"jeton/internal/apply"
+)
+
+// applying runs commands in this process against one node.
+type applying struct {
+	*testing.T
+	url   string
+	token string // "" for elastic
+}
+
+func (a applying) env() []string {
+	if a.token == "" {
+		return []string{"JETON_URL=" + a.url, "JETON_PASSWORD=" + testPassword}
+	}
+	return []string{"JETON_URL=" + a.url, "JETON_TOKEN=" + a.token}
+}
+
+func (a applying) run(stdin string, args ...string) outcome {
+	return jeton(a.T, a.env(), stdin, args...)
+}
+
+func (a applying) must(args ...string) string {
+	a.Helper()
+	o := a.run("", args...)
+	if o.code != exitOK {
+		a.Fatalf("%v: %+v", args, o)
+	}
+	return strings.TrimSpace(o.stdout)
+}
+
+func (a applying) apply(text string, flags ...string) outcome {
+	return a.run(text, append([]string{"apply", "-f", "-"}, flags...)...)
+}
+
+// has fails the test unless the command exited with the code and printed all parts.
+func (a applying) has(o outcome, code int, parts ...string) {
+	a.Helper()
+	if o.code != code || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(o.stdout+o.stderr, part) }) {
+		a.Errorf("exit code %d, want %d with %q:\n%s%s", o.code, code, parts, o.stdout, o.stderr)
+	}
+}
+
+func (a applying) accepts(token string) bool {
+	a.Helper()
+	status, _, err := send(http.MethodGet, a.url+authenticate, token)
+	if err != nil {
+		a.Fatal(err)
+	}
+	return status == http.StatusOK
+}
+
+// as returns a caller that is a new account with the role.
+func (a applying) as(account, role string) applying {
+	a.must("account", "create", account, "--role", role)
+	a.token = a.must("token", "create", account, "t")
+	return a
+}
+
+// through puts a proxy before the node. It gives each change to intercept, which may pass it on.
+func (a applying) through(intercept func(w http.ResponseWriter, r *http.Request, node http.Handler)) applying {
+	target, _ := url.Parse(a.url)
+	node := httputil.NewSingleHostReverseProxy(target)
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.URL.Path, configURL) {
+			node.ServeHTTP(w, r)
+		} else {
+			intercept(w, r, node)
+		}
+	}))
+	a.Cleanup(proxy.Close)
+	a.url = proxy.URL
+	return a
+}
+
+// pastedKey keeps a node from fetching an issuer's keys.
+func pastedKey() string {
+	key, _, _ := ed25519.GenerateKey(nil)
+	return `jwks: {keys: [{kty: OKP, crv: Ed25519, kid: 1, x: "` + base64.RawURLEncoding.EncodeToString(key) + `"}]}`
+}
+
+const unchanged = "No changes: the cluster matches the files.\n"
+
+// The stories share a node, and each has its namespace.
+func TestApply(t *testing.T) {
+	t.Parallel()
+	n := newProcess(t, "node0")
+	n.start("--bootstrap")
+	admin := applying{t, n.ready(), ""}
+	c, err := (&program{environ: admin.env()}).client(clientFlags{})
+	if err == nil {
+		body := json.RawMessage(`{"persistent":{"oauth.issuer":"https://jeton.example"}}`)
+		err = c.do(t.Context(), request{method: http.MethodPut, path: "/_cluster/settings", body: body}, nil)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
+	admin.has(admin.apply(first), exitOK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
+	admin.apply(first).expect(t, exitOK, unchanged, "")
+
+	for _, story := range []struct {
+		name string
+		tell func(applying)
+	}{
+		{"drift is found and undone", driftIsUndone},
+		{"one refused change prevents all", refusalPreventsAll},
+		{"pruning asks first", pruningAsksFirst},
+		{"a team has only its namespace", aTeamHasItsNamespace},
+		{"a failure half-way is repeated", aFailureIsRepeated},
+		{"no update is lost", noUpdateIsLost},
+		{"more accounts than one request checks", manyAccounts},
+	} {
+		t.Run(story.name, func(t *testing.T) { story.tell(applying{t, admin.url, ""}) })
+	}
+
+	exported := admin.must("export")
+	admin.apply(exported, "--prune").expect(t, exitOK, unchanged, "")
+	if strings.Contains(exported, "AAEAA") || strings.Contains(exported, "superuser") || !strings.Contains(exported, "\n  github:\n") {
+		t.Errorf("the export:\n%s", exported)
+	}
+}
+
+func driftIsUndone(a applying) {
+	const file = `
+roles:
+  drift: {cluster: monitor, index: [{names: logs, privileges: read, query: {term: {a: 1}}}], metadata: {n: 1.0}}
+accounts:
+  drift/ci:
+    roles: [viewer, drift, viewer]
+    trusts:
+      main: {issuer: github, claims: {repository_id: 42, ref: refs/heads/main}, roles: [viewer, drift]}`
+	a.has(a.apply(file, "--dry-run"), exitOK, "Plan: 3 to create")
+	a.has(a.apply(file, "--check"), exitDrift, "Plan: 3 to create")
+	a.has(a.apply(file), exitOK, "Plan: 3 to create", "Applied.")
+	a.apply(file, "--check").expect(a.T, exitOK, unchanged, "")
+
+	trust := a.must("trust", "show", "drift/ci", "main", "-o", "json")
+	a.must("account", "disable", "drift/ci")
+	a.must("trust", "create", "drift/ci", "by-hand", "--issuer", "github", "--claim", "repository_id=7")
+	a.has(a.apply("roles: {auditor: {cluster: [read_security]}}"), exitOK)
+	auditor := a.as("audit/ci", "auditor")
+	a.has(auditor.apply(file, "--check"), exitDrift, "enabled: false -> true", "- trust drift/ci/by-hand")
+	a.has(auditor.apply(file, "--dry-run"), exitFailed, "stdin:5: account drift/ci: action [")
+	a.has(a.apply(file), exitOK, "Plan: 0 to create, 1 to update, 1 to delete.")
+	if now := a.must("trust", "show", "drift/ci", "main", "-o", "json"); now != trust {
+		a.Errorf("an unchanged trust was replaced:\n%s\n%s", trust, now)
+	}
+}
+
+func refusalPreventsAll(a applying) {
+	a.has(a.apply(`
+issuers:
+  plain: {url: "ftp://issuer.example"}
+accounts:
+  refused/good:
+    trusts:
+      everybody: {issuer: github, claims: {ref: refs/heads/main}}
+      typo:
+        claims: {repository_id: 42}
+        issuer: gitub
+  refused/bad name: {}
+  elastic/mine: {}
+  refused/typo: {enbled: false}`), exitFailed, "nothing was changed, because of 6 errors:", `stdin:13: account refused/typo: unknown key "enbled"`,
+		"stdin:3: issuer plain: [url] must", "stdin:7: trust refused/good/everybody: this trust would admit strangers",
+		"stdin:10: trust refused/good/typo: issuer [gitub] does not exist", "stdin:11: account refused/bad name", "stdin:12: account elastic/mine")
+	a.has(a.run("", "export", "refused"), exitFailed, "has no accounts")
+	a.has(a.apply("accounts:\n  refused/good:\n    roles:\n      - veiwer", "--dry-run"), exitOK, "warning: stdin:4: account refused/good: role veiwer does not exist")
+}
+
+func pruningAsksFirst(a applying) {
+	a.has(a.apply("accounts: {prune/a: {}, prune/b: {trusts: {t: {issuer: github, claims: {repository_id: 1}}}}, prune-not/c: {}}"), exitOK)
+	pruned, kept := a.must("token", "create", "prune/b", "old"), a.must("token", "create", "prune-not/c", "t")
+	dir := a.TempDir()
+	writeFile(a.T, filepath.Join(dir, "a.yml"), "accounts: {prune/a: {}}")
+	writeFile(a.T, filepath.Join(dir, "b.yml"), "")
+	a.has(a.run("", "apply", "-f", dir), exitOK, unchanged)
+	a.has(a.run("", "apply", "-f", dir, "--prune", "--yes"), exitFailed, "b.yml: the file is empty")
+	a.has(a.run("", "apply", "-f", filepath.Join(dir, "a.yml"), "-f", filepath.Join(dir, "gone.yml"), "--prune", "--yes"), exitFailed, "gone.yml", "nothing was changed")
+	writeFile(a.T, filepath.Join(dir, "b.yml"), "accounts: {}")
+	for _, answer := range []string{"", "n\n"} {
+		a.has(a.run(answer, "apply", "-f", dir, "--prune"), exitFailed, "- token prune/b/old (is revoked)", "skip the question with --yes")
+	}
+
+	// Somebody changes the account while the question is open.
+	answer := io.MultiReader(readerFunc(func([]byte) (int, error) {
+		a.must("account", "create", "prune/b", "--replace", "--description", "still needed")
+		return 0, io.EOF
+	}), strings.NewReader("y\n"))
+	var out strings.Builder
+	code := run([]string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.env())
+	a.has(outcome{code, out.String(), ""}, exitFailed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
+	if !a.accepts(pruned) {
+		a.Error("the token was revoked without consent")
+	}
+
+	a.has(a.run("y\n", "apply", "-f", dir, "--prune"), exitOK, "Applied.")
+	if a.accepts(pruned) || !a.accepts(kept) {
+		a.Error("pruning must revoke the tokens of its namespace, and no others")
+	}
+	a.must("account", "create", "prune/b") // no token is left over
+}
+
+type readerFunc func([]byte) (int, error)
+
+func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
+
+func aTeamHasItsNamespace(a applying) {
+	a.has(a.apply(`
+roles:
+  team-admin: {global: {service_account: {manage: {names: team/*, roles: team-*}}}}
+  team-read: {}
+accounts:
+  team/special: {roles: viewer}`), exitOK)
+	team := a.as("team/pipeline", "team-admin")
+	exported := team.must("export")
+	if want := "accounts:\n  team/pipeline:\n    roles: [team-admin]\n  team/special:\n    roles: [viewer]"; exported != want {
+		a.Errorf("the team's export:\n%s", exported)
+	}
+	team.apply(exported, "--prune").expect(a.T, exitOK, unchanged, "")
+
+	const trusts = "trusts: {main: {issuer: github, claims: {repository_id: 42, ref: refs/heads/main}}}"
+	a.has(team.apply(`
+roles: {team-more: {}}
+issuers: {mine: {preset: gitlab, `+pastedKey()+`}}
+accounts:
+  team/good: {roles: team-read}
+  team/greedy: {roles: superuser}
+  team/special: {roles: viewer, `+trusts+`}
+  other/a: {}`), exitFailed, "because of 5 errors", "stdin:2: role team-more", "stdin:3: issuer mine",
+		"stdin:6: account team/greedy", "may not grant the role [superuser]", "stdin:7: trust team/special/main", "stdin:8: account other/a")
+	a.has(team.apply("accounts: {team/good: {}}", "--prune", "--yes"), exitFailed, "--prune would delete account team/pipeline")
+	// The trust is allowed because the account loses the role that the team may not grant.
+	a.has(team.apply("accounts: {team/good: {roles: team-read}, team/special: {"+trusts+"}}"), exitOK, "Plan: 2 to create, 1 to update", "Applied.")
+}
+
+func aFailureIsRepeated(a applying) {
+	const file = "roles: {half: {}}\naccounts: {half/a: {trusts: {t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}}}, half/b: {}}"
+	var both sync.WaitGroup
+	both.Add(2)
+	broken := a.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+		if strings.Contains(r.URL.Path, "/role/") {
+			node.ServeHTTP(w, r)
+			return
+		}
+		both.Done()
+		if both.Wait(); strings.HasSuffix(r.URL.Path, "/b") {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		node.ServeHTTP(httptest.NewRecorder(), r)
+		panic(http.ErrAbortHandler) // the response is lost
+	})
+	o := broken.apply(file, "-o", "json")
+	a.has(o, exitFailed, "stopped after 1 of 4 changes: 1 failed, 1 unknown, 1 not tried",
+		"\ndone: create role half\n", "\nunknown: create account half/a: ", "\nfailed: create account half/b: ")
+	var plan apply.Plan
+	if err := json.Unmarshal([]byte(o.stdout), &plan); err != nil || len(plan.Steps) != 4 || plan.Steps[1].Outcome != apply.Unknown {
+		a.Errorf("%v\n%s", err, o.stdout)
+	}
+	a.has(a.apply(file), exitOK, "+ account half/b", "+ trust half/a/t", "Plan: 2 to create")
+}
+
+func noUpdateIsLost(a applying) {
+	// race runs the second file after the first has been planned.
+	race := func(first, second string) outcome {
+		var once sync.Once
+		return a.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
+			once.Do(func() { a.has(a.apply(second), exitOK, "Applied.") })
+			node.ServeHTTP(w, r)
+		}).apply(first)
+	}
+	for record, form := range map[string]string{
+		"role race":      "roles: {race: {description: %s}}",
+		"issuer race":    "issuers: {race: {preset: gitlab, audience: %s, " + pastedKey() + "}}",
+		"account race/a": "accounts: {race/a: {description: %s}}",
+		"trust race/b/t": "accounts: {race/b: {trusts: {t: {issuer: github, claims: {repository_id: 1, ref: %s}}}}}",
+	} {
+		for _, action := range []string{"create", "update"} {
+			theirs := fmt.Sprintf(form, "their-"+action)
+			a.has(race(fmt.Sprintf(form, "mine"), theirs), exitFailed, "failed: "+action+" "+record+": somebody else changed it")
+			a.apply(theirs, "--check").expect(a.T, exitOK, unchanged, "")
+		}
+		a.has(race(fmt.Sprintf(form, "same"), fmt.Sprintf(form, "same")), exitOK, "Applied.")
+	}
+}
+
+func manyAccounts(a applying) {
+	file := "x-trusts: &trusts {t: {issuer: github, claims: {repository_id: 1, ref: refs/heads/main}}}\n" + accountsFile("many", 300, "trusts: *trusts")
+	a.has(a.apply(file), exitOK, "Plan: 600 to create")
+	a.apply(file).expect(a.T, exitOK, unchanged, "")
+}
+
+func accountsFile(namespace string, n int, keys string) string {
+	var b strings.Builder
+	b.WriteString("accounts:\n")
+	for i := range n {
+		fmt.Fprintf(&b, "  %s/s%d: {%s}\n", namespace, i, keys)
+	}
+	return b.String()
+}

@@ -1,0 +1,13 @@
+# The shop team keeps this file in its repository, as jeton/shop.yml.
+accounts:
+  shop/checkout:
+    description: takes orders
+    roles: [shop-api-read, shop-api-write]
+    trusts:
+      production:
+        issuer: github
+        claims:
+          repository_id: 43
+          environment: production
+  shop/report:
+    roles: [shop-api-read]
