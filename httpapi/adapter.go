@@ -77,10 +77,14 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 				return err
 			}
 		}
-		if !rt.open {
-			if err := s.identify(ctx, r, hr.Header.Get(canonicalRunAs)); err != nil {
-				return err
-			}
+		switch {
+		case r.assertion != nil:
+			err = s.identifyByAssertion(ctx, r)
+		case !rt.open:
+			err = s.identify(ctx, r, hr.Header.Get(canonicalRunAs))
+		}
+		if err != nil {
+			return err
 		}
 		if action := rt.action; action != "" {
 			if namespace, ok := r.segments["namespace"]; ok {

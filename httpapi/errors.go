@@ -218,6 +218,8 @@ func unauthenticated(r *request, e *security.AuthenticationError) *fault {
 		f.challenges = []string{`Bearer realm="security", error="invalid_token"`}
 	case e.Kind == security.TokenExpired:
 		f.challenges = []string{expiredChallenge}
+	case e.Kind == security.BadJWT:
+		f.challenges = []string{jwtChallenge(e.Reason)}
 	case e.Kind == security.NotTried:
 		f.cause = &fault{kind: "exception", reason: e.Cause.Error()}
 		f.root = f.cause

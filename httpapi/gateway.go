@@ -81,6 +81,7 @@ func (s *server) answerGateway(c echo.Context) error {
 		values[2] = who.Token.Name
 	}
 	h["Remote-User"], h["Remote-Groups"], h["X-Jeton-Token"] = values[0:1:1], values[1:2:2], values[2:]
+	setWorkloadHeaders(h, who)
 	return c.NoContent(http.StatusOK)
 }
 

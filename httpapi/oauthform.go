@@ -15,6 +15,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"jeton/security/token"
+	"jeton/security/workload"
 )
 
 // Deployed OAuth clients bend RFC 6749 in many small ways. A request is accepted as long as it has
@@ -26,9 +27,9 @@ var (
 	// publicParams may also be in the URL.
 	publicParams = []string{"grant_type", "scope", "resource", "audience", "client_id"}
 	// secretParams must be in the body.
-	secretParams = []string{"client_secret", "token", "access_token", "refresh_token", "password", "client_assertion"}
+	secretParams = []string{"client_secret", "token", "access_token", "refresh_token", "password", "client_assertion", "assertion", "subject_token"}
 	// singleParams may not have different values.
-	singleParams = []string{"grant_type", "client_id", "client_secret", "token"}
+	singleParams = []string{"grant_type", "client_id", "client_secret", "token", "client_assertion", "client_assertion_type", "assertion", "subject_token", "subject_token_type"}
 )
 
 func badForm(text string) *fault { return flat(http.StatusBadRequest, text) }
@@ -66,6 +67,9 @@ func (s *server) readForm(c echo.Context, r *request) (authorization string, err
 		if len(r.form[name]) > 1 {
 			return "", badForm("the parameter " + name + " is repeated")
 		}
+	}
+	if r.assertion, err = r.readAssertion(hr.Header.Get("Authorization")); r.assertion != nil || err != nil {
+		return "Bearer", err // only the scheme, for the metrics
 	}
 	return r.clientCredentials(hr.Header.Get("Authorization"))
 }
@@ -161,7 +165,7 @@ func tokenText(sent string) string {
 	}
 	// A space was a plus sign that the client has not encoded, unless the token is whole without it.
 	trimmed := strings.ReplaceAll(strings.TrimSpace(text), " ", "+")
-	if _, whole := token.ParseOAuth(token.SecretFrom(trimmed)); whole {
+	if _, whole := token.ParseOAuth(token.SecretFrom(trimmed)); whole || workload.IsJWT(trimmed) {
 		return trimmed
 	}
 	return strings.ReplaceAll(strings.TrimRight(text, "\t\r\n"), " ", "+")

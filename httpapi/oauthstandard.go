@@ -11,6 +11,7 @@ import (
 
 	"jeton/internal/logthrottle"
 	"jeton/security"
+	"jeton/security/workload"
 )
 
 // The endpoints of standard OAuth 2.0: RFC 6749, 7009, 7662 and 8414. Their requests are forms,
@@ -28,19 +29,28 @@ type standardToken struct {
 	TokenType   string `json:"token_type"`
 	ExpiresIn   int64  `json:"expires_in"` // seconds
 	Scope       string `json:"scope,omitempty"`
+	// IssuedTokenType is for a token exchange: RFC 8693, section 2.2.1.
+	IssuedTokenType string `json:"issued_token_type,omitempty"`
+}
+
+func standardTokenOf(t security.IssuedToken) standardToken {
+	return standardToken{AccessToken: t.AccessToken, TokenType: "Bearer", ExpiresIn: int64(t.ExpiresIn / time.Second), Scope: t.Scope}
 }
 
 func (s *server) createAccessToken(ctx context.Context, r *request) (answer, error) {
 	switch r.form.Get("grant_type") {
-	case "client_credentials":
+	case "client_credentials", jwtGrant, exchangeGrant:
 	case "":
 		return answer{}, badForm("the parameter grant_type is missing")
 	default:
-		return answer{}, &security.GrantError{Code: "unsupported_grant_type", Description: "only client_credentials is supported here"}
+		return answer{}, &security.GrantError{Code: "unsupported_grant_type", Description: "only client_credentials, and a JWT grant or a token exchange with a platform's JWT, are supported here"}
+	}
+	if r.assertion != nil {
+		return s.exchangeJWT(ctx, r)
 	}
 	t, err := s.security.CreateAccessTokenFor(ctx, r.who, r.accessRequest())
 	s.logTokenLimit(r, err)
-	return ok(standardToken{t.AccessToken, "Bearer", int64(t.ExpiresIn / time.Second), t.Scope}), err
+	return ok(standardTokenOf(t)), err
 }
 
 // accessRequest reads how the client wants its token to be limited. Each parameter may be repeated.
@@ -82,6 +92,9 @@ type introspection struct {
 	Audiences []string `json:"aud,omitempty"`
 	// TokenName names the service token, or the one with which the access token was created.
 	TokenName string `json:"token_name,omitempty"`
+	// Trust has admitted the JWT whose sub is WorkloadSubject.
+	Trust           string `json:"trust,omitempty"`
+	WorkloadSubject string `json:"workload_subject,omitempty"`
 }
 
 func (s *server) introspectToken(ctx context.Context, r *request) (answer, error) {
@@ -100,6 +113,9 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 	}
 	if owner.Token != nil {
 		body.TokenName = owner.Token.Name
+	}
+	if w := owner.Workload; w != nil {
+		body.Trust, body.WorkloadSubject = w.Trust, w.Subject
 	}
 	if owner.ServiceAccount {
 		body.ClientID = owner.Username
@@ -121,8 +137,10 @@ func (s *server) serverMetadata(context.Context, *request) (answer, error) {
 	return ok(object{
 		{"issuer", issuer},
 		{"token_endpoint", issuer + standardTokenPath},
-		{"token_endpoint_auth_methods_supported", methods},
-		{"grant_types_supported", []string{"client_credentials"}},
+		// private_key_jwt is the registered name of a client assertion, although the platform has the key.
+		{"token_endpoint_auth_methods_supported", append(methods, "private_key_jwt")},
+		{"token_endpoint_auth_signing_alg_values_supported", workload.Algorithms()},
+		{"grant_types_supported", []string{"client_credentials", jwtGrant, exchangeGrant}},
 		// The list is required, and validators refuse an empty one. There is no authorization
 		// endpoint, and "none" is the registered type that returns no credential.
 		{"response_types_supported", []string{"none"}},

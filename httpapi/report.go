@@ -21,6 +21,7 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	if read := report.Read(); read != "" {
 		response.Header().Set(readHeader, read)
 	}
+	setWorkloadHeaders(response.Header(), r.who)
 	if c, ok := report.Confirmation(); ok && acknowledges(r, response.Status) {
 		response.Header().Set(confirmedHeader, fmt.Sprintf("%d/%d", c.Confirmed, c.Members))
 	}

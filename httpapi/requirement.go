@@ -27,7 +27,9 @@ func (want statedRequirement) challenges(e *security.AuthenticationError) []stri
 		return []string{gatewayBasicChallenge}
 	}
 	challenges := []string{`Bearer realm="security"`}
-	if e.Kind != security.MissingCredentials {
+	if e.Kind == security.BadJWT {
+		challenges[0] = jwtChallenge(e.Reason)
+	} else if e.Kind != security.MissingCredentials {
 		challenges[0] += `, error="invalid_token"`
 	}
 	if want.Users {

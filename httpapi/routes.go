@@ -108,6 +108,7 @@ var routes = []route{
 	{methods: "PUT", path: issuerPath, handler: conditional((*server).putIssuer), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutIssuer, findOut: findIssuer},
 	{methods: "DELETE", path: issuerPath, handler: conditional((*server).deleteIssuer), params: withConditions(forceParams), findOut: findIssuer},
 	{methods: "POST", path: issuerPath + "/_refresh", handler: (*server).refreshIssuer, reads: true},
+	{methods: "POST", path: explainPath, handler: (*server).explainJWT, body: requiredBody, action: account.ActionGetTrusts, reads: true},
 	{methods: "GET", path: servicePath + "/_trusts", handler: (*server).trusts, params: trustsParams},
 	{methods: "GET", path: trustsPath, handler: (*server).trusts, params: trustsParams},
 	{methods: "GET", path: trustPath, handler: (*server).trust},

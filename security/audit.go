@@ -39,11 +39,14 @@ func (t *auditTrail) authentication(ctx context.Context, who Identity, err error
 		kind, form = audit.AnonymousAccessDenied, "ANONYMOUS"
 	case BadUser:
 		form = "REALM"
-	case BadServiceToken, BadBearer, TokenExpired:
+	case BadServiceToken, BadBearer, TokenExpired, BadJWT:
 		form = "TOKEN"
 	}
 	t.record(ctx, kind, Identity{Username: refused.Principal}, func(e *audit.Event) {
-		e.Authentication = audit.Authentication{Type: form, TokenName: refused.TokenName}
+		e.Authentication = audit.Authentication{Type: form, TokenName: refused.TokenName, Subject: refused.Subject}
+		if refused.Kind == BadJWT {
+			e.Authentication.Failure = refused.Reason
+		}
 		e.Action = refused.Action
 	})
 }
@@ -163,6 +166,9 @@ func (t *auditTrail) record(ctx context.Context, kind audit.Kind, who Identity, 
 	}
 	if who.Token != nil {
 		e.Authentication.TokenName, e.Authentication.TokenType = who.Token.Name, who.Token.Type
+	}
+	if who.Workload != nil {
+		e.Authentication.Subject = who.Workload.Subject
 	}
 	if who.RunBy != nil {
 		e.RunBy = audit.User{Name: who.RunBy.Username, Realm: who.RunBy.Realm.Name}

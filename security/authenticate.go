@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/token"
+	"jeton/security/workload"
 )
 
 // maxCredential bounds a presented credential, in bytes.
@@ -59,6 +60,9 @@ func (s *Service) authenticate(ctx context.Context, authorization string) (Ident
 		}
 		return s.authenticator.byPassword(ctx, name, password)
 	case value != "" && strings.EqualFold(scheme, "Bearer"):
+		if workload.IsJWT(value) {
+			return s.byJWT(ctx, value, jwtUse{})
+		}
 		if bearer, ok := token.ParseBearer(value); ok {
 			if err := s.CheckTLS(featureAuthentication); err != nil {
 				return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
@@ -104,7 +108,7 @@ func BasicAsBearer(authorization string) string {
 	if !strings.EqualFold(scheme, "Basic") || len(value) > maxCredential {
 		return authorization
 	}
-	if _, password, err := parseBasic(strings.TrimSpace(value)); err == nil && tokenOf(password) != nil {
+	if _, password, err := parseBasic(strings.TrimSpace(value)); err == nil && (workload.IsJWT(password.Reveal()) || tokenOf(password) != nil) {
 		return "Bearer " + password.Reveal()
 	}
 	return authorization
@@ -135,6 +139,7 @@ type authenticator struct {
 	directory *directory
 	verifier  *verifier
 	uses      *uses
+	trustUses *trustUses
 	// unknownUser is a hash of a random password. It is verified for users that do not
 	// exist, so that the response takes as long as for those that do.
 	unknownUser token.Hash

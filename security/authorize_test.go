@@ -221,6 +221,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"ExplainJWT", "cluster:admin/xpack/security/service_account/trust/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.ExplainJWT(ctx, who, Assertion{})
+			return err
+		},
+	},
+	{
 		"AuditEvents", "cluster:admin/xpack/security/audit/get",
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -472,6 +480,8 @@ func TestEveryCallerCanReadTheirOwnIdentity(t *testing.T) {
 var withoutIdentity = map[string]string{
 	"Authenticate":          "creates the identity",
 	"AuthenticateAtGateway": "creates the identity",
+	"AuthenticateAssertion": "creates the identity",
+	"ExchangeJWT":           "the JWT is the caller's credential",
 	"OAuthIssuer":           "discovery publishes it",
 	"AuthenticateSession":   "creates the identity",
 	"AuthenticatePassword":  "creates the identity",

@@ -62,6 +62,9 @@ func (a *authenticator) accept(ctx context.Context, c credential) (who Identity,
 	case err != nil:
 		return Identity{}, err
 	}
+	if who.Workload != nil {
+		a.trustUses.note(who.Workload.record, a.now())
+	}
 	return who, nil
 }
 

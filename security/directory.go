@@ -19,6 +19,8 @@ type directory struct {
 	fileUsers *userfile.Store
 	fileRoles *rolefile.Store
 	roles     roleCache
+	issuers   issuerIndex
+	trusts    trustIndex
 	now       func() time.Time
 }
 

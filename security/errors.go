@@ -44,7 +44,7 @@ func (e *NotReadyError) Error() string { return e.Reason }
 func (e *NotReadyError) Unwrap() error { return ErrNoLeader }
 
 // AuthenticationError is a refused or missing credential. Its text never says which part
-// was wrong.
+// of a secret was wrong.
 type AuthenticationError struct {
 	Kind      AuthenticationKind
 	Principal string // user name or NAMESPACE/SERVICE, where the Kind has one
@@ -55,8 +55,12 @@ type AuthenticationError struct {
 	// Cause is the reason for NotTried.
 	Cause error
 	// Reason is the text for BadScheme, and for a TokenExpired token that is invalid although
-	// it has not expired. It contains nothing of the header.
+	// it has not expired. It contains nothing of the header. For BadJWT, it may quote claims.
 	Reason string
+	// Subject is the sub of a BadJWT whose signature is valid.
+	Subject string
+	// Temporary: the keys of a BadJWT's issuer are being fetched, so a retry may succeed.
+	Temporary bool
 }
 
 // Unwrap returns the cause.
@@ -84,6 +88,8 @@ const (
 	BadAPIKey
 	// BadScheme: an Authorization header that cannot be parsed; see Reason.
 	BadScheme
+	// BadJWT: a JWT that no trust admits; see Reason.
+	BadJWT
 )
 
 func (e *AuthenticationError) Error() string {
@@ -96,7 +102,7 @@ func (e *AuthenticationError) Error() string {
 		return cmp.Or(e.Reason, "token expired")
 	case NotTried:
 		return "error attempting to authenticate request"
-	case BadScheme:
+	case BadScheme, BadJWT:
 		return e.Reason
 	case BadBearer, BadAPIKey:
 		return "unable to authenticate with provided credentials and anonymous access is not allowed for this request"

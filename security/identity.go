@@ -33,7 +33,7 @@ const (
 // TokenRef names the token that a caller presented; it holds no secret.
 type TokenRef struct {
 	Name string `json:"name"`
-	Type string `json:"type"` // TokenTypeIndex or TokenTypeFile
+	Type string `json:"type"` // TokenTypeIndex, TokenTypeFile or TokenTypeTrust
 }
 
 // The values of Identity.Type, the wire's authentication_type.
@@ -62,6 +62,8 @@ type Identity struct {
 	Issued int64
 	// Audiences are the services to which that token is bound. Without any, it is not bound.
 	Audiences []string
+	// Workload is set if a trust has admitted the caller.
+	Workload *Workload
 
 	// RunBy is the user that runs as Username; nil: the caller is Username.
 	RunBy *Authenticated

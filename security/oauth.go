@@ -180,11 +180,12 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, client, owner, kept, refreshable)
+	return o.issueAs(ctx, client, owner, kept, refreshable, nil)
 }
 
-// issueAs is issue for a caller that already has the result of ownerOf.
-func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool) (IssuedToken, error) {
+// issueAs is issue for a caller that already has the result of ownerOf. If once is not nil, the
+// same log entry records that JWT as used; the error is errReplayed if it was.
+func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT) (IssuedToken, error) {
 	if err := o.checkOwner(ctx, kept); err != nil {
 		return IssuedToken{}, err
 	}
@@ -203,8 +204,12 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	}
 	// If a token with this id exists, an earlier attempt whose outcome was dropped has
 	// created it.
-	if _, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.CreateOAuthToken{Token: record}); err != nil {
+	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.CreateOAuthToken{Token: record, SingleUse: once})
+	if err != nil {
 		return IssuedToken{}, err
+	}
+	if code == fsm.Replayed {
+		return IssuedToken{}, errReplayed
 	}
 	// An administrator who revokes a credential and then invalidates its tokens must have
 	// stopped this one too, even if it was created between the two.

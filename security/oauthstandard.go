@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/token"
+	"jeton/security/workload"
 )
 
 // The operations of the standard OAuth 2.0 endpoints. Every authenticated caller may use
@@ -51,7 +52,7 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, r Acce
 	if err := o.checkSecret(ctx, owner); err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, clientOf(who), who, owner, false)
+	return o.issueAs(ctx, clientOf(who), who, owner, false, nil)
 }
 
 // checkSecret refuses a token above maxTokensOfSecret.
@@ -118,6 +119,9 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 	}
 	if _, ok := token.ParseBearer(presented.Reveal()); ok {
 		return &GrantError{unsupportedTokenType, "a service token is not revoked here: delete it with DELETE /_security/service/{namespace}/{service}/credential/token/{name}"}
+	}
+	if workload.IsJWT(presented.Reveal()) {
+		return &GrantError{unsupportedTokenType, "a platform's JWT cannot be revoked: delete or change the trust that admits it"}
 	}
 	state, err := s.Fresh(ctx) // another node may have just created the token
 	if err != nil {

@@ -20,6 +20,8 @@ type ownerDetails struct {
 	UserID string `json:"user_id,omitempty"`
 	// ServiceToken is the token with which a service account authenticated.
 	ServiceToken *serviceTokenDetails `json:"service_token,omitempty"`
+	// Trust is what has admitted the JWT with which the token was created.
+	Trust *trustCredential `json:"trust,omitempty"`
 	// Secret is the digest of the stored hash of the secret with which the token was
 	// created. If another user ran as the owner, RunBy has it instead.
 	Secret string `json:"secret,omitempty"`
@@ -41,7 +43,9 @@ func ownerOf(who Identity) (fsm.Owner, error) {
 	case who.runner == nil:
 		d.Secret = "none" // matches no digest, whereas an owner without a secret would be unbound
 	}
-	if who.Token != nil {
+	if who.Workload != nil {
+		d.Trust = &who.Workload.admission
+	} else if who.Token != nil {
 		d.ServiceToken = &serviceTokenDetails{Name: who.Token.Name, Type: who.Token.Type}
 	}
 	details, err := json.Marshal(d)
@@ -96,6 +100,9 @@ func parentOf(owner fsm.Owner) *parent {
 		p.credential = &userCredential{owner.Username, d.UserID, proof}
 	case owner.Realm == realmFile.Name:
 		p.credential = &fileUserCredential{owner.Username, proof}
+	case d.Trust != nil:
+		d.Trust.account = owner.Username
+		p.credential = d.Trust
 	case t != nil && t.Type == TokenTypeIndex:
 		p.credential = &serviceTokenCredential{owner.Username, t.Name, proof}
 	case t != nil && t.Type == TokenTypeFile:

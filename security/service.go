@@ -56,6 +56,7 @@ type Service struct {
 	directory     *directory     // finds users, service accounts and roles
 	verifier      *verifier      // compares secrets with slow hashes
 	authenticator *authenticator // checks passwords and service tokens
+	jwts          *jwtVerifier   // checks the JWTs of workloads
 	oauth         *oauthServer   // issues and checks OAuth 2.0 tokens
 
 	peers         Peers
@@ -92,7 +93,8 @@ func New(c Config) (*Service, error) {
 	}
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.keys = newKeyKeeper(s.proposer, c.Now)
-	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
+	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, s.trustUses, unknown, c.Now}
+	s.jwts = &jwtVerifier{authenticator: s.authenticator, cache: jwtCache{limit: maxJWTCache}, queues: newVerifier(), unknownKey: s.keys.unknownKey}
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,
 		limit:         maxTokensOfOwner,

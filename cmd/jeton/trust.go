@@ -26,6 +26,7 @@ issuer, and the claims that a JWT of that issuer must have.`,
 		p.trustListCommand(&f),
 		p.trustShowCommand(&f),
 		p.trustDeleteCommand(&f),
+		p.trustExplainCommand(&f),
 	)
 	f.register(cmd.PersistentFlags())
 	return cmd

@@ -30,6 +30,11 @@ var secrets = []struct {
 		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
 	},
 	{
+		// A JWT: its header and its claims are both encoded JSON.
+		marks:   []string{".eyJ"},
+		pattern: regexp.MustCompile(`()eyJ[\w-]{10,}\.eyJ[\w.-]*`),
+	},
+	{
 		marks:   []string{"asic", "ASIC"},
 		pattern: regexp.MustCompile(`((?i:basic)(?: |\+|%20)+)[\w+/%-]{4,}=*`),
 		is:      isBasic,
@@ -58,8 +63,8 @@ func Redact(s string) string {
 	return secretParameter.ReplaceAllString(s, "${1}"+Redacted)
 }
 
-// RedactTokens replaces service account tokens, access and refresh tokens, join tokens and
-// the values of Authorization headers. It leaves prose such as "Basic authentication" and
+// RedactTokens replaces service account tokens, access and refresh tokens, join tokens, JWTs
+// and the values of Authorization headers. It leaves prose such as "Basic authentication" and
 // names such as "token=reader" alone.
 func RedactTokens(s string) string {
 	if len(s) < len("Basic YTpi") {

@@ -129,6 +129,8 @@ func (s Source) encode(text []byte, e Event) []byte {
 	}
 	l.string("authentication.token.name", e.Authentication.TokenName)
 	l.string("authentication.token.type", e.Authentication.TokenType)
+	l.string("authentication.token.subject", e.Authentication.Subject)
+	l.string("authentication.failure", e.Authentication.Failure)
 	l.string("origin.type", e.Origin.Type)
 	l.string("origin.address", e.Origin.Address)
 	l.string("origin.node.id", e.Origin.Member)

@@ -26,11 +26,13 @@ type Event struct {
 	Change         Change // of a SecurityConfigChange
 }
 
-// Authentication is the type of a credential, and the name of a service token.
+// Authentication is the type of a credential, and the name of a service token or a trust.
 type Authentication struct {
 	Type      string // REALM, TOKEN or ANONYMOUS
 	TokenName string
 	TokenType string
+	Subject   string // of a JWT
+	Failure   string // why a JWT was refused
 }
 
 // User is a caller.

@@ -133,6 +133,14 @@ var (
 	algorithms = append(slices.Clone(rsaAlgorithms), jose.ES256, jose.ES384, jose.ES512, jose.EdDSA)
 )
 
+// Algorithms returns the names of the accepted signature algorithms.
+func Algorithms() (names []string) {
+	for _, a := range algorithms {
+		names = append(names, string(a))
+	}
+	return names
+}
+
 func algorithmsOf(key crypto.PublicKey) ([]jose.SignatureAlgorithm, error) {
 	switch key := key.(type) {
 	case *rsa.PublicKey:

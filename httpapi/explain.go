@@ -1,0 +1,27 @@
+package httpapi
+
+import (
+	"context"
+
+	"jeton/security"
+	"jeton/security/token"
+)
+
+// explainPath takes the JWT in a body, because URLs are logged.
+const explainPath = "/_jeton/trust/_explain"
+
+func (s *server) explainJWT(ctx context.Context, r *request) (answer, error) {
+	var jwt, account string
+	fields := map[string]any{"jwt": &jwt, "account": &account}
+	if err := newParser("explain_request", r.body).document(func(key string) any { return fields[key] }); err != nil {
+		return answer{}, err
+	}
+	if jwt = tokenText(jwt); jwt == "" {
+		return answer{}, illegalArgument("the field [jwt] is missing")
+	}
+	if err := r.takeTurn(); err != nil { // it reads all trusts
+		return answer{}, err
+	}
+	explanation, err := s.security.ExplainJWT(ctx, r.who, security.Assertion{JWT: token.SecretFrom(jwt), Account: account})
+	return ok(explanation), err
+}

@@ -1,0 +1,172 @@
+package security
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/workload"
+)
+
+// jwtCredential is a platform's JWT whose signature has been verified. Whether the key, the audience
+// and the claims are trusted is decided from the state each time.
+type jwtCredential struct {
+	jwt *verifiedJWT
+	jwtUse
+}
+
+// jwtUse is how a caller uses a JWT.
+type jwtUse struct {
+	account  string   // "": the only one that matches
+	exchange bool     // for an access token, which single-use trusts allow too
+	scope    []string // the roles that an exchange asks for
+}
+
+// jwtRefusal says why a JWT is refused, in words for its holder. It never has a value of a trust.
+type jwtRefusal struct {
+	reason string
+	final  bool // no newer state can accept the token
+}
+
+func (r *jwtRefusal) Error() string { return r.reason }
+
+// Is makes the refusal an errMiss, unless it is final.
+func (r *jwtRefusal) Is(target error) bool { return target == errMiss && !r.final }
+
+var (
+	errKeyWithdrawn  = &jwtRefusal{reason: "the key that signed the JWT is no longer one of its issuer's keys"}
+	errSingleUse     = &jwtRefusal{reason: "the JWT matches a single-use trust, so it is not a bearer token: exchange it at /oauth2/token, for example with `jeton login`"}
+	errAmbiguousJWT  = &jwtRefusal{reason: "the JWT matches trusts of several service accounts: exchange it at /oauth2/token, and name the account in client_id"}
+	errJWTOfDisabled = &jwtRefusal{reason: "the JWT's service account is disabled"}
+)
+
+func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, error) {
+	now := d.now()
+	if err := c.jwt.CheckTime(now); err != nil {
+		return Identity{}, &jwtRefusal{err.Error(), true}
+	}
+	trust, err := c.trust(d, state, now)
+	if err != nil {
+		return Identity{}, err
+	}
+	issuer, _ := state.Issuer(trust.Issuer)
+	key, ok := issuer.Key(c.jwt.thumbprint)
+	if !ok {
+		return Identity{}, errKeyWithdrawn
+	}
+	admission := trustCredential{trust.Account, trust.Name, trust.ID, issuer.ID, key.Thumbprint, key.Added, c.jwt.Subject, c.jwt.digest}
+	who, err := admission.identify(d, state)
+	if err != nil {
+		return Identity{}, errJWTOfDisabled
+	}
+	who.Expires = c.jwt.Expires.UnixMilli()
+	if !c.jwt.IssuedAt.IsZero() {
+		who.Issued = c.jwt.IssuedAt.UnixMilli()
+	}
+	return who, nil
+}
+
+// trust returns the trust that admits the token.
+func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*fsm.Trust, error) {
+	var matches []*fsm.Trust
+	var refusal error = errKeyWithdrawn
+	accepting := make([]string, 0, 2) // the issuers that accept the token
+	for _, issuer := range d.issuers.withURLs(state, c.jwt.issuerURLs) {
+		if !issuer.hasKeyOf(c.jwt) {
+			continue
+		}
+		if err := checkIssuer(state, issuer.Issuer, &c.jwt.Registered, now); err != nil {
+			refusal = &jwtRefusal{reason: err.Error()}
+			continue
+		}
+		accepting, matches = append(accepting, issuer.Name), d.trusts.matching(matches, state, issuer.Name, c.jwt.claims)
+	}
+	if len(accepting) == 0 {
+		return nil, refusal
+	}
+	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return c.account != "" && t.Account != c.account }); len(matches) == 0 {
+		return nil, c.mismatch(d, state, accepting)
+	}
+	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return t.SingleUse && !c.exchange }); len(matches) == 0 {
+		return nil, errSingleUse
+	}
+	// A disabled account counts too: disabling one must not let the token pass as another.
+	if slices.ContainsFunc(matches, func(t *fsm.Trust) bool { return t.Account != matches[0].Account }) {
+		return nil, errAmbiguousJWT
+	}
+	return slices.MinFunc(matches, c.prefer), nil
+}
+
+// checkIssuer refuses a token that the issuer has signed, but that it does not accept.
+func checkIssuer(state *fsm.State, issuer *fsm.Issuer, jwt *workload.Registered, now time.Time) error {
+	audience := cmp.Or(issuer.Audience, state.TokenSettings().Issuer)
+	if audience == "" {
+		return errors.New("no JWT is accepted, because no audience is configured: an administrator must set the cluster setting oauth.issuer")
+	}
+	if err := jwt.CheckAudience(audience); err != nil {
+		return err
+	}
+	if keysAreStale(issuer, now) {
+		return fmt.Errorf("the keys of the JWT's issuer could not be fetched since %s, so they are no longer trusted: an administrator can see why with `jeton issuer show`",
+			time.UnixMilli(issuer.Confirmed).UTC().Format(time.RFC3339))
+	}
+	return nil
+}
+
+// prefer orders the matching trusts of one account, so that every node picks the same: one that
+// has the requested scope, then the one with the most roles, then one that can be used again.
+func (c *jwtCredential) prefer(a, b *fsm.Trust) int {
+	rank := func(t *fsm.Trust) (r [4]int) {
+		if t.Roles != nil {
+			if slices.ContainsFunc(c.scope, func(role string) bool { return !slices.Contains(t.Roles, role) }) {
+				r[0] = 1
+			}
+			r[1], r[2] = 1, -len(t.Roles)
+		}
+		if t.SingleUse {
+			r[3] = 1
+		}
+		return r
+	}
+	rankA, rankB := rank(a), rank(b)
+	return cmp.Or(slices.Compare(rankA[:], rankB[:]), strings.Compare(a.Name, b.Name))
+}
+
+// mismatch names the claims on which the token fails the trusts that it comes closest to.
+func (c *jwtCredential) mismatch(d *directory, state *fsm.State, issuers []string) error {
+	var closest [][]string
+	for _, issuer := range issuers {
+		for _, conditions := range d.trusts.similar(state, issuer, c.account, c.jwt.claims) {
+			switch failed := conditions.Failed(c.jwt.claims); {
+			case len(failed) == 0:
+			case closest == nil || len(failed) < len(closest[0]):
+				closest = [][]string{failed}
+			case len(failed) == len(closest[0]):
+				closest = append(closest, failed)
+			}
+		}
+	}
+	reason := "the JWT matches no trust"
+	if c.account != "" {
+		reason += " of the service account [" + workload.Excerpt(c.account) + "]"
+	}
+	if closest == nil {
+		return &jwtRefusal{reason: reason + ": there is none for its issuer; an administrator can add one with `jeton trust create`"}
+	}
+	var claims []string
+	for _, failed := range closest {
+		claims = append(claims, "["+workload.Excerpt(strings.Join(failed, ", "))+"]")
+	}
+	slices.Sort(claims)
+	claims = slices.Compact(claims)
+	const maxNamed = 3
+	reason += ": it fails on the claim " + strings.Join(claims[:min(len(claims), maxNamed)], " or ")
+	if workload.ForkEvent.Holds(c.jwt.claims) {
+		reason += "; the event pull_request_target passes only a trust that names it"
+	}
+	return &jwtRefusal{reason: reason}
+}

@@ -1,0 +1,92 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/token"
+)
+
+// Assertion is a JWT in a request to a standard OAuth 2.0 endpoint.
+type Assertion struct {
+	JWT     token.Secret
+	Account string // the client_id; "": the only account that trusts the JWT
+}
+
+// AuthenticateAssertion is Authenticate for a JWT that comes with the name of its account.
+func (s *Service) AuthenticateAssertion(ctx context.Context, a Assertion) (Identity, error) {
+	return s.authenticateAssertion(ctx, a.JWT, jwtUse{account: a.Account})
+}
+
+func (s *Service) authenticateAssertion(ctx context.Context, jwt token.Secret, use jwtUse) (Identity, error) {
+	who, err := s.byJWT(ctx, jwt.Reveal(), use)
+	s.audit.authentication(ctx, who, err)
+	return who, err
+}
+
+// errReplayed is the outcome of a second exchange of a JWT through a single-use trust.
+var errReplayed = errors.New("the JWT was already used, and its trust accepts each JWT only once: get a new one")
+
+// ExchangeJWT creates an access token for a JWT. The access token outlives the JWT, and becomes
+// invalid with the trust. The error for a refused JWT is an *AuthenticationError.
+func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest) (IssuedToken, error) {
+	if !s.oauth.settings.Enabled {
+		return IssuedToken{}, ErrTokensDisabled
+	}
+	holder, err := s.authenticateAssertion(ctx, a.JWT, jwtUse{a.Account, true, r.Scope})
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	w := holder.Workload
+	var once *fsm.UsedJWT
+	if w.record.SingleUse {
+		once = &fsm.UsedJWT{Digest: w.admission.JWT, Until: holder.Expires}
+	}
+	// From here on, the caller's credential is the one that the access token will depend on.
+	who, err := s.directory.identify(&w.admission, holder.judgedIn)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+		return IssuedToken{}, err
+	}
+	t, err := s.oauth.createForWorkload(ctx, who, r, once)
+	if errors.Is(err, errReplayed) {
+		err = s.audit.refusedFor(ctx, account.ActionCreateToken,
+			&AuthenticationError{Kind: BadJWT, Reason: err.Error(), Principal: who.Username, TokenName: w.Trust, Subject: w.Subject})
+	}
+	return t, err
+}
+
+func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r AccessRequest, once *fsm.UsedJWT) (IssuedToken, error) {
+	// Apply settles a race. This check only keeps replays out of the log.
+	if once != nil {
+		if _, used := o.state.Current().UsedJWT(once.Digest); used {
+			return IssuedToken{}, errReplayed
+		}
+	}
+	who, err := o.narrow(ctx, who, r)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	owner, err := ownerOf(who)
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	// The owner's details have the digest of the JWT, so pods that share a trust do not share this limit.
+	err = o.checkRoom(ctx, owner,
+		func(state *fsm.State) bool {
+			return state.ValidAccessTokens(owner, o.now().UnixMilli()) < maxTokensOfSecret
+		},
+		func() string {
+			return fmt.Sprintf("the JWT already has %d valid access tokens, the limit: "+
+				"let the client reuse each access token until it expires, or send the JWT itself as the bearer token", maxTokensOfSecret)
+		})
+	if err != nil {
+		return IssuedToken{}, err
+	}
+	return o.issueAs(ctx, clientOf(who), who, owner, false, once)
+}

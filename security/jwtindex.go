@@ -1,0 +1,150 @@
+package security
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"jeton/fsm"
+	"jeton/security/workload"
+)
+
+// issuerIndex finds issuers by their URL. It is cached by the version of the issuers.
+type issuerIndex struct{ latest atomic.Pointer[issuerSet] }
+
+type issuerSet struct {
+	version fsm.IssuersVersion
+	byURL   map[string][]parsedIssuer // many Kubernetes clusters have the same URL
+	keys    map[string]workload.Key   // by JWK, so that the next version need not parse them
+}
+
+type parsedIssuer struct {
+	*fsm.Issuer
+	keys []workload.Key
+}
+
+// withURLs returns the state's issuers that have one of the URLs. The result must not be modified.
+func (x *issuerIndex) withURLs(state *fsm.State, urls []string) (issuers []parsedIssuer) {
+	if state.IssuersVersion() == (fsm.IssuersVersion{}) {
+		return nil // emptyState must not displace the cached version
+	}
+	set := x.latest.Load()
+	if set == nil || set.version != state.IssuersVersion() {
+		set = parseIssuers(state, set)
+		x.latest.Store(set)
+	}
+	if len(urls) == 1 {
+		return set.byURL[urls[0]]
+	}
+	for _, url := range urls {
+		issuers = append(issuers, set.byURL[url]...)
+	}
+	return issuers
+}
+
+func parseIssuers(state *fsm.State, previous *issuerSet) *issuerSet {
+	if previous == nil {
+		previous = &issuerSet{}
+	}
+	set := &issuerSet{state.IssuersVersion(), map[string][]parsedIssuer{}, map[string]workload.Key{}}
+	for record := range state.Issuers() {
+		issuer := parsedIssuer{Issuer: record}
+		for _, stored := range record.Keys {
+			key, ok := previous.keys[string(stored.JWK)]
+			if !ok {
+				var err error
+				if key, err = workload.ParseKey(stored.JWK); err != nil {
+					continue // stored by a newer release; it verifies nothing here
+				}
+			}
+			set.keys[string(stored.JWK)], issuer.keys = key, append(issuer.keys, key)
+		}
+		set.byURL[record.URL] = append(set.byURL[record.URL], issuer)
+	}
+	return set
+}
+
+// hasKeyOf reports whether the issuer has the key that verified the token.
+func (i parsedIssuer) hasKeyOf(jwt *verifiedJWT) bool {
+	return slices.ContainsFunc(i.keys, func(key workload.Key) bool { return key.Thumbprint == jwt.thumbprint && jwt.Selects(key) })
+}
+
+// trustIndex finds trusts by the claims of a token. Each search first brings it to the version of
+// the caller's state, at a cost that follows the number of changes.
+type trustIndex struct {
+	mu       sync.RWMutex
+	version  fsm.TrustsVersion
+	byIssuer map[string]*workload.Index[*fsm.Trust] // the records' LastUsed may be out of date
+}
+
+// matching appends the issuer's trusts that the claims match.
+func (x *trustIndex) matching(found []*fsm.Trust, state *fsm.State, issuer string, claims workload.Claims) []*fsm.Trust {
+	x.search(state, issuer, func(index *workload.Index[*fsm.Trust]) { found = index.Match(found, claims) })
+	return found
+}
+
+// maxCompared limits the trusts with which a refused token is compared to explain the refusal.
+const maxCompared = 64
+
+// similar returns trusts of the issuer that were probably meant for these claims. account may be "".
+func (x *trustIndex) similar(state *fsm.State, issuer, account string, claims workload.Claims) map[*fsm.Trust]workload.Conditions {
+	similar := map[*fsm.Trust]workload.Conditions{}
+	x.search(state, issuer, func(index *workload.Index[*fsm.Trust]) { similar = index.Similar(claims, maxCompared) })
+	if account == "" {
+		return similar
+	}
+	maps.DeleteFunc(similar, func(t *fsm.Trust, _ workload.Conditions) bool { return t.Account != account })
+	if len(similar) == 0 {
+		trusts := state.TrustList(account)
+		for i := range min(trusts.Len(), maxCompared) {
+			if t := trusts.At(i); t.Issuer == issuer {
+				similar[t] = conditionsOf(t)
+			}
+		}
+	}
+	return similar
+}
+
+// search calls look with the issuer's trusts in that state, if it has any.
+func (x *trustIndex) search(state *fsm.State, issuer string, look func(*workload.Index[*fsm.Trust])) {
+	version := state.TrustsVersion()
+	x.mu.RLock()
+	if x.version == version {
+		defer x.mu.RUnlock()
+	} else {
+		x.mu.RUnlock()
+		x.mu.Lock()
+		defer x.mu.Unlock()
+		x.moveTo(version)
+	}
+	if index, ok := x.byIssuer[issuer]; ok {
+		look(index)
+	}
+}
+
+func (x *trustIndex) moveTo(version fsm.TrustsVersion) {
+	if x.byIssuer == nil {
+		x.byIssuer = map[string]*workload.Index[*fsm.Trust]{}
+	}
+	removed, added := version.ChangesSince(x.version)
+	for _, t := range removed {
+		index := x.byIssuer[t.Issuer]
+		if index.Remove(t, conditionsOf(t)); index.Empty() {
+			delete(x.byIssuer, t.Issuer)
+		}
+	}
+	for _, t := range added {
+		if x.byIssuer[t.Issuer] == nil {
+			x.byIssuer[t.Issuer] = new(workload.Index[*fsm.Trust])
+		}
+		x.byIssuer[t.Issuer].Add(t, conditionsOf(t))
+	}
+	x.version = version
+}
+
+// conditionsOf returns nil, which no token matches, for claims that this release cannot read.
+func conditionsOf(t *fsm.Trust) workload.Conditions {
+	conditions, _ := workload.Compile(t.Claims)
+	return conditions
+}
