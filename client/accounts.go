@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"iter"
+	"net/http"
 	"strings"
 	"time"
 )
@@ -26,8 +27,13 @@ type Account struct {
 type Author struct {
 	Username  string `json:"username"`
 	Realm     string `json:"realm"`
-	RealmType string `json:"realm_type"`
+	RealmType string `json:"realm_type"` // recorded only for accounts
 }
+
+// wireCreator is the Author of a token or a trust.
+type wireCreator struct{ Principal, Realm string }
+
+func (w wireCreator) author() Author { return Author{Username: w.Principal, Realm: w.Realm} }
 
 type wireAccount struct {
 	Type        string   `json:"type,omitzero"`
@@ -81,7 +87,11 @@ func (c *Client) PutAccount(ctx context.Context, a Account) (created bool, err e
 	if err != nil {
 		return false, err
 	}
-	return c.put(ctx, path, wireAccount{Roles: append([]string{}, a.Roles...), Enabled: !a.Disabled, Description: a.Description})
+	var r putResponse
+	if err := c.call(ctx, http.MethodPut, path, wireAccount{Roles: append([]string{}, a.Roles...), Enabled: !a.Disabled, Description: a.Description}, &r); err != nil {
+		return false, err
+	}
+	return *r.Created, nil
 }
 
 // DeleteAccount deletes an account. If it still has tokens or trusts, the error is [ErrInvalid].

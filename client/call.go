@@ -55,18 +55,13 @@ func (c *Client) call(ctx context.Context, method, path string, body any, into r
 	return r.whole(into)
 }
 
-// created is the response to a PUT.
-type created struct{ Created *bool }
-
-func (r *created) complete() bool { return r.Created != nil }
-
-func (c *Client) put(ctx context.Context, path string, body any) (isNew bool, err error) {
-	var r created
-	if err := c.call(ctx, http.MethodPut, path, body, &r); err != nil {
-		return false, err
-	}
-	return *r.Created, nil
+// putResponse is the response to a PUT.
+type putResponse struct {
+	Created  *bool
+	Warnings []string
 }
+
+func (r *putResponse) complete() bool { return r.Created != nil }
 
 // found is the response to a DELETE.
 type found struct{ Found bool }

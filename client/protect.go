@@ -22,6 +22,10 @@ type Caller struct {
 	Name  string   // NAMESPACE/SERVICE, or the name of a user
 	Roles []string // without those that have a comma in their name
 	Token string   // the name of its service token, if it used one
+
+	// If it used a workload's JWT, or an access token that was obtained with one:
+	Trust   string // the name of the account's trust that matched
+	Subject string // the JWT's sub
 }
 
 type callerKey struct{}
@@ -50,7 +54,8 @@ func CallerFrom(ctx context.Context) (Caller, bool) {
 // the cause goes to the default logger of log/slog.
 //
 // As behind a gateway, next does not see the Authorization header, and finds the caller in the
-// headers Remote-User, Remote-Groups and X-Jeton-Token. [CallerFrom] is more convenient.
+// headers Remote-User, Remote-Groups, X-Jeton-Token, X-Jeton-Trust and X-Jeton-Subject.
+// [CallerFrom] is more convenient.
 func (c *Client) Protect(next http.Handler, requirements ...string) http.Handler {
 	query, err := requirementQuery(requirements)
 	if err != nil {
@@ -105,7 +110,7 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.refuse(w, r, err)
 		return
 	}
-	caller := Caller{Name: identity.Get("Remote-User"), Token: identity.Get("X-Jeton-Token")}
+	caller := Caller{Name: identity.Get("Remote-User"), Token: identity.Get("X-Jeton-Token"), Trust: identity.Get("X-Jeton-Trust"), Subject: identity.Get("X-Jeton-Subject")}
 	if roles := identity.Get("Remote-Groups"); roles != "" {
 		caller.Roles = strings.Split(roles, ",")
 	}
@@ -171,4 +176,4 @@ func withIdentity(request, identity http.Header) http.Header {
 	return header
 }
 
-var identityHeaders = []string{"Remote-User", "Remote-Groups", "X-Jeton-Token"}
+var identityHeaders = []string{"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"}

@@ -71,7 +71,7 @@ func namedRole(w wireRole, name string) Role {
 	return Role(w)
 }
 
-type createdRole struct{ Role created }
+type createdRole struct{ Role putResponse }
 
 func (r *createdRole) complete() bool { return r.Role.complete() }
 

@@ -10,10 +10,11 @@ import (
 
 // A Token describes a service token. Its value is shown only once, in an [IssuedToken].
 type Token struct {
-	Account  string
-	Name     string
-	Roles    []string        // as in TokenOptions
-	Metadata json.RawMessage // as in TokenOptions
+	Account   string
+	Name      string
+	Roles     []string        // as in TokenOptions
+	Metadata  json.RawMessage // as in TokenOptions
+	CreatedBy Author
 
 	// A zero time means never.
 	Created       time.Time
@@ -32,7 +33,8 @@ type IssuedToken struct {
 
 // TokenOptions are the optional settings of a new token.
 type TokenOptions struct {
-	// Lifetime is the time until the token expires. Zero means never.
+	// Lifetime is the time until the token expires. Zero means never, or as late as the
+	// cluster setting service_token.max_lifetime allows.
 	Lifetime time.Duration
 	// Roles limits the token to these of its account's roles. Nil means all of them, and an empty
 	// slice means none.
@@ -58,6 +60,7 @@ type wireToken struct {
 	Name          string
 	Roles         []string
 	Metadata      json.RawMessage
+	Creator       wireCreator
 	Creation      millis
 	Expiration    millis
 	LastUsed      millis `json:"last_used"`
@@ -65,7 +68,10 @@ type wireToken struct {
 }
 
 func (w wireToken) token(account, name string) Token {
-	return Token{account, name, w.Roles, w.Metadata, w.Creation.time(), w.Expiration.time(), w.LastUsed.time(), w.PreviousUntil.time()}
+	return Token{
+		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(),
+		Created: w.Creation.time(), Expires: w.Expiration.time(), LastUsed: w.LastUsed.time(), PreviousUntil: w.PreviousUntil.time(),
+	}
 }
 
 type issueRequest struct {
@@ -134,8 +140,12 @@ func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration,
 	case lifetime > 0:
 		body.Expiration = timeValue(lifetime)
 	}
+	var options any // Elasticsearch's form of the request has no body
+	if body.Expiration != "" || body.Grace != "" || body.Roles != nil || len(body.Metadata) > 0 {
+		options = body
+	}
 	var r issueResponse
-	if err := c.call(ctx, http.MethodPost, path, body, &r); err != nil {
+	if err := c.call(ctx, http.MethodPost, path, options, &r); err != nil {
 		return IssuedToken{}, err
 	}
 	return IssuedToken{r.Token.Name, r.Token.Value, r.Token.Expiration.time(), r.PreviousUntil.time()}, nil
@@ -164,9 +174,13 @@ func (c *Client) Tokens(ctx context.Context, account string) iter.Seq2[Token, er
 // AllTokens is like [Client.Tokens] for all accounts. If unusedFor is positive, it lists only
 // tokens that were neither used nor created within that time, which must be an hour or more.
 func (c *Client) AllTokens(ctx context.Context, unusedFor time.Duration) iter.Seq2[Token, error] {
-	path := accountsPath + "/_credentials"
-	if unusedFor != 0 {
-		path += "?unused_for=" + timeValue(unusedFor)
-	}
+	path := accountsPath + "/_credentials" + unusedQuery(unusedFor)
 	return list(ctx, c, path, "credentials", func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
+}
+
+func unusedQuery(unusedFor time.Duration) string {
+	if unusedFor == 0 {
+		return ""
+	}
+	return "?unused_for=" + timeValue(unusedFor)
 }
