@@ -21,7 +21,7 @@ const checkTimeout = 5 * time.Second
 type Caller struct {
 	Name  string   // NAMESPACE/SERVICE, or the name of a user
 	Roles []string // without those that have a comma in their name
-	Token string   // the name of its service token, if it used one
+	Token string   // the name of its service token or its trust, if it has one
 
 	// If it used a workload's JWT, or an access token that was obtained with one:
 	Trust   string // the name of the account's trust that matched
@@ -110,7 +110,8 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.refuse(w, r, err)
 		return
 	}
-	caller := Caller{Name: identity.Get("Remote-User"), Token: identity.Get("X-Jeton-Token"), Trust: identity.Get("X-Jeton-Trust"), Subject: identity.Get("X-Jeton-Subject")}
+	caller := Caller{Name: identity.Get("Remote-User"), Token: identity.Get("X-Jeton-Token"), Trust: identity.Get("X-Jeton-Trust")}
+	caller.Subject, _ = url.PathUnescape(identity.Get("X-Jeton-Subject")) // Jeton has escaped it
 	if roles := identity.Get("Remote-Groups"); roles != "" {
 		caller.Roles = strings.Split(roles, ",")
 	}

@@ -2,7 +2,7 @@ package main
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,26 +10,30 @@ import (
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/security/trust"
 )
 
 // accountInfo is a service account in the output of -o json.
 type accountInfo struct {
-	Name string `json:"name"` // NAMESPACE/SERVICE
-	Type string `json:"type"` // user_managed or built_in
-	accountFields
-	// As in the API. A built-in account has none of them.
-	CreatedBy json.RawMessage `json:"created_by,omitempty"`
-	CreatedAt int64           `json:"created_at,omitempty"` // Unix milliseconds
-	UpdatedBy json.RawMessage `json:"updated_by,omitempty"`
-	UpdatedAt int64           `json:"updated_at,omitempty"`
-}
-
-// accountFields are what a PUT replaces. A built-in account has no roles, but fixed privileges.
-type accountFields struct {
-	Roles       []string `json:"roles"`
+	Name        string   `json:"name"`  // NAMESPACE/SERVICE
+	Type        string   `json:"type"`  // user_managed or built_in
+	Roles       []string `json:"roles"` // a built-in account has none, but fixed privileges
 	Enabled     bool     `json:"enabled"`
 	Description string   `json:"description,omitempty"`
+	// A built-in account has none of these.
+	CreatedBy jetonclient.Author `json:"created_by,omitzero"`
+	CreatedAt int64              `json:"created_at,omitempty"` // Unix milliseconds
+	UpdatedBy jetonclient.Author `json:"updated_by,omitzero"`
+	UpdatedAt int64              `json:"updated_at,omitempty"`
+}
+
+func infoOf(a jetonclient.Account) accountInfo {
+	kind := "user_managed"
+	if a.BuiltIn {
+		kind = "built_in"
+	}
+	return accountInfo{a.Name, kind, append([]string{}, a.Roles...), !a.Disabled, a.Description, a.CreatedBy, unixMilli(a.Created), a.UpdatedBy, unixMilli(a.Updated)}
 }
 
 func (p *program) accountCommand() *cobra.Command {
@@ -72,24 +76,22 @@ func accountURL(account string) string {
 	return "/_security/service/" + segment(namespace) + "/" + segment(service)
 }
 
-const allTypes = "built_in,user_managed"
-
-// named completes an account from the API, which has the name as its key.
-func (a accountInfo) named(name string) accountInfo {
-	if a.Name = name; a.Type == "built_in" {
-		a.Roles, a.Enabled = []string{}, true
+// account returns one account. The error is a *missingError if it does not exist.
+func (c *client) account(ctx context.Context, name string) (jetonclient.Account, error) {
+	a, err := c.api.Account(ctx, name)
+	if errors.Is(err, jetonclient.ErrNotFound) {
+		return jetonclient.Account{Name: name}, c.missing("account", name)
 	}
-	return a
+	return a, c.explained(err)
 }
 
-// account returns one account. The error is a *missingError if it does not exist.
-func (c *client) account(ctx context.Context, name string) (accountInfo, error) {
-	found, err := find[accountInfo](ctx, c, accountURL(name)+"?type="+allTypes)
-	a, exists := found[name]
-	if err == nil && !exists {
-		err = c.missing("account", name)
+// putAccount returns what putResult does.
+func (c *client) putAccount(ctx context.Context, a jetonclient.Account, expected string) (result string, err error) {
+	created, err := c.api.PutAccount(ctx, a)
+	if err != nil {
+		return "", c.explained(err)
 	}
-	return a.named(name), err
+	return putResult(created, expected)
 }
 
 // missingAccount returns an error only if the account is known not to exist. The user may be
@@ -125,14 +127,13 @@ a role. Names that begin with elastic/ are reserved.`,
 		if err != nil {
 			return err
 		}
-		a.Enabled = a.Enabled || result == "created"
 		if result == "created" || cmd.Flags().Changed("role") {
 			a.Roles = roles
 		}
 		if cmd.Flags().Changed("description") {
 			a.Description = description
 		}
-		if result, err = c.put(ctx, accountURL(args[0]), a.accountFields, result); err != nil {
+		if result, err = c.putAccount(ctx, a, result); err != nil {
 			return err
 		}
 		p.warnMissingRoles(ctx, c, roles)
@@ -150,13 +151,12 @@ func (p *program) accountListCommand(f *clientFlags) *cobra.Command {
 	all := cmd.Flags().Bool("all", false, "also list the built-in accounts, which are for Elasticsearch's own programs")
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, _ []string) error {
-		types := "user_managed"
-		if *all {
-			types = allTypes
-		}
 		list := newListing(p.stdout, output, "accounts", accountHeader, accountInfo.row)
-		return list.finish(readByName(ctx, c, "/_security/service?type="+types, func(name string, a accountInfo) error {
-			return list.add(a.named(name))
+		return list.finish(each(ctx, c, c.api.Accounts, func(a jetonclient.Account) error {
+			if a.BuiltIn && !*all {
+				return nil
+			}
+			return list.add(infoOf(a))
 		}))
 	})
 	return cmd
@@ -178,7 +178,7 @@ func (p *program) accountShowCommand(f *clientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		shown := accountWithTrusts{a, trusts}
+		shown := accountWithTrusts{infoOf(a), trusts}
 		return p.print(output, shown, shown.write)
 	})
 	return cmd
@@ -216,8 +216,8 @@ func (p *program) accountEnableCommand(f *clientFlags, verb, short string, enabl
 		if err != nil {
 			return err
 		}
-		a.Enabled = enabled
-		if _, err := c.put(ctx, accountURL(args[0]), a.accountFields, "replaced"); err != nil {
+		a.Disabled = !enabled
+		if _, err := c.putAccount(ctx, a, "replaced"); err != nil {
 			return err
 		}
 		return p.changed(output, args[0], verb+"d")
@@ -249,8 +249,8 @@ func (p *program) accountDeleteCommand(f *clientFlags) *cobra.Command {
 
 // deleteAccount deletes an account that has no tokens and no trusts.
 func (c *client) deleteAccount(ctx context.Context, name string) error {
-	err := c.do(ctx, request{method: http.MethodDelete, path: accountURL(name)}, nil)
-	if isNotFound(err) {
+	err := c.explained(c.api.DeleteAccount(ctx, name))
+	if errors.Is(err, jetonclient.ErrNotFound) {
 		return c.missing("account", name)
 	}
 	if !isStatus(err, http.StatusBadRequest) {
@@ -302,9 +302,9 @@ func (c *client) deleteTokens(ctx context.Context, account string) (count int, e
 			return count, err
 		}
 		for _, token := range tokens {
-			err := c.do(ctx, request{method: http.MethodDelete, path: tokenPath(account, token)}, nil)
-			if err != nil && !isNotFound(err) {
-				return count, err
+			err := c.api.RevokeToken(ctx, account, token)
+			if err != nil && !errors.Is(err, jetonclient.ErrNotFound) {
+				return count, c.explained(err)
 			}
 		}
 		if count += len(tokens); len(tokens) < batch {

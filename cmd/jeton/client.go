@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"net/url"
 	"strings"
@@ -25,7 +26,7 @@ const (
 // client is how a command reaches a cluster. Package jeton/client sends the requests and fails
 // over. This type adds the command's credentials and timeouts, and errors that name its flags.
 type client struct {
-	api           *jetonclient.Client
+	api           *jetonclient.Client // pass its errors to explained; its typed calls ignore changes to a copy of this struct
 	nodes         int
 	base          *url.URL // the node that was asked last
 	http          *http.Client
@@ -192,6 +193,25 @@ func (c *client) streaming() *http.Client {
 	return &h
 }
 
+// each passes the elements of a list of c.api to yield, as they arrive.
+func each[T any](ctx context.Context, c *client, list func(context.Context) iter.Seq2[T, error], yield func(T) error) error {
+	begun := false
+	for v, err := range list(c.sentWith(ctx, c.streaming())) {
+		if lost, ok := errors.AsType[*url.Error](err); ok && begun {
+			c.moveTo(lost.URL)
+			return c.cutOff(lost.Err)
+		}
+		if err != nil {
+			return c.explained(err)
+		}
+		if err := yield(v); err != nil {
+			return err
+		}
+		begun = true
+	}
+	return c.explained(nil)
+}
+
 // upload sends the text as it is read, and decodes the JSON response into answer.
 func (c *client) upload(ctx context.Context, path string, text io.Reader, answer any) error {
 	return c.download(ctx, request{method: http.MethodPost, path: path, stream: text}, func(body io.Reader) error {
@@ -217,7 +237,7 @@ func (c *client) download(ctx context.Context, r request, take func(io.Reader) e
 	case failing.err != nil && r.changes():
 		return c.noResponse(true, failing.err)
 	case failing.err != nil:
-		return fmt.Errorf("the response of %s was cut off: %w", c.where(), failing.err)
+		return c.cutOff(failing.err)
 	}
 	return err
 }

@@ -127,6 +127,10 @@ func (c *client) noResponse(changeSent bool, err error) error {
 	return &lostResponseError{c.where(), withoutURL(err)}
 }
 
+func (c *client) cutOff(err error) error {
+	return fmt.Errorf("the response of %s was cut off: %w", c.where(), err)
+}
+
 // lostResponseError means that a change was sent, and its response did not arrive.
 type lostResponseError struct {
 	at    string

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 )
 
 // find returns the accounts, roles or users at a path by their names. If there is none, the
@@ -94,24 +95,37 @@ func createdOrReplaced(kind, name string, replace bool, lookup error) (result st
 	return "replaced", lookup
 }
 
-// put creates or replaces an account, a role or a user. expected is the result of
-// createdOrReplaced; put returns what really happened. The API cannot create without
-// replacing, so another client can get in between the lookup and this request.
+// put creates or replaces a role or a user from its JSON. It returns what putResult does.
 func (c *client) put(ctx context.Context, path string, body any, expected string) (result string, err error) {
 	type outcome struct{ Created bool }
 	var answer struct {
 		outcome
 		Role outcome
 	}
-	switch err := c.do(ctx, request{method: http.MethodPut, path: path, body: body}, &answer); {
-	case err != nil:
+	if err := c.do(ctx, request{method: http.MethodPut, path: path, body: body}, &answer); err != nil {
 		return "", err
-	case answer.Created || answer.Role.Created:
+	}
+	return putResult(answer.Created || answer.Role.Created, expected)
+}
+
+// putResult says what a PUT really did. expected is the result of createdOrReplaced: another
+// client can get in between that lookup and the PUT.
+func putResult(created bool, expected string) (result string, err error) {
+	switch {
+	case created:
 		return "created", nil
 	case expected == "created":
 		return "", errors.New("another request created the same name a moment ago, and this command has replaced its definition; check that the result is what both intended")
 	}
 	return "replaced", nil
+}
+
+// unixMilli returns a time as JSON output has it: 0 stands for none.
+func unixMilli(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
 }
 
 // changed prints the result of a command that changes something.

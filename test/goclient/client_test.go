@@ -20,6 +20,8 @@ import (
 	"jeton/node/nodetest"
 )
 
+var withTokenService = nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}}
+
 // config is that of the user elastic, with all nodes of the cluster.
 func config(c *nodetest.Cluster) client.Config {
 	var urls []string
@@ -60,7 +62,7 @@ func protect(t *testing.T, jeton *client.Client, requirements ...string) string 
 		if h := r.Header; h.Get("Authorization")+h.Get("Remote_User") != "" || h.Get("Remote-User") != c.Name || h.Get("X-Jeton-Trust") != c.Trust {
 			t.Errorf("the service sees %v", h)
 		}
-		fmt.Fprintln(w, c.Name, c.Roles, c.Token+c.Trust, c.Subject)
+		fmt.Fprintln(w, c.Name, c.Roles, c.Token, c.Trust, c.Subject)
 	}), requirements...))
 	t.Cleanup(service.Close)
 	return service.URL
@@ -184,7 +186,7 @@ func TestATokenPassesUntilItIsRevoked(t *testing.T) {
 
 func TestAProgramKeepsWorkingThroughARotationAndTheLossOfANode(t *testing.T) {
 	t.Parallel()
-	cluster := nodetest.Start(t, 3)
+	cluster := nodetest.StartWith(t, 3, withTokenService)
 	if a := cluster.Nodes[0].Do("PUT", "/_cluster/settings", `{"persistent":{"oauth.audiences":["https://a.example","https://b.example"]}}`); a.Status != http.StatusOK {
 		t.Fatal(a)
 	}
@@ -201,9 +203,7 @@ func TestAProgramKeepsWorkingThroughARotationAndTheLossOfANode(t *testing.T) {
 	service, transport := protect(t, jeton, "role=read", "audience=https://a.example"), jeton.Transport(login, nil)
 	const passes = "apps/report [read] nightly"
 	expectCall(t, transport, service, passes)
-	if resp := must(bearer(must(jeton.Login(ctx, login)).Value).RoundTrip(must(http.NewRequest("GET", protect(t, jeton, "role=read", "audience=https://b.example"), nil)))); resp.Body.Close() != nil || resp.StatusCode/100 != 4 {
-		t.Errorf("another service responds %s", resp.Status)
-	}
+	expectCall(t, bearer(must(jeton.Login(ctx, login)).Value), protect(t, jeton, "role=read", "audience=https://b.example"), "Unauthorized")
 
 	cluster.Nodes[slices.IndexFunc(cluster.Nodes, func(n *nodetest.Node) bool { return n.URL() == jeton.URL() })].Stop()
 	save(must(jeton.RotateToken(ctx, "apps/report", "nightly", client.RotateOptions{Grace: client.NoGrace})))

@@ -15,7 +15,7 @@ func shell(t *testing.T, dir, script string, env ...string) string {
 	t.Helper()
 	cmd := exec.Command("sh", "-ec", script)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "JETON="+must(filepath.Abs(root)), "GOPROXY=off", "GOWORK=off", "GIT_ALLOW_PROTOCOL=file")
+	cmd.Env = append(os.Environ(), "JETON="+must(filepath.Abs(root)), "GOPROXY=off", "GOWORK=off")
 	cmd.Env = append(cmd.Env, env...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -31,6 +31,7 @@ func TestAnotherModuleTakesTheClientFromAGitURL(t *testing.T) {
 
 	repository, module := t.TempDir(), t.TempDir()
 	env := []string{
+		"GIT_ALLOW_PROTOCOL=https:file", // git replaces the HTTPS address by the local one
 		"GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_CONFIG_COUNT=1",
 		"GIT_CONFIG_KEY_0=url.file://" + repository + ".insteadOf", "GIT_CONFIG_VALUE_0=https://git.example/you/jeton",
 		"GOMODCACHE=" + t.TempDir(), "GOTOOLCHAIN=local", "GOFLAGS=" + os.Getenv("GOFLAGS") + " -modcacherw",

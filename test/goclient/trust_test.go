@@ -15,7 +15,7 @@ import (
 func TestAWorkloadPassesUntilItsTrustIsDeleted(t *testing.T) {
 	t.Parallel()
 	const audience = "https://jeton.example"
-	cluster, issuer := nodetest.Start(t, 1), testissuer.Offline("https://kubernetes.example", "ES256")
+	cluster, issuer := nodetest.StartWith(t, 1, withTokenService), testissuer.Offline("https://kubernetes.example", "ES256")
 	for _, put := range [][2]string{
 		{"/_cluster/settings", `{"persistent":{"oauth.issuer":"` + audience + `"}}`},
 		{"/_jeton/issuer/cluster", fmt.Sprintf(`{"preset":"kubernetes","url":%q,"jwks":%s}`, issuer.URL, issuer.JWKS())},
@@ -52,7 +52,7 @@ func TestAWorkloadPassesUntilItsTrustIsDeleted(t *testing.T) {
 		return client.Login{Account: "apps/shop", JWT: client.Static(issuer.Sign(issuer.Kubernetes(audience, namespace, "default")))}
 	}
 	service, transport := protect(t, jeton, "account=apps/shop"), jeton.Transport(as("shop"), nil)
-	expectCall(t, transport, service, "apps/shop [read] pods system:serviceaccount:shop:default")
+	expectCall(t, transport, service, "apps/shop [read] pods pods system:serviceaccount:shop:default")
 	expectError(t, errorOf(jeton.Login(ctx, as("other"))), client.ErrUnauthenticated)
 
 	expectError(t, jeton.DeleteTrust(ctx, "apps/shop", "pods"), nil)
