@@ -148,11 +148,5 @@ func (p *program) putAndWarn(ctx context.Context, c *client, path string, body a
 	for _, warning := range answer.Warnings {
 		p.notef("warning: %s", visible(warning))
 	}
-	switch {
-	case answer.Created:
-		return "created", nil
-	case expected == "created":
-		return "", errors.New("another request created the same name a moment ago, and this command has replaced its definition; check that the result is what both intended")
-	}
-	return "replaced", nil
+	return putResult(answer.Created, expected)
 }

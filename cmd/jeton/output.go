@@ -9,6 +9,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 
 	"github.com/spf13/pflag"
@@ -48,6 +49,12 @@ func (t *apiTime) Set(text string) error {
 	}
 	*t = apiTime(text)
 	return nil
+}
+
+// duration returns the time, or 0 if the flag was not given.
+func (t apiTime) duration() time.Duration {
+	d, _ := timevalue.Parse("", string(t)) // Set has checked it
+	return d
 }
 
 // outputFlag adds -o. The first choice is the default.

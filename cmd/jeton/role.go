@@ -3,12 +3,13 @@ package main
 import (
 	"context"
 	"encoding/json"
-	"net/http"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/security/account"
 )
 
@@ -20,7 +21,7 @@ type roleInfo struct {
 	summary struct {
 		Cluster      []string
 		Global       account.Global
-		Applications []applicationPrivileges
+		Applications []jetonclient.ApplicationPrivileges
 		Metadata     reservedMark
 	}
 }
@@ -56,13 +57,6 @@ func roleURL(name string) string { return rolesURL + "/" + segment(name) }
 // role returns the descriptor of a role. The error is a *missingError if it does not exist.
 func (c *client) role(ctx context.Context, name string) (json.RawMessage, error) {
 	return findByName[json.RawMessage](ctx, c, "role", rolesURL, name)
-}
-
-// applicationPrivileges are privileges of an application on all of its resources.
-type applicationPrivileges struct {
-	Application string   `json:"application"`
-	Privileges  []string `json:"privileges"`
-	Resources   []string `json:"resources"`
 }
 
 func (p *program) roleCreateCommand(f *clientFlags) *cobra.Command {
@@ -108,7 +102,11 @@ For all other privileges, such as those in the cluster itself, write the role as
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		descriptor, err := p.descriptor(applications, delegation, file)
+		role, err := roleOfFlags(args[0], applications, delegation)
+		var descriptor json.RawMessage // sent as it was written, so that the node finds its mistakes
+		if err == nil && file != "" {
+			descriptor, err = p.readRoleFile(file)
+		}
 		if err != nil {
 			return err
 		}
@@ -117,7 +115,12 @@ For all other privileges, such as those in the cluster itself, write the role as
 		if err != nil {
 			return err
 		}
-		if result, err = c.put(ctx, roleURL(args[0]), descriptor, result); err != nil {
+		if file != "" {
+			result, err = c.put(ctx, roleURL(args[0]), descriptor, result)
+		} else {
+			result, err = c.putRole(ctx, role, result)
+		}
+		if err != nil {
 			return err
 		}
 		return p.changed(output, args[0], result)
@@ -125,24 +128,30 @@ For all other privileges, such as those in the cluster itself, write the role as
 	return cmd
 }
 
-// descriptor is the body of the request that creates a role.
-func (p *program) descriptor(applications []string, delegation account.Delegation, file string) (any, error) {
-	if file != "" {
-		return p.readRoleFile(file)
+// putRole returns what putResult does.
+func (c *client) putRole(ctx context.Context, role jetonclient.Role, expected string) (result string, err error) {
+	created, err := c.api.PutRole(ctx, role)
+	if err != nil {
+		return "", c.explained(err)
 	}
-	list := []applicationPrivileges{}
+	return putResult(created, expected)
+}
+
+func roleOfFlags(name string, applications []string, delegation account.Delegation) (jetonclient.Role, error) {
+	role := jetonclient.Role{Name: name}
 	for _, text := range applications {
 		application, privileges, _ := strings.Cut(text, ":")
 		if application == "" || privileges == "" {
-			return nil, usageErrorf("--application must have the form APPLICATION:PRIVILEGE, such as inventory:read")
+			return role, usageErrorf("--application must have the form APPLICATION:PRIVILEGE, such as inventory:read")
 		}
-		list = append(list, applicationPrivileges{application, strings.Split(privileges, ","), []string{"*"}})
+		role.Applications = append(role.Applications, jetonclient.ApplicationPrivileges{Application: application, Privileges: strings.Split(privileges, ","), Resources: []string{"*"}})
 	}
-	descriptor := map[string]any{"applications": list}
-	if len(delegation.Names) > 0 {
-		descriptor["global"] = delegation.Global()
+	if len(delegation.Names) == 0 {
+		return role, nil
 	}
-	return descriptor, nil
+	global, err := json.Marshal(delegation.Global())
+	role.Other = map[string]json.RawMessage{"global": global}
+	return role, err
 }
 
 func checkDelegationFlags(cmd *cobra.Command, d account.Delegation) error {
@@ -216,8 +225,8 @@ func (p *program) roleDeleteCommand(f *clientFlags) *cobra.Command {
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		err := c.do(ctx, request{method: http.MethodDelete, path: roleURL(args[0])}, nil)
-		if isNotFound(err) {
+		err := c.explained(c.api.DeleteRole(ctx, args[0]))
+		if errors.Is(err, jetonclient.ErrNotFound) {
 			err = c.missing("role", args[0])
 		}
 		if err != nil {

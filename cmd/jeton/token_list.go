@@ -3,14 +3,16 @@ package main
 import (
 	"cmp"
 	"context"
+	"iter"
 	"maps"
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
 )
 
 // acceptNodes asks for the response with the file tokens of all nodes.
@@ -122,12 +124,12 @@ func (c *client) tokensOf(ctx context.Context, account string, yield func(tokenI
 // indexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
 // yields only those that nobody has used for it.
 func (c *client) indexTokens(ctx context.Context, unused string, yield func(tokenInfo) error) error {
-	get := request{method: http.MethodGet, path: "/_security/service/_credentials"}
-	if unused != "" {
-		get.path += "?unused_for=" + url.QueryEscape(unused)
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.api.AllTokens(ctx, apiTime(unused).duration())
 	}
-	return c.readList(ctx, get, "credentials", nil, func(r *jsonReader) error {
-		return readElements(r, func(t tokenInfo) error { return yield(indexToken(t.ServiceAccount, t.Name, t.tokenRecord)) })
+	return each(ctx, c, list, func(t jetonclient.Token) error {
+		times := tokenTimes{unixMilli(t.Created), unixMilli(t.Expires), unixMilli(t.LastUsed), unixMilli(t.PreviousUntil)}
+		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles}))
 	})
 }
 
