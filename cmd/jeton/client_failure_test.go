@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -38,6 +39,18 @@ func TestAChangeWithoutAConfirmationIsNoSuccess(t *testing.T) {
 	overtaken.run(t, "role", "create", "r").expect(t, exitFailed, "", "another request created the same name")
 	unreachable := newAPI(t, map[string]string{"GET /_jeton/nodes": `{"nodes":[{"name":"node0","http_address":"127.0.0.1:1"}]}`})
 	unreachable.run(t, "token", "inspect", "apps/ci", "--all-nodes").expect(t, exitFailed, "", "no node answered")
+}
+
+// The kernel accepts connections for a stopped process, and nothing reads them.
+func TestAFrozenFirstNodeIsPassedOver(t *testing.T) {
+	t.Parallel()
+	frozen, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer frozen.Close()
+	a := newAPI(t, map[string]string{"DELETE " + credentialURL + "/token/t": `{"found":true}`})
+	a.run(t, "token", "revoke", "elastic/fleet-server", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).expect(t, exitOK, "elastic/fleet-server/t was revoked\n", "")
 }
 
 // fullDisk fails every write.
