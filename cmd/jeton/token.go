@@ -93,7 +93,7 @@ func (p *program) tokenRoles(ctx context.Context, c *client, account string, val
 	a, unread := c.account(ctx, account) // the caller may not be allowed to read it
 	roles, err := p.roles(ctx, c, values, a.Roles)
 	for _, role := range roles {
-		if unread == nil && a.Roles != nil && !slices.Contains(a.Roles, role) {
+		if unread == nil && !strings.HasPrefix(account, "elastic/") && !slices.Contains(a.Roles, role) {
 			p.notef("warning: %s does not have the role %s, so the token lacks it until the account gets it", account, role)
 		}
 	}
