@@ -87,6 +87,6 @@ func HashOAuth(text Secret) string {
 
 // VerifyOAuth reports, in constant time, whether stored is the HashOAuth of the text.
 func VerifyOAuth(stored string, text Secret) bool {
-	sum := sha256.Sum256([]byte(text.Reveal()))
+	sum := sha256.Sum256(append(make([]byte, 0, 64), text.Reveal()...))
 	return subtle.ConstantTimeCompare(hex.AppendEncode(make([]byte, 0, 2*sha256.Size), sum[:]), []byte(stored)) == 1
 }

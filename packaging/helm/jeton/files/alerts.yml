@@ -318,6 +318,18 @@ groups:
             "jeton ca status" names the node: start it, or remove it with "jeton
             node remove". Meanwhile both CAs are trusted, and nothing is lost.
 
+      - alert: JetonTokensExpire
+        expr: max by (job) (jeton_service_tokens_expiring{within="7d"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Tokens of {{ $labels.job }} that are in use and expire within a week: {{ $value }}"
+          description: >-
+            "jeton status" lists them. Renew each with "jeton token rotate
+            ACCOUNT NAME --expires 90d" and give its programs the new value, or
+            revoke it if nothing needs it.
+
       - alert: JetonBackupOld
         expr: >-
           jeton_backup_interval_seconds > 0
