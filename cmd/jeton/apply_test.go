@@ -104,14 +104,7 @@ func TestApply(t *testing.T) {
 	n := newProcess(t, "node0")
 	n.start("--bootstrap")
 	admin := applying{t, n.ready(), ""}
-	c, err := (&program{environ: admin.env()}).client(clientFlags{})
-	if err == nil {
-		body := json.RawMessage(`{"persistent":{"oauth.issuer":"https://jeton.example"}}`)
-		err = c.do(t.Context(), request{method: http.MethodPut, path: "/_cluster/settings", body: body}, nil)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	admin.must("settings", "set", "oauth.issuer=https://jeton.example")
 	first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
 	admin.has(admin.apply(first), exitOK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
 	admin.apply(first).expect(t, exitOK, unchanged, "")

@@ -20,6 +20,7 @@ func TestExamples(t *testing.T) {
 	service := j.startService(t, j.url)
 	for name, run := range map[string]func(*testing.T, *example){
 		"go-service": goService, "python-client": pythonClient, "cron-job": cronJob, "ci-runner": ciRunner, "prometheus": prometheus,
+		"team-pipeline": teamPipeline,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
