@@ -52,6 +52,7 @@ format: ## fail when gofmt would change a file
 
 vet: ## go vet, all modules
 	$(GO) vet ./...
+	cd client && $(GO) vet ./...
 	cd test && $(GO) vet ./...
 	cd tools && $(GO) vet ./...
 	$(GO) vet -tags failpoints ./node
@@ -65,7 +66,7 @@ api: ## fail when a Go name that RELEASE exported was removed or changed
 # Without the packages that use the official clients or Prometheus: staticcheck would
 # analyse those for minutes too.
 staticcheck: ## staticcheck, all our packages but the few with the largest dependencies
-	$(TOOL) staticcheck ./...
+	$(TOOL) staticcheck ./... jeton/client
 	cd test && $(TOOL) staticcheck ./*/
 
 cross: ## build the program for every platform of PLATFORMS
@@ -77,11 +78,11 @@ cross: ## build the program for every platform of PLATFORMS
 # The packages that take longest begin first. -vet=off, here and below: `make vet` has run, and
 # go test would analyse all dependencies a second time.
 test: ## all package tests, in four minutes; seeds of fuzz tests included
-	$(GO) test -vet=off -timeout $(TIMEOUT) ./node ./cmd/jeton ./...
+	$(GO) test -vet=off -timeout $(TIMEOUT) ./node ./cmd/jeton ./... jeton/client
 
 # With more stories at a time, nodes under the race detector miss their heartbeats on two cores.
 race: ## all package tests with the race detector, in 12 minutes; a check runs the short ones
-	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) ./node ./cmd/jeton ./...
+	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) ./node ./cmd/jeton ./... jeton/client
 
 model: ## every state of the small model of docs/consistency.md
 	cd test && $(GO) test -timeout $(TIMEOUT) ./model

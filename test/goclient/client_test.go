@@ -148,7 +148,7 @@ func TestATokenPassesUntilItIsRevoked(t *testing.T) {
 	must(jeton.PutAccount(ctx, client.Account{Name: "apps/ci", Roles: []string{"read", "write"}}))
 
 	first := must(jeton.CreateToken(ctx, "apps/ci", "build", client.TokenOptions{Lifetime: time.Hour, Roles: []string{"read"}, Metadata: []byte(`{"a":1}`)}))
-	powerless := must(jeton.CreateToken(ctx, "apps/ci", "", client.TokenOptions{Roles: []string{}}))
+	powerless := must(jeton.CreateToken(ctx, "apps/ci", "powerless", client.TokenOptions{Roles: []string{}}))
 	expectError(t, errorOf(jeton.CreateToken(ctx, "apps/ci", "build", client.TokenOptions{})), client.ErrExists)
 	expectError(t, jeton.DeleteAccount(ctx, "apps/ci"), client.ErrInvalid)
 	expectCall(t, bearer(first.Value), service, "apps/ci [read] build")
@@ -177,6 +177,7 @@ func TestATokenPassesUntilItIsRevoked(t *testing.T) {
 	third := must(jeton.RotateToken(ctx, "apps/ci", "build", client.RotateOptions{Grace: client.NoGrace}))
 	expectCall(t, bearer(second.Value), service, "Unauthorized")
 	expectCall(t, bearer(third.Value), service, "apps/ci [read] build")
+	expectError(t, jeton.RevokeToken(ctx, "apps/ci", must(jeton.CreateToken(ctx, "apps/ci", "", client.TokenOptions{})).Name), nil)
 	expectError(t, jeton.RevokeToken(ctx, "apps/ci", "build"), nil)
 	expectCall(t, bearer(third.Value), service, "Unauthorized")
 	expectError(t, jeton.RevokeToken(ctx, "apps/ci", "build"), client.ErrNotFound)
@@ -203,7 +204,7 @@ func TestAProgramKeepsWorkingThroughARotationAndTheLossOfANode(t *testing.T) {
 	service, transport := protect(t, jeton, "role=read", "audience=https://a.example"), jeton.Transport(login, nil)
 	const passes = "apps/report [read] nightly"
 	expectCall(t, transport, service, passes)
-	expectCall(t, bearer(must(jeton.Login(ctx, login)).Value), protect(t, jeton, "role=read", "audience=https://b.example"), "Unauthorized")
+	expectCall(t, bearer(must(jeton.Login(ctx, login)).Value), protect(t, jeton, "role=read", "audience=https://b.example"), "Forbidden")
 
 	cluster.Nodes[slices.IndexFunc(cluster.Nodes, func(n *nodetest.Node) bool { return n.URL() == jeton.URL() })].Stop()
 	save(must(jeton.RotateToken(ctx, "apps/report", "nightly", client.RotateOptions{Grace: client.NoGrace})))
