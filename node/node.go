@@ -63,6 +63,9 @@ type Options struct {
 	Level int
 	// Now is the clock for issuing and renewing certificates; nil is time.Now.
 	Now func() time.Time
+	// DefaultIssuer, if not "", is what the first trust sets the cluster setting oauth.issuer to,
+	// unless that is set. `jeton dev` uses it.
+	DefaultIssuer string
 	// AuditRoom is how many audit events may be queued; 0 is the default.
 	AuditRoom int
 }
@@ -176,7 +179,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	n.adapter.security, n.adapter.admin = n.security, n.admin
 	n.metrics = newMetrics(n.opts.Version, newNodeCollector(n.reading), newCertCollector(n.certReading),
-		newAuditCollector(n.auditStats), newLogStoreCollector(n.adapter.logStore), raftMetrics())
+		newAuditCollector(n.auditStats), newKeyCollector(n.security.FetchedKeys), newLogStoreCollector(n.adapter.logStore), raftMetrics())
 	// Serve clients before joining, which may take long: /livez must answer, and
 	// file tokens work without a cluster.
 	handler := httpapi.New(httpapi.Config{
@@ -200,6 +203,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	n.background.Go(n.keepCertificates)
 	n.background.Go(n.keepTokens)
+	n.background.Go(n.keepKeys)
 	if s.BackupInterval > 0 {
 		n.background.Go(n.backups.keep)
 	}
@@ -232,6 +236,7 @@ func (n *Node) openServices() error {
 		Tokens:          security.TokenService{Enabled: s.TokenService(), Timeout: s.TokenTimeout},
 		RequireTLS:      s.ProductionWithoutTLS(),
 		AuthTimeout:     s.AuthTimeout,
+		DefaultIssuer:   n.opts.DefaultIssuer,
 		Auditor:         auditor,
 		Now:             time.Now,
 	})

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -77,20 +79,31 @@ func (c *devCluster) each(do func(i int) error) error {
 
 func (c *devCluster) startNode(ctx context.Context, i int, bootstrap bool, joinToken string) error {
 	n, err := node.Start(ctx, node.Options{
-		Settings:     c.plan[i].settings,
-		ConfigDir:    c.plan[i].configDir,
-		Bootstrap:    bootstrap,
-		JoinToken:    joinToken,
-		Password:     c.password,
-		ShowPassword: func(password string) { c.bootstrapped, c.password = true, password },
-		Version:      jetonVersion(),
-		Logger:       c.logger.With("node", c.plan[i].name),
+		Settings:      c.plan[i].settings,
+		ConfigDir:     c.plan[i].configDir,
+		Bootstrap:     bootstrap,
+		JoinToken:     joinToken,
+		Password:      c.password,
+		ShowPassword:  func(password string) { c.bootstrapped, c.password = true, password },
+		DefaultIssuer: c.issuer(),
+		Version:       jetonVersion(),
+		Logger:        c.logger.With("node", c.plan[i].name),
 	})
 	if err != nil {
 		return fmt.Errorf("%s did not start: %w", c.plan[i].name, err)
 	}
 	c.nodes[i] = n
 	return nil
+}
+
+// issuer returns the URL of node0, which the first trust makes the cluster's name. Until then each
+// node names itself, so that an OAuth client can discover any of them.
+func (c *devCluster) issuer() string {
+	s, scheme := c.plan[0].settings, "http"
+	if s.HTTPTLS() {
+		scheme = "https"
+	}
+	return scheme + "://" + net.JoinHostPort(s.HTTPPublish(), strconv.Itoa(s.HTTPPort))
 }
 
 // ready waits until the node is ready and every member that it knows votes.
