@@ -80,7 +80,7 @@ func (s *Service) prepareIssuer(who Identity, name string, i trust.Issuer) (reco
 	keys, skipped, err := workload.ParseKeySet(i.JWKS)
 	record.Keys = keyRecords(keys)
 	if len(skipped) > 0 {
-		warnings = []string{fmt.Sprintf("%d of the keys in [jwks] are ignored, first %s", len(skipped), skipped[0])}
+		warnings = []string{fmt.Sprintf("keys in [jwks] that are ignored: %d; the first is %s", len(skipped), skipped[0])}
 	}
 	return record, warnings, err
 }
