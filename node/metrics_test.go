@@ -23,6 +23,7 @@ import (
 	"jeton/cluster"
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
+	"jeton/fsm"
 	"jeton/httpapi"
 	"jeton/internal/clustersettings"
 	"jeton/node/settings"
@@ -219,7 +220,12 @@ type measurable struct {
 
 func everythingMeasured(t *testing.T) measurable {
 	t.Helper()
-	m := realNode(t).metrics
+	n := realNode(t)
+	// The issuer lacks the consent for its address, so the node connects to nothing.
+	if _, _, err := n.security.Propose(t.Context(), &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "1", URL: "https://127.0.0.1"}}); err != nil {
+		t.Fatal(err)
+	}
+	m := n.metrics
 	for _, outcome := range []string{httpapi.OutcomeAccepted, httpapi.OutcomeRefused, httpapi.OutcomeUndecided} {
 		m.observe(httpapi.Observation{Method: "GET", Route: "/", Status: 200, Authentication: &httpapi.Authentication{Outcome: outcome}})
 	}

@@ -22,6 +22,8 @@ type story struct {
 
 func stories() []story {
 	const node0, node1, node2 = `{instance="node0", job="jeton"}`, `{instance="node1", job="jeton"}`, `{instance="node2", job="jeton"}`
+	const ci0, ci1 = `{instance="node0", issuer="ci", job="jeton"}`, `{instance="node1", issuer="ci", job="jeton"}`
+	const fetched = "jeton_issuer_keys_fetched_timestamp_seconds"
 	const m = time.Minute
 	return []story{
 		{"no target at all", "JetonNotWatched", []string{`up{job="other"} 1x20`}, 11 * m, []string{`{}`}},
@@ -78,6 +80,12 @@ func stories() []story {
 		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x30`, `jeton_service_tokens_expiring{instance="node1", job="jeton", within="7d"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
 		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
 		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},
+
+		{"an issuer is down", "JetonIssuerKeysOld", []string{fetched + ci0 + ` 60x90`, `jeton_issuer_keys` + ci0 + ` 2x90`}, 70 * m, []string{`{issuer="ci", job="jeton"}`}},
+		{"one node is cut off", "JetonIssuerKeysOld", []string{fetched + ci0 + ` 60x90`, fetched + ci1 + ` 0+60x90`, `jeton_issuer_keys` + ci0 + ` 2x90`}, 70 * m, nil},
+		{"the other alert says more", "JetonIssuerKeysOld", []string{fetched + ci0 + ` 0x90`, `jeton_issuer_keys` + ci0 + ` 0x90`}, 70 * m, nil},
+		{"the keys are stale", "JetonIssuerWithoutKeys", []string{`jeton_issuer_keys` + ci0 + ` 2x3 0x20`, `jeton_issuer_keys` + ci1 + ` 2x3 0x20`}, 12 * m, []string{`{issuer="ci", job="jeton"}`}},
+		{"a new issuer", "JetonIssuerWithoutKeys", []string{`jeton_issuer_keys` + ci0 + ` 0 2x20`}, 6 * m, nil},
 
 		{"backups fail", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, []string{node0}},
 		{"backups continue", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0+60x30`}, 20 * m, nil},

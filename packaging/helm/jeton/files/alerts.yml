@@ -343,3 +343,29 @@ groups:
             The node's log has the reason: usually the disk is full or the node
             may not write to the directory. "jeton backup save" makes a backup
             by hand.
+
+      - alert: JetonIssuerKeysOld
+        expr: >-
+          min by (job, issuer) (time() - jeton_issuer_keys_fetched_timestamp_seconds) > 3600
+          and min by (job, issuer) (jeton_issuer_keys) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The keys of issuer {{ $labels.issuer }} were last fetched {{ $value | humanizeDuration }} ago"
+          description: >-
+            JWTs with a new key are refused, and a withdrawn key is still
+            accepted. After 24 hours, all of its JWTs are refused. "jeton issuer
+            show" has the leader's last error.
+
+      - alert: JetonIssuerWithoutKeys
+        expr: max by (job, issuer) (jeton_issuer_keys) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Issuer {{ $labels.issuer }} has no usable keys, so its JWTs are refused"
+          description: >-
+            "jeton issuer show" has the leader's last error. If the issuer
+            cannot be reached, paste its keys with "jeton issuer create
+            --replace --jwks-file".
