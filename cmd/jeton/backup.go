@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"iter"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -17,7 +18,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/admin/backup"
-	"jeton/fsm"
 	"jeton/httpapi/response"
 )
 
@@ -48,6 +48,8 @@ type backupInfo struct {
 	CAKey       bool            `json:"ca_key"` // whether the backup has it, encrypted
 	Settings    backupSettings  `json:"settings"`
 	Counts      response.Counts `json:"counts"`
+
+	namedCounts iter.Seq2[string, int] // for the table
 }
 
 // backupSettings are cluster settings; "" or 0 is the default.
@@ -67,7 +69,7 @@ func newBackupInfo(file string, r *backup.Reader) backupInfo {
 		File: file, ClusterName: meta.ClusterName, ClusterUUID: meta.ClusterUUID, Former: append([]string{}, meta.Lineage...),
 		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
 		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
-		Counts:   response.Counts(meta.Counts),
+		Counts:   response.Counts(meta.Counts), namedCounts: meta.Counts.Named,
 	}
 }
 
@@ -200,7 +202,7 @@ func (i backupInfo) table() table {
 	add("CA key", map[bool]string{true: "encrypted", false: "not included"}[i.CAKey])
 	add("auth.consistency", i.Settings.Consistency)
 	add("oauth.issuer", i.Settings.Issuer)
-	for name, count := range fsm.Counts(i.Counts).Named {
+	for name, count := range i.namedCounts {
 		add(name, strconv.Itoa(count))
 	}
 	return t
