@@ -273,7 +273,7 @@ func (r *request) may(action, principal string) bool {
 	if namespace, _, ok := strings.Cut(principal, "/"); ok {
 		action = account.TokenAction(namespace, action)
 	}
-	return action == "" || r.who.May(action)
+	return action == "" || r.who.MayOn(action, principal)
 }
 
 // write sends a page, or the error if there is no page to show it on.

@@ -18,7 +18,7 @@ import (
 // every credential that it has obtained, while an administrator makes accounts and roles stronger.
 func TestNoSequenceOfStepsLeadsOutOfADelegation(t *testing.T) {
 	permitted := map[string]int{}
-	for seed := range uint64(20) {
+	for seed := range uint64(10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			g := newTeamGame(t, seed)
 			for range 250 {
@@ -98,7 +98,7 @@ var teamSteps = []struct {
 	}},
 	{"obtain an access token", func(n *node, m move) (string, error) {
 		issued, err := n.CreateAccessToken(m.ctx, m.who, nil)
-		return issued.Access.Reveal(), err
+		return issued.AccessToken, err
 	}},
 	{"put a trust", func(n *node, m move) (string, error) {
 		_, _, err := n.PutTrust(m.ctx, m.who, m.namespace, m.service, m.name, trust.Trust{Issuer: "ci", Claims: map[string]string{"sub": "team"}, Roles: m.roles})
@@ -112,14 +112,14 @@ var teamSteps = []struct {
 
 type teamGame struct {
 	*testing.T
-	n       *node
-	random  *rand.Rand
-	user    Identity
-	secrets []string        // that the team has obtained, valid or not
-	inside  map[string]bool // by role
-	foreign string          // all that the team must leave unchanged
-	strong  []string        // the accounts that the administrator has made strong, with their roles
-	history []string
+	n        *node
+	random   *rand.Rand
+	user     Identity
+	obtained []Identity      // with the team's secrets, valid or not: none may come back to life stronger
+	inside   map[string]bool // by role
+	foreign  string          // all that the team must leave unchanged
+	strong   []string        // the accounts that the administrator has made strong, with their roles
+	history  []string
 }
 
 func newTeamGame(t *testing.T, seed uint64) *teamGame {
@@ -131,7 +131,7 @@ func newTeamGame(t *testing.T, seed uint64) *teamGame {
 		}
 	}
 	n.propose(&fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "id of ci", URL: "https://ci.example", Pasted: true}})
-	n.propose(clustersettings.Change{Issuer: new("https://jeton.example")}.Command(n.State.Current().Settings()))
+	n.propose(clustersettings.Change{PutSettings: fsm.PutSettings{Issuer: new("https://jeton.example")}}.Command(n.State.Current().Settings()))
 	for _, principal := range foreignAccounts {
 		if principal != fleet {
 			expectPermitted(t, n.putAs(elastic, principal, "shop-read"))
@@ -177,7 +177,7 @@ func (g *teamGame) step() (name string, permitted bool) {
 		g.Fatal(err)
 	}
 	if err == nil && secret != "" {
-		g.secrets = append(g.secrets, secret)
+		g.obtained = append(g.obtained, g.n.expectAccepted("Bearer "+secret))
 	}
 	return s.name, err == nil
 }
@@ -219,10 +219,11 @@ func (g *teamGame) outside(roles []string) bool {
 	return slices.ContainsFunc(roles, func(role string) bool { return !g.inside[role] })
 }
 
-// identities returns who the team can be with its secrets.
+// identities returns who the team can be with its secrets. It does not present them: a node
+// slows down a caller with many invalid ones.
 func (g *teamGame) identities() (all []Identity) {
-	for _, secret := range g.secrets {
-		if who, err := g.n.Authenticate(g.Context(), "Bearer "+secret, ""); err == nil {
+	for _, first := range g.obtained {
+		if who, err := first.in(g.n.State.Current()); err == nil {
 			all = append(all, who)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -68,8 +69,8 @@ func TestEveryDocumentedChangeHasASentence(t *testing.T) {
 	table, _, _ = strings.Cut(table, "\n\n")
 	documented := 0
 	for row := range strings.Lines(table) {
-		for names := range strings.SplitSeq(strings.Split(row, "|")[2], ", ") {
-			name := strings.Split(names, "`")[1]
+		for _, match := range regexp.MustCompile("(?:^|,) `(\\w+)`").FindAllStringSubmatch(strings.Split(row, "|")[2], -1) {
+			name := match[1]
 			if documented++; deeds[name] == "" {
 				t.Errorf("%s has no sentence: add it to deeds", name)
 			}
