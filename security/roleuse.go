@@ -16,10 +16,12 @@ type Holders struct {
 
 // RoleHolders returns the holders of each of these roles, which need not exist.
 func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string) (map[string]*Holders, error) {
-	for _, action := range []string{account.ActionGetUser, account.ActionGetServiceAccounts} {
-		if err := s.Authorize(ctx, who, action); err != nil {
-			return nil, err
-		}
+	err := s.Authorize(ctx, who, account.ActionGetUser)
+	if err == nil && !who.May(account.ActionGetServiceAccounts) { // only a role with patterns of actions has one without the other
+		err = s.Authorize(ctx, who, account.ActionGetServiceAccounts)
+	}
+	if err != nil {
+		return nil, err
 	}
 	state, err := s.Fresh(ctx)
 	if err != nil {
