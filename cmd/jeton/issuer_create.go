@@ -135,7 +135,7 @@ func change[T any](flags *pflag.FlagSet, flag string, field *T, value T) {
 	}
 }
 
-// putAndWarn is client.put for an issuer or a trust, whose response may have warnings.
+// putAndWarn is client.put for an issuer, whose response may have warnings.
 func (p *program) putAndWarn(ctx context.Context, c *client, path string, body any, expected string) (result string, err error) {
 	var answer struct {
 		Created  bool

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +10,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
 )
 
 func (p *program) tokenCommand() *cobra.Command {
@@ -39,7 +40,7 @@ func tokenPath(account, name string) string {
 }
 
 func (p *program) tokenCreateCommand(f *clientFlags) *cobra.Command {
-	var body tokenBody
+	var expires apiTime
 	cmd := &cobra.Command{
 		Use:   "create NAMESPACE/SERVICE [NAME]",
 		Short: "Create a token and print its bearer value",
@@ -50,42 +51,37 @@ The token has all roles of its account. With --role it has only those that you n
 only while the account has them; --role '' gives it none.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), accountArg),
 	}
-	cmd.Flags().Var(&body.Expiration, "expires", "`time` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
+	cmd.Flags().Var(&expires, "expires", "`time` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
 	roles := roleFlag(cmd.Flags(), "token")
 	output := tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.withClient(f, output.reserving(func(ctx context.Context, c *client, args []string) (err error) {
+		var o jetonclient.TokenOptions
+		if o.Lifetime, err = lifetime(expires); err != nil {
+			return err
+		}
 		if cmd.Flags().Changed("role") {
-			if body.Roles, err = p.tokenRoles(ctx, c, args[0], *roles); err != nil {
+			if o.Roles, err = p.tokenRoles(ctx, c, args[0], *roles); err != nil {
 				return err
 			}
 		}
-		var answer json.RawMessage
-		err = c.do(ctx, body.post(tokenPath(args[0], strings.Join(args[1:], ""))), &answer)
-		if isStatus(err, http.StatusConflict) && len(args) == 2 {
+		token, err := c.api.CreateToken(ctx, args[0], strings.Join(args[1:], ""), o)
+		if err = c.explained(err); errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
 			err = fmt.Errorf("token %s/%s already exists; give it a new value with: %s", args[0], args[1], c.command("jeton token rotate", "", args...))
 		}
 		if err != nil {
 			return missingOr(ctx, err, c.account, args[0])
 		}
-		return p.printToken(c, output, "created", args[0], answer)
+		return p.printToken(c, output, "created", args[0], token)
 	}))
 	return cmd
 }
 
-// tokenBody is the body of a request to create or rotate a token.
-type tokenBody struct {
-	Expiration apiTime  `json:"expiration,omitzero"`
-	Grace      apiTime  `json:"grace_period,omitzero"`
-	Roles      []string `json:"roles,omitzero"`
-}
-
-// post returns a request without a body if there is nothing to say, as older releases need.
-func (b tokenBody) post(path string) request {
-	r := request{method: http.MethodPost, path: path}
-	if b.Expiration != "" || b.Grace != "" || b.Roles != nil {
-		r.body = b
+// lifetime returns the value of --expires. To the client, 0 would mean never.
+func lifetime(expires apiTime) (time.Duration, error) {
+	if expires != "" && expires.duration() <= 0 {
+		return 0, fmt.Errorf("--expires must be greater than zero, but was %s: leave it out for a token that never expires", expires)
 	}
-	return r
+	return expires.duration(), nil
 }
 
 // tokenRoles resolves --role, and warns about roles that the token will not have for now.
@@ -101,7 +97,7 @@ func (p *program) tokenRoles(ctx context.Context, c *client, account string, val
 }
 
 func (p *program) tokenRotateCommand(f *clientFlags) *cobra.Command {
-	var body tokenBody
+	var grace, expires apiTime
 	cmd := &cobra.Command{
 		Use:   "rotate NAMESPACE/SERVICE NAME",
 		Short: "Give a token a new value and print it",
@@ -113,19 +109,29 @@ is lost, rotate again. That revokes the oldest value at once. The token keeps it
 Without --expires it also keeps the time at which it expires.`,
 		Args: cobra.MatchAll(cobra.ExactArgs(2), accountArg),
 	}
-	cmd.Flags().Var(&body.Grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
-	cmd.Flags().Var(&body.Expiration, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
+	cmd.Flags().Var(&grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
+	cmd.Flags().Var(&expires, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
 	output := tokenOutputFlags(cmd.Flags())
-	cmd.RunE = p.withClient(f, output.reserving(func(ctx context.Context, c *client, args []string) error {
-		var answer json.RawMessage
-		err := missingOr(ctx, c.do(ctx, body.post(tokenPath(args[0], args[1])+"/_rotate"), &answer), c.account, args[0])
+	cmd.RunE = p.withClient(f, output.reserving(func(ctx context.Context, c *client, args []string) (err error) {
+		o := jetonclient.RotateOptions{Grace: grace.duration()}
+		switch {
+		case o.Grace < 0:
+			return errors.New("--grace must not be negative: 0 revokes the old value at once")
+		case o.Grace == 0 && grace != "":
+			o.Grace = jetonclient.NoGrace
+		}
+		if o.Lifetime, err = lifetime(expires); err != nil {
+			return err
+		}
+		token, err := c.api.RotateToken(ctx, args[0], args[1], o)
+		err = missingOr(ctx, c.explained(err), c.account, args[0])
 		if isStatus(err, http.StatusNotFound) {
 			err = fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.command("jeton token create", "", args...))
 		}
 		if err != nil {
 			return err
 		}
-		return p.printToken(c, output, "rotated", args[0], answer)
+		return p.printToken(c, output, "rotated", args[0], token)
 	}))
 	return cmd
 }
@@ -142,7 +148,7 @@ func (p *program) tokenRevokeCommand(f *clientFlags) *cobra.Command {
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
 		name := args[0] + "/" + args[1]
-		err := missingOr(ctx, c.do(ctx, request{method: http.MethodDelete, path: tokenPath(args[0], args[1])}, nil), c.account, args[0])
+		err := missingOr(ctx, c.explained(c.api.RevokeToken(ctx, args[0], args[1])), c.account, args[0])
 		if isNotFound(err) {
 			return fmt.Errorf("there is no token %s in the cluster (a file token is deleted on its node, with 'jeton service-tokens delete'); list the tokens with: %s", name, c.command("jeton token list", "", args[0]))
 		}
@@ -154,10 +160,5 @@ func (p *program) tokenRevokeCommand(f *clientFlags) *cobra.Command {
 	return cmd
 }
 
-// isNotFound reports whether the response is {"found":false}, and not another 404.
-func isNotFound(err error) bool {
-	var refused *serverError
-	var answer struct{ Found *bool }
-	return errors.As(err, &refused) && refused.status == http.StatusNotFound &&
-		json.Unmarshal(refused.body, &answer) == nil && answer.Found != nil
-}
+// isNotFound reports whether a node says that a record does not exist. Not every 404 does.
+func isNotFound(err error) bool { return errors.Is(err, jetonclient.ErrNotFound) }

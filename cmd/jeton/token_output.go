@@ -3,13 +3,12 @@ package main
 import (
 	"bytes"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 
 	"github.com/spf13/pflag"
 
+	jetonclient "jeton/client"
 	"jeton/internal/localfile"
 )
 
@@ -44,21 +43,25 @@ func (o *tokenOutput) reserving(run func(context.Context, *client, []string) err
 	}
 }
 
-// printToken shows the response of the server, or only the value of the token.
-func (p *program) printToken(c *client, o *tokenOutput, verb, account string, answer json.RawMessage) error {
-	var response struct {
-		Token struct {
-			Name, Value string
-			Expiration  int64
-		}
-		PreviousUntil int64 `json:"previous_secret_valid_until"`
-	}
-	if err := json.Unmarshal(answer, &response); err != nil || response.Token.Value == "" {
-		return errors.New("the response of the server has no token")
-	}
-	name := account + "/" + response.Token.Name
+// issuedToken is the output of -o json, in the form of the API's response.
+type issuedToken struct {
+	Created bool `json:"created,omitempty"`
+	Rotated bool `json:"rotated,omitempty"`
+	Token   struct {
+		Name    string `json:"name"`
+		Value   string `json:"value"`
+		Expires int64  `json:"expiration,omitempty"`
+	} `json:"token"`
+	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
+}
+
+// printToken shows a token that was created or rotated, or only its value.
+func (p *program) printToken(c *client, o *tokenOutput, verb, account string, token jetonclient.IssuedToken) error {
+	response := issuedToken{Created: verb == "created", Rotated: verb == "rotated", PreviousUntil: unixMilli(token.PreviousUntil)}
+	response.Token.Name, response.Token.Value, response.Token.Expires = token.Name, token.Value.Reveal(), unixMilli(token.Expires)
+	name := account + "/" + token.Name
 	done := verb + " " + name
-	if at := response.Token.Expiration; at != 0 {
+	if at := response.Token.Expires; at != 0 {
 		done += ", which expires " + minute(at)
 	}
 	if at := response.PreviousUntil; at != 0 {
@@ -66,7 +69,7 @@ func (p *program) printToken(c *client, o *tokenOutput, verb, account string, an
 	}
 	var text bytes.Buffer
 	if o.format.value == "json" {
-		_ = writeJSON(&text, answer) // it was parsed above
+		_ = writeJSON(&text, response) // a Buffer does not fail
 	} else {
 		p.notef("%s", done)
 		text.WriteString(visible(response.Token.Value) + "\n")

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/security/trust"
 )
 
@@ -57,7 +58,7 @@ func (c *client) missingTrust(account, name string) error {
 }
 
 func (p *program) trustCreateCommand(f *clientFlags) *cobra.Command {
-	given := trust.Trust{Claims: map[string]string{}}
+	given := jetonclient.Trust{Claims: map[string]string{}}
 	cmd := &cobra.Command{
 		Use:   "create NAMESPACE/SERVICE NAME",
 		Short: "Create a trust",
@@ -86,12 +87,14 @@ A trust that would admit strangers is refused.`,
 	}
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
 		account, name := args[0], args[1]
-		known, err := c.trust(ctx, account, name)
+		t, err := c.api.Trust(ctx, account, name)
+		if err = c.explained(err); isStatus(err, http.StatusNotFound) {
+			t, err = jetonclient.Trust{Account: account, Name: name}, c.missingTrust(account, name)
+		}
 		result, err := createdOrReplaced("trust", account+"/"+name, *replace, err)
 		if err != nil {
 			return err
 		}
-		t := known.Trust
 		if given.Roles, err = p.roles(ctx, c, *roleValues, t.Roles); err != nil {
 			return err
 		}
@@ -100,8 +103,15 @@ A trust that would admit strangers is refused.`,
 		change(flags, "role", &t.Roles, given.Roles)
 		change(flags, "single-use", &t.SingleUse, given.SingleUse)
 		change(flags, "description", &t.Description, given.Description)
-		if result, err = p.putAndWarn(ctx, c, trustURL(account, name), t, result); err != nil {
-			return missingOr(ctx, err, c.account, account)
+		created, warnings, err := c.api.PutTrust(ctx, t)
+		if err != nil {
+			return missingOr(ctx, c.explained(err), c.account, account)
+		}
+		for _, warning := range warnings {
+			p.notef("warning: %s", warning)
+		}
+		if result, err = putResult(created, result); err != nil {
+			return err
 		}
 		p.warnForeignRoles(ctx, c, account, given.Roles)
 		return p.changed(output, account+"/"+name, result)
@@ -218,7 +228,7 @@ func (p *program) trustDeleteCommand(f *clientFlags) *cobra.Command {
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		err := c.do(ctx, request{method: http.MethodDelete, path: trustURL(args[0], args[1])}, nil)
+		err := c.explained(c.api.DeleteTrust(ctx, args[0], args[1]))
 		if isNotFound(err) {
 			err = c.missingTrust(args[0], args[1])
 		}
