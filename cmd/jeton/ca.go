@@ -231,5 +231,7 @@ func (c *client) addTrustedCAs(cas string) {
 	next := transport.Clone()
 	next.TLSClientConfig.RootCAs = roots
 	next.DialTLSContext = dialTLS(next.TLSClientConfig)
-	c.http.Transport = next
+	h := *c.http // a request to a slow node may still be using it
+	h.Transport = next
+	c.http = &h
 }

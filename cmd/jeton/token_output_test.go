@@ -22,7 +22,7 @@ func expectOnlyFile(t *testing.T, path, want string) {
 
 func TestAnOutputFileIsReplacedOnlyByANewValue(t *testing.T) {
 	a := newAPI(t, map[string]string{
-		"POST " + credentialURL + "/token/t":         `409 {"error":"exists"}`,
+		"POST " + credentialURL + "/token/t":         `409 {"error":{"type":"version_conflict_engine_exception","reason":"exists"}}`,
 		"POST " + credentialURL + "/token/t/_rotate": newValue,
 	})
 	file := filepath.Join(t.TempDir(), "ci.token")

@@ -30,6 +30,17 @@ func TestACreatedTokenIsAloneOnStdout(t *testing.T) {
 	}
 }
 
+// To the Go client, a zero duration means the default.
+func TestATimeOfZeroDoesNotTurnIntoTheDefault(t *testing.T) {
+	a := newAPI(t, map[string]string{"POST " + credentialURL + "/token/t/_rotate": `{"rotated":true,"token":{"name":"t","value":"v"}}`})
+	a.run(t, "token", "create", "elastic/fleet-server", "--expires", "0").expect(t, exitFailed, "", "must be greater than zero")
+	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "-1").expect(t, exitFailed, "", "must not be negative")
+	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "0").expect(t, exitOK, "v\n", "rotated")
+	if want := "POST " + credentialURL + `/token/t/_rotate {"grace_period":"0"}`; len(a.requests) != 1 || a.lastRequest() != want {
+		t.Errorf("requests %q", a.requests)
+	}
+}
+
 const gatheredAnswer = `{"service_account":"elastic/fleet-server","count":3,"tokens":{"token42":{},"token1":{}},
  "nodes_credentials":{"_nodes":{"total":3,"successful":3,"failed":0},"file_tokens":{"my-token":{"nodes":["node0","node1"]}}}}`
 
