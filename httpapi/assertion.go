@@ -117,6 +117,7 @@ func (s *server) exchangeJWT(ctx context.Context, r *request) (answer, error) {
 	s.logTokenLimit(r, err)
 	grant := r.form.Get("grant_type")
 	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind == security.BadJWT {
+		r.refusedJWT = !e.Temporary
 		switch {
 		case e.Temporary:
 			err = flat(http.StatusServiceUnavailable, e.Reason)

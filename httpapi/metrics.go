@@ -77,7 +77,7 @@ func authenticationResult(c echo.Context, r *request) *Authentication {
 		return nil
 	case r.who.Username != "":
 		a.Realm, a.Type = r.who.AuthenticationRealm().Name, r.who.Type
-	case status == http.StatusUnauthorized:
+	case status == http.StatusUnauthorized || r.refusedJWT:
 		a.Outcome = OutcomeRefused
 	case status >= http.StatusInternalServerError:
 		a.Outcome = OutcomeUndecided

@@ -39,8 +39,9 @@ type request struct {
 	report        *security.Report    // nil before begin
 
 	// Known once the request is authenticated.
-	who  security.Identity
-	read string // see security.Report; "" if nothing was looked up
+	who        security.Identity
+	refusedJWT bool   // a grant reports this with a 400
+	read       string // see security.Report; "" if nothing was looked up
 
 	form    url.Values // the body, if the route takes a form
 	body    []byte

@@ -89,9 +89,14 @@ func (s *stage) usesOf(h held) []attempt {
 	case h.token == "":
 		issue("client_credentials", oauth, ownCredentials, h.authorization())
 		issue("the password grant", oauth, passwordGrant(h.user, h.password))
+	case h.isJWT:
+		issue("a client assertion", "/oauth2/token", clientAssertion(h.token), asForm, as(h.user, ""))
 	case !h.inFile:
 		issue("/oauth2/token", "/oauth2/token", "grant_type=client_credentials", asForm, as(h.user, h.token))
 		issue("the account grant", oauth, `{"grant_type":"_user_managed_service_account","service_account_token":"`+h.token+`"}`)
+	}
+	if h.isJWT { // the console takes only its access tokens
+		return attempts
 	}
 	signIn := attempt{"the console's sign-in", func(n *nodetest.Node) int {
 		status, _ := s.signIn(n, h)

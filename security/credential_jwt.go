@@ -38,7 +38,7 @@ func (r *jwtRefusal) Error() string { return r.reason }
 func (r *jwtRefusal) Is(target error) bool { return target == errMiss && !r.final }
 
 var (
-	errKeyWithdrawn  = &jwtRefusal{reason: "the key that signed the JWT is no longer one of its issuer's keys"}
+	errKeyWithdrawn  = &jwtRefusal{reason: "the key that signed the JWT was withdrawn, or its issuer was removed"}
 	errSingleUse     = &jwtRefusal{reason: "the JWT matches a single-use trust, so it is not a bearer token: exchange it at /oauth2/token, for example with `jeton login`"}
 	errAmbiguousJWT  = &jwtRefusal{reason: "the JWT matches trusts of several service accounts: exchange it at /oauth2/token, and name the account in client_id"}
 	errJWTOfDisabled = &jwtRefusal{reason: "the JWT's service account is disabled"}

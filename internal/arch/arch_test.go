@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
+		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -91,6 +91,16 @@ var rules = []rule{
 	{
 		pkg:  "internal/keyfetch",
 		ours: []string{"security/trust", "internal/localfile"},
+	},
+	{
+		pkg:      "security/workload",
+		ours:     []string{"internal/wildcard"},
+		foreign:  []string{"github.com/go-jose/go-jose/v4"},
+		noStdlib: []string{"net", "os"},
+	},
+	{
+		pkg:     "internal/testissuer",
+		foreign: []string{"github.com/go-jose/go-jose/v4"},
 	},
 	{
 		pkg:  "security/query",

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"jeton/internal/testissuer"
+)
+
+func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
+	t.Parallel()
+	n := newProcess(t, "node0")
+	n.start("--bootstrap")
+	url, issuer, dir := n.ready(), testissuer.Offline("https://ci.example", "ES256"), t.TempDir()
+	file := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte("\uFEFF"+text+"\r\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+	for _, line := range []string{
+		"settings set oauth.issuer=https://jeton.example",
+		"account create apps/deploy",
+		"issuer create ci --issuer-url https://ci.example --jwks-file " + file("keys.json", string(issuer.JWKS())),
+		"trust create apps/deploy main --issuer ci --claim repository_id=42 --claim ref=refs/heads/main",
+	} {
+		mustClient(t, url, strings.Fields(line)...)
+	}
+	explains := func(claims testissuer.Claims, code int, parts ...string) {
+		t.Helper()
+		jwt := issuer.Sign(claims)
+		o := jetonClient(t, url, "trust", "explain", "apps/deploy", "--jwt-file", file("job.jwt", jwt))
+		for _, part := range parts {
+			if o.code != code || !strings.Contains(o.stdout, part) || strings.Contains(o.stdout, jwt) || strings.Contains(o.stdout, "\x1b") {
+				t.Errorf("want exit code %d and %q: %+v", code, part, o)
+			}
+		}
+	}
+	job := issuer.GitHub("https://jeton.example")
+	explains(job, exitOK, "Trust apps/deploy main (issuer ci): matches\n", "In an exchange: accepted as apps/deploy, by the trust main\n")
+	explains(job.With("ref", "refs/heads/dev").With("workflow", "\x1b[2J"), exitFailed,
+		`  FAILED  ref: expected "refs/heads/main", but the JWT has "refs/heads/dev"`, "  ok      repository_id = 42\n")
+	explains(job.With("aud", "https://github.com/acme"), exitFailed, "Issuer ci: the JWT's claim [aud] is [https://github.com/acme]")
+	jetonClient(t, url, "trust", "explain", issuer.Sign(job)).expect(t, exitUsage, "", "give the JWT in --jwt-file")
+}

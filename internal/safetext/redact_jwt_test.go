@@ -1,0 +1,12 @@
+package safetext
+
+import "testing"
+
+func TestAJWTIsRedactedEvenIfItWasCutShort(t *testing.T) {
+	const jwt = "eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhIn0.c2ln-bmF0_dXJl"
+	for _, secret := range []string{jwt, jwt[:30]} {
+		if got := RedactTokens("unknown account [" + secret + "]"); got != "unknown account ["+Redacted+"]" {
+			t.Error(got)
+		}
+	}
+}
