@@ -47,7 +47,7 @@ func (s *Service) PutTrust(ctx context.Context, who Identity, namespace, service
 		return false, nil, ErrOutcomeUnknown // an earlier attempt may have created it
 	case code == fsm.NotFound:
 		return false, nil, &UnknownAccountError{principal}
-	case code == fsm.NoIssuer:
+	case code == fsm.NoIssuer || code == fsm.Changed:
 		return false, nil, &ArgumentError{"issuer [" + issuer.Name + "] was changed or deleted a moment ago, and nothing was changed: send the request again"}
 	}
 	return code == fsm.OK, warnings, nil
