@@ -52,7 +52,7 @@ func TestTheLeaderFetchesKeysForAllNodes(t *testing.T) {
 	issuer.Rotate()
 	issuer.WithdrawOld()
 	gets := func(n *nodetest.Node, jwt string, want int) error {
-		if a := n.Do("GET", "/_jeton/auth", "", nodetest.Bearer(jwt)); a.Status != want {
+		if a := n.Do("GET", "/_jeton/auth?account=elastic/kibana", "", nodetest.Bearer(jwt)); a.Status != want {
 			return fmt.Errorf("%d %s, want %d", a.Status, a.Body, want)
 		}
 		return nil
