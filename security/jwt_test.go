@@ -13,6 +13,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testissuer"
+	"jeton/security/audit"
 	"jeton/security/token"
 	"jeton/security/workload"
 )
@@ -327,12 +328,30 @@ func TestFetchedKeysAreRefreshedForAnUnknownKidAndRefusedWhenStale(t *testing.T)
 	p.n.turnsAway(p.Sign(p.job()), "could not be fetched since")
 }
 
+// authentications is an Auditor that keeps how callers have authenticated.
+type authentications struct {
+	Auditor
+	list []audit.Authentication
+}
+
+func (a *authentications) Record(e audit.Event) { a.list = append(a.list, e.Authentication) }
+
 func TestTheUseOfATrustIsRecordedAndAudited(t *testing.T) {
 	p := github(t)
 	p.trust(fsm.Trust{}, "repository_id=42")
-	p.n.Audited.Recorded()
-	p.n.admits(p.Sign(p.job()), asDeploy)
-	p.n.Audited.Expect("authentication_success apps/deploy token main at _service_account")
+	recorded := &authentications{Auditor: p.n.Audited}
+	p.n.audit.auditor = recorded
+	job := p.job().With("sub", "the job")
+	p.n.admits(p.Sign(job), asDeploy)
+	mismatch := p.n.turnsAway(p.Sign(job.With("repository_id", "43")), "[repository_id]")
+	forged := p.n.turnsAway(p.SignWithOtherKey(job), "signature")
+	if want := []audit.Authentication{
+		{Type: "TOKEN", TokenName: "main", TokenType: TokenTypeTrust, Subject: "the job"},
+		{Type: "TOKEN", Subject: "the job", Failure: mismatch},
+		{Type: "TOKEN", Failure: forged}, // anybody can have written its subject
+	}; !slices.Equal(recorded.list, want) {
+		t.Errorf("recorded %q, want %q", recorded.list, want)
+	}
 	if err := p.n.NoteUses(t.Context()); err != nil {
 		t.Fatal(err)
 	}
