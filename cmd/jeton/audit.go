@@ -15,13 +15,12 @@ import (
 
 	"jeton/internal/safetext"
 	"jeton/internal/timevalue"
-	"jeton/security"
 )
 
 // auditResult is the response of GET /_jeton/audit, and the output of -o json.
 type auditResult struct {
-	Nodes  []security.AuditNode `json:"nodes"`
-	More   bool                 `json:"more"`
+	Nodes  []auditNode `json:"nodes"`
+	More   bool        `json:"more"`
 	Events []struct {
 		Time     int64           `json:"time"` // Unix milliseconds
 		Node     string          `json:"node"`
@@ -32,6 +31,12 @@ type auditResult struct {
 		Sentence string          `json:"sentence"`
 		Event    json.RawMessage `json:"event"`
 	} `json:"events"`
+}
+
+type auditNode struct {
+	Name    string `json:"name"`
+	Status  string `json:"status"`
+	Problem string `json:"problem,omitempty"`
 }
 
 func (p *program) auditCommand() *cobra.Command {
@@ -92,9 +97,7 @@ each node whose events are missing.
 }
 
 func (p *program) printAudit(output *choice, result auditResult) error {
-	searched := slices.ContainsFunc(result.Nodes, func(n security.AuditNode) bool {
-		return n.Status == security.AuditSearched || n.Status == security.AuditPartial
-	})
+	searched := slices.ContainsFunc(result.Nodes, func(n auditNode) bool { return n.Status == "searched" || n.Status == "partial" })
 	t := table{header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT"}}
 	for _, e := range result.Events {
 		t.rows = append(t.rows, []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, e.Address, e.Action, e.Sentence})

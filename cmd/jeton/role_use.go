@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"jeton/internal/levenshtein"
-	"jeton/security"
 )
 
 // roleNames returns the roles that exist; for a delegate, those that it may grant.
@@ -57,7 +56,11 @@ func nearest(name string, candidates []string) (meant string) {
 
 // noteHolders says who still has a role that was deleted.
 func (p *program) noteHolders(ctx context.Context, c *client, role string) {
-	var h security.Holders
+	var h struct {
+		Accounts  []string `json:"service_accounts"`
+		Users     []string `json:"users"`
+		FileUsers []string `json:"file_users"`
+	}
 	if err := c.do(ctx, request{method: http.MethodGet, path: "/_jeton/role/" + segment(role) + "/holders"}, &h); err != nil {
 		p.notef("warning: cannot tell who had the role: %v", err)
 		return

@@ -28,7 +28,7 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"internal/apply", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell", "security/trust"},
+		ours:    []string{"internal/levenshtein", "internal/apply", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term"},
 	},
 	{
@@ -73,7 +73,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/audit",
-		ours: []string{"security/token"},
+		ours: []string{"internal/wildcard", "security/token"},
 	},
 	{
 		pkg:  "security/userfile",
