@@ -424,21 +424,29 @@ func TestRefusalsArePacedByTheirWorkUpToALimit(t *testing.T) {
 	}
 }
 
-// Compare with BenchmarkAuthenticate/index.
+// BenchmarkJWTsInUse compares 1,000 JWTs with as many service tokens of the same account.
 func BenchmarkJWTsInUse(b *testing.B) {
 	p := github(b)
 	p.trust(fsm.Trust{}, "/kubernetes.io/namespace=shop", "sub=system:serviceaccount:shop:web")
-	headers := make([]string, 1000)
-	for i := range headers {
+	var jwts, tokens []string
+	for range 1000 {
 		jwt := p.sign(p.Kubernetes(clusterURL, "shop", "web"))
 		p.n.admits(jwt, asDeploy)
-		headers[i] = "Bearer " + jwt
-	}
-	b.ReportAllocs()
-	for i := 0; b.Loop(); i++ {
-		if _, err := p.n.Authenticate(b.Context(), headers[i%len(headers)], ""); err != nil {
+		created, err := p.n.CreateServiceToken(b.Context(), elastic, "apps", "deploy", "", TokenOptions{})
+		if err != nil {
 			b.Fatal(err)
 		}
+		jwts, tokens = append(jwts, "Bearer "+jwt), append(tokens, "Bearer "+created.Value)
+	}
+	for name, headers := range map[string][]string{"jwt": jwts, "service-token": tokens} {
+		b.Run(name, func(b *testing.B) {
+			b.ReportAllocs()
+			for i := 0; b.Loop(); i++ {
+				if _, err := p.n.Authenticate(b.Context(), headers[i%len(headers)], ""); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }
 

@@ -39,7 +39,8 @@ func (s *Service) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, 
 }
 
 func (v *jwtVerifier) authenticate(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
-	a, hash := v.authenticator, sha256.Sum256([]byte(jwt))
+	// The buffer is on the stack, so a token of the usual size causes no garbage.
+	a, hash := v.authenticator, sha256.Sum256(append(make([]byte, 0, 2048), jwt...))
 	verified := v.cache.get(hash)
 	if verified == nil {
 		var err error
