@@ -21,9 +21,13 @@ func Unsigned(claims Claims) string {
 
 // SignWithPublicKey returns a JWT with HS256, whose secret is the issuer's public key in PEM.
 func (i *Issuer) SignWithPublicKey(claims Claims) string {
+	return sign("HS256", jose.JSONWebKey{Key: i.PublicKey(), KeyID: i.KeyID()}, must(json.Marshal(claims)))
+}
+
+// PublicKey returns the public half of the key that signs, in PEM.
+func (i *Issuer) PublicKey() []byte {
 	key := i.newest()
-	secret := pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: must(x509.MarshalPKIXPublicKey(key.Public().Key))})
-	return sign("HS256", jose.JSONWebKey{Key: secret, KeyID: key.KeyID}, must(json.Marshal(claims)))
+	return pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: must(x509.MarshalPKIXPublicKey(key.Public().Key))})
 }
 
 // SignWithOtherKey returns a JWT that names the issuer's key, but was signed with a new one.

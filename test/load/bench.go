@@ -3,12 +3,9 @@
 package main
 
 import (
-	"crypto"
 	"crypto/rand"
 	"crypto/rsa"
-	"crypto/sha256"
 	"crypto/x509"
-	"encoding/base64"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -34,7 +31,6 @@ type bench struct {
 	service string // URL
 	empty   authorizer
 	peer    *authorizer // nil without -oauth2-proxy
-	jwts    []string    // for the peer, as values of an Authorization header
 }
 
 func startBench(dir string) (*bench, error) {
@@ -49,8 +45,8 @@ func startBench(dir string) (*bench, error) {
 	if err != nil {
 		return nil, err
 	}
-	pair, public := filepath.Join(dir, "pair.pem"), filepath.Join(dir, "public.pem")
-	if err := writeKeys(key, pair, public); err != nil {
+	pair := filepath.Join(dir, "pair.pem")
+	if err := writeKeys(key, pair); err != nil {
 		return nil, err
 	}
 	self, err := os.Executable()
@@ -64,28 +60,20 @@ func startBench(dir string) (*bench, error) {
 	if err := b.empty.listening(); err != nil || *oauth2Proxy == "" {
 		return b, err
 	}
-	return b, b.startPeer(key, pair, public)
+	return b, b.startPeer(pair)
 }
 
-// startPeer starts oauth2-proxy, which verifies JWTs of the usual kind, RS256, and logs nothing.
-func (b *bench) startPeer(key *rsa.PrivateKey, pair, public string) error {
-	const issuer = "https://issuer.invalid" // never asked
-	encode := base64.RawURLEncoding.EncodeToString
-	for i := range busyTokens {
-		signed := encode([]byte(`{"alg":"RS256","typ":"JWT"}`)) + "." + encode(fmt.Appendf(nil,
-			`{"iss":%q,"aud":"load","sub":"service-%d","email":"service-%[2]d@example.com","exp":%d}`, issuer, i, time.Now().Add(24*time.Hour).Unix()))
-		sum := sha256.Sum256([]byte(signed))
-		signature, err := rsa.SignPKCS1v15(nil, key, crypto.SHA256, sum[:])
-		if err != nil {
-			return err
-		}
-		b.jwts = append(b.jwts, "Bearer "+signed+"."+encode(signature))
+// startPeer starts oauth2-proxy, which verifies the same JWTs as Jeton, and logs nothing.
+func (b *bench) startPeer(pair string) error {
+	issuer, public := platform().URL, filepath.Join(b.dir, "public.pem")
+	if err := os.WriteFile(public, platform().PublicKey(), 0o600); err != nil {
+		return err
 	}
 	address := freeAddress()
 	b.peer = &authorizer{caFile: pair, path: "/oauth2/auth"}
 	err := b.peer.run("https://"+address, filepath.Join(b.dir, "oauth2-proxy.log"), *oauth2Proxy,
 		"--http-address=", "--https-address="+address, "--tls-cert-file="+pair, "--tls-key-file="+pair,
-		"--provider=oidc", "--client-id=load", "--client-secret=unused", "--cookie-secret="+strings.Repeat("x", 32),
+		"--provider=oidc", "--client-id="+audience, "--client-secret=unused", "--cookie-secret="+strings.Repeat("x", 32),
 		"--skip-oidc-discovery", "--oidc-issuer-url="+issuer, "--login-url="+issuer, "--redeem-url="+issuer, "--oidc-public-key-file="+public,
 		"--skip-jwt-bearer-tokens", "--email-domain=*", "--set-xauthrequest", "--upstream=static://200",
 		"--request-logging=false", "--auth-logging=false")
@@ -95,8 +83,8 @@ func (b *bench) startPeer(key *rsa.PrivateKey, pair, public string) error {
 	return b.peer.listening()
 }
 
-// writeKeys writes a self-signed certificate with its key, and the public key alone.
-func writeKeys(key *rsa.PrivateKey, pair, public string) error {
+// writeKeys writes a self-signed certificate with its key.
+func writeKeys(key *rsa.PrivateKey, pair string) error {
 	template := &x509.Certificate{
 		DNSNames: []string{gateway.SharedName}, NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(24 * time.Hour),
 		IsCA: true, BasicConstraintsValid: true,
@@ -106,14 +94,8 @@ func writeKeys(key *rsa.PrivateKey, pair, public string) error {
 	if err != nil {
 		return err
 	}
-	der, err := x509.MarshalPKIXPublicKey(key.Public())
-	if err != nil {
-		return err
-	}
 	encode := func(kind string, der []byte) []byte { return pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}) }
-	return errors.Join(
-		os.WriteFile(pair, append(encode("CERTIFICATE", certificate), encode("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(key))...), 0o600),
-		os.WriteFile(public, encode("PUBLIC KEY", der), 0o600))
+	return os.WriteFile(pair, append(encode("CERTIFICATE", certificate), encode("RSA PRIVATE KEY", x509.MarshalPKCS1PrivateKey(key))...), 0o600)
 }
 
 // startGateway starts a gateway with the configuration that `jeton gateway` prints, and returns its

@@ -26,6 +26,7 @@ type estate struct {
 	bearers   []string // service tokens
 	passwords []string // the same tokens in the scheme Basic
 	access    []string
+	jwts      []string // of pods
 }
 
 // startEstate returns a cluster that must be stopped, also with an error.
@@ -43,15 +44,8 @@ func startEstate(dir string, settings ...string) (*estate, error) {
 	if err := e.start(); err != nil {
 		return e, err
 	}
-	address := e.nodes[0].url
-	if _, err := e.do(http.MethodPut, address+"/_security/role/reader", `{"cluster":["monitor"]}`); err != nil {
+	if err := e.addAccounts(); err != nil {
 		return e, err
-	}
-	accountPath := func(i int) string { return fmt.Sprintf("/_security/service/apps/service-%d", i%accounts) }
-	for i := range accounts {
-		if _, err := e.do(http.MethodPut, address+accountPath(i), `{"roles":["reader"]}`); err != nil {
-			return e, err
-		}
 	}
 	tokens, err := e.newTokens(*fill, func(i int) string { return accountPath(i) + "/credential/token/" })
 	for _, value := range tokens {
@@ -59,6 +53,27 @@ func startEstate(dir string, settings ...string) (*estate, error) {
 		e.passwords = append(e.passwords, "Basic "+base64.StdEncoding.EncodeToString([]byte("git:"+value)))
 	}
 	return e, err
+}
+
+func accountPath(i int) string { return fmt.Sprintf("/_security/service/apps/service-%d", i%accounts) }
+
+// addAccounts creates the accounts, which meet the gateways' requirement.
+func (c *cluster) addAccounts() error {
+	address := c.nodes[0].url
+	_, err := c.do(http.MethodPut, address+"/_security/role/reader", `{"cluster":["monitor"]}`)
+	for i := 0; i < accounts && err == nil; i++ {
+		_, err = c.do(http.MethodPut, address+accountPath(i), `{"roles":["reader"]}`)
+	}
+	return err
+}
+
+// createJWTs gives each account a trust, and lets each node see the JWTs once.
+func (e *estate) createJWTs() error {
+	if err := e.trustPods(accounts); err != nil {
+		return err
+	}
+	e.jwts = podJWTs(busyTokens, accounts)
+	return inParallel(len(e.nodes), func(i int) error { return useEach(e.nodes[i].url, e.jwts) })
 }
 
 // createAccessTokens creates each with a different service token.
@@ -74,22 +89,29 @@ func (e *estate) createAccessTokens() error {
 			}
 			defer conn.Close()
 			for i := first; i < len(e.access); i += clients {
-				status, body, err := conn.ask(formRequest("/oauth2/token", e.bearers[i], clientCredentials))
-				if err != nil {
+				if e.access[i], err = conn.accessToken(e.bearers[i], clientCredentials); err != nil {
 					return err
 				}
-				var issued struct {
-					Value string `json:"access_token"`
-				}
-				if json.Unmarshal(body, &issued) != nil || issued.Value == "" {
-					return fmt.Errorf("POST /oauth2/token: %d %s", status, body)
-				}
-				e.access[i] = "Bearer " + issued.Value
 			}
 			return nil
 		})
 	}
 	return creating.Wait()
+}
+
+// accessToken asks /oauth2/token, and returns the value of an Authorization header.
+func (c *connection) accessToken(authorization, form string) (string, error) {
+	status, body, err := c.ask(formRequest("/oauth2/token", authorization, form))
+	if err != nil {
+		return "", err
+	}
+	var issued struct {
+		Value string `json:"access_token"`
+	}
+	if json.Unmarshal(body, &issued) != nil || issued.Value == "" {
+		return "", fmt.Errorf("POST /oauth2/token: %d %s", status, body)
+	}
+	return "Bearer " + issued.Value, nil
 }
 
 func (e *estate) authorizer() authorizer {

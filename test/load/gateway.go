@@ -41,6 +41,9 @@ func measureGateways(dir string) error {
 	if err := plain.createAccessTokens(); err != nil {
 		return err
 	}
+	if err := plain.createJWTs(); err != nil {
+		return err
+	}
 	b, err := startBench(dir)
 	if err != nil {
 		return err
@@ -78,6 +81,10 @@ func (e *estate) credentialSubjects(limit *subject, address, path string) []*sub
 	}
 }
 
+func (e *estate) jwtSubject(limit *subject, address, path string) *subject {
+	return newSubject(fmt.Sprintf("%d JWTs of %d bytes", len(e.jwts), len(e.jwts[0])-len("Bearer ")), limit, e.pids(), checks(address, path, e.jwts))
+}
+
 func measureThrough(b *bench, name string, plain, audited *estate) error {
 	const path = "/orders?page=2"
 	var running processes
@@ -93,14 +100,15 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 	limit := newSubject("limit: an empty TLS server", nil, b.empty.pids, checks(addresses[0], path, plain.bearers))
 	credentials := plain.credentialSubjects(limit, addresses[1], path)
 	audit := newSubject("service tokens, all audited", limit, audited.pids(), checks(addresses[2], path, audited.bearers))
-	all := append(append([]*subject{limit}, credentials...), audit)
+	jwts := plain.jwtSubject(limit, addresses[1], path)
+	all := append(append([]*subject{limit}, credentials...), jwts, audit)
 	var peer *subject
 	if name == "nginx" && b.peer != nil {
 		address, err := b.startGateway(&running, name, *b.peer)
 		if err != nil {
 			return err
 		}
-		peer = newSubject("oauth2-proxy, JWTs", limit, b.peer.pids, checks(address, path, b.jwts))
+		peer = newSubject("oauth2-proxy, the same JWTs", limit, b.peer.pids, checks(address, path, plain.jwts))
 		all = append(all, peer)
 	}
 	var ordinary *subject
@@ -125,6 +133,10 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 				atLeast(1.8, s.ratio(peer, n), "  / oauth2-proxy")
 			}
 		}
+		atLeast(0.8, jwts.ratio(credentials[0], n), "%s, %d connections: JWTs / service tokens", name, n)
+		if peer != nil {
+			atLeast(1.8, jwts.ratio(peer, n), "  / oauth2-proxy")
+		}
 		atLeast(0.7, audit.ratio(credentials[0], n), "%s, %d connections: with / without the audit log", name, n)
 		if ordinary != nil {
 			atLeast(1.15, credentials[0].ratio(ordinary, n), "%s, %d connections: with / without the fast path", name, n)
@@ -134,7 +146,7 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 }
 
 func measureDirectly(plain, audited *estate) error {
-	const path = "/_jeton/auth/"
+	const path = checkPath
 	address := plain.nodes[0].url
 	one := newSubject("one repeated token", nil, plain.pids(), checks(address, path, plain.bearers[:1]))
 	credentials := plain.credentialSubjects(one, address, path)
@@ -143,14 +155,16 @@ func measureDirectly(plain, audited *estate) error {
 		presented := strings.TrimPrefix(plain.access[i%int64(len(plain.access))], "Bearer ")
 		return formRequest("/oauth2/introspect", plain.bearers[0], "token="+url.QueryEscape(presented))
 	}))
+	jwts := plain.jwtSubject(one, address, path)
 	fmt.Print("\none node, asked directly:")
-	if err := compareAt(*connections, append(append([]*subject{one}, credentials...), audit, introspect)...); err != nil {
+	if err := compareAt(*connections, append(append([]*subject{one}, credentials...), jwts, audit, introspect)...); err != nil {
 		return err
 	}
 	for _, n := range *connections {
 		for _, s := range credentials {
 			atLeast(0.8, s.ratio(one, n), "directly, %d connections: %s / one token", n, s.name)
 		}
+		atLeast(0.8, jwts.ratio(credentials[0], n), "directly, %d connections: JWTs / service tokens", n)
 		atLeast(0.7, audit.ratio(credentials[0], n), "directly, %d connections: with / without the audit log", n)
 		atLeast(0.5, introspect.ratio(credentials[0], n), "directly, %d connections: introspection / check", n)
 	}
@@ -180,7 +194,10 @@ func measureIssuing(e *estate) error {
 const clientCredentials = "grant_type=client_credentials"
 
 func formRequest(path, authorization, form string) []byte {
-	return fmt.Appendf(nil, "%s %s HTTP/1.1\r\nHost: jeton\r\nAuthorization: %s\r\nContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s",
+	if authorization != "" {
+		authorization = "Authorization: " + authorization + "\r\n"
+	}
+	return fmt.Appendf(nil, "%s %s HTTP/1.1\r\nHost: jeton\r\n%sContent-Type: application/x-www-form-urlencoded\r\nContent-Length: %d\r\n\r\n%s",
 		http.MethodPost, path, authorization, len(form), form)
 }
 

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first and the last on one cluster.
-var parts = []string{"gateway", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first two and the last on one cluster.
+var parts = []string{"gateway", "workload", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -67,7 +67,12 @@ func measure(dir string) error {
 			return fmt.Errorf("gateway: %w", err)
 		}
 	}
-	if *only != "gateway" {
+	if wanted("workload") {
+		if err := measureWorkloads(dir); err != nil {
+			return fmt.Errorf("workload: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[2:], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}

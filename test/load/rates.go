@@ -70,14 +70,14 @@ func (s *subject) turn(clients int, lasts time.Duration) error {
 		}
 	}
 	var (
-		over    atomic.Bool
-		others  int64
-		working sync.WaitGroup
-		took    = make([][]time.Duration, clients)
-		errs    = make([]error, clients)
+		over              atomic.Bool
+		others            int64
+		working, flooding sync.WaitGroup
+		took              = make([][]time.Duration, clients)
+		errs              = make([]error, clients)
 	)
 	if s.beside != nil {
-		working.Go(func() { others = s.beside(&over) })
+		flooding.Go(func() { others = s.beside(&over) })
 	}
 	before, began := processorTime(s.pids), time.Now()
 	time.AfterFunc(lasts, func() { over.Store(true) })
@@ -92,6 +92,7 @@ func (s *subject) turn(clients int, lasts time.Duration) error {
 	}
 	working.Wait()
 	elapsed := time.Since(began)
+	flooding.Wait() // its last responses may come late
 	r := s.rows[clients]
 	if r == nil {
 		r = new(row)

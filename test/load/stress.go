@@ -15,26 +15,29 @@ import (
 	"time"
 )
 
-// flood sends one request at a fixed rate. It has enough connections that slow answers do not
+// flood sends requests at a fixed rate. It has enough connections that slow answers do not
 // slow it down.
 type flood struct {
+	name    string // of what is wrong with the requests
 	conns   []*connection
-	request []byte
+	request func() []byte
 	status  int // of the expected answer
 }
 
-func (f *flood) connect(url string) error {
-	for range 200 {
+const floodConnections = 200
+
+func (f *flood) connect(url string, connections int) error {
+	for range connections {
 		conn, err := dial(url)
 		if err != nil {
 			return err
 		}
 		f.conns = append(f.conns, conn)
-		if _, _, err := conn.ask(f.request); err != nil {
-			return err
-		}
 	}
-	return nil
+	return inParallel(connections, func(i int) error {
+		_, _, err := f.conns[i].ask(f.request())
+		return err
+	})
 }
 
 func (f *flood) close() {
@@ -53,7 +56,7 @@ func (f *flood) run(burst int, over *atomic.Bool) int64 {
 	for _, conn := range f.conns {
 		sending.Go(func() {
 			for range due {
-				if status, _, err := conn.ask(f.request); err == nil && status == f.status {
+				if status, _, err := conn.ask(f.request()); err == nil && status == f.status {
 					answered.Add(1)
 				}
 			}
@@ -84,32 +87,41 @@ func measureFlood(c *cluster, empty *processes, tokens []string) error {
 	}
 	secret[len(secret)-5] ^= 1
 	guess := request(http.MethodGet, "/_security/_authenticate", "Bearer "+base64.RawStdEncoding.EncodeToString(secret))
-	harmless, wrong := &flood{request: guess, status: http.StatusOK}, &flood{request: guess, status: http.StatusUnauthorized}
+	again := func() []byte { return guess }
+	harmless, wrong := &flood{request: again, status: http.StatusOK}, &flood{name: "wrong secrets", request: again, status: http.StatusUnauthorized}
 	defer harmless.close()
 	defer wrong.close()
-	if err := errors.Join(harmless.connect(empty.urls[0]), wrong.connect(leader.url)); err != nil {
+	if err := errors.Join(harmless.connect(empty.urls[0], floodConnections), wrong.connect(leader.url, floodConnections)); err != nil {
 		return err
 	}
 	for _, burst := range []int{20, 1} {
-		beside := func(name string, f *flood, limit *subject) *subject {
-			s := newSubject(name, limit, c.pids(), authentications(leader.url, tokens))
-			s.beside = func(over *atomic.Bool) int64 { return f.run(burst, over) }
-			return s
-		}
-		fmt.Printf("\nauthenticate while %d other requests come each second, %d at a time:", *guesses, burst)
-		limit := beside("others ask the empty handler", harmless, nil)
-		flooded := beside("others have wrong secrets", wrong, limit)
-		if err := compare(limit, flooded); err != nil {
+		if err := compareFloods(c, authentications(leader.url, tokens), harmless, wrong, burst, *clients); err != nil {
 			return err
 		}
-		answered := math.Inf(1)
-		for _, n := range *clients {
-			atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 among wrong secrets / harmless requests, bursts of %d, clients: %d", burst, n)
-			answered = min(answered, float64(flooded.rows[n].others)/float64(limit.rows[n].others))
-		}
-		// A node that answers a flood slowly could get less of it.
-		atLeast(0.95, answered, "  both floods are equally large: wrong secrets / harmless requests")
 	}
+	return nil
+}
+
+// compareFloods compares the valid callers' p99 during the two floods.
+func compareFloods(c *cluster, valid func() (client, error), harmless, wrong *flood, burst int, counts []int) error {
+	beside := func(name string, f *flood, limit *subject) *subject {
+		s := newSubject(name, limit, c.pids(), valid)
+		s.beside = func(over *atomic.Bool) int64 { return f.run(burst, over) }
+		return s
+	}
+	fmt.Printf("\nauthenticate while %d other requests come each second, %d at a time:", *guesses, burst)
+	limit := beside("others ask the empty handler", harmless, nil)
+	flooded := beside("others have "+wrong.name, wrong, limit)
+	if err := compareAt(counts, limit, flooded); err != nil {
+		return err
+	}
+	answered := math.Inf(1)
+	for _, n := range counts {
+		atMost(2, percentile(flooded.rows[n].took, 99)/percentile(limit.rows[n].took, 99), "p99 among %s / harmless requests, bursts of %d, clients: %d", wrong.name, burst, n)
+		answered = min(answered, float64(flooded.rows[n].others)/float64(limit.rows[n].others))
+	}
+	// A node that answers a flood slowly could get less of it.
+	atLeast(0.95, answered, "  both floods are equally large: %s / harmless requests", wrong.name)
 	return nil
 }
 
