@@ -116,7 +116,8 @@ const asCI = "remote-groups: reader,writer\nremote-user: apps/ci\nx-jeton-token:
 // forged adds a client's attempts to say who it is. Many services read all characters but letters
 // and digits in the name of a header as dashes.
 func forged(headers ...string) []string {
-	for _, name := range []string{"Remote-User", "remote-groups", "REMOTE_USER", "Remote_Groups", "Remote.User", "remote!groups", "X-Jeton-Token", "X_Jeton_Token", "X-Jeton_Token", "x!jeton!token"} {
+	for _, name := range []string{"Remote-User", "remote-groups", "REMOTE_USER", "Remote_Groups", "Remote.User", "remote!groups", "X-Jeton-Token", "X_Jeton_Token", "X-Jeton_Token", "x!jeton!token",
+		"X-Jeton-Trust", "X_Jeton_Trust", "X-Jeton-Subject", "x.jeton.subject"} {
 		headers = append(headers, name, "admin")
 	}
 	return headers

@@ -92,6 +92,8 @@ function check(r)
         r.err_headers_out["WWW-Authenticate"] = headers["www-authenticate"]
         return status
     end
-    for _, name in ipairs {"Remote-User", "Remote-Groups", "X-Jeton-Token"} do given[name] = headers[name:lower()] end
+    for _, name in ipairs {"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"} do
+        given[name] = headers[name:lower()]
+    end
     return apache2.DECLINED -- other access rules still apply
 end

@@ -31,6 +31,8 @@ core.register_action("jeton", {"http-req"}, function(txn, proxy)
             txn:set_var("txn.jeton_user", headers["remote-user"] or "")
             txn:set_var("txn.jeton_groups", headers["remote-groups"] or "")
             txn:set_var("txn.jeton_token", headers["x-jeton-token"] or "")
+            txn:set_var("txn.jeton_trust", headers["x-jeton-trust"] or "")
+            txn:set_var("txn.jeton_subject", headers["x-jeton-subject"] or "")
             txn:set_var("txn.jeton_challenge", headers["www-authenticate"] or "")
             return txn:set_var("txn.jeton", status)
         end
