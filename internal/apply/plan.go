@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 
@@ -33,6 +34,35 @@ type Step struct {
 
 	Body json.RawMessage `json:"-"` // to send
 	ETag string          `json:"-"` // of Before
+
+	last bool // see postponeWidening
+}
+
+// access is the part of an account that decides what its credentials may do.
+type access struct {
+	Enabled *bool    // nil: the body does not say, which means true
+	Roles   []string // sorted
+}
+
+func accessOf(account json.RawMessage) (a access) {
+	_ = json.Unmarshal(account, &a) // the reader or a node has written it
+	return a
+}
+
+func (a access) disabled() bool { return a.Enabled != nil && !*a.Enabled }
+
+// enables reports whether the step enables a disabled account.
+func (s Step) enables() bool {
+	return s.Action == Update && s.Kind == Account && accessOf(s.Before).disabled() && !accessOf(s.After).disabled()
+}
+
+// takesAway reports whether an update disables an account, or removes one of its roles.
+func (s Step) takesAway() bool {
+	before, after := accessOf(s.Before), accessOf(s.After)
+	return !before.disabled() && after.disabled() || slices.ContainsFunc(before.Roles, func(role string) bool {
+		_, kept := slices.BinarySearch(after.Roles, role)
+		return !kept
+	})
 }
 
 // Plan is the steps that make a cluster match the files.
@@ -52,7 +82,8 @@ type Plan struct {
 func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 	p := &Plan{Steps: []Step{}, caller: actual.Account}
 	existing, namespaces := byID(actual), map[string]bool{}
-	for id, want := range w.records {
+	for _, id := range slices.SortedFunc(maps.Keys(w.records), byName) { // so that warnings have one order
+		want := w.records[id]
 		if id.Kind == Account {
 			namespaces[id.namespace()] = true
 		}
@@ -60,7 +91,11 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 		case !exists:
 			p.Steps = append(p.Steps, Step{Action: Create, ID: id, After: want.stored, Body: want.body})
 		case !same(id.Kind, have.Body, want.stored):
-			p.Steps = append(p.Steps, Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag})
+			s := Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag}
+			if s.enables() && accessOf(want.body).Enabled == nil { // it may have been disabled in an incident
+				p.warn(want.at, "%s is disabled, and the plan enables it; to keep it disabled, add `enabled: false`", id)
+			}
+			p.Steps = append(p.Steps, s)
 		}
 	}
 	for _, have := range actual.Records {
@@ -75,8 +110,26 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 			p.warn(owner.at, "%s is not in the file and stays; to delete it, write `trusts: {}` or add --prune", id)
 		}
 	}
+	p.postponeWidening()
 	p.sort()
 	return p
+}
+
+func byName(a, b ID) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) }
+
+// postponeWidening enables an account or gives it roles only after its trusts have been changed
+// and deleted. Otherwise the callers that lose a trust would get those roles first, and keep them
+// if the run failed. The caller's own account cannot wait, because it may lose the caller's trust.
+func (p *Plan) postponeWidening() {
+	withdraws := map[string]bool{}
+	for _, s := range p.Steps {
+		if s.Kind == Trust && s.Action != Create {
+			withdraws[s.account()] = true
+		}
+	}
+	for i, s := range p.Steps {
+		p.Steps[i].last = s.Kind == Account && s.Action == Update && withdraws[s.Name] && s.Name != p.caller && !s.takesAway()
+	}
 }
 
 func byID(c response.Config) map[ID]response.Record {
@@ -109,8 +162,12 @@ func (p *Plan) phase(s Step) int {
 	if s.Action == Delete {
 		phase = len(putOrder) + slices.Index(deleteOrder, s.Kind)
 	}
-	if p.caller != "" && s.account() == p.caller {
-		phase += len(putOrder) + len(deleteOrder)
+	last := len(putOrder) + len(deleteOrder)
+	switch {
+	case s.last:
+		phase = last
+	case p.caller != "" && s.account() == p.caller:
+		phase += last + 1
 	}
 	return phase
 }

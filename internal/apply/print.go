@@ -30,7 +30,7 @@ func (p *Plan) String() string {
 	return b.String()
 }
 
-// consequence says which credentials stop working.
+// consequence says which credentials stop working, or work again.
 func (s Step) consequence() string {
 	before, after := essence(s.Kind, s.Before), essence(s.Kind, s.After)
 	changes := func(keys ...string) bool {
@@ -44,6 +44,8 @@ func (s Step) consequence() string {
 		return " (revokes the access tokens obtained through it)"
 	case s.Kind == Issuer && changes("jwks", "jwks_url"):
 		return " (revokes the access tokens obtained with keys that it loses)"
+	case s.enables():
+		return " (ENABLES it: its tokens and trusts work again)"
 	case s.Kind == Account && changes("enabled") && after["enabled"] == false:
 		return " (its tokens are refused while it is disabled)"
 	}

@@ -116,8 +116,8 @@ func (r *run) settleConflicts(ctx context.Context) {
 	r.conflicts = nil
 }
 
-// confirmDeletions stops the run if an account that it would delete has changed. The deletion
-// itself would be refused too, but only after the account's tokens are revoked.
+// confirmDeletions stops the run if an account that it would delete has changed, or has a new or
+// changed trust. The deletion itself would be refused too, but only after its tokens are revoked.
 func (r *run) confirmDeletions(ctx context.Context, steps []Step) {
 	deletesAccount := func(s Step) bool { return s.Action == Delete && s.Kind == Account }
 	if !slices.ContainsFunc(steps, deletesAccount) {
@@ -125,9 +125,17 @@ func (r *run) confirmDeletions(ctx context.Context, steps []Step) {
 	}
 	config, err := r.cluster.Config(ctx)
 	r.err, r.stopped = err, err != nil
-	now := byID(config)
+	planned, changed := map[ID]string{}, map[string]bool{}
+	for _, s := range steps {
+		planned[s.ID] = s.ETag
+	}
+	for _, have := range config.Records {
+		if etag, ok := planned[idOf(have)]; !ok || etag != have.ETag {
+			changed[idOf(have).account()] = true
+		}
+	}
 	for i, s := range steps {
-		if have, exists := now[s.ID]; deletesAccount(s) && exists && have.ETag != s.ETag {
+		if deletesAccount(s) && changed[s.Name] {
 			steps[i].Outcome, steps[i].Error, r.stopped = Failed, ErrConflict.Error(), true
 		}
 	}
