@@ -129,10 +129,11 @@ func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Rec
 	principal, trustName := parts[0]+"/"+parts[1], parts[2]
 	switch {
 	case c.Kind == response.RoleRecord && !deletes:
-		if _, err := account.ParseDescriptor(account.NewWork(ctx), c.Body); err != nil {
-			return security.Verdict{Err: err}, nil
+		v := rehearsal.PutRole(c.Name)
+		if v.Err == nil { // only now, because parsing can be expensive
+			_, v.Err = account.ParseDescriptor(account.NewWork(ctx), c.Body)
 		}
-		return rehearsal.PutRole(c.Name), nil
+		return v, nil
 	case c.Kind == response.IssuerRecord && !deletes:
 		settings, err := put.decodeIssuer()
 		if err != nil {

@@ -18,6 +18,7 @@ type Rehearsal struct {
 	state    *fsm.State
 	issuers  map[string]*fsm.Issuer // nil for one that was refused
 	accounts map[string]bool        // those that would be put
+	deleted  map[string]bool        // the accounts that would be deleted
 }
 
 // Verdict is what would happen to a change.
@@ -46,7 +47,7 @@ func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error
 	if err != nil {
 		return nil, err
 	}
-	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, issuers: map[string]*fsm.Issuer{}, accounts: map[string]bool{}}, nil
+	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, issuers: map[string]*fsm.Issuer{}, accounts: map[string]bool{}, deleted: map[string]bool{}}, nil
 }
 
 // judge begins a verdict. read is the action that shows the record.
@@ -58,7 +59,7 @@ func (r *Rehearsal) judge(read string, c claim) Verdict {
 	return Verdict{Err: cmp.Or(denied, r.s.directory.judge(r.state, r.who, claim{action: read}))}
 }
 
-// PutRole rehearses Service.PutRole for a descriptor that was parsed.
+// PutRole rehearses Service.PutRole apart from its descriptor, which the caller parses.
 func (r *Rehearsal) PutRole(name string) Verdict {
 	v := r.judge(account.ActionGetRole, claim{action: account.ActionPutRole})
 	v.Err = cmp.Or(v.Err, checkRoleName(name))
@@ -112,9 +113,12 @@ func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdi
 func (r *Rehearsal) DeleteServiceAccount(principal string) Verdict {
 	accounts := []string{principal}
 	v := r.judge(account.ActionGetServiceCredentials, claim{action: account.ActionDeleteServiceAccount, accounts: accounts})
-	if v.Err != nil {
+	// A name that is not an account's may be a prefix of the keys of other accounts' tokens. And a
+	// request that repeats a deletion must not multiply the size of the response.
+	if _, exists := r.state.ServiceAccount(principal); v.Err != nil || !exists || r.deleted[principal] {
 		return v
 	}
+	r.deleted[principal] = true
 	for t := range r.state.ServiceTokens(principal) {
 		v.Tokens = append(v.Tokens, t.Name)
 	}
