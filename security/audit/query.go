@@ -38,6 +38,7 @@ const (
 // logs of requests need not be read.
 func (q Query) OnlyChanges() bool {
 	_, isChange := deeds[q.Action]
+	isChange = isChange && q.Action != "change_password" // also part of an action that is allowed or refused
 	return isChange || q.Only == Changes || q.Only == UnknownOutcomes
 }
 

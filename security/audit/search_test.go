@@ -177,3 +177,14 @@ func TestMergingLeavesNoGapAndShowsAChangeOnce(t *testing.T) {
 		t.Errorf("without the follower: %+v", all)
 	}
 }
+
+func TestASearchForAnActionFindsItsRefusalsToo(t *testing.T) {
+	line := linePrefix + `2026-05-04T13:00:00,000+0000","event.type":"transport","event.action":"access_denied",` +
+		`"user.name":"ann","action":"cluster:admin/xpack/security/user/change_password"}`
+	r, ok := ParseRecord([]byte(line))
+	for _, only := range []Class{"", Refusals} {
+		if q := (Query{Action: "change_password", Only: only}); !ok || !q.selects(r) {
+			t.Errorf("%+v does not select %+v", q, r)
+		}
+	}
+}
