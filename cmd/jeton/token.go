@@ -79,7 +79,7 @@ only while the account has them; --role '' gives it none.`,
 // lifetime returns the value of --expires. To the client, 0 would mean never.
 func lifetime(expires apiTime) (time.Duration, error) {
 	if expires != "" && expires.duration() <= 0 {
-		return 0, fmt.Errorf("--expires must be greater than zero, but was %s: leave it out for a token that never expires", expires)
+		return 0, fmt.Errorf("--expires must be greater than zero, but was %s: give a time such as 90d, or leave the flag out", expires)
 	}
 	return expires.duration(), nil
 }
