@@ -130,6 +130,21 @@ func TestAJWTIsABearerTokenAndItsTextStaysText(t *testing.T) {
 	w.expect(w.send(http.MethodGet, "/_security/_authenticate", refused, ""), http.StatusUnauthorized, challenge)
 }
 
+func TestAGatewayChoosesAmongTheAccountsOfAJWT(t *testing.T) {
+	w := newWorkloads(t)
+	w.expect(w.send(http.MethodPut, "/_security/service/shop/api", asElastic, `{"roles":[]}`), http.StatusOK, "")
+	w.expect(w.send(http.MethodPut, "/_security/service/shop/api/credential/trust/all", asElastic, `{"issuer":"ci","claims":{"repository_owner_id":"7"}}`), http.StatusOK, "")
+	jwt := "Bearer " + w.Sign(w.GitHub(clusterURL))
+	w.expect(w.send(http.MethodGet, gatewayPath+"?account=apps/*", jwt, ""), http.StatusOK, "Remote-User:[apps/worker]")
+	w.expect(w.send(http.MethodGet, gatewayPath+"?account=*", jwt, ""), http.StatusUnauthorized, "several service accounts")
+}
+
+func TestAGatewaySaysThatAJWTIsTooLong(t *testing.T) {
+	w := newWorkloads(t)
+	jwt := w.Sign(w.GitHub(clusterURL).With("groups", strings.Repeat("x", 8<<10)))
+	w.expect(w.send(http.MethodGet, gatewayPath+"?account=*", "Bearer "+jwt, ""), http.StatusUnauthorized, `error_description="the JWT is longer than 8192 bytes`)
+}
+
 func TestOnlyAnAdministratorGetsAnExplanation(t *testing.T) {
 	w := newWorkloads(t)
 	body := fmt.Sprintf(`{"jwt":%q}`, w.Sign(w.GitHub(clusterURL).With("repository_id", "43")))

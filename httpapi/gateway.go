@@ -65,7 +65,7 @@ func (s *server) answerGateway(c echo.Context) error {
 	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: gatewayClaims{hr, want.text}})
 	defer cancel()
 	var who security.Identity
-	r.who, err = s.security.AuthenticateAtGateway(ctx, r.authorization)
+	r.who, err = s.security.AuthenticateAtGateway(ctx, r.authorization, want.Conditions...)
 	if r.read = r.report.Read(); err == nil {
 		who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
 	}

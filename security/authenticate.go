@@ -30,9 +30,9 @@ func (s *Service) Authenticate(ctx context.Context, authorization, runAs string)
 }
 
 // AuthenticateAtGateway is Authenticate for AuthorizeGateway. It also accepts access tokens that are
-// bound to services.
-func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization string) (Identity, error) {
-	who, err := s.authenticate(ctx, authorization)
+// bound to services. The gateway's conditions choose among the trusts that a JWT matches.
+func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization string, conditions ...GatewayCondition) (Identity, error) {
+	who, err := s.authenticate(ctx, authorization, conditions...)
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }
@@ -45,12 +45,14 @@ func (s *Service) AuthenticatePassword(ctx context.Context, name string, passwor
 	return who, err
 }
 
-func (s *Service) authenticate(ctx context.Context, authorization string) (Identity, error) {
+func (s *Service) authenticate(ctx context.Context, authorization string, gateway ...GatewayCondition) (Identity, error) {
 	scheme, value, _ := strings.Cut(authorization, " ")
 	value = strings.TrimSpace(value)
 	switch {
 	case authorization == "":
 		return Identity{}, &AuthenticationError{Kind: MissingCredentials}
+	case len(value) > maxCredential && workload.IsJWT(value):
+		return Identity{}, &AuthenticationError{Kind: BadJWT, Reason: fmt.Sprintf("the JWT is longer than %d bytes, the limit for a header: exchange it at /oauth2/token", maxCredential)}
 	case len(value) > maxCredential:
 		return Identity{}, unreadable(fmt.Sprintf("invalid authentication header value: it is longer than [%d] bytes", maxCredential))
 	case strings.EqualFold(scheme, "Basic"):
@@ -61,7 +63,7 @@ func (s *Service) authenticate(ctx context.Context, authorization string) (Ident
 		return s.authenticator.byPassword(ctx, name, password)
 	case value != "" && strings.EqualFold(scheme, "Bearer"):
 		if workload.IsJWT(value) {
-			return s.byJWT(ctx, value, jwtUse{})
+			return s.byJWT(ctx, value, jwtUse{gateway: gateway})
 		}
 		if bearer, ok := token.ParseBearer(value); ok {
 			if err := s.CheckTLS(featureAuthentication); err != nil {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/wildcard"
 	"jeton/security/workload"
 )
 
@@ -24,6 +25,8 @@ type jwtUse struct {
 	account  string   // "": the only one that matches
 	exchange bool     // for an access token, which single-use trusts allow too
 	scope    []string // the roles that an exchange asks for
+	// gateway has the conditions of the gateway at which the JWT is presented.
+	gateway []GatewayCondition
 }
 
 // jwtRefusal says why a JWT is refused, in words for its holder. It never has a value of a trust.
@@ -94,11 +97,39 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return t.SingleUse && !c.exchange }); len(matches) == 0 {
 		return nil, errSingleUse
 	}
+	// A trust that the gateway would refuse does not count. Otherwise anybody who may create a trust
+	// could lock out the workloads of another account.
+	wanted := func(t *fsm.Trust) bool { return mayMeet(state, t, c.gateway) }
+	if len(matches) > 1 && slices.ContainsFunc(matches, wanted) {
+		matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return !wanted(t) })
+	}
 	// A disabled account counts too: disabling one must not let the token pass as another.
 	if slices.ContainsFunc(matches, func(t *fsm.Trust) bool { return t.Account != matches[0].Account }) {
 		return nil, errAmbiguousJWT
 	}
 	return slices.MinFunc(matches, c.prefer), nil
+}
+
+// mayMeet reports whether the trust has the account and the roles that a gateway requires. It leaves
+// privileges, and whether the roles exist, to AuthorizeGateway.
+func mayMeet(state *fsm.State, t *fsm.Trust, conditions []GatewayCondition) bool {
+	for _, c := range conditions {
+		holds := func(value string) bool {
+			switch c.Kind {
+			case RequireAccount:
+				return wildcard.MatchStars(value, t.Account)
+			case RequireRole:
+				a, ok := state.ServiceAccount(t.Account)
+				return ok && slices.Contains(a.Roles, value) && (t.Roles == nil || slices.Contains(t.Roles, value))
+			default:
+				return true
+			}
+		}
+		if !slices.ContainsFunc(c.Values, holds) {
+			return false
+		}
+	}
+	return true
 }
 
 // checkIssuer refuses a token that the issuer has signed, but that it does not accept.

@@ -216,6 +216,36 @@ func TestAJWTOfSeveralAccountsMustNameOne(t *testing.T) {
 	expectRefusal(t, err, "disabled")
 }
 
+func TestTheTrustOfAnotherTeamDoesNotLockAJWTOutOfItsGateway(t *testing.T) {
+	p := github(t)
+	jwt := p.Sign(p.job())
+	p.trust(fsm.Trust{Name: "a", Roles: []string{"read"}}, "repository_id=42")
+	p.trust(fsm.Trust{Name: "b", Roles: []string{"write"}}, "repository_id=42")
+	p.trust(fsm.Trust{Account: "apps/other", Roles: []string{"read"}}, "repository_owner_id=7")
+	for _, c := range []struct {
+		gateway GatewayRequirement
+		want    string // "": it is refused
+	}{
+		{requires(RequireAccount, "apps/deploy"), "apps/deploy a"},
+		{requires(RequireAccount, "apps/other", "shop/*"), "apps/other main"},
+		{requires(RequireRole, "write"), "apps/deploy b"},
+		{requires(RequireRole, "read"), ""},
+		{requires(RequireAccount, "apps/*"), ""},
+		{requires(RequireAccount, "shop/*"), ""},
+		{requires(RequirePrivilege, "shop:read"), ""},
+	} {
+		who, err := p.n.AuthenticateAtGateway(t.Context(), "Bearer "+jwt, c.gateway.Conditions...)
+		if c.want == "" {
+			expectRefusal(t, err, "several service accounts")
+		} else if err != nil || who.Username+" "+who.Workload.Trust != c.want || !p.n.passes(who, c.gateway) {
+			t.Errorf("%v: admitted as %s, want %s; %v", c.gateway.Conditions, who.Username, c.want, err)
+		}
+	}
+	p.account("apps/deploy", true)
+	_, err := p.n.AuthenticateAtGateway(t.Context(), "Bearer "+jwt, requires(RequireRole, "read").Conditions...)
+	expectRefusal(t, err, "several service accounts")
+}
+
 func TestOfSeveralTrustsTheOneWithTheScopeOrTheMostRolesAdmits(t *testing.T) {
 	p := github(t)
 	jwt := p.Sign(p.job())

@@ -36,7 +36,7 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 	if !s.oauth.settings.Enabled {
 		return IssuedToken{}, ErrTokensDisabled
 	}
-	holder, err := s.authenticateAssertion(ctx, a.JWT, jwtUse{a.Account, true, r.Scope})
+	holder, err := s.authenticateAssertion(ctx, a.JWT, jwtUse{account: a.Account, exchange: true, scope: r.Scope})
 	if err != nil {
 		return IssuedToken{}, err
 	}
