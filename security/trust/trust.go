@@ -138,21 +138,23 @@ func checkOnUnknownPlatform(claims map[string]string) (faults, warnings []string
 			judged = append(judged, id.claim)
 		}
 	}
-	starred := ""
+	doubtful := "" // names a condition that other customers of the issuer may meet
 	for _, name := range slices.Sorted(maps.Keys(claims)) {
 		value := claims[name]
 		switch {
 		case name == "sub" && hasKnownForm(value), name != "sub" && slices.Contains(judged, name):
-		case !strings.Contains(value, "*"):
+		case !strings.Contains(value, "*") && (name == "sub" || strings.HasSuffix(name, "id")):
 			return nil, nil
+		case !strings.Contains(value, "*"):
+			doubtful = "[" + name + "]"
 		case strings.ContainsFunc(value, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }):
-			starred = name
+			doubtful = "the * in [" + name + "]"
 		}
 	}
-	if starred == "" {
+	if doubtful == "" {
 		return []string{"this trust would admit strangers: none of its claims identifies a workload; add [sub] or an id with an exact value"}, nil
 	}
-	return nil, []string{fmt.Sprintf("Jeton does not know this issuer's claims; if others use the issuer too, make sure that the * in [%s] cannot match their workloads", starred)}
+	return nil, []string{fmt.Sprintf("Jeton does not know this issuer's claims; if others use the issuer too, make sure that %s cannot match their workloads", doubtful)}
 }
 
 // hasKnownForm reports whether a condition on sub can match a subject of a known platform.

@@ -89,6 +89,8 @@ func TestWhatATrustIsWarnedAbout(t *testing.T) {
 		{"", "sub=machine-7", ""},
 		{"", "oid=6f1c tid=*", ""},
 		{"", "repository_id=42", ""},
+		{"", "pipeline_slug=deploy", "make sure that [pipeline_slug] cannot match"},
+		{"", "organization_id=7 pipeline_slug=deploy", ""},
 		{"", "project_path=acme/shop", "match [project_id]"},
 		{"", "sub=organization:acme:*", "make sure that the * in [sub]"},
 	} {
