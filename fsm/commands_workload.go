@@ -8,6 +8,9 @@ type PutIssuer struct {
 	// Its Version and what describes fetches are ignored, and so are Keys that are not pasted.
 	Issuer Issuer    `json:"issuer"`
 	If     Condition `json:"if,omitempty"`
+	// Checked is the TrustsDigest of the state in which the issuer's trusts were checked against a
+	// new URL or preset. If it differs, the outcome of such a change is Changed.
+	Checked string `json:"checked,omitempty"`
 }
 
 func (c *PutIssuer) apply(next *State) Code {
@@ -19,6 +22,8 @@ func (c *PutIssuer) apply(next *State) Code {
 		known = &Issuer{Created: c.Issuer.Created, Creator: c.Issuer.Creator}
 	case known.ETag() == c.Issuer.ETag():
 		return Unchanged
+	case c.Checked != "" && !known.SamePlatform(&c.Issuer) && c.Checked != next.TrustsDigest(known.Name):
+		return Changed
 	}
 	issuer := c.Issuer
 	issuer.Version, issuer.Created, issuer.Creator = known.Version+1, known.Created, known.Creator
@@ -33,6 +38,11 @@ func (c *PutIssuer) apply(next *State) Code {
 	}
 	next.issuers = put(next.issuers, &issuer)
 	return created(there)
+}
+
+// SamePlatform reports whether a trust of this issuer admits the same workloads at the other.
+func (i *Issuer) SamePlatform(other *Issuer) bool {
+	return i.URL == other.URL && i.Preset == other.Preset
 }
 
 // inheritKeys gives the issuer the keys of the one that it replaces, but only if they were fetched

@@ -60,6 +60,7 @@ var goldenLevel3Commands = map[string]Command{
 	"delete_trust":          &DeleteTrust{Account: "apps/worker", Name: "main", If: goldenETag},
 	"import_service_tokens": &ImportServiceTokens{Tokens: []ServiceToken{goldenImported}, UserManaged: []string{"apps/worker"}},
 
+	"put_issuer-checked":             &PutIssuer{Issuer: goldenIssuer, Checked: goldenETag},
 	"create_service_token-narrow":    &CreateServiceToken{Token: goldenWithoutRoles, UserManaged: true},
 	"rotate_service_token-for_ever":  &RotateServiceToken{Account: "apps/worker", Name: "token-3", ID: "st-3", Hash: "{SSHA256}renewed+/==", Expires: new(int64(0))},
 	"note_token_uses-of_trusts":      &NoteTokenUses{Trusts: []TokenUse{{Account: "apps/worker", Name: "main", ID: "t-1", At: 1767232800000}}},

@@ -136,7 +136,7 @@ func (s *story) drawLevel3(t *rapid.T) Command {
 	// rapid prefers the ends of a range.
 	switch rapid.Uint64().Draw(t, "command") * 2654435761 % 19 {
 	case 0, 1:
-		return &PutIssuer{Issuer{Name: issuer, ID: id, URL: name, Pasted: flag, Keys: anyKeys.Draw(t, "keys"), Created: now}, anyCondition.Draw(t, "if")}
+		return &PutIssuer{Issuer: Issuer{Name: issuer, ID: id, URL: name, Pasted: flag, Keys: anyKeys.Draw(t, "keys"), Created: now}, If: anyCondition.Draw(t, "if")}
 	case 2, 3:
 		return &SetIssuerKeys{issuer, known.ID, known.Version, anyKeys.Draw(t, "keys"), now}
 	case 4:

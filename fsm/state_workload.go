@@ -34,6 +34,19 @@ func (s *State) TrustsOfIssuer(name string) iter.Seq[*Trust] {
 	}
 }
 
+// TrustsDigest identifies the trusts of an issuer, and the URL and preset for which they were made.
+// The issuer need not exist. It reads all trusts.
+func (s *State) TrustsDigest(issuer string) string {
+	var parts []string
+	if i, there := s.Issuer(issuer); there {
+		parts = []string{i.URL, i.Preset}
+	}
+	for t := range s.TrustsOfIssuer(issuer) {
+		parts = append(parts, t.ID)
+	}
+	return etag(parts)
+}
+
 // UsedJWT returns the record of the JWT with that digest.
 func (s *State) UsedJWT(digest string) (*UsedJWT, bool) { return get(s.usedJWTs, digest) }
 

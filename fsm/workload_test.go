@@ -204,7 +204,9 @@ func TestAConditionalChangeNeedsTheRecordThatItsProposerSaw(t *testing.T) {
 		},
 		"issuer": {
 			func(s *State) string { i, _ := s.Issuer("ci"); return i.ETag() },
-			func(c Condition) Command { return &PutIssuer{Issuer{Name: "ci", URL: "https://other.example"}, c} },
+			func(c Condition) Command {
+				return &PutIssuer{Issuer: Issuer{Name: "ci", URL: "https://other.example"}, If: c}
+			},
 			func(c Condition) Command { return &DeleteIssuer{"ci", true, c} },
 		},
 		"trust": {

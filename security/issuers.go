@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"jeton/fsm"
@@ -43,12 +44,14 @@ func (s *Service) PutIssuer(ctx context.Context, who Identity, name string, sett
 	if err := checkIssuerFits(state, &record); err != nil {
 		return false, nil, err
 	}
-	code, again, err := s.Propose(ctx, &fsm.PutIssuer{Issuer: record})
+	code, again, err := s.Propose(ctx, &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(name)})
 	switch {
 	case err != nil:
 		return false, nil, err
 	case again && code != fsm.OK:
 		return false, nil, ErrOutcomeUnknown // an earlier attempt may have created it
+	case code == fsm.Changed:
+		return false, nil, &ArgumentError{"issuer [" + name + "] or its trusts were changed a moment ago, and nothing was changed: send the request again"}
 	}
 	if !record.Pasted {
 		s.keys.request(fetchRequest{Issuer: name, AtOnce: true})
@@ -99,12 +102,19 @@ func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer) error {
 	if !there && len(slices.Collect(state.Issuers())) >= maxIssuers {
 		return &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", maxIssuers)}
 	}
-	if !there || known.URL == issuer.URL && known.Preset == issuer.Preset {
+	if !there || known.SamePlatform(issuer) {
 		return nil
 	}
+	// A request that leaves out the URL gets that of its preset, where the same names and ids belong
+	// to strangers.
+	toDefault := issuer.URL == trust.Issuer{Preset: issuer.Preset}.WithDefaults().URL && !strings.HasPrefix(known.URL+"/", issuer.URL+"/")
 	for t := range state.TrustsOfIssuer(issuer.Name) {
 		if faults, _ := trustSettings(t).Check(t.Name, issuerSource(issuer)); faults != nil {
 			return &ArgumentError{fmt.Sprintf("first change or delete the trust [%s/%s], which does not fit the new [url] or [preset]: %s", t.Account, t.Name, faults[0])}
+		}
+		if toDefault {
+			return &ArgumentError{fmt.Sprintf("the trust [%s/%s] would admit other workloads at %s: keep [url] at %s (--issuer-url), or create another issuer",
+				t.Account, t.Name, issuer.URL, known.URL)}
 		}
 	}
 	return nil

@@ -123,6 +123,26 @@ func TestAnIssuerCannotChangeSoThatItsTrustsAdmitStrangers(t *testing.T) {
 		n.propose(&fsm.PutIssuer{Issuer: fsm.Issuer{Name: "own", ID: "new", URL: "https://gitlab.com"}})
 	}
 	expectErrorWith(t, n.putTrustAs(elastic, "apps/worker/again", byActor), "was changed or deleted a moment ago")
+
+	// Nor between the check of the issuer and its entry.
+	n.putIssuer("late", trust.Issuer{URL: "https://issuer.example"})
+	n.world.BeforeCommit = func([]byte) {
+		n.world.BeforeCommit = nil
+		n.propose(&fsm.PutTrust{Trust: fsm.Trust{Account: "apps/worker", Name: "late", ID: "1", Issuer: "late", Claims: byActor.Claims}})
+	}
+	_, _, err = n.PutIssuer(t.Context(), elastic, "late", trust.Issuer{Preset: trust.GitHub})
+	expectErrorWith(t, err, "changed a moment ago")
+}
+
+func TestLeavingOutTheURLDoesNotMoveTrustsToThePublicPlatform(t *testing.T) {
+	n := oneNode(t).withIssuer()
+	n.putIssuer("own", trust.Issuer{Preset: trust.GitLab, URL: "https://git.example"})
+	expectPermitted(t, n.putTrustAs(elastic, "apps/worker/ci", trust.Trust{Issuer: "own", Claims: map[string]string{"namespace_path": "platform"}}))
+
+	// At gitlab.com, the group platform belongs to a stranger.
+	_, _, err := n.PutIssuer(t.Context(), elastic, "own", trust.Issuer{Preset: trust.GitLab, Audience: "https://other.example"})
+	expectErrorWith(t, err, "keep [url] at https://git.example")
+	n.putIssuer("own", trust.Issuer{Preset: trust.GitLab, URL: "https://renamed.example"})
 }
 
 func TestWhatHasTrustsIsDeletedOnlyWithForce(t *testing.T) {
