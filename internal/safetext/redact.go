@@ -30,9 +30,9 @@ var secrets = []struct {
 		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
 	},
 	{
-		// A JWT: its header and its claims are both encoded JSON.
-		marks:   []string{".eyJ"},
-		pattern: regexp.MustCompile(`()eyJ[\w-]{10,}\.eyJ[\w.-]*`),
+		// A JWT: its header and its claims are both encoded JSON, which may be indented.
+		marks:   []string{".ey", ".ew"},
+		pattern: regexp.MustCompile(`()e(?:y[JA]|w[o0])[\w-]{10,}\.e(?:y[JA]|w[o0])[\w.-]*`),
 	},
 	{
 		marks:   []string{"asic", "ASIC"},
