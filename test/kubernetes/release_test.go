@@ -23,10 +23,10 @@ func newRelease(t *testing.T) release {
 	return r
 }
 
-// install is the command of the documents.
+// install is the command of the documents, with room for five pods on a small machine.
 func (r release) install(args ...string) {
 	r.t.Helper()
-	r.helm(append([]string{"install", "jeton", "packaging/helm/jeton", "--set", "image.repository=jeton-test,image.tag=current"}, args...)...)
+	r.helm(append([]string{"install", "jeton", "packaging/helm/jeton", "--set", "image.repository=jeton-test,image.tag=current,resources.requests.cpu=50m"}, args...)...)
 	r.awaitNodes(3)
 }
 
@@ -69,7 +69,7 @@ func (r release) ca() string {
 	return run(r.t, "", command...)
 }
 
-// awaitNodes waits until that many pods are up to date and ready, and are the cluster's only
+// awaitNodes waits until that many pods are up to date and available, and are the cluster's only
 // members, and vote.
 func (r release) awaitNodes(count int) {
 	r.t.Helper()
@@ -96,7 +96,7 @@ func (r release) awaitNodes(count int) {
 		}
 		return err
 	})
-	r.kubectl("wait", "--for", "condition=Ready", "pods", "--selector", "app.kubernetes.io/name=jeton", "--timeout", patience.String())
+	r.kubectl("wait", "--for", fmt.Sprint("jsonpath={.status.availableReplicas}=", count), "statefulset/jeton", "--timeout", patience.String())
 }
 
 // pods returns a field of each node's pod.

@@ -55,7 +55,7 @@ func (c client) expect(status int, method, path, authorization, body string) (st
 
 // check asks what a gateway asks.
 func (c client) check(status int, token string) error {
-	_, err := c.expect(status, http.MethodGet, "/_jeton/auth", "Bearer "+token, "")
+	_, err := c.expect(status, http.MethodGet, "/_jeton/auth?account=elastic/fleet-server", "Bearer "+token, "")
 	return err
 }
 

@@ -45,16 +45,21 @@ accounts:
 	if answers := first.answers(); !slices.Equal(answers, []string{"200"}) {
 		t.Errorf("while the key was rotated, the first pod got %s", answers)
 	}
-	// Until the key is fetched, its tokens are undecided, not wrong.
-	if answers := second.answers(); !slices.Equal(answers, []string{"200"}) && !slices.Equal(answers, []string{"503", "200"}) {
+	// The first token of the new key makes the leader fetch it. No request waits for that.
+	if answers := second.answers(); slices.Index(answers, "200") != len(answers)-1 {
 		t.Errorf("with the new key, the second pod got %s", answers)
 	}
 
+	must(t, os.WriteFile(verifying, []byte(newKey), 0o600))
+	restart(t, "kube-apiserver")
+	r.jeton("issuer", "refresh", "kubernetes")
+	if withdrawn, current := first.call(), second.call(); !strings.HasPrefix(withdrawn, "401") || current != "200 shop/checkout" {
+		t.Errorf("the withdrawn key got %q, and the current one %q", withdrawn, current)
+	}
+
 	r.jeton("trust", "delete", "shop/checkout", "pods")
-	for _, c := range []caller{first, second} {
-		if answer := c.call(); !strings.HasPrefix(answer, "401") {
-			t.Errorf("after the trust was removed, %s got %q", c.pod, answer)
-		}
+	if answer := second.call(); !strings.HasPrefix(answer, "401") {
+		t.Errorf("after the trust was removed, the pod got %q", answer)
 	}
 }
 
