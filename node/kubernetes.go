@@ -17,6 +17,9 @@ const (
 	podTick = 2 * time.Second
 	// podReminder is how often a lasting problem is logged, and the CA published again.
 	podReminder = time.Minute
+	// majorityLost is how long a deleted pod must see no majority before it has none to protect.
+	// On a busy machine, members can miss a request.
+	majorityLost = 30 * time.Second
 )
 
 // pod does what a StatefulSet cannot do for a Raft cluster. It exists if the setting
@@ -148,9 +151,14 @@ func (n *Node) WaitUntilDispensable(ctx context.Context) {
 	if n.pod == nil {
 		return
 	}
-	for logged := (time.Time{}); ; {
-		awaited := n.pod.awaited(ctx)
-		if len(awaited) == 0 {
+	var logged time.Time
+	for sawMajority := time.Now(); ; {
+		voters := n.pod.votersToProtect(ctx)
+		if kubernetes.HasMajority(voters) {
+			sawMajority = time.Now()
+		}
+		awaited := kubernetes.Awaited(n.Name(), voters)
+		if len(awaited) == 0 || time.Since(sawMajority) > majorityLost {
 			return
 		}
 		if time.Since(logged) > podReminder {
@@ -167,9 +175,10 @@ func (n *Node) WaitUntilDispensable(ctx context.Context) {
 	}
 }
 
-// awaited returns the voters that this node waits for before it stops. What an unreachable API
-// server cannot say is assumed to be as in an update: this pod, and no other, is being deleted.
-func (p *pod) awaited(ctx context.Context) []string {
+// votersToProtect returns the cluster's voters, or none if waiting would not help them. What an
+// unreachable API server cannot say is assumed to be as in an update: this pod, and no other, is
+// being deleted.
+func (p *pod) votersToProtect(ctx context.Context) []kubernetes.Voter {
 	switch replicas, err := p.api.Replicas(ctx, p.set); {
 	case errors.Is(err, kubernetes.ErrDenied): // uninstalling may delete the Role first
 		p.n.log.Warn("this pod cannot read its StatefulSet, so it stops without regard to the others", "error", err)
@@ -192,5 +201,5 @@ func (p *pod) awaited(ctx context.Context) []string {
 		healthy := m.State == admin.StateOK || m.State == admin.StateLeader
 		voters[i] = kubernetes.Voter{Name: m.Name, Answers: m.Answers, Healthy: healthy, Deadline: deadlines[m.Name]}
 	}
-	return kubernetes.Awaited(p.n.Name(), voters)
+	return voters
 }

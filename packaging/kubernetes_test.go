@@ -209,7 +209,7 @@ func TestThePodHasOnlyThePrivilegesItNeeds(t *testing.T) {
 		t.Error("the pod gets variables that look like settings")
 	}
 	for _, rule := range manifest(t, "Role", "jeton").list("rules") {
-		if len(rule.texts("resourceNames")) == 0 {
+		if len(rule.texts("resourceNames")) == 0 && !slices.Equal(rule.texts("resources"), []string{"namespaces"}) {
 			t.Errorf("the pod may %v all %v", rule["verbs"], rule["resources"])
 		}
 	}

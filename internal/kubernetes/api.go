@@ -1,4 +1,4 @@
-// Package kubernetes is what a node needs from Kubernetes when it runs in a StatefulSet: three
+// Package kubernetes is what a node needs from Kubernetes when it runs in a StatefulSet: a few
 // requests to the API server, and the rules for stopping and removing nodes. Kubernetes' own
 // client would double the size of the program.
 package kubernetes
@@ -74,7 +74,7 @@ func (a *API) ServiceNames(service string) []string {
 	return []string{service, qualified, qualified + ".svc", qualified + ".svc.cluster.local"}
 }
 
-// object has the fields of a pod or a StatefulSet that matter here.
+// object has the fields of a pod, a StatefulSet or a namespace that matter here.
 type object struct {
 	Metadata struct {
 		// DeletionTimestamp is when the grace period of an object that is being deleted ends.
@@ -85,8 +85,13 @@ type object struct {
 	} `json:"spec"`
 }
 
-// Replicas returns how many pods the StatefulSet is meant to have: none once it is being deleted.
+// Replicas returns how many pods the StatefulSet is meant to have: none once it or its namespace
+// is being deleted. A namespace loses its pods first, and the StatefulSet only after them.
 func (a *API) Replicas(ctx context.Context, statefulSet string) (int, error) {
+	namespace, err := a.do(ctx, http.MethodGet, a.url("api/v1"), nil)
+	if err != nil || !namespace.Metadata.DeletionTimestamp.IsZero() {
+		return 0, err
+	}
 	set, err := a.do(ctx, http.MethodGet, a.url("apis/apps/v1", "statefulsets", statefulSet), nil)
 	if errors.Is(err, ErrNotFound) || !set.Metadata.DeletionTimestamp.IsZero() {
 		return 0, nil
@@ -109,8 +114,13 @@ func (a *API) Publish(ctx context.Context, configMap, key, value string) error {
 	return err
 }
 
-func (a *API) url(group, resource, name string) string {
-	return strings.Join([]string{a.base, group, "namespaces", url.PathEscape(a.namespace), resource, url.PathEscape(name)}, "/")
+// url returns the address of the namespace, or of what is below it.
+func (a *API) url(group string, below ...string) string {
+	address := a.base + "/" + group + "/namespaces/" + url.PathEscape(a.namespace)
+	for _, segment := range below {
+		address += "/" + url.PathEscape(segment)
+	}
+	return address
 }
 
 func (a *API) do(ctx context.Context, method, address string, patch []byte) (found object, err error) {

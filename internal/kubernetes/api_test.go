@@ -20,6 +20,8 @@ func TestOnlyADeletedStatefulSetHasNoReplicas(t *testing.T) {
 			w.WriteHeader(http.StatusForbidden)
 		case r.URL.Path == "/apis/apps/v1/namespaces/shop/statefulsets/jeton":
 			_, _ = io.WriteString(w, `{"spec":{"replicas":5}}`)
+		case name == "shop":
+			_, _ = io.WriteString(w, `{}`)
 		case name == "deleting":
 			_, _ = io.WriteString(w, `{"metadata":{"deletionTimestamp":"2026-05-04T12:00:00Z"},"spec":{"replicas":5}}`)
 		case name == "overloaded":

@@ -20,32 +20,29 @@ type Voter struct {
 	Deadline time.Time // as API.Deadline returns it
 }
 
-// Awaited returns the voters that self must wait for before it stops, or none if it may stop.
-// It waits if the cluster has a majority, and would lose it without self.
+// HasMajority reports whether most voters answer.
+func HasMajority(voters []Voter) bool {
+	answering := slices.DeleteFunc(slices.Clone(voters), func(v Voter) bool { return !v.Answers })
+	return len(answering) > len(voters)/2
+}
+
+// Awaited returns the voters that self must wait for before it stops, or none if a majority
+// stays without it.
 //
 // Pods that are deleted together stop in the order of their deadlines. Each counts the earlier
 // ones as gone, so no two rely on each other.
-func Awaited(self string, voters []Voter) []string {
+func Awaited(self string, voters []Voter) (awaited []string) {
 	i := slices.IndexFunc(voters, func(v Voter) bool { return v.Name == self })
 	if i < 0 {
 		return nil
 	}
-	var answering, staying int
-	var awaited []string
 	for _, v := range voters {
-		if v.Answers {
-			answering++
-		}
-		switch {
-		case v.Name == self:
-		case v.Answers && v.Healthy && !v.stopsBefore(voters[i]):
-			staying++
-		default:
+		if v.Name != self && (!v.Answers || !v.Healthy || v.stopsBefore(voters[i])) {
 			awaited = append(awaited, v.Name)
 		}
 	}
-	switch majority := len(voters)/2 + 1; {
-	case staying >= majority, answering < majority:
+	switch staying := len(voters) - 1 - len(awaited); {
+	case staying > len(voters)/2:
 		return nil
 	case len(awaited) == 0:
 		return []string{"a third voter"} // a lost node is being replaced

@@ -28,7 +28,6 @@ func TestAPodWaitsOnlyWhileTheMajorityDependsOnIt(t *testing.T) {
 		{"the other pod has not caught up", "bu1", "jeton-2", "jeton-0"},
 		{"five nodes can spare a second", "duuu1", "jeton-4", ""},
 		{"but not a third", "dduu1", "jeton-4", "jeton-0 jeton-1"},
-		{"the majority is lost already", "dd1", "jeton-2", ""},
 		{"the first of two deleted pods", "1u2", "jeton-0", ""},
 		{"the second of two deleted pods", "1u2", "jeton-2", "jeton-0"},
 		{"a replacement does not vote yet", "u1", "jeton-1", "a third voter"},
@@ -61,7 +60,7 @@ func TestPodsThatStopAtTheSameTimeLeaveAMajority(t *testing.T) {
 				deleted++
 			}
 		}
-		if before >= majority && after < majority {
+		if HasMajority(voters) != (before >= majority) || before >= majority && after < majority {
 			t.Errorf("%s: only %d keep running", states, after)
 		}
 		if before > majority && deleted > 0 && after == before {

@@ -114,9 +114,15 @@ func newNamespace(t *testing.T, prefix string) *namespace {
 			n.report()
 		}
 		// This also shows that no pod waits for the others when all are deleted.
-		n.kubectl("delete", "namespace", n.name)
+		n.kubectl("delete", "namespace", n.name, "--wait=false")
+		n.awaitNoPods()
 	})
 	return n
+}
+
+func (n *namespace) awaitNoPods() {
+	n.t.Helper()
+	eventually(n.t, "the pods of "+n.name+" are gone", prints("[]", n.command("get", "pods", "--output", "jsonpath=[{.items[*].metadata.name}]")...))
 }
 
 func (n *namespace) command(args ...string) []string {

@@ -29,7 +29,7 @@ func TestDeletedPodsAndALostVolumeHeal(t *testing.T) {
 
 	// Stopping all nodes removes none.
 	r.kubectl("scale", "statefulset/jeton", "--replicas", "0")
-	r.kubectl("wait", "--for", "delete", "pods", "--all", "--timeout", patience.String())
+	r.awaitNoPods()
 	r.kubectl("scale", "statefulset/jeton", "--replicas", "3")
 	r.awaitNodes(3)
 	tr.verify()

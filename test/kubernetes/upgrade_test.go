@@ -38,7 +38,7 @@ func TestInstallUpgradeScaleAndReinstall(t *testing.T) {
 	tr.stop()
 
 	r.helm("uninstall", "jeton")
-	r.kubectl("wait", "--for", "delete", "pods", "--all", "--timeout", patience.String())
+	r.awaitNoPods()
 	r.install()
 	tr.verify()
 	if r.get("secret/jeton", ".data") != secrets {

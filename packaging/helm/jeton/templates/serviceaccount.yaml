@@ -20,6 +20,10 @@ rules:
     resources: [statefulsets]
     resourceNames: [{{ $name }}]
     verbs: [get]
+  # To see that its own namespace, the only one that a Role covers, is being deleted.
+  - apiGroups: [""]
+    resources: [namespaces]
+    verbs: [get]
   # To take turns when several pods are deleted.
   - apiGroups: [""]
     resources: [pods]
