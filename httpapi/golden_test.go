@@ -31,7 +31,7 @@ import (
 // header ("none" sends no header); $fleet and the like are secrets from setup. Host,
 // Content-Length and Connection are added. A response may have more headers than are listed;
 // "Header: none" means that it must not have this one. In a body, … matches what differs each
-// time.
+// time; alone on the last line, it matches all the rest.
 func TestGoldenRequestsAndResponses(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.golden")
 	if err != nil || len(files) == 0 {
@@ -87,7 +87,11 @@ func (c golden) check(t *testing.T, a answered) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	want := strings.ReplaceAll(regexp.QuoteMeta(c.body), "…", `[^"]+`)
+	want := regexp.QuoteMeta(c.body)
+	if start, ok := strings.CutSuffix(want, "\n…"); ok {
+		want = start + `\n(?s:.+)`
+	}
+	want = strings.ReplaceAll(want, "…", `[^"]+`)
 	if got := strings.TrimRight(a.body, "\n"); !regexp.MustCompile("^" + want + "$").MatchString(got) {
 		t.Errorf("body\n%s\nwant\n%s", got, c.body)
 	}
