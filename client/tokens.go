@@ -15,6 +15,7 @@ type Token struct {
 	Roles     []string        // as in TokenOptions
 	Metadata  json.RawMessage // as in TokenOptions
 	CreatedBy Author
+	Imported  bool // its value is an imported key, or the one in its grace period is
 
 	// A zero time means never.
 	Created       time.Time
@@ -65,11 +66,12 @@ type wireToken struct {
 	Expiration    millis
 	LastUsed      millis `json:"last_used"`
 	PreviousUntil millis `json:"previous_secret_valid_until"`
+	Imported      bool
 }
 
 func (w wireToken) token(account, name string) Token {
 	return Token{
-		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(),
+		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(), Imported: w.Imported,
 		Created: w.Creation.time(), Expires: w.Expiration.time(), LastUsed: w.LastUsed.time(), PreviousUntil: w.PreviousUntil.time(),
 	}
 }

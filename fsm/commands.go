@@ -70,6 +70,8 @@ var commands = []command{
 	{"put_trust", 3, true, func() Command { return new(PutTrust) }},
 	{"delete_trust", 3, true, func() Command { return new(DeleteTrust) }},
 	{"import_service_tokens", 3, false, func() Command { return new(ImportServiceTokens) }},
+	{"revoke_previous_secret", 3, true, func() Command { return new(RevokePreviousSecret) }},
+	{"delete_join_token", 3, true, func() Command { return new(DeleteJoinToken) }},
 }
 
 var (

@@ -61,6 +61,10 @@ var goldenLevel3Commands = map[string]Command{
 	"import_service_tokens": &ImportServiceTokens{Tokens: []ServiceToken{goldenImported}, UserManaged: []string{"apps/worker"}},
 
 	"put_issuer-checked":             &PutIssuer{Issuer: goldenIssuer, Checked: goldenETag},
+	"import_service_tokens-receipts": &ImportServiceTokens{Tokens: []ServiceToken{goldenImported}, Receipts: true},
+	"revoke_previous_secret":         &RevokePreviousSecret{Account: "apps/worker", Name: "token-3", Hash: "{SSHA256}previous+/=="},
+	"delete_join_token":              &DeleteJoinToken{ID: "j-1"},
+
 	"create_service_token-narrow":    &CreateServiceToken{Token: goldenWithoutRoles, UserManaged: true},
 	"rotate_service_token-for_ever":  &RotateServiceToken{Account: "apps/worker", Name: "token-3", ID: "st-3", Hash: "{SSHA256}renewed+/==", Expires: new(int64(0))},
 	"note_token_uses-of_trusts":      &NoteTokenUses{Trusts: []TokenUse{{Account: "apps/worker", Name: "main", ID: "t-1", At: 1767232800000}}},

@@ -95,6 +95,8 @@ type ImportServiceTokens struct {
 	Tokens []ServiceToken `json:"tokens"`
 	// UserManaged are the accounts that must still exist.
 	UserManaged []string `json:"user_managed,omitempty"`
+	// Receipts records the tokens for WasImported.
+	Receipts bool `json:"receipts,omitempty"`
 }
 
 // LogValue implements slog.LogValuer.
@@ -120,7 +122,27 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 		}
 	}
 	next.tokens, next.imported = after.tokens, after.imported
+	for i := 0; c.Receipts && outcome == OK && i < len(c.Tokens); i++ {
+		next.usedJWTs = put(next.usedJWTs, &UsedJWT{Digest: receiptOf(&c.Tokens[i]), Until: forever})
+	}
 	return outcome
+}
+
+// forever is the end of the year 9999, in Unix milliseconds.
+const forever = 253402300799999
+
+// receiptOf returns the digest that shows that this key was imported under this name. Receipts are
+// stored with the used JWTs, which need the same: no restore drops one, and backups have them.
+func receiptOf(t *ServiceToken) string {
+	sum, _ := ImportedSum(t.Hash)
+	digest := sha256.Sum256(append(sum[:], tokenKey(t.Account, t.Name)...))
+	return hex.EncodeToString(digest[:])
+}
+
+// WasImported reports whether the token's key was ever imported under the token's name.
+func (s *State) WasImported(t *ServiceToken) bool {
+	_, there := s.UsedJWT(receiptOf(t))
+	return there
 }
 
 // CheckImport returns what importing the token would do: OK; Unchanged if the token of that name

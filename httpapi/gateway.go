@@ -50,7 +50,10 @@ func (s *server) answerGateway(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	r.authorization = security.BasicAsBearer(r.authorization)
+	// Where users pass, a password is tried first: a round for each of their requests would be slow.
+	if r.authorization, err = s.security.KeyAsBearer(hr.Context(), security.BasicAsBearer(r.authorization), !want.Users); err != nil {
+		return err
+	}
 	if !want.Users && schemeType(r.authorization) == security.TypeRealm {
 		// The password is not checked: the answer would tell strangers whether it is correct.
 		if want.basicOnly { // only a 401 makes git forget what it has stored, and ask again

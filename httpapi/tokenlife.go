@@ -88,6 +88,9 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 		return answer{}, err
 	}
 	count, tokens, err := s.security.AllCredentialsSeq(ctx, r.who, unusedFor)
+	if err == nil && r.flag("imported") {
+		count, tokens = security.OnlyImported(tokens)
+	}
 	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
 }
 

@@ -95,7 +95,7 @@ func (s *stage) usesOf(h held) []attempt {
 		issue("/oauth2/token", "/oauth2/token", "grant_type=client_credentials", asForm, as(h.user, h.token))
 		issue("the account grant", oauth, `{"grant_type":"_user_managed_service_account","service_account_token":"`+h.token+`"}`)
 	}
-	if h.isJWT { // the console takes only its access tokens
+	if h.isJWT || h.imported { // the console takes only its access tokens
 		return attempts
 	}
 	signIn := attempt{"the console's sign-in", func(n *nodetest.Node) int {

@@ -61,8 +61,9 @@ var endings = map[string]map[string]ending{
 			return s.serviceToken(""), func() { s.change(http.MethodPost, restorePath, backup) }
 		},
 	},
-	"jwtCredential":   jwtEndings,
-	"trustCredential": trustEndings,
+	"importedKeyCredential": importedKeyEndings,
+	"jwtCredential":         jwtEndings,
+	"trustCredential":       trustEndings,
 	"userCredential": {
 		"password changed": onUser(http.MethodPut, "/_password", `{"password":"another-password"}`),
 		"overwritten":      onUser(http.MethodPut, "", `{"password":"another-password","roles":["superuser"]}`),
@@ -281,6 +282,7 @@ type held struct {
 	user, password, token string
 	runAs                 string
 	session               []*http.Cookie // of the console, instead of a token or a password
+	imported              bool
 	inFile, isJWT         bool
 	derived               bool // an access token, with which nothing can be created
 }

@@ -43,6 +43,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicFileTokens: func(_ context.Context, account []byte) ([]byte, error) {
 			return json.Marshal(s.files.Current().Names(string(account)))
 		},
+		topicFileValue:   s.hasFileValue,
 		topicAudit:       s.searchLocalAudit,
 		topicFetchKeys:   s.keys.receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },

@@ -246,6 +246,8 @@ func changeBy(c fsm.Command) audit.Change {
 		return changed("create_service_token", "create.service_token", append(serviceToken(c.Token.Account, c.Token.Name), limits(c.Token.Roles, nil)...)...)
 	case *fsm.DeleteServiceToken:
 		return changed("delete_service_token", "delete.service_token", serviceToken(c.Account, c.Name)...)
+	case *fsm.RevokePreviousSecret:
+		return changed("revoke_previous_secret", "change.service_token", serviceToken(c.Account, c.Name)...)
 	case *fsm.RotateServiceToken:
 		fields := serviceToken(c.Account, c.Name)
 		if c.Expires != nil {
@@ -318,6 +320,8 @@ func changeOfCluster(c fsm.Command) audit.Change {
 		return changed("found_cluster", "create.cluster", is("name", c.Cluster.Name), is("uuid", c.Cluster.UUID))
 	case *fsm.CreateJoinToken:
 		return changed("create_join_token", "create.join_token", is("id", c.Token.ID), is("creator", c.Token.Creator.Principal))
+	case *fsm.DeleteJoinToken:
+		return changed("delete_join_token", "delete.join_token", is("id", c.ID))
 	case *fsm.AdmitMember:
 		return changed("admit_node", "create.node", is("id", c.Member.ID), is("name", c.Member.Name), is("join_token", c.TokenID))
 	case *fsm.AdmitSeededMember:

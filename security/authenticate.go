@@ -33,6 +33,12 @@ func (s *Service) Authenticate(ctx context.Context, authorization, runAs string)
 // bound to services. The gateway's conditions choose among the trusts that a JWT matches.
 func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization string, conditions ...GatewayCondition) (Identity, error) {
 	who, err := s.authenticate(ctx, authorization, conditions...)
+	if err != nil {
+		// Refusing a password has brought the state up to date, which may now have it as a key.
+		if bearer, _ := s.KeyAsBearer(ctx, authorization, false); bearer != authorization {
+			who, err = s.authenticate(ctx, bearer)
+		}
+	}
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }
@@ -45,7 +51,8 @@ func (s *Service) AuthenticatePassword(ctx context.Context, name string, passwor
 	return who, err
 }
 
-func (s *Service) authenticate(ctx context.Context, authorization string, gateway ...GatewayCondition) (Identity, error) {
+// authenticateByForm judges the credentials that can be recognized by their form.
+func (s *Service) authenticateByForm(ctx context.Context, authorization string, gateway ...GatewayCondition) (Identity, error) {
 	scheme, value, _ := strings.Cut(authorization, " ")
 	value = strings.TrimSpace(value)
 	switch {

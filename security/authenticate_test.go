@@ -57,7 +57,7 @@ func (n *node) expectUndecided(authorization string, want error) {
 	}
 }
 
-func TestAnInvalidHeaderIsRefusedWithoutARound(t *testing.T) {
+func TestAnInvalidHeaderIsRefusedWithoutARoundUnlessItCouldBeAnImportedKey(t *testing.T) {
 	unreadable := func(reason string) *AuthenticationError { return &AuthenticationError{Kind: BadScheme, Reason: reason} }
 	scheme := unreadable("invalid authentication header value: [Basic] or [Bearer], a space and the credentials are expected")
 	long := unreadable("invalid authentication header value: it is longer than [8192] bytes")
@@ -92,7 +92,8 @@ func TestAnInvalidHeaderIsRefusedWithoutARound(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := oneNode(t)
 			n.expectRefused(c.header, c.want)
-			n.Log.ExpectTrips(0, 0)
+			rounds := map[string]int{"a credential without its scheme": 1, "Bearer of another kind": 1, "Bearer of an invalid name": 1, "a service token as an ApiKey": 1}
+			n.Log.ExpectTrips(0, rounds[name])
 		})
 	}
 }

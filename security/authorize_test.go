@@ -10,6 +10,7 @@ import (
 	"jeton/internal/servicetest"
 	"jeton/security/account"
 	"jeton/security/audit"
+	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/trust"
 )
@@ -114,6 +115,30 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, _, err := s.AllCredentialsSeq(ctx, who, -1)
+			return err
+		},
+	},
+	{
+		"ImportKeys", "cluster:admin/xpack/security/user_managed_service_account/token/import",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.ImportKeys(ctx, who, keyfile.Request{})
+			return err
+		},
+	},
+	{
+		"InspectValue", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.InspectValue(ctx, who, token.Secret{})
+			return err
+		},
+	},
+	{
+		"RevokeValue", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.RevokeValue(ctx, who, token.Secret{})
 			return err
 		},
 	},
@@ -489,6 +514,7 @@ var withoutIdentity = map[string]string{
 	"Remember":              "deprecated; does nothing",
 	"ManyUses":              "says only when to call NoteUses",
 	"Recall":                "deprecated; does nothing",
+	"KeyAsBearer":           "only rewrites a header, before anybody is authenticated",
 	"Throttle":              "only pauses, before anybody is authenticated",
 	"Sheds":                 "two counts",
 	"Ready":                 "/readyz is open, and the answer is only yes or no",

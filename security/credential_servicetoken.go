@@ -23,22 +23,30 @@ func serviceTokenOf(b token.Bearer) *serviceTokenCredential {
 
 func (c *serviceTokenCredential) identify(d *directory, state *fsm.State) (Identity, error) {
 	record, ok := state.ServiceToken(c.account, c.name)
+	if !ok {
+		return Identity{}, errInvalid
+	}
+	return d.byTokenRecord(state, record, c.proof)
+}
+
+// byTokenRecord is identify for a token whose record has been found.
+func (d *directory) byTokenRecord(state *fsm.State, record *fsm.ServiceToken, proves proof) (Identity, error) {
 	now := d.now()
-	if !ok || hasExpired(record, now) {
+	if hasExpired(record, now) {
 		return Identity{}, errInvalid
 	}
 	secret, expires := &record.Hash, record.Expires
-	if !c.proof(*secret) {
+	if !proves(*secret) {
 		// After a rotation, the previous secret is valid until its grace period ends.
 		previous := record.Previous
-		if previous == nil || previous.Until <= now.UnixMilli() || !c.proof(previous.Hash) {
+		if previous == nil || previous.Until <= now.UnixMilli() || !proves(previous.Hash) {
 			return Identity{}, errInvalid
 		}
 		secret, expires = &previous.Hash, previous.Until
 	}
-	who, ok := d.serviceAccount(state, c.account, builtInAccount(c.account), TokenRef{c.name, TokenTypeIndex})
+	who, ok := d.serviceAccount(state, record.Account, builtInAccount(record.Account), TokenRef{record.Name, TokenTypeIndex})
 	if !ok {
-		if _, exists := state.ServiceAccount(c.account); exists {
+		if _, exists := state.ServiceAccount(record.Account); exists {
 			return Identity{}, errDisabled
 		}
 		return Identity{}, errInvalid

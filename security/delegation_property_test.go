@@ -11,6 +11,8 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/security/keyfile"
+	"jeton/security/token"
 	"jeton/security/trust"
 )
 
@@ -87,6 +89,14 @@ var teamSteps = []struct {
 	{"create a narrow token", func(n *node, m move) (string, error) {
 		created, err := n.CreateServiceToken(m.ctx, m.who, m.namespace, m.service, m.name, TokenOptions{Roles: m.roles})
 		return created.Value, err
+	}},
+	{"import a key", func(n *node, m move) (string, error) {
+		key := "key-" + token.NewSecret().Reveal()
+		result, err := n.ImportKeys(m.ctx, m.who, keyfile.Request{Keys: []keyfile.Key{keyOf(m.namespace+"/"+m.service, m.name, key)}})
+		if err == nil && result.Imported == 0 {
+			err = fmt.Errorf("refused: %v", result.Problems)
+		}
+		return key, err
 	}},
 	{"rotate a token", func(n *node, m move) (string, error) {
 		created, err := n.RotateServiceToken(m.ctx, m.who, m.namespace, m.service, m.name, nil)

@@ -143,9 +143,16 @@ func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, 
 // caller has. It has no refresh token, because the service token can get another one.
 func (o *oauthServer) grantServiceAccount(ctx context.Context, _ Identity, r TokenRequest) (IssuedToken, error) {
 	bearer, ok := token.ParseBearer(r.ServiceToken.Reveal())
-	switch {
+	malformed := &GrantError{invalidGrant, "service_account_token is not a valid service account token"}
+	switch key := importedKeyOf(r.ServiceToken.Reveal()); {
+	case !ok && key != nil:
+		owner, err := o.authenticator.byImportedKey(ctx, *key, malformed)
+		if err != nil {
+			return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
+		}
+		return o.issueScoped(ctx, clientOf(owner), owner, r.Scope, false)
 	case !ok:
-		return IssuedToken{}, &GrantError{invalidGrant, "service_account_token is not a valid service account token"}
+		return IssuedToken{}, malformed
 	case bearer.Namespace == account.ReservedNamespace:
 		return IssuedToken{}, &GrantError{invalidGrant, "service_account_token must belong to a user-managed service account"}
 	}

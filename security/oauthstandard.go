@@ -127,6 +127,9 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 	if err != nil {
 		return err
 	}
+	if importedKeyOf(presented.Reveal()).isIn(state) {
+		return &GrantError{unsupportedTokenType, "an imported key is not revoked here: use `jeton token revoke --value-file`"}
+	}
 	named, _ := token.ParseOAuth(presented)
 	t, ok := state.OAuthToken(named.ID)
 	if !ok || !sameHash(t.Access, presented) && !sameHash(t.Refresh, presented) {

@@ -189,7 +189,8 @@ type TokenInfo struct {
 	LastUsed      int64           `json:"last_used,omitempty"`                   // the hour; 0: never
 	PreviousUntil int64           `json:"previous_secret_valid_until,omitempty"` // until when the secret before the last rotation is valid; 0: it is not
 	Metadata      json.RawMessage `json:"metadata"`
-	Roles         []string        `json:"roles,omitzero"` // to which it is narrowed; nil: it is not
+	Roles         []string        `json:"roles,omitzero"`     // to which it is narrowed; nil: it is not
+	Imported      bool            `json:"imported,omitempty"` // its secret is an imported key, or its previous one is and is still valid
 }
 
 // Credentials lists the tokens of an account: the index-backed ones, and the file-backed
@@ -234,6 +235,7 @@ func tokenInfo(t *fsm.ServiceToken, now time.Time) TokenInfo {
 	info := TokenInfo{
 		Account: t.Account, Name: t.Name, Created: t.Created, Creator: t.Creator,
 		Expires: t.Expires, LastUsed: t.LastUsed, Metadata: shownMetadata(t.Metadata), Roles: t.Roles,
+		Imported: hasImportedKey(t, now),
 	}
 	if t.Previous != nil && t.Previous.Until > now.UnixMilli() {
 		info.PreviousUntil = t.Previous.Until

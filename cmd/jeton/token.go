@@ -20,8 +20,9 @@ func (p *program) tokenCommand() *cobra.Command {
 		p.tokenCreateCommand(&f),
 		p.tokenListCommand(&f),
 		p.tokenRotateCommand(&f),
-		p.tokenRevokeCommand(&f),
-		p.tokenInspectCommand(&f),
+		p.orByValue(&f, p.tokenRevokeCommand(&f)),
+		p.orByValue(&f, p.tokenInspectCommand(&f)),
+		p.tokenImportCommand(&f),
 	)
 	f.register(cmd.PersistentFlags())
 	return cmd

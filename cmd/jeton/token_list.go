@@ -31,7 +31,8 @@ type tokenInfo struct {
 // tokenRecord is what the API lists about an index token.
 type tokenRecord struct {
 	tokenTimes
-	Roles []string `json:"roles,omitzero"` // to which it is narrowed; nil: it has all of its account's
+	Roles    []string `json:"roles,omitzero"`     // to which it is narrowed; nil: it has all of its account's
+	Imported bool     `json:"imported,omitempty"` // an imported key is its value, or its old value
 }
 
 // tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
@@ -49,6 +50,7 @@ func indexToken(account, name string, t tokenRecord) tokenInfo {
 
 func (p *program) tokenListCommand(f *clientFlags) *cobra.Command {
 	var unused apiTime
+	var imported bool
 	cmd := &cobra.Command{
 		Use:   "list [NAMESPACE/SERVICE]",
 		Short: "List the tokens of a service account, or of all accounts",
@@ -62,8 +64,18 @@ not recorded. An expired token stays in the list for a week.`,
 		Args: cobra.MatchAll(cobra.MaximumNArgs(1), accountArg),
 	}
 	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
+	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the old value of a rotation")
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+		if imported {
+			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
+			return list.finish(c.indexTokens(ctx, string(unused), func(t tokenInfo) error {
+				if !t.Imported || len(args) > 0 && t.ServiceAccount != args[0] {
+					return nil
+				}
+				return list.add(t)
+			}))
+		}
 		if len(args) == 0 {
 			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
 			return list.finish(c.indexTokens(ctx, string(unused), list.add))
@@ -129,7 +141,7 @@ func (c *client) indexTokens(ctx context.Context, unused string, yield func(toke
 	}
 	return each(ctx, c, list, func(t jetonclient.Token) error {
 		times := tokenTimes{unixMilli(t.Created), unixMilli(t.Expires), unixMilli(t.LastUsed), unixMilli(t.PreviousUntil)}
-		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles}))
+		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported}))
 	})
 }
 

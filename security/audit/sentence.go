@@ -99,6 +99,7 @@ var deeds = map[string]string{
 	"create_service_token":                "created the token {name} of {account}",
 	"delete_service_token":                "revoked the token {name} of {account}",
 	"rotate_service_token":                "rotated the token {name} of {account}",
+	"revoke_previous_secret":              "revoked the previous value of the token {name} of {account}",
 	"import_service_tokens":               "imported {tokens}",
 
 	"put_issuer":         "saved the issuer {name} with the URL {url}",
@@ -115,6 +116,7 @@ var deeds = map[string]string{
 	"found_cluster":        "bootstrapped the cluster {name}",
 	"put_cluster_settings": "changed the cluster settings {names}",
 	"raise_level":          "raised the feature level to {level}",
+	"delete_join_token":    "revoked a join token",
 	"create_join_token":    "created a join token",
 	"save_backup":          "saved a backup",
 	"restore_backup":       "restored a backup",

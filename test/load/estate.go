@@ -3,12 +3,15 @@
 package main
 
 import (
+	"crypto/rand"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -26,6 +29,7 @@ type estate struct {
 	bearers   []string // service tokens
 	passwords []string // the same tokens in the scheme Basic
 	access    []string
+	imported  []string // keys of another system
 	jwts      []string // of pods
 }
 
@@ -74,6 +78,22 @@ func (e *estate) createJWTs() error {
 	}
 	e.jwts = podJWTs(busyTokens, accounts)
 	return inParallel(len(e.nodes), func(i int) error { return useEach(e.nodes[i].url, e.jwts) })
+}
+
+// importKeys imports as many keys as there are service tokens.
+func (e *estate) importKeys() error {
+	var keys []string
+	for i := range e.bearers {
+		key := rand.Text()
+		e.imported = append(e.imported, "Bearer "+key)
+		keys = append(keys, fmt.Sprintf(`{"account":"apps/service-%d","name":"old-%d","sha256":"%x"}`, i%accounts, i, sha256.Sum256([]byte(key))))
+	}
+	for batch := range slices.Chunk(keys, 500) {
+		if _, err := e.do(http.MethodPost, e.nodes[0].url+"/_security/service/_import", `{"keys":[`+strings.Join(batch, ",")+`]}`); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // createAccessTokens creates each with a different service token.

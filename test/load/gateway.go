@@ -41,6 +41,9 @@ func measureGateways(dir string) error {
 	if err := plain.createAccessTokens(); err != nil {
 		return err
 	}
+	if err := plain.importKeys(); err != nil {
+		return err
+	}
 	if err := plain.createJWTs(); err != nil {
 		return err
 	}
@@ -78,6 +81,7 @@ func (e *estate) credentialSubjects(limit *subject, address, path string) []*sub
 		newSubject(fmt.Sprintf("%d service tokens", len(e.bearers)), limit, e.pids(), checks(address, path, e.bearers)),
 		newSubject(fmt.Sprintf("%d access tokens", len(e.access)), limit, e.pids(), checks(address, path, e.access)),
 		newSubject("tokens as Basic passwords", limit, e.pids(), checks(address, path, e.passwords)),
+		newSubject(fmt.Sprintf("%d imported keys", len(e.imported)), limit, e.pids(), checks(address, path, e.imported)),
 	}
 }
 

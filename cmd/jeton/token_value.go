@@ -1,0 +1,112 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/security/token"
+)
+
+// orByValue gives the command inspect or revoke a second form, which takes a token's value instead
+// of the command's arguments.
+func (p *program) orByValue(f *clientFlags, cmd *cobra.Command) *cobra.Command {
+	path := cmd.Flags().String("value-file", "", "`file` with the value of a token of any kind, or - for stdin, instead of the arguments")
+	checkNames, byName := cmd.Args, cmd.RunE
+	cmd.Example = "  jeton token " + cmd.Name() + " --value-file leaked.txt"
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *path != "" && len(args) > 0:
+			return errors.New("--value-file takes the place of the arguments: leave them out")
+		case *path != "":
+			return nil
+		case len(args) == 1 && token.Redact(args[0]) != args[0]:
+			return errors.New("give a token's value with --value-file FILE, or on stdin with --value-file -")
+		}
+		return checkNames(cmd, args)
+	}
+	byValue := p.withClient(f, func(ctx context.Context, c *client, _ []string) error {
+		return p.byValue(ctx, c, cmd.Name(), *path, &choice{value: cmd.Flag("output").Value.String()})
+	})
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *path == "" {
+			return byName(cmd, args)
+		}
+		return byValue(cmd, args)
+	}
+	return cmd
+}
+
+func (p *program) byValue(ctx context.Context, c *client, verb, path string, output *choice) error {
+	value, err := p.readText(path, maxSecretFile)
+	if err != nil {
+		return err
+	}
+	if strings.Contains(strings.TrimSpace(value), "\n") {
+		return errors.New("--value-file has several lines: give one token, on one line")
+	}
+	var f token.Finding
+	r := request{method: http.MethodPost, path: "/_jeton/token/_" + verb, body: map[string]string{"value": value}, reads: verb == "inspect"}
+	if err := c.do(ctx, r, &f); err != nil {
+		return err
+	}
+	if err := p.print(output, f, text(findingText(f))); err != nil {
+		return err
+	}
+	switch {
+	case !f.Found && f.Advice != "":
+		return fmt.Errorf("some nodes did not answer, and may have this token; %s", visible(f.Advice))
+	case !f.Found:
+		return errors.New("no token that you may see has this value: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
+	case f.Advice != "" && verb == "revoke":
+		return errors.New(visible(f.Advice))
+	case f.Advice != "":
+		p.notef("%s", visible(f.Advice))
+	}
+	return nil
+}
+
+func findingText(f token.Finding) string {
+	if !f.Found {
+		return ""
+	}
+	var b strings.Builder
+	line := func(label, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "%-11s%s\n", label+":", visible(value))
+		}
+	}
+	at := func(millis int64) string {
+		if millis == 0 {
+			return ""
+		}
+		return minute(millis)
+	}
+	kind, used, state := strings.ReplaceAll(string(f.Kind), "_", " "), cmp.Or(at(f.LastUsed), "not recorded"), "not accepted"
+	if f.Previous {
+		kind += ", the value before the last rotation"
+	}
+	if f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT {
+		used = cmp.Or(usedHour(f.LastUsed), "never") + " (by the hour, without the last minute)"
+	}
+	switch {
+	case f.Active:
+		state = "valid"
+	case f.Revoked:
+		state = "revoked on all nodes"
+	}
+	line("Kind", kind)
+	line("Owner", f.Owner)
+	line("Name", f.Name)
+	line("Nodes", strings.Join(f.Nodes, ", "))
+	line("Created", at(f.Created))
+	line("Expires", at(f.Expires))
+	line("Last used", used)
+	line("State", state)
+	return b.String()
+}

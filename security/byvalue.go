@@ -1,0 +1,249 @@
+package security
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/token"
+	"jeton/security/workload"
+)
+
+// InspectValue says whose a token of any kind is. It does not count as a use of the token.
+func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Secret) (token.Finding, error) {
+	f, err := s.findValue(ctx, who, value)
+	return f.Finding, err
+}
+
+// RevokeValue revokes a token of any kind. The value may still be accepted if the result has Advice.
+// An access token is revoked alone, a refresh token with its grant, and the value before a rotation
+// without the current one.
+func (s *Service) RevokeValue(ctx context.Context, who Identity, value token.Secret) (token.Finding, error) {
+	f, err := s.findValue(ctx, who, value)
+	if err != nil || f.revoke == nil {
+		return f.Finding, err
+	}
+	if err := f.revoke(ctx, who); err != nil {
+		return token.Finding{}, err
+	}
+	f.Revoked, f.Active = true, len(f.Nodes) > 0
+	return f.Finding, nil
+}
+
+// found is a Finding with the means to revoke it.
+type found struct {
+	token.Finding
+	ofAccount bool                                  // Owner is a service account
+	revoke    func(context.Context, Identity) error // nil: Jeton cannot
+}
+
+func (s *Service) findValue(ctx context.Context, who Identity, value token.Secret) (found, error) {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
+		return found{}, err
+	}
+	if len(value.Reveal()) > 8*maxCredential {
+		return found{}, &ArgumentError{"the value is too long to be a token"}
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return found{}, err
+	}
+	var f found
+	for _, find := range []func(*fsm.State, token.Secret) found{s.findServiceToken, s.findOAuthToken, s.findJoinToken, s.findImportedKey, s.findJWT} {
+		if f = find(state, value); f.Found {
+			break
+		}
+	}
+	if !visible.all && (!f.ofAccount || !visible.has(f.Owner)) {
+		return found{}, nil
+	}
+	if b, ok := token.ParseBearer(value.Reveal()); ok && builtInAccount(b.Account()) != nil {
+		s.addFileToken(ctx, &f, b)
+	}
+	return f, nil
+}
+
+func (s *Service) findServiceToken(state *fsm.State, value token.Secret) found {
+	b, _ := token.ParseBearer(value.Reveal())
+	t, ok := state.ServiceToken(b.Account(), b.Name)
+	if !ok {
+		return found{}
+	}
+	return s.foundIn(state, t, token.KindService, bySecret(b.Secret))
+}
+
+func (s *Service) findImportedKey(state *fsm.State, value token.Secret) found {
+	c := importedKeyOf(value.Reveal())
+	if !c.isIn(state) {
+		return found{}
+	}
+	t, _ := state.ImportedToken(c.sum)
+	return s.foundIn(state, t, token.KindImported, c.proves)
+}
+
+// foundIn finds a value that is the token's secret or its previous one.
+func (s *Service) foundIn(state *fsm.State, t *fsm.ServiceToken, kind token.Kind, proves proof) found {
+	_, refusal := s.directory.byTokenRecord(state, t, proves)
+	f := found{ofAccount: true, Finding: token.Finding{
+		Found: true, Kind: kind, Owner: t.Account, Name: t.Name, Active: refusal == nil,
+		Created: t.Created, Expires: t.Expires, LastUsed: t.LastUsed,
+	}}
+	var c fsm.Command = &fsm.DeleteServiceToken{Account: t.Account, Name: t.Name, ID: t.ID}
+	if !proves(t.Hash) {
+		if t.Previous == nil || !proves(t.Previous.Hash) {
+			return found{}
+		}
+		f.Previous, f.Expires = true, t.Previous.Until
+		c = &fsm.RevokePreviousSecret{Account: t.Account, Name: t.Name, Hash: t.Previous.Hash}
+	}
+	f.revoke = func(ctx context.Context, who Identity) error {
+		ctx, err := s.authorizeRevoking(ctx, who, t.Account)
+		if err == nil {
+			_, _, err = s.Propose(ctx, c) // if the value is already gone, this still waits for all nodes
+		}
+		return err
+	}
+	return f
+}
+
+func (s *Service) authorizeRevoking(ctx context.Context, who Identity, principal string) (context.Context, error) {
+	namespace, _, _ := strings.Cut(principal, "/")
+	return s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionDeleteServiceToken), principal)
+}
+
+func (s *Service) findOAuthToken(state *fsm.State, value token.Secret) found {
+	named, _ := token.ParseOAuth(value)
+	t, ok := state.OAuthToken(named.ID)
+	if !ok || !sameHash(t.Access, value) && !sameHash(t.Refresh, value) {
+		return found{}
+	}
+	f := found{ofAccount: t.Owner.Realm == realmServiceAccount.Name, Finding: token.Finding{
+		Found: true, Kind: token.KindAccess, Owner: t.Owner.Username, Created: t.Created, Expires: t.Expires,
+	}}
+	usable := t.AccessInvalidatedBy == ""
+	if named.Kind == token.RefreshToken {
+		f.Kind, f.Expires, f.LastUsed = token.KindRefresh, t.Until, t.Refreshed
+		usable = t.RefreshInvalidatedBy == "" && (t.Refreshed == 0 || s.now().Add(-refreshWindow).UnixMilli() < t.Refreshed)
+	} else if isSession(t) {
+		f.Kind = token.KindSession
+	}
+	owner, valid := s.directory.identityOf(state, t.Owner)
+	f.Active = usable && valid && s.now().UnixMilli() < f.Expires
+	if owner.Token != nil {
+		f.Name = owner.Token.Name
+	}
+	f.revoke = func(ctx context.Context, who Identity) (err error) {
+		if f.ofAccount && !who.May(account.ActionInvalidateToken) {
+			ctx, err = s.authorizeRevoking(ctx, who, f.Owner)
+		} else {
+			err = s.Authorize(ctx, who, account.ActionInvalidateToken)
+		}
+		switch {
+		case err != nil:
+			return err
+		case named.Kind == token.RefreshToken:
+			return s.oauth.revokeGrant(ctx, t)
+		}
+		return s.oauth.revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+	}
+	return f
+}
+
+func (s *Service) findJoinToken(state *fsm.State, value token.Secret) found {
+	named, err := peer.ParseJoinToken(value.Reveal())
+	t, ok := state.JoinToken(named.ID)
+	if err != nil || !ok || !token.VerifyText(t.Hash.Reveal(), token.SecretFrom(named.Secret)) {
+		return found{}
+	}
+	f := found{Finding: token.Finding{
+		Found: true, Kind: token.KindJoin, Owner: t.Creator.Principal, Expires: t.Expires,
+		Active: t.UsedBy == "" && s.now().UnixMilli() < t.Expires && s.CreatorMayInvite(state, t),
+	}}
+	if m, ok := state.Member(t.UsedBy); ok {
+		f.Advice = fmt.Sprintf("the join token has already admitted the node %s: if that is not yours, run `jeton node remove` for it, then `jeton ca rotate`", m.Name)
+		return f
+	}
+	f.revoke = func(ctx context.Context, who Identity) error {
+		err := s.Authorize(ctx, who, account.ActionCreateJoinToken)
+		if err == nil {
+			_, _, err = s.Propose(ctx, &fsm.DeleteJoinToken{ID: t.ID})
+		}
+		return err
+	}
+	return f
+}
+
+// findJWT finds a JWT whose signature is valid and whose claims match a trust, even if it has expired.
+func (s *Service) findJWT(state *fsm.State, value token.Secret) found {
+	signed, err := workload.Parse(value.Reveal())
+	if err != nil {
+		return found{}
+	}
+	for _, issuer := range s.directory.issuers.withURLs(state, signed.IssuerURLs()) {
+		i := slices.IndexFunc(issuer.keys, signed.Verify)
+		if i < 0 {
+			continue
+		}
+		claims, verified := signed.Claims(), verifiedBy(signed, issuer.keys[i])
+		for t := range state.TrustsOfIssuer(issuer.Name) {
+			if !conditionsOf(t).Match(claims) {
+				continue
+			}
+			return found{ofAccount: true, Finding: token.Finding{
+				Found: true, Kind: token.KindJWT, Owner: t.Account, Name: t.Name, LastUsed: t.LastUsed,
+				Active: s.verdict(state, &jwtCredential{verified, jwtUse{account: t.Account, exchange: true}}).Accepted,
+				Advice: fmt.Sprintf("a platform's JWT cannot be revoked: `jeton trust delete %s %s` refuses it, its access tokens and all other JWTs of that trust; "+
+					"check with `jeton trust explain` that no other trust admits it, and create the trust again once the JWT has expired", t.Account, t.Name),
+			}}
+		}
+	}
+	return found{}
+}
+
+// topicFileValue asks a node whether its file has the token with this value.
+const topicFileValue = "file_token_value"
+
+func (s *Service) hasFileValue(ctx context.Context, value []byte) ([]byte, error) {
+	b, _ := token.ParseBearer(string(value))
+	hash, ok := s.directory.fileToken(b.Account(), b.Name)
+	if !ok {
+		return json.Marshal(false)
+	}
+	err := s.authenticator.verify(ctx, b.QualifiedName(), hash, b.Secret)
+	if err != nil && !errors.Is(err, errInvalid) {
+		return nil, err
+	}
+	return json.Marshal(err == nil)
+}
+
+// addFileToken asks all nodes for the token, and adds those that have it or may have it.
+func (s *Service) addFileToken(ctx context.Context, f *found, b token.Bearer) {
+	asked := ask(ctx, s.peers, topicFileValue, []byte(b.Encode()), func(m peer.Member, body []byte) error {
+		var has bool
+		err := json.Unmarshal(body, &has)
+		if has {
+			f.Nodes = append(f.Nodes, m.Name)
+		}
+		return err
+	})
+	if !f.Found { // the secret of a replicated token was generated by a node, and is in no file
+		for _, failure := range asked.Failures {
+			f.Unanswered = append(f.Unanswered, failure.Name)
+		}
+	}
+	slices.Sort(f.Nodes)
+	slices.Sort(f.Unanswered)
+	if !f.Found && f.Nodes != nil {
+		f.Found, f.Active, f.Kind, f.Owner, f.Name = true, true, token.KindFile, b.Account(), b.Name
+	}
+	if nodes := slices.Concat(f.Nodes, f.Unanswered); nodes != nil {
+		f.Advice = fmt.Sprintf("a file token is revoked on each node that has it: run `jeton service-tokens delete %s %s` on %s", b.Account(), b.Name, strings.Join(nodes, ", "))
+	}
+}

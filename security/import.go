@@ -1,0 +1,163 @@
+package security
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"iter"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/keyfile"
+)
+
+// ImportKeys makes tokens of the keys of another system, all or none. If the result has problems,
+// nothing was imported.
+func (s *Service) ImportKeys(ctx context.Context, who Identity, r keyfile.Request) (keyfile.Result, error) {
+	const action = account.ActionImportTokens
+	if _, err := s.authorizeList(ctx, who, action); err != nil {
+		return keyfile.Result{}, err
+	}
+	if err := s.CheckTLS(featureCreateToken); err != nil {
+		return keyfile.Result{}, err
+	}
+	if len(r.Keys) > keyfile.MaxBatch {
+		return keyfile.Result{}, &ArgumentError{fmt.Sprintf("a request can import at most %d keys: send several, or use `jeton token import`", keyfile.MaxBatch)}
+	}
+	if err := s.CheckLevel(ctx, &fsm.ImportServiceTokens{}); err != nil {
+		return keyfile.Result{}, err
+	}
+	for range 3 { // each repetition follows a concurrent change
+		state, err := s.Fresh(ctx)
+		if err != nil {
+			return keyfile.Result{}, err
+		}
+		c, result := s.planImport(ctx, state, who, r)
+		if result.Problems != nil || r.DryRun || result.Imported == 0 {
+			return result, nil
+		}
+		ctx, err := s.authorizeAccounts(ctx, who, action, c.UserManaged...)
+		if err != nil {
+			return keyfile.Result{}, err
+		}
+		switch code, again, err := s.Propose(ctx, c); {
+		case err != nil:
+			return keyfile.Result{}, err
+		case code == fsm.OK:
+			return result, nil
+		case again:
+			return keyfile.Result{}, ErrOutcomeUnknown // an earlier attempt may have imported them
+		}
+	}
+	return keyfile.Result{}, &ArgumentError{"other requests keep changing these tokens, and nothing was imported: try again"}
+}
+
+// planImport checks every key, and returns the command for those that are new.
+func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity, r keyfile.Request) (c *fsm.ImportServiceTokens, result keyfile.Result) {
+	c = &fsm.ImportServiceTokens{Receipts: true}
+	names, sums := map[string]bool{}, map[fsm.KeySum]bool{}
+	for i, k := range r.Keys {
+		t, sum, err := s.tokenOfKey(ctx, state, who, k)
+		if err == nil {
+			switch code := state.CheckImport(&t); {
+			case names[t.Account+"/"+t.Name] || sums[sum]:
+				err = errors.New("an earlier key has the same name or the same hash")
+			case code == fsm.Unchanged && importedKeyWorks(state, &t, s.now()):
+				result.Unchanged++
+			case code == fsm.Unchanged || !r.Revive && state.WasImported(&t):
+				result.Retired++
+			case code == fsm.Exists:
+				err = errors.New("the account already has a different token with this name: choose another name")
+			case code == fsm.KeyTaken: // that token may be another team's, so it is not named
+				err = errors.New("the key cannot be imported under this name: if it already belongs to one of your tokens, `jeton token inspect --value-file` shows which")
+			default:
+				t.Expires, err = importedExpiry(state, t.Created, k.Expires)
+				c.Tokens, c.UserManaged = append(c.Tokens, t), append(c.UserManaged, t.Account)
+			}
+			names[t.Account+"/"+t.Name], sums[sum] = true, true
+		}
+		if err != nil {
+			result.Problems = append(result.Problems, keyfile.Problem{Index: i, Reason: err.Error()})
+		}
+	}
+	if result.Problems != nil {
+		return nil, keyfile.Result{Problems: result.Problems}
+	}
+	c.UserManaged, result.Imported = unique(c.UserManaged), len(c.Tokens)
+	return c, result
+}
+
+// tokenOfKey returns the record for a key that the caller may import. Its errors quote nothing but
+// existing accounts, because the key may be in the wrong column.
+func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who Identity, k keyfile.Key) (t fsm.ServiceToken, sum fsm.KeySum, err error) {
+	const action = account.ActionImportTokens
+	if err := k.CheckNames(); err != nil {
+		return t, sum, err
+	}
+	raw, err := hex.DecodeString(k.SHA256)
+	if err != nil || len(raw) != len(sum) {
+		return t, sum, errors.New("sha256 must have 64 hexadecimal digits")
+	}
+	if builtInAccount(k.Account) != nil {
+		return t, sum, errors.New("keys cannot be imported into a built-in account: create one with `jeton account create`")
+	}
+	now := who.reloadedIn(state)
+	if _, exists := state.ServiceAccount(k.Account); !exists || !now.MayOn(action, k.Account) {
+		return t, sum, errors.New("the account does not exist, or is not delegated to you: create it first, with `jeton account create` or `jeton apply`")
+	}
+	if err := s.directory.judge(state, now, claim{action: action, accounts: []string{k.Account}}); err != nil {
+		s.audit.access(ctx, who, action, err)
+		return t, sum, err
+	}
+	if err := s.checkNotWider(ctx, who, action, k.Account, nil); err != nil {
+		return t, sum, err
+	}
+	sum = fsm.KeySum(raw)
+	t = fsm.ServiceToken{Account: k.Account, Name: k.Name, ID: rand.Text(), Created: s.now().UnixMilli(), Creator: who.Creator()}
+	t.Hash = fsm.ImportedHash(sum, t.ID)
+	return t, sum, nil
+}
+
+func importedExpiry(state *fsm.State, now, expires int64) (int64, error) {
+	switch {
+	case expires != 0 && expires <= now:
+		return 0, errors.New("the key has expired: remove it, or give it a later expiry")
+	case expires > now+maxExpiration.Milliseconds():
+		return 0, errors.New("the key expires in more than 3650 days: give it an earlier expiry, or none")
+	}
+	return limitExpiry(state, now, expires)
+}
+
+// importedKeyWorks reports whether the stored token with the name of t has an imported key in force.
+func importedKeyWorks(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
+	stored, ok := state.ServiceToken(t.Account, t.Name)
+	return ok && hasImportedKey(stored, now)
+}
+
+// hasImportedKey reports whether the token's secret is an imported key, or was one before a
+// rotation whose grace period has not ended.
+func hasImportedKey(t *fsm.ServiceToken, now time.Time) bool {
+	if _, ok := fsm.ImportedSum(t.Hash); ok {
+		return true
+	}
+	_, ok := t.ImportedSum()
+	return ok && t.Previous.Until > now.UnixMilli()
+}
+
+// OnlyImported returns the tokens that have an imported key, and their number.
+func OnlyImported(all iter.Seq[TokenInfo]) (count int, imported iter.Seq[TokenInfo]) {
+	imported = func(yield func(TokenInfo) bool) {
+		for t := range all {
+			if t.Imported && !yield(t) {
+				return
+			}
+		}
+	}
+	for range imported {
+		count++
+	}
+	return count, imported
+}

@@ -1,0 +1,54 @@
+package token
+
+import "strings"
+
+// Kind is a kind of token, as a Finding names it.
+type Kind string
+
+// The kinds.
+const (
+	KindService  Kind = "service_token"
+	KindImported Kind = "imported_key"
+	KindFile     Kind = "file_token"
+	KindAccess   Kind = "access_token"
+	KindRefresh  Kind = "refresh_token"
+	KindSession  Kind = "console_session"
+	KindJoin     Kind = "join_token"
+	KindJWT      Kind = "jwt"
+)
+
+// Finding is what a cluster knows about a token's value. It has no secret. Times are Unix
+// milliseconds, and 0 is never or not recorded.
+type Finding struct {
+	// Found is false for a value that is unknown, or that belongs to an account that the caller
+	// may not see.
+	Found bool   `json:"found"`
+	Kind  Kind   `json:"kind,omitempty"`
+	Owner string `json:"owner,omitempty"` // an account or a user; of a join token, its creator
+	// Name is that of the service token or trust, also for an access token that was made from one.
+	Name string `json:"name,omitempty"`
+	// Previous is true for the value that the token had before its last rotation.
+	Previous bool `json:"previous,omitempty"`
+	// Active is true if the value is accepted now.
+	Active   bool  `json:"active"`
+	Created  int64 `json:"creation,omitempty"`
+	Expires  int64 `json:"expiration,omitempty"`
+	LastUsed int64 `json:"last_used,omitempty"` // the hour, for any value of the token or any JWT of the trust
+	// Nodes have the file token. Unanswered nodes may have it.
+	Nodes      []string `json:"nodes,omitempty"`
+	Unanswered []string `json:"unanswered_nodes,omitempty"`
+	// Revoked is true if this request has revoked the value on all nodes.
+	Revoked bool `json:"revoked"`
+	// Advice says what to do if Jeton cannot revoke the value everywhere.
+	Advice string `json:"advice,omitempty"`
+}
+
+// Pasted returns a token's value without what is often copied with it: quotation marks, white
+// space, and the name of a header or a scheme. No token has a space.
+func Pasted(text string) Secret {
+	words := strings.Fields(text)
+	if len(words) == 0 {
+		return Secret{}
+	}
+	return SecretFrom(strings.Trim(words[len(words)-1], `"'`))
+}
