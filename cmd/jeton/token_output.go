@@ -82,7 +82,11 @@ func (p *program) printToken(c *client, o *tokenOutput, verb, account string, to
 			return nil
 		case savedIn != "":
 			return fmt.Errorf("token %s was %s, but writing %s failed: %w; the value is in %s", name, verb, o.path, err, savedIn)
+		case response.Created: // stdout may be a log, and nothing depends on this token yet
+			return fmt.Errorf("token %s was created, but writing %s failed: %w; get a new value with: %s",
+				name, o.path, err, c.command("jeton token rotate", "--grace 0", account, response.Token.Name))
 		}
+		// Rotating again would revoke the value that is in use, so this one must not be lost.
 		notSaved = fmt.Errorf("token %s was %s, but writing %s failed: %w; the value was printed to stdout instead", name, verb, o.path, err)
 	}
 	if _, err := io.Copy(p.stdout, &text); err != nil {
