@@ -1,5 +1,5 @@
 # Everything here needs Go; `make race` and `make check` also need a C compiler. The
-# linters are Go modules, pinned in tools/go.mod and tools/lint/go.mod.
+# linters and packaging tools are Go modules, pinned in the go.mod files below tools/.
 
 GO        ?= go
 # The latest release. Code that is newer is linted, and its exported names must stay.
@@ -20,6 +20,11 @@ FAULTSTIMEOUT ?= 2h
 IMAGE     ?= jeton:dev
 ENGINE    ?= docker
 VERSION   ?=
+PREFIX    ?= /usr
+PLATFORM  ?=
+# What is released is built with the Go of go.mod's toolchain line, whichever Go
+# this machine has. RELEASE_GO=local takes this machine's.
+RELEASE_GO ?= $(shell sed -n 's/^toolchain //p' go.mod)
 STORY     ?= .
 CADDY     ?= v2.11.9
 BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Benchmark' . | xargs -r -n 1 dirname | sort -u)
@@ -27,7 +32,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -36,12 +41,8 @@ build: ## make bin/jeton, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/jeton ./cmd/jeton
 
 # DESTDIR=dir puts the files there and does not touch this machine.
-install: ## install bin/jeton and its systemd service, as root; docs/operations.md
-	install -D bin/jeton "$(DESTDIR)/usr/bin/jeton"
-	install -D -m 0644 packaging/systemd/jeton.service "$(DESTDIR)/usr/lib/systemd/system/jeton.service"
-	install -D -m 0644 packaging/systemd/jeton.sysusers "$(DESTDIR)/usr/lib/sysusers.d/jeton.conf"
-	install -D -m 0644 packaging/systemd/jeton.tmpfiles "$(DESTDIR)/usr/lib/tmpfiles.d/jeton.conf"
-	[ -n "$(DESTDIR)" ] || sh packaging/scripts/postinstall.sh
+install: ## build and install the program into PREFIX, and as root its systemd service; docs/packaging.md
+	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
 
 check: SHORT = -short
 check: PLATFORMS = darwin/arm64 windows/amd64
@@ -171,9 +172,8 @@ fuzz: ## every fuzz test for FUZZTIME each
 bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/performance.md
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout $(TIMEOUT) $(BENCHPKGS)
 
-# What is released is built with the Go of go.mod's toolchain line, whichever Go
-# this machine has. vuln looks at the standard library of that one.
-vuln image: export GOTOOLCHAIN = $(shell sed -n 's/^toolchain //p' go.mod)
+# vuln looks at the standard library that is released.
+vuln image: export GOTOOLCHAIN = $(RELEASE_GO)
 
 # Never from the cache: it does not see files outside of the module of the tools.
 # With -v, so that a vulnerability without a fix is seen.
@@ -191,9 +191,13 @@ golden: ## write the golden data directories and backups of a release: COMMIT=ab
 	@[ -n "$(COMMIT)" ] || { echo "give it a release: make golden COMMIT=abc1234"; exit 1; }
 	cd test && $(GO) test ./releases -run TestWriteGolden -count 1 -timeout $(TIMEOUT) -golden $(COMMIT)
 
-package: ## make bin/package: manual pages, completions and notices, then archives, deb and rpm where goreleaser is
-	GO="$(GO)" sh packaging/scripts/package.sh
+package: ## make archives, deb, rpm and SBOMs in bin/dist: PLATFORM=linux/amd64 makes those of one
+	GO="$(GO)" RELEASE_GO="$(RELEASE_GO)" sh packaging/scripts/package.sh "$(PLATFORM)"
 
-# Not a part of check: it needs root, an engine, goreleaser and debootstrap, and asks a mirror of Debian.
+# Not a part of check: it needs root and nginx, and the first run compiles goreleaser.
+install-test: ## install from a git URL, the deb and the archive, in namespaces, and protect a service
+	cd test && $(GO) test ./install -install -v -count 1 -timeout 1h
+
+# Not a part of check: it needs root, an engine and debootstrap, and asks a mirror of Debian.
 package-test: ## deb and rpm under a running systemd, in containers; docs/packaging.md
-	MAKE="$(MAKE)" ENGINE="$(ENGINE)" sh packaging/scripts/package-test.sh
+	GO="$(GO)" MAKE="$(MAKE)" ENGINE="$(ENGINE)" sh packaging/scripts/package-test.sh

@@ -1,0 +1,43 @@
+#!/bin/sh
+# Installs bin/jeton: install.sh DESTDIR PREFIX, from the root of the repository.
+set -eu
+destdir=$1 prefix=${2%/} go=${GO:-go}
+
+fail() { echo "Nothing was installed: $1" >&2; exit 1; }
+
+# shellcheck disable=SC2088 # not every shell expands the ~ in PREFIX=~/.local
+case $prefix in "~" | "~/"*) prefix=$HOME${prefix#"~"} ;; esac
+root=$destdir$prefix
+{ mkdir -p -m 0755 "$root/bin" && [ -w "$root/bin" ]; } 2>/dev/null ||
+	fail "you cannot write to $root/bin. Run this as root, or run: make install PREFIX=~/.local"
+
+# A program that is up to date is not built again, so that `make build && sudo make install`
+# needs no Go for root and leaves no files of root in the checkout.
+if [ ! -e bin/jeton ] || [ -n "$(find . -path ./bin -prune -o -path ./.git -prune -o -type f -newer bin/jeton -print)" ]; then
+	if command -v "$go" >/dev/null 2>&1; then
+		"${MAKE:-make}" --no-print-directory build
+	elif [ -e bin/jeton ]; then
+		echo "Files have changed since bin/jeton was built. It is installed as it is, because Go is not in the PATH." >&2
+	else
+		fail "Go is not in the PATH. Run make build as a user who has Go, then this command again."
+	fi
+fi
+
+umask 022
+install bin/jeton "$root/bin/jeton"
+echo "installed $root/bin/jeton"
+
+# systemd looks for units only below these prefixes.
+if [ "$prefix" != /usr ] && [ "$prefix" != /usr/local ] || { [ -z "$destdir" ] && [ "$(id -u)" != 0 ]; }; then
+	[ -n "$destdir" ] || case :$PATH: in
+	*:"$root/bin":*) ;;
+	*) echo "Add $root/bin to your PATH." ;;
+	esac
+	exit 0
+fi
+mkdir -p "$root/lib/systemd/system" "$root/lib/sysusers.d" "$root/lib/tmpfiles.d"
+sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" packaging/systemd/jeton.service >"$root/lib/systemd/system/jeton.service"
+install -m 0644 packaging/systemd/jeton.sysusers "$root/lib/sysusers.d/jeton.conf"
+install -m 0644 packaging/systemd/jeton.tmpfiles "$root/lib/tmpfiles.d/jeton.conf"
+[ -n "$destdir" ] || sh packaging/scripts/postinstall.sh
+echo "installed $root/lib/systemd/system/jeton.service; docs/packaging.md shows how to start it"
