@@ -93,7 +93,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"p.carryOut":                 {"propose", "endUnboundTokens"}, // which completes an audited change
 		"checkAction":                {"Authorize", "authorizeAgain"},
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
-		"d.judge":                    {"checkClaims"},
+		"d.judge":                    {"checkClaims", "Permits"},
 		"denied":                     {"checkAction", "checkClaims", "judge"},
 		"&PermissionError":           {"denied", "judge", "widening", "AuthorizeGateway"},
 		"widening":                   {"checkNotWider", "PutTrust"}, // that of Rehearsal, which attempts nothing

@@ -503,6 +503,9 @@ func TestEveryCallerCanReadTheirOwnIdentity(t *testing.T) {
 
 // Methods that take no identity, with the reason why clients cannot misuse them.
 var withoutIdentity = map[string]string{
+	"IfUnchanged":           "only adds a condition to a context",
+	"MaxTokenLifetime":      "is a limit that every refusal names",
+	"Permits":               "decides what to offer, and attempts nothing",
 	"Authenticate":          "creates the identity",
 	"AuthenticateAtGateway": "creates the identity",
 	"AuthenticateAssertion": "creates the identity",

@@ -14,12 +14,15 @@ import (
 type NameSearch struct {
 	Text          string // that the name must contain
 	Offset, Limit int
+	// BuiltInApart moves all built-in ones from the pages to Page.BuiltIn.
+	BuiltInApart bool
 }
 
 // Page is a part of what a NameSearch found.
 type Page[T any] struct {
-	Total int
-	Items []T
+	Total   int
+	Items   []T
+	BuiltIn []T
 }
 
 // SearchUsers returns a page of the users that Users lists.
@@ -89,8 +92,12 @@ func indexOf[T any](list []T, name func(T) string) query.Index[T] {
 }
 
 // pageOf searches the groups in turn. It reads only the values on the page, and the names only
-// if it has a text to look for.
+// if it has a text to look for. The last group has the built-in ones.
 func pageOf[T any](q NameSearch, groups ...query.Index[T]) (page Page[T]) {
+	if last := len(groups) - 1; q.BuiltInApart {
+		page.BuiltIn = pageOf(NameSearch{Text: q.Text, Limit: groups[last].Len}, groups[last]).Items
+		groups = groups[:last]
+	}
 	for _, g := range groups {
 		if q.Text == "" {
 			for i := max(0, q.Offset-page.Total); i < g.Len && len(page.Items) < q.Limit; i++ {

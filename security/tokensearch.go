@@ -3,6 +3,7 @@ package security
 import (
 	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -17,12 +18,53 @@ type TokenSearch struct {
 	UnusedFor     time.Duration // only valid tokens that were neither used nor created since; 0: all
 	ExpiresWithin time.Duration // only valid tokens, the next to expire first; 0: all
 	Offset, Limit int
+	Order         TokenOrder
+	Descending    bool
+}
+
+// TokenOrder is what tokens are sorted by, before their accounts and names.
+type TokenOrder int
+
+// The orders. A token that never expires comes last, and one that was never used first.
+const (
+	TokensByDefault TokenOrder = iota // by name, or by expiry with ExpiresWithin
+	TokensByName
+	TokensByLastUse
+	TokensByExpiry
+	TokensByCreation
+)
+
+// rank returns the place of the nth token that was found.
+func (q TokenSearch) rank(t *fsm.ServiceToken, n int) int64 {
+	rank := int64(n)
+	switch {
+	case q.Order == TokensByLastUse:
+		rank = t.LastUsed
+	case q.Order == TokensByCreation:
+		rank = t.Created
+	case q.Order == TokensByExpiry, q.Order == TokensByDefault && q.ExpiresWithin > 0:
+		rank = cmp.Or(t.Expires, math.MaxInt64)
+	}
+	if q.Descending {
+		return -rank
+	}
+	return rank
 }
 
 // TokenPage is a part of the tokens that a search found.
 type TokenPage struct {
 	Total  int
 	Tokens []TokenInfo
+	// Disabled and Deleted have the accounts of Tokens that are so. No node accepts their tokens.
+	Disabled, Deleted map[string]bool
+}
+
+func (p *TokenPage) add(state *fsm.State, t *fsm.ServiceToken, now time.Time) {
+	if p.Tokens = append(p.Tokens, tokenInfo(t, now)); p.Disabled == nil {
+		p.Disabled, p.Deleted = map[string]bool{}, map[string]bool{}
+	}
+	a, exists := state.ServiceAccount(t.Account)
+	p.Disabled[t.Account], p.Deleted[t.Account] = exists && a.Disabled, !exists && builtInAccount(t.Account) == nil
 }
 
 // SearchTokens searches the tokens of all accounts. It copies only the tokens that it returns,
@@ -37,11 +79,11 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		return TokenPage{}, err
 	}
 	now := s.now()
-	if visible.all && q.Text == "" && q.UnusedFor == 0 && q.ExpiresWithin == 0 {
+	if visible.all && q == (TokenSearch{Account: q.Account, Offset: q.Offset, Limit: q.Limit}) {
 		list := state.ServiceTokenList(q.Account)
 		page := TokenPage{Total: list.Len()}
 		for i := max(0, q.Offset); i < list.Len() && len(page.Tokens) < q.Limit; i++ {
-			page.Tokens = append(page.Tokens, tokenInfo(new(list.At(i)), now))
+			page.add(state, new(list.At(i)), now)
 		}
 		return page, nil
 	}
@@ -51,15 +93,13 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 	}
 	type match struct {
 		account, name string
-		expires       int64
+		rank          int64
 	}
 	var page TokenPage
 	var found []match
 	end := max(0, q.Offset) + q.Limit
 	dropBeyondPage := func() {
-		if q.ExpiresWithin > 0 {
-			slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.expires, b.expires) })
-		}
+		slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.rank, b.rank) })
 		found = found[:min(len(found), end)]
 	}
 	for t := range visible.tokens(all) {
@@ -67,14 +107,14 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 			continue
 		}
 		page.Total++
-		if found = append(found, match{t.Account, t.Name, t.Expires}); len(found)/2 > end {
+		if found = append(found, match{t.Account, t.Name, q.rank(&t, page.Total)}); len(found)/2 > end {
 			dropBeyondPage()
 		}
 	}
 	dropBeyondPage()
 	for _, m := range found[max(0, min(q.Offset, len(found))):] {
 		t, _ := state.ServiceToken(m.account, m.name)
-		page.Tokens = append(page.Tokens, tokenInfo(t, now))
+		page.add(state, t, now)
 	}
 	return page, nil
 }

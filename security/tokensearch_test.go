@@ -34,6 +34,9 @@ func TestTokensAreSearched(t *testing.T) {
 		{TokenSearch{Limit: 1, UnusedFor: 30 * day}, "ends-second", 4},
 		{TokenSearch{Limit: 1, Offset: 1, Text: "/"}, "gone", 6},
 		{TokenSearch{UnusedFor: 30 * day}, "", 4},
+		{TokenSearch{Limit: 2, Order: TokensByName, Descending: true}, "new ends-first", 6},
+		{TokenSearch{Limit: 4, Order: TokensByExpiry}, "gone later ends-second old", 6},
+		{TokenSearch{Limit: 1, Order: TokensByCreation, Descending: true}, "new", 6},
 	} {
 		page, err := n.SearchTokens(t.Context(), elastic, c.search)
 		var names []string

@@ -55,7 +55,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"admin", "security", "security/account", "security/audit", "security/token", "internal/shell"},
+		ours: []string{"admin", "security", "security/account", "security/audit", "security/token", "security/trust", "internal/shell"},
 	},
 	{
 		pkg:  "admin",

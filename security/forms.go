@@ -1,0 +1,60 @@
+package security
+
+import (
+	"context"
+	"path"
+	"strings"
+	"time"
+
+	"jeton/fsm"
+)
+
+// What a user interface needs to offer only what will work, and to save a form safely.
+
+// Permits reports whether the caller may take the action on the account, by this node's present
+// state. roles are those that the action gives to the account. The operation decides again.
+func (s *Service) Permits(who Identity, action, principal string, roles []string) bool {
+	return s.directory.judge(s.state.Current(), who, claim{action, []string{principal}, roles}) == nil
+}
+
+// MaxTokenLifetime returns the cluster setting service_token.max_lifetime; 0 if there is no limit.
+func (s *Service) MaxTokenLifetime() time.Duration {
+	return time.Duration(s.state.Current().TokenSettings().MaxLifetime) * time.Millisecond
+}
+
+// RecordKind is a kind of record that can be changed conditionally.
+type RecordKind int
+
+// The kinds. A trust is named NAMESPACE/SERVICE/NAME.
+const (
+	RoleRecord RecordKind = iota
+	AccountRecord
+	IssuerRecord
+	TrustRecord
+)
+
+// IfUnchanged is IfMatch for the record as it is now, or IfAbsent if there is none. Call it before
+// reading the record. During a rolling upgrade from a release without conditions, it adds none.
+func (s *Service) IfUnchanged(ctx context.Context, kind RecordKind, name string) (context.Context, error) {
+	state, err := s.Fresh(ctx)
+	if err != nil || state.Level() < fsm.LevelOf(&fsm.PutRole{If: fsm.IfAbsent}) {
+		return ctx, err
+	}
+	var record interface{ ETag() string }
+	var exists bool
+	switch kind {
+	case RoleRecord:
+		record, exists = state.Role(name)
+	case AccountRecord:
+		record, exists = state.ServiceAccount(name)
+	case IssuerRecord:
+		record, exists = state.Issuer(name)
+	case TrustRecord:
+		principal, trust := path.Split(name)
+		record, exists = state.Trust(strings.TrimSuffix(principal, "/"), trust)
+	}
+	if !exists {
+		return IfAbsent(ctx), nil
+	}
+	return IfMatch(ctx, record.ETag()), nil
+}
