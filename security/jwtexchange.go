@@ -3,7 +3,6 @@ package security
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"jeton/fsm"
 	"jeton/security/account"
@@ -76,15 +75,7 @@ func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r Acc
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	// The owner's details have the digest of the JWT, so pods that share a trust do not share this limit.
-	err = o.checkRoom(ctx, owner,
-		func(state *fsm.State) bool {
-			return state.ValidAccessTokens(owner, o.now().UnixMilli()) < maxTokensOfSecret
-		},
-		func() string {
-			return fmt.Sprintf("the JWT already has %d valid access tokens, the limit: "+
-				"let the client reuse each access token until it expires, or send the JWT itself as the bearer token", maxTokensOfSecret)
-		})
+	err = o.checkSecret(ctx, owner, "the JWT", "let the client reuse each access token until it expires, or send the JWT itself as the bearer token")
 	if err != nil {
 		return IssuedToken{}, err
 	}

@@ -49,23 +49,23 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, r Acce
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	if err := o.checkSecret(ctx, owner); err != nil {
+	if err := o.checkSecret(ctx, owner, "the client_secret", "let the client reuse each access token until it expires, "+
+		"revoke unused ones at /oauth2/revoke, or give each instance of the client its own service token"); err != nil {
 		return IssuedToken{}, err
 	}
 	return o.issueAs(ctx, clientOf(who), who, owner, false, nil)
 }
 
-// checkSecret refuses a token above maxTokensOfSecret.
-func (o *oauthServer) checkSecret(ctx context.Context, owner fsm.Owner) error {
-	// The owner's details have the digest of the secret.
+// checkSecret refuses a token above maxTokensOfSecret. secret and advice are parts of the message.
+func (o *oauthServer) checkSecret(ctx context.Context, owner fsm.Owner, secret, advice string) error {
+	// The owner's details have the digest of the secret or the JWT, so pods that share a trust do not
+	// share this limit.
 	return o.checkRoom(ctx, owner,
 		func(state *fsm.State) bool {
 			return state.ValidAccessTokens(owner, o.now().UnixMilli()) < maxTokensOfSecret
 		},
 		func() string {
-			return fmt.Sprintf("the client_secret already has %d valid access tokens, the limit: "+
-				"let the client reuse each access token until it expires, revoke unused ones at /oauth2/revoke, "+
-				"or give each instance of the client its own service token", maxTokensOfSecret)
+			return fmt.Sprintf("%s already has %d valid access tokens, the limit: %s", secret, maxTokensOfSecret, advice)
 		})
 }
 
