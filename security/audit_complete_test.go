@@ -86,7 +86,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"p.log.Commit":               {"commit"},
 		"p.log.Revoke":               {"commit"},
 		"p.commit":                   {"carryOut"},
-		"s.peers.Remove":             {"RemoveNode"},
+		"s.peers.Remove":             {"RemoveNode", "LocalRemoveNode"},
 		"s.peers.Leave":              {"Leave"},
 		"s.peers.SetVoting":          {"setVoting"},
 		"s.peers.TransferLeadership": {"TransferLeadership"},
