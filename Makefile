@@ -32,7 +32,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -46,7 +46,7 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 
 check: SHORT = -short
 check: PLATFORMS = darwin/arm64 windows/amd64
-check: format vet lint api vuln cross clients test race monitoring compose chart ## everything that must hold before a change lands
+check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
@@ -119,8 +119,12 @@ kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Proje
 	cd test && $(GO) test ./kubernetes -exec 'sh cluster.sh' -run '$(STORY)' -v -count 1 -timeout 1h
 
 # A module of its own, because official clients take minutes to compile.
-clients: ## all of test/: official clients, broken processes, power cuts, the model
-	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) ./...
+clients: ## all of test/ but openapi: official clients, broken processes, power cuts, the model
+	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v '/openapi$$')
+
+# Never from the cache, which does not see the golden files outside of the module.
+openapi: ## the OpenAPI document against the golden exchanges, a real node and a generated client
+	cd test && $(GO) test -vet=off -count 1 -timeout $(TIMEOUT) ./openapi
 
 # On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc
 # git python3-pip prometheus skopeo docker-registry. With -v, so that a skip is seen: it says which

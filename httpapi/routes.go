@@ -177,6 +177,7 @@ var routes = []route{
 	{methods: "GET", path: configPath, handler: (*server).config},
 	{methods: "POST", path: configPath + "/_check", handler: (*server).checkChanges, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
 
+	{methods: "GET", path: "/_jeton/openapi.json", handler: (*server).openAPI},
 	{methods: "GET", path: "/_jeton/audit", handler: (*server).searchAudit, params: auditParams},
 	{methods: "GET", path: "/_jeton/role", handler: (*server).roleNames},
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},

@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
+		ours:    []string{"httpapi/response", "internal/openapi", "admin", "security", "security/account", "security/audit", "security/query", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -135,6 +135,10 @@ var rules = []rule{
 	{
 		pkg:     "internal/apply",
 		ours:    []string{"httpapi/response", "security/rolefile", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		foreign: []string{"go.yaml.in/yaml/v3"},
+	},
+	{
+		pkg:     "internal/openapi",
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{

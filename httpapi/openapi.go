@@ -1,0 +1,19 @@
+package httpapi
+
+import (
+	"context"
+
+	"jeton/internal/openapi"
+)
+
+// openAPI returns the description of the API to any caller with a valid credential.
+func (s *server) openAPI(ctx context.Context, r *request) (answer, error) {
+	if _, err := s.security.WhoAmI(ctx, r.who); err != nil {
+		return answer{}, err
+	}
+	if err := r.takeTurn(); err != nil { // the response is long
+		return answer{}, err
+	}
+	doc, err := openapi.JSON()
+	return ok(doc), err
+}

@@ -1,0 +1,130 @@
+paths:
+  /_jeton/auth:
+    x-common-parameters: []
+    get: &check
+      operationId: checkRequest
+      summary: Decide whether a request may pass a gateway
+      description: >-
+        Send the caller's `Authorization`, by any method. At least one of `account`, `role` and
+        `privilege` is required. Every parameter must hold; commas separate its alternatives.
+        No response has a body.
+      parameters:
+        - {name: account, in: query, description: "Patterns of accounts, such as `apps/*`.", schema: {$ref: Strings}}
+        - {name: role, in: query, description: Names of roles., schema: {$ref: Strings}}
+        - {name: privilege, in: query, description: "Application privileges, such as `inventory:read`.", schema: {$ref: Strings}}
+        - {name: audience, in: query, description: "The service behind the gateway, which a bound token must name.", schema: {type: string}}
+        - {name: users, in: query, description: "Also admits users, not only service accounts.", schema: {type: boolean}}
+        - {name: challenge, in: query, description: Makes a 401 offer only Basic., schema: {type: string, enum: [basic]}}
+      responses:
+        "200":
+          description: The request may pass.
+          headers:
+            Remote-User: {description: The account or the user., schema: {type: string}}
+            Remote-Groups: {description: Its roles with commas between them., schema: {type: string}}
+            X-Jeton-Token: {description: The name of its service token or trust., schema: {type: string}}
+            X-Jeton-Trust: {description: The trust that admitted its JWT., schema: {type: string}}
+            X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded.", schema: {type: string}}
+        "401": {description: The credential is missing or invalid., headers: {WWW-Authenticate: {$ref: Challenge}}}
+        "403": {description: "The caller does not meet the requirement, or the requirement is invalid."}
+        default: {description: "A 503: this node cannot decide, so ask another one.", headers: {Retry-After: {$ref: RetryAfter}}}
+  /_jeton/auth/{path}:
+    x-common-parameters: []
+    parameters:
+      - {name: path, in: path, required: true, description: "The caller's path, which may have slashes. Only the audit log uses it.", schema: {type: string}}
+    get:
+      <<: *check
+      operationId: checkRequestWithPath
+      summary: Decide for a gateway that appends the caller's path
+      description: For Envoy. Any method works, and the query is ignored, because it is the caller's.
+      parameters:
+        - {name: X-Jeton-Require, in: header, required: true, description: "The requirement, written like the query of `/_jeton/auth`.", schema: {type: string}}
+  /_security/_authenticate:
+    get:
+      operationId: authenticate
+      summary: Show who the caller is
+      responses:
+        "200": {description: The caller., schema: {$ref: Authentication}}
+  /_security/user/_privileges:
+    get:
+      operationId: getOwnPrivileges
+      summary: List the caller's privileges
+      responses:
+        "200": {description: What all its roles grant., schema: {$ref: UserPrivileges}}
+  /_security/user/_has_privileges:
+    post: &has
+      operationId: hasPrivileges
+      summary: Ask whether the caller has privileges
+      parameters: [$ref: Source, $ref: SourceContentType]
+      requestBody: {description: Required unless `source` is given., schema: {$ref: PrivilegesQuestion}}
+      responses:
+        "200": {description: An answer for each privilege., schema: {$ref: PrivilegesAnswer}}
+    get: {<<: *has, operationId: hasPrivilegesByGet}
+  /_security/user/{username}/_has_privileges:
+    parameters: [$ref: Username]
+    post: &named {<<: *has, operationId: userHasPrivileges, summary: "Ask the same, with the caller's own name"}
+    get: {<<: *named, operationId: userHasPrivilegesByGet}
+
+components:
+  schemas:
+    Authentication:
+      type: object
+      required: [username, roles, full_name, email, metadata, enabled, authentication_realm, lookup_realm, authentication_type]
+      properties:
+        username: {type: string, description: "A user, or an account as NAMESPACE/SERVICE."}
+        roles: {$ref: Strings}
+        full_name: {type: [string, "null"]}
+        email: {type: [string, "null"]}
+        token:
+          type: object
+          description: The account's service token or trust.
+          required: [name, type]
+          properties:
+            name: {type: string}
+            type: {$ref: CredentialType}
+        metadata: {$ref: Metadata}
+        enabled: {type: boolean}
+        authentication_realm: {$ref: Realm}
+        lookup_realm: {$ref: Realm, description: It differs if the caller runs as another user.}
+        authentication_type: {type: string, enum: [realm, token]}
+    CredentialType: {type: string, enum: [_service_account_index, _service_account_file, _service_account_trust]}
+    Realm: {type: object, required: [name, type], properties: {name: {type: string}, type: {type: string}}}
+    PrivilegesQuestion:
+      type: object
+      properties:
+        cluster: {$ref: Strings}
+        index: {type: array, items: {$ref: IndexGrant}}
+        application: {type: array, items: {$ref: ApplicationGrant}}
+    PrivilegesAnswer:
+      type: object
+      required: [username, has_all_requested, cluster, index, application]
+      properties:
+        username: {type: string}
+        has_all_requested: {type: boolean}
+        cluster: {$ref: Granted}
+        index: {type: object, description: By index., additionalProperties: {$ref: Granted}}
+        application:
+          type: object
+          description: By application, then by resource.
+          additionalProperties: {type: object, additionalProperties: {$ref: Granted}}
+    Granted: {type: object, description: By privilege., additionalProperties: {type: boolean}}
+    UserPrivileges:
+      type: object
+      required: [cluster, global, indices, applications, run_as]
+      properties:
+        cluster: {$ref: Strings}
+        global: {type: array, items: {$ref: GlobalGrant}}
+        indices: {type: array, items: {$ref: UserIndexGrant}}
+        applications: {type: array, items: {$ref: ApplicationGrant}}
+        run_as: {$ref: Strings}
+        remote_indices: {type: array, items: {$ref: UserIndexGrant}}
+        remote_cluster: {type: array, items: {$ref: RemoteClusterGrant}}
+    UserIndexGrant:
+      type: object
+      required: [names, privileges, allow_restricted_indices]
+      properties:
+        names: {$ref: Strings}
+        privileges: {$ref: Strings}
+        field_security: {type: array, items: {$ref: FieldSecurity}}
+        query: {$ref: Strings}
+        allow_restricted_indices: {type: boolean}
+        clusters: {$ref: Strings, description: Only in `remote_indices`.}

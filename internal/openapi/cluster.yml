@@ -1,0 +1,196 @@
+paths:
+  /_jeton/nodes:
+    get:
+      operationId: listMembers
+      summary: List the members
+      x-privileges: [monitor]
+      responses:
+        "200": {description: The members in the order of their names., schema: {$ref: Members}}
+  /_jeton/nodes/{name}:
+    parameters: [$ref: Name]
+    delete: &manage
+      operationId: removeMember
+      summary: Remove a member
+      x-privileges: [manage]
+      responses: {"200": {$ref: Accepted}}
+  /_jeton/nodes/{name}/_promote:
+    parameters: [$ref: Name]
+    post: {<<: *manage, operationId: promoteMember, summary: Make a member a voter}
+  /_jeton/nodes/{name}/_demote:
+    parameters: [$ref: Name]
+    post: {<<: *manage, operationId: demoteMember, summary: Make a member a read replica}
+  /_jeton/nodes/_local/_leave:
+    post: {<<: *manage, operationId: leaveCluster, summary: Remove the node that answers}
+  /_jeton/leadership/_transfer:
+    post:
+      <<: *manage
+      operationId: transferLeadership
+      summary: Make another voter the leader
+      requestBody:
+        schema: {type: object, properties: {node: {type: string, description: "Its name. Without it, any voter is chosen."}}}
+  /_jeton/join_token:
+    post:
+      operationId: createJoinToken
+      summary: Create a token with which a node joins
+      x-privileges: &everything [manage, manage_security]
+      requestBody:
+        schema: {type: object, properties: {ttl: {$ref: Duration, description: How long it is valid.}}}
+      responses:
+        "200": {description: The token., schema: {$ref: JoinToken}}
+  /_jeton/ca:
+    get:
+      operationId: getCA
+      summary: Get the cluster's CA and the progress of its rotation
+      x-privileges: [monitor]
+      responses:
+        "200": {description: The CA., schema: {$ref: CA}}
+  /_jeton/ca/_rotate:
+    post:
+      operationId: rotateCA
+      summary: Start or continue a rotation of the CA
+      x-privileges: *everything
+      requestBody:
+        schema: {type: object, properties: {prepare: {type: boolean, description: "Waits before the new CA signs, so that clients can learn to trust it."}}}
+      responses: {"200": {$ref: Accepted}}
+  /_jeton/backup:
+    post: &save
+      operationId: saveBackup
+      summary: Download a backup
+      x-privileges: *everything
+      requestBody:
+        schema: {type: object, properties: {passphrase: {type: string, format: password, description: "With it, the backup has the CA's key, encrypted."}}}
+      responses:
+        "200": {description: The backup., content: {text/plain: {schema: {type: string}}}}
+    get: {<<: *save, operationId: saveBackupByGet}
+  /_jeton/backup/_restore:
+    post:
+      operationId: restoreBackup
+      summary: Restore a backup
+      x-privileges: *everything
+      parameters:
+        - {name: id, in: query, description: "Names the restore, which makes it safe to repeat.", schema: {type: string}}
+        - {name: dry_run, in: query, description: Only reports what would happen., schema: {type: boolean}}
+        - {name: bring_back, in: query, description: "Restores everything as it was, including what was revoked since.", schema: {type: boolean}}
+      requestBody:
+        required: true
+        description: The backup, optionally after a line of JSON with `passphrase`, or with `passphrase_base64` if it is not UTF-8.
+        content: {"*/*": {}}
+      responses: &report
+        "200": {description: What the restore did., schema: {$ref: Restore}}
+    get: &last
+      operationId: getLastRestore
+      summary: Report the last restore
+      x-privileges: *everything
+      responses: *report
+  /_jeton/backup/_restore/{id}:
+    parameters:
+      - {name: id, in: path, required: true, description: The id of the restore., schema: {type: string}}
+    get: {<<: *last, operationId: getRestore, summary: Report a restore}
+
+components:
+  schemas:
+    Members:
+      type: object
+      required: [cluster_name, nodes, consistency, level]
+      properties:
+        cluster_name: {type: string}
+        nodes: {type: array, items: {$ref: Member}}
+        consistency: {type: string, description: The setting `auth.consistency`.}
+        level: {type: integer, description: The cluster's feature level.}
+    Member:
+      type: object
+      description: A field that is null is not known.
+      required: [id, name, role, leader, answers, version, transport_address, http_address, index, lease_left_in_millis, level, state, lag, last_contact_in_millis, certificate_expires]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        role: {type: string, enum: [voter, nonvoter, replica], description: A `nonvoter` is a new node that will vote.}
+        leader: {type: boolean}
+        answers: {type: boolean}
+        version: {type: string}
+        transport_address: {type: string}
+        http_address: {type: string}
+        index: {type: integer, format: int64, description: The last entry of the log that it has applied.}
+        lease_left_in_millis: {type: integer, format: int64, description: "With 0, it asks the leader before it accepts a credential."}
+        level: {type: integer, description: "The highest feature level of its release, or 0 if it does not answer."}
+        state: {type: string, enum: [leader, ok, catching_up, settling, unwell, silent, leaving, uncallable]}
+        lag: {type: [integer, "null"], format: int64, description: The entries by which it is behind the leader.}
+        last_contact_in_millis: {type: [integer, "null"], format: int64}
+        certificate_expires: {type: [string, "null"], format: date-time}
+    JoinToken:
+      type: object
+      required: [join_token, expires]
+      properties: {join_token: {type: string}, expires: {type: string, format: date-time}}
+    CA:
+      type: object
+      required: [certificate, cas, stage, nodes]
+      properties:
+        certificate: {type: string, description: "PEM, with the CA that signs first."}
+        cas: {type: array, items: {$ref: CACertificate}}
+        stage: {type: string, enum: [idle, prepared, trusting, renewing]}
+        nodes: {type: array, items: {$ref: CANode}}
+    CACertificate:
+      type: object
+      required: [role, fingerprint, expires]
+      properties:
+        role: {type: string, enum: [current, next, former]}
+        fingerprint: {type: string, description: SHA-256 in hex.}
+        expires: {type: string, format: date-time}
+    CANode:
+      type: object
+      required: [id, name, answers, trusted, issuer, expires, waits_for]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        answers: {type: boolean}
+        trusted: {$ref: Strings, description: The fingerprints of the CAs that it trusts.}
+        issuer: {type: string, description: The fingerprint of the CA that signed its certificate.}
+        expires: {type: string, description: "RFC 3339, or empty if it is not known."}
+        waits_for: {type: string, description: What the rotation waits for at this node.}
+    Restore:
+      type: object
+      required: [id, at, by, dry_run, bring_back, foreign, backup, elastic_password, counts, records]
+      properties:
+        id: {type: string}
+        at: {type: string, format: date-time}
+        by: {type: string}
+        dry_run: {type: boolean}
+        bring_back: {type: boolean}
+        foreign: {type: boolean, description: The backup is of another cluster.}
+        backup: {$ref: Backup}
+        elastic_password: {type: string, enum: [kept, from_backup]}
+        ca: {type: string, description: What happened to the CA.}
+        counts: {$ref: BackupCounts}
+        records: {type: array, items: {$ref: RestoredRecords}}
+    Backup:
+      type: object
+      required: [cluster_uuid, cluster_name, index, made, version]
+      properties:
+        cluster_uuid: {type: string}
+        cluster_name: {type: string}
+        index: {type: integer, format: int64}
+        made: {type: string, format: date-time}
+        version: {type: string}
+    BackupCounts:
+      type: object
+      required: [users, roles, application_privileges, service_accounts, service_tokens, oauth_tokens, successions]
+      properties:
+        users: {type: integer}
+        roles: {type: integer}
+        application_privileges: {type: integer}
+        service_accounts: {type: integer}
+        service_tokens: {type: integer}
+        oauth_tokens: {type: integer}
+        successions: {type: integer, description: Pairs of tokens that a refresh has just issued.}
+        issuers: {type: integer}
+        trusts: {type: integer}
+        used_jwts: {type: integer}
+    RestoredRecords:
+      type: object
+      description: Records of one kind with the same outcome.
+      required: [kind, what, total, names]
+      properties:
+        kind: {type: string}
+        what: {type: string, description: The outcome.}
+        total: {type: integer}
+        names: {$ref: Strings, description: They may be fewer than `total`.}

@@ -1,0 +1,141 @@
+paths:
+  /_cluster/settings:
+    get:
+      operationId: getSettings
+      summary: Get the cluster's settings
+      x-privileges: [monitor]
+      parameters:
+        - {name: include_defaults, in: query, description: Also returns the settings that are not set., schema: {type: boolean}}
+        - $ref: FlatSettings
+        - $ref: MasterTimeout
+      responses:
+        "200":
+          description: The settings.
+          schema:
+            type: object
+            required: [persistent, transient]
+            properties: {persistent: {$ref: Settings}, transient: {$ref: Empty}, defaults: {$ref: Settings}}
+    put:
+      operationId: putSettings
+      summary: Change the cluster's settings
+      x-privileges: [manage]
+      parameters: [$ref: FlatSettings, $ref: MasterTimeout]
+      requestBody:
+        required: true
+        schema:
+          type: object
+          properties:
+            persistent:
+              type: object
+              description: Flat or nested names. `null` resets a setting, or all that match a name with `*`.
+              additionalProperties: true
+              examples: [{oauth.issuer: "https://jeton.example", auth.lease: null}]
+            transient: {type: object, description: There are no transient settings., additionalProperties: {type: "null"}}
+      responses:
+        "200":
+          description: The settings that the request has set.
+          schema:
+            type: object
+            required: [acknowledged, persistent, transient]
+            properties: {acknowledged: {type: boolean}, persistent: {$ref: Settings}, transient: {$ref: Empty}}
+  /_jeton/config:
+    get:
+      operationId: getConfig
+      summary: Get roles, issuers, accounts and trusts with their ETags
+      description: A team sees its part.
+      x-privileges: [read_security]
+      responses:
+        "200": {description: The records of one state., schema: {$ref: Config}}
+  /_jeton/config/_check:
+    post:
+      operationId: checkChanges
+      summary: Say what would happen to changes, without making them
+      description: A team may do this too.
+      x-privileges: [read_security]
+      requestBody:
+        required: true
+        schema: {type: object, properties: {changes: {type: array, maxItems: 1000, items: {$ref: ConfigRecord}}}}
+      responses:
+        "200":
+          description: One result for each change, in the order of the request.
+          schema: {type: object, required: [changes], properties: {changes: {type: array, items: {$ref: CheckedChange}}}}
+  /_jeton/audit:
+    get:
+      operationId: searchAudit
+      summary: Search the audit logs of all nodes
+      x-privileges: [manage_security]
+      parameters:
+        - {name: account, in: query, description: "Events by or about an account or a user. The name may have `*` and `?`.", schema: {type: string}}
+        - {name: token_name, in: query, description: Events by or about a service token., schema: {type: string}}
+        - {name: action, in: query, description: A part of `event.action` or `action`., schema: {type: string}}
+        - {name: only, in: query, description: "`unknown` selects changes whose outcome is unknown.", schema: {type: string, enum: [changes, refusals, unknown]}}
+        - {name: since, in: query, description: "An age such as `2h`, or a time in RFC 3339.", schema: {type: string}}
+        - {name: until, in: query, description: "An age such as `2h`, or a time in RFC 3339.", schema: {type: string}}
+        - {name: limit, in: query, description: "The response has at most 5,000 events or 4 MiB.", schema: {type: integer, minimum: 1, default: 100}}
+      responses:
+        "200": {description: The newest events come first., schema: {$ref: AuditEvents}}
+  /_jeton/openapi.json:
+    get:
+      operationId: getOpenAPI
+      summary: Get the OpenAPI document
+      responses:
+        "200": {description: The document of this node's release., schema: {type: object, additionalProperties: true}}
+
+components:
+  parameters:
+    FlatSettings: {name: flat_settings, in: query, description: "Returns names such as `auth.lease` in place of nested objects.", schema: {type: boolean}}
+
+  schemas:
+    Settings:
+      type: object
+      description: By name, nested at the dots unless `flat_settings` is given. A value is a string, or a list of strings.
+      additionalProperties: {type: [string, array, object], items: {type: string}, additionalProperties: true}
+    Config:
+      type: object
+      required: [records]
+      properties:
+        account: {type: string, description: "The caller, if it is a service account."}
+        records: {type: array, items: {$ref: ConfigRecord}}
+    ConfigRecord:
+      type: object
+      required: [kind, name]
+      properties:
+        kind: {type: string, enum: [role, issuer, account, trust]}
+        name: {type: string, description: "NAMESPACE/SERVICE for an account, and NAMESPACE/SERVICE/NAME for a trust."}
+        etag: {type: string, description: The value for `if_match`.}
+        body: {type: object, additionalProperties: true, description: What the record's `PUT` takes. A change without it is a deletion.}
+    CheckedChange:
+      type: object
+      properties:
+        error: {type: string, description: Why the change is invalid.}
+        denied: {type: string, description: Why the caller may not make it.}
+        body: {$ref: IssuerSettings, description: An issuer with the defaults of its preset.}
+        warnings: {$ref: Strings}
+        missing_roles: {$ref: Strings, description: The roles that it names and that do not exist.}
+        tokens: {$ref: Strings, description: The tokens of an account that would be deleted.}
+    AuditEvents:
+      type: object
+      required: [nodes, more, events]
+      properties:
+        nodes: {type: array, items: {$ref: AuditNode}}
+        more: {type: boolean, description: Older events match too.}
+        events: {type: array, items: {$ref: AuditEvent}}
+    AuditNode:
+      type: object
+      required: [name, status]
+      properties:
+        name: {type: string}
+        status: {type: string, enum: [searched, partial, "off", older_release, unreachable]}
+        problem: {type: string, description: Why events of this node are missing.}
+    AuditEvent:
+      type: object
+      required: [time, node, action, outcome, sentence, event]
+      properties:
+        time: {$ref: UnixMillis}
+        node: {type: string}
+        action: {type: string}
+        outcome: {type: string, examples: [success]}
+        user: {type: string}
+        address: {type: string}
+        sentence: {type: string, description: The event in plain words.}
+        event: {type: object, additionalProperties: true, description: Its line in the log.}

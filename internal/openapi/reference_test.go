@@ -1,0 +1,126 @@
+package openapi
+
+import (
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var update = flag.Bool("update", false, "write the generated part of docs/api.md")
+
+const (
+	referencePage = "../../docs/api.md"
+	// The text above this line is written by hand.
+	generatedMark = "<!-- The rest is generated: change internal/openapi/*.yml, then run `go test ./internal/openapi -update`. -->\n"
+)
+
+func TestTheReferenceIsCurrent(t *testing.T) {
+	page, err := os.ReadFile(referencePage)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := JSON()
+	if err != nil {
+		t.Fatal(err)
+	}
+	var doc object
+	if err := json.Unmarshal(text, &doc); err != nil {
+		t.Fatal(err)
+	}
+	introduction, _, _ := strings.Cut(string(page), generatedMark)
+	want := introduction + generatedMark + reference(doc)
+	if *update {
+		if err := os.WriteFile(referencePage, []byte(want), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	} else if string(page) != want {
+		t.Error("docs/api.md is out of date: run go test ./internal/openapi -update")
+	}
+}
+
+// reference has a table for each tag.
+func reference(doc object) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n## Requests and errors\n\n%s", child(doc["info"], "description"))
+	for _, tag := range list(doc["tags"]) {
+		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n", child(tag, "x-displayName"), child(tag, "description"))
+		b.WriteString("| request | purpose | takes | needs |\n|---|---|---|---|\n")
+		for _, path := range slices.Sorted(maps.Keys(members(doc["paths"]))) {
+			b.WriteString(rows(doc, path, child(tag, "name")))
+		}
+	}
+	return b.String()
+}
+
+// rows has one row for all methods of a path that do the same.
+func rows(doc object, path string, tag any) string {
+	var cells []string
+	methods := map[string][]string{}
+	for _, method := range []string{"get", "head", "put", "post", "delete"} {
+		operation := members(child(child(doc["paths"], path), method))
+		if !slices.Contains(list(operation["tags"]), tag) || operation["deprecated"] == true {
+			continue
+		}
+		row := fmt.Sprintf("%s | %s | %s", operation["summary"], code(inputs(doc, operation), ", "), needs(operation))
+		if methods[row] == nil {
+			cells = append(cells, row)
+		}
+		methods[row] = append(methods[row], strings.ToUpper(method))
+	}
+	var b strings.Builder
+	for _, row := range cells {
+		fmt.Fprintf(&b, "| %s `%s` | %s |\n", strings.Join(methods[row], ", "), path, row)
+	}
+	return b.String()
+}
+
+// inputs returns the fields of the body, and the parameters that have an effect.
+func inputs(doc, operation object) []string {
+	var names []string
+	for _, media := range members(follow(doc, operation["requestBody"])["content"]) {
+		names = slices.AppendSeq(names, maps.Keys(members(follow(doc, child(media, "schema"))["properties"])))
+	}
+	slices.Sort(names)
+	for _, p := range list(operation["parameters"]) {
+		switch p := follow(doc, p); {
+		case strings.HasPrefix(fmt.Sprint(p["description"]), "Has no effect"):
+		case p["in"] == "header":
+			names = append(names, fmt.Sprint(p["name"], ":"))
+		default:
+			names = append(names, fmt.Sprint("?", p["name"]))
+		}
+	}
+	return names
+}
+
+func needs(operation object) string {
+	if security, ok := operation["security"]; ok && len(list(security)) == 0 {
+		return "nothing"
+	}
+	return cmp.Or(code(list(operation["x-privileges"]), " and "), "a credential")
+}
+
+// follow returns the component that a value refers to, or else the value.
+func follow(doc object, value any) object {
+	if pointer, ok := child(value, "$ref").(string); ok {
+		value = doc
+		for _, key := range strings.Split(pointer, "/")[1:] {
+			value = child(value, key)
+		}
+	}
+	return members(value)
+}
+
+func code[T any](names []T, separator string) string {
+	quoted := make([]string, len(names))
+	for i, name := range names {
+		quoted[i] = fmt.Sprintf("`%v`", name)
+	}
+	return strings.Join(quoted, separator)
+}

@@ -1,0 +1,205 @@
+paths:
+  /_security/service/{namespace}/{service}/credential/token/{name}:
+    parameters: [$ref: Namespace, $ref: Service, $ref: Name]
+    post: &create
+      operationId: createToken
+      summary: Create a token
+      description: A team may do this for its accounts. For a built-in account, `manage_service_account` is enough.
+      x-privileges: [manage_security]
+      parameters: [$ref: Refresh]
+      requestBody: {schema: {$ref: TokenOptions}}
+      responses:
+        "200": {description: The token. Its value is never shown again., schema: {$ref: CreatedToken}}
+    put: {<<: *create, operationId: createTokenByPut}
+    delete:
+      operationId: revokeToken
+      summary: Revoke a token
+      description: A token may revoke itself, and a team its tokens. For a built-in account, `manage_service_account` is enough.
+      x-privileges: [manage_security]
+      parameters: [$ref: Refresh]
+      responses: {"200": {$ref: Deleted}, "404": {$ref: NothingDeleted}}
+  /_security/service/{namespace}/{service}/credential/token:
+    parameters: [$ref: Namespace, $ref: Service]
+    post: {<<: *create, operationId: createUnnamedToken, summary: Create a token with a generated name}
+  /_security/service/{namespace}/{service}/credential/token/{name}/_rotate:
+    parameters: [$ref: Namespace, $ref: Service, $ref: Name]
+    post:
+      <<: *create
+      operationId: rotateToken
+      summary: Give a token a new secret
+      requestBody: {schema: {$ref: Rotation}}
+      responses:
+        "200": {description: The token. Its new value is never shown again., headers: {X-Jeton-Confirmed: {$ref: Confirmed}}, schema: {$ref: RotatedToken}}
+  /_security/service/{namespace}/{service}/credential/token/{name}/_clear_cache:
+    parameters: [$ref: Namespace, $ref: Service, $ref: Names]
+    post:
+      operationId: clearTokenCache
+      summary: Make all nodes forget verified secrets
+      description: A revocation does not need this. A team may do it for its accounts.
+      x-privileges: [manage_security]
+      responses: {"200": {$ref: Cleared}}
+  /_security/service/{namespace}/{service}/credential:
+    parameters: [$ref: Namespace, $ref: Service]
+    get:
+      operationId: listTokens
+      summary: List an account's tokens
+      description: A team may do this for its accounts.
+      x-privileges: [read_security]
+      parameters:
+        - {name: detail, in: query, description: "Without it, each token is an empty object.", schema: {type: boolean}}
+      responses:
+        "200": {description: The tokens without their values., schema: {$ref: AccountTokens}}
+  /_security/service/_credentials:
+    get:
+      operationId: listAllTokens
+      summary: List the tokens of all accounts
+      description: A team sees those of its accounts. File tokens are not listed.
+      x-privileges: [read_security]
+      parameters:
+        - $ref: UnusedFor
+        - {name: imported, in: query, description: Lists only the tokens whose imported key still works., schema: {type: boolean}}
+      responses:
+        "200": {description: The tokens without their values., schema: {$ref: TokenList}}
+  /_security/service/_import:
+    post:
+      operationId: importKeys
+      summary: Import up to 500 existing API keys by their hashes
+      description: A team may do this for its accounts. Either all keys are imported or none, and the request is safe to repeat.
+      x-privileges: [manage_security]
+      requestBody: {required: true, schema: {$ref: KeyImport}}
+      responses:
+        "200": {description: "What the import did, or would do.", schema: {$ref: ImportedKeys}}
+  /_jeton/token/_inspect:
+    post: &byValue
+      operationId: inspectValue
+      summary: Find a token of any kind by its value
+      description: A team finds those of its accounts.
+      x-privileges: [read_security]
+      requestBody: {required: true, schema: {$ref: LeakedValue}}
+      responses:
+        "200": {description: What the cluster knows about the value., schema: {$ref: Finding}}
+  /_jeton/token/_revoke:
+    post:
+      <<: *byValue
+      operationId: revokeValue
+      summary: Revoke a token of any kind by its value
+      description: A team revokes those of its accounts. If the response has `advice`, the value may still be accepted.
+      x-privileges: [manage_security]
+
+components:
+  schemas:
+    TokenOptions:
+      type: object
+      properties:
+        expiration: {$ref: Duration, description: "From `1ms` to `3650d`. Without it, the token lasts as long as `service_token.max_lifetime` allows."}
+        roles: {$ref: Strings, description: "Narrows the token. Without it, the token has all roles of its account; with an empty list, none."}
+        metadata: {$ref: Metadata, description: At most 16 KiB.}
+    Rotation:
+      type: object
+      properties:
+        grace_period: {$ref: Duration, description: "How long the old secret stays valid, from `0` to `30d`. The default is `24h`."}
+        expiration: {$ref: Duration, description: "A new lifetime, counted from now."}
+    TokenValue:
+      type: object
+      required: [name, value]
+      properties:
+        name: {type: string}
+        value: {type: string, description: "The secret to send as `Authorization: Bearer`."}
+        expiration: {$ref: UnixMillis, description: Absent if the token never expires.}
+    CreatedToken:
+      type: object
+      required: [created, token]
+      properties: {created: {type: boolean}, token: {$ref: TokenValue}}
+    RotatedToken:
+      type: object
+      required: [rotated, token]
+      properties:
+        rotated: {type: boolean}
+        token: {$ref: TokenValue}
+        previous_secret_valid_until: {$ref: UnixMillis, description: Absent if the old secret is revoked.}
+    TokenDetails:
+      type: object
+      properties: &details
+        creation: {$ref: UnixMillis}
+        creator: {$ref: Creator}
+        expiration: {$ref: UnixMillis, description: Absent if the token never expires.}
+        last_used: {$ref: UnixMillis, description: The hour of its last use. Absent if there was none.}
+        previous_secret_valid_until: {$ref: UnixMillis, description: The end of a rotation's grace period.}
+        roles: {$ref: Strings, description: Absent unless the token is narrowed.}
+        imported: {type: boolean, description: "Its secret is an imported key, or its previous one is and still works."}
+        imported_key_last_used: {$ref: UnixMillis, description: The hour in which the imported key itself was last used.}
+        metadata: {$ref: Metadata}
+    Token:
+      type: object
+      required: [service_account, name, creation, creator, metadata]
+      properties: {<<: *details, service_account: {type: string}, name: {type: string}}
+    TokenList:
+      type: object
+      required: [count, credentials]
+      properties: {count: {type: integer}, credentials: {type: array, items: {$ref: Token}}}
+    AccountTokens:
+      type: object
+      description: Elasticsearch's media type with `compatible-with=8` or `9` selects `nodes_credentials` in place of `node_name` and `file_tokens`.
+      required: [service_account, count, tokens]
+      properties:
+        service_account: {type: string}
+        count: {type: integer, description: Includes the file tokens.}
+        tokens: {type: object, description: By name., additionalProperties: {$ref: TokenDetails}}
+        node_name: {type: string}
+        file_tokens: {type: object, description: "Those of this node, by name.", additionalProperties: {$ref: Empty}}
+        nodes_credentials:
+          type: object
+          required: [_nodes, file_tokens]
+          properties:
+            _nodes: {$ref: NodeCounts, x-go-name: NodeCounts}
+            file_tokens:
+              type: object
+              description: Those of all nodes, by name.
+              additionalProperties: {type: object, required: [nodes], properties: {nodes: {$ref: Strings}}}
+    KeyImport:
+      type: object
+      required: [keys]
+      properties:
+        keys: {type: array, maxItems: 500, items: {$ref: HashedKey}}
+        dry_run: {type: boolean, description: "Changes nothing, and lists all problems."}
+        revive: {type: boolean, description: Also imports keys that would count as `retired`.}
+    HashedKey:
+      type: object
+      required: [account, name, sha256]
+      properties:
+        account: {type: string, description: NAMESPACE/SERVICE.}
+        name: {type: string, description: The name of the new token.}
+        sha256: {type: string, description: The key's SHA-256 in hex.}
+        expires: {$ref: UnixMillis}
+    ImportedKeys:
+      type: object
+      required: [imported, unchanged, retired]
+      properties:
+        imported: {type: integer}
+        unchanged: {type: integer, description: The keys that their tokens already have.}
+        retired: {type: integer, description: The keys that are skipped because they were revoked or replaced after an earlier import.}
+        problems:
+          type: array
+          description: Only in a dry run.
+          items:
+            type: object
+            required: [index, reason]
+            properties: {index: {type: integer, description: The position in `keys`.}, reason: {type: string}}
+    LeakedValue: {type: object, required: [value], properties: {value: {type: string, format: password}}}
+    Finding:
+      type: object
+      required: [found, active, revoked]
+      properties:
+        found: {type: boolean, description: Also false for a token that the caller may not see.}
+        kind: {type: string, enum: [service_token, imported_key, file_token, access_token, refresh_token, console_session, join_token, jwt]}
+        owner: {type: string, description: An account or a user. A join token's owner is its creator.}
+        name: {type: string, description: "The service token or trust, also for an access token that was made from one."}
+        previous: {type: boolean, description: The token had this value before its last rotation.}
+        active: {type: boolean, description: The value is accepted now.}
+        creation: {$ref: UnixMillis}
+        expiration: {$ref: UnixMillis}
+        last_used: {$ref: UnixMillis, description: The hour in which the token or trust was last used.}
+        nodes: {$ref: Strings, description: The nodes that have the file token.}
+        unanswered_nodes: {$ref: Strings, description: The nodes that may have it.}
+        revoked: {type: boolean, description: This request has revoked the value.}
+        advice: {type: string, description: What to do if Jeton cannot revoke the value everywhere.}
