@@ -22,6 +22,7 @@ type Token struct {
 	Expires       time.Time
 	LastUsed      time.Time // the beginning of the hour
 	PreviousUntil time.Time // the end of the last rotation's grace period
+	KeyLastUsed   time.Time // LastUsed of the imported key; after a rotation, only uses since then count
 }
 
 // An IssuedToken is a token that was just created or rotated.
@@ -67,11 +68,12 @@ type wireToken struct {
 	LastUsed      millis `json:"last_used"`
 	PreviousUntil millis `json:"previous_secret_valid_until"`
 	Imported      bool
+	KeyLastUsed   millis `json:"imported_key_last_used"`
 }
 
 func (w wireToken) token(account, name string) Token {
 	return Token{
-		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(), Imported: w.Imported,
+		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(), Imported: w.Imported, KeyLastUsed: w.KeyLastUsed.time(),
 		Created: w.Creation.time(), Expires: w.Expiration.time(), LastUsed: w.LastUsed.time(), PreviousUntil: w.PreviousUntil.time(),
 	}
 }

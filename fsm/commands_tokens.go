@@ -96,6 +96,8 @@ func (c *RotateServiceToken) apply(next *State) Code {
 type NoteTokenUses struct {
 	Uses   []TokenUse `json:"uses"`
 	Trusts []TokenUse `json:"trusts,omitempty"`
+	// OldKeys are uses of imported keys in their grace period.
+	OldKeys []TokenUse `json:"old_keys,omitempty"`
 }
 
 // TokenUse is when a token or a trust was last used.
@@ -114,6 +116,15 @@ func (c *NoteTokenUses) apply(next *State) Code {
 		}
 		used := *t
 		used.LastUsed = u.At
+		next.putServiceToken(&used)
+	}
+	for _, u := range c.OldKeys {
+		t, there := next.ServiceToken(u.Account, u.Name)
+		if !there || !t.OldKeyUsedAt(u) {
+			continue
+		}
+		used, previous := *t, *t.Previous
+		previous.LastUsed, used.Previous = u.At, &previous
 		next.putServiceToken(&used)
 	}
 	for _, u := range c.Trusts {

@@ -40,6 +40,12 @@ func (t *ServiceToken) ImportedSum() (sum KeySum, ok bool) {
 	return ImportedSum(t.Previous.Hash)
 }
 
+// OldKeyUsedAt reports whether the use is news about an imported key that is the token's previous secret.
+func (t *ServiceToken) OldKeyUsedAt(u TokenUse) bool {
+	_, imported := t.ImportedSum()
+	return imported && t.ID == u.ID && t.Previous != nil && t.Previous.LastUsed < u.At
+}
+
 // ImportedToken returns the token whose secret or previous secret is the key with that SHA-256.
 // The caller checks which of them it is, and whether it has expired.
 func (s *State) ImportedToken(sum KeySum) (*ServiceToken, bool) {

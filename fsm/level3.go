@@ -11,7 +11,7 @@ func usesLevel3(c Command) bool {
 	case *RotateServiceToken:
 		return c.Expires != nil
 	case *NoteTokenUses:
-		return len(c.Trusts) > 0
+		return len(c.Trusts) > 0 || len(c.OldKeys) > 0
 	case *CreateOAuthToken:
 		return c.SingleUse != nil || c.Token.usesLevel3()
 	case *RefreshOAuthToken:

@@ -24,6 +24,7 @@ func pack(t *ServiceToken) PackedToken {
 	b = appendList(b, t.Roles)
 	if t.Previous != nil {
 		b = appendNumber(appendText(b, string(t.Previous.Hash)), t.Previous.Until)
+		b = appendNumber(b, t.Previous.LastUsed)
 	}
 	return PackedToken{Sensitive(b)}
 }
@@ -45,7 +46,7 @@ func (p PackedToken) unpack() (t ServiceToken) {
 	t.Created, t.Expires, t.LastUsed = f.number(), f.number(), f.number()
 	t.Roles = f.list()
 	if f != "" {
-		t.Previous = &PreviousSecret{Hash: Sensitive(f.text()), Until: f.number()}
+		t.Previous = &PreviousSecret{Hash: Sensitive(f.text()), Until: f.number(), LastUsed: f.number()}
 	}
 	return t
 }

@@ -144,7 +144,7 @@ func sameSecret(a, b ServiceToken) bool {
 	if !slices.Equal(a.Roles, b.Roles) || (a.Roles == nil) != (b.Roles == nil) {
 		return false
 	}
-	return a.Previous == nil || *a.Previous == *b.Previous
+	return a.Previous == nil || a.Previous.Hash == b.Previous.Hash && a.Previous.Until == b.Previous.Until
 }
 
 // bothUsers takes the user's roles from the backup and, unless asBackup, keeps the present

@@ -144,11 +144,12 @@ func (s *Service) WhoAmI(ctx context.Context, who Identity) (Identity, error) {
 
 // authenticator checks passwords and service tokens, and decides who may run as another user.
 type authenticator struct {
-	replica   *replica
-	directory *directory
-	verifier  *verifier
-	uses      *uses
-	trustUses *trustUses
+	replica    *replica
+	directory  *directory
+	verifier   *verifier
+	uses       *uses
+	trustUses  *trustUses
+	oldKeyUses uses // of imported keys in their grace period
 	// unknownUser is a hash of a random password. It is verified for users that do not
 	// exist, so that the response takes as long as for those that do.
 	unknownUser token.Hash

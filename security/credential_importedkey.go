@@ -131,10 +131,15 @@ func (a *authenticator) byImportedKey(ctx context.Context, c importedKeyCredenti
 	if errors.Is(err, errMiss) {
 		return Identity{}, refusal
 	}
-	if err == nil {
-		a.uses.note(who.serviceToken, a.now())
+	if err != nil {
+		return Identity{}, err
 	}
-	return who, err
+	t, now := who.serviceToken, a.now()
+	a.uses.note(t, now)
+	if t.Previous != nil {
+		a.oldKeyUses.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, t.ID, t.Previous.LastUsed, now)
+	}
+	return who, nil
 }
 
 // KeyAsBearer is BasicAsBearer for an imported key, which may also be the user name before an empty

@@ -147,6 +147,14 @@ func hasImportedKey(t *fsm.ServiceToken, now time.Time) bool {
 	return ok && t.Previous.Until > now.UnixMilli()
 }
 
+// keyLastUsed is the last use of the token's imported key.
+func keyLastUsed(t *fsm.ServiceToken) int64 {
+	if t.Previous != nil {
+		return t.Previous.LastUsed
+	}
+	return t.LastUsed
+}
+
 // OnlyImported returns the tokens that have an imported key, and their number.
 func OnlyImported(all iter.Seq[TokenInfo]) (count int, imported iter.Seq[TokenInfo]) {
 	imported = func(yield func(TokenInfo) bool) {

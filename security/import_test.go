@@ -96,6 +96,20 @@ func TestImportingAgainRevivesNoKeyUnlessAsked(t *testing.T) {
 	n.expectAccepted("Bearer " + oldKey)
 }
 
+func TestAfterARotationTheListShowsWhoStillUsesTheOldKey(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", oldKey))
+	rotated, err := n.RotateServiceToken(t.Context(), elastic, "shop", "api", "a", nil)
+	expectPermitted(t, err)
+	for _, value := range []string{rotated.Value, oldKey} {
+		n.expectAccepted("Bearer " + value)
+		n.noteUses()
+		if info := n.credentials("shop/api")["a"]; info.LastUsed == 0 || (info.KeyLastUsed != 0) != (value == oldKey) {
+			t.Errorf("%+v", info)
+		}
+	}
+}
+
 func TestATeamNeitherTakesNorFindsAnotherTeamsKeyOrToken(t *testing.T) {
 	n := withAccounts(t, "shop/api", "billing/api")
 	n.putRole("shop-admin", delegating(`"shop/*"`, `"shop-*"`))

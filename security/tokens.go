@@ -189,8 +189,9 @@ type TokenInfo struct {
 	LastUsed      int64           `json:"last_used,omitempty"`                   // the hour; 0: never
 	PreviousUntil int64           `json:"previous_secret_valid_until,omitempty"` // until when the secret before the last rotation is valid; 0: it is not
 	Metadata      json.RawMessage `json:"metadata"`
-	Roles         []string        `json:"roles,omitzero"`     // to which it is narrowed; nil: it is not
-	Imported      bool            `json:"imported,omitempty"` // its secret is an imported key, or its previous one is and is still valid
+	Roles         []string        `json:"roles,omitzero"`                   // to which it is narrowed; nil: it is not
+	Imported      bool            `json:"imported,omitempty"`               // its secret is an imported key, or its previous one is and is still valid
+	KeyLastUsed   int64           `json:"imported_key_last_used,omitempty"` // the hour; after a rotation, only uses since then count
 }
 
 // Credentials lists the tokens of an account: the index-backed ones, and the file-backed
@@ -239,6 +240,9 @@ func tokenInfo(t *fsm.ServiceToken, now time.Time) TokenInfo {
 	}
 	if t.Previous != nil && t.Previous.Until > now.UnixMilli() {
 		info.PreviousUntil = t.Previous.Until
+	}
+	if info.Imported {
+		info.KeyLastUsed = keyLastUsed(t)
 	}
 	return info
 }

@@ -113,6 +113,15 @@ func (s *Service) NoteUses(ctx context.Context) error {
 			return err
 		}
 	}
+	oldKeys := s.authenticator.oldKeyUses.unrecorded(func(use fsm.TokenUse) bool {
+		t, ok := s.state.Current().ServiceToken(use.Account, use.Name)
+		return ok && t.OldKeyUsedAt(use)
+	})
+	for some := range slices.Chunk(oldKeys, maxNotedUses) {
+		if err := s.recordUses(ctx, &s.authenticator.oldKeyUses, some, &fsm.NoteTokenUses{OldKeys: some}); err != nil {
+			return err
+		}
+	}
 	trusts := s.trustUses.unrecorded(func(use fsm.TokenUse) bool {
 		t, ok := s.state.Current().Trust(use.Account, use.Name)
 		return ok && t.ID == use.ID && t.LastUsed < use.At

@@ -31,8 +31,9 @@ type tokenInfo struct {
 // tokenRecord is what the API lists about an index token.
 type tokenRecord struct {
 	tokenTimes
-	Roles    []string `json:"roles,omitzero"`     // to which it is narrowed; nil: it has all of its account's
-	Imported bool     `json:"imported,omitempty"` // an imported key is its value, or its old value
+	Roles       []string `json:"roles,omitzero"`     // to which it is narrowed; nil: it has all of its account's
+	Imported    bool     `json:"imported,omitempty"` // an imported key is its value, or its old value
+	KeyLastUsed int64    `json:"imported_key_last_used,omitempty"`
 }
 
 // tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
@@ -68,7 +69,7 @@ not recorded. An expired token stays in the list for a week.`,
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
 		if imported {
-			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
+			list := newListing(p.stdout, output, "tokens", importedHeader, tokenInfo.importedRow)
 			return list.finish(c.indexTokens(ctx, string(unused), func(t tokenInfo) error {
 				if !t.Imported || len(args) > 0 && t.ServiceAccount != args[0] {
 					return nil
@@ -141,7 +142,7 @@ func (c *client) indexTokens(ctx context.Context, unused string, yield func(toke
 	}
 	return each(ctx, c, list, func(t jetonclient.Token) error {
 		times := tokenTimes{unixMilli(t.Created), unixMilli(t.Expires), unixMilli(t.LastUsed), unixMilli(t.PreviousUntil)}
-		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported}))
+		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported, unixMilli(t.KeyLastUsed)}))
 	})
 }
 
@@ -166,6 +167,17 @@ func (t tokenInfo) row() []string {
 		row = append(row, cmp.Or(roleList(t.Roles), "(none)"))
 	}
 	return row
+}
+
+var importedHeader = []string{"NAME", "KEY LAST USED", "ROTATED", "KEY VALID UNTIL"}
+
+// importedRow is about the imported key alone, not about the value that has replaced it.
+func (t tokenInfo) importedRow() []string {
+	until := ""
+	if end := cmp.Or(t.PreviousUntil, t.Expires); end != 0 {
+		until = minute(end)
+	}
+	return []string{t.ServiceAccount + "/" + t.Name, usedHour(t.KeyLastUsed), yesNo(t.PreviousUntil != 0), until}
 }
 
 // qualifiedRow is the row in a table with the tokens of several accounts.
