@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"jeton/internal/gateway"
+	"jeton/internal/testissuer"
 )
 
 // authorizer is what a gateway asks about each request.
@@ -81,6 +82,18 @@ func (b *bench) startPeer(pair string) error {
 		return err
 	}
 	return b.peer.listening()
+}
+
+// shortJWTs are the peer's best case, with which Jeton's own tokens are compared.
+func shortJWTs() []string {
+	jwts := make([]string, busyTokens)
+	for i := range jwts {
+		name := fmt.Sprint("service-", i)
+		jwts[i] = "Bearer " + platform().Sign(testissuer.Claims{
+			"iss": platform().URL, "aud": audience, "sub": name, "email": name + "@example.com", "exp": time.Now().Add(24 * time.Hour).Unix(),
+		})
+	}
+	return jwts
 }
 
 // writeKeys writes a self-signed certificate with its key.

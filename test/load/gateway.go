@@ -106,14 +106,15 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 	audit := newSubject("service tokens, all audited", limit, audited.pids(), checks(addresses[2], path, audited.bearers))
 	jwts := plain.jwtSubject(limit, addresses[1], path)
 	all := append(append([]*subject{limit}, credentials...), jwts, audit)
-	var peer *subject
+	var peer, peerOfJWTs *subject
 	if name == "nginx" && b.peer != nil {
 		address, err := b.startGateway(&running, name, *b.peer)
 		if err != nil {
 			return err
 		}
-		peer = newSubject("oauth2-proxy, the same JWTs", limit, b.peer.pids, checks(address, path, plain.jwts))
-		all = append(all, peer)
+		peer = newSubject("oauth2-proxy, the shortest JWTs", limit, b.peer.pids, checks(address, path, shortJWTs()))
+		peerOfJWTs = newSubject("oauth2-proxy, the same JWTs", limit, b.peer.pids, checks(address, path, plain.jwts))
+		all = append(all, peer, peerOfJWTs)
 	}
 	var ordinary *subject
 	if name == "nginx" {
@@ -139,7 +140,7 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 		}
 		atLeast(0.8, jwts.ratio(credentials[0], n), "%s, %d connections: JWTs / service tokens", name, n)
 		if peer != nil {
-			atLeast(1.8, jwts.ratio(peer, n), "  / oauth2-proxy")
+			atLeast(1.8, jwts.ratio(peerOfJWTs, n), "  / oauth2-proxy")
 		}
 		atLeast(0.7, audit.ratio(credentials[0], n), "%s, %d connections: with / without the audit log", name, n)
 		if ordinary != nil {
