@@ -32,7 +32,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -100,6 +100,9 @@ powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each s
 # Never from the cache: it does not see files outside of the module of the tools.
 monitoring: ## the alert rules and the dashboard of docs/monitoring, by Prometheus' own library
 	cd tools && $(GO) test -vet=off -count 1 ./monitoring
+
+gitleaks: ## the rules in packaging/gitleaks, by the real scanner
+	cd tools/gitleaks && $(GO) test -vet=off -count 1 .
 
 compose: ## docker-compose.yml, by the loader of Docker Compose v2
 	cd tools && $(GO) test -count 1 ./compose
