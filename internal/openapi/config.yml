@@ -134,7 +134,7 @@ components:
         time: {$ref: UnixMillis}
         node: {type: string}
         action: {type: string}
-        outcome: {type: string, examples: [success]}
+        outcome: {type: string, enum: [success, refused, unknown]}
         user: {type: string}
         address: {type: string}
         sentence: {type: string, description: The event in plain words.}
