@@ -76,6 +76,8 @@ func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {
 	}
 	r.upgrade("--set", "clusterSettings.auth\\.lease=4s") // the Job signs in with the new one
 	tr.stop()
+	run(t, "", "sh", "-ec", fmt.Sprintf("%s >%s; %s <%[2]s", strings.Join(r.inPod("jeton-0", "backup", "save", "-"), " "), save(t, ""),
+		strings.Join(r.inPod("jeton-0", "backup", "restore", "-"), " ")))
 
 	backups := func() []string {
 		files, _ := filepath.Glob(filepath.Join(r.volume("backups"), "jeton-1", "*.backup"))

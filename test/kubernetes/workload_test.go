@@ -42,6 +42,9 @@ accounts:
 	if first.tokenHeader() == second.tokenHeader() {
 		t.Error("both pods have tokens of the same key")
 	}
+	// Before the old key is withdrawn, Jeton's pods need new tokens too. The kubelet would take an hour.
+	r.kubectl("rollout", "restart", "statefulset/jeton")
+	r.awaitNodes(3)
 	if answers := first.answers(); !slices.Equal(answers, []string{"200"}) {
 		t.Errorf("while the key was rotated, the first pod got %s", answers)
 	}
