@@ -6,41 +6,86 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"jeton/internal/shell"
 	"jeton/security"
+	"jeton/security/account"
 )
 
 // accountRow is a service account in the list.
 type accountRow struct {
 	security.ServiceAccount
-	security.TokenUse
+	security.TokenUse // its LastUsed includes the trusts
+	Trusts            int
 }
 
 func (c *console) accounts(r *request) (view, error) {
 	data := struct {
-		Rows []accountRow
-		Uses bool // the caller may see the tokens
+		Rows, BuiltIn []accountRow
+		BuiltInUsed   bool // one of them has tokens
+		Delegations   []account.Delegation
 		pager
 	}{pager: pagerOf(r, "accounts")}
 	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, data.search())
 	if err != nil {
 		return view{}, err
 	}
-	principals := make([]string, len(found.Items))
-	for i, a := range found.Items {
+	rows, err := c.accountRows(r, slices.Concat(found.Items, found.BuiltIn))
+	if err != nil {
+		return view{}, err
+	}
+	data.BuiltIn = rows[len(found.Items):]
+	data.BuiltInUsed = slices.ContainsFunc(data.BuiltIn, func(a accountRow) bool { return a.Tokens > 0 })
+	data.Rows = pageOfSearch(&data.pager, rows[:len(found.Items)], found.Total, orders[accountRow]{
+		"tokens": by(func(a accountRow) int { return a.Tokens }),
+		"trusts": by(func(a accountRow) int { return a.Trusts }),
+		"used":   by(func(a accountRow) int64 { return a.LastUsed }),
+	})
+	data.Delegations, err = c.delegations(r)
+	return view{"accounts", "Service accounts", data}, cmp.Or(err, c.loadRoles(r))
+}
+
+// accountRows adds to the accounts what the caller may see of their credentials.
+func (c *console) accountRows(r *request, accounts []security.ServiceAccount) ([]accountRow, error) {
+	rows, principals := make([]accountRow, len(accounts)), make([]string, len(accounts))
+	for i, a := range accounts {
 		principals[i] = a.Principal
 	}
 	uses, err := c.Security.TokenUsesOf(r.Context(), r.who, principals)
 	if err != nil && as[*security.PermissionError](err) == nil {
-		return view{}, err
+		return nil, err
 	}
-	data.Total, data.Uses = found.Total, err == nil
-	for _, a := range found.Items {
-		data.Rows = append(data.Rows, accountRow{a, uses[a.Principal]})
+	trusts, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{})
+	if err != nil && as[*security.PermissionError](err) == nil {
+		return nil, err
 	}
-	return view{"accounts", "Service accounts", data}, nil
+	rowOf := map[string]*accountRow{}
+	for i, a := range accounts {
+		rows[i] = accountRow{ServiceAccount: a, TokenUse: uses[a.Principal]}
+		rowOf[a.Principal] = &rows[i]
+	}
+	for _, t := range trusts {
+		if row := rowOf[t.Account]; row != nil {
+			row.Trusts, row.LastUsed = row.Trusts+1, max(row.LastUsed, t.LastUsed)
+		}
+	}
+	return rows, nil
+}
+
+// delegations returns what is delegated to a caller that does not manage all accounts.
+func (c *console) delegations(r *request) (list []account.Delegation, err error) {
+	if r.who.May(account.ActionPutServiceAccount) || !r.may(account.ActionPutServiceAccount) {
+		return nil, nil
+	}
+	privileges, err := c.Security.UserPrivileges(r.Context(), r.who)
+	for _, global := range privileges.Global {
+		if d, ok := (account.Descriptor{Global: global}).Delegation(); ok {
+			list = append(list, d)
+		}
+	}
+	return list, err
 }
 
 // accountLink is the page of an account.
@@ -51,7 +96,7 @@ func accountLink(principal string) string {
 func (c *console) createAccount(r *request) (done, error) {
 	principal := strings.TrimSpace(r.PostForm.Get("account"))
 	namespace, service, _ := strings.Cut(principal, "/")
-	roles, err := c.enteredRoles(r, nil)
+	roles, err := c.chosenRoles(r, nil)
 	if err = cmp.Or(r.refuseTokens("account", "description"), err); err != nil {
 		return done{}, err
 	}
@@ -59,22 +104,30 @@ func (c *console) createAccount(r *request) (done, error) {
 	if text := r.PostForm.Get("description"); text != "" {
 		a.Description = &text
 	}
+	ctx, err := c.Security.IfUnchanged(r.Context(), security.AccountRecord, principal)
+	if err != nil {
+		return done{}, err
+	}
 	there, err := c.Security.ServiceAccounts(r.Context(), r.who, namespace, service, []string{security.BuiltIn, security.UserManaged})
 	if err == nil && namespace != "" && service != "" && len(there) > 0 {
-		err = &security.ArgumentError{Reason: "service account [" + principal + "] already exists"}
+		err = exists("service account", principal)
 	}
 	if err != nil {
 		return done{}, err
 	}
-	created, err := c.Security.PutServiceAccount(r.Context(), r.who, namespace, service, a)
+	created, err := c.Security.PutServiceAccount(ctx, r.who, namespace, service, a)
 	if err == nil && !created {
 		err = replaced("service account", principal)
 	}
-	return done{next: accountLink(principal), notice: "Service account " + principal + " was created. Create a token for it below."}, err
+	return done{next: accountLink(principal), notice: "Service account " + principal + " was created. Give it a token or a trust."}, err
 }
 
 // changeAccount changes the roles of an account, or enables or disables it.
 func (c *console) changeAccount(r *request) (done, error) {
+	ctx, err := c.Security.IfUnchanged(r.Context(), security.AccountRecord, r.FormValue("account"))
+	if err != nil {
+		return done{}, err
+	}
 	a, err := c.accountOf(r)
 	if err != nil {
 		return done{}, err
@@ -84,7 +137,7 @@ func (c *console) changeAccount(r *request) (done, error) {
 	switch {
 	case a.Type != security.UserManaged:
 		return done{}, invalid("service account [" + a.Principal + "] is built in and cannot be changed")
-	case r.PostForm.Has("roles"):
+	case !r.PostForm.Has("enabled"):
 		var changed bool
 		if a.Roles, changed, err = c.changedRoles(r, a.Roles); !changed {
 			return done{next: accountLink(a.Principal), notice: sameRoles}, err
@@ -96,7 +149,7 @@ func (c *console) changeAccount(r *request) (done, error) {
 	default:
 		return done{}, errForm
 	}
-	created, err := c.Security.PutServiceAccount(r.Context(), r.who, namespace, service, a.AccountSettings)
+	created, err := c.Security.PutServiceAccount(ctx, r.who, namespace, service, a.AccountSettings)
 	if created {
 		err = &refusal{http.StatusConflict, "somebody else deleted service account [" + a.Principal + "] at the same moment, and this form has created it again. Delete it if it is not needed"}
 	}
@@ -107,7 +160,7 @@ func (c *console) askDeleteAccount(r *request) (question, error) {
 	a, err := c.accountOf(r)
 	return question{
 		Text:   "Delete service account " + a.Principal + "?",
-		Detail: "Its tokens stop working at once, at every node, and are deleted with it. This cannot be undone.",
+		Detail: "Its tokens and trusts stop working at once, at every node, and are deleted with it. This cannot be undone.",
 		Button: "Delete account", Cancel: accountLink(a.Principal), Form: url.Values{"account": {a.Principal}},
 	}, err
 }
@@ -165,7 +218,10 @@ func (c *console) deleteTokensOf(r *request, namespace, service string) (deleted
 
 // accountOf returns the account that a request names.
 func (c *console) accountOf(r *request) (security.ServiceAccount, error) {
-	principal := r.FormValue("account")
+	return c.accountNamed(r, r.FormValue("account"))
+}
+
+func (c *console) accountNamed(r *request, principal string) (security.ServiceAccount, error) {
 	if namespace, service, _ := strings.Cut(principal, "/"); namespace != "" && service != "" {
 		found, err := c.Security.ServiceAccounts(r.Context(), r.who, namespace, service, []string{security.BuiltIn, security.UserManaged})
 		if err != nil || len(found) > 0 {
@@ -175,18 +231,30 @@ func (c *console) accountOf(r *request) (security.ServiceAccount, error) {
 	return security.ServiceAccount{}, &security.UnknownAccountError{Principal: principal}
 }
 
+// accountPage is the data of an account's page.
+type accountPage struct {
+	security.ServiceAccount
+	Tokens    tokenTable
+	Trusts    trustTable
+	Lifetimes []lifetime
+	Files     []security.FileToken
+	Silent    []security.NodeFailure // nodes that did not list their tokens
+}
+
+func (p accountPage) matches() string { return p.Tokens.matches() }
+
 func (c *console) account(r *request) (view, error) {
 	a, err := c.accountOf(r)
-	if err != nil {
+	if err = cmp.Or(err, c.loadRoles(r)); err != nil {
 		return view{}, err
 	}
-	data := struct {
-		security.ServiceAccount
-		Files  []security.FileToken
-		Silent []security.NodeFailure // nodes that did not list their tokens
-		Tokens tokenTable
-	}{ServiceAccount: a}
+	data := accountPage{ServiceAccount: a, Lifetimes: lifetimes(c.Security.MaxTokenLifetime())}
 	if data.Tokens, err = c.tokenTable(r, a.Principal); err != nil {
+		return view{}, err
+	}
+	// The page's own parameters are for the tokens, so these links lead to the list of trusts.
+	first := pager{Path: root + "trusts", Page: 1, query: url.Values{"account": {a.Principal}}}
+	if data.Trusts, err = c.trustTable(r, first, security.TrustFilter{Account: a.Principal}); err != nil {
 		return view{}, err
 	}
 	if a.Type == security.BuiltIn { // files have tokens only of these

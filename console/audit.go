@@ -1,52 +1,91 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
 
+	"jeton/security"
 	"jeton/security/audit"
 )
 
-// auditFilters are the kinds of events that can be chosen.
-var auditFilters = []struct {
+// auditClass is a kind of events that can be chosen.
+type auditClass struct {
 	Name, Title string
-	selects     func(audit.Entry) bool
-}{
-	{"", "Changes", isChange},
-	{"refusals", "Refusals", func(e audit.Entry) bool { return e.Outcome == audit.Refused }},
-	{"unknown", "Unknown outcome", func(e audit.Entry) bool { return e.Outcome == audit.Unknown }},
-	{"all", "Everything", func(audit.Entry) bool { return true }},
+	only        audit.Class
 }
 
-// isChange reports whether the event is about a change, not about a credential or an access.
-func isChange(e audit.Entry) bool {
-	return e.Outcome != audit.Refused && !slices.Contains([]string{"access_granted", "authentication_success", "run_as_granted"}, e.Action)
+var auditClasses = []auditClass{
+	{"", "Changes", audit.Changes},
+	{"refusals", "Refusals", audit.Refusals},
+	{"unknown", "Unknown outcome", audit.UnknownOutcomes},
+	{"all", "Everything", ""},
+}
+
+// maxAuditEvents is how many events SearchAudit returns at most.
+const maxAuditEvents = 5000
+
+type auditData struct {
+	Rows     []audit.Record
+	Filter   form
+	Classes  []auditClass
+	Searched []string // the nodes that have contributed
+	Problems []string // about the others
+	Off      bool     // no node has an audit log
+	CutOff   bool     // older events match, but no further page has them
+	pager
 }
 
 func (c *console) audit(r *request) (view, error) {
-	all, on, err := c.Security.AuditEvents(r.Context(), r.who)
-	data := struct {
-		On      bool
-		Rows    []audit.Entry
-		Action  string
-		Filter  string
-		Filters any
-		Since   time.Time // of the oldest event that was searched
-		pager
-	}{On: on, Action: strings.TrimSpace(r.FormValue("action")), Filter: r.FormValue("show"), Filters: auditFilters, pager: pagerOf(r, "audit")}
-	selects := auditFilters[0].selects
-	for _, f := range auditFilters {
-		if f.Name == data.Filter {
-			selects = f.selects
+	data := auditData{Classes: auditClasses, pager: pagerOf(r, "audit", "about", "name", "action", "since", "until")}
+	data.Filter = form{true, r.Form}
+	q, err := auditQuery(r)
+	if err != nil {
+		return view{}, err
+	}
+	q.Limit = min(data.from()+pageSize, maxAuditEvents)
+	found, err := c.Security.SearchAudit(r.Context(), r.who, q)
+	for _, n := range found.Nodes {
+		if n.Status == security.AuditSearched || n.Status == security.AuditPartial {
+			data.Searched = append(data.Searched, n.Name)
+		}
+		if n.Problem != "" {
+			data.Problems = append(data.Problems, n.Problem)
 		}
 	}
-	for _, e := range all {
-		data.Since = e.Time
-		about := strings.Contains(e.User, data.Text) || strings.Contains(e.RunBy, data.Text) || strings.Contains(e.Detail, data.Text)
-		if about && selects(e) && (strings.Contains(e.Action, data.Action) || strings.Contains(e.Detail, data.Action)) && data.take() {
-			data.Rows = append(data.Rows, e)
-		}
+	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool { return n.Status != security.AuditOff })
+	data.Rows, data.Total = found.Records[min(data.from(), len(found.Records)):], len(found.Records)
+	if data.CutOff = found.More && q.Limit == maxAuditEvents; found.More && !data.CutOff {
+		data.Total++ // enough for a link to the next page
 	}
 	return view{"audit", "Audit", data}, err
+}
+
+func auditQuery(r *request) (q audit.Query, err error) {
+	text := func(field string) string { return strings.TrimSpace(r.FormValue(field)) }
+	q = audit.Query{Account: text("about"), Token: text("name"), Action: text("action"), Only: audit.Changes}
+	for _, class := range auditClasses {
+		if class.Name == text("show") {
+			q.Only = class.only
+		}
+	}
+	since, sinceErr := minuteOf(text("since"))
+	until, untilErr := minuteOf(text("until"))
+	if q.Since = since; !until.IsZero() {
+		q.Until = until.Add(time.Minute - 1)
+	}
+	return q, cmp.Or(sinceErr, untilErr)
+}
+
+// minuteOf reads a field of the type datetime-local as UTC.
+func minuteOf(text string) (time.Time, error) {
+	if text == "" {
+		return time.Time{}, nil
+	}
+	t, err := time.Parse("2006-01-02T15:04", text)
+	if err != nil {
+		return t, invalid("a time must have the form 2026-01-31T14:05, in UTC")
+	}
+	return t, nil
 }

@@ -55,8 +55,9 @@ func New(cfg Config) http.Handler {
 	mux.HandleFunc("GET /_console/sign-in", c.signInPage)
 	mux.HandleFunc("POST /_console/sign-in", c.signIn)
 	for i := range routes {
-		rt := &routes[i]
-		mux.HandleFunc(rt.pattern(), func(w http.ResponseWriter, hr *http.Request) { c.serve(w, hr, rt) })
+		for _, pattern := range routes[i].patterns() {
+			mux.HandleFunc(pattern, func(w http.ResponseWriter, hr *http.Request) { c.serve(w, hr, &routes[i]) })
+		}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		setHeaders(w.Header())
@@ -84,6 +85,7 @@ type route struct {
 	title  string // of a page, in the navigation
 	action string // that the caller needs; "": none
 	page   handler
+	search bool // the page has a search form, which is posted to it
 	// do carries out a form. If it fails, page is shown again, with the error.
 	do func(*console, *request) (done, error)
 	// ask returns what the user must confirm first; nil: nothing.
@@ -115,13 +117,18 @@ type question struct {
 
 var routes = []route{
 	{name: "{$}", title: "Overview", page: (*console).overview},
-	{name: "accounts", title: "Accounts", action: account.ActionGetServiceAccounts, page: (*console).accounts},
-	{name: "account", action: account.ActionGetServiceCredentials, page: (*console).account},
-	{name: "tokens", title: "Tokens", action: account.ActionAllCredentials, page: (*console).tokens},
-	{name: "users", title: "Users", action: account.ActionGetUser, page: (*console).users},
+	{name: "accounts", title: "Accounts", action: account.ActionGetServiceAccounts, page: (*console).accounts, search: true},
+	{name: "account", action: account.ActionGetServiceCredentials, page: (*console).account, search: true},
+	{name: "tokens", title: "Tokens", action: account.ActionAllCredentials, page: (*console).tokens, search: true},
+	{name: "trusts", title: "Trusts", action: account.ActionGetTrusts, page: (*console).trusts, search: true},
+	{name: "trust", action: account.ActionGetTrusts, page: (*console).trust},
+	{name: "issuers", title: "Issuers", action: account.ActionGetIssuers, page: (*console).issuers, search: true},
+	{name: "issuer", action: account.ActionGetIssuers, page: (*console).issuer},
+	{name: "users", title: "Users", action: account.ActionGetUser, page: (*console).users, search: true},
 	{name: "user", action: account.ActionGetUser, page: (*console).user},
-	{name: "roles", title: "Roles", action: account.ActionGetRole, page: (*console).roles},
-	{name: "audit", title: "Audit", action: account.ActionGetAuditEvents, page: (*console).audit},
+	{name: "roles", title: "Roles", action: account.ActionGetRole, page: (*console).roles, search: true},
+	{name: "role", action: account.ActionGetRole, page: (*console).role},
+	{name: "audit", title: "Audit", action: account.ActionGetAuditEvents, page: (*console).audit, search: true},
 
 	{name: "create-account", action: account.ActionPutServiceAccount, page: (*console).accounts, do: (*console).createAccount},
 	{name: "change-account", action: account.ActionPutServiceAccount, page: (*console).account, do: (*console).changeAccount},
@@ -130,6 +137,20 @@ var routes = []route{
 	{name: "rotate-token", action: account.ActionRotateServiceToken, page: (*console).rotation, do: (*console).rotateToken},
 	{name: "rotate-token", action: account.ActionRotateServiceToken, page: (*console).rotation},
 	{name: "revoke-tokens", action: account.ActionDeleteServiceToken, page: (*console).tokens, do: (*console).revokeTokens, ask: (*console).askRevokeTokens},
+	{name: "leaked-token", action: account.ActionAllCredentials, page: (*console).leakForm, do: (*console).findLeak},
+	{name: "leaked-token", action: account.ActionAllCredentials, page: (*console).leakForm},
+	{name: "revoke-leaked-token", action: account.ActionAllCredentials, page: (*console).leakForm, do: (*console).revokeLeak},
+
+	{name: "create-trust", action: account.ActionPutTrust, page: (*console).newTrust, do: (*console).createTrust},
+	{name: "create-trust", action: account.ActionPutTrust, page: (*console).newTrust},
+	{name: "change-trust", action: account.ActionPutTrust, page: (*console).trust, do: (*console).changeTrust},
+	{name: "delete-trust", action: account.ActionDeleteTrust, page: (*console).trust, do: (*console).deleteTrust, ask: (*console).askDeleteTrust},
+	{name: "explain-trusts", action: account.ActionGetTrusts, page: (*console).explainForm, do: (*console).explainJWT},
+	{name: "explain-trusts", action: account.ActionGetTrusts, page: (*console).explainForm},
+	{name: "create-issuer", action: account.ActionPutIssuer, page: (*console).issuers, do: (*console).createIssuer},
+	{name: "change-issuer", action: account.ActionPutIssuer, page: (*console).issuer, do: (*console).changeIssuer},
+	{name: "refresh-issuer", action: account.ActionPutIssuer, page: (*console).issuer, do: (*console).refreshIssuer},
+	{name: "delete-issuer", action: account.ActionDeleteIssuer, page: (*console).issuer, do: (*console).deleteIssuer, ask: (*console).askDeleteIssuer},
 
 	{name: "create-user", action: account.ActionPutUser, page: (*console).users, do: (*console).createUser},
 	{name: "change-user", action: account.ActionPutUser, page: (*console).user, do: (*console).changeUser},
@@ -137,17 +158,22 @@ var routes = []route{
 	{name: "enable-user", action: account.ActionSetEnabled, page: (*console).user, do: (*console).enableUser},
 	{name: "delete-user", action: account.ActionDeleteUser, page: (*console).user, do: (*console).deleteUser, ask: (*console).askDeleteUser},
 	{name: "create-role", action: account.ActionPutRole, page: (*console).roles, do: (*console).createRole},
-	{name: "delete-role", action: account.ActionDeleteRole, page: (*console).roles, do: (*console).deleteRole, ask: (*console).askDeleteRole},
+	{name: "change-role", action: account.ActionPutRole, page: (*console).role, do: (*console).changeRole},
+	{name: "delete-role", action: account.ActionDeleteRole, page: (*console).role, do: (*console).deleteRole, ask: (*console).askDeleteRole},
 
 	{name: "sign-out", page: (*console).overview, do: (*console).signOut},
 	{name: "{other...}", page: func(*console, *request) (view, error) { return view{}, errNoPage }},
 }
 
-func (rt *route) pattern() string {
-	if rt.do != nil {
-		return "POST " + root + rt.name
+func (rt *route) patterns() []string {
+	get, post := "GET "+root+rt.name, "POST "+root+rt.name
+	switch {
+	case rt.do != nil:
+		return []string{post}
+	case rt.search:
+		return []string{get, post}
 	}
-	return "GET " + root + rt.name
+	return []string{get}
 }
 
 func (rt *route) path() string { return root + strings.TrimSuffix(rt.name, "{$}") }
@@ -158,7 +184,7 @@ type request struct {
 	w       http.ResponseWriter
 	who     security.Identity
 	session token.Secret
-	err     error // of the form that is shown again
+	roles   []string // that the caller can choose from, sorted; see loadRoles
 }
 
 // serve answers a request: it authenticates the session before it reads the form.
@@ -168,7 +194,7 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 		c.askToSignIn(w, r, err)
 		return
 	}
-	if rt.do == nil {
+	if hr.Method != http.MethodPost {
 		v, err := rt.page(c, r)
 		if err != nil {
 			v = view{} // write shows the error alone
@@ -183,7 +209,6 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 	d, err := c.carryOut(r, rt)
 	switch {
 	case err != nil:
-		r.err = err
 		v, pageErr := rt.page(c, r)
 		if pageErr != nil {
 			v = view{}
@@ -199,6 +224,9 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 
 // carryOut does what a form says, or asks for the confirmation that it needs first.
 func (c *console) carryOut(r *request, rt *route) (done, error) {
+	if rt.search {
+		return c.search(r, rt.page)
+	}
 	if rt.ask != nil && r.PostForm.Get("sure") == "" {
 		q, err := rt.ask(c, r)
 		return done{view: view{"confirm", q.Text, q}}, err
@@ -207,78 +235,9 @@ func (c *console) carryOut(r *request, rt *route) (done, error) {
 	return d, outcomeOf(err)
 }
 
-// navigation is a link to a page.
-type navigation struct {
-	Title, Path string
-	Current     bool
-}
-
-// layout is what every page is made from.
-type layout struct {
-	Title  string
-	Data   any
-	Who    *security.Identity // nil: nobody has signed in
-	CSRF   string
-	Notice string
-	Error  string
-	Static string // path of the script and the style
-
-	r     *request
-	route *route
-}
-
-// Nav returns the pages that the caller may see.
-func (l layout) Nav() []navigation {
-	var nav []navigation
-	for i := range routes {
-		if rt := &routes[i]; rt.title != "" && l.r.may(rt.action, "") {
-			nav = append(nav, navigation{rt.title, rt.path(), rt == l.route.parent()})
-		}
-	}
-	return nav
-}
-
-// parent returns the page in the navigation to which a page or a form belongs: users for user and
-// delete-user.
-func (rt *route) parent() *route {
-	for i := range routes {
-		name := strings.TrimSuffix(routes[i].name, "s")
-		if routes[i].title != "" && strings.Contains(rt.name, name) {
-			return &routes[i]
-		}
-	}
-	return nil
-}
-
-// Offers reports whether the caller may use the form, for a token of that account if there is one.
-func (l layout) Offers(form string, principal ...string) bool {
-	for i := range routes {
-		if routes[i].name == form {
-			return l.r.may(routes[i].action, strings.Join(principal, ""))
-		}
-	}
-	return false
-}
-
-// Sub returns the layout with other data, for a template that needs both.
-func (l layout) Sub(data any) layout {
-	l.Data = data
-	return l
-}
-
-// Value returns what was entered into the field of a form that is shown again.
-func (l layout) Value(field string) template.HTML { return entered(l.r.PostForm.Get(field)) }
-
-func (r *request) may(action, principal string) bool {
-	if namespace, _, ok := strings.Cut(principal, "/"); ok {
-		action = account.TokenAction(namespace, action)
-	}
-	return action == "" || r.who.MayOn(action, principal)
-}
-
 // write sends a page, or the error if there is no page to show it on.
 func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, err error) {
-	l := layout{Title: v.title, Data: v.data, Who: &r.who, CSRF: csrfOf(r.session), Static: staticPath, Notice: takeNotice(w, r.Request), r: r, route: rt}
+	l := layout{Title: v.title, Data: v.data, Who: &r.who, CSRF: csrfOf(r.session), Static: staticPath, Notice: takeNotice(w, r.Request), c: c, r: r, route: rt}
 	status := http.StatusOK
 	if err != nil {
 		status, l.Error = c.explain(r.Context(), err)

@@ -256,8 +256,8 @@ func TestOnlyWhatTheCallerMayDoIsOffered(t *testing.T) {
 	put(t, n, "/_security/service/apps/ci/credential/token/build", "")
 
 	for _, c := range []struct{ username, pages string }{
-		{"elastic", "Overview Accounts Tokens Users Roles Audit"},
-		{"ann", "Overview Accounts Tokens Users Roles"},
+		{"elastic", "Overview Accounts Tokens Trusts Issuers Users Roles Audit"},
+		{"ann", "Overview Accounts Tokens Trusts Issuers Users Roles"},
 		{"bob", "Overview"},
 	} {
 		password := "s3krit-password"
@@ -296,7 +296,7 @@ func TestATokenFromBirthToRevocation(t *testing.T) {
 	n := nodetest.Start(t, 1).Nodes[0]
 	ann := signedIn(t, n, "elastic", nodetest.Password)
 	ann.expect(400, "name is missing")(ann.send("create-account", "account=wrong"))
-	ann.expect(200, "Service account apps/ci was created.")(ann.send("create-account", "account=apps/ci", "roles=viewer, editor"))
+	ann.expect(200, "Service account apps/ci was created.")(ann.send("create-account", "account=apps/ci", "roles=viewer", "roles=editor"))
 	ann.expect(400, "already exists")(ann.send("create-account", "account=apps/ci"))
 	secretOf := func(status int, page string) string {
 		t.Helper()
@@ -361,9 +361,9 @@ func TestUsersRolesAndAccountsAreChangedAndDeleted(t *testing.T) {
 
 	n.Do("PUT", "/_security/service/apps/ci", `{"roles":["a"],"description":"builds"}`)
 	ann.expect(200, "is disabled.")(ann.send("change-account", "account=apps/ci", "enabled=false"))
-	ann.expect(200, "was changed.")(ann.send("change-account", "account=apps/ci", "roles=b, c"))
+	ann.expect(200, "was changed.")(ann.send("change-account", "account=apps/ci", "roles=viewer", "roles=a"))
 	account := n.Do("GET", "/_security/service/apps/ci", "").Body
-	for _, kept := range []string{`"roles":["b","c"]`, `"description":"builds"`, `"enabled":false`} {
+	for _, kept := range []string{`"roles":["a","viewer"]`, `"description":"builds"`, `"enabled":false`} {
 		if !strings.Contains(account, kept) {
 			t.Errorf("the account is %s, without %s", account, kept)
 		}

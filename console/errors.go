@@ -29,6 +29,8 @@ func absent(kind, name string) error {
 	return &refusal{http.StatusNotFound, "there is no " + kind + " [" + name + "]. Nothing was changed"}
 }
 
+func exists(kind, name string) error { return invalid(kind + " [" + name + "] already exists") }
+
 // replaced reports that somebody else created an object after the console had found its name free.
 func replaced(kind, name string) error {
 	return &refusal{http.StatusConflict, "somebody else created " + kind + " [" + name + "] at the same moment, and this form has replaced it. Check its settings"}
@@ -74,6 +76,8 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 		return http.StatusServiceUnavailable, "This node cannot reach a leader, so it can check no session and change nothing. Try again in a moment. If that does not help, /readyz at this node says which nodes do not answer."
 	case errors.Is(err, security.ErrOverloaded), errors.Is(err, security.ErrNotMember):
 		return http.StatusServiceUnavailable, sentence(err)
+	case errors.Is(err, security.ErrPreconditionFailed):
+		return http.StatusConflict, "Somebody else made a change at the same moment, so yours was not saved. Compare the page with what you entered, and send the form again."
 	case errors.Is(err, security.ErrTooLarge):
 		return http.StatusRequestEntityTooLarge, sentence(err)
 	case as[*security.AuthenticationError](err) != nil: // revoked while the form was carried out
@@ -84,6 +88,9 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 	}
 	if denied, ok := errors.AsType[*security.PermissionError](err); ok {
 		text := "You may not do that."
+		if denied.Outside != "" {
+			text += " Your identity is limited: " + safetext.Redact(denied.Outside) + "."
+		}
 		if len(denied.GrantedBy) > 0 {
 			text += " It takes one of the cluster privileges " + strings.Join(denied.GrantedBy, ", ") + "."
 		}
@@ -104,7 +111,7 @@ func badRequest(err error) error {
 	for _, find := range []func(error) error{
 		as[*security.ValidationError], as[*security.ArgumentError], as[*security.TokenNameError], as[*security.EmptyPathError],
 		as[*security.UnknownAccountError], as[*security.TokenUnknownError], as[*security.TokenExistsError], as[*security.TLSRequiredError],
-		as[*security.UpgradeError], as[*account.DescriptorError],
+		as[*security.UpgradeError], as[*account.DescriptorError], as[*security.NotFoundError],
 	} {
 		if known := find(err); known != nil {
 			return known

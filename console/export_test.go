@@ -4,7 +4,7 @@ package console
 func Patterns() []string {
 	all := []string{"GET " + root + "sign-in", "POST " + root + "sign-in"}
 	for i := range routes {
-		all = append(all, routes[i].pattern())
+		all = append(all, routes[i].patterns()...)
 	}
 	return all
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,11 +28,29 @@ func (p *person) form(page, action string) (fields []string) {
 	return fieldsOf(text)
 }
 
+var (
+	control   = regexp.MustCompile(`<input[^>]* name="(\w+)" value="([^"]*)"[^>]*>`)
+	textareas = regexp.MustCompile(`<textarea name="(\w+)"[^>]*>([^<]*)`)
+	selects   = regexp.MustCompile(`<select name="(\w+)"[^>]*>(?:<option[^>]*>[^<]*</option>)*?<option value="([^"]*)"[^>]* selected`)
+)
+
 func fieldsOf(form string) (fields []string) {
-	for _, input := range regexp.MustCompile(`<input[^>]* name="(\w+)" value="([^"]*)"`).FindAllStringSubmatch(form, -1) {
-		fields = append(fields, input[1]+"="+html.UnescapeString(input[2]))
+	for _, kind := range []*regexp.Regexp{control, textareas, selects} {
+		for _, m := range kind.FindAllStringSubmatch(form, -1) {
+			if !strings.Contains(m[0], `type="checkbox"`) || strings.Contains(m[0], " checked") {
+				fields = append(fields, m[1]+"="+html.UnescapeString(m[2]))
+			}
+		}
 	}
 	return fields
+}
+
+// with returns the fields with other values for some of them.
+func with(fields []string, changed ...string) []string {
+	return append(slices.DeleteFunc(slices.Clone(fields), func(field string) bool {
+		name, _, _ := strings.Cut(field, "=")
+		return slices.ContainsFunc(changed, func(c string) bool { return strings.HasPrefix(c, name+"=") })
+	}), changed...)
 }
 
 // confirm sends a form, and then the confirmation that it asks for.
@@ -58,28 +77,25 @@ func TestSavingRolesKeepsEveryName(t *testing.T) {
 				t.Errorf("got %s, want the roles %s", got, want)
 			}
 		}
-		save := func(fields []string, roles string) (int, string) {
-			return ann.send(c.form, append([]string{"roles=" + roles}, fields...)...)
-		}
 		setRoles(held)
 		before, opened := stored(), ann.form(c.page, c.form)
 		ann.expect(200, "Nothing was changed.")(ann.send(c.form, opened...))
 		if stored() != before {
 			t.Errorf("%s became %s", before, stored())
 		}
-		ann.expect(200, "changed.")(save(opened, strings.TrimPrefix(opened[len(opened)-1], "roles=")+", viewer"))
+		ann.expect(200, "viewer</a>")(ann.send(c.form, append(opened, "roles=viewer")...))
 		hasRoles(`["\"a\"","<b> &amp;","reports,superuser","token=x","viewer"]`)
 
 		setRoles(`["viewer"]`)
 		ann.expect(200, "Nothing was changed.")(ann.send(c.form, opened...))
-		ann.expect(409, "Somebody else has changed the roles")(save(opened, "editor"))
+		ann.expect(409, "Somebody else has changed the roles")(ann.send(c.form, with(opened, "roles=editor")...))
 		opened = ann.form(c.page, c.form)
-		ann.expect(400, "is the name of one role")(save(opened, "viewer, reports,superuser"))
-		ann.expect(400, "must end with a quote")(save(opened, `"reports,superuser`))
+		ann.expect(400, "There is no role [inventroy-read]")(ann.send(c.form, with(opened, "roles=inventroy-read")...))
 		hasRoles(`["viewer"]`)
-		ann.expect(200, `<span class="tag">reports,superuser</span>`)(save(opened, ` "reports,superuser" ,viewer,`))
+		ann.expect(200, `>reports,superuser</a>`)(ann.send(c.form, append(opened, "roles=reports,superuser")...))
 		hasRoles(`["reports,superuser","viewer"]`)
-		ann.expect(200, "changed.")(save(ann.form(c.page, c.form), ""))
+		none := slices.DeleteFunc(ann.form(c.page, c.form), func(field string) bool { return strings.HasPrefix(field, "roles=") })
+		ann.expect(200, "changed.")(ann.send(c.form, none...))
 		hasRoles(`[]`)
 	}
 }

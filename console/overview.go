@@ -3,7 +3,6 @@ package console
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
@@ -11,14 +10,23 @@ import (
 	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
+	"jeton/security/trust"
 )
 
 // overviewData is the data of the page overview. Nodes is nil if the caller may not see them.
 type overviewData struct {
-	Health    admin.Health
-	Nodes     []admin.Node
-	Attention []attention
-	Rates     *rates
+	Health      admin.Health
+	Nodes       []admin.Node
+	Attention   []attention
+	Rates       *rates
+	Totals      []total
+	Delegations []account.Delegation
+}
+
+// total is the length of a list.
+type total struct {
+	Title, Page string
+	Count       int
 }
 
 // attention is something to look at, with the command or the page that helps.
@@ -31,7 +39,7 @@ type attention struct {
 
 func (c *console) overview(r *request) (view, error) {
 	var data overviewData
-	if r.may(account.ActionNodesInfo, "") && r.may(account.ActionHealth, "") {
+	if r.may(account.ActionNodesInfo) && r.may(account.ActionHealth) {
 		// At the same time, so that the members are asked once.
 		var asking sync.WaitGroup
 		var healthErr error
@@ -44,16 +52,26 @@ func (c *console) overview(r *request) (view, error) {
 		data.Nodes = info.Nodes
 		data.Attention = aboutNodes(data.Health, info.Nodes, c.Now())
 	}
-	if r.may(account.ActionMetrics, "") {
+	if r.may(account.ActionMetrics) {
 		data.Rates = c.Rates.last(c.Now())
 	}
-	if r.may(account.ActionAllCredentials, "") {
-		found, err := c.aboutTokens(r)
-		if err != nil { // the nodes matter more
-			_, text := c.explain(r.Context(), err)
-			found = []attention{{Text: "The tokens were not checked. " + text}}
+	for _, part := range []struct {
+		what, action string
+		add          func(*request, *overviewData) error
+	}{
+		{"accounts", account.ActionGetServiceAccounts, c.aboutAccounts},
+		{"tokens", account.ActionAllCredentials, c.aboutTokens},
+		{"issuers", account.ActionGetIssuers, c.aboutIssuers},
+		{"trusts", account.ActionGetTrusts, c.aboutTrusts},
+	} {
+		if !r.may(part.action) {
+			continue
 		}
-		data.Attention = append(data.Attention, found...)
+		if err := part.add(r, &data); err != nil { // the nodes matter more
+			_, text := c.explain(r.Context(), err)
+			data.Attention = append(data.Attention, attention{Text: "The " + part.what + " were not checked. " + text})
+			break
+		}
 	}
 	return view{"overview", "Overview", data}, nil
 }
@@ -85,111 +103,69 @@ func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []
 	return list
 }
 
-func (c *console) aboutTokens(r *request) (list []attention, err error) {
+func (c *console) aboutAccounts(r *request, data *overviewData) error {
+	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, security.NameSearch{BuiltInApart: true})
+	if err != nil {
+		return err
+	}
+	data.Totals = append(data.Totals, total{"Service accounts", "accounts", found.Total})
+	data.Delegations, err = c.delegations(r)
+	return err
+}
+
+func (c *console) aboutTokens(r *request, data *overviewData) error {
+	all, err := c.Security.SearchTokens(r.Context(), r.who, security.TokenSearch{})
+	if err != nil {
+		return err
+	}
+	data.Totals = append(data.Totals, total{"Tokens", "tokens", all.Total})
 	for _, kind := range []struct {
 		security.TokenSearch
 		one, many, show string
 	}{
 		{security.TokenSearch{ExpiresWithin: soon}, "expires within 7 days", "expire within 7 days", "expiring-7"},
 		{security.TokenSearch{UnusedFor: 90 * day}, "was not used for 90 days", "were not used for 90 days", "unused-90"},
+		{security.TokenSearch{Imported: true}, "still has an imported key", "still have imported keys", "imported"},
 	} {
 		found, err := c.Security.SearchTokens(r.Context(), r.who, kind.TokenSearch)
 		if err != nil {
-			return nil, err
+			return err
 		}
-		what := kind.many
-		if found.Total == 1 {
-			what = kind.one
+		data.review(found.Total, "token", kind.one, kind.many, "tokens?show="+kind.show)
+	}
+	return nil
+}
+
+func (c *console) aboutIssuers(r *request, data *overviewData) error {
+	issuers, err := c.issuerRows(r, security.IssuerFilter{})
+	if err != nil {
+		return err
+	}
+	trusts := 0
+	for _, i := range issuers {
+		if trusts += i.Trusts; i.Health() != "on" && i.Keys.State != trust.Pending {
+			data.Attention = append(data.Attention, attention{Text: "Issuer " + i.Name + ": " + i.Meaning(), Link: "issuer?issuer=" + i.Name, Button: "Review"})
 		}
-		if found.Total > 0 {
-			list = append(list, attention{Text: count(found.Total, "token") + " " + what + ".", Link: "tokens?show=" + kind.show, Button: "Review"})
-		}
 	}
-	return list, nil
+	if r.may(account.ActionGetTrusts) {
+		data.Totals = append(data.Totals, total{"Trusts", "trusts", trusts})
+	}
+	data.Totals = append(data.Totals, total{"Issuers", "issuers", len(issuers)})
+	return nil
 }
 
-// Rates counts the authentications at this node in the last minutes.
-type Rates struct {
-	mu    sync.Mutex
-	slots [slotCount]slot // a ring
+func (c *console) aboutTrusts(r *request, data *overviewData) error {
+	unused, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{UnusedFor: 90 * day})
+	data.review(len(unused), "trust", "was not used for 90 days", "were not used for 90 days", "trusts?show=unused-90")
+	return err
 }
 
-const (
-	slotTime  = 5 * time.Second
-	slotCount = 60
-)
-
-type slot struct {
-	number            int64 // time divided by slotTime
-	accepted, refused int
-}
-
-// Note counts an authentication.
-func (r *Rates) Note(now time.Time, accepted bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	number := now.UnixNano() / int64(slotTime)
-	s := &r.slots[number%slotCount]
-	if s.number != number {
-		*s = slot{number: number}
+// review calls attention to n things, if there are any. one and many are the rest of the sentence.
+func (d *overviewData) review(n int, thing, one, many, link string) {
+	if n == 1 {
+		many = one
 	}
-	if accepted {
-		s.accepted++
-	} else {
-		s.refused++
+	if n > 0 {
+		d.Attention = append(d.Attention, attention{Text: count(n, thing) + " " + many + ".", Link: link, Button: "Review"})
 	}
-}
-
-// rates are numbers per second, the oldest first. The present slot, which is not complete, is left out.
-type rates struct{ Accepted, Refused series }
-
-type series []float64
-
-func (r *Rates) last(now time.Time) *rates {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	present := now.UnixNano() / int64(slotTime)
-	var all rates
-	for number := present - slotCount + 1; number < present; number++ {
-		s := r.slots[number%slotCount]
-		if s.number != number {
-			s = slot{}
-		}
-		all.Accepted = append(all.Accepted, float64(s.accepted)/slotTime.Seconds())
-		all.Refused = append(all.Refused, float64(s.refused)/slotTime.Seconds())
-	}
-	return &all
-}
-
-// Now is the mean of the last half minute, so that it does not flicker.
-func (s series) Now() string { return rate(s[len(s)-6:].mean()) }
-
-// Max is the highest value.
-func (s series) Max() string { return rate(slices.Max(s)) }
-
-func (s series) mean() float64 {
-	sum := 0.0
-	for _, v := range s {
-		sum += v
-	}
-	return sum / float64(len(s))
-}
-
-func rate(perSecond float64) string {
-	switch {
-	case perSecond >= 100 || perSecond == 0:
-		return fmt.Sprintf("%.0f", perSecond)
-	case perSecond < 0.1:
-		return "<0.1"
-	}
-	return fmt.Sprintf("%.1f", perSecond)
-}
-
-// Bars are the heights of the values, from 0 to 32.
-func (s series) Bars() []float64 {
-	bars, top := make([]float64, len(s)), max(slices.Max(s), 1)
-	for i, v := range s {
-		bars[i] = 32 * v / top
-	}
-	return bars
 }

@@ -3,6 +3,8 @@ package console
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"html/template"
 	"io/fs"
@@ -47,14 +49,22 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 			}
 			return "this hour"
 		},
-		"utc":     func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
-		"soon":    func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
-		"past":    func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
-		"join":    strings.Join,
-		"names":   formatNames,
-		"entered": entered,
-		"command": shell.Command,
-		"quote":   shell.Quote,
+		"utc":          func(ms int64) string { return time.UnixMilli(ms).UTC().Format("2006-01-02 15:04 UTC") },
+		"soon":         func(ms int64) bool { return ms != 0 && time.UnixMilli(ms).Sub(now()) < soon },
+		"past":         func(ms int64) bool { return ms != 0 && !time.UnixMilli(ms).After(now()) },
+		"join":         strings.Join,
+		"names":        formatNames,
+		"entered":      entered,
+		"count":        count,
+		"claim":        claimName,
+		"metadata":     metadataOf[json.RawMessage],
+		"roleMetadata": metadataOf[map[string]any],
+		"platforms":    func() map[string]string { return platforms },
+		"rolesVersion": rolesVersion,
+		"limited":      func(roles []string) bool { return roles != nil },
+		"sentence":     func(text string) string { return sentence(errors.New(text)) },
+		"command":      shell.Command,
+		"quote":        shell.Quote,
 		// Long lists are folded.
 		"first": func(n int, names []string) []string { return names[:min(n, len(names))] },
 		"after": func(n int, names []string) []string { return names[min(n, len(names)):] },
@@ -66,7 +76,7 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		},
 		"times": func(a, b int) int { return a * b },
 		"sub":   func(a, b float64) float64 { return a - b },
-	}).ParseFS(files, "pages/layout.html"))
+	}).ParseFS(files, "pages/layout.html", "pages/parts/*.html"))
 	names, err := fs.Glob(files, "pages/*.html")
 	if err != nil {
 		panic(err)
@@ -78,11 +88,14 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 	return pages
 }
 
-// entered returns what somebody has typed as the value of a field, without credentials. Hidden
-// characters become character references, so that the form sends them again as they were.
-func entered(text string) template.HTML {
+// entered returns what somebody has typed as the value of a field, without credentials.
+func entered(text string) template.HTML { return escaped(safetext.RedactTokens(text)) }
+
+// escaped returns a text as the value of a field. Hidden characters become character references, so
+// that the form sends them again as they were.
+func escaped(text string) template.HTML {
 	var value strings.Builder
-	for _, r := range template.HTMLEscapeString(safetext.RedactTokens(text)) {
+	for _, r := range template.HTMLEscapeString(text) {
 		if safetext.Hidden(r) {
 			fmt.Fprintf(&value, "&#%d;", r)
 		} else {
@@ -90,6 +103,24 @@ func entered(text string) template.HTML {
 		}
 	}
 	return template.HTML(value.String())
+}
+
+// metadataOf returns the members of a JSON object as texts: strings as they are, and the others in
+// JSON. It leaves out Jeton's marks, which begin with an underscore.
+func metadataOf[T json.RawMessage | map[string]any](metadata T) map[string]string {
+	var members map[string]json.RawMessage
+	if object, err := json.Marshal(metadata); err != nil || json.Unmarshal(object, &members) != nil {
+		return nil
+	}
+	texts := map[string]string{}
+	for name, value := range members {
+		text := string(value)
+		_ = json.Unmarshal(value, &text) // it stays JSON unless it is a string
+		if !strings.HasPrefix(name, "_") {
+			texts[name] = text
+		}
+	}
+	return texts
 }
 
 // soon is how long before its expiry something is marked.

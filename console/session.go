@@ -161,7 +161,7 @@ func pageLink(link string) string {
 		return root
 	}
 	query, _ := url.ParseQuery(rawQuery) // the parameters that are well-formed
-	return strings.TrimSuffix(path+"?"+pick(query, "account", "user", "token", "q", "action", "show", "page").Encode(), "?")
+	return strings.TrimSuffix(path+"?"+pick(query, append([]string{"user", "role", "token", "trust", "page"}, listParameters...)...).Encode(), "?")
 }
 
 // pick returns the named parameters that are not empty, for a link or a form. It leaves out

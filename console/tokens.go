@@ -8,33 +8,38 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/safetext"
 	"jeton/security"
 	"jeton/security/token"
 )
 
 // tokenTable is a list of tokens with its filters.
 type tokenTable struct {
-	Tokens  []security.TokenInfo
-	Account string // "": of all accounts
-	Filter  string // the name of one of tokenFilters
-	Filters []tokenFilter
+	Tokens            []security.TokenInfo
+	Disabled, Deleted map[string]bool // accounts
+	Account           string          // "": of all accounts
+	Filtered          bool
+	Filters           []filter
 	pager
 }
 
 type tokenFilter struct {
-	Name, Title           string
-	unused, expiresWithin time.Duration
+	name, title string
+	search      security.TokenSearch
 }
 
 const day = 24 * time.Hour
 
 var tokenFilters = []tokenFilter{
-	{Name: "", Title: "All"},
-	{Name: "unused-30", Title: "Unused 30 days", unused: 30 * day},
-	{Name: "unused-90", Title: "Unused 90 days", unused: 90 * day},
-	{Name: "expiring-7", Title: "Expiring in 7 days", expiresWithin: 7 * day},
-	{Name: "expiring-30", Title: "Expiring in 30 days", expiresWithin: 30 * day},
+	{"", "All", security.TokenSearch{}},
+	{"unused-30", "Unused 30 days", security.TokenSearch{UnusedFor: 30 * day}},
+	{"unused-90", "Unused 90 days", security.TokenSearch{UnusedFor: 90 * day}},
+	{"expiring-7", "Expiring in 7 days", security.TokenSearch{ExpiresWithin: 7 * day}},
+	{"expiring-30", "Expiring in 30 days", security.TokenSearch{ExpiresWithin: 30 * day}},
+	{"imported", "Imported keys", security.TokenSearch{Imported: true}},
+}
+
+var tokenOrders = map[string]security.TokenOrder{
+	"name": security.TokensByName, "used": security.TokensByLastUse, "expires": security.TokensByExpiry, "created": security.TokensByCreation,
 }
 
 func (c *console) tokens(r *request) (view, error) {
@@ -42,21 +47,65 @@ func (c *console) tokens(r *request) (view, error) {
 	return view{"tokens", "Tokens", data}, err
 }
 
-func (c *console) tokenTable(r *request, principal string) (t tokenTable, err error) {
-	t = tokenTable{Account: principal, Filters: tokenFilters, pager: pagerOf(r, "tokens")}
+func (c *console) tokenTable(r *request, principal string) (tokenTable, error) {
+	t := tokenTable{Account: principal, pager: pagerOf(r, "tokens")}
 	if principal != "" {
 		t.Path = root + "account"
 		t.query.Set("account", principal)
 	}
-	search := security.TokenSearch{Account: principal, Text: t.Text, Offset: t.from(), Limit: pageSize}
+	var search security.TokenSearch
 	for _, f := range tokenFilters {
-		if f.Name == r.FormValue("show") {
-			t.Filter, search.UnusedFor, search.ExpiresWithin = f.Name, f.unused, f.expiresWithin
+		if f.name == r.FormValue("show") {
+			search = f.search
 		}
 	}
+	if t.column == "" && search.ExpiresWithin > 0 {
+		t.column = "expires"
+	}
+	t.Filtered = t.Text != "" || search != security.TokenSearch{}
+	search.Account, search.Text, search.Offset, search.Limit = principal, t.Text, t.from(), pageSize
+	search.Order, search.Descending = tokenOrders[t.column], t.descending
 	found, err := c.Security.SearchTokens(r.Context(), r.who, search)
-	t.Tokens, t.Total = found.Tokens, found.Total
+	t.Tokens, t.Total, t.Disabled, t.Deleted = found.Tokens, found.Total, found.Disabled, found.Deleted
+	for _, f := range tokenFilters {
+		t.Filters = append(t.Filters, t.filter(f.name, f.title))
+	}
 	return t, err
+}
+
+// lifetime is a choice of when a new secret expires.
+type lifetime struct {
+	Days, Title string
+	Usual       bool
+}
+
+// lifetimes returns the choices that the cluster's limit leaves.
+func lifetimes(longest time.Duration) (list []lifetime) {
+	const usual = 90
+	for _, days := range []int{7, 30, usual, 365} {
+		if longest == 0 || time.Duration(days)*day < longest {
+			list = append(list, lifetime{strconv.Itoa(days), "in " + count(days, "day"), days == usual})
+		}
+	}
+	if longest == 0 {
+		return append(list, lifetime{Title: "never"})
+	}
+	return append(list, lifetime{longestLifetime, "as late as the cluster allows, " + distance(time.Time{}, time.Time{}.Add(longest)), longest <= usual*day})
+}
+
+// longestLifetime is the choice of the cluster's limit, which need not be whole days.
+const longestLifetime = "longest"
+
+// chosenLifetime returns 0 if the form sets none.
+func (c *console) chosenLifetime(r *request) (time.Duration, error) {
+	if r.text("days") == longestLifetime {
+		return c.Security.MaxTokenLifetime(), nil
+	}
+	days, err := strconv.ParseUint(cmp.Or(r.text("days"), "0"), 10, 16)
+	if err != nil {
+		return 0, invalid("choose when the token expires")
+	}
+	return time.Duration(days) * day, nil
 }
 
 // secret is the page that shows a new secret, once.
@@ -74,19 +123,33 @@ func (c *console) secret(t security.CreatedToken, principal string) secret {
 func (c *console) createToken(r *request) (done, error) {
 	principal := r.PostForm.Get("account")
 	namespace, service, _ := strings.Cut(principal, "/")
-	days, err := strconv.ParseUint(cmp.Or(r.PostForm.Get("days"), "0"), 10, 16) // 0: never
-	if err != nil {
-		return done{}, invalid("choose when the token expires")
+	lifetime, err := c.chosenLifetime(r)
+	if err = cmp.Or(err, r.refuseTokens("roles")); err != nil {
+		return done{}, err
 	}
 	created, err := c.Security.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
-		security.TokenOptions{Expiration: time.Duration(days) * day})
+		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit()})
 	return done{view: view{"secret", "New token", c.secret(created, principal)}}, err
 }
 
-// rotation is the page that asks how long the present secret remains valid.
+// rotation is the page that asks how long the present secret remains valid, and whether to renew the token.
 func (c *console) rotation(r *request) (view, error) {
-	principal, name := safetext.Redact(r.FormValue("account")), safetext.Redact(r.FormValue("token"))
-	return view{"rotation", "Rotate token", struct{ Account, Token, Back string }{principal, name, accountLink(principal)}}, nil
+	principal, name := r.FormValue("account"), r.FormValue("token")
+	// A name sorts before the longer ones that begin with it.
+	found, err := c.Security.SearchTokens(r.Context(), r.who, security.TokenSearch{Account: principal, Text: principal + "/" + name, Limit: 1})
+	if err == nil && (len(found.Tokens) == 0 || found.Tokens[0].Account != principal || found.Tokens[0].Name != name) {
+		err = absent("token", principal+"/"+name)
+	}
+	if err != nil {
+		return view{}, err
+	}
+	longest := c.Security.MaxTokenLifetime()
+	expires := found.Tokens[0].Expires
+	return view{"rotation", "Rotate token", struct {
+		security.TokenInfo
+		Lifetimes []lifetime
+		Shortened bool // by the cluster's limit, even without a renewal
+	}{found.Tokens[0], lifetimes(longest), longest > 0 && (expires == 0 || expires > c.Now().Add(longest).UnixMilli())}}, nil
 }
 
 func (c *console) rotateToken(r *request) (done, error) {
@@ -96,8 +159,12 @@ func (c *console) rotateToken(r *request) (done, error) {
 	if err != nil {
 		return done{}, &security.ArgumentError{Reason: "choose how long the present secret stays valid"}
 	}
-	grace := time.Duration(hours) * time.Hour
-	rotated, err := c.Security.RotateServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"), &grace)
+	lifetime, err := c.chosenLifetime(r)
+	if err != nil {
+		return done{}, err
+	}
+	rotated, err := c.Security.RenewServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"),
+		security.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime})
 	return done{view: view{"secret", "New secret", c.secret(rotated, principal)}}, err
 }
 
@@ -117,7 +184,7 @@ func (c *console) askRevokeTokens(r *request) (question, error) {
 	q := question{
 		Text: "Revoke " + count(len(chosen), "token") + "?", Items: chosen, Button: "Revoke " + count(len(chosen), "token"), Cancel: r.back(),
 		Detail: "When the next page appears, no node accepts them. This cannot be undone.",
-		Form:   pick(r.PostForm, "token", "account", "show", "q"),
+		Form:   pick(r.PostForm, "token", "account", "show", "sort", "q"),
 	}
 	if len(chosen) == 0 {
 		q.Text, q.Detail, q.Button = "No token was selected", "Select the tokens to revoke in the list.", ""
@@ -161,7 +228,7 @@ func (c *console) revokeTokens(r *request) (done, error) {
 
 // back is the page that has the form.
 func (r *request) back() string {
-	query := pick(r.PostForm, "account", "show", "q")
+	query := pick(r.PostForm, "account", "show", "sort", "q")
 	if query.Has("account") {
 		return root + "account?" + query.Encode()
 	}

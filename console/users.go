@@ -18,15 +18,15 @@ type userRow struct {
 
 func (c *console) users(r *request) (view, error) {
 	data := struct {
-		Rows []userRow
+		Rows, BuiltIn []security.User
 		pager
 	}{pager: pagerOf(r, "users")}
 	found, err := c.Security.SearchUsers(r.Context(), r.who, data.search())
-	data.Total = found.Total
-	for _, u := range found.Items {
-		data.Rows = append(data.Rows, userRow{u, isReserved(u)})
-	}
-	return view{"users", "Users", data}, err
+	data.BuiltIn = found.BuiltIn
+	data.Rows = pageOfSearch(&data.pager, found.Items, found.Total, orders[security.User]{
+		"roles": by(func(u security.User) string { return formatNames(u.Roles) }),
+	})
+	return view{"users", "Users", data}, cmp.Or(err, c.loadRoles(r))
 }
 
 func isReserved(u security.User) bool {
@@ -50,7 +50,7 @@ func (c *console) user(r *request) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	return view{"user", u.Username, userRow{u, isReserved(u)}}, nil
+	return view{"user", u.Username, userRow{u, isReserved(u)}}, c.loadRoles(r)
 }
 
 func userLink(name string) string { return root + "user?" + url.Values{"user": {name}}.Encode() }
@@ -65,13 +65,13 @@ func (r *request) password() (p security.NewPassword) {
 
 func (c *console) createUser(r *request) (done, error) {
 	name := strings.TrimSpace(r.PostForm.Get("user"))
-	roles, err := c.enteredRoles(r, nil)
+	roles, err := c.chosenRoles(r, nil)
 	if err = cmp.Or(r.refuseTokens("user"), err); err != nil {
 		return done{}, err
 	}
 	there, err := c.Security.Users(r.Context(), r.who, []string{name})
 	if err == nil && len(there) > 0 {
-		err = &security.ArgumentError{Reason: "user [" + name + "] already exists"}
+		err = exists("user", name)
 	}
 	if err != nil {
 		return done{}, err
@@ -136,74 +136,4 @@ func (c *console) deleteUser(r *request) (done, error) {
 		err = absent("user", name)
 	}
 	return done{next: root + "users", notice: "User " + name + " was deleted."}, err
-}
-
-type roleRow struct {
-	security.Role
-	Reserved bool
-}
-
-// usefulPrivileges are the cluster privileges with a meaning in Jeton, for the form of a new role.
-var usefulPrivileges = []struct{ Name, Grants string }{
-	{"monitor", "see the nodes and the metrics"},
-	{"read_security", "see users, roles, accounts and tokens"},
-	{"manage_service_account", "manage the tokens of built-in service accounts"},
-	{"manage_token", "create and revoke OAuth tokens"},
-	{"manage", "change the cluster's settings and nodes"},
-	{"manage_security", "manage users, roles, accounts and tokens: everything"},
-}
-
-func (c *console) roles(r *request) (view, error) {
-	data := struct {
-		Rows       []roleRow
-		Privileges any
-		pager
-	}{Privileges: usefulPrivileges, pager: pagerOf(r, "roles")}
-	found, err := c.Security.SearchRoles(r.Context(), r.who, data.search())
-	data.Total = found.Total
-	for _, role := range found.Items {
-		_, reserved := account.ReservedRole(role.Name)
-		data.Rows = append(data.Rows, roleRow{role, reserved})
-	}
-	return view{"roles", "Roles", data}, err
-}
-
-func (c *console) createRole(r *request) (done, error) {
-	name := strings.TrimSpace(r.PostForm.Get("role"))
-	if err := r.refuseTokens("role", "description", "cluster"); err != nil {
-		return done{}, err
-	}
-	there, err := c.Security.Roles(r.Context(), r.who, []string{name})
-	if err == nil && len(there) > 0 {
-		err = &security.ArgumentError{Reason: "role [" + name + "] already exists"}
-	}
-	if err != nil {
-		return done{}, err
-	}
-	created, err := c.Security.PutRole(r.Context(), r.who, name, account.Descriptor{Cluster: r.PostForm["cluster"], Description: r.PostForm.Get("description")})
-	if err == nil && !created {
-		err = replaced("role", name)
-	}
-	return done{next: root + "roles", notice: "Role " + name + " was created."}, err
-}
-
-func (c *console) askDeleteRole(r *request) (question, error) {
-	name := r.PostForm.Get("role")
-	there, err := c.Security.Roles(r.Context(), r.who, []string{name})
-	if err == nil && len(there) == 0 {
-		err = absent("role", name)
-	}
-	return question{
-		Text: "Delete role " + name + "?", Detail: "Users and service accounts that have it lose what it grants, at once. This cannot be undone.",
-		Button: "Delete role", Cancel: root + "roles", Form: url.Values{"role": {name}},
-	}, err
-}
-
-func (c *console) deleteRole(r *request) (done, error) {
-	name := r.PostForm.Get("role")
-	found, err := c.Security.DeleteRole(r.Context(), r.who, name)
-	if err == nil && !found {
-		err = absent("role", name)
-	}
-	return done{next: root + "roles", notice: "Role " + name + " was deleted."}, err
 }

@@ -17,6 +17,7 @@ type TokenSearch struct {
 	Text          string        // is in NAMESPACE/SERVICE/NAME
 	UnusedFor     time.Duration // only valid tokens that were neither used nor created since; 0: all
 	ExpiresWithin time.Duration // only valid tokens, the next to expire first; 0: all
+	Imported      bool          // only tokens for which an imported key is still valid
 	Offset, Limit int
 	Order         TokenOrder
 	Descending    bool
@@ -121,6 +122,8 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 
 func (q TokenSearch) selects(t *fsm.ServiceToken, now time.Time) bool {
 	switch {
+	case q.Imported && !hasImportedKey(t, now):
+		return false
 	case (q.UnusedFor > 0 || q.ExpiresWithin > 0) && hasExpired(t, now):
 		return false
 	case q.UnusedFor > 0 && lastTouched(t) > now.Add(-q.UnusedFor).UnixMilli():

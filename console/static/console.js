@@ -1,5 +1,5 @@
-// Everything works without this script. It copies texts, selects whole lists, and refreshes the parts
-// of a page that have the attribute data-live.
+// Everything works without this script. It copies texts, selects whole lists, narrows lists of roles,
+// and refreshes the part of a page that has the attribute data-live from the URL in it.
 "use strict";
 
 for (const button of document.querySelectorAll("[data-copy]")) button.hidden = false;
@@ -20,9 +20,31 @@ document.addEventListener("click", async (event) => {
 
 for (const all of document.querySelectorAll("[data-all]")) {
   all.hidden = false;
-  all.addEventListener("change", () => {
-    for (const one of all.form.querySelectorAll("tbody input[type=checkbox]")) one.checked = all.checked;
+  const boxes = [...all.form.querySelectorAll("tbody input[type=checkbox]")];
+  all.form.addEventListener("change", (event) => {
+    if (event.target === all) for (const one of boxes) one.checked = all.checked;
+    const ticked = boxes.filter((one) => one.checked).length;
+    all.checked = ticked === boxes.length;
+    all.indeterminate = ticked > 0 && !all.checked;
+    all.form.querySelector("[data-ticked]").textContent = ticked ? `${ticked} selected` : "";
   });
+}
+
+for (const field of document.querySelectorAll("[data-narrow]")) {
+  field.hidden = false;
+  field.addEventListener("keydown", (event) => { if (event.key === "Enter") event.preventDefault(); });
+  field.addEventListener("input", () => {
+    for (const box of field.parentElement.querySelectorAll("input[type=checkbox]")) {
+      box.parentElement.hidden = !box.checked && !box.value.toLowerCase().includes(field.value.toLowerCase());
+    }
+  });
+}
+
+// The claims of a trust have an example for the chosen issuer.
+for (const issuer of document.querySelectorAll("select:has([data-example])")) {
+  const show = () => { issuer.form.elements.claims.placeholder = issuer.selectedOptions[0].dataset.example; };
+  issuer.addEventListener("change", show);
+  show();
 }
 
 const live = document.querySelector("[data-live]");
@@ -32,18 +54,18 @@ let since = ""; // when the page could last be refreshed
 async function refresh() {
   if (document.hidden || getSelection().type === "Range") return;
   try {
-    const answer = await fetch(location.href, { signal: AbortSignal.timeout(10000) });
+    const answer = await fetch(live.dataset.live, { signal: AbortSignal.timeout(10000) });
     if (answer.redirected) return location.reload(); // the session has ended
     const page = new DOMParser().parseFromString(await answer.text(), "text/html");
-    const now = page.querySelector("[data-live]");
+    const now = page.getElementById("live");
     if (!now) throw page.querySelector("[role=alert]")?.textContent;
     const usable = () => [...live.querySelectorAll("a, button")];
-    const [focused, title] = [usable().indexOf(document.activeElement), live.querySelector("h1").textContent];
+    const [focused, title] = [usable().indexOf(document.activeElement), live.querySelector("h1, .state").textContent];
     live.replaceChildren(...now.childNodes);
     for (const button of live.querySelectorAll("[data-copy]")) button.hidden = false;
     usable()[focused]?.focus();
     // A screen reader says only that the state has changed.
-    const state = live.querySelector("h1").textContent;
+    const state = live.querySelector("h1, .state").textContent;
     if (state !== title) document.getElementById("news").textContent = state;
     offline.hidden = true;
     since = "";

@@ -2,49 +2,110 @@ package console
 
 import (
 	_ "embed"
+	"flag"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
-
-	"jeton/node/nodetest"
 )
 
 //go:embed accessibility.js
 var accessibility string
 
+var screenshots = flag.String("screenshots", "", "save a picture of every page in this `directory`")
+
 func TestEveryPageIsAccessibleInLightAndDarkOnADeskAndOnAPhone(t *testing.T) {
-	b := openBrowser(t)
-	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0]
-	n.Do("PUT", "/_security/service/apps/ci", `{"roles":["viewer"],"enabled":false}`)
-	n.Do("POST", "/_security/service/apps/ci/credential/token/build", `{"expiration":"3d"}`)
-	b.open(n.URL() + "/_console/sign-in")
-	b.check("sign-in")
-	b.signIn(n)
-	for _, page := range []string{"", "accounts", "account?account=apps/ci", "tokens", "rotate-token?account=apps/ci&token=build", "users", "user?user=elastic", "roles", "audit", "nothing"} {
-		b.open(n.URL() + "/_console/" + page)
-		b.check(page)
+	b, c := openBrowser(t), newCompany(t)
+	visit := func(name, page string) {
+		t.Helper()
+		b.open(c.node.URL() + "/_console/" + page)
+		b.check(name)
 	}
+	visit("sign-in", "sign-in")
+	b.signIn(c.node)
+	visit("overview", "")
+	for _, page := range []string{
+		"accounts", "account?account=shop/checkout", "tokens", "rotate-token?account=shop/checkout&token=web",
+		"trusts", "trust?account=shop/search&trust=ci", "create-trust?account=shop/checkout", "issuers", "issuer?issuer=staging",
+		"users", "user?user=shop-team", "roles", "role?role=shop-write", "audit", "nothing", "leaked-token",
+	} {
+		name, _, _ := strings.Cut(page, "?")
+		visit(name, page)
+	}
+	b.paste("[name=value]", c.token)
+	b.click("Look it up")
+	b.sees("is accepted now")
+	b.check("finding")
+	b.open(c.node.URL() + "/_console/explain-trusts")
+	b.paste("[name=jwt]", c.jwt)
+	b.click("Explain")
+	b.sees("does not match")
+	b.check("explanation")
+	b.open(c.node.URL() + "/_console/role?role=shop-read")
+	b.click("Delete…")
+	b.sees("account shop/checkout")
+	b.check("confirm")
+
+	b.click("Sign out")
+	b.sees("You have signed out.")
+	b.signInAs(c.node, "shop-team", teamPassword)
+	visit("team", "")
+	b.open(c.node.URL() + "/_console/account?account=shop/search")
+	b.click("New token")
+	b.fill("create-token", "token", "worker\r")
+	b.sees("Copy the secret now.")
+	b.check("secret")
 }
 
-// check reports what is wrong with the open page.
+// check reports what is wrong with the open page, with its forms opened.
 func (b *tab) check(page string) {
 	b.t.Helper()
-	for _, width := range []int64{1280, 390} {
-		for _, scheme := range []string{"light", "dark"} {
+	if *screenshots != "" {
+		b.inEveryLook(func(look string) { b.photograph(page + "-" + look) })
+	}
+	hasForms, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`!!document.querySelector("details.new")`))
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.inEveryLook(func(look string) {
+		faults, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]string](accessibility))
+		if err != nil {
+			b.t.Fatal(err)
+		}
+		for _, fault := range faults {
+			b.t.Errorf("%s, %s: %s", page, look, fault)
+		}
+		if *screenshots != "" && hasForms {
+			b.photograph(page + "-opened-" + look)
+		}
+	})
+}
+
+func (b *tab) inEveryLook(do func(look string)) {
+	b.t.Helper()
+	for _, width := range []int64{390, 1280} {
+		b.do(chromedp.EmulateViewport(width, 720))
+		for _, scheme := range []string{"dark", "light"} {
 			look := []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}
 			if _, err := chromedp.Call(b.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: look}); err != nil {
 				b.t.Fatal(err)
 			}
-			b.do(chromedp.EmulateViewport(width, 800))
-			faults, err := chromedp.Run(b.ctx, chromedp.Evaluate[[]string](accessibility))
-			if err != nil {
-				b.t.Fatal(err)
-			}
-			for _, fault := range faults {
-				b.t.Error(fmt.Sprintf("%q, %s, %d wide:", page, scheme, width), fault)
-			}
+			do(fmt.Sprintf("%s-%d", scheme, width))
 		}
+	}
+}
+
+func (b *tab) photograph(name string) {
+	b.t.Helper()
+	picture, err := chromedp.Run(b.ctx, chromedp.FullScreenshot(100))
+	if err == nil {
+		err = os.WriteFile(filepath.Join(*screenshots, name+".png"), picture, 0o644)
+	}
+	if err != nil {
+		b.t.Fatal(err)
 	}
 }

@@ -64,6 +64,14 @@ func (b *tab) fill(form, field, text string) {
 	b.do(chromedp.SendKeys(chromedp.CSS(fmt.Sprintf(`form[action="/_console/%s"] [name=%s]`, form, field)), text))
 }
 
+// paste puts a long text into a field at once.
+func (b *tab) paste(selector, text string) {
+	b.t.Helper()
+	if _, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](fmt.Sprintf("document.querySelector(%q).value = %q", selector, text))); err != nil {
+		b.t.Fatal(err)
+	}
+}
+
 func (b *tab) press(keys string) {
 	b.t.Helper()
 	b.do(chromedp.KeyEvent(keys))
@@ -119,8 +127,13 @@ func (b *tab) sees(text string) {
 
 func (b *tab) signIn(n *nodetest.Node) {
 	b.t.Helper()
+	b.signInAs(n, "elastic", nodetest.Password)
+}
+
+func (b *tab) signInAs(n *nodetest.Node, username, password string) {
+	b.t.Helper()
 	b.open(n.URL() + "/_console/")
-	b.fill("sign-in", "username", "elastic")
-	b.fill("sign-in", "password", nodetest.Password+"\r")
+	b.fill("sign-in", "username", username)
+	b.fill("sign-in", "password", password+"\r")
 	b.sees("Sign out")
 }

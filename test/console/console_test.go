@@ -46,14 +46,13 @@ func TestATokenIsCreatedUsedRotatedAndRevokedInTheBrowser(t *testing.T) {
 	b.click("Rotate")
 	b.sees("Rotate apps/ci/build?")
 	b.click("Rotate")
-	b.sees("The previous secret ends")
+	b.sees("The previous secret expires")
 	second := secret()
 	works(first, 200)
 	works(second, 200)
 
 	b.click("Done")
-	b.do(chromedp.Click(chromedp.CSS("input[name=token][type=checkbox]")))
-	b.click("Revoke selected…")
+	b.click("Revoke")
 	b.sees("Revoke 1 token?")
 	b.click("Revoke 1 token")
 	b.sees("1 token revoked.")
@@ -147,7 +146,7 @@ func TestNamesFullOfMarkupAreOnlyText(t *testing.T) {
 		}
 	}
 	b.signIn(n)
-	for _, page := range []string{"accounts", "account?account=apps/ci", "users", "user?user=evil", "roles"} {
+	for _, page := range []string{"accounts", "account?account=apps/ci", "users", "user?user=evil", "roles", "role?role=evil"} {
 		b.open(n.URL() + "/_console/" + page)
 		b.sees(evil)
 		title, err := chromedp.Run(b.ctx, chromedp.Title())
@@ -171,4 +170,22 @@ func TestARoleWithACommaSurvivesItsForm(t *testing.T) {
 	if a := n.Do("GET", "/_security/user", ""); !strings.Contains(a.Body, `"roles":["reports,superuser","read  only"]`) {
 		t.Errorf("the users are %s", a.Body)
 	}
+}
+
+func TestTheActionForTickedRowsStaysInView(t *testing.T) {
+	b := openBrowser(t)
+	n := nodetest.Start(t, 1).Nodes[0]
+	for i := range 50 {
+		n.Do("POST", fmt.Sprintf("/_security/service/elastic/kibana/credential/token/t%02d", i), "")
+	}
+	b.signIn(n)
+	b.open(n.URL() + "/_console/tokens")
+	b.do(chromedp.Click(chromedp.CSS("tbody input")))
+	b.sees("1 selected")
+	b.inEveryLook(func(look string) {
+		const inView = `scrollTo(0, 0), document.querySelector(".below button").getBoundingClientRect().bottom <= innerHeight`
+		if ok, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](inView)); !ok {
+			t.Error(look, "the button is below the window", err)
+		}
+	})
 }

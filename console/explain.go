@@ -1,0 +1,36 @@
+package console
+
+import (
+	"strings"
+
+	"jeton/security"
+	"jeton/security/token"
+	"jeton/security/trust"
+)
+
+// explanation is the data of the page that compares a JWT with the trusts. It never has the JWT.
+type explanation struct {
+	Account string // "": all accounts
+	Result  *trust.Explanation
+}
+
+func (c *console) explainForm(r *request) (view, error) {
+	return view{"explain", "Explain a JWT", explanation{Account: pick(r.Form, "account").Get("account")}}, nil
+}
+
+func (c *console) explainJWT(r *request) (done, error) {
+	return c.explained(r, token.Pasted(r.text("jwt")), r.text("account"))
+}
+
+func (c *console) explained(r *request, jwt token.Secret, principal string) (done, error) {
+	e, err := c.Security.ExplainJWT(r.Context(), r.who, security.Assertion{JWT: jwt, Account: principal})
+	return done{view: view{"explain", "Explain a JWT", explanation{principal, &e}}}, err
+}
+
+// claimName returns a JSON pointer as a trust would name the claim.
+func claimName(pointer string) string {
+	if name := strings.TrimPrefix(pointer, "/"); !strings.ContainsAny(name, "/~") {
+		return name
+	}
+	return pointer
+}

@@ -1,0 +1,124 @@
+package console
+
+import (
+	"slices"
+
+	"jeton/security"
+	"jeton/security/account"
+)
+
+// loadRoles reads the roles that the caller can choose from. Without the right to list any, it has none.
+func (c *console) loadRoles(r *request) (err error) {
+	if r.roles == nil && (r.may(account.ActionGetRole) || r.may(account.ActionPutServiceAccount)) {
+		if r.roles, err = c.Security.RoleNames(r.Context(), r.who); as[*security.PermissionError](err) != nil {
+			return nil
+		}
+	}
+	return err
+}
+
+func (r *request) knowsRole(name string) bool {
+	_, found := slices.BinarySearch(r.roles, name)
+	return found
+}
+
+// Undefined reports whether the caller can see that no role has the name.
+func (l layout) Undefined(role string) bool {
+	return l.r.roles != nil && l.r.may(account.ActionGetRole) && !l.r.knowsRole(role)
+}
+
+// rolePicker is the list from which roles are chosen.
+type rolePicker struct{ Roles, BuiltIn []roleChoice }
+
+type roleChoice struct {
+	Name, Note string
+	Ticked     bool
+}
+
+// RolePicker returns the list for a form about a user or an account that has the roles held.
+// principal is the account, if it exists already.
+func (l layout) RolePicker(f form, principal string, held []string) (p rolePicker) {
+	for _, name := range sorted(slices.Concat(l.r.roles, held)) {
+		choice := roleChoice{Name: name, Ticked: slices.Contains(held, name)}
+		isHeld := choice.Ticked
+		if f.Again {
+			choice.Ticked = f.Has("roles", name)
+		}
+		grantable := principal == "" || l.c.permits(l.r, account.ActionPutServiceAccount, principal, []string{name})
+		switch {
+		case !grantable && !isHeld:
+			continue
+		case !grantable:
+			choice.Note = "you may only remove it"
+		case l.Undefined(name):
+			choice.Note = "does not exist"
+		}
+		if _, reserved := account.ReservedRole(name); reserved && !choice.Ticked && !isHeld {
+			p.BuiltIn = append(p.BuiltIn, choice)
+		} else {
+			p.Roles = append(p.Roles, choice)
+		}
+	}
+	return p
+}
+
+func sorted(names []string) []string {
+	return append([]string{}, slices.Compact(slices.Sorted(slices.Values(names)))...)
+}
+
+// chosenRoles returns the ticked roles. Each must exist or be held already, so that a role that was
+// deleted in the meantime is not assigned silently.
+func (c *console) chosenRoles(r *request, held []string) ([]string, error) {
+	if err := c.loadRoles(r); err != nil {
+		return nil, err
+	}
+	chosen := sorted(r.PostForm["roles"])
+	for _, name := range chosen {
+		if !r.knowsRole(name) && !slices.Contains(held, name) {
+			return nil, invalid("there is no role [" + name + "] that you may grant. Nothing was changed. Choose from the list")
+		}
+	}
+	return chosen, nil
+}
+
+// sameRoles is the notice after a form that has left the roles as they are.
+const sameRoles = "The roles are the same as before. Nothing was changed."
+
+// changedRoles returns the roles that are to replace those held. changed is false if there is
+// nothing to save, and if there is an error.
+func (c *console) changedRoles(r *request, held []string) (roles []string, changed bool, err error) {
+	if !r.PostForm.Has("shown") && !r.PostForm.Has("roles") {
+		return nil, false, errForm
+	}
+	if ticked := rolesVersion(r.PostForm["roles"]); ticked == rolesVersion(held) || ticked == r.PostForm.Get("shown") {
+		return held, false, nil
+	}
+	// The form might give back a role that somebody has just taken away.
+	if err := r.checkShown("the roles", rolesVersion(held)); err != nil {
+		return nil, false, err
+	}
+	roles, err = c.chosenRoles(r, held)
+	return roles, err == nil, err
+}
+
+func rolesVersion(roles []string) string { return version(sorted(roles)) }
+
+// LimitPicker returns the roles to which a token or a trust of an account can be narrowed.
+func (l layout) LimitPicker(f form, ofAccount, limit []string) (choices []roleChoice) {
+	for _, name := range sorted(slices.Concat(ofAccount, limit)) {
+		choice := roleChoice{Name: name, Ticked: f.Has("roles", name)}
+		if !slices.Contains(ofAccount, name) {
+			choice.Note = "the account lacks it"
+		}
+		choices = append(choices, choice)
+	}
+	return choices
+}
+
+// chosenLimit returns the roles to which a form narrows a credential; nil if it does not.
+func (r *request) chosenLimit() []string {
+	if !r.ticked("limit") {
+		return nil
+	}
+	return sorted(r.PostForm["roles"])
+}

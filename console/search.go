@@ -1,0 +1,48 @@
+package console
+
+import (
+	"strings"
+
+	"jeton/security"
+	"jeton/security/account"
+	"jeton/security/token"
+)
+
+// search answers the search form of a list. It is posted, because people paste secrets into search
+// fields. A text that matches a name is no secret, so the browser is sent on to a link that can be
+// shared. Any other text gets its page at once, and never appears in a URL.
+func (c *console) search(r *request, list handler) (done, error) {
+	for _, field := range textParameters {
+		if d, recognised, err := c.recognise(r, r.text(field)); recognised || err != nil {
+			return d, err
+		}
+	}
+	v, err := list(c, r)
+	if err != nil {
+		return done{}, err
+	}
+	if rows, ok := v.data.(interface{ matches() string }); ok && rows.matches() != "" {
+		return done{next: rows.matches()}, nil
+	}
+	return done{view: v}, nil
+}
+
+// recognise returns what is known about a text that is a token. Every text is looked up, because an
+// imported key can have any form.
+func (c *console) recognise(r *request, text string) (d done, recognised bool, err error) {
+	if text == "" || !r.may(account.ActionAllCredentials) {
+		return done{}, false, nil
+	}
+	value := token.Pasted(text)
+	f, err := c.Security.InspectValue(r.Context(), r.who, value)
+	switch {
+	case as[*security.TLSRequiredError](err) != nil: // users and roles can still be searched
+		return done{}, false, nil
+	case err != nil || !f.Found && !hasToken(text):
+		return done{}, false, err
+	case !f.Found && strings.HasPrefix(value.Reveal(), "eyJ") && r.may(account.ActionGetTrusts):
+		d, err = c.explained(r, value, "")
+		return d, true, err
+	}
+	return c.showFinding(r, f, value), true, nil
+}
