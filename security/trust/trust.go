@@ -53,7 +53,7 @@ func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 	if !ok {
 		return []string{fmt.Sprintf("this trust would admit strangers: none of its claims limits it to one owner's workloads at issuer [%s]; %s", t.Issuer, p.advice)}, nil
 	}
-	warnings = id.warnings()
+	warnings = append(mistakes(issuer.Platform(), claims), id.warnings()...)
 	if p.warn != nil {
 		warnings = append(warnings, p.warn(claims)...)
 	}

@@ -1,0 +1,50 @@
+package trust
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+)
+
+// shape is what a platform's JWTs can have in a claim. A condition of another shape is harmless,
+// because it admits nobody, but its author would find that out only when a job fails.
+type shape struct {
+	claim string
+	// fits reports whether a condition's value, stars included, can match.
+	fits   func(value string) bool
+	advice string
+}
+
+func numericID(claim string) shape {
+	return shape{claim, regexp.MustCompile(`^[0-9*]+$`).MatchString, "it is a number, and each claim needs its own --claim"}
+}
+
+func fullRef(claim string) shape {
+	fits := func(value string) bool {
+		begin, _, star := strings.Cut(value, "*")
+		return strings.HasPrefix(begin, "refs/") || star && strings.HasPrefix("refs/", begin)
+	}
+	return shape{claim, fits, "it is a full name, such as refs/heads/main or refs/tags/v1"}
+}
+
+// shapes are by the name of the preset.
+var shapes = map[string][]shape{
+	GitHub:  {numericID("repository_id"), numericID("repository_owner_id"), numericID("enterprise_id"), fullRef("ref")},
+	Forgejo: {numericID("repository_id"), numericID("repository_owner_id"), fullRef("ref")},
+	GitLab: {numericID("project_id"), numericID("namespace_id"), fullRef("ref_path"), {
+		"ref", func(value string) bool {
+			return !strings.HasPrefix(value, "refs/heads/") && !strings.HasPrefix(value, "refs/tags/")
+		},
+		"it is a short name, such as main; [ref_path] has the full one",
+	}},
+}
+
+// mistakes returns a warning for each condition that the platform's JWTs are unlikely to meet.
+func mistakes(preset string, claims map[string]string) (warnings []string) {
+	for _, s := range shapes[preset] {
+		if value, ok := claims[s.claim]; ok && !s.fits(value) {
+			warnings = append(warnings, fmt.Sprintf("probably no JWT has this value of [%s]: %s", s.claim, s.advice))
+		}
+	}
+	return warnings
+}
