@@ -20,6 +20,9 @@ type Record struct {
 		NodeName    string `json:"node.name"`
 		Type        string `json:"event.type"`
 		Token       string `json:"authentication.token.name"`
+		TokenType   string `json:"authentication.token.type"`
+		Subject     string `json:"authentication.token.subject"`
+		Failure     string `json:"authentication.failure"`
 		RunAs       string `json:"user.run_as.name"`
 		Realm       string `json:"realm"`
 		Member      string `json:"origin.node.id"`

@@ -18,6 +18,9 @@ func (r Record) Sentence() string {
 	case "authentication_success":
 		return r.actor() + " authenticated"
 	case "authentication_failed":
+		if f.Failure != "" {
+			return r.failure() + ": " + f.Failure
+		}
 		return r.failure()
 	case "anonymous_access_denied":
 		return "A caller without credentials was refused " + r.request()
@@ -42,10 +45,28 @@ func (r Record) actor() string {
 		return "The cluster"
 	case r.RunBy != "":
 		return word(r.RunBy) + ", as " + word(r.User) + ","
-	case r.fields.Token != "":
-		return word(r.User) + " (token " + word(r.fields.Token) + ")"
 	}
-	return word(r.User)
+	return word(r.User) + r.credential()
+}
+
+// trustType is the authentication.token.type of a caller that a trust has admitted.
+const trustType = "_service_account_trust"
+
+// credential says in parentheses what the caller presented, or returns "". Many workloads share one
+// trust, so only the JWT's subject tells which of them it was.
+func (r Record) credential() string {
+	f := &r.fields
+	switch {
+	case f.Token != "" && f.Subject != "":
+		return " (trust " + word(f.Token) + ", subject " + word(f.Subject) + ")"
+	case f.Subject != "":
+		return " (subject " + word(f.Subject) + ")"
+	case f.Token == "":
+		return ""
+	case f.TokenType == trustType:
+		return " (trust " + word(f.Token) + ")"
+	}
+	return " (token " + word(f.Token) + ")"
 }
 
 // The paths at which the console creates and invalidates the access tokens that are its sessions.
@@ -72,6 +93,8 @@ func (r Record) failure() string {
 	switch {
 	case strings.HasPrefix(r.fields.Realm, "_join_"):
 		return "A node failed to join: its token or secret is wrong"
+	case r.User == "" && r.fields.Subject != "":
+		return "A workload" + r.credential() + " was refused " + r.request()
 	case r.User == "":
 		return "A caller with an invalid credential was refused " + r.request()
 	case r.fields.Path == signInPath:
