@@ -48,7 +48,7 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 		if i := slices.IndexFunc(issuer.keys, signed.Verify); i >= 0 {
 			verified = verifiedBy(signed, issuer.keys[i])
 		} else {
-			check.Problems = append(check.Problems, whyUnverified(signed, []parsedIssuer{issuer}))
+			check.Problems = append(check.Problems, whyUnverified(signed, []parsedIssuer{issuer})+adviceOnKeys(issuer))
 		}
 		if err := checkIssuer(state, issuer.Issuer, &signed.Registered, s.now()); err != nil {
 			check.Problems = append(check.Problems, err.Error())
@@ -62,10 +62,24 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 		e.Bearer = s.verdict(state, &jwtCredential{verified, jwtUse{}})
 		e.Exchange = s.verdict(state, &jwtCredential{verified, jwtUse{account: a.Account, exchange: true}})
 	}
+	if !s.oauth.settings.Enabled {
+		e.Exchange = trust.Verdict{Reason: "this node creates no access tokens: set xpack.security.authc.token.enabled: true on every node"}
+	}
 	e.Trusts, e.Count = closestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
 		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i parsedIssuer) bool { return i.Name == t.Issuer })
 	})
 	return e, nil
+}
+
+// adviceOnKeys tells an administrator why the issuer may lack the key of a genuine JWT.
+func adviceOnKeys(issuer parsedIssuer) string {
+	switch {
+	case issuer.Pasted:
+		return "; its keys are pasted, so if it has rotated them, run `jeton issuer create " + issuer.Name + " --replace --jwks-file FILE`"
+	case issuer.FetchError != "":
+		return "; its keys cannot be fetched, and `jeton issuer show " + issuer.Name + "` says why"
+	}
+	return ""
 }
 
 func (s *Service) verdict(state *fsm.State, c *jwtCredential) trust.Verdict {

@@ -167,7 +167,7 @@ func whyUnverified(signed *workload.Signed, issuers []parsedIssuer) string {
 	url := workload.Excerpt(urls[0])
 	switch {
 	case len(issuers) == 0:
-		return fmt.Sprintf("the JWT's issuer [%s] (claim [iss]) is not configured: an administrator can add it with `jeton issuer create`", url)
+		return fmt.Sprintf("the JWT's issuer [%s] (claim [iss]) is not configured: an administrator can add it with `jeton issuer create`, with exactly this URL", url)
 	case signed.KeyID != "" && !slices.ContainsFunc(issuers, func(i parsedIssuer) bool { return i.hasKeyID(signed.KeyID) }):
 		return fmt.Sprintf("the JWT's key (kid [%s]) is not among the known keys of the issuer [%s]", workload.Excerpt(signed.KeyID), url)
 	}

@@ -26,7 +26,7 @@ are compared too, and a single-use JWT is not used up.
 
     jeton trust explain apps/deploy --jwt-file job.jwt
 
-The exit code is 1 if the JWT is refused both ways.`,
+The exit code is 1 if the JWT is refused both ways, or passes only as another account.`,
 		Args: cobra.MatchAll(cobra.MaximumNArgs(1), func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) == 0:
@@ -52,8 +52,12 @@ The exit code is 1 if the JWT is refused both ways.`,
 		if err := p.print(output, e, text(explanationText(e))); err != nil {
 			return err
 		}
-		if !e.Exchange.Accepted && (!e.Bearer.Accepted || len(args) == 1 && e.Bearer.Account != args[0]) {
+		switch {
+		case e.Exchange.Accepted:
+		case !e.Bearer.Accepted:
 			return errors.New("the JWT is refused")
+		case len(args) == 1 && e.Bearer.Account != args[0]:
+			return fmt.Errorf("the JWT is refused for %s", args[0])
 		}
 		return nil
 	})
@@ -69,7 +73,9 @@ func explanationText(e trust.Explanation) string {
 	for _, pointer := range slices.Sorted(maps.Keys(e.Claims)) {
 		line("  %s = %s", claimName(pointer), strings.Join(e.Claims[pointer], ", "))
 	}
-	line("")
+	if len(e.Issuers) > 0 {
+		line("")
+	}
 	for _, issuer := range e.Issuers {
 		line("Issuer %s: %s", issuer.Name, cmp.Or(strings.Join(issuer.Problems, "; "), "the signature and the audience are valid"))
 	}

@@ -40,9 +40,13 @@ func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
 		}
 	}
 	job := issuer.GitHub("https://jeton.example")
-	explains(job, exitOK, "Trust apps/deploy main (issuer ci): matches\n", "In an exchange: accepted as apps/deploy, by the trust main\n")
+	explains(job, exitOK, "Trust apps/deploy main (issuer ci): matches\n", "As a bearer token: accepted as apps/deploy, by the trust main\n",
+		// Without TLS, the token service is off.
+		"In an exchange: refused: this node creates no access tokens: set xpack.security.authc.token.enabled")
 	explains(job.With("ref", "refs/heads/dev").With("workflow", "\x1b[2J"), exitFailed,
 		`  FAILED  ref: expected "refs/heads/main", but the JWT has "refs/heads/dev"`, "  ok      repository_id = 42\n")
 	explains(job.With("aud", "https://github.com/acme"), exitFailed, "Issuer ci: the JWT's claim [aud] is [https://github.com/acme]")
+	issuer = testissuer.Offline("https://ci.example", "ES384") // the platform has a new key
+	explains(job, exitFailed, "jeton issuer create ci --replace --jwks-file")
 	jetonClient(t, url, "trust", "explain", issuer.Sign(job)).expect(t, exitUsage, "", "give the JWT in --jwt-file")
 }
