@@ -25,7 +25,7 @@ type Login struct {
 	// Roles, if not nil, limits the access token to these of the account's roles.
 	Roles []string
 	// Audience binds the access token to one of the services in the cluster setting
-	// oauth.audiences. Jeton ignores it while that setting is empty.
+	// oauth.audiences. Jeton ignores it while that setting is empty: see [AccessToken].Audiences.
 	Audience string
 }
 
@@ -34,12 +34,15 @@ type AccessToken struct {
 	Value   Secret
 	Roles   []string // its OAuth 2.0 scope
 	Expires time.Time
+	// Audiences are the services to which it is bound; none if every service may accept it.
+	Audiences []string
 }
 
 type accessTokenResponse struct {
 	Value     Secret `json:"access_token"`
 	ExpiresIn int64  `json:"expires_in"` // seconds
 	Scope     string
+	Audiences []string `json:"aud"`
 }
 
 func (r *accessTokenResponse) complete() bool { return r.Value != "" }
@@ -83,7 +86,7 @@ func (c *Client) login(ctx context.Context, form url.Values, roles []string) (Ac
 	if err := c.newResponse(req, resp).whole(&r); err != nil {
 		return AccessToken{}, err
 	}
-	token := AccessToken{r.Value, strings.Fields(r.Scope), start.Add(time.Duration(r.ExpiresIn) * time.Second)}
+	token := AccessToken{r.Value, strings.Fields(r.Scope), start.Add(time.Duration(r.ExpiresIn) * time.Second), r.Audiences}
 	if roles != nil && slices.ContainsFunc(token.Roles, func(role string) bool { return !slices.Contains(roles, role) }) {
 		return AccessToken{}, errors.New("jeton: the cluster cannot limit an access token to some roles yet: upgrade all of its nodes")
 	}

@@ -29,12 +29,17 @@ type standardToken struct {
 	TokenType   string `json:"token_type"`
 	ExpiresIn   int64  `json:"expires_in"` // seconds
 	Scope       string `json:"scope,omitempty"`
+	// Audiences lets a client see that the token is bound, because its request may be ignored.
+	Audiences []string `json:"aud,omitempty"`
 	// IssuedTokenType is for a token exchange: RFC 8693, section 2.2.1.
 	IssuedTokenType string `json:"issued_token_type,omitempty"`
 }
 
 func standardTokenOf(t security.IssuedToken) standardToken {
-	return standardToken{AccessToken: t.AccessToken, TokenType: "Bearer", ExpiresIn: int64(t.ExpiresIn / time.Second), Scope: t.Scope}
+	return standardToken{
+		AccessToken: t.AccessToken, TokenType: "Bearer", ExpiresIn: int64(t.ExpiresIn / time.Second),
+		Scope: t.Scope, Audiences: t.Authentication.Audiences,
+	}
 }
 
 func (s *server) createAccessToken(ctx context.Context, r *request) (answer, error) {

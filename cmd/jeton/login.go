@@ -68,8 +68,14 @@ names another.`,
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		token, err := p.login(cmd.Context(), args[0], o)
+		if refused, ok := errors.AsType[*jetonclient.Error](err); ok && strings.Contains(refused.Reason, "security tokens are not enabled") {
+			return fmt.Errorf("%w; an administrator must set xpack.security.authc.token.enabled: true on every node", err)
+		}
 		if err != nil {
 			return err
+		}
+		if o.audience != "" && len(token.Audiences) == 0 {
+			p.notef("warning: the access token is not bound, because the cluster setting oauth.audiences does not list the service")
 		}
 		view := struct {
 			AccessToken string   `json:"access_token"`

@@ -92,10 +92,25 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	login(actions, "--audience", "https://other.example").expect(t, exitFailed, "", "oauth.audiences")
 	login(append(slices.Clone(actions), "ACTIONS_ID_TOKEN_REQUEST_TOKEN=x")).expect(t, exitFailed, "", "did not give the job a JWT (HTTP 403)")
 
+	admin.must("settings", "set", "oauth.audiences=")
+	if o := login(actions, "--audience", service); o.code != exitOK || !strings.Contains(o.stderr, "warning: the access token is not bound") {
+		t.Errorf("%+v", o)
+	}
+
 	last := login(actions)
 	admin.must("trust", "delete", "apps/deploy", "main")
 	if passes(last, "role=read") {
 		t.Error("the access token outlives the trust")
+	}
+}
+
+func TestAJobLearnsThatTheTokenServiceIsOff(t *testing.T) {
+	t.Parallel()
+	n := newProcess(t, "node0")
+	n.start("--bootstrap")
+	url := "JETON_URL=" + n.ready()
+	for _, source := range []string{"JETON_JWT=a.b.c", "ACTIONS_ID_TOKEN_REQUEST_URL=http://127.0.0.1:1"} {
+		jeton(t, []string{url, source}, "", "login", "apps/deploy").expect(t, exitFailed, "", "set xpack.security.authc.token.enabled")
 	}
 }
 

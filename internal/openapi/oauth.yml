@@ -110,6 +110,7 @@ components:
         token_type: {type: string, examples: [Bearer]}
         expires_in: {type: integer, description: In seconds.}
         scope: {type: string, description: The token's roles.}
+        aud: {type: array, items: {type: string}, description: The services to which the token is bound.}
         issued_token_type: {type: string, description: Only for a token exchange.}
     Introspection:
       type: object
