@@ -15,7 +15,7 @@ builds:
     env:
       - CGO_ENABLED=0
       # The Go of go.mod's toolchain line, whichever Go this machine has.
-      - GOTOOLCHAIN={{ index (split (index (split (mustReadFile "go.mod") "\ntoolchain ") 1) "\n") 0 }}
+      - GOTOOLCHAIN={{ envOrDefault "RELEASE_GO" (index (split (index (split (mustReadFile "go.mod") "\ntoolchain ") 1) "\n") 0) }}
     flags:
       - -trimpath
       - -buildvcs=false
@@ -23,12 +23,8 @@ builds:
       - -s -w -X main.version={{ .Version }}
     # The same commit gives the same bytes.
     mod_timestamp: "{{ .CommitTimestamp }}"
-    targets:
-      - linux_amd64
-      - linux_arm64
-      - darwin_amd64
-      - darwin_arm64
-      - windows_amd64
+    # In one line, which packaging/scripts/package.sh replaces to build one platform.
+    targets: [linux_amd64, linux_arm64, darwin_amd64, darwin_arm64, windows_amd64]
 
 archives:
   - id: jeton
@@ -38,24 +34,25 @@ archives:
         formats: [zip]
     name_template: "{{ .ProjectName }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}"
     wrap_in_directory: true
-    builds_info:
+    builds_info: &reproducible
+      owner: root
+      group: root
       mtime: "{{ .CommitDate }}"
     files:
-      - LICENSE
+      - src: bin/package/doc
+        dst: .
+        info: *reproducible
       - src: bin/package/NOTICES
         strip_parent: true
-      - README.md
-      - CHANGELOG.md
-      - docs/*.md
-      - packaging/systemd/*
-      - packaging/kubernetes/*
-      - packaging/helm/**/*
+        info: *reproducible
       - src: bin/package/man/*
         dst: man
         strip_parent: true
+        info: *reproducible
       - src: bin/package/completions/*
         dst: completions
         strip_parent: true
+        info: *reproducible
 
 nfpms:
   - id: jeton
@@ -119,18 +116,19 @@ nfpms:
         packager: rpm
       - src: bin/package/completions/jeton.fish
         dst: /usr/share/fish/vendor_completions.d/jeton.fish
-      - src: docs/*.md
-        dst: /usr/share/doc/jeton/
-      - src: LICENSE
-        dst: /usr/share/doc/jeton/LICENSE
+      - src: bin/package/doc
+        dst: /usr/share/doc/jeton
+        type: tree
       - src: bin/package/NOTICES
         dst: /usr/share/doc/jeton/NOTICES
 
-# One list for each archive; needs syft.
+# One list for each platform, of the modules that Go has recorded in the program.
 sboms:
-  - artifacts: archive
+  - artifacts: binary
+    cmd: cyclonedx-gomod
+    args: [bin, -json, -std, -noserial, -notimestamp, -version, "v{{ .Version }}", -output, $document, $artifact]
     documents:
-      - "{{ .ArtifactName }}.spdx.json"
+      - "{{ .ProjectName }}_{{ .Version }}_{{ .Os }}_{{ .Arch }}.cdx.json"
 
 checksum:
   name_template: "{{ .ProjectName }}_{{ .Version }}_checksums.txt"

@@ -36,6 +36,7 @@ func TestAReleaseIsBuiltWithTheGoThatTheModuleNames(t *testing.T) {
 	// The template functions of goreleaser that the file uses.
 	functions := template.FuncMap{
 		"split":        strings.Split,
+		"envOrDefault": func(_, unset string) string { return unset },
 		"mustReadFile": func(name string) string { return read(t, "..", name) },
 	}
 	var got strings.Builder
@@ -138,7 +139,7 @@ func TestTheReleaseHasChecksumsAndSBOMs(t *testing.T) {
 	if got := release(t).at("checksum", "algorithm"); got != "sha256" {
 		t.Errorf("checksums: %v", got)
 	}
-	if got := release(t).list("sboms"); len(got) == 0 || got[0]["artifacts"] != "archive" {
+	if got := release(t).list("sboms"); len(got) == 0 || got[0]["artifacts"] != "binary" {
 		t.Errorf("SBOMs: %v", got)
 	}
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Writes the manual pages, the completions and the notices into bin/package, from the
-# root of the repository: manual.sh [VERSION]. goreleaser calls it too.
+# Writes the manual pages, completions, notices and documents into bin/package, from the
+# root of the repository: manual.sh [VERSION]. goreleaser calls it.
 set -eu
 version=${1:-}
 out=bin/package
@@ -16,3 +16,7 @@ gzip -9 -n "$out"/man/*.1
 "$out/jeton" completion fish >"$out/completions/jeton.fish"
 rm "$out/jeton"
 sh packaging/scripts/notices.sh >"$out/NOTICES"
+sh packaging/scripts/documents.sh "$out/doc"
+# deb and rpm take the times of a directory tree from the disk.
+committed=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)
+find "$out/doc" -exec touch -d "$committed" {} +

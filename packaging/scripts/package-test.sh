@@ -7,12 +7,12 @@ engine=${ENGINE:-docker} suite=${SUITE:-bookworm} root=bin/package-test/root
 name=jeton-systemd-$$
 
 skip() { echo "the packages were not tested: $1"; exit 0; }
-for tool in "$engine" debootstrap goreleaser; do
+for tool in "$engine" debootstrap; do
 	command -v "$tool" >/dev/null 2>&1 || skip "$tool is not installed"
 done
 "$engine" info >/dev/null 2>&1 || skip "$engine does not answer"
 [ "$(id -u)" = 0 ] || skip "debootstrap needs root"
-"${MAKE:-make}" package
+"${MAKE:-make}" package PLATFORM="linux/$("${GO:-go}" env GOARCH)"
 
 # Kept for the next run.
 if [ ! -e "$root/made" ]; then
