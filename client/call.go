@@ -108,7 +108,8 @@ func (r *response) unreadable() error {
 		}
 		return &unavailableError{err}
 	}
-	e := &Error{Status: r.StatusCode, Reason: "the response is not the expected JSON: is " + r.node + " a Jeton node?", Response: r.Response}
+	e := newError(r.Response)
+	e.Reason = "the response is not the expected JSON: is " + r.node + " a Jeton node?"
 	if r.change {
 		e.kind = ErrOutcomeUnknown
 	}

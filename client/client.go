@@ -25,8 +25,9 @@ type Config struct {
 	CAFile string
 
 	// Transport, if set, sends the requests to the nodes, and CAFile must be empty. It must not
-	// repeat requests that it has sent. The default uses the proxy of the environment, and waits
-	// ten seconds for a connection and a minute for a response.
+	// repeat requests that it has sent, and if it adds credentials, Protect lets nobody pass. The
+	// default uses the proxy of the environment, and waits ten seconds for a connection and a
+	// minute for a response.
 	Transport http.RoundTripper
 
 	// Token, or User with Password, authenticates the calls that read and change the cluster.

@@ -52,7 +52,7 @@
 //
 //	switch err := jeton.RevokeToken(ctx, "apps/ci", "build"); {
 //	case err == nil, errors.Is(err, client.ErrNotFound):
-//		// No node accepts the token.
+//		// The cluster has no such token any more.
 //	case errors.Is(err, client.ErrOutcomeUnknown):
 //		// The token may still work. Revoke it again.
 //	default:

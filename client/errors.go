@@ -36,7 +36,7 @@ type Error struct {
 	Type   string // such as security_exception or invalid_client; may be empty
 	Reason string // for people
 
-	Response *http.Response // its body is closed
+	Response *http.Response // without its body and its request
 	Body     []byte         // the first megabyte of the response's body
 
 	kind error
@@ -59,10 +59,17 @@ const (
 	checkFirst   = "the outcome is unknown: check whether the change was made before you repeat it"
 )
 
+// newError leaves out the request, which has the credentials.
+func newError(resp *http.Response) *Error {
+	bare := *resp
+	bare.Request, bare.Body = nil, http.NoBody
+	return &Error{Status: resp.StatusCode, Response: &bare}
+}
+
 // readError reads and closes a response whose status is not 2xx.
 func readError(resp *http.Response, change bool) *Error {
 	defer resp.Body.Close()
-	e := &Error{Status: resp.StatusCode, Response: resp}
+	e := newError(resp)
 	e.Body, _ = io.ReadAll(io.LimitReader(resp.Body, maxErrorBody)) // the status says enough without it
 
 	// The error is an object in Elasticsearch's API, and a code in OAuth 2.0.
@@ -80,10 +87,11 @@ func readError(resp *http.Response, change bool) *Error {
 	}
 	e.Type, e.Reason = cause.Type, printable(cmp.Or(cause.Reason, "the server refused the request"))
 
-	// A node sends 503 only if it changed nothing. A proxy also sends it for a lost connection.
-	unchanged := e.Status == http.StatusServiceUnavailable && (body.Error != nil || resp.Header.Get("X-Elastic-Product") != "")
+	// A node sends 503 only if it changed nothing. A proxy also sends it for a lost connection,
+	// possibly with JSON, but not in a node's form.
+	unchanged := e.Status == http.StatusServiceUnavailable && (e.Type != "" || resp.Header.Get("X-Elastic-Product") != "")
 	// A 404 for a wrong address must not pass for a token that is already revoked.
-	absent := body.Found != nil || strings.TrimSpace(string(e.Body)) == "{}" || e.Type == "resource_not_found_exception"
+	absent := body.Found != nil || !change && strings.TrimSpace(string(e.Body)) == "{}" || e.Type == "resource_not_found_exception"
 	switch {
 	case e.Status >= 500 && change && !unchanged:
 		e.kind = ErrOutcomeUnknown

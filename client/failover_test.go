@@ -86,6 +86,8 @@ func TestAChangeThatMayHaveHappenedIsNeverRepeated(t *testing.T) {
 		"internal error":    respond(500, `{"error":{"type":"exception","reason":"x"}}`),
 		"a proxy's 502":     respond(502, "<html>"),
 		"a proxy's 503":     respond(503, "upstream connect error or disconnect/reset before headers"),
+		"a proxy's JSON":    respond(503, `{"error":"upstream connection reset"}`),
+		"a cloud's JSON":    respond(503, `{"error":{"code":503,"message":"backend closed the connection"}}`),
 		"a proxy's 504":     respond(504, ""),
 		"a login page":      respond(200, "<html>"),
 		"an unrelated JSON": respond(200, "{}"),

@@ -138,7 +138,11 @@ func (g *guard) check(r *http.Request) (http.Header, error) {
 		return nil, err
 	}
 	_ = resp.Body.Close()
-	if resp.Header.Get("Remote-User") == "" { // a wrong address must not let everybody pass
+	switch {
+	case resp.Request != nil && !slices.Equal(resp.Request.Header["Authorization"], r.Header["Authorization"]):
+		// The decision is about this service, so every caller would pass under its name.
+		return nil, errors.New("jeton: Config.Transport has replaced the caller's credential: call Protect on a Client whose transport adds none")
+	case resp.Header.Get("Remote-User") == "": // a wrong address must not let everybody pass
 		return nil, fmt.Errorf("jeton: the response names no caller: is %s a Jeton node?", g.client.URL())
 	}
 	return resp.Header, nil
@@ -163,11 +167,14 @@ func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 func withIdentity(request, identity http.Header) http.Header {
 	header := make(http.Header, len(request)+len(identityHeaders))
 	for name, values := range request {
-		// Some frameworks behind a reverse proxy read Remote_User as Remote-User.
-		claims := func(own string) bool { return strings.EqualFold(strings.ReplaceAll(name, "_", "-"), own) }
-		if name != "Authorization" && !slices.ContainsFunc(identityHeaders, claims) {
+		if name != "Authorization" && !isIdentityHeader(name) {
 			header[name] = values
 		}
+	}
+	// A reverse proxy removes the headers that Connection names.
+	if options := header["Connection"]; options != nil {
+		kept := slices.DeleteFunc(strings.Split(strings.Join(options, ","), ","), isIdentityHeader)
+		header.Set("Connection", strings.Join(kept, ","))
 	}
 	for _, name := range identityHeaders {
 		if values := identity[name]; values != nil {
@@ -175,6 +182,12 @@ func withIdentity(request, identity http.Header) http.Header {
 		}
 	}
 	return header
+}
+
+// isIdentityHeader also recognizes Remote_User, which some frameworks read as Remote-User.
+func isIdentityHeader(name string) bool {
+	name = strings.ReplaceAll(strings.TrimSpace(name), "_", "-")
+	return slices.ContainsFunc(identityHeaders, func(own string) bool { return strings.EqualFold(name, own) })
 }
 
 var identityHeaders = []string{"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"}

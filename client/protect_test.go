@@ -2,8 +2,11 @@ package client
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"testing"
 )
 
@@ -52,5 +55,44 @@ func TestAMalformedRequirementPanicsAtStart(t *testing.T) {
 			}()
 			connect(t, "https://node0.example").Protect(nil, requirements...)
 		}()
+	}
+}
+
+func TestTheServicesOwnLoginLetsNoCallerPass(t *testing.T) {
+	node := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") == "Bearer own" {
+			w.Header().Set("Remote-User", "apps/service")
+		}
+		_, _ = io.WriteString(w, `{"access_token":"own","expires_in":60}`)
+	})
+	c, err := New(Config{URL: node.url, Transport: connect(t, node.url).Transport(Login{Account: "apps/service", Token: Static("secret")}, nil)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, credential := range [][]string{nil, {"Bearer wrong"}} {
+		req, w := httptest.NewRequest("GET", "/", nil), httptest.NewRecorder()
+		req.Header["Authorization"] = credential
+		if c.Protect(respond(200, ""), "account=apps/*").ServeHTTP(w, req); w.Code != http.StatusServiceUnavailable {
+			t.Errorf("%q: %d", credential, w.Code)
+		}
+	}
+}
+
+func TestACallerCannotHideItsIdentityFromAServiceBehindAProxy(t *testing.T) {
+	node := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("Remote-User", "apps/ci") })
+	service, err := url.Parse(serve(t, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(w, r.Header["Remote-User"], r.Header["Remote_user"], r.Header["X-Jeton-Trust"], r.Header["X-Hop"], r.Header["Upgrade"])
+	}).url)
+	if err != nil {
+		t.Fatal(err)
+	}
+	req, w := httptest.NewRequest("GET", "/", nil), httptest.NewRecorder()
+	req.Header = http.Header{
+		"Connection": {"upgrade, remote-user", "X-Hop"}, "Upgrade": {"websocket"}, "X-Hop": {"1"},
+		"Remote-User": {"forged"}, "Remote_user": {"forged"}, "X-Jeton-Trust": {"forged"},
+	}
+	connect(t, node.url).Protect(httputil.NewSingleHostReverseProxy(service), "role=a").ServeHTTP(w, req)
+	if got := w.Body.String(); got != "[apps/ci] [] [] [] [websocket]" {
+		t.Error(got)
 	}
 }

@@ -156,7 +156,8 @@ func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration,
 }
 
 // RevokeToken deletes a token. When it returns nil, no node accepts the token, or any access token
-// that was made from it.
+// that was made from it. A token in a node's file cannot be revoked here: the error is
+// [ErrNotFound], and the token keeps working.
 func (c *Client) RevokeToken(ctx context.Context, account, name string) error {
 	path, err := credentialPath(account, "token", name)
 	if err != nil {
