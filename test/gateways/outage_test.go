@@ -4,6 +4,7 @@ package gateways
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -136,9 +137,11 @@ type processes struct {
 	binary string
 	env    []string
 	nodes  []*exec.Cmd
+	urls   []string
+	logs   []string // the files with the nodes' output
 }
 
-func startProcesses(t *testing.T) *processes {
+func startProcesses(t *testing.T, settings ...string) *processes {
 	dir := t.TempDir()
 	c := &processes{binary: filepath.Join(dir, "jeton")}
 	build := exec.Command("go", "build", "-o", c.binary, "./cmd/jeton")
@@ -147,23 +150,22 @@ func startProcesses(t *testing.T) *processes {
 		t.Fatalf("%v: %s", err, out)
 	}
 	peers := []string{testkit.FreeAddress(t), testkit.FreeAddress(t), testkit.FreeAddress(t)}
-	var urls []string
 	for i, peer := range peers {
 		name, address := fmt.Sprint("node", i), testkit.FreeAddress(t)
 		_, httpPort, _ := net.SplitHostPort(address)
 		host, peerPort, _ := net.SplitHostPort(peer)
 		cmd := exec.Command(c.binary, "start", "--config", t.TempDir())
-		for _, setting := range []string{
+		for _, setting := range append([]string{
 			"node.name=" + name, "path.data=" + filepath.Join(dir, name), "network.host=" + host, "http.port=" + httpPort, "transport.port=" + peerPort,
 			"cluster.initial_master_nodes=node0,node1,node2", "discovery.seed_hosts=" + strings.Join(peers, ","), withTLS.Settings[0],
-		} {
+		}, settings...) {
 			cmd.Args = append(cmd.Args, "-E", setting)
 		}
 		cmd.Env = []string{"ELASTIC_PASSWORD=" + nodetest.Password, "JETON_CLUSTER_JOIN_SECRET=the-secret-that-these-three-nodes-share"}
-		serve(t, cmd, peer)
-		c.nodes, urls = append(c.nodes, cmd), append(urls, "https://"+address)
+		c.logs = append(c.logs, serve(t, cmd, peer))
+		c.nodes, c.urls = append(c.nodes, cmd), append(c.urls, "https://"+address)
 	}
-	c.env = []string{"JETON_URL=" + strings.Join(urls, ","), "JETON_CACERT=" + filepath.Join(dir, "node0", "ca.crt"), "JETON_PASSWORD=" + nodetest.Password}
+	c.env = []string{"JETON_URL=" + strings.Join(c.urls, ","), "JETON_CACERT=" + filepath.Join(dir, "node0", "ca.crt"), "JETON_PASSWORD=" + nodetest.Password}
 	return c
 }
 
@@ -177,9 +179,16 @@ func (c *processes) jeton(t *testing.T, args ...string) string {
 	t.Helper()
 	out, err := c.try(args...)
 	if err != nil {
-		t.Fatalf("jeton %v: %v", args, err)
+		t.Fatalf("jeton %v: %v: %s", args, err, stderrOf(err))
 	}
 	return string(out)
+}
+
+func stderrOf(err error) string {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+		return string(exit.Stderr)
+	}
+	return ""
 }
 
 // leader waits for three healthy voters, and returns the leader's index.
