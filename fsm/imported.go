@@ -101,8 +101,10 @@ type ImportServiceTokens struct {
 	Tokens []ServiceToken `json:"tokens"`
 	// UserManaged are the accounts that must still exist.
 	UserManaged []string `json:"user_managed,omitempty"`
-	// Receipts records the tokens for WasImported.
+	// Receipts records the keys for WasImported. Unless Revive is set, a key that was imported before
+	// and is no longer there then makes the outcome Exists.
 	Receipts bool `json:"receipts,omitempty"`
+	Revive   bool `json:"revive,omitempty"`
 }
 
 // LogValue implements slog.LogValuer.
@@ -120,6 +122,9 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 	for i := range c.Tokens {
 		switch code := after.CheckImport(&c.Tokens[i]); code {
 		case OK:
+			if sum, _ := ImportedSum(c.Tokens[i].Hash); c.Receipts && !c.Revive && next.WasImported(sum) {
+				return Exists
+			}
 			after.addServiceToken(&c.Tokens[i])
 			outcome = OK
 		case Unchanged:
@@ -129,7 +134,8 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 	}
 	next.tokens, next.imported = after.tokens, after.imported
 	for i := 0; c.Receipts && outcome == OK && i < len(c.Tokens); i++ {
-		next.usedJWTs = put(next.usedJWTs, &UsedJWT{Digest: receiptOf(&c.Tokens[i]), Until: forever})
+		sum, _ := ImportedSum(c.Tokens[i].Hash)
+		next.usedJWTs = put(next.usedJWTs, &UsedJWT{Digest: receiptOf(sum), Until: forever})
 	}
 	return outcome
 }
@@ -137,17 +143,17 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 // forever is the end of the year 9999, in Unix milliseconds.
 const forever = 253402300799999
 
-// receiptOf returns the digest that shows that this key was imported under this name. Receipts are
-// stored with the used JWTs, which need the same: no restore drops one, and backups have them.
-func receiptOf(t *ServiceToken) string {
-	sum, _ := ImportedSum(t.Hash)
-	digest := sha256.Sum256(append(sum[:], tokenKey(t.Account, t.Name)...))
+// receiptOf returns the digest that shows that the key was imported. It leaves out the token's name,
+// so that renaming a row does not revive its key. Receipts are stored with the used JWTs, which need
+// the same: no restore drops one, and backups have them.
+func receiptOf(sum KeySum) string {
+	digest := sha256.Sum256(append([]byte(importedPrefix), sum[:]...))
 	return hex.EncodeToString(digest[:])
 }
 
-// WasImported reports whether the token's key was ever imported under the token's name.
-func (s *State) WasImported(t *ServiceToken) bool {
-	_, there := s.UsedJWT(receiptOf(t))
+// WasImported reports whether the key with that SHA-256 was ever imported.
+func (s *State) WasImported(sum KeySum) bool {
+	_, there := s.UsedJWT(receiptOf(sum))
 	return there
 }
 

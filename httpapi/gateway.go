@@ -50,7 +50,6 @@ func (s *server) answerGateway(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	// Where users pass, a password is tried first: a round for each of their requests would be slow.
 	if r.authorization, err = s.security.KeyAsBearer(hr.Context(), security.BasicAsBearer(r.authorization), !want.Users); err != nil {
 		return err
 	}

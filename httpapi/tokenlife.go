@@ -87,10 +87,15 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 	if err != nil {
 		return answer{}, err
 	}
-	count, tokens, err := s.security.AllCredentialsSeq(ctx, r.who, unusedFor)
-	if err == nil && r.flag("imported") {
-		count, tokens = security.OnlyImported(tokens)
+	if r.flag("imported") {
+		list, err := s.security.ListImported(ctx, r.who, unusedFor)
+		body := object{{"count", list.Count}, {"credentials", credentialsOf(list.Tokens)}}
+		if list.UsesMissingFrom != nil {
+			body = append(body, object{{"uses_missing_from", list.UsesMissingFrom}}...)
+		}
+		return long(body), err
 	}
+	count, tokens, err := s.security.AllCredentialsSeq(ctx, r.who, unusedFor)
 	return long(object{{"count", count}, {"credentials", credentialsOf(tokens)}}), err
 }
 

@@ -26,6 +26,7 @@ type NodeFailure struct {
 // Topics of the requests between nodes.
 const (
 	topicFileTokens  = "file_tokens"
+	topicNoteUses    = "note_uses"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -44,6 +45,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 			return json.Marshal(s.files.Current().Names(string(account)))
 		},
 		topicFileValue:   s.hasFileValue,
+		topicNoteUses:    s.noteUsesNow,
 		topicAudit:       s.searchLocalAudit,
 		topicFetchKeys:   s.keys.receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -33,10 +34,10 @@ func (s *Service) Authenticate(ctx context.Context, authorization, runAs string)
 // bound to services. The gateway's conditions choose among the trusts that a JWT matches.
 func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization string, conditions ...GatewayCondition) (Identity, error) {
 	who, err := s.authenticate(ctx, authorization, conditions...)
-	if err != nil {
-		// Refusing a password has brought the state up to date, which may now have it as a key.
-		if bearer, _ := s.KeyAsBearer(ctx, authorization, false); bearer != authorization {
-			who, err = s.authenticate(ctx, bearer)
+	if _, refused := errors.AsType[*AuthenticationError](err); refused {
+		// Refusing a password has brought the state up to date, which may have it as a key.
+		if _, key := keyInBasic(authorization); importedKeyOf(key).isIn(s.state.Current()) {
+			who, err = s.authenticate(ctx, "Bearer "+key)
 		}
 	}
 	s.audit.authentication(ctx, who, err)
@@ -46,7 +47,7 @@ func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization strin
 // AuthenticatePassword is Authenticate for a form. Unlike the scheme Basic, it allows a colon in the
 // name.
 func (s *Service) AuthenticatePassword(ctx context.Context, name string, password token.Secret) (Identity, error) {
-	who, err := s.authenticator.byPassword(ctx, name, password)
+	who, err := s.byPassword(ctx, name, password)
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }
@@ -67,7 +68,7 @@ func (s *Service) authenticateByForm(ctx context.Context, authorization string, 
 		if err != nil {
 			return Identity{}, err
 		}
-		return s.authenticator.byPassword(ctx, name, password)
+		return s.byPassword(ctx, name, password)
 	case value != "" && strings.EqualFold(scheme, "Bearer"):
 		if workload.IsJWT(value) {
 			return s.byJWT(ctx, value, jwtUse{gateway: gateway})

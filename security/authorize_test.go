@@ -127,6 +127,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"ListImported", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.ListImported(ctx, who, 0)
+			return err
+		},
+	},
+	{
 		"InspectValue", "cluster:admin/xpack/security/service_account/credential/list",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

@@ -1,12 +1,14 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/safetext"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/workload"
@@ -58,7 +60,7 @@ func (s *Service) authenticate(ctx context.Context, authorization string, gatewa
 	}
 	state := s.state.Current()
 	if state.ImportedKeys() > 0 {
-		if c := (importedKeyCredential{sha256.Sum256([]byte(value)), account}); c.isIn(state) && !s.isNative(state, value) {
+		if c := (importedKeyCredential{sha256.Sum256([]byte(value)), account}); c.isIn(state) && !s.isNative(state, value) && !s.isUser(state, account) {
 			return s.byImportedKey(ctx, c, &AuthenticationError{Kind: BadBearer})
 		}
 	}
@@ -102,6 +104,28 @@ func (s *Service) isNative(state *fsm.State, value string) bool {
 	return err == nil
 }
 
+// isUser reports whether a Basic password under this name is first tried as a user's. Otherwise the
+// imported hash of a guess would take over the user's requests, and its last use confirm the guess.
+func (s *Service) isUser(state *fsm.State, name string) bool {
+	if name == "" {
+		return false
+	}
+	_, inFile := s.directory.fileUser(name)
+	_, replicated := state.User(name)
+	return inFile || replicated
+}
+
+// byPassword keeps a key that was sent as the user name out of the error and the audit log.
+func (s *Service) byPassword(ctx context.Context, name string, password token.Secret) (Identity, error) {
+	who, err := s.authenticator.byPassword(ctx, name, password)
+	if refusal, ok := errors.AsType[*AuthenticationError](err); ok {
+		if c := importedKeyOf(name); c != nil && (password.Reveal() == "" || s.state.Current().WasImported(c.sum)) {
+			refusal.Principal = safetext.Redacted
+		}
+	}
+	return who, err
+}
+
 // looksUp reports whether the value has a form that authenticateByForm looks up. Refusing it has then
 // brought the state up to date, and a second round with the leader is not needed.
 func (s *Service) looksUp(authorization, value string) bool {
@@ -143,19 +167,16 @@ func (a *authenticator) byImportedKey(ctx context.Context, c importedKeyCredenti
 }
 
 // KeyAsBearer is BasicAsBearer for an imported key, which may also be the user name before an empty
-// password. It never compares anything with a user's password. With certain, it asks the leader
-// before it concludes that there is no key; its error then says why this node cannot decide.
-func (s *Service) KeyAsBearer(ctx context.Context, authorization string, certain bool) (string, error) {
-	scheme, value, _ := strings.Cut(authorization, " ")
-	if !strings.EqualFold(scheme, "Basic") || len(value) > maxCredential {
+// password. A gateway that admits users tries their passwords first, and AuthenticateAtGateway the key
+// afterwards. With onlyAccounts no password is tried, so KeyAsBearer asks the leader before it
+// concludes that there is no key; its error then says why this node cannot decide.
+func (s *Service) KeyAsBearer(ctx context.Context, authorization string, onlyAccounts bool) (string, error) {
+	name, key := keyInBasic(authorization)
+	c := importedKeyOf(key)
+	if c == nil || !onlyAccounts && s.isUser(s.state.Current(), name) {
 		return authorization, nil
 	}
-	key, password, _ := parseBasic(strings.TrimSpace(value)) // both are empty after an error
-	if password.Reveal() != "" {
-		key = password.Reveal()
-	}
-	c := importedKeyOf(key)
-	if c != nil && certain && !c.isIn(s.state.Current()) {
+	if onlyAccounts && !c.isIn(s.state.Current()) {
 		err := s.replica.authenticate(ctx, func(state *fsm.State) (bool, error) { return c.isIn(state), nil })
 		if err != nil && !errors.Is(err, errMiss) {
 			return authorization, err
@@ -165,4 +186,14 @@ func (s *Service) KeyAsBearer(ctx context.Context, authorization string, certain
 		return "Bearer " + key, nil
 	}
 	return authorization, nil
+}
+
+// keyInBasic returns the user name of a Basic header, and what a gateway's caller may mean as its key.
+func keyInBasic(authorization string) (name, key string) {
+	scheme, value, _ := strings.Cut(authorization, " ")
+	if !strings.EqualFold(scheme, "Basic") || len(value) > maxCredential {
+		return "", ""
+	}
+	name, password, _ := parseBasic(strings.TrimSpace(value)) // both are empty after an error
+	return name, cmp.Or(password.Reveal(), name)
 }

@@ -57,7 +57,7 @@ func (s *Service) ImportKeys(ctx context.Context, who Identity, r keyfile.Reques
 
 // planImport checks every key, and returns the command for those that are new.
 func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity, r keyfile.Request) (c *fsm.ImportServiceTokens, result keyfile.Result) {
-	c = &fsm.ImportServiceTokens{Receipts: true}
+	c = &fsm.ImportServiceTokens{Receipts: true, Revive: r.Revive}
 	names, sums := map[string]bool{}, map[fsm.KeySum]bool{}
 	for i, k := range r.Keys {
 		t, sum, err := s.tokenOfKey(ctx, state, who, k)
@@ -67,7 +67,7 @@ func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity
 				err = errors.New("an earlier key has the same name or the same hash")
 			case code == fsm.Unchanged && importedKeyWorks(state, &t, s.now()):
 				result.Unchanged++
-			case code == fsm.Unchanged || !r.Revive && state.WasImported(&t):
+			case code == fsm.Unchanged || code != fsm.KeyTaken && !r.Revive && state.WasImported(sum):
 				result.Retired++
 			case code == fsm.Exists:
 				err = errors.New("the account already has a different token with this name: choose another name")
@@ -155,17 +155,23 @@ func keyLastUsed(t *fsm.ServiceToken) int64 {
 	return t.LastUsed
 }
 
-// OnlyImported returns the tokens that have an imported key, and their number.
-func OnlyImported(all iter.Seq[TokenInfo]) (count int, imported iter.Seq[TokenInfo]) {
-	imported = func(yield func(TokenInfo) bool) {
-		for t := range all {
-			if t.Imported && !yield(t) {
-				return
-			}
-		}
+// ImportedTokens are the tokens whose imported key is in force.
+type ImportedTokens struct {
+	Count  int
+	Tokens iter.Seq[TokenInfo]
+	// UsesMissingFrom names the nodes that did not report their uses of the last minute.
+	UsesMissingFrom []string
+}
+
+// ListImported is AllCredentialsSeq for the tokens with an imported key. People revoke the keys that
+// it shows as unused, so it includes the uses that the nodes have not yet recorded.
+func (s *Service) ListImported(ctx context.Context, who Identity, unusedFor time.Duration) (list ImportedTokens, err error) {
+	visible, err := s.checkAllCredentials(ctx, who)
+	if err != nil {
+		return list, err
 	}
-	for range imported {
-		count++
-	}
-	return count, imported
+	list.UsesMissingFrom = s.gatherUses(ctx)
+	now := s.now()
+	list.Count, list.Tokens, err = s.listCredentials(ctx, visible, unusedFor, func(t *fsm.ServiceToken) bool { return hasImportedKey(t, now) })
+	return list, err
 }

@@ -96,6 +96,59 @@ func TestImportingAgainRevivesNoKeyUnlessAsked(t *testing.T) {
 	n.expectAccepted("Bearer " + oldKey)
 }
 
+func TestARevokedKeyDoesNotReviveUnderAnotherName(t *testing.T) {
+	n := withAccounts(t, "shop/api", "shop/web")
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", oldKey))
+	n.revokeValue(elastic, oldKey)
+	expectImport(t, n, elastic, "0 0 1", keyOf("shop/api", "renamed", oldKey))
+	expectImport(t, n, elastic, "0 0 1", keyOf("shop/web", "a", oldKey))
+	expectUnknownKey(t, n, "Bearer "+oldKey)
+}
+
+func TestAnImportThatARevocationOvertakesRevivesNothing(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	r := keyfile.Request{Keys: []keyfile.Key{keyOf("shop/api", "a", oldKey)}}
+	slow, _ := n.planImport(t.Context(), n.state.Current(), elastic, r)
+	expectImport(t, n, elastic, "1 0 0", r.Keys...)
+	n.revokeValue(elastic, oldKey)
+	_, _, err := n.Propose(t.Context(), slow)
+	expectPermitted(t, err)
+	expectUnknownKey(t, n, "Bearer "+oldKey)
+}
+
+// Otherwise a team could import guesses, and see from their last use which one is right.
+func TestAUsersPasswordIsNotTakenForAKeyWithTheSameHash(t *testing.T) {
+	n := withAccounts(t, "shop/annabelle")
+	for i, name := range []string{"annabelle-marie", "shop/annabelle"} {
+		n.user(name)
+		password := "secret of " + name
+		expectImport(t, n, elastic, "1 0 0", keyOf("shop/annabelle", fmt.Sprint("guess", i), password))
+		header, err := n.KeyAsBearer(t.Context(), basic(name, password), false)
+		expectPermitted(t, err)
+		if who, err := n.AuthenticateAtGateway(t.Context(), header); err != nil || who.Token != nil {
+			t.Errorf("%s: accepted as %s, %v, %v", name, who.Username, who.Token, err)
+		}
+	}
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/annabelle", "key", oldKey))
+	if who, err := n.AuthenticateAtGateway(t.Context(), basic("annabelle-marie", oldKey)); err != nil || who.Token == nil {
+		t.Errorf("a key under a user's name: %s, %v", who.Username, err)
+	}
+}
+
+// The error's principal is also the user's name in the audit log.
+func TestAKeyThatIsSentAsAUserNameIsNotRepeated(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	expectImport(t, n, elastic, "2 0 0", keyOf("shop/api", "valid", oldKey+"1"), keyOf("shop/api", "revoked", oldKey+"2"))
+	n.revokeValue(elastic, oldKey+"2")
+	for _, sent := range [][2]string{{oldKey + "1", "x"}, {oldKey + "2", "x"}, {oldKey + "-not-yet-imported", ""}} {
+		_, err := n.Authenticate(t.Context(), basic(sent[0], sent[1]), "")
+		_, formErr := n.AuthenticatePassword(t.Context(), sent[0], token.SecretFrom(sent[1]))
+		if err == nil || formErr == nil || strings.Contains(err.Error()+formErr.Error(), oldKey) {
+			t.Errorf("%v; %v", err, formErr)
+		}
+	}
+}
+
 func TestAfterARotationTheListShowsWhoStillUsesTheOldKey(t *testing.T) {
 	n := withAccounts(t, "shop/api")
 	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", oldKey))

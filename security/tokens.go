@@ -300,6 +300,10 @@ func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor
 	if err != nil {
 		return 0, nil, err
 	}
+	return s.listCredentials(ctx, visible, unusedFor, func(*fsm.ServiceToken) bool { return true })
+}
+
+func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFor time.Duration, wanted func(*fsm.ServiceToken) bool) (count int, tokens iter.Seq[TokenInfo], err error) {
 	if unusedFor != 0 && unusedFor < minUnused {
 		return 0, nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
 	}
@@ -309,7 +313,7 @@ func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor
 	}
 	now := s.now()
 	since := now.Add(-unusedFor).UnixMilli()
-	listed := func(t *fsm.ServiceToken) bool { return unusedFor == 0 || lastTouched(t) <= since }
+	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && (unusedFor == 0 || lastTouched(t) <= since) }
 	var accounts []string
 	for t := range visible.tokens(state.AllServiceTokens()) {
 		if !listed(&t) {

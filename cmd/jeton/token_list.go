@@ -6,6 +6,7 @@ import (
 	"iter"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -69,13 +70,7 @@ not recorded. An expired token stays in the list for a week.`,
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
 		if imported {
-			list := newListing(p.stdout, output, "tokens", importedHeader, tokenInfo.importedRow)
-			return list.finish(c.indexTokens(ctx, string(unused), func(t tokenInfo) error {
-				if !t.Imported || len(args) > 0 && t.ServiceAccount != args[0] {
-					return nil
-				}
-				return list.add(t)
-			}))
+			return p.listImported(ctx, c, output, strings.Join(args, ""), string(unused))
 		}
 		if len(args) == 0 {
 			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
@@ -110,6 +105,41 @@ func (p *program) listTokensOf(ctx context.Context, c *client, output *choice, a
 		}
 	}
 	return list.finish(err)
+}
+
+// listImported lists the tokens with an imported key: those of the account, or all for "".
+func (p *program) listImported(ctx context.Context, c *client, output *choice, account, unused string) error {
+	type credential struct {
+		Account string `json:"service_account"`
+		Name    string `json:"name"`
+		tokenRecord
+	}
+	query := url.Values{"imported": {"true"}}
+	if unused != "" {
+		query.Set("unused_for", unused)
+	}
+	var silent []string
+	list := newListing(p.stdout, output, "tokens", importedHeader, tokenInfo.importedRow)
+	get := request{method: http.MethodGet, path: "/_security/service/_credentials?" + query.Encode()}
+	err := c.readList(ctx, get, "credentials", map[string]any{"uses_missing_from": &silent}, func(r *jsonReader) error {
+		return readElements(r, func(t credential) error {
+			if account != "" && t.Account != account {
+				return nil
+			}
+			return list.add(indexToken(t.Account, t.Name, t.tokenRecord))
+		})
+	})
+	if err == nil && list.count == 0 && account != "" {
+		err = c.missingAccount(ctx, account)
+	}
+	p.noteMissingUses(silent)
+	return list.finish(err)
+}
+
+func (p *program) noteMissingUses(nodes []string) {
+	if len(nodes) > 0 {
+		p.notef("warning: no answer from %s, so uses there in the last minute are missing", visible(strings.Join(nodes, ", ")))
+	}
 }
 
 // nodesAsked counts the nodes that were asked for their file tokens.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/security/keyfile"
 	"jeton/security/token"
 )
 
@@ -25,7 +26,7 @@ func (p *program) orByValue(f *clientFlags, cmd *cobra.Command) *cobra.Command {
 			return errors.New("--value-file takes the place of the arguments: leave them out")
 		case *path != "":
 			return nil
-		case len(args) == 1 && token.Redact(args[0]) != args[0]:
+		case len(args) == 1 && looksLikeValue(args[0]):
 			return errors.New("give a token's value with --value-file FILE, or on stdin with --value-file -")
 		}
 		return checkNames(cmd, args)
@@ -42,6 +43,11 @@ func (p *program) orByValue(f *clientFlags, cmd *cobra.Command) *cobra.Command {
 	return cmd
 }
 
+// looksLikeValue reports whether an argument is a token, or could be an imported key and no account.
+func looksLikeValue(arg string) bool {
+	return token.Redact(arg) != arg || keyfile.Fits(arg) && !strings.Contains(arg, "/")
+}
+
 func (p *program) byValue(ctx context.Context, c *client, verb, path string, output *choice) error {
 	value, err := p.readText(path, maxSecretFile)
 	if err != nil {
@@ -55,9 +61,10 @@ func (p *program) byValue(ctx context.Context, c *client, verb, path string, out
 	if err := c.do(ctx, r, &f); err != nil {
 		return err
 	}
-	if err := p.print(output, f, text(findingText(f))); err != nil {
+	if err := p.print(output, f, text(findingText(f, verb == "inspect"))); err != nil {
 		return err
 	}
+	p.noteMissingUses(f.UsesMissingFrom)
 	switch {
 	case !f.Found && f.Advice != "":
 		return fmt.Errorf("some nodes did not answer, and may have this token; %s", visible(f.Advice))
@@ -71,7 +78,8 @@ func (p *program) byValue(ctx context.Context, c *client, verb, path string, out
 	return nil
 }
 
-func findingText(f token.Finding) string {
+// findingText describes a finding. With gathered, the nodes were asked for their latest uses.
+func findingText(f token.Finding, gathered bool) string {
 	if !f.Found {
 		return ""
 	}
@@ -92,13 +100,18 @@ func findingText(f token.Finding) string {
 		kind += ", the value before the last rotation"
 	}
 	if f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT {
-		used = cmp.Or(usedHour(f.LastUsed), "never") + " (by the hour, without the last minute)"
+		used = cmp.Or(usedHour(f.LastUsed), "never")
+		if !gathered || f.UsesMissingFrom != nil {
+			used += " (not counting the last minute)"
+		}
 	}
 	switch {
 	case f.Active:
 		state = "valid"
 	case f.Revoked:
 		state = "revoked on all nodes"
+	case f.Unanswered != nil:
+		state = "unknown on " + strings.Join(f.Unanswered, ", ")
 	}
 	line("Kind", kind)
 	line("Owner", f.Owner)

@@ -35,8 +35,8 @@ type Request struct {
 type Result struct {
 	Imported  int `json:"imported"`
 	Unchanged int `json:"unchanged"` // their tokens already have them
-	// Retired counts the keys that are skipped because they were imported under the same name
-	// before, and have since been revoked or replaced.
+	// Retired counts the keys that are skipped because they were imported before, under any name,
+	// and have since been revoked or replaced.
 	Retired int `json:"retired"`
 	// Problems are the keys that are refused. With any, nothing is imported.
 	Problems []Problem `json:"problems,omitempty"`

@@ -1,7 +1,5 @@
 package token
 
-import "strings"
-
 // Kind is a kind of token, as a Finding names it.
 type Kind string
 
@@ -34,6 +32,8 @@ type Finding struct {
 	Created  int64 `json:"creation,omitempty"`
 	Expires  int64 `json:"expiration,omitempty"`
 	LastUsed int64 `json:"last_used,omitempty"` // the hour, for any value of the token or any JWT of the trust
+	// UsesMissingFrom names the nodes that did not report their uses of the last minute.
+	UsesMissingFrom []string `json:"uses_missing_from,omitempty"`
 	// Nodes have the file token. Unanswered nodes may have it.
 	Nodes      []string `json:"nodes,omitempty"`
 	Unanswered []string `json:"unanswered_nodes,omitempty"`
@@ -41,14 +41,4 @@ type Finding struct {
 	Revoked bool `json:"revoked"`
 	// Advice says what to do if Jeton cannot revoke the value everywhere.
 	Advice string `json:"advice,omitempty"`
-}
-
-// Pasted returns a token's value without what is often copied with it: quotation marks, white
-// space, and the name of a header or a scheme. No token has a space.
-func Pasted(text string) Secret {
-	words := strings.Fields(text)
-	if len(words) == 0 {
-		return Secret{}
-	}
-	return SecretFrom(strings.Trim(words[len(words)-1], `"'`))
 }

@@ -1,0 +1,96 @@
+package security
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"jeton/security/token"
+)
+
+func (n *node) revokeValue(who Identity, pasted string) token.Finding {
+	n.world.T.Helper()
+	f, err := n.RevokeValue(n.world.T.Context(), who, token.Pasted(pasted))
+	if err != nil {
+		n.world.T.Fatal(err)
+	}
+	return f
+}
+
+func TestAValueIsFoundInTheLineThatLeakedIt(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	native, err := n.CreateServiceToken(t.Context(), elastic, "shop", "api", "native", TokenOptions{})
+	expectPermitted(t, err)
+	const padded, quoted = "c2tfb2xk+zRmOWExYzBi/2QyZTgzYQ==", oldKey + "'"
+	expectImport(t, n, elastic, "2 0 0", keyOf("shop/api", "padded", padded), keyOf("shop/api", "quoted", quoted))
+	expectFound := func(line, name string) {
+		t.Helper()
+		if f, err := n.InspectValue(t.Context(), elastic, token.Pasted(line)); err != nil || f.Name != name {
+			t.Errorf("%s: %+v, %v", line, f, err)
+		}
+	}
+	for name, value := range map[string]string{"native": native.Value, "padded": padded} {
+		for _, line := range []string{"SHOP=%", `export SHOP="%";`, `  "token": "%",`, `{"value":"%"}`, "X-API-Key:%", "-H 'Authorization: Bearer %'"} {
+			expectFound(strings.Replace(line, "%", value, 1), name)
+		}
+		expectFound("https://ci:"+url.QueryEscape(value)+"@git.example/repo.git", name)
+	}
+	expectFound("curl -H 'Authorization: Bearer "+native.Value+"' https://shop.example", "native")
+	expectFound(quoted, "quoted")
+	expectFound("SHOP="+oldKey, "")
+}
+
+func TestAValueThatIsTwoTokensIsReportedAsRevokedOnlyIfBothAre(t *testing.T) {
+	n := withAccounts(t, "shop/api", "billing/api")
+	n.putRole("shop-admin", delegating(`"shop/*"`, `"shop-*"`))
+	twice := func(name string) string {
+		native, err := n.CreateServiceToken(t.Context(), elastic, "shop", "api", name, TokenOptions{})
+		expectPermitted(t, err)
+		expectImport(t, n, elastic, "1 0 0", keyOf("billing/api", name, native.Value))
+		return native.Value
+	}
+	value := twice("a")
+	if f := n.revokeValue(elastic, value); !f.Revoked {
+		t.Errorf("%+v", f)
+	}
+	expectUnknownKey(t, n, "Bearer "+value)
+
+	if f := n.revokeValue(n.user("ann", "shop-admin"), twice("b")); f.Revoked || !f.Active || f.Advice == "" || strings.Contains(f.Advice, "billing") {
+		t.Errorf("a team is told %+v", f)
+	}
+}
+
+func TestInspectingAValueShowsAUseThatAnotherNodeHasJustSeen(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	other := n.world.node()
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", oldKey))
+	other.expectAccepted("Bearer " + oldKey)
+	if f, err := n.InspectValue(t.Context(), elastic, token.SecretFrom(oldKey)); err != nil || f.LastUsed == 0 {
+		t.Errorf("%+v, %v", f, err)
+	}
+}
+
+func TestANodeThatDoesNotAnswerMayHaveAnImportedKeyInItsFile(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	other := n.world.node()
+	value := token.Bearer{Namespace: "elastic", Service: "kibana", Name: "k", Secret: token.NewSecret()}.Encode()
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", value))
+	other.Dead = true
+	if f := n.revokeValue(elastic, value); f.Revoked || !slices.Equal(f.Unanswered, []string{other.Member.Name}) {
+		t.Errorf("%+v", f)
+	}
+}
+
+func TestANodeWhoseLatestUsesAreUnknownIsNamed(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	other := n.world.node()
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "a", oldKey))
+	other.Dead = true
+	f, err := n.InspectValue(t.Context(), elastic, token.SecretFrom(oldKey))
+	list, listErr := n.ListImported(t.Context(), elastic, 0)
+	expectPermitted(t, err, listErr)
+	if want := []string{other.Member.Name}; !slices.Equal(f.UsesMissingFrom, want) || !slices.Equal(list.UsesMissingFrom, want) {
+		t.Errorf("%v and %v, want %v", f.UsesMissingFrom, list.UsesMissingFrom, want)
+	}
+}
