@@ -20,8 +20,9 @@ FAULTSTIMEOUT ?= 2h
 IMAGE     ?= jeton:dev
 ENGINE    ?= docker
 VERSION   ?=
-PREFIX    ?= /usr
-PLATFORM  ?=
+# Only the command line sets these two: other tools put such names into the environment.
+PREFIX    = /usr
+PLATFORM  =
 # What is released is built with the Go of go.mod's toolchain line, whichever Go
 # this machine has. RELEASE_GO=local takes this machine's.
 RELEASE_GO ?= $(shell sed -n 's/^toolchain //p' go.mod)

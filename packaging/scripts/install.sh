@@ -6,7 +6,10 @@ destdir=$1 prefix=${2%/} go=${GO:-go}
 fail() { echo "Nothing was installed: $1" >&2; exit 1; }
 
 # shellcheck disable=SC2088 # not every shell expands the ~ in PREFIX=~/.local
-case $prefix in "~" | "~/"*) prefix=$HOME${prefix#"~"} ;; esac
+case $prefix in
+"~" | "~/"*) prefix=$HOME${prefix#"~"} ;;
+[!/]*) [ -n "$destdir" ] && prefix=/$prefix || prefix=$PWD/$prefix ;;
+esac
 root=$destdir$prefix
 { mkdir -p -m 0755 "$root/bin" && [ -w "$root/bin" ]; } 2>/dev/null ||
 	fail "you cannot write to $root/bin. Run this as root, or run: make install PREFIX=~/.local"
@@ -29,6 +32,7 @@ echo "installed $root/bin/jeton"
 
 # systemd looks for units only below these prefixes.
 if [ "$prefix" != /usr ] && [ "$prefix" != /usr/local ] || { [ -z "$destdir" ] && [ "$(id -u)" != 0 ]; }; then
+	echo "The systemd service was left out: it needs root, and the PREFIX /usr or /usr/local."
 	[ -n "$destdir" ] || case :$PATH: in
 	*:"$root/bin":*) ;;
 	*) echo "Add $root/bin to your PATH." ;;

@@ -16,6 +16,8 @@ gzip -9 -n "$out"/man/*.1
 "$out/jeton" completion fish >"$out/completions/jeton.fish"
 rm "$out/jeton"
 sh packaging/scripts/notices.sh >"$out/NOTICES"
+# Otherwise `go build ./...` would take the copy of the Go example for a package of Jeton.
+: >"$out/go.mod"
 sh packaging/scripts/documents.sh "$out/doc"
 # deb and rpm take the times of a directory tree from the disk.
 committed=$(TZ=UTC git log -1 --format=%cd --date=format-local:%Y-%m-%dT%H:%M:%SZ)

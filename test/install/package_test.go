@@ -89,6 +89,12 @@ func TestFromThePackagesOfAFreshClone(t *testing.T) {
 		}
 	})
 
+	t.Run("the copied example is no package of the clone", func(t *testing.T) {
+		if listed := shell(t, clone, "go list -find ./..."); strings.Contains(listed, "jeton/bin/") {
+			t.Errorf("go list ./... has:\n%s", listed)
+		}
+	})
+
 	t.Run("each file has a checksum", func(t *testing.T) {
 		checked := shell(t, dist, "sha256sum --check *_checksums.txt")
 		for _, file := range []string{archive, deb, only(t, dist, "*.rpm"), sbom} {

@@ -13,7 +13,7 @@ func TestFromAGitURL(t *testing.T) {
 			leave
 			start_dev
 			protect`,
-			protected("you cannot write to /usr/bin", "installed /run/home/.local/bin/jeton")...)
+			protected("you cannot write to /usr/bin", "installed /run/home/.local/bin/jeton", "service was left out")...)
 	})
 
 	t.Run("root without Go installs the service that a user has built", func(t *testing.T) {
