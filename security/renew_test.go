@@ -37,7 +37,7 @@ func TestARotationRenewsOnlyTheNewSecret(t *testing.T) {
 	n.expectEnd("the old secret", renewed.PreviousUntil, aDay)
 	n.expectAccepted(presented(old))
 	n.world.Later(aDay)
-	n.expectRefused(presented(old), badServiceToken(old).(*AuthenticationError))
+	n.expectRefused(presented(old), &AuthenticationError{Kind: BadServiceToken, Principal: old.Account(), TokenName: old.Name})
 	n.expectEnd("the accepted secret", n.expectAccepted("Bearer "+renewed.Value).Expires, 89*aDay)
 
 	shortened := n.renew("token1", Rotation{Expiration: time.Hour})

@@ -68,7 +68,7 @@ accounts:
 		actual.Account = c.caller
 		var got []string
 		for _, s := range NewPlan(mustRead(t, c.text), actual, c.prune).Steps {
-			got = append(got, string(s.Action)+" "+s.ID.String())
+			got = append(got, string(s.Action)+" "+s.String())
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s, prune %v: %q", c.text, c.prune, got)

@@ -21,7 +21,7 @@ func (p *Plan) String() string {
 	counts := map[Action]int{}
 	for _, s := range p.Steps {
 		counts[s.Action]++
-		fmt.Fprintf(&b, "%s %s%s\n", signs[s.Action], safetext.Line(s.ID.String()), s.consequence())
+		fmt.Fprintf(&b, "%s %s%s\n", signs[s.Action], safetext.Line(s.String()), s.consequence())
 		for _, line := range s.details() {
 			fmt.Fprintf(&b, "    %s\n", safetext.Line(line))
 		}

@@ -51,7 +51,7 @@ func (s row) parseList(text string) (value, error) {
 func invalidIssuer(text string) string {
 	u, err := url.Parse(text)
 	switch {
-	case err != nil || u.Hostname() == "" || !strings.HasPrefix(text, "https://") && !(strings.HasPrefix(text, "http://") && loopback(u.Hostname())):
+	case err != nil || u.Hostname() == "" || !strings.HasPrefix(text, "https://") && (!strings.HasPrefix(text, "http://") || !loopback(u.Hostname())):
 		return "an https URL such as [https://jeton.example], or an http URL on loopback"
 	case u.User != nil || strings.ContainsAny(text, "?#"):
 		return "a URL without a user, a query or a fragment"
