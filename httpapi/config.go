@@ -46,10 +46,13 @@ func conditional(next handler) handler {
 }
 
 func (s *server) config(ctx context.Context, r *request) (answer, error) {
-	if err := r.takeTurn(); err != nil {
+	var names []string
+	if name, given := r.params["name"]; given {
+		names = []string{name}
+	} else if err := r.takeTurn(); err != nil {
 		return answer{}, err
 	}
-	c, err := s.security.Configuration(ctx, r.who)
+	c, err := s.security.Configuration(ctx, r.who, names...)
 	body := response.Config{Records: []response.Record{}}
 	if r.who.ServiceAccount {
 		body.Account = r.who.Username

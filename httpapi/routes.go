@@ -174,7 +174,7 @@ var routes = []route{
 	{methods: "GET HEAD", path: "/livez", handler: (*server).live, params: probeParams, open: true},
 	{methods: "GET HEAD", path: "/readyz", handler: (*server).ready, params: probeParams, open: true, timeout: probeTimeout},
 
-	{methods: "GET", path: configPath, handler: (*server).config},
+	{methods: "GET", path: configPath, handler: (*server).config, params: params{"name": anything}},
 	{methods: "POST", path: configPath + "/_check", handler: (*server).checkChanges, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
 
 	{methods: "GET", path: "/_jeton/openapi.json", handler: (*server).openAPI},

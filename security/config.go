@@ -26,8 +26,9 @@ type Tagged[T any] struct {
 }
 
 // Configuration returns the records of one state that the caller may see. It leaves out what is
-// built in, and what is in a node's files.
-func (s *Service) Configuration(ctx context.Context, who Identity) (c Configuration, err error) {
+// built in, and what is in a node's files. If names are given, it returns only the records that
+// have one of them.
+func (s *Service) Configuration(ctx context.Context, who Identity, names ...string) (c Configuration, err error) {
 	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
 	if err != nil {
 		return c, err
@@ -40,26 +41,35 @@ func (s *Service) Configuration(ctx context.Context, who Identity) (c Configurat
 		return c, err
 	}
 	who = who.reloadedIn(state)
+	wanted := func(name string) bool { return len(names) == 0 || slices.Contains(names, name) }
 	if who.May(account.ActionGetRole) {
 		for r := range state.Roles() {
-			_, reserved := account.ReservedRole(r.Name)
-			if d, readable := s.directory.roles.descriptor(state, r); readable && !reserved {
+			if _, reserved := account.ReservedRole(r.Name); reserved || !wanted(r.Name) {
+				continue
+			}
+			if d, readable := s.directory.roles.descriptor(state, r); readable {
 				c.Roles = append(c.Roles, Tagged[account.Descriptor]{r.Name, r.ETag(), *d})
 			}
 		}
 	}
 	if who.May(account.ActionGetIssuers) { // a delegate can list issuers, but they are not its configuration
 		for i := range state.Issuers() {
-			c.Issuers = append(c.Issuers, Tagged[trust.Issuer]{i.Name, i.ETag(), sortedSettings(*i)})
+			if wanted(i.Name) {
+				c.Issuers = append(c.Issuers, Tagged[trust.Issuer]{i.Name, i.ETag(), sortedSettings(*i)})
+			}
 		}
 	}
 	for _, a := range visibleAccounts(state, visible) {
-		c.Accounts = append(c.Accounts, Tagged[AccountSettings]{a.Name, a.ETag(), shownAccount(a).AccountSettings})
+		if wanted(a.Name) {
+			c.Accounts = append(c.Accounts, Tagged[AccountSettings]{a.Name, a.ETag(), shownAccount(a).AccountSettings})
+		}
 		if state.TrustList(a.Name).Len() == 0 || !who.MayOn(account.ActionGetTrusts, a.Name) {
 			continue
 		}
 		for t := range state.Trusts(a.Name) {
-			c.Trusts = append(c.Trusts, Tagged[trust.Trust]{a.Name + "/" + t.Name, t.ETag(), trustSettings(t)})
+			if name := a.Name + "/" + t.Name; wanted(name) {
+				c.Trusts = append(c.Trusts, Tagged[trust.Trust]{name, t.ETag(), trustSettings(t)})
+			}
 		}
 	}
 	return c, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
+	"jeton/httpapi/response"
 	"jeton/security/trust"
 )
 
@@ -117,7 +118,7 @@ a role. Names that begin with elastic/ are reserved.`,
 	cmd.Flags().StringVar(&description, "description", "", "`text` that says what the account is for")
 	cmd.Flags().BoolVar(&replace, "replace", false, "change an account that exists: its roles and its description, if you give them")
 	output := outputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+	cmd.RunE = p.withClient(f, updating(response.AccountRecord, func(ctx context.Context, c *client, args []string) error {
 		a, err := c.account(ctx, args[0])
 		result, err := createdOrReplaced("account", args[0], replace, err)
 		if err != nil {
@@ -138,7 +139,7 @@ a role. Names that begin with elastic/ are reserved.`,
 		}
 		p.warnMissingRoles(ctx, c, roles)
 		return p.changed(output, args[0], result)
-	})
+	}))
 	return cmd
 }
 
@@ -211,7 +212,7 @@ func (a accountInfo) row() []string {
 func (p *program) accountEnableCommand(f *clientFlags, verb, short string, enabled bool) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " NAMESPACE/SERVICE", Short: short, Args: cobra.MatchAll(cobra.ExactArgs(1), accountArg)}
 	output := outputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+	cmd.RunE = p.withClient(f, updating(response.AccountRecord, func(ctx context.Context, c *client, args []string) error {
 		a, err := c.account(ctx, args[0])
 		if err != nil {
 			return err
@@ -221,7 +222,7 @@ func (p *program) accountEnableCommand(f *clientFlags, verb, short string, enabl
 			return err
 		}
 		return p.changed(output, args[0], verb+"d")
-	})
+	}))
 	return cmd
 }
 

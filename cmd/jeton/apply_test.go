@@ -119,6 +119,8 @@ func TestApply(t *testing.T) {
 		{"a team has only its namespace", aTeamHasItsNamespace},
 		{"a failure half-way is repeated", aFailureIsRepeated},
 		{"no update is lost", noUpdateIsLost},
+		{"other commands lose no update either", commandsLoseNoUpdate},
+		{"they also work without conditions", commandsWorkWithoutConditions},
 		{"more accounts than one request checks", manyAccounts},
 	} {
 		t.Run(story.name, func(t *testing.T) { story.tell(applying{t, admin.url, ""}) })

@@ -66,9 +66,12 @@ func (c *client) RoundTrip(req *http.Request) (*http.Response, error) {
 	if sender, ok := req.Context().Value(senderKey{}).(*client); ok {
 		c = sender
 	}
+	req = req.Clone(req.Context())
 	if c.authorization != "" {
-		req = req.Clone(req.Context())
 		req.Header.Set("Authorization", c.authorization)
+	}
+	if condition, ok := req.Context().Value(conditionKey{}).(string); ok && req.Method == http.MethodPut {
+		req.URL.RawQuery = condition
 	}
 	return c.http.Do(req)
 }

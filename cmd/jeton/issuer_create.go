@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"jeton/httpapi/response"
 	"jeton/internal/localfile"
 	"jeton/security/trust"
 )
@@ -49,7 +50,7 @@ func (p *program) issuerCreateCommand(f *clientFlags) *cobra.Command {
 	flags.BoolVar(&o.replace, "replace", false, "change an issuer that exists, in what you give; a new URL or audience revokes what was obtained through it")
 	cmd.MarkFlagsMutuallyExclusive("jwks-url", "jwks-file")
 	output := outputFlag(flags, "text", "json")
-	create := p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+	create := p.withClient(f, updating(response.IssuerRecord, func(ctx context.Context, c *client, args []string) error {
 		name := args[0]
 		known, err := c.issuer(ctx, name)
 		result, err := createdOrReplaced("issuer", name, o.replace, err)
@@ -66,7 +67,7 @@ func (p *program) issuerCreateCommand(f *clientFlags) *cobra.Command {
 			}
 		}
 		return p.changed(output, name, result)
-	})
+	}))
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		// Before any request: a mistaken --url would send the user's password to the issuer.
 		if mistaken := (trust.Issuer{URL: flags.Lookup("url").Value.String()}); o.URL == "" && mistaken.Platform() != "" {

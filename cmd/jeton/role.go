@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
+	"jeton/httpapi/response"
 	"jeton/security/account"
 )
 
@@ -101,10 +102,10 @@ For all other privileges, such as those in the cluster itself, write the role as
 		return nil
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+	var descriptor json.RawMessage // sent as it was written, so that the node finds its mistakes
+	cmd.RunE = p.withClient(f, updating(response.RoleRecord, func(ctx context.Context, c *client, args []string) error {
 		role, err := roleOfFlags(args[0], applications, delegation)
-		var descriptor json.RawMessage // sent as it was written, so that the node finds its mistakes
-		if err == nil && file != "" {
+		if err == nil && file != "" && descriptor == nil { // stdin cannot be read for a second attempt
 			descriptor, err = p.readRoleFile(file)
 		}
 		if err != nil {
@@ -124,7 +125,7 @@ For all other privileges, such as those in the cluster itself, write the role as
 			return err
 		}
 		return p.changed(output, args[0], result)
-	})
+	}))
 	return cmd
 }
 

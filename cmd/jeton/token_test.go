@@ -154,3 +154,11 @@ func TestInspectOfOneNodeThatRefusesFails(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET " + credentialURL: `403 {"error":{"reason":"no"}}`})
 	a.run(t, "token", "inspect", "elastic/fleet-server").expect(t, exitFailed, "", "jeton: no (HTTP 403)")
 }
+
+// A script may revoke what this command lists.
+func TestUnusedForNoTimeDoesNotListEveryToken(t *testing.T) {
+	a := newAPI(t, map[string]string{"GET /_security/service/_credentials": `{"credentials":[{"service_account":"apps/ci","name":"busy"}]}`})
+	for _, args := range [][]string{{"--unused", "0"}, {"apps/ci", "--unused", "0d"}} {
+		a.run(t, append([]string{"token", "list"}, args...)...).expect(t, exitFailed, "", "must be at least 1h")
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
+	"jeton/httpapi/response"
 	"jeton/security/trust"
 )
 
@@ -85,7 +86,7 @@ A trust that would admit strangers is refused.`,
 		}
 		return nil
 	}
-	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
+	cmd.RunE = p.withClient(f, updating(response.TrustRecord, func(ctx context.Context, c *client, args []string) error {
 		account, name := args[0], args[1]
 		t, err := c.api.Trust(ctx, account, name)
 		if err = c.explained(err); isStatus(err, http.StatusNotFound) {
@@ -115,7 +116,7 @@ A trust that would admit strangers is refused.`,
 		}
 		p.warnForeignRoles(ctx, c, account, given.Roles)
 		return p.changed(output, account+"/"+name, result)
-	})
+	}))
 	return cmd
 }
 

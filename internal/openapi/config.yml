@@ -44,6 +44,8 @@ paths:
       summary: Get roles, issuers, accounts and trusts with their ETags
       description: A team sees its part.
       x-privileges: [read_security]
+      parameters:
+        - {name: name, in: query, description: "Returns only the records with this name. That of a trust is `NAMESPACE/SERVICE/NAME`.", schema: {type: string}}
       responses:
         "200": {description: The records of one state., schema: {$ref: Config}}
   /_jeton/config/_check:
