@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 	"maps"
 	"net/http"
@@ -167,6 +168,9 @@ func (c *client) tokensOf(ctx context.Context, account string, yield func(tokenI
 // indexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
 // yields only those that nobody has used for it.
 func (c *client) indexTokens(ctx context.Context, unused string, yield func(tokenInfo) error) error {
+	if unused != "" && apiTime(unused).duration() == 0 { // to the client, 0 means all tokens
+		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
+	}
 	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
 		return c.api.AllTokens(ctx, apiTime(unused).duration())
 	}
