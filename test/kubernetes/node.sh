@@ -114,7 +114,7 @@ start_control_plane() {
 		--kubelet-preferred-address-types InternalIP --enable-priority-and-fairness=false
 	await kubectl get --raw /readyz
 	keep kube-controller-manager --kubeconfig kubeconfig --leader-elect=false --secure-port 0 --root-ca-file api.crt \
-		--controllers '*,-node-lifecycle-controller,-serviceaccount-token-controller'
+		--flex-volume-plugin-dir plugins --controllers '*,-node-lifecycle-controller,-serviceaccount-token-controller'
 	keep kube-scheduler --kubeconfig kubeconfig --leader-elect=false --secure-port 0
 }
 
