@@ -132,6 +132,16 @@ func (id *identity) erase() error {
 	return errors.Join(append(errs, localfile.SyncDir(id.dir))...)
 }
 
+// replace makes the directory of a removed node that of a new one, which never bootstraps. The
+// old identity is overwritten last, so the next start repeats an interrupted replacement.
+func (id *identity) replace() error {
+	if err := errors.Join(id.erase(), id.drop(certFile), id.drop(caFile), id.drop(caLabelFile), id.drop(ballotFile)); err != nil {
+		return err
+	}
+	id.ID = peer.NewID()
+	return id.setPhase(phaseJoining)
+}
+
 func (id *identity) path(name string) string { return filepath.Join(id.dir, name) }
 
 // drop removes a file, if it exists.

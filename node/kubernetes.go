@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"jeton/admin"
-	"jeton/cluster/peer"
 	"jeton/internal/kubernetes"
 )
 
@@ -51,16 +50,6 @@ func (n *Node) openPod() (*pod, error) {
 		err = n.id.replace()
 	}
 	return &pod{n: n, api: api, set: set}, err
-}
-
-// replace makes the directory of a removed node that of a new one, which never bootstraps. The
-// old identity is overwritten last, so the next start repeats an interrupted replacement.
-func (id *identity) replace() error {
-	if err := errors.Join(id.erase(), id.drop(certFile), id.drop(caFile), id.drop(caLabelFile), id.drop(ballotFile)); err != nil {
-		return err
-	}
-	id.ID = peer.NewID()
-	return id.setPhase(phaseJoining)
 }
 
 // every calls step at each tick, until the node stops.

@@ -76,6 +76,7 @@ func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {
 	}
 	r.upgrade("--set", "clusterSettings.auth\\.lease=4s") // the Job signs in with the new one
 	tr.stop()
+	eventually(t, "the pod has the new password", prints("green", r.inPod("jeton-0", "health")...))
 	run(t, "", "sh", "-ec", fmt.Sprintf("%s >%s; %s <%[2]s", strings.Join(r.inPod("jeton-0", "backup", "save", "-"), " "), save(t, ""),
 		strings.Join(r.inPod("jeton-0", "backup", "restore", "-"), " ")))
 

@@ -38,7 +38,7 @@ certificateNames: [jeton.example, "::1"]
 backup: {enabled: true, existingClaim: backups, includeCA: true}
 serviceMonitor: {enabled: true, labels: {release: prometheus}}
 settings: {logger.level: debug}
-clusterSettings: {oauth.audiences: [https://a.example, b], autopilot.max_trailing_logs: 1000000, autopilot.cleanup_dead_servers: true, auth.lease: ""}
+clusterSettings: {oauth.audiences: [https://a.example, $(b)], autopilot.max_trailing_logs: 1000000, autopilot.cleanup_dead_servers: true, auth.lease: ""}
 trustServiceAccounts: {enabled: true}
 apply: {file: "\uFEFF  # {{ .Release.Name }}\r\n---\r\nroles: {}\r\n", prune: true}
 podSecurityContext: {runAsUser: null}
@@ -178,6 +178,9 @@ func TestWrongValuesAreRefusedByName(t *testing.T) {
 			t.Errorf("%s: %v", values, err)
 		}
 	}
+	if _, err := tryRender(t, "jeton", "{certificateNames: [a], tls: {existingSecret: b}}"); err == nil || !strings.Contains(err.Error(), "remove one") {
+		t.Errorf("names for a certificate that is not the cluster's: %v", err)
+	}
 	if _, err := tryRender(t, "1.auth", ""); err == nil || !strings.Contains(err.Error(), "choose a release name") {
 		t.Errorf("a release that cannot name a Service: %v", err)
 	}
@@ -215,7 +218,7 @@ func TestTheJobGetsTheValuesUnchanged(t *testing.T) {
 	}
 	want := []string{
 		"settings", "set", "auth.lease=", "autopilot.cleanup_dead_servers=true", "autopilot.max_trailing_logs=1000000",
-		"oauth.audiences=https://a.example,b", "oauth.issuer=https://jeton.auth.svc:9200", "--url",
+		"oauth.audiences=https://a.example,$$(b)", "oauth.issuer=https://jeton.auth.svc:9200", "--url",
 	}
 	if got := decode[batch.Job](t, manifest, 1).Spec.Template.Spec.InitContainers[1].Args; !slices.Equal(got[:len(want)], want) {
 		t.Errorf("the settings are %q, want %q", got, want)

@@ -14,7 +14,8 @@
 {{- $step := list "settings" "set" -}}
 {{- range $setting, $value := . -}}
 {{- $text := ternary (join "," $value) (toJson $value) (has (kindOf $value) (list "string" "slice")) -}}
-{{- $step = append $step (printf "%s=%s" $setting $text) -}}
+{{- /* Kubernetes would expand $(NAME) in an argument. */ -}}
+{{- $step = append $step (printf "%s=%s" $setting $text | replace "$" "$$") -}}
 {{- end -}}
 {{- $steps = append $steps $step -}}
 {{- end -}}
@@ -44,7 +45,8 @@ metadata:
   labels:
     {{- include "jeton.label" . | nindent 4 }}
   annotations:
-    helm.sh/hook: post-install,post-upgrade,post-rollback
+    # Not after a rollback, where an older file could prune accounts with their tokens.
+    helm.sh/hook: post-install,post-upgrade
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
     helm.sh/hook-output-log-policy: hook-failed
 spec:
