@@ -62,6 +62,7 @@ var goldenLevel3Commands = map[string]Command{
 
 	"put_issuer-checked":             &PutIssuer{Issuer: goldenIssuer, Checked: goldenETag},
 	"import_service_tokens-receipts": &ImportServiceTokens{Tokens: []ServiceToken{goldenImported}, Receipts: true},
+	"import_service_tokens-revive":   &ImportServiceTokens{Tokens: []ServiceToken{goldenImported}, Receipts: true, Revive: true},
 	"revoke_previous_secret":         &RevokePreviousSecret{Account: "apps/worker", Name: "token-3", Hash: "{SSHA256}previous+/=="},
 	"note_token_uses-of_old_keys":    &NoteTokenUses{OldKeys: []TokenUse{{Account: "apps/worker", Name: "token-5", ID: "st-5", At: 1767232800000}}},
 	"delete_join_token":              &DeleteJoinToken{ID: "j-1"},

@@ -54,7 +54,7 @@ var laterKinds = []kind{
 		func(s *State) **tree[*Trust] { return &s.trusts },
 		func(r *Restorable) **Trust { return &r.Trust },
 	).putBy(func(s *State, r *Restorable) { s.setTrusts(put(s.trusts, r.Trust)) }),
-	kindOf("used JWTs", func(c *Counts) *int { return &c.UsedJWTs },
+	kindOf("used JWTs and past imports", func(c *Counts) *int { return &c.UsedJWTs },
 		func(s *State) **tree[*UsedJWT] { return &s.usedJWTs },
 		func(r *Restorable) **UsedJWT { return &r.UsedJWT }),
 }

@@ -5,7 +5,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"jeton/cluster/peer"
+	"jeton/fsm"
 	"jeton/security/token"
 )
 
@@ -92,5 +95,38 @@ func TestANodeWhoseLatestUsesAreUnknownIsNamed(t *testing.T) {
 	expectPermitted(t, err, listErr)
 	if want := []string{other.Member.Name}; !slices.Equal(f.UsesMissingFrom, want) || !slices.Equal(list.UsesMissingFrom, want) {
 		t.Errorf("%v and %v, want %v", f.UsesMissingFrom, list.UsesMissingFrom, want)
+	}
+}
+
+func TestALeakedJWTNamesItsTrustAndIsNotReportedAsRevoked(t *testing.T) {
+	p := github(t)
+	claims := p.job()
+	p.trust(fsm.Trust{}, "sub="+claims["sub"].(string))
+	jwt := p.sign(claims)
+	f := p.n.revokeValue(elastic, "Authorization: Bearer "+jwt)
+	if f.Kind != token.KindJWT || !f.Active || f.Revoked || !strings.Contains(f.Advice, "jeton trust delete apps/deploy main") {
+		t.Errorf("%+v", f)
+	}
+	if f := p.n.revokeValue(elastic, jwt[:len(jwt)-8]+"AAAAAAAA"); f.Found {
+		t.Errorf("with a wrong signature: %+v", f)
+	}
+	p.n.world.Later(24 * time.Hour)
+	if f := p.n.revokeValue(elastic, jwt); !f.Found || f.Active {
+		t.Errorf("after it has expired: %+v", f)
+	}
+}
+
+func TestAUsedJoinTokenNamesTheNodeThatItAdmitted(t *testing.T) {
+	n, secret := oneNode(t), token.NewSecret()
+	now := n.world.Now.UnixMilli()
+	n.propose(&fsm.CreateJoinToken{Now: now, Token: fsm.JoinToken{ID: "j1", Hash: fsm.Sensitive(token.HashFast(secret).Text()), Expires: now + 1000}})
+	n.propose(&fsm.AdmitMember{Now: now, TokenID: "j1", Member: fsm.Member{ID: "id of stranger", Name: "stranger"}})
+	value := peer.JoinToken{CA: "5e", Addresses: []string{"node0:9300"}, ID: "j1", Secret: secret.Reveal()}
+	if f := n.revokeValue(elastic, value.Encode()); f.Kind != token.KindJoin || f.Revoked || !strings.Contains(f.Advice, "node stranger") {
+		t.Errorf("%+v", f)
+	}
+	value.Secret = token.NewSecret().Reveal()
+	if f := n.revokeValue(elastic, value.Encode()); f.Found {
+		t.Errorf("with a wrong secret: %+v", f)
 	}
 }

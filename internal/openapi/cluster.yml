@@ -184,7 +184,7 @@ components:
         successions: {type: integer, description: Pairs of tokens that a refresh has just issued.}
         issuers: {type: integer}
         trusts: {type: integer}
-        used_jwts: {type: integer}
+        used_jwts: {type: integer, description: Also counts each key that was ever imported.}
     RestoredRecords:
       type: object
       description: Records of one kind with the same outcome.

@@ -136,7 +136,10 @@ components:
     TokenList:
       type: object
       required: [count, credentials]
-      properties: {count: {type: integer}, credentials: {type: array, items: {$ref: Token}}}
+      properties:
+        count: {type: integer}
+        credentials: {type: array, items: {$ref: Token}}
+        uses_missing_from: {$ref: Strings, description: "With `imported`, the nodes that did not report their uses of the last minute."}
     AccountTokens:
       type: object
       description: Elasticsearch's media type with `compatible-with=8` or `9` selects `nodes_credentials` in place of `node_name` and `file_tokens`.
@@ -199,6 +202,7 @@ components:
         creation: {$ref: UnixMillis}
         expiration: {$ref: UnixMillis}
         last_used: {$ref: UnixMillis, description: The hour in which the token or trust was last used.}
+        uses_missing_from: {$ref: Strings, description: The nodes that did not report their uses of the last minute.}
         nodes: {$ref: Strings, description: The nodes that have the file token.}
         unanswered_nodes: {$ref: Strings, description: The nodes that may have it.}
         revoked: {type: boolean, description: This request has revoked the value.}

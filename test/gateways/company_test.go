@@ -144,24 +144,27 @@ accounts:
 type company struct {
 	admin            *processes
 	dir, ca, service string
+	nodes            []*gateway // for requests that go to a node directly
 }
 
 func newCompany(t *testing.T) *company {
 	c := &company{admin: startProcesses(t, "xpack.security.audit.enabled=true"), dir: t.TempDir(), service: newService(t, http.HandlerFunc(echo))}
 	c.admin.leader(t)
 	c.ca = c.admin.jeton(t, "node", "ca")
+	roots, client := x509.NewCertPool(), newClient(t)
+	roots.AppendCertsFromPEM([]byte(c.ca))
+	client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, MaxIdleConnsPerHost: 10}
+	for _, url := range c.admin.urls {
+		c.nodes = append(c.nodes, &gateway{url: url, client: client})
+	}
 	return c
 }
 
 // everyNodeAnswers asks each node directly, as a gateway does.
 func (c *company) everyNodeAnswers(t *testing.T, token string, status int) {
 	t.Helper()
-	roots, client := x509.NewCertPool(), newClient(t)
-	roots.AppendCertsFromPEM([]byte(c.ca))
-	client.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	for _, url := range c.admin.urls {
-		node := gateway{url: url, client: client}
-		node.ask("GET", "/_jeton/auth?account=*", "", bearer(token, "X-Forwarded-Uri", "/export")...).has(t, url, status)
+	for _, node := range c.nodes {
+		node.ask("GET", "/_jeton/auth?account=*", "", bearer(token, "X-Forwarded-Uri", "/export")...).has(t, node.url, status)
 	}
 }
 
@@ -190,7 +193,8 @@ func (c *company) logsHaveNoSecrets(t *testing.T, teams []*team) {
 // team runs commands with the token of teams/NAME. It has 20 accounts, 100 callers and an nginx.
 type team struct {
 	*processes
-	dir            string
+	token, dir     string
+	node           *gateway
 	accounts, keys string // files for apply and for import
 	callers        []*caller
 	gateway        *gateway
@@ -199,8 +203,9 @@ type team struct {
 func (c *company) newTeam(t *testing.T, name string) *team {
 	as := *c.admin
 	as.env = slices.DeleteFunc(slices.Clone(as.env), func(v string) bool { return strings.HasPrefix(v, "JETON_PASSWORD=") })
-	as.env = append(as.env, "JETON_TOKEN="+strings.TrimSpace(c.admin.jeton(t, "token", "create", "teams/"+name, "pipeline")))
-	team := &team{processes: &as, dir: t.TempDir()}
+	token := strings.TrimSpace(c.admin.jeton(t, "token", "create", "teams/"+name, "pipeline"))
+	as.env = append(as.env, "JETON_TOKEN="+token)
+	team := &team{processes: &as, token: token, node: c.nodes[0], dir: t.TempDir()}
 
 	// The keys come from a spreadsheet, which has some values, and only the hashes of others.
 	accounts, keys := "accounts:\n", "\ufeffaccount;name;value;sha256\r\n"
@@ -217,7 +222,6 @@ func (c *company) newTeam(t *testing.T, name string) *team {
 		} else {
 			keys += fmt.Sprintf("%s;%s;;%x\r\n", caller.account, caller.name, sha256.Sum256([]byte(caller.key)))
 		}
-		write(t, team.dir, caller.name+".key", caller.key)
 	}
 	team.accounts, team.keys = write(t, team.dir, "accounts.yml", accounts), write(t, team.dir, "keys.csv", keys)
 
@@ -235,26 +239,28 @@ func (team *team) refused(t *testing.T, why string, args ...string) {
 	}
 }
 
-func (team *team) file(c *caller, extension string) string {
-	return filepath.Join(team.dir, c.name+extension)
-}
+func (team *team) tokenFile(c *caller) string { return filepath.Join(team.dir, c.name+".token") }
 
 func (team *team) rotate(c *caller) error {
-	_, err := team.try("token", "rotate", c.account, c.name, "--grace", "30d", "--output-file", team.file(c, ".token"))
+	_, err := team.try("token", "rotate", c.account, c.name, "--grace", "30d", "--output-file", team.tokenFile(c))
 	return err
 }
 
-// retireKey gives the caller its new token, and then revokes its old key.
+// retireKey gives the caller its new token, and then revokes its old key. It uses the API, because
+// another 200 processes would double the time of the test.
 func (team *team) retireKey(c *caller) error {
-	token, err := os.ReadFile(team.file(c, ".token"))
+	token, err := os.ReadFile(team.tokenFile(c))
 	if err != nil {
 		return err
 	}
 	c.mu.Lock()
 	c.sends = strings.TrimSpace(string(token))
 	c.mu.Unlock()
-	_, err = team.try("token", "revoke", "--value-file", team.file(c, ".key"))
-	return err
+	r := team.node.ask("POST", "/_jeton/token/_revoke", `{"value":"`+c.key+`"}`, bearer(team.token, "Content-Type", "application/json")...)
+	if !strings.Contains(r.body, `"revoked":true`) {
+		return fmt.Errorf("revoking the old key: %d %s", r.status, r.body)
+	}
+	return nil
 }
 
 // caller is a program with a key of the old system.
@@ -283,7 +289,7 @@ func whileAllCall(t *testing.T, teams []*team, event func()) int64 {
 	for _, team := range teams {
 		for group := range slices.Chunk(team.callers, 25) {
 			clients.Go(func() {
-				for i, pace := 0, time.Tick(20*time.Millisecond); !t.Failed() && (i < len(group) || !done.Load()); i++ {
+				for i, pace := 0, time.Tick(50*time.Millisecond); !t.Failed() && (i < len(group) || !done.Load()); i++ {
 					caller := group[i%len(group)]
 					caller.call(team.gateway).shows(t, "a request of "+caller.String(), caller.identity)
 					requests.Add(1)
