@@ -45,7 +45,7 @@ type Error struct {
 // Error returns the reason and the status.
 func (e *Error) Error() string {
 	message := fmt.Sprintf("jeton: %s (HTTP %d)", e.Reason, e.Status)
-	if e.kind == ErrOutcomeUnknown && e.Type != "outcome_unknown_exception" {
+	if errors.Is(e, ErrOutcomeUnknown) && e.Type != "outcome_unknown_exception" {
 		message += "; " + checkFirst
 	}
 	return message

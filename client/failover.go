@@ -181,7 +181,7 @@ func (c *Client) try(ctx context.Context, node int, req *http.Request) attempt {
 		return attempt{node: node, resp: resp}
 	}
 	refusal := readError(resp, isChange(req))
-	return attempt{node: node, err: refusal, next: refusal.kind == ErrUnavailable && !isStream(req)}
+	return attempt{node: node, err: refusal, next: errors.Is(refusal, ErrUnavailable) && !isStream(req)}
 }
 
 // addressed returns a copy of the request for one node.

@@ -60,7 +60,7 @@ func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
 	for giveUp := time.Now().Add(5 * time.Second); ; {
 		token, err := c.login(ctx, form, l.Roles)
 		var busy *Error
-		if !errors.As(err, &busy) || busy.kind != ErrUnavailable || busy.Response.Header.Get("Retry-After") == "" || time.Now().After(giveUp) {
+		if !errors.As(err, &busy) || !errors.Is(busy, ErrUnavailable) || busy.Response.Header.Get("Retry-After") == "" || time.Now().After(giveUp) {
 			return token, err
 		}
 		select {

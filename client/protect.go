@@ -151,7 +151,7 @@ func (g *guard) check(r *http.Request) (http.Header, error) {
 func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusServiceUnavailable
 	var e *Error
-	if errors.As(err, &e) && (e.kind == ErrUnauthenticated || e.kind == ErrForbidden || e.Status == http.StatusRequestHeaderFieldsTooLarge) {
+	if errors.As(err, &e) && (errors.Is(e, ErrUnauthenticated) || errors.Is(e, ErrForbidden) || e.Status == http.StatusRequestHeaderFieldsTooLarge) {
 		status = e.Status
 		for _, challenge := range e.Response.Header.Values("WWW-Authenticate") {
 			w.Header().Add("WWW-Authenticate", challenge)

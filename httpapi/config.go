@@ -46,13 +46,13 @@ func conditional(next handler) handler {
 }
 
 func (s *server) config(ctx context.Context, r *request) (answer, error) {
-	var names []string
-	if name, given := r.params["name"]; given {
-		names = []string{name}
-	} else if err := r.takeTurn(); err != nil {
-		return answer{}, err
+	name := r.params["name"]
+	if name == "" {
+		if err := r.takeTurn(); err != nil {
+			return answer{}, err
+		}
 	}
-	c, err := s.security.Configuration(ctx, r.who, names...)
+	c, err := s.security.Configuration(ctx, r.who, name)
 	body := response.Config{Records: []response.Record{}}
 	if r.who.ServiceAccount {
 		body.Account = r.who.Username

@@ -66,7 +66,7 @@ var useCases = []struct {
 		"Configuration", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
-			_, err := s.Configuration(ctx, who)
+			_, err := s.Configuration(ctx, who, "")
 			return err
 		},
 	},

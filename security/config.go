@@ -26,9 +26,9 @@ type Tagged[T any] struct {
 }
 
 // Configuration returns the records of one state that the caller may see. It leaves out what is
-// built in, and what is in a node's files. If names are given, it returns only the records that
-// have one of them.
-func (s *Service) Configuration(ctx context.Context, who Identity, names ...string) (c Configuration, err error) {
+// built in, and what is in a node's files. Unless only is empty, it returns just the records with
+// that name.
+func (s *Service) Configuration(ctx context.Context, who Identity, only string) (c Configuration, err error) {
 	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
 	if err != nil {
 		return c, err
@@ -41,7 +41,7 @@ func (s *Service) Configuration(ctx context.Context, who Identity, names ...stri
 		return c, err
 	}
 	who = who.reloadedIn(state)
-	wanted := func(name string) bool { return len(names) == 0 || slices.Contains(names, name) }
+	wanted := func(name string) bool { return only == "" || name == only }
 	if who.May(account.ActionGetRole) {
 		for r := range state.Roles() {
 			if _, reserved := account.ReservedRole(r.Name); reserved || !wanted(r.Name) {
