@@ -102,16 +102,10 @@ For all other privileges, such as those in the cluster itself, write the role as
 		return nil
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
+	var role jetonclient.Role
 	var descriptor json.RawMessage // sent as it was written, so that the node finds its mistakes
-	cmd.RunE = p.withClient(f, updating(response.RoleRecord, func(ctx context.Context, c *client, args []string) error {
-		role, err := roleOfFlags(args[0], applications, delegation)
-		if err == nil && file != "" && descriptor == nil { // stdin cannot be read for a second attempt
-			descriptor, err = p.readRoleFile(file)
-		}
-		if err != nil {
-			return err
-		}
-		_, err = c.role(ctx, args[0])
+	put := updating(response.RoleRecord, func(ctx context.Context, c *client, args []string) error {
+		_, err := c.role(ctx, args[0])
 		result, err := createdOrReplaced("role", args[0], replace, err)
 		if err != nil {
 			return err
@@ -125,7 +119,16 @@ For all other privileges, such as those in the cluster itself, write the role as
 			return err
 		}
 		return p.changed(output, args[0], result)
-	}))
+	})
+	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) (err error) {
+		if role, err = roleOfFlags(args[0], applications, delegation); err == nil && file != "" {
+			descriptor, err = p.readRoleFile(file)
+		}
+		if err != nil {
+			return err
+		}
+		return put(ctx, c, args)
+	})
 	return cmd
 }
 
