@@ -101,5 +101,5 @@ func (c *Client) DeleteAccount(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return c.delete(ctx, path)
+	return c.delete(ctx, path, "account "+name)
 }

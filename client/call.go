@@ -68,8 +68,8 @@ type found struct{ Found bool }
 
 func (r *found) complete() bool { return r.Found }
 
-func (c *Client) delete(ctx context.Context, path string) error {
-	return c.call(ctx, http.MethodDelete, path, nil, &found{})
+func (c *Client) delete(ctx context.Context, path, what string) error {
+	return reworded(c.call(ctx, http.MethodDelete, path, nil, &found{}), ErrNotFound, "there is no "+what)
 }
 
 // response reads JSON piece by piece.

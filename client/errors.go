@@ -111,6 +111,16 @@ func readError(resp *http.Response, change bool) *Error {
 	return e
 }
 
+// reworded replaces the reason if err is a response of this kind. It is for responses that, like
+// Elasticsearch's, do not say what they are about.
+func reworded(err, kind error, reason string) error {
+	var e *Error
+	if errors.As(err, &e) && errors.Is(e, kind) {
+		e.Reason = printable(reason)
+	}
+	return err
+}
+
 // printable replaces what could control a terminal or forge a line of a log.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {

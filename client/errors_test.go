@@ -22,3 +22,25 @@ func TestAnErrorDoesNotKeepTheRequestWithItsCredentials(t *testing.T) {
 		}
 	}
 }
+
+// The API's own responses name nothing, or a document of Elasticsearch.
+func TestAnErrorNamesWhatIsMissingOrTaken(t *testing.T) {
+	ctx := t.Context()
+	c := connect(t, serve(t, respond(404, `{"found":false}`)).url)
+	for what, err := range map[string]error{
+		"token apps/ci/build": c.RevokeToken(ctx, "apps/ci", "build"),
+		"trust apps/ci/main":  c.DeleteTrust(ctx, "apps/ci", "main"),
+		"account apps/ci":     c.DeleteAccount(ctx, "apps/ci"),
+		"role a?b":            c.DeleteRole(ctx, "a\nb"),
+	} {
+		if !errors.Is(err, ErrNotFound) || err.Error() != "jeton: there is no "+what+" (HTTP 404)" {
+			t.Errorf("%s: %v", what, err)
+		}
+	}
+
+	c = connect(t, serve(t, respond(409, `{"error":{"type":"version_conflict_engine_exception","reason":"version conflict"}}`)).url)
+	_, err := c.CreateToken(ctx, "apps/ci", "build", TokenOptions{})
+	if !errors.Is(err, ErrExists) || err.Error() != "jeton: token apps/ci/build already exists; rotate it to get a new value (HTTP 409)" {
+		t.Error(err)
+	}
+}

@@ -118,5 +118,5 @@ func (c *Client) DeleteRole(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	return c.delete(ctx, path)
+	return c.delete(ctx, path, "role "+name)
 }

@@ -106,7 +106,7 @@ func credentialPath(account, kind, name string) (string, error) {
 }
 
 // CreateToken creates a token for an account. If the name is empty, Jeton chooses one. If the name
-// is taken, the error is [ErrExists].
+// is taken, the error is [ErrExists]. If the account does not exist, it is [ErrInvalid].
 //
 // After [ErrOutcomeUnknown], revoke the token and create it again: its value cannot be recovered.
 func (c *Client) CreateToken(ctx context.Context, account, name string, o TokenOptions) (IssuedToken, error) {
@@ -117,7 +117,8 @@ func (c *Client) CreateToken(ctx context.Context, account, name string, o TokenO
 	if path += "/credential/token"; name != "" {
 		path += "/" + segment(name)
 	}
-	return c.issue(ctx, path, o.Lifetime, issueRequest{Roles: o.Roles, Metadata: o.Metadata})
+	token, err := c.issue(ctx, path, o.Lifetime, issueRequest{Roles: o.Roles, Metadata: o.Metadata})
+	return token, reworded(err, ErrExists, "token "+account+"/"+name+" already exists; rotate it to get a new value")
 }
 
 // RotateToken gives a token a new value. At most two values work at a time, so rotating again
@@ -163,7 +164,7 @@ func (c *Client) RevokeToken(ctx context.Context, account, name string) error {
 	if err != nil {
 		return err
 	}
-	return c.delete(ctx, path)
+	return c.delete(ctx, path, "token "+account+"/"+name)
 }
 
 // Tokens lists the tokens of an account, without those in the nodes' files. An account that does

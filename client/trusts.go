@@ -105,5 +105,5 @@ func (c *Client) DeleteTrust(ctx context.Context, account, name string) error {
 	if err != nil {
 		return err
 	}
-	return c.delete(ctx, path)
+	return c.delete(ctx, path, "trust "+account+"/"+name)
 }
