@@ -167,6 +167,9 @@ func (t *auditTrail) record(ctx context.Context, kind audit.Kind, who Identity, 
 	if who.Token != nil {
 		e.Authentication.TokenName, e.Authentication.TokenType = who.Token.Name, who.Token.Type
 	}
+	if t := who.serviceToken; t != nil && t.Previous != nil {
+		e.Authentication.Previous = who.secret == &t.Previous.Hash
+	}
 	if who.Workload != nil {
 		e.Authentication.Subject = who.Workload.Subject
 	}

@@ -122,7 +122,8 @@ func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 	case refused && strings.HasPrefix(refusal.Reason, "unknown topic"):
 		return audit.Found{}, is(AuditOlder, "runs an older release, whose audit log cannot be searched from here: upgrade it, or read its files")
 	case err != nil:
-		return audit.Found{}, is(AuditUnreachable, "did not answer, so its events are missing: "+err.Error())
+		cause := strings.TrimPrefix(err.Error(), peer.ErrUnreached.Error()+": ")
+		return audit.Found{}, is(AuditUnreachable, "did not answer, so its events are missing: "+cause)
 	case answer.Off:
 		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
 	}

@@ -129,6 +129,9 @@ func (s Source) encode(text []byte, e Event) []byte {
 	}
 	l.string("authentication.token.name", e.Authentication.TokenName)
 	l.string("authentication.token.type", e.Authentication.TokenType)
+	if e.Authentication.Previous {
+		l.value("authentication.token.previous", true)
+	}
 	l.string("authentication.token.subject", e.Authentication.Subject)
 	l.string("authentication.failure", e.Authentication.Failure)
 	l.string("origin.type", e.Origin.Type)

@@ -31,6 +31,7 @@ type Authentication struct {
 	Type      string // REALM, TOKEN or ANONYMOUS
 	TokenName string
 	TokenType string
+	Previous  bool   // the caller sent the value from before the token's last rotation
 	Subject   string // of a JWT
 	Failure   string // why a JWT was refused
 }

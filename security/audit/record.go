@@ -21,6 +21,7 @@ type Record struct {
 		Type        string `json:"event.type"`
 		Token       string `json:"authentication.token.name"`
 		TokenType   string `json:"authentication.token.type"`
+		Previous    bool   `json:"authentication.token.previous"`
 		Subject     string `json:"authentication.token.subject"`
 		Failure     string `json:"authentication.failure"`
 		RunAs       string `json:"user.run_as.name"`

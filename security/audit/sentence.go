@@ -65,6 +65,8 @@ func (r Record) credential() string {
 		return ""
 	case f.TokenType == trustType:
 		return " (trust " + word(f.Token) + ")"
+	case f.Previous:
+		return " (token " + word(f.Token) + ", old value)"
 	}
 	return " (token " + word(f.Token) + ")"
 }
@@ -170,6 +172,8 @@ func (r Record) deed() string {
 		return "signed out of the console"
 	case r.Action == "create_token" && r.text("name") == r.User:
 		return "obtained an access token"
+	case r.Action == "rotate_service_token" && r.object["expiration"] != nil:
+		template += " and set its expiry"
 	case r.Action == "invalidate_tokens" && r.text("realm") == "":
 		template = "revoked the OAuth tokens of {name}"
 	case r.Action == "invalidate_tokens" && r.text("name") == "":
