@@ -49,8 +49,10 @@ repeat. 'jeton export' writes such a file for what the cluster has.
 
 An account that has the key trusts loses the trusts that it does not list. Nothing else is
 deleted without --prune. Roles and issuers are never deleted.`,
-		Args: cobra.NoArgs,
-		PreRunE: func(*cobra.Command, []string) error {
+		PreRunE: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 { // also what a shell makes of -f *.yml
+				return usageErrorf("put -f before each file, or name their directory with -f")
+			}
 			if len(o.paths) == 0 || slices.Contains(o.paths, "") {
 				return usageErrorf("name a file or a directory with -f")
 			}
@@ -106,7 +108,7 @@ func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
 	return nil
 }
 
-func (p *program) plan(ctx context.Context, cluster apply.Cluster, o applyOptions) (*apply.Plan, error) {
+func (p *program) plan(ctx context.Context, cluster configAPI, o applyOptions) (*apply.Plan, error) {
 	var files []apply.File
 	for _, path := range o.paths {
 		found, err := p.inputFiles(path)
@@ -115,7 +117,7 @@ func (p *program) plan(ctx context.Context, cluster apply.Cluster, o applyOption
 		}
 		files = append(files, found...)
 	}
-	options := apply.Options{Prune: o.prune, CompareOnly: o.check}
+	options := apply.Options{Prune: o.prune, CompareOnly: o.check, SimilarRole: cluster.client.similarRoles(ctx)}
 	wanted, err := apply.Read(files)
 	if problems, ok := errors.AsType[apply.Problems](err); ok {
 		err = problems.Complete(ctx, cluster, wanted, options)
@@ -186,6 +188,9 @@ The file holds no token, password or user, so it is not a backup: see 'jeton bac
 		actual, err := newConfigAPI(c).Config(ctx)
 		if err != nil {
 			return err
+		}
+		for i, namespace := range namespaces {
+			namespaces[i] = strings.TrimSuffix(namespace, "/*") // as in a delegation
 		}
 		file, err := apply.Export(actual, namespaces)
 		if err == nil {

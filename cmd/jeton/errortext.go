@@ -98,7 +98,7 @@ func (p *program) misplacedSecrets(cmd *cobra.Command) (secrets []string) {
 	words := slices.Clone(cmd.Flags().Args())
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		value := f.Value.String()
-		if strings.HasSuffix(f.Name, "-file") && !looksLikePath(value) {
+		if strings.HasSuffix(f.Name, "-file") && f.Name != "output-file" && !looksLikePath(value) {
 			secrets = append(secrets, value)
 		}
 		if list, ok := f.Value.(pflag.SliceValue); ok {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -188,13 +190,19 @@ func (p *program) roleListCommand(f *clientFlags) *cobra.Command {
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, _ []string) error {
 		list := newListing(p.stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
-		return list.finish(readByName(ctx, c, rolesURL, func(name string, descriptor json.RawMessage) error {
+		err := list.finish(readByName(ctx, c, rolesURL, func(name string, descriptor json.RawMessage) error {
 			role := roleInfo{Name: name, Descriptor: descriptor}
 			if err := json.Unmarshal(descriptor, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
 				return err
 			}
 			return list.add(role)
 		}))
+		if isStatus(err, http.StatusForbidden) {
+			if names, _ := c.roleNames(ctx); len(names) > 0 { // only a team gets any
+				return fmt.Errorf("%w\nyou may grant these roles: %s", err, roleList(names))
+			}
+		}
+		return err
 	})
 	return cmd
 }

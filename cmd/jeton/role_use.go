@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 
 	"jeton/internal/levenshtein"
 )
@@ -37,6 +38,21 @@ func (p *program) warnMissingRoles(ctx context.Context, c *client, names []strin
 		} else {
 			p.notef("warning: %v", c.missing("role", name))
 		}
+	}
+}
+
+// similarRoles returns nearest for the cluster's roles, which it fetches when they are first needed.
+func (c *client) similarRoles(ctx context.Context) func(missing string) string {
+	known := sync.OnceValue(func() []string {
+		names, _ := c.roleNames(ctx) // without them, there is only no suggestion
+		return names
+	})
+	meant := map[string]string{}
+	return func(missing string) string {
+		if _, done := meant[missing]; !done {
+			meant[missing] = nearest(missing, known())
+		}
+		return meant[missing]
 	}
 }
 

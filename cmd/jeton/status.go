@@ -105,7 +105,7 @@ func (c *client) tokenStatus(ctx context.Context, s *clusterStatus, limit int) e
 		if now.Sub(t.lastTouched()) >= unusedDays*24*time.Hour {
 			unused++
 		}
-		if t.Expires != 0 && time.UnixMilli(t.Expires).Sub(now) < expiresSoon {
+		if t.expiresWithin(expiresSoon) {
 			s.ExpiringTotal++
 			if s.Expiring = append(s.Expiring, t); len(s.Expiring) > limit+limit/2 {
 				keepNext()
@@ -119,7 +119,7 @@ func (c *client) tokenStatus(ctx context.Context, s *clusterStatus, limit int) e
 		s.Attention = append(s.Attention, fmt.Sprintf("tokens that were not used for %s: %d; list them with: %s", days, unused, c.command("jeton token list", "--unused "+days)))
 	}
 	if s.ExpiringTotal > limit {
-		s.Attention = append(s.Attention, fmt.Sprintf("tokens that expire within 30 days: %d, of which the next %d are shown; list all tokens with: %s", s.ExpiringTotal, limit, c.command("jeton token list", "")))
+		s.Attention = append(s.Attention, fmt.Sprintf("tokens that expire within 30 days: %d, of which the next %d are shown; list them all with: %s", s.ExpiringTotal, limit, c.command("jeton token list", "--expiring 30d")))
 	}
 	return err
 }

@@ -101,7 +101,7 @@ func (p *program) tokenRotateCommand(f *clientFlags) *cobra.Command {
 	var grace, expires apiTime
 	cmd := &cobra.Command{
 		Use:   "rotate NAMESPACE/SERVICE NAME",
-		Short: "Give a token a new value and print it",
+		Short: "Give a token a new value and print it; with --expires, also renew it",
 		Long: `Give a token a new value. Only that is printed to stdout, or written to --output-file. It
 is not shown again.
 
@@ -132,7 +132,13 @@ Without --expires it also keeps the time at which it expires.`,
 		if err != nil {
 			return err
 		}
-		return p.printToken(c, output, "rotated", args[0], token)
+		if err := p.printToken(c, output, "rotated", args[0], token); err != nil {
+			return err
+		}
+		if expires == "" && !token.Expires.IsZero() && time.Until(token.Expires) < expiresSoon {
+			p.notef("warning: the new value expires %s; to renew the token, rotate it with --expires once its callers have this value, because that revokes the old one", minute(unixMilli(token.Expires)))
+		}
+		return nil
 	}))
 	return cmd
 }
@@ -144,7 +150,11 @@ func (p *program) tokenRevokeCommand(f *clientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "revoke NAMESPACE/SERVICE NAME",
 		Short: "Revoke a token permanently, on all nodes",
-		Args:  cobra.MatchAll(cobra.ExactArgs(2), accountArg),
+		Long: `Revoke a token permanently, on all nodes: by its name, or with --value-file by its value.
+
+If the value is the old one of a rotation, only that is revoked. So to keep a leaked token's
+callers running, rotate it, give them the new value, and then revoke the leaked one.`,
+		Args: cobra.MatchAll(cobra.ExactArgs(2), accountArg),
 	}
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {

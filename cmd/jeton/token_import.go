@@ -71,9 +71,20 @@ the keys that were imported before, even if they have been revoked or rotated si
 	return cmd
 }
 
+// refuseKeys prints neighbouring rows with the same mistake as one line. Otherwise one wrongly
+// formatted column would hide all other mistakes.
 func (p *program) refuseKeys(mistakes []keyfile.RowError) error {
-	for _, m := range mistakes[:min(len(mistakes), maxShownMistakes)] {
-		p.notef("%s", visible(m.Error()))
+	for rest, shown := mistakes, 0; len(rest) > 0 && shown < maxShownMistakes; shown++ {
+		first, n := rest[0], 1
+		for n < len(rest) && rest[n] == (keyfile.RowError{Line: first.Line + n, Reason: first.Reason}) {
+			n++
+		}
+		if n == 1 {
+			p.notef("%s", first.Error())
+		} else {
+			p.notef("rows %d to %d: %s", first.Line, rest[n-1].Line, first.Reason)
+		}
+		rest = rest[n:]
 	}
 	return fmt.Errorf("nothing was imported; rows with an error: %d", len(mistakes))
 }

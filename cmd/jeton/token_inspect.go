@@ -20,8 +20,11 @@ func (p *program) tokenInspectCommand(f *clientFlags) *cobra.Command {
 	var allNodes bool
 	cmd := &cobra.Command{
 		Use:   "inspect NAMESPACE/SERVICE",
-		Short: "Show the tokens of a service account as each node reports them, side by side",
-		Args:  cobra.MatchAll(cobra.ExactArgs(1), accountArg),
+		Short: "Find whose a leaked value is, or compare an account's tokens on the nodes",
+		Long: `With --value-file, show whose a value is, whether it is valid, and when it was last used.
+
+With an account, show its tokens as each node reports them, side by side.`,
+		Args: cobra.MatchAll(cobra.ExactArgs(1), accountArg),
 	}
 	cmd.Flags().BoolVar(&allNodes, "all-nodes", false, "ask every node at its publish address, not only the one at --url")
 	output := outputFlag(cmd.Flags(), "table", "json")

@@ -52,14 +52,14 @@ func indexToken(account, name string, t tokenRecord) tokenInfo {
 }
 
 func (p *program) tokenListCommand(f *clientFlags) *cobra.Command {
-	var unused apiTime
+	var unused, expiring apiTime
 	var imported bool
 	cmd := &cobra.Command{
 		Use:   "list [NAMESPACE/SERVICE]",
 		Short: "List the tokens of a service account, or of all accounts",
 		Long: `List the tokens of a service account, or of all accounts.
 
-File tokens are listed only if you name their account, and without --unused. NODES says
+File tokens are listed only if you name their account, and without a filter. NODES says
 which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
 
 Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
@@ -68,10 +68,16 @@ not recorded. An expired token stays in the list for a week.`,
 	}
 	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
 	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the old value of a rotation")
+	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `time`, such as 30d")
 	output := outputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		if imported {
+		switch {
+		case imported && expiring != "":
+			return usageErrorf("give either --imported or --expiring")
+		case imported:
 			return p.listImported(ctx, c, output, strings.Join(args, ""), string(unused))
+		case expiring != "":
+			return p.listExpiring(ctx, c, output, strings.Join(args, ""), string(unused), expiring.duration())
 		}
 		if len(args) == 0 {
 			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
@@ -106,6 +112,28 @@ func (p *program) listTokensOf(ctx context.Context, c *client, output *choice, a
 		}
 	}
 	return list.finish(err)
+}
+
+// listExpiring lists the tokens that expire within a time: those of the account, or all for "".
+func (p *program) listExpiring(ctx context.Context, c *client, output *choice, account, unused string, within time.Duration) error {
+	if within <= 0 {
+		return usageErrorf("--expiring must be greater than zero: give a time such as 30d")
+	}
+	list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
+	err := c.indexTokens(ctx, unused, func(t tokenInfo) error {
+		if account != "" && t.ServiceAccount != account || !t.expiresWithin(within) {
+			return nil
+		}
+		return list.add(t)
+	})
+	if err == nil && list.count == 0 && account != "" {
+		err = c.missingAccount(ctx, account)
+	}
+	return list.finish(err)
+}
+
+func (t tokenInfo) expiresWithin(d time.Duration) bool {
+	return t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
 }
 
 // listImported lists the tokens with an imported key: those of the account, or all for "".

@@ -45,6 +45,9 @@ func Export(actual response.Config, namespaces []string) ([]byte, error) {
 		add(top[r.Kind], r.Name, node)
 	}
 	for _, namespace := range namespaces {
+		if strings.ContainsAny(namespace, "/*?") {
+			return nil, fmt.Errorf("%s is not a namespace: give the part of an account's name before the slash", quote(namespace))
+		}
 		if !found[namespace] {
 			return nil, fmt.Errorf("the namespace %s has no accounts that you may see", quote(namespace))
 		}

@@ -35,6 +35,17 @@ type Options struct {
 	Prune bool // see NewPlan
 	// CompareOnly is for a plan that will not be run. It may have steps that the caller is not allowed.
 	CompareOnly bool
+	// SimilarRole returns the role that a missing one may be a misspelling of, or "". It may be nil.
+	SimilarRole func(missing string) string
+}
+
+func (o Options) suggestRole(missing string) string {
+	if o.SimilarRole != nil {
+		if meant := o.SimilarRole(missing); meant != "" {
+			return "; did you mean " + meant + "?"
+		}
+	}
+	return ""
 }
 
 // Prepare returns a plan whose steps the cluster would accept. It changes nothing. The error is
@@ -98,7 +109,7 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange, o Opti
 		}
 		for _, role := range result.MissingRoles {
 			if _, wanted := w.records[ID{Role, role}]; !wanted {
-				p.warn(want.about("["+role+"]"), "%s: role %s does not exist", s.ID, role)
+				p.warn(want.about("["+role+"]"), "%s: role %s does not exist%s", s.ID, role, o.suggestRole(role))
 			}
 		}
 		for _, token := range result.Tokens {

@@ -88,6 +88,7 @@ var knownColumns = []string{"account", "name", "value", "sha256", "expires"}
 // such as a title or Excel's line sep=;.
 func findHeader(text string) (h header, body string, err error) {
 	const searched = 20
+	nearest, fewest := 1, []string(nil) // the line that lacks the fewest columns, if it has any
 	for h.line = 1; h.line <= searched; h.line++ {
 		var line string
 		line, text, _ = strings.Cut(text, "\n")
@@ -96,12 +97,30 @@ func findHeader(text string) (h header, body string, err error) {
 			for i, name := range h.columns {
 				h.columns[i] = strings.ReplaceAll(strings.TrimSpace(name), "sha-256", "sha256")
 			}
-			if h.has("account") && h.has("name") && (h.has("value") || h.has("sha256")) {
+			switch lacks := h.lacks(); {
+			case lacks == nil:
 				return h, text, h.check()
+			case len(lacks) < len(neededColumns) && (fewest == nil || len(lacks) < len(fewest)):
+				nearest, fewest = h.line, lacks
 			}
 		}
 	}
+	if fewest != nil {
+		return header{line: nearest}, "", fmt.Errorf("the header has no column %s: rename or add it", strings.Join(fewest, ", and no column "))
+	}
 	return header{line: 1}, "", errors.New("the header is missing: it needs the columns account, name, and value or sha256, and may have expires")
+}
+
+// neededColumns has the names of which a header needs one each.
+var neededColumns = [][]string{{"account"}, {"name"}, {"value", "sha256"}}
+
+func (h header) lacks() (columns []string) {
+	for _, names := range neededColumns {
+		if !slices.ContainsFunc(names, h.has) {
+			columns = append(columns, strings.Join(names, " or "))
+		}
+	}
+	return columns
 }
 
 func (h header) has(column string) bool { return slices.Contains(h.columns, column) }

@@ -31,6 +31,8 @@ func TestAnErrorNamesItsRowAndNeverTheKey(t *testing.T) {
 	const header = "account,name,value,expires\n\n"
 	for text, want := range map[string]string{
 		"a/b,c,KEY":                            "row 1: the header is missing",
+		"Our keys\nAccount;Name;API Key":       "row 2: the header has no column value or sha256:",
+		"service,name,KEY":                     "row 1: the header has no column account, and no column value",
 		"account,name,value,expiry":            "row 1: column 4",
 		"account,name,value,Value":             "row 1: there are two",
 		"account,name,sha256\na/b,c,KEY":       "row 2: sha256 must have",
