@@ -51,7 +51,7 @@ var endings = map[string]map[string]ending{
 			}
 		},
 		"expired": func(s *stage) (held, func()) {
-			s.expires = time.Now().Add(2 * time.Second)
+			s.expires = time.Now().Add(time.Second) // in its last second, it creates no access tokens
 			h := s.serviceToken(`{"expiration":"2s"}`)
 			expired := time.After(2 * time.Second)
 			return h, func() { <-expired }

@@ -220,7 +220,7 @@ func TestACertificateThatIsNotValidYetIsAcceptedAndAnExpiredOneIsNot(t *testing.
 
 func TestTheNextNodeIsAskedIfOneDoesNotAnswer(t *testing.T) {
 	const down = "http://127.0.0.1:1"
-	busy := newAPI(t, map[string]string{"POST /_jeton/leadership/_transfer": `503 {"error":"no leader"}`})
+	busy := newAPI(t, map[string]string{"POST /_jeton/leadership/_transfer": `503 {"error":{"type":"master_not_discovered_exception","reason":"no leader"}}`})
 	failing := newAPI(t, map[string]string{"POST /_jeton/leadership/_transfer": `500 {"error":"outcome unknown"}`})
 	good := newAPI(t, map[string]string{"POST /_jeton/leadership/_transfer": "{}"})
 	run := func(urls ...string) outcome {
