@@ -166,6 +166,10 @@ func TestTheChartPassesHelmsLintAndTheSchemasOfKubernetes(t *testing.T) {
 
 func TestWrongValuesAreRefusedByName(t *testing.T) {
 	for values, name := range map[string]string{
+		"backup: {existingClaim: b}":        "backup.enabled",
+		"apply: {file: accounts.yml}":       "--set-file",
+		"settings: {http.port: 1}":          "http.port",
+		"settings: {cluster: {name: a}}":    "cluster.name",
 		"replicas: 2":                       "replicas",
 		"replicaCount: 3":                   "replicaCount",
 		"backup: {enable: true}":            "enable",

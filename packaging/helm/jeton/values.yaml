@@ -5,7 +5,7 @@ replicas: 3
 
 image:
   repository: jeton
-  # By default the chart's appVersion.
+  # By default the chart's appVersion. For a tag of digits, use --set-string.
   tag: ""
   pullPolicy: IfNotPresent
   # Names of Secrets.
@@ -71,10 +71,12 @@ settings: {}
 # in with elastic_password. What you take out of these values stays in the cluster.
 
 # Settings of the cluster, such as oauth.issuer. An empty value restores the default.
+# On the command line, escape the dots: --set 'clusterSettings.auth\.lease=2s'
 clusterSettings: {}
 
-# Create the issuer "kubernetes" for this cluster's service account tokens. Unless you set
-# oauth.issuer, which is their audience, it becomes https://NAME.NAMESPACE.svc:9200.
+# Create the issuer "kubernetes" for this cluster's service account tokens. Their audience is
+# oauth.issuer. Unless clusterSettings has that, every upgrade sets it to
+# https://NAME.NAMESPACE.svc:9200, or to port 9200 of tls.serverName.
 trustServiceAccounts:
   enabled: false
   # The issuer's fields, as in a file for `jeton apply`.

@@ -74,7 +74,6 @@ cluster.initial_master_nodes: [{{ $name }}-0, {{ $name }}-1, {{ $name }}-2]
 discovery.seed_hosts: [{{ $name }}-0.{{ $name }}-nodes, {{ $name }}-1.{{ $name }}-nodes, {{ $name }}-2.{{ $name }}-nodes]
 cluster.join_secret_file: /run/secrets/jeton/join_secret
 {{- if .Values.tls.existingSecret }}
-{{- if .Values.certificateNames }}{{ fail "certificateNames cannot change the certificate of tls.existingSecret: remove one of the two values" }}{{ end }}
 xpack.security.http.ssl.certificate: /run/secrets/jeton-tls/tls.crt
 xpack.security.http.ssl.key: /run/secrets/jeton-tls/tls.key
 {{- else }}
