@@ -34,6 +34,9 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 	if err != nil {
 		return nil, &security.ArgumentError{Reason: err.Error()}
 	}
+	if change, err = s.authorizeTokenSettings(ctx, who, change); err != nil {
+		return nil, err
+	}
 	switch err := s.security.CheckLevel(ctx, &change.PutSettings); {
 	case errors.Is(err, security.ErrUpgradeFirst):
 		change = change.WithoutTokenResets()
@@ -41,6 +44,24 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 		return nil, err
 	}
 	return set, s.putSettings(ctx, who, change)
+}
+
+// authorizeTokenSettings returns the change that the caller may make. Resetting "*" needs no further
+// privilege as long as no setting of tokens has a value.
+func (s *Service) authorizeTokenSettings(ctx context.Context, who security.Identity, change clustersettings.Change) (clustersettings.Change, error) {
+	if change.ChangesTokens() && !who.May(account.ActionPutTokenSettings) {
+		state, err := s.security.Fresh(ctx)
+		if err != nil {
+			return change, err
+		}
+		if k := state.TokenSettings(); k.Issuer == "" && len(k.Audiences) == 0 && k.MaxLifetime == 0 {
+			change = change.WithoutTokenResets()
+		}
+	}
+	if !change.ChangesTokens() {
+		return change, nil
+	}
+	return change, s.security.Authorize(ctx, who, account.ActionPutTokenSettings)
 }
 
 func (s *Service) putSettings(ctx context.Context, who security.Identity, change clustersettings.Change) error {

@@ -74,6 +74,11 @@ func invalidAudience(text string) string {
 	return ""
 }
 
+// ChangesTokens reports whether the change sets or resets one of fsm.TokenSettings.
+func (c Change) ChangesTokens() bool {
+	return c.Issuer != nil || c.Audiences != nil || c.MaxLifetime != nil
+}
+
 // WithoutTokenResets leaves out the resets of fsm.TokenSettings. They would be refused below their
 // feature level, where resetting "*" must still work.
 func (c Change) WithoutTokenResets() Change {

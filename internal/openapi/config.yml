@@ -27,7 +27,7 @@ paths:
           properties:
             persistent:
               type: object
-              description: Flat or nested names. `null` resets a setting, or all that match a name with `*`.
+              description: Flat or nested names. `null` resets a setting, or all that match a name with `*`. `oauth.*` and `service_token.*` also need `manage_security`.
               additionalProperties: true
               examples: [{oauth.issuer: "https://jeton.example", auth.lease: null}]
             transient: {type: object, description: There are no transient settings., additionalProperties: {type: "null"}}

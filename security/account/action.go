@@ -14,6 +14,8 @@ const (
 
 	ActionGetClusterSettings = "cluster:monitor/settings"
 	ActionPutClusterSettings = "cluster:admin/settings/update"
+	// ActionPutTokenSettings changes the settings that decide which tokens and JWTs are valid.
+	ActionPutTokenSettings = "cluster:admin/settings/update_tokens"
 
 	// Every caller may do ActionAuthenticate: see GrantedToEveryone.
 	ActionAuthenticate = "cluster:admin/xpack/security/user/authenticate"
@@ -97,11 +99,11 @@ func TokenAction(namespace, action string) string {
 }
 
 // AlsoNeeds returns a second action that the caller must also be granted, or "". An
-// edited backup, an added node or the CA's key gives full control of the cluster, so
-// these actions also need manage_security.
+// edited backup, an added node or the CA's key gives full control of the cluster, and the
+// settings of tokens decide who gets in, so these actions also need manage_security.
 func AlsoNeeds(action string) string {
 	switch action {
-	case ActionSaveBackup, ActionRestoreBackup, ActionCreateJoinToken, ActionRotateCA:
+	case ActionSaveBackup, ActionRestoreBackup, ActionCreateJoinToken, ActionRotateCA, ActionPutTokenSettings:
 		return strings.Replace(action, "cluster:admin/", "cluster:admin/xpack/security/", 1)
 	}
 	return ""

@@ -102,6 +102,7 @@ var takeovers = []string{
 	ActionPutUser, ActionChangePassword, ActionSetEnabled, ActionPutRole, ActionBulkPutRole, ActionPutPrivileges, ActionPutIssuer,
 	ActionCreateServiceToken, ActionRotateServiceToken,
 	AlsoNeeds(ActionSaveBackup), AlsoNeeds(ActionRestoreBackup), AlsoNeeds(ActionCreateJoinToken), AlsoNeeds(ActionRotateCA),
+	AlsoNeeds(ActionPutTokenSettings),
 }
 
 // administers reports whether the role's cluster privileges lead to other identities.
