@@ -12,6 +12,7 @@ import (
 	"jeton/admin/backup"
 	"jeton/fsm"
 	"jeton/security"
+	"jeton/security/account"
 )
 
 // atLevel2 is a cluster whose other member runs an older release.
@@ -32,6 +33,25 @@ func TestTheSettingsOfTokensAreInForceOnEveryNodeUntilTheyAreReset(t *testing.T)
 	other.expectSettings("autopilot.min_quorum=5", "oauth.audiences=https://api.example,shop", "oauth.issuer=https://jeton.example", "service_token.max_lifetime=90d")
 	n.putSettings("oauth.audiences=", "service_token.max_lifetime", "autopilot.min_quorum")
 	other.expectSettings("oauth.issuer=https://jeton.example")
+}
+
+func TestOnlyAnAdministratorOfSecurityChangesTheSettingsOfTokens(t *testing.T) {
+	n := oneNode(t)
+	_, err := n.security.PutRole(t.Context(), n.operator, "manager", account.Descriptor{Cluster: []string{"manage"}})
+	n.must(err)
+	manager := n.user("max", "manager")
+	expect := func(allowed bool, changes ...string) {
+		t.Helper()
+		_, err := n.PutClusterSettings(t.Context(), manager, texts(changes...))
+		if _, denied := errors.AsType[*security.PermissionError](err); allowed && err != nil || !allowed && !denied {
+			t.Errorf("%q: %v, but allowed is %t", changes, err, allowed)
+		}
+	}
+	expect(false, "oauth.issuer=https://other.example")
+	expect(true, "auth.lease=3s", "oauth.issuer", "service_token.max_lifetime") // as when "*" is reset
+	n.putSettings("service_token.max_lifetime=90d")
+	expect(false, "service_token.max_lifetime")
+	n.expectSettings("auth.lease=3s", "service_token.max_lifetime=90d")
 }
 
 func TestAnInvalidSettingOfTokensIsRefused(t *testing.T) {
