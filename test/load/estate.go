@@ -93,7 +93,13 @@ func (e *estate) importKeys() error {
 			return err
 		}
 	}
-	return nil
+	// Like the service tokens, the keys are measured after their first use. The list makes all nodes
+	// record these uses.
+	if err := e.useAll(e.imported, 0); err != nil {
+		return err
+	}
+	_, err := e.do(http.MethodGet, e.nodes[0].url+"/_security/service/_credentials?imported=true", "")
+	return err
 }
 
 // createAccessTokens creates each with a different service token.

@@ -27,7 +27,7 @@ func measureGateways(dir string) error {
 		return err
 	}
 	// Both clusters record the first use of each token before their rates are measured.
-	if err := audited.useAll(0); err != nil {
+	if err := audited.useAll(audited.bearers, 0); err != nil {
 		return err
 	}
 	plain, err := startEstate(filepath.Join(dir, "plain"))
@@ -210,7 +210,7 @@ func formRequest(path, authorization, form string) []byte {
 func (e *estate) measureMemory() error {
 	e.peakMemory = 0
 	printUsageHeader()
-	_, err := e.watch(fmt.Sprintf("use all %d tokens at each node", len(e.bearers)), func() error { return e.useAll(*inUse) })
+	_, err := e.watch(fmt.Sprintf("use all %d tokens at each node", len(e.bearers)), func() error { return e.useAll(e.bearers, *inUse) })
 	if len(e.bearers) == 100_000 {
 		atMost(100, float64(e.peakMemory), "100000 tokens, all in use: peak MiB of memory")
 	}
@@ -218,26 +218,26 @@ func (e *estate) measureMemory() error {
 }
 
 // useAll uses every token at every node.
-func (e *estate) useAll(lasts time.Duration) error {
+func (e *estate) useAll(tokens []string, lasts time.Duration) error {
 	var using errgroup.Group
 	for _, p := range e.nodes {
 		for first := range 4 {
-			using.Go(func() error { return e.useFor(lasts, p, first, 4) })
+			using.Go(func() error { return useFor(tokens, lasts, p, first, 4) })
 		}
 	}
 	return using.Wait()
 }
 
 // useFor uses every step-th token at least once, and then again until the time has passed.
-func (e *estate) useFor(lasts time.Duration, p *process, first, step int) error {
+func useFor(tokens []string, lasts time.Duration, p *process, first, step int) error {
 	conn, err := dial(p.url)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
 	began := time.Now()
-	for i := first; err == nil && (i < len(e.bearers) || time.Since(began) < lasts); i += step {
-		err = conn.do(request(http.MethodGet, "/_jeton/auth?"+requirement, e.bearers[i%len(e.bearers)]))
+	for i := first; err == nil && (i < len(tokens) || time.Since(began) < lasts); i += step {
+		err = conn.do(request(http.MethodGet, "/_jeton/auth?"+requirement, tokens[i%len(tokens)]))
 	}
 	return err
 }
