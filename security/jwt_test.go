@@ -380,7 +380,7 @@ func TestTheUseOfATrustIsRecordedAndAudited(t *testing.T) {
 		{Type: "TOKEN", Subject: "the job", Failure: mismatch},
 		{Type: "TOKEN", Failure: forged}, // anybody can have written its subject
 	}; !slices.Equal(recorded.list, want) {
-		t.Errorf("recorded %q, want %q", recorded.list, want)
+		t.Errorf("recorded %+v, want %+v", recorded.list, want)
 	}
 	if err := p.n.NoteUses(t.Context()); err != nil {
 		t.Fatal(err)

@@ -11,7 +11,7 @@ git archive --output "$work/source.tar" "$since"
 "$apidiff" -m -incompatible "$work/released.api" jeton >"$work/report" 2>"$work/log" || { cat "$work/log"; exit 1; }
 
 # The highest feature level is a constant that is meant to grow.
-if grep -v '^- \./fsm\.Level: value changed' "$work/report"; then
+if grep -v -e '^- \./fsm\.Level: value changed' -e '^- \./node\.FeatureLevel: value changed' "$work/report"; then
 	echo "These changes break programs that were written for $since. Keep the old names, and add new ones beside them."
 	exit 1
 fi
