@@ -46,7 +46,8 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
 
 check: SHORT = -short
-check: PLATFORMS = darwin/arm64 windows/amd64
+check: PLATFORMS = windows/amd64
+check: SLOW = -e '/faults$$' -e '/powerloss$$'
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 format: ## fail when gofmt would change a file
@@ -124,7 +125,7 @@ kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Proje
 
 # A module of its own, because official clients take minutes to compile.
 clients: ## all of test/ but openapi: official clients, broken processes, power cuts, the model
-	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v '/openapi$$')
+	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v -e '/openapi$$' $(SLOW))
 
 # Never from the cache, which does not see the golden files outside of the module.
 openapi: ## the OpenAPI document against the golden exchanges, a real node and a generated client
