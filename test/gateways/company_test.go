@@ -63,7 +63,7 @@ accounts:
 	shop.refused(t, "billing/s0", "apply", "-f", write(t, c.dir, "theirs.yml", "accounts:\n  billing/s0: {enabled: false}\n"))
 	shop.refused(t, "billing-read", "apply", "-f", write(t, c.dir, "more.yml", "accounts:\n  shop/s0: {roles: [billing-read]}\n"))
 	billing.refused(t, "shop/s0", "token", "create", "shop/s0", "ours")
-	shop.refused(t, "row 2", "token", "import", billing.keys)
+	shop.refused(t, "rows 2 to 101", "token", "import", billing.keys)
 	if seen := shop.jeton(t, "export"); strings.Contains(seen, "billing") {
 		t.Errorf("shop sees\n%s", seen)
 	}
