@@ -98,6 +98,8 @@ type NoteTokenUses struct {
 	Trusts []TokenUse `json:"trusts,omitempty"`
 	// OldKeys are uses of imported keys in their grace period.
 	OldKeys []TokenUse `json:"old_keys,omitempty"`
+	// OldValues are uses of any previous secret. Each has the token's OldValueID as its ID.
+	OldValues []TokenUse `json:"old_values,omitempty"`
 }
 
 // TokenUse is when a token or a trust was last used.
@@ -118,15 +120,8 @@ func (c *NoteTokenUses) apply(next *State) Code {
 		used.LastUsed = u.At
 		next.putServiceToken(&used)
 	}
-	for _, u := range c.OldKeys {
-		t, there := next.ServiceToken(u.Account, u.Name)
-		if !there || !t.OldKeyUsedAt(u) {
-			continue
-		}
-		used, previous := *t, *t.Previous
-		previous.LastUsed, used.Previous = u.At, &previous
-		next.putServiceToken(&used)
-	}
+	next.noteOldValues(c.OldKeys, (*ServiceToken).OldKeyUsedAt)
+	next.noteOldValues(c.OldValues, (*ServiceToken).OldValueUsedAt)
 	for _, u := range c.Trusts {
 		t, there := next.Trust(u.Account, u.Name)
 		if !there || t.ID != u.ID || t.LastUsed >= u.At {

@@ -10,7 +10,7 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 3
+const Level = 4
 
 // ErrAboveLevel: a command is of a level that the cluster has not reached.
 var ErrAboveLevel = errors.New("not every member of the cluster runs a release that knows this change, and nothing was changed: upgrade those of older releases first; `jeton node list` shows the versions")
@@ -18,6 +18,9 @@ var ErrAboveLevel = errors.New("not every member of the cluster runs a release t
 // LevelOf is the level that a cluster must have reached for the command, with the fields that
 // it has.
 func LevelOf(c Command) int {
+	if notes, ok := c.(*NoteTokenUses); ok && len(notes.OldValues) > 0 {
+		return OldValuesLevel
+	}
 	if usesLevel3(c) {
 		return 3
 	}

@@ -47,7 +47,8 @@ type ServiceToken struct {
 type PreviousSecret struct {
 	Hash  Sensitive `json:"hash"`
 	Until int64     `json:"until"` // Unix milliseconds
-	// LastUsed is the hour of its last use since the rotation. It is recorded only for an imported key.
+	// LastUsed is the hour of its last use since the rotation. Below OldValuesLevel, it is recorded
+	// only for an imported key.
 	LastUsed int64 `json:"last_used,omitempty"`
 }
 

@@ -45,6 +45,8 @@ type rotatedToken struct {
 	Rotated       bool                  `json:"rotated"`
 	Token         security.CreatedToken `json:"token"`
 	PreviousUntil int64                 `json:"previous_secret_valid_until,omitempty"` // Unix milliseconds
+
+	Revoked *security.RevokedSecret `json:"revoked_secret,omitempty"`
 }
 
 // rotateToken takes an optional `grace_period`, during which the old secret stays valid, and an
@@ -55,7 +57,7 @@ func (s *server) rotateToken(ctx context.Context, r *request) (answer, error) {
 		return answer{}, err
 	}
 	t, err := s.security.RenewServiceToken(ctx, r.who, r.segment("namespace"), r.segment("service"), r.segment("name"), rotation)
-	return ok(rotatedToken{true, t, t.PreviousUntil}), err
+	return ok(rotatedToken{true, t, t.PreviousUntil, t.Revoked}), err
 }
 
 func (r *request) decodeRotation() (rotation security.Rotation, err error) {

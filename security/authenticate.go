@@ -151,6 +151,7 @@ type authenticator struct {
 	uses       *uses
 	trustUses  *trustUses
 	oldKeyUses uses // of imported keys in their grace period
+	oldValues  uses // of other previous secrets
 	// unknownUser is a hash of a random password. It is verified for users that do not
 	// exist, so that the response takes as long as for those that do.
 	unknownUser token.Hash

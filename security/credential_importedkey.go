@@ -158,11 +158,7 @@ func (a *authenticator) byImportedKey(ctx context.Context, c importedKeyCredenti
 	if err != nil {
 		return Identity{}, err
 	}
-	t, now := who.serviceToken, a.now()
-	a.uses.note(t, now)
-	if t.Previous != nil {
-		a.oldKeyUses.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, t.ID, t.Previous.LastUsed, now)
-	}
+	a.noteUse(who)
 	return who, nil
 }
 

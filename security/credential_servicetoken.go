@@ -74,7 +74,7 @@ func (a *authenticator) byServiceToken(ctx context.Context, b token.Bearer) (Ide
 	who, err := a.accept(ctx, indexed)
 	switch {
 	case err == nil:
-		a.uses.note(who.serviceToken, a.now())
+		a.noteUse(who)
 		return who, nil
 	case !errors.Is(err, errMiss):
 		return Identity{}, err

@@ -93,7 +93,7 @@ func New(c Config) (*Service, error) {
 	}
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.keys = newKeyKeeper(s.proposer, c.Now)
-	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, s.trustUses, uses{}, unknown, c.Now}
+	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, s.trustUses, uses{}, uses{}, unknown, c.Now}
 	s.jwts = &jwtVerifier{authenticator: s.authenticator, cache: jwtCache{limit: maxJWTCache}, queues: newVerifier(), unknownKey: s.keys.unknownKey}
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,

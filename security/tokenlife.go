@@ -131,7 +131,11 @@ func (s *Service) rotate(ctx context.Context, record *fsm.ServiceToken, b token.
 	case err != nil:
 		return CreatedToken{}, err
 	case code == fsm.OK:
-		return CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, PreviousUntil: c.PreviousUntil}, nil
+		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, PreviousUntil: c.PreviousUntil}
+		if before := tokenInfo(record, now); before.PreviousUntil != 0 {
+			rotated.Revoked = &RevokedSecret{before.PreviousLastUsed}
+		}
+		return rotated, nil
 	case again:
 		return CreatedToken{}, ErrOutcomeUnknown // an earlier attempt may have rotated it
 	}

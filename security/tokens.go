@@ -25,6 +25,13 @@ type CreatedToken struct {
 	Value         string `json:"value"`                // the bearer value; never logged
 	Expires       int64  `json:"expiration,omitempty"` // Unix milliseconds; 0: never
 	PreviousUntil int64  `json:"-"`                    // until when the secret before the rotation is valid; 0: it is not
+
+	Revoked *RevokedSecret `json:"-"` // nil unless the rotation cut short the grace period of an earlier one
+}
+
+// RevokedSecret is the old value of an earlier rotation, which a further rotation has revoked.
+type RevokedSecret struct {
+	LastUsed int64 `json:"last_used,omitempty"` // as TokenInfo.PreviousLastUsed
 }
 
 // Format implements fmt.Formatter for every verb; the value is left out.
@@ -192,6 +199,10 @@ type TokenInfo struct {
 	Roles         []string        `json:"roles,omitzero"`                   // to which it is narrowed; nil: it is not
 	Imported      bool            `json:"imported,omitempty"`               // its secret is an imported key, or its previous one is and is still valid
 	KeyLastUsed   int64           `json:"imported_key_last_used,omitempty"` // the hour; after a rotation, only uses since then count
+
+	// While the previous secret is valid: the hour of its last recorded use since the rotation, and OldValueInUse.
+	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
+	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
 }
 
 // Credentials lists the tokens of an account: the index-backed ones, and the file-backed
@@ -239,7 +250,7 @@ func tokenInfo(t *fsm.ServiceToken, now time.Time) TokenInfo {
 		Imported: hasImportedKey(t, now),
 	}
 	if t.Previous != nil && t.Previous.Until > now.UnixMilli() {
-		info.PreviousUntil = t.Previous.Until
+		info.PreviousUntil, info.PreviousLastUsed, info.PreviousInUse = t.Previous.Until, t.Previous.LastUsed, OldValueInUse(t, now)
 	}
 	if info.Imported {
 		info.KeyLastUsed = keyLastUsed(t)

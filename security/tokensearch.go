@@ -18,6 +18,7 @@ type TokenSearch struct {
 	UnusedFor     time.Duration // only valid tokens that were neither used nor created since; 0: all
 	ExpiresWithin time.Duration // only valid tokens, the next to expire first; 0: all
 	Imported      bool          // only tokens for which an imported key is still valid
+	OldValueInUse bool          // only tokens for which the function of that name is true
 	Offset, Limit int
 	Order         TokenOrder
 	Descending    bool
@@ -123,6 +124,8 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 func (q TokenSearch) selects(t *fsm.ServiceToken, now time.Time) bool {
 	switch {
 	case q.Imported && !hasImportedKey(t, now):
+		return false
+	case q.OldValueInUse && !OldValueInUse(t, now):
 		return false
 	case (q.UnusedFor > 0 || q.ExpiresWithin > 0) && hasExpired(t, now):
 		return false

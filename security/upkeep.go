@@ -41,32 +41,39 @@ func (u *uses) note(t *fsm.ServiceToken, now time.Time) {
 	u.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, t.ID, t.LastUsed, now)
 }
 
-// noteAt is note for a token or a trust whose record has this id and this last use.
-func (u *uses) noteAt(key fsm.TokenKey, id string, lastUsed int64, now time.Time) {
+// noteAt is note for a token or a trust whose record has this id and this last use. It reports
+// whether the use became pending.
+func (u *uses) noteAt(key fsm.TokenKey, id string, lastUsed int64, now time.Time) bool {
 	hour := now.Truncate(time.Hour).UnixMilli()
 	if lastUsed >= hour {
-		return
+		return false
 	}
 	u.mu.RLock()
 	known, there := u.pending[key]
 	u.mu.RUnlock()
 	if there && known.id == id && known.hour >= hour {
-		return
+		return false
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if !there && len(u.pending) >= maxPendingUses {
-		return
+		return false
 	}
 	if u.pending == nil {
 		u.pending = map[fsm.TokenKey]use{}
 	}
 	u.pending[key] = use{id, hour}
 	if len(u.pending)%manyUses == 0 {
-		select {
-		case u.many <- struct{}{}:
-		default:
-		}
+		u.hurry()
+	}
+	return true
+}
+
+// hurry signals ManyUses.
+func (u *uses) hurry() {
+	select {
+	case u.many <- struct{}{}:
+	default:
 	}
 }
 
@@ -131,7 +138,7 @@ func (s *Service) NoteUses(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return s.recordOldValues(ctx)
 }
 
 // unrecorded returns the pending uses that are news to the state, and drops the others.

@@ -117,6 +117,11 @@ components:
         rotated: {type: boolean}
         token: {$ref: TokenValue}
         previous_secret_valid_until: {$ref: UnixMillis, description: Absent if the old secret is revoked.}
+        revoked_secret:
+          type: object
+          description: Present if this rotation revoked the old secret of an earlier one, which was still valid.
+          properties:
+            last_used: {$ref: UnixMillis, description: The hour of its last recorded use since the earlier rotation.}
     TokenDetails:
       type: object
       properties: &details
@@ -125,6 +130,8 @@ components:
         expiration: {$ref: UnixMillis, description: Absent if the token never expires.}
         last_used: {$ref: UnixMillis, description: The hour of its last use. Absent if there was none.}
         previous_secret_valid_until: {$ref: UnixMillis, description: The end of a rotation's grace period.}
+        previous_secret_last_used: {$ref: UnixMillis, description: The hour of the old secret's last recorded use since the rotation.}
+        previous_secret_in_use: {type: boolean, description: A caller will probably fail when the grace period ends.}
         roles: {$ref: Strings, description: Absent unless the token is narrowed.}
         imported: {type: boolean, description: "Its secret is an imported key, or its previous one is and still works."}
         imported_key_last_used: {$ref: UnixMillis, description: The hour in which the imported key itself was last used.}
