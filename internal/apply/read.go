@@ -127,7 +127,7 @@ func (r *reader) failAt(line int, text string) {
 // read reads a file, and reports whether it has content.
 func (r *reader) read(f File) (content bool) {
 	r.file = f.Name
-	text, err := localfile.Decode(f.Data)
+	text, err := localfile.DecodeLeniently(f.Data)
 	if e, ok := errors.AsType[*localfile.EncodingError](err); ok {
 		r.failAt(e.Line, "the line "+e.Err.Error())
 	}

@@ -119,7 +119,7 @@ accounts:
           env: [a, b]
           env: c
   ci: {}
-`, "accounts:\n  shop/a: {}\nissuers: [github]\n", "accounts:\n\tshop/b: {}\n", "# caf\xe9\n"))
+`, "accounts:\n  shop/a: {}\nissuers: [github]\n", "accounts:\n\tshop/b: {}\n", "x-caf\xe9: 1 # caf\xe9\n"))
 	want := []string{
 		`a.yml:1: unknown key "acounts"; did you mean "accounts"?`,
 		`a.yml:3: role superuser: it is built in`,

@@ -12,11 +12,13 @@ import (
 
 const byteOrderMark = "\uFEFF"
 
+// ErrNotUTF8 completes the sentence "line 3 …".
+var ErrNotUTF8 = errors.New("is not UTF-8 text, but perhaps Windows-1252 (ANSI) or Latin-1: save the file as UTF-8")
+
 var (
-	errNotUTF8 = errors.New("is not UTF-8 text, but perhaps Windows-1252 (ANSI) or Latin-1: save the file as UTF-8")
-	errNUL     = errors.New("has NUL bytes, as binary data has, or UTF-16 that was appended to UTF-8: save the whole file as UTF-8")
-	errUTF32   = errors.New("is UTF-32 text: save the file as UTF-8")
-	errUTF16   = errors.New("is not valid UTF-16, although the file begins as UTF-16: save the whole file as UTF-8")
+	errNUL   = errors.New("has NUL bytes, as binary data has, or UTF-16 that was appended to UTF-8: save the whole file as UTF-8")
+	errUTF32 = errors.New("is UTF-32 text: save the file as UTF-8")
+	errUTF16 = errors.New("is not valid UTF-16, although the file begins as UTF-16: save the whole file as UTF-8")
 )
 
 // EncodingError says where and why a file is not text. It never quotes the file.
@@ -33,7 +35,13 @@ func (e *EncodingError) Unwrap() error { return e.Err }
 // Decode returns a file that a person has saved as UTF-8 with line feeds and without a byte
 // order mark. It accepts UTF-8 and UTF-16 in both byte orders, with or without a mark, and
 // the line ends LF, CRLF and CR. Other content is an *EncodingError.
-func Decode(data []byte) (string, error) {
+func Decode(data []byte) (string, error) { return decode(data, false) }
+
+// DecodeLeniently is Decode for a format with parts that have no effect, such as comments. It keeps
+// bytes that are not UTF-8. The caller must refuse them, with ErrNotUTF8, in the parts that it uses.
+func DecodeLeniently(data []byte) (string, error) { return decode(data, true) }
+
+func decode(data []byte, lenient bool) (string, error) {
 	text, _, broken := toUTF8(data)
 	if broken != nil {
 		return "", broken
@@ -42,7 +50,7 @@ func Decode(data []byte) (string, error) {
 	number := 0
 	for line := range strings.Lines(text) {
 		number++
-		if err := checkEncoding(line); err != nil {
+		if err := checkEncoding(line); err != nil && (!lenient || !errors.Is(err, ErrNotUTF8)) {
 			return "", &EncodingError{number, err}
 		}
 	}
@@ -54,7 +62,7 @@ func checkEncoding(line string) error {
 	case strings.Contains(line, "\x00"):
 		return errNUL
 	case !utf8.ValidString(line):
-		return errNotUTF8
+		return ErrNotUTF8
 	}
 	return nil
 }

@@ -52,15 +52,20 @@ func Doubt(secret string) string {
 // Token returns the token in a file. A token has no white space and no '#', so Token can
 // ignore blank lines, comments and surrounding spaces. It returns "" if there is nothing else.
 func Token(data []byte) (string, error) {
-	text, err := Decode(data)
+	text, err := DecodeLeniently(data)
 	if err != nil {
 		return "", err
 	}
 	var token string
+	number := 0
 	for line := range strings.Lines(text) {
+		number++
 		line = trimBlanks(line[:commentAt(line, 0)])
 		if line == "" || line[0] == '#' {
 			continue
+		}
+		if err := checkEncoding(line); err != nil {
+			return "", &EncodingError{number, err}
 		}
 		if token != "" {
 			return "", errors.New("has more than one line: the token must be one line of base64")

@@ -65,6 +65,12 @@ func TestATokenIsFoundAmongBlanksAndComments(t *testing.T) {
 			}
 		}
 	}
+	if got, err := localfile.Token([]byte("# caf\xe9\ndG9rZW4= # \x96\n")); got != "dG9rZW4=" || err != nil {
+		t.Errorf("with Windows-1252 comments: %q, %v", got, err)
+	}
+	if _, err := localfile.Token([]byte("\ndG9r\xe9")); err == nil || !strings.Contains(err.Error(), "line 2 is not UTF-8") {
+		t.Error(err)
+	}
 	if _, err := localfile.Token([]byte("dG9r\nZW4=\n")); err == nil || !strings.Contains(err.Error(), "more than one line") {
 		t.Error(err)
 	}

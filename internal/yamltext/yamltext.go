@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 )
@@ -22,7 +23,7 @@ type SyntaxError struct {
 func (e *SyntaxError) Error() string { return fmt.Sprintf("line %d %s", e.Line, e.Reason) }
 
 // Parse returns the top node of the text's only document, or nil if it has no content. The
-// text is a result of localfile.Decode. The error is a *SyntaxError.
+// text is a result of localfile.DecodeLeniently. The error is a *SyntaxError.
 func Parse(text string) (*yaml.Node, error) {
 	tops, err := parseText(text, false)
 	if len(tops) == 0 {
@@ -35,6 +36,9 @@ func Parse(text string) (*yaml.Node, error) {
 func ParseAll(text string) ([]*yaml.Node, error) { return parseText(text, true) }
 
 func parseText(text string, several bool) ([]*yaml.Node, error) {
+	if !utf8.ValidString(text) {
+		return parseNonUTF8(text, several)
+	}
 	if strings.Contains(text, "\u00a0") { // text that is copied from a web page has no-break spaces
 		text = indentAndKey.ReplaceAllStringFunc(text, strings.NewReplacer("\u00a0", " ").Replace)
 	}

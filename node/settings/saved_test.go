@@ -16,6 +16,12 @@ func TestSettingsAreTheSameHoweverTheyAreSaved(t *testing.T) {
 	}
 }
 
+func TestAWindows1252CommentLosesNoSetting(t *testing.T) {
+	if s := mustLoad(t, "# caf\xe9\r\nhttp.port: 1 # \x96 \x80\r\n", nil, nil); s.HTTPPort != 1 {
+		t.Errorf("the port is %d", s.HTTPPort)
+	}
+}
+
 func TestSettingsCopiedFromAWebPageWork(t *testing.T) {
 	if s := mustLoad(t, "console:\n\u00a0\u00a0enabled:\u00a0False\n", nil, nil); *s.ConsoleEnabled {
 		t.Error("the console is enabled")
@@ -25,7 +31,7 @@ func TestSettingsCopiedFromAWebPageWork(t *testing.T) {
 func TestAMistakeInTheFileIsNamedWithItsLine(t *testing.T) {
 	for file, want := range map[string]string{
 		"http.port: 1\nnode:\n\tname: a\n":                "jeton.yml line 3 is indented with a tab",
-		"http.port: 1\n# caf\xe9\n":                       "jeton.yml line 2 is not UTF-8 text, but perhaps Windows-1252",
+		"http.port: 1\nnode.name: \xe9\n":                 "jeton.yml line 2 is not UTF-8 text, but perhaps Windows-1252",
 		"http.port: 1\ncluster.join_secret: *hunter2\n":   "jeton.yml line 2 has a value that begins with '*'",
 		"http.port: 1\ndiscovery.seed_hosts: [a, ${B}]\n": "jeton.yml line 2 has a placeholder between [ and ]",
 		"```yaml\nnode.name: a\n```\n":                    "jeton.yml line 1 is a Markdown code fence",

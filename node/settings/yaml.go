@@ -48,7 +48,7 @@ type yamlFile struct {
 }
 
 func (d *yamlFile) read(data []byte) error {
-	text, err := localfile.Decode(data)
+	text, err := localfile.DecodeLeniently(data)
 	if err != nil {
 		return fmt.Errorf("%s %w", d.path, err)
 	}

@@ -65,7 +65,7 @@ func Parse(data []byte) (*Roles, []Error) {
 	if len(data) > maxSize {
 		return roles, []Error{{Line: 1, Err: errSize}}
 	}
-	text, err := localfile.Decode(data)
+	text, err := localfile.DecodeLeniently(data)
 	if notText, ok := errors.AsType[*localfile.EncodingError](err); ok {
 		return roles, []Error{{Line: notText.Line, Err: notText.Err}}
 	}

@@ -171,7 +171,7 @@ func TestTheLastDefinitionOfARoleIsUsed(t *testing.T) {
 func TestALargeOrBinaryFileHasNoRoles(t *testing.T) {
 	good := "a:\n  cluster: [ all ]\n"
 	for name, text := range map[string]string{
-		"not UTF-8":         good + "\xff",
+		"binary":            good + "\xff\x00",
 		"larger than 1 MiB": good + strings.Repeat("#\n", 1<<19),
 	} {
 		if roles, wrong := rolefile.Parse([]byte(text)); roles.Len() != 0 || len(wrong) != 1 {

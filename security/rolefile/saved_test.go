@@ -25,6 +25,7 @@ func TestHarmlessUntidinessLosesNoRole(t *testing.T) {
 		"a:\n  cluster: [all]\n  description: 2024\n",
 		"  # an indented heading\na:\n\t# a tab before a comment\n  cluster: [all]\n",
 		"%YAML 1.1\n--- # roles\na:\n  cluster: [all]\n...\n",
+		"# caf\xe9\r\na: # \x96\r\n  # \x93x\x94\r\n  cluster: [all] # \x80\r\n  description: é\r\n",
 		"a: {\n  cluster: [all]\n}\n",
 	} {
 		roles, wrong := rolefile.Parse([]byte(text))
@@ -39,6 +40,8 @@ func TestAMistakeIsNamedWithItsLine(t *testing.T) {
 		"a:\n  cluster:\n  \t- all\n":                     "line 3 is indented with a tab",
 		"a:\n  cluster: [all]\n\trun_as: [b]\n":           "line 3 is indented with a tab",
 		"a:\n  description: caf\xe9\n":                    "line 2 is not UTF-8 text, but perhaps Windows-1252",
+		"a: # \xe9\n  description: 'a # caf\xe9'\n":       "line 2 is not UTF-8 text",
+		"a:\n  description: |\n    # caf\xe9\n":           "line 2 is not UTF-8 text",
 		"a:\n  misplaced_role:\n  cluster: [all]\n":       "misplaced_role",
 		"a:\n  metadata: " + strings.Repeat("[", 500_000): "is nested too deeply",
 	} {
