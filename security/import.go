@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"jeton/fsm"
@@ -67,6 +68,10 @@ func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity
 				err = errors.New("an earlier key has the same name or the same hash")
 			case code == fsm.Unchanged && importedKeyWorks(state, &t, s.now()):
 				result.Unchanged++
+				var warning string
+				if warning, err = compareLimits(state, &t, k.Expires); warning != "" {
+					result.Warnings = append(result.Warnings, keyfile.Problem{Index: i, Reason: warning})
+				}
 			case code == fsm.Unchanged || code != fsm.KeyTaken && !r.Revive && state.WasImported(sum):
 				result.Retired++
 			case code == fsm.Exists:
@@ -101,6 +106,10 @@ func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who Identity
 	if err != nil || len(raw) != len(sum) {
 		return t, sum, errors.New("sha256 must have 64 hexadecimal digits")
 	}
+	sum = fsm.KeySum(raw)
+	if err := keyfile.CheckSum(sum); err != nil {
+		return t, sum, err
+	}
 	if builtInAccount(k.Account) != nil {
 		return t, sum, errors.New("keys cannot be imported into a built-in account: create one with `jeton account create`")
 	}
@@ -112,13 +121,47 @@ func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who Identity
 		s.audit.access(ctx, who, action, err)
 		return t, sum, err
 	}
-	if err := s.checkNotWider(ctx, who, action, k.Account, nil); err != nil {
+	roles := roleLimit(k.RoleList())
+	if faults := checkRoleLimit(k.Account, roles); faults != nil {
+		return t, sum, errors.New(faults[0])
+	}
+	if slices.ContainsFunc(roles, k.IsValue) {
+		return t, sum, errors.New("a role must not be a key or a token, because roles are listed and logged")
+	}
+	if err := s.checkNotWider(ctx, who, action, k.Account, roles); err != nil {
 		return t, sum, err
 	}
-	sum = fsm.KeySum(raw)
-	t = fsm.ServiceToken{Account: k.Account, Name: k.Name, ID: rand.Text(), Created: s.now().UnixMilli(), Creator: who.Creator()}
+	t = fsm.ServiceToken{Account: k.Account, Name: k.Name, ID: rand.Text(), Created: s.now().UnixMilli(), Creator: who.Creator(), Roles: roles}
 	t.Hash = fsm.ImportedHash(sum, t.ID)
 	return t, sum, nil
+}
+
+// compareLimits compares a key that is imported again with its token, which an import never changes.
+// It is an error if the key would stay stronger than requested, and a warning if it stays weaker.
+func compareLimits(state *fsm.State, wanted *fsm.ServiceToken, expires int64) (warning string, err error) {
+	const advice = ", and an import changes no token: to apply the row, revoke the token and import it again with --revive"
+	stored, _ := state.ServiceToken(wanted.Account, wanted.Name)
+	end := stored.Expires
+	_, current := fsm.ImportedSum(stored.Hash)
+	if !current {
+		end = stored.Previous.Until
+	}
+	switch {
+	case expires != 0 && (end == 0 || expires < end):
+		return "", errors.New("the key is already imported, but expires later or never" + advice)
+	case !isWithin(stored.Roles, wanted.Roles):
+		return "", errors.New("the key is already imported, but is not narrowed to these roles" + advice)
+	case !isWithin(wanted.Roles, stored.Roles):
+		return "the key keeps the fewer roles of its first import" + advice, nil
+	case current && expires != end && (expires != 0 || state.TokenSettings().MaxLifetime == 0):
+		return "the key still expires at " + time.UnixMilli(end).UTC().Format(time.RFC3339) + advice, nil
+	}
+	return "", nil
+}
+
+// isWithin reports whether a token with these roles has none beyond the limit. nil is all roles.
+func isWithin(roles, limit []string) bool {
+	return limit == nil || roles != nil && len(intersection(roles, limit)) == len(roles)
 }
 
 func importedExpiry(state *fsm.State, now, expires int64) (int64, error) {

@@ -2,12 +2,16 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"jeton/internal/localfile"
 	"jeton/security/keyfile"
 )
 
@@ -23,9 +27,13 @@ func (p *program) tokenImportCommand(f *clientFlags) *cobra.Command {
 		Short: "Make tokens of the API keys of another system",
 		Long: `Make tokens of the API keys in a CSV file, or in stdin for -. Their callers need no change.
 
-The header names the columns account, name, and value or sha256 (hexadecimal). An optional
-column expires has dates such as 2030-12-31, in UTC. The accounts must exist. Only hashes
-leave this machine. A key with fewer than 20 characters is never accepted.
+The header names the columns account, name, and value or sha256. An optional column expires
+has dates such as 2030-12-31, in UTC. An optional column roles narrows each token, as
+'jeton token create --role' does. The accounts must exist. Only hashes leave this machine.
+A key with fewer than 20 characters is never accepted.
+
+Other columns are ignored with a warning, and a terminal is asked first. One that seems to
+say that a key is dead or limited, such as status=revoked, needs --ignore-column.
 
 Nothing is imported from a file with an error. Importing a file again is safe: it skips
 the keys that were imported before, even if they have been revoked or rotated since.`,
@@ -33,15 +41,20 @@ the keys that were imported before, even if they have been revoked or rotated si
 	}
 	cmd.Flags().BoolVar(&how.DryRun, "dry-run", false, "check the file against the cluster, and import nothing")
 	cmd.Flags().BoolVar(&how.Revive, "revive", false, "also import keys that were imported before and then revoked")
+	ignorable := cmd.Flags().StringSlice("ignore-column", nil, "`name` or number of a column that may be ignored; repeat it, or separate several by commas")
 	output := outputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.withClient(f, func(ctx context.Context, c *client, args []string) error {
-		content, err := p.readText(args[0], maxKeyFile)
+		content, err := p.readWith(localfile.DecodeLeniently, args[0], maxKeyFile)
 		if err != nil {
 			return err
 		}
-		rows, mistakes := keyfile.Parse(content)
-		if mistakes != nil {
-			return p.refuseKeys(mistakes)
+		file := keyfile.Read(content, *ignorable)
+		for _, column := range file.Ignored {
+			p.notef("warning: %s is ignored; confirm that with --ignore-column %s", column, column.Ref())
+		}
+		rows := file.Rows
+		if file.Errors != nil {
+			return p.refuseKeys(file.Errors)
 		}
 		if len(rows) == 0 {
 			return fmt.Errorf("%s has no keys below its header", args[0])
@@ -54,7 +67,16 @@ the keys that were imported before, even if they have been revoked or rotated si
 		if mistakes != nil {
 			return p.refuseKeys(mistakes)
 		}
+		p.warnAboutRoles(ctx, c, rows)
+		var warnings []keyfile.RowError
+		for _, w := range result.Warnings {
+			warnings = append(warnings, keyfile.RowError{Line: rows[w.Index].Line, Reason: w.Reason})
+		}
+		p.noteRows("warning: ", warnings)
 		if !how.DryRun && result.Imported > 0 {
+			if file.Ignored != nil && args[0] != "-" && isTerminalIn(p.stdin) && isTerminal(p.stderr) && !p.agrees("Import the keys without the ignored columns?") {
+				return errors.New("nothing was imported: the answer was not y; skip the question with --ignore-column")
+			}
 			if result, _, err = c.importKeys(ctx, rows, how); err != nil {
 				return fmt.Errorf("%w\nat least %d keys were imported; run the same command again for the rest", err, result.Imported)
 			}
@@ -71,39 +93,83 @@ the keys that were imported before, even if they have been revoked or rotated si
 	return cmd
 }
 
-// refuseKeys prints neighbouring rows with the same mistake as one line. Otherwise one wrongly
-// formatted column would hide all other mistakes.
+// agrees asks a question on the terminal, and reports whether the answer is yes.
+func (p *program) agrees(question string) bool {
+	fmt.Fprint(p.stderr, question+" [y/N] ")
+	answer, err := p.readAnswer()
+	answer = strings.ToLower(strings.TrimSpace(answer))
+	return err == nil && (answer == "y" || answer == "yes")
+}
+
+// warnAboutRoles names the roles that the accounts of the keys lack.
+func (p *program) warnAboutRoles(ctx context.Context, c *client, rows []keyfile.Row) {
+	named, seen := map[string][]string{}, map[keyfile.Key]bool{}
+	for _, row := range rows {
+		if list := (keyfile.Key{Account: row.Account, Roles: row.Roles}); row.Roles != nil && !seen[list] {
+			named[row.Account], seen[list] = append(named[row.Account], *row.Roles...), true
+		}
+	}
+	for _, account := range slices.Sorted(maps.Keys(named)) {
+		slices.Sort(named[account])
+		_, _ = p.tokenRoles(ctx, c, account, slices.Compact(named[account])) // only for its warnings
+	}
+}
+
 func (p *program) refuseKeys(mistakes []keyfile.RowError) error {
-	for rest, shown := mistakes, 0; len(rest) > 0 && shown < maxShownMistakes; shown++ {
+	p.noteRows("", mistakes)
+	if len(mistakes) >= keyfile.MaxErrors {
+		return fmt.Errorf("nothing was imported; the check stopped after %d errors", len(mistakes))
+	}
+	lines := map[int]bool{}
+	for _, mistake := range mistakes {
+		lines[mistake.Line] = true
+	}
+	return fmt.Errorf("nothing was imported; rows with an error: %d", len(lines))
+}
+
+// noteRows prints neighbouring rows with the same mistake as one line. Otherwise one wrongly
+// formatted column would hide all other mistakes.
+func (p *program) noteRows(prefix string, rest []keyfile.RowError) {
+	for shown := 0; len(rest) > 0 && shown < maxShownMistakes; shown++ {
 		first, n := rest[0], 1
 		for n < len(rest) && rest[n] == (keyfile.RowError{Line: first.Line + n, Reason: first.Reason}) {
 			n++
 		}
 		if n == 1 {
-			p.notef("%s", first.Error())
+			p.notef("%s%s", prefix, first.Error())
 		} else {
-			p.notef("rows %d to %d: %s", first.Line, rest[n-1].Line, first.Reason)
+			p.notef("%srows %d to %d: %s", prefix, first.Line, rest[n-1].Line, first.Reason)
 		}
 		rest = rest[n:]
 	}
-	return fmt.Errorf("nothing was imported; rows with an error: %d", len(mistakes))
+	if len(rest) > 0 {
+		p.notef("%s%d more are not shown", prefix, len(rest))
+	}
 }
 
 // importKeys sends the rows in batches, and sums up the results, also of those before an error.
+// The index of a warning is one in rows.
 func (c *client) importKeys(ctx context.Context, rows []keyfile.Row, r keyfile.Request) (sum keyfile.Result, mistakes []keyfile.RowError, err error) {
-	for batch := range slices.Chunk(rows, keyfile.MaxBatch) {
+	for start := 0; start < len(rows) && len(mistakes) < keyfile.MaxErrors; start += keyfile.MaxBatch {
+		batch := rows[start:min(start+keyfile.MaxBatch, len(rows))]
 		r.Keys = make([]keyfile.Key, len(batch))
 		for i, row := range batch {
 			r.Keys[i] = row.Key
 		}
 		var result keyfile.Result
 		if err := c.do(ctx, request{method: http.MethodPost, path: "/_security/service/_import", body: r, reads: r.DryRun}, &result); err != nil {
+			if isStatus(err, http.StatusBadRequest) && strings.Contains(err.Error(), "optionally [expires]") { // it refuses unknown fields
+				err = fmt.Errorf("%s runs a release that cannot import the column roles: upgrade the cluster first", c.where())
+			}
 			return sum, nil, err
 		}
+		if slices.ContainsFunc(slices.Concat(result.Problems, result.Warnings), func(p keyfile.Problem) bool { return p.Index < 0 || p.Index >= len(batch) }) {
+			return sum, nil, fmt.Errorf("the response of %s %w", c.where(), errNotExpected)
+		}
+		for _, warning := range result.Warnings {
+			sum.Warnings = append(sum.Warnings, keyfile.Problem{Index: start + warning.Index, Reason: warning.Reason})
+		}
 		for _, problem := range result.Problems {
-			if problem.Index < 0 || problem.Index >= len(batch) {
-				return sum, nil, fmt.Errorf("the response of %s %w", c.where(), errNotExpected)
-			}
 			mistakes = append(mistakes, keyfile.RowError{Line: batch[problem.Index].Line, Reason: problem.Reason})
 		}
 		sum.Imported += result.Imported

@@ -111,3 +111,17 @@ func TestALeakedValueIsEnoughToFindAndRevokeIt(t *testing.T) {
 		return nil
 	})
 }
+
+func TestAnImportNamesWhatItIgnores(t *testing.T) {
+	o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
+	o.must("account", "create", "shop/api")
+	const row = "shop/api;a;sk_old_4f9a1c0b7d2e83a65b10;"
+	file := savedAs(t, "account;name;value;roles;owner;status\r\n"+row+"shop-read;Ren\xe9e;revoked\r\n")
+	o.run("token", "import", file).expect(t, exitFailed, "", "row 2: column 6 (status) seems to say that a key is dead")
+	got := o.run("token", "import", file, "--ignore-column", "status")
+	got.expect(t, exitOK, "1 imported, 0 unchanged, 0 skipped\n", "warning: column 5 (owner) is ignored")
+	got.expect(t, exitOK, "1 imported, 0 unchanged, 0 skipped\n", "shop/api does not have the role shop-read")
+
+	o.run("token", "import", savedAs(t, "account;name;value\n"+row)).expect(t, exitOK, "0 imported, 1 unchanged, 0 skipped\n", "warning: row 2: the key keeps the fewer roles")
+	o.run("token", "import", savedAs(t, "account;name;value;expires\n"+row+"2030-01-01")).expect(t, exitFailed, "", "row 2: the key is already imported, but expires later")
+}

@@ -181,6 +181,7 @@ components:
         name: {type: string, description: The name of the new token.}
         sha256: {type: string, description: The key's SHA-256 in hex.}
         expires: {$ref: UnixMillis}
+        roles: {$ref: Strings, description: "Narrows the token. Without it, the token has all roles of its account; with an empty list, none."}
     ImportedKeys:
       type: object
       required: [imported, unchanged, retired]
@@ -191,10 +192,14 @@ components:
         problems:
           type: array
           description: Only in a dry run.
-          items:
+          items: &keyProblem
             type: object
             required: [index, reason]
             properties: {index: {type: integer, description: The position in `keys`.}, reason: {type: string}}
+        warnings:
+          type: array
+          description: The unchanged keys whose tokens keep an earlier expiry or fewer roles than requested.
+          items: *keyProblem
     LeakedValue: {type: object, required: [value], properties: {value: {type: string, format: password}}}
     Finding:
       type: object

@@ -2,6 +2,7 @@ package keyfile
 
 import (
 	"crypto/sha256"
+	"encoding/base64"
 	"encoding/csv"
 	"encoding/hex"
 	"errors"
@@ -9,9 +10,12 @@ import (
 	"io"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
+	"jeton/internal/localfile"
 	"jeton/security/token"
 )
 
@@ -29,45 +33,112 @@ type RowError struct {
 
 func (e RowError) Error() string { return fmt.Sprintf("row %d: %s", e.Line, e.Reason) }
 
-// Parse reads a CSV file, in UTF-8 with line feeds, and hashes its values. The rows may be imported
-// only if there are no errors.
+// MaxErrors is the number of errors after which the rest of a file is not checked.
+const MaxErrors = 100_000
+
+// These bound the memory for a file, which follows its cells and rows rather than its bytes.
+const (
+	maxRow     = 1 << 20   // bytes
+	maxColumns = 16_384    // as in Excel
+	maxEntries = 1_000_000 // keys, and names in different lists of roles
+)
+
+// File is the content of a CSV file. The rows may be imported only if there are no errors.
+type File struct {
+	Rows   []Row
+	Errors []RowError
+	// Ignored are the columns without effect, except those that were named as ignorable.
+	Ignored []Column
+}
+
+// Parse is Read without ignorable columns.
 func Parse(text string) (rows []Row, errs []RowError) {
-	h, body, err := findHeader(text)
+	f := Read(text, nil)
+	return f.Rows, f.Errors
+}
+
+// Read reads a CSV file with line feeds, and hashes its values. Only ignored columns may have bytes
+// that are not UTF-8. A column that seems to limit a key is an error, unless ignorable has its name
+// or number.
+func Read(text string, ignorable []string) (f File) {
+	h, body, err := findHeader(text, ignorable)
 	if err != nil {
-		return nil, []RowError{{h.line, err.Error()}}
+		return File{Errors: []RowError{{h.line, err.Error()}}}
 	}
-	names, sums := map[[2]string]Row{}, map[string]int{}
-	for r := newReader(body, h.separator); ; {
+	t := table{header: h, roleLists: map[string]*[]string{}}
+	for i, name := range h.columns {
+		if c := (Column{i + 1, name}); !slices.Contains(knownColumns, name) && !c.isIn(ignorable) {
+			t.watched = append(t.watched, watch(c, h.line))
+		}
+	}
+	rows, errs := t.read(strings.TrimRight(body, "\n"))
+	for _, w := range t.watched {
+		if w.limitsAt != 0 {
+			f.Errors = append(f.Errors, w.refusal())
+		} else if w.Name != "" || w.filled {
+			f.Ignored = append(f.Ignored, w.Column)
+		}
+	}
+	f.Rows, f.Errors = rows, append(f.Errors, errs...)
+	return f
+}
+
+// table reads the rows below a header.
+type table struct {
+	header
+	watched []watchedColumn
+	// roleLists lets rows with the same cell share a list, so that equal keys compare as equal.
+	roleLists map[string]*[]string
+	roleNames int // in roleLists
+}
+
+func (t *table) read(body string) (rows []Row, errs []RowError) {
+	names, sums := map[[2]string]int{}, map[string]int{} // an index in rows, and a line
+	source := &io.LimitedReader{R: strings.NewReader(body)}
+	for r := newReader(source, t.separator); len(errs) < MaxErrors; {
+		source.N = maxRow
+		start := r.InputOffset()
 		cells, err := r.Read()
+		if source.N == 0 {
+			return nil, append(errs, RowError{t.line + 1 + strings.Count(body[:start], "\n"), "it is longer than 1 MiB: remove its surplus cells, or close its quotation mark"})
+		}
 		if errors.Is(err, io.EOF) {
 			return rows, errs
 		}
 		if broken, ok := errors.AsType[*csv.ParseError](err); ok {
-			return nil, append(errs, RowError{h.line + broken.StartLine, `a quotation mark is misplaced: put the whole cell in "…", and double those in it`})
+			return nil, append(errs, RowError{t.line + broken.StartLine, `a quotation mark is misplaced: put the whole cell in "…", and double those in it`})
 		}
 		if isBlank(cells) {
 			continue
 		}
 		line, _ := r.FieldPos(0)
-		row := Row{Line: h.line + line}
-		row.Key, err = h.key(cells)
+		row := Row{Line: t.line + line}
+		for i := 0; i < len(t.watched) && t.watched[i].Number <= len(cells); i++ {
+			t.watched[i].see(cells[t.watched[i].Number-1], row.Line)
+		}
+		row.Key, err = t.key(cells)
 		name := [2]string{row.Account, row.Name}
 		switch first, repeated := names[name]; {
+		case len(rows)+t.roleNames >= maxEntries:
+			return nil, append(errs, RowError{row.Line, fmt.Sprintf("the file has more than %d keys and names of roles: split it", maxEntries)})
 		case err != nil:
 			errs = append(errs, RowError{row.Line, err.Error()})
-		case repeated && first.Key == row.Key:
+		case repeated && rows[first].Key == row.Key:
 		case repeated:
-			errs = append(errs, RowError{row.Line, fmt.Sprintf("row %d has the same account and name: give each key a different name", first.Line)})
+			errs = append(errs, RowError{row.Line, fmt.Sprintf("row %d has the same account and name: give each key a different name", rows[first].Line)})
 		case sums[row.SHA256] != 0:
 			errs = append(errs, RowError{row.Line, fmt.Sprintf("row %d has the same key: a key can belong to only one token", sums[row.SHA256])})
 		default:
-			names[name], sums[row.SHA256], rows = row, row.Line, append(rows, row)
+			names[name], sums[row.SHA256] = len(rows), row.Line
+			rows = append(rows, row)
 		}
 	}
+	return nil, errs
 }
 
-func newReader(text string, separator rune) *csv.Reader {
-	r := csv.NewReader(strings.NewReader(text))
+func newReader(from io.Reader, separator rune) *csv.Reader {
+	r := csv.NewReader(from)
+	r.ReuseRecord = true
 	// Trimming would also swallow the tab after an empty cell.
 	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
 	return r
@@ -79,27 +150,32 @@ func isBlank(cells []string) bool { return strings.TrimSpace(strings.Join(cells,
 type header struct {
 	line      int
 	separator rune
-	columns   []string // in lower case
+	columns   []string       // in lower case
+	known     map[string]int // the index of each of knownColumns that is read
 }
 
-var knownColumns = []string{"account", "name", "value", "sha256", "expires"}
+var knownColumns = []string{"account", "name", "value", "sha256", "expires", "roles"}
 
 // findHeader returns the header and the text below it. It skips what spreadsheets have above it,
 // such as a title or Excel's line sep=;.
-func findHeader(text string) (h header, body string, err error) {
+func findHeader(text string, ignorable []string) (h header, body string, err error) {
 	const searched = 20
 	nearest, fewest := 1, []string(nil) // the line that lacks the fewest columns, if it has any
 	for h.line = 1; h.line <= searched; h.line++ {
 		var line string
 		line, text, _ = strings.Cut(text, "\n")
+		if len(line) > maxRow {
+			return h, "", errors.New("it is longer than 1 MiB: remove its surplus cells")
+		}
 		for _, h.separator = range ",;\t|" {
-			h.columns, _ = newReader(strings.ToLower(line), h.separator).Read()
-			for i, name := range h.columns {
-				h.columns[i] = strings.ReplaceAll(strings.TrimSpace(name), "sha-256", "sha256")
+			h.columns, _ = newReader(strings.NewReader(line), h.separator).Read()
+			if len(h.columns) > maxColumns {
+				return h, "", fmt.Errorf("it has more than %d columns: remove those that are not needed", maxColumns)
 			}
+			repeated := h.findKnown(ignorable)
 			switch lacks := h.lacks(); {
 			case lacks == nil:
-				return h, text, h.check()
+				return h, text, repeated
 			case len(lacks) < len(neededColumns) && (fewest == nil || len(lacks) < len(fewest)):
 				nearest, fewest = h.line, lacks
 			}
@@ -108,7 +184,7 @@ func findHeader(text string) (h header, body string, err error) {
 	if fewest != nil {
 		return header{line: nearest}, "", fmt.Errorf("the header has no column %s: rename or add it", strings.Join(fewest, ", and no column "))
 	}
-	return header{line: 1}, "", errors.New("the header is missing: it needs the columns account, name, and value or sha256, and may have expires")
+	return header{line: 1}, "", errors.New("the header is missing: it needs the columns account, name, and value or sha256, and may have expires and roles")
 }
 
 // neededColumns has the names of which a header needs one each.
@@ -123,63 +199,100 @@ func (h header) lacks() (columns []string) {
 	return columns
 }
 
-func (h header) has(column string) bool { return slices.Contains(h.columns, column) }
-
-// check ignores other columns, unless that could make a key stronger than it was.
-func (h header) check() error {
-	for i, name := range h.columns {
-		switch known := slices.Contains(knownColumns, name); {
-		case known && slices.Index(h.columns, name) != i:
-			return fmt.Errorf("there are two columns %s: remove one", name)
-		case !known && limiting.MatchString(name):
-			return fmt.Errorf("column %d seems to limit the keys, but would be ignored: name it expires if it has their expiry, or else remove it and the keys that must not work", i+1)
-		}
-	}
-	return nil
+func (h header) has(column string) bool {
+	_, ok := h.known[column]
+	return ok
 }
 
-var (
-	limiting = regexp.MustCompile(`^exp|expir|until|valid|^roles?$|^scopes?$|revoked|enabled|disabled|^active$`)
-	// mangled is what a spreadsheet makes of a key that it takes for a number or a formula.
-	mangled = regexp.MustCompile(`^[+-]?\d([.,]\d+)?[eE][+-]\d+$|^#[A-Z/0]+[?!]$|^\d{15}0{5,}$`)
-)
+// findKnown fills h.known, and returns an error if two columns have the same meaning.
+func (h *header) findKnown(ignorable []string) (err error) {
+	h.known = map[string]int{}
+	for i := range h.columns {
+		name := columnName(h.columns[i])
+		h.columns[i] = name
+		if !slices.Contains(knownColumns, name) || (Column{i + 1, name}).isIn(ignorable) {
+			continue
+		}
+		if h.has(name) {
+			err = fmt.Errorf("there are two columns %s: remove one", name)
+		}
+		h.known[name] = i
+	}
+	return err
+}
 
-func (h header) key(cells []string) (k Key, err error) {
+// mangled is what a spreadsheet makes of a key that it takes for a number or a formula.
+var mangled = regexp.MustCompile(`^[+-]?\d([.,]\d+)?[eE][+-]\d+$|^#[A-Z/0]+[?!]$|^\d{15}0{5,}$`)
+
+func (t *table) key(cells []string) (k Key, err error) {
 	cell := func(column string) string {
-		if i := slices.Index(h.columns, column); i >= 0 && i < len(cells) {
+		if i, ok := t.known[column]; ok && i < len(cells) {
 			return strings.TrimSpace(cells[i])
 		}
 		return ""
 	}
+	optional := func(column string) string {
+		if text := cell(column); !strings.EqualFold(text, "null") && text != `\N` { // as databases export a missing value
+			return text
+		}
+		return ""
+	}
+	for _, column := range knownColumns {
+		if !utf8.ValidString(cell(column)) {
+			return k, fmt.Errorf("its cell in the column %s %w", column, localfile.ErrNotUTF8)
+		}
+	}
 	for i, text := range cells {
-		if i >= len(h.columns) && strings.TrimSpace(text) != "" {
-			return k, fmt.Errorf("it has more cells than the header: put a cell that contains %q in quotation marks", h.separator)
+		if i >= len(t.columns) && strings.TrimSpace(text) != "" {
+			return k, fmt.Errorf("it has more cells than the header: put a cell that contains %q in quotation marks", t.separator)
 		}
 	}
 	k = Key{Account: cell("account"), Name: cell("name")}
 	if err := k.CheckNames(); err != nil {
 		return k, err
 	}
-	if k.SHA256, err = hashOf(cell("value"), strings.ToLower(cell("sha256"))); err != nil {
+	if k.SHA256, err = hashOf(optional("value"), optional("sha256")); err != nil {
 		return k, err
 	}
-	k.Expires, err = parseExpiry(cell("expires"))
+	k.Roles = t.roles(optional("roles"))
+	k.Expires, err = parseExpiry(optional("expires"))
 	return k, err
+}
+
+// roles returns nil for an empty cell. It also reads the arrays of JSON and PostgreSQL.
+func (t *table) roles(cell string) *[]string {
+	if cell == "" || t.roleLists[cell] != nil {
+		return t.roleLists[cell]
+	}
+	list := []string{}
+	for name := range strings.FieldsFuncSeq(strings.Trim(cell, "[]{}"), func(r rune) bool { return strings.ContainsRune(",;|\n", r) }) {
+		if name = strings.Trim(name, ` "'`); name != "" {
+			list = append(list, name)
+		}
+	}
+	t.roleLists[cell] = &list
+	t.roleNames += len(list)
+	return &list
 }
 
 // CheckNames checks the form of the account and the name. Its errors do not quote them.
 func (k Key) CheckNames() error {
 	namespace, service, _ := strings.Cut(k.Account, "/")
-	sum := sha256.Sum256([]byte(k.Name))
 	switch {
 	case namespace == "" || service == "" || strings.Contains(service, "/"):
 		return errors.New("the account must have the form NAMESPACE/SERVICE")
 	case !token.ValidName(k.Name):
 		return errors.New("the name must have 1 to 256 letters, digits, - and _, and must not begin with _")
-	case token.Redact(k.Name) != k.Name || strings.EqualFold(k.SHA256, hex.EncodeToString(sum[:])):
+	case k.IsValue(k.Name):
 		return errors.New("the name must not be a key or a token, because names are listed and logged")
 	}
 	return nil
+}
+
+// IsValue reports whether the text is the key itself or a token, as happens when columns slip.
+func (k Key) IsValue(text string) bool {
+	sum := sha256.Sum256([]byte(text))
+	return token.Redact(text) != text || strings.EqualFold(k.SHA256, hex.EncodeToString(sum[:]))
 }
 
 // hashOf returns the hash of a row's key from its value, its hash, or both.
@@ -187,35 +300,71 @@ func hashOf(value, given string) (string, error) {
 	if mangled.MatchString(value) || mangled.MatchString(given) {
 		return "", errors.New("a spreadsheet has turned the key into a number or a formula: export it again, into a column that is formatted as text")
 	}
+	if escaped.MatchString(value) || escaped.MatchString(given) {
+		return "", errors.New(`a spreadsheet or an export has put ' or ="…" or quotation marks around the key: remove them, or give its sha256 if they are part of it`)
+	}
+	if value != "" {
+		if err := checkIsKey(value); err != nil {
+			return "", err
+		}
+	}
 	sum := sha256.Sum256([]byte(value))
-	computed := hex.EncodeToString(sum[:])
-	raw, err := hex.DecodeString(given)
+	givenSum, ok := parseSum(given)
 	switch {
-	case given != "" && (err != nil || len(raw) != sha256.Size):
-		return "", errors.New("sha256 must have 64 hexadecimal digits")
-	case value == "" && (given == "" || given == computed):
+	case given != "" && !ok:
+		return "", errors.New("sha256 must have 64 hexadecimal digits, or 32 bytes in base64")
+	case value == "" && (given == "" || givenSum == sum):
 		return "", errors.New("the key is empty: fill in value or sha256")
 	case value == "":
-		return given, nil
+		return hex.EncodeToString(givenSum[:]), CheckSum(givenSum)
 	case len(value) < MinLength:
 		return "", fmt.Errorf("the value is too short to be safe, below %d characters: remove the row, and give its caller a token with `jeton token create`", MinLength)
 	case len(value) > maxLength:
 		return "", fmt.Errorf("the value is longer than %d characters", maxLength)
 	case strings.ContainsFunc(value, func(c rune) bool { return c <= ' ' || c > '~' }):
 		return "", errors.New("the value has a space or a character outside ASCII: give only the key, without a scheme such as Bearer")
-	case given != "" && given != computed:
+	case given != "" && givenSum != sum:
 		return "", errors.New("sha256 is not the hash of the value: remove one of them")
 	}
-	return computed, nil
+	return hex.EncodeToString(sum[:]), nil
 }
+
+// parseSum reads a SHA-256 as databases export it.
+func parseSum(text string) (sum [sha256.Size]byte, ok bool) {
+	digits := strings.ToLower(text)
+	for _, prefix := range []string{`\\x`, `\x`, "0x", "sha256:"} {
+		digits = strings.TrimPrefix(digits, prefix)
+	}
+	raw, err := hex.DecodeString(digits)
+	if strings.Trim(digits, "0123456789abcdef") != "" { // otherwise a truncated hash could pass as base64
+		raw, err = base64.RawStdEncoding.Strict().DecodeString(fromURLAlphabet.Replace(strings.TrimSuffix(text, "=")))
+	}
+	if err != nil || len(raw) != len(sum) {
+		return sum, false
+	}
+	return [sha256.Size]byte(raw), true
+}
+
+var (
+	fromURLAlphabet = strings.NewReplacer("-", "+", "_", "/")
+	toRFC3339       = strings.NewReplacer(" UTC", "", " +", "+", " -", "-", "/", "-", " ", "T")
+	neverExpires    = setOf(" never infinity 0 -1") // the first is the empty cell
+)
 
 // parseExpiry returns Unix milliseconds, or 0 for never. A time without a zone is in UTC. It
 // refuses dates that begin with the day or the month, because 01/02/2030 could be either.
 func parseExpiry(text string) (int64, error) {
-	if text == "" || strings.EqualFold(text, "never") {
+	if neverExpires[strings.ToLower(text)] {
 		return 0, nil
 	}
-	text = strings.NewReplacer(" UTC", "", " +", "+", " -", "-", "/", "-", " ", "T").Replace(text)
+	// Other lengths are not Unix time of this age, but for example 20301231 or a spreadsheet's day.
+	switch number, err := strconv.ParseInt(text, 10, 64); {
+	case err == nil && 1e9 <= number && number < 1e10:
+		return number * 1000, nil
+	case err == nil && 1e12 <= number && number < 1e13:
+		return number, nil
+	}
+	text = toRFC3339.Replace(text)
 	for _, clock := range []string{"", "T15:04", "T15:04:05"} {
 		for _, zone := range []string{"", "Z07:00", "Z0700", "Z07"} {
 			if t, err := time.Parse("2006-1-2"+clock+zone, text); err == nil {
@@ -223,5 +372,5 @@ func parseExpiry(text string) (int64, error) {
 			}
 		}
 	}
-	return 0, errors.New("expires must be empty, a date such as 2030-12-31, or a time such as 2030-12-31T18:00:00Z: in a spreadsheet, format the column as YYYY-MM-DD")
+	return 0, errors.New("expires must be empty, a date such as 2030-12-31, a time such as 2030-12-31T18:00:00Z, or Unix time: in a spreadsheet, format the column as YYYY-MM-DD")
 }

@@ -13,7 +13,7 @@ const key = "sk_old_4f9a1c0b7d2e83a65b10"
 var sum = fmt.Sprintf("%x", sha256.Sum256([]byte(key)))
 
 func TestAFileIsReadAsSpreadsheetsSaveIt(t *testing.T) {
-	want := Key{"shop/api", "old", sum, time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC).UnixMilli()}
+	want := Key{Account: "shop/api", Name: "old", SHA256: sum, Expires: time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC).UnixMilli()}
 	for _, text := range []string{
 		"account,name,value,expires\nshop/api,old,KEY,2030-01-02",
 		"sep=;\nAccount;Name;Value;Expires;\n;;;\n\nshop/api;old;KEY;2030/1/2;\n",

@@ -20,6 +20,17 @@ type Key struct {
 	Name    string `json:"name"`
 	SHA256  string `json:"sha256"`            // hexadecimal
 	Expires int64  `json:"expires,omitempty"` // Unix milliseconds; 0: never
+	// Roles narrows the token: nil is all roles of its account, and an empty list is none. It is a
+	// pointer so that keys stay comparable.
+	Roles *[]string `json:"roles,omitempty"`
+}
+
+// RoleList returns the roles to which the key is narrowed, or nil if it is not.
+func (k Key) RoleList() []string {
+	if k.Roles == nil {
+		return nil
+	}
+	return append([]string{}, *k.Roles...)
 }
 
 // Request imports keys, all or none.
@@ -40,6 +51,8 @@ type Result struct {
 	Retired int `json:"retired"`
 	// Problems are the keys that are refused. With any, nothing is imported.
 	Problems []Problem `json:"problems,omitempty"`
+	// Warnings are the unchanged keys whose tokens stay more limited than the request says.
+	Warnings []Problem `json:"warnings,omitempty"`
 }
 
 // Problem says why a key is refused. It never quotes the key.

@@ -1,0 +1,80 @@
+package keyfile
+
+import (
+	"crypto/sha256"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+)
+
+// IsMaskOrHash reports whether the value is what a system shows or stores instead of a key.
+// Whoever has seen that page or database knows it, so it is never a credential.
+func IsMaskOrHash(value string) bool { return isMasked(value) || isPasswordHash(value) }
+
+func isMasked(value string) bool {
+	return strings.Contains(value, "****") || strings.Contains(value, "xxxxxxxx") || strings.Contains(value, "XXXXXXXX")
+}
+
+var passwordHash = regexp.MustCompile(`^(\$(2[abxy]?|[1567y]|apr1|argon2(id?|d)|scrypt|pbkdf2[\w-]*|bcrypt-sha256)\$|\$[PH]\$|` +
+	`(?i:\{(s?sha\d*|s?md5|crypt|bcrypt|scrypt|argon2|pbkdf2\w*)\})|(pbkdf2|scrypt|argon2|bcrypt|SCRAM-SHA)[\w:-]*\$|sha(1|256|512)\$)`)
+
+// isPasswordHash runs the pattern only where it could match, because requests pass through it.
+func isPasswordHash(value string) bool {
+	return strings.ContainsAny(value, "${") && passwordHash.MatchString(value)
+}
+
+var (
+	// shortened is a key whose middle or end is left out, as lists of keys show it.
+	shortened = regexp.MustCompile(`^[\w-]*(\.{3,}|\*{3}|#{4,}|\?{4,})[\w-]*$`)
+	// template is a variable that was not replaced, or what a program prints instead of a secret.
+	template = regexp.MustCompile(`^(<[\w.:-]+>|\[[\w.:-]+\]|\$?\{+[\w.:-]+\}+|\$\([\w.:-]+\)|\$[A-Z_][A-Z\d_]*|%\w+%|System\.[A-Za-z.]+(\[\])?)$`)
+	// escaped is a key with the characters that keep a spreadsheet or a program from interpreting it.
+	escaped = regexp.MustCompile(`^('[-+=@].*|'[\w+/=.:-]+'?|=".*"|"[\w+/=.:-]+"|b'.*')$`)
+
+	placeholderWords = []string{"redacted", "placeholder", "changeme", "replaceme", "yourapi", "yourkey", "yourtoken", "yoursecret", "keyhere", "tokenhere", "secrethere", "goeshere"}
+	withoutJoiners   = strings.NewReplacer("-", "", "_", "")
+)
+
+// checkIsKey refuses a value that stands in for a key.
+func checkIsKey(value string) error {
+	letters := withoutJoiners.Replace(strings.ToLower(value))
+	switch {
+	case isPasswordHash(value):
+		return errors.New("the value is a password hash, such as bcrypt, from which the key cannot be recovered: get the key from its caller, or give the caller a token with `jeton token create`")
+	case isMasked(value) || shortened.MatchString(value) || strings.ContainsAny(value, "•●…"):
+		return errors.New("the value is masked: export the whole key or its SHA-256")
+	case strings.Trim(value, value[:1]) == "" || template.MatchString(value) ||
+		slices.ContainsFunc(placeholderWords, func(word string) bool { return strings.Contains(letters, word) }):
+		return errors.New("the value is a placeholder: fill in the real key")
+	}
+	return nil
+}
+
+// placeholderSums has the hashes of what an export has where it has no key.
+var placeholderSums = sync.OnceValue(func() map[[sha256.Size]byte]bool {
+	sums := map[[sha256.Size]byte]bool{}
+	const known = `,null,nil,none,undefined,\N,n/a,todo,test,password,secret,changeme,redacted,[redacted],<redacted>,[filtered],placeholder,` +
+		`your-api-key,your_api_key,your-api-key-here,your_api_key_here,your-api-key-goes-here,your_api_key_goes_here,` +
+		`[object Object],None,System.Security.SecureString`
+	for text := range strings.SplitSeq(known, ",") {
+		for _, end := range []string{"", "\n", "\r\n"} { // echo adds one
+			sums[sha256.Sum256([]byte(text+end))], sums[sha256.Sum256([]byte(strings.ToUpper(text)+end))] = true, true
+		}
+	}
+	for c := ' '; c <= '~'; c++ {
+		for length := range 129 {
+			sums[sha256.Sum256([]byte(strings.Repeat(string(c), length)))] = true
+		}
+	}
+	return sums
+})
+
+// CheckSum refuses the SHA-256 of an empty key or of a well-known placeholder.
+func CheckSum(sum [sha256.Size]byte) error {
+	if placeholderSums()[sum] {
+		return errors.New("sha256 is the hash of an empty key, a mask or a well-known placeholder: hash the real key")
+	}
+	return nil
+}
