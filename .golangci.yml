@@ -1,4 +1,4 @@
-# `make lint` applies this to the lines that are new since the latest release.
+# `make lint` applies this to the lines that are new since LINTBASE in the Makefile.
 version: "2"
 
 linters:

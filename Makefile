@@ -2,8 +2,10 @@
 # linters and packaging tools are Go modules, pinned in the go.mod files below tools/.
 
 GO        ?= go
-# The latest release. Code that is newer is linted, and its exported names must stay.
-RELEASE   ?= dda1b1e
+# The latest release. Its exported names must stay, and its manifests must be upgradable.
+RELEASE   ?= 4dc7338
+# Code that is newer than this commit is linted. It does not move with the releases.
+LINTBASE  ?= dda1b1e
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 FUZZTIME  ?= 30s
@@ -47,7 +49,6 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 
 check: SHORT = -short
 check: PLATFORMS = windows/amd64
-check: SLOW = -e '/faults$$' -e '/powerloss$$'
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 format: ## fail when gofmt would change a file
@@ -60,10 +61,10 @@ vet: ## go vet, all modules
 	cd tools && $(GO) vet ./...
 	$(GO) vet -tags failpoints ./node
 
-lint: ## golangci-lint, on the code that is new since RELEASE
-	GO="$(GO)" sh tools/lint/lint.sh $(RELEASE)
+lint: ## golangci-lint, on the code that is new since LINTBASE
+	GO="$(GO)" sh tools/lint/lint.sh $(LINTBASE)
 
-api: ## fail when a Go name that RELEASE exported was removed or changed
+api: ## fail when a Go name that RELEASE exported, in jeton or jeton/client, was removed or changed
 	GO="$(GO)" sh tools/lint/api.sh $(RELEASE)
 
 # Without the packages that use the official clients or Prometheus: staticcheck would
@@ -125,7 +126,7 @@ kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Proje
 
 # A module of its own, because official clients take minutes to compile.
 clients: ## all of test/ but openapi: official clients, broken processes, power cuts, the model
-	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v -e '/openapi$$' $(SLOW))
+	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v '/openapi$$')
 
 # Never from the cache, which does not see the golden files outside of the module.
 openapi: ## the OpenAPI document against the golden exchanges, a real node and a generated client
@@ -193,8 +194,8 @@ vuln: ## known vulnerabilities in the program, by the database that tools/go.mod
 image: ## make the container image IMAGE with ENGINE; docs/packaging.md
 	GO="$(GO)" sh packaging/scripts/image.sh "$(ENGINE)" "$(IMAGE)" "$(VERSION)"
 
-releases: ## upgrade clusters of every release, built from the history; check leaves out the first
-	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT) -first
+releases: ## upgrade clusters of every release, built from the history; check has only the latest
+	cd test && $(GO) test ./releases -v -count 1 -timeout $(TIMEOUT) -older
 
 golden: ## write the golden data directories and backups of a release: COMMIT=abc1234
 	@[ -n "$(COMMIT)" ] || { echo "give it a release: make golden COMMIT=abc1234"; exit 1; }

@@ -149,6 +149,7 @@ func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withF
 	if err := json.Unmarshal(goldenFile(t, release, "credentials.json"), &credentials); err != nil {
 		t.Fatal(err)
 	}
+	wantGoldenUsed(t, n, release)
 	for what, want := range credentials {
 		if !withFiles && strings.HasPrefix(what, "file ") {
 			continue
@@ -193,6 +194,36 @@ func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withF
 	}
 }
 
+// wantGoldenUsed checks that what works only once has still been used, or has still not been.
+func wantGoldenUsed(t *testing.T, n *nodetest.Node, release string) {
+	t.Helper()
+	if name := filepath.Base(release); name == "ce82578" || name == "dda1b1e" { // before feature level 3
+		return
+	}
+	var used struct {
+		UsedJWT    string `json:"used_jwt"`
+		UnusedJWT  string `json:"unused_jwt"`
+		RevokedKey string `json:"revoked_key_sha256"`
+	}
+	if err := json.Unmarshal(goldenFile(t, release, "used.json"), &used); err != nil {
+		t.Fatal(err)
+	}
+	exchange := func(jwt string) nodetest.Answer {
+		return n.Do(http.MethodPost, "/oauth2/token", "grant_type=urn:ietf:params:oauth:grant-type:jwt-bearer&assertion="+jwt,
+			nodetest.Header("Content-Type", "application/x-www-form-urlencoded"), nodetest.Header("Authorization", ""))
+	}
+	wantStatus(t, http.StatusOK, exchange(used.UnusedJWT), "an unused single-use JWT")
+	for _, jwt := range []string{used.UsedJWT, used.UnusedJWT} {
+		if a := exchange(jwt); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "already used") {
+			t.Errorf("a used JWT: %d %s", a.Status, a.Body)
+		}
+	}
+	again := n.Do(http.MethodPost, "/_security/service/_import", `{"keys":[{"account":"apps/legacy","name":"again","sha256":"`+used.RevokedKey+`"}]}`)
+	if !strings.Contains(again.Body, `"retired":1`) {
+		t.Errorf("a second import of a revoked key: %d %s", again.Status, again.Body)
+	}
+}
+
 func TestANodeServesTheGoldenDataDirectoriesAsTheirReleaseDid(t *testing.T) {
 	testkit.Long(t)
 	forEachRelease(t, func(t *testing.T, release string) {
@@ -217,7 +248,7 @@ func TestTheGoldenBackupsAreRestored(t *testing.T) {
 		for file, passphrase := range map[string]string{"plain.backup": "", "sealed.backup": `{"passphrase":"golden-passphrase"}` + "\n"} {
 			t.Run(file, func(t *testing.T) {
 				t.Parallel()
-				c := nodetest.Start(t, 1)
+				c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
 				n := c.Nodes[0]
 				wantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file))), "the restore")
 				c.Password = "golden-elastic"

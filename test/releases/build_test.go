@@ -13,19 +13,20 @@ import (
 // The commits of the releases.
 const (
 	firstRelease  = "ce82578"
-	latestRelease = "dda1b1e"
+	secondRelease = "dda1b1e"
+	latestRelease = "4dc7338"
 )
 
 const repository = "../.."
 
-var withFirst = flag.Bool("first", false, "also test the first release, whose older dependencies take long to compile")
+var withOlder = flag.Bool("older", false, "also test the releases before the latest, which take long to compile")
 
 // release returns the program of a commit. A commit never changes, so the program is built
 // once and then kept in the user's cache directory.
 func release(t *testing.T, commit string, tags ...string) string {
 	t.Helper()
-	if commit == firstRelease && !*withFirst && *golden == "" {
-		t.Skip("the first release is tested by `make releases`")
+	if commit != latestRelease && !*withOlder && *golden == "" {
+		t.Skip("older releases are tested by `make releases`")
 	}
 	hash, err := exec.Command("git", "-C", repository, "rev-parse", "--verify", commit+"^{commit}").Output()
 	if err != nil {

@@ -33,6 +33,7 @@ type goldenStory struct {
 	program, out string
 	first        bool
 	credentials  map[string]string // Authorization headers, by what they are
+	used         used
 }
 
 func TestWriteGolden(t *testing.T) {
@@ -55,15 +56,17 @@ func TestWriteGolden(t *testing.T) {
 	g.changeUsers()
 	g.changeTokens()
 	g.changeOAuthTokens()
+	if !g.first && *golden != secondRelease {
+		g.changeIssuers()
+		g.changeImportedKeys()
+		g.recordUsed()
+	}
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.lease":"3s"}}`)
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"autopilot.max_trailing_logs":500}}`)
 	g.backUpAndRestore()
 	g.recordCredentials()
 	for _, upkeep := range []string{"settle_settings", "note_token_uses", "purge_expired"} {
-		g.until("has logged "+upkeep, func() bool {
-			log, err := os.ReadFile(g.path("data", "raft", "raft.db"))
-			return err == nil && bytes.Contains(log, []byte(upkeep))
-		})
+		g.untilLogged(upkeep)
 	}
 	g.stop()
 	g.pack("stopped")
@@ -92,6 +95,13 @@ func TestWriteGolden(t *testing.T) {
 	g.command(g.program, append([]string{"node", "recover", "--confirm"}, g.local()...)...)
 	g.pack("recovered")
 	must(t, os.CopyFS(out, os.DirFS(g.out)))
+}
+
+func (g *goldenStory) untilLogged(command string) {
+	g.until("has logged "+command, func() bool {
+		log, err := os.ReadFile(g.path("data", "raft", "raft.db"))
+		return err == nil && bytes.Contains(log, []byte(command))
+	})
 }
 
 // changeMembers lets nodes join in both ways and replaces the CA. One node remains.

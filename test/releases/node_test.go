@@ -166,6 +166,9 @@ func send(config *tls.Config, authorization, method, url, body string) (status i
 		return 0, err.Error()
 	}
 	req.Header.Set("Content-Type", "application/json")
+	if strings.HasPrefix(body, "grant_type=") {
+		req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
 	if authorization != "" {
 		req.Header.Set("Authorization", authorization)
 	}

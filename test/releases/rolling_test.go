@@ -47,6 +47,27 @@ func (w *writer) run(ctx context.Context, nodes []*node) {
 func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	old, next := release(t, latestRelease), current(t)
 	nodes := newCluster(t, old)
+	w := newWorkloads(nodes[0])
+	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
+		w.wantHonoured(upgraded, nodes)
+		w.wantHonoured(nodes[0], nodes)
+	})
+	w.wantHonoured(nodes[0], nodes)
+	wantLevel3Commands(old, nodes[0], w)
+	wantCommandsSinceSecondRelease(old, nodes)
+}
+
+func TestAClusterOfTheSecondReleaseIsUpgradedNodeByNode(t *testing.T) {
+	old, next := release(t, secondRelease), current(t)
+	nodes := newCluster(t, old)
+	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) { wantLevel2(upgraded, nodes[0]) })
+	wantLevel3(t, old, next, nodes)
+	wantCommandsSinceSecondRelease(old, nodes)
+}
+
+// upgradeNodeByNode replaces the program while tokens are created and revoked. It calls whileMixed
+// with each node that is upgraded before nodes[0], which is the last.
+func upgradeNodeByNode(t *testing.T, old, next string, nodes []*node, whileMixed func(upgraded *node)) {
 	nodes[0].command(old, "account", "create", "apps/ci", "--role", "viewer")
 	nodes[0].createToken("apps/ci", "renewed", "")
 
@@ -80,7 +101,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 			return err == nil
 		})
 		if s.upgraded != nodes[0] {
-			wantLevel2(s.upgraded, nodes[0])
+			whileMixed(s.upgraded)
 		}
 	}
 	writeMore()
@@ -95,12 +116,10 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 		}
 	}
 	t.Logf("checked %d tokens at each node", len(w.want))
-	wantLevel3(t, old, next, nodes)
-	wantCommandsOfLatestRelease(old, nodes)
 }
 
-// wantCommandsOfLatestRelease runs every group of the release's commands against new nodes.
-func wantCommandsOfLatestRelease(old string, nodes []*node) {
+// wantCommandsSinceSecondRelease runs every group of that release's commands against new nodes.
+func wantCommandsSinceSecondRelease(old string, nodes []*node) {
 	n := nodes[0]
 	n.write("password", "a-new-password\n")
 	n.write("role.json", `{"cluster":["monitor"]}`)
