@@ -142,6 +142,9 @@ func TestThePodsEnvironmentHasValidSettings(t *testing.T) {
 	if s.NodeName != "jeton-1" || s.TransportPublish() != "jeton-1.jeton-nodes" || s.HTTPPublish() != "jeton-1.jeton-nodes" {
 		t.Errorf("%s is reached at %s and %s", s.NodeName, s.HTTPPublish(), s.TransportPublish())
 	}
+	if !*s.AuditEnabled || s.AuditMaxSize*int64(s.AuditMaxFiles+1) > (1<<30)/20 {
+		t.Errorf("the audit log is on: %t, with %d files of %d bytes", *s.AuditEnabled, s.AuditMaxFiles, s.AuditMaxSize)
+	}
 	// The root of a volume belongs to root, but a node needs a directory of its own.
 	if filepath.Dir(s.PathData) != mountOf(t, "data") {
 		t.Errorf("path.data is %s and the volume is at %s", s.PathData, mountOf(t, "data"))

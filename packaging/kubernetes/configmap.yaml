@@ -14,6 +14,8 @@ data:
     cluster.initial_master_nodes: [jeton-0, jeton-1, jeton-2]
     discovery.seed_hosts: [jeton-0.jeton-nodes, jeton-1.jeton-nodes, jeton-2.jeton-nodes]
     cluster.join_secret_file: /run/secrets/jeton/join_secret
+    xpack.security.audit.enabled: true
+    xpack.security.audit.logfile.max_size: 4766kb
 ---
 # The leader writes the cluster's CA certificate here, as ca.crt, for clients to mount.
 apiVersion: v1

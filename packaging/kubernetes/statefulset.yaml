@@ -26,14 +26,14 @@ spec:
         app.kubernetes.io/name: jeton
       annotations:
         # A node reads jeton.yml only when it starts.
-        checksum/settings: "e6d6310c1f314a6ba6bd095116bf9538f81ba2a4834ef2f62a4137cd5be4c5d5"
+        checksum/settings: "d5016e9741b48b2dd9509d2128e65d670fec45799cc0b15e596f9e3105d8fbe2"
     spec:
       serviceAccountName: jeton
       automountServiceAccountToken: true
       # Without the feature gate MaxUnavailableStatefulSet, an update deletes a pod even while
       # another is down. That node then keeps running until the majority is safe without it, for
       # at most this long. Otherwise it stops within 30 s.
-      terminationGracePeriodSeconds: 86400
+      terminationGracePeriodSeconds: 3600
       # Variables for services, such as JETON_PORT, would look like settings.
       enableServiceLinks: false
       securityContext:

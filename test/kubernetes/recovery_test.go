@@ -30,7 +30,7 @@ func TestDeletedPodsAndALostVolumeHeal(t *testing.T) {
 	// Stopping all nodes removes none.
 	r.kubectl("scale", "statefulset/jeton", "--replicas", "0")
 	r.awaitNoPods()
-	r.kubectl("scale", "statefulset/jeton", "--replicas", "3")
+	r.upgrade("--force-conflicts") // kubectl now owns the number of replicas
 	r.awaitNodes(3)
 	tr.verify()
 }
@@ -74,7 +74,11 @@ func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {
 		_, err := r.newClient(ca).expect(status, http.MethodGet, "/", basic("elastic", password), "")
 		must(t, err)
 	}
-	r.upgrade("--set", "clusterSettings.auth\\.lease=4s") // the Job signs in with the new one
+	r.upgrade("--set", "clusterSettings.auth\\.lease=4s") // the Jobs sign in with the new one
+	r.helm("rollback", "jeton", "1")
+	if r.secret("elastic_password") != password {
+		t.Error("the rollback has brought back the lost password")
+	}
 	tr.stop()
 	eventually(t, "the pod has the new password", prints("green", r.inPod("jeton-0", "health")...))
 	run(t, "", "sh", "-ec", fmt.Sprintf("%s >%s; %s <%[2]s", strings.Join(r.inPod("jeton-0", "backup", "save", "-"), " "), save(t, ""),

@@ -25,6 +25,10 @@ func TestInstallUpgradeScaleAndReinstall(t *testing.T) {
 	named.transport().TLSClientConfig.ServerName = "jeton.example"
 	must(t, named.check(http.StatusUnauthorized, "wrong"))
 
+	if events := r.jeton("audit", "--since", "1h"); !strings.Contains(events, "elastic") {
+		t.Errorf("the audit log has %q", events)
+	}
+
 	pods := r.pods(".metadata.uid")
 	for range 2 { // the second time, the new pods find the volumes of removed members
 		r.upgrade("--set", "replicas=5")
@@ -79,7 +83,7 @@ func TestAnUpgradeWhileAPodIsDownKeepsTheMajority(t *testing.T) {
 	}
 }
 
-// The first manifests were written by hand, and Kubernetes refuses to change most of a StatefulSet.
+// Kubernetes refuses to change most of a StatefulSet.
 func TestThePlainManifestsUpdateThoseOfTheLatestRelease(t *testing.T) {
 	r := newRelease(t)
 	r.kubectl("create", "secret", "generic", "jeton", "--from-literal", "join_secret="+strings.Repeat("j", 32), "--from-literal", "elastic_password=first-password")

@@ -224,7 +224,7 @@ func TestTheJobGetsTheValuesUnchanged(t *testing.T) {
 		"settings", "set", "auth.lease=", "autopilot.cleanup_dead_servers=true", "autopilot.max_trailing_logs=1000000",
 		"oauth.audiences=https://a.example,$$(b)", "oauth.issuer=https://jeton.auth.svc:9200", "--url",
 	}
-	if got := decode[batch.Job](t, manifest, 1).Spec.Template.Spec.InitContainers[1].Args; !slices.Equal(got[:len(want)], want) {
+	if got := decode[batch.Job](t, manifest, 2).Spec.Template.Spec.Containers[0].Args; !slices.Equal(got[:len(want)], want) {
 		t.Errorf("the settings are %q, want %q", got, want)
 	}
 	utf16 := render(t, examples["no resources"])["apply.yaml"]

@@ -12,7 +12,7 @@ image:
   pullSecrets: []
 
 # A Secret with the keys join_secret and elastic_password. Without one, the chart generates a
-# Secret once. Tools that only render the chart, such as Argo CD, need an existing one.
+# Secret once, and never changes it. Tools that only render the chart, such as Argo CD, need an existing one.
 existingSecret: ""
 
 # Each node's volume. Kubernetes refuses to change these after the installation.
@@ -64,10 +64,11 @@ serviceMonitor:
   # The alert rules cover all Jeton clusters of a Prometheus, so one release needs them.
   rules: true
 
-# More settings for each node's jeton.yml, such as logger.level: debug.
+# More settings for each node's jeton.yml, such as logger.level: debug. The audit log is on, with
+# files that fit the volume, unless you set xpack.security.audit.enabled or .logfile.max_size here.
 settings: {}
 
-# After each installation and upgrade, a Job brings the following into the cluster. It signs
+# After each installation and upgrade, Jobs bring the following into the cluster. They sign
 # in with elastic_password. What you take out of these values stays in the cluster.
 
 # Settings of the cluster, such as oauth.issuer. An empty value restores the default.
@@ -91,8 +92,9 @@ apply:
   prune: false
 
 # How long a deleted pod keeps running if the cluster would lose its majority without it.
-# Any other pod stops within seconds.
-terminationGracePeriodSeconds: 86400
+# Any other pod stops within seconds. Keep it below the terminationGracePeriod of Karpenter's
+# NodePool, or Karpenter deletes the pod at once, whatever its disruption budget says.
+terminationGracePeriodSeconds: 3600
 
 # Set a field to null where the platform assigns it, as OpenShift does with the IDs.
 podSecurityContext:

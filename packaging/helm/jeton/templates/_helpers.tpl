@@ -36,7 +36,7 @@ configMap:
 {{- end -}}
 {{- end -}}
 
-{{/* What the nodes' pods and the Job's have in common. */}}
+{{/* What the nodes' pods and the Jobs' have in common. */}}
 {{- define "jeton.pod" -}}
 # Variables for services, such as JETON_PORT, would look like settings.
 enableServiceLinks: false
@@ -65,6 +65,35 @@ securityContext:
     drop: [ALL]
 {{- end -}}
 
+{{/* Copies .settings into .flat under their full names. jeton.yml may nest them in any way. */}}
+{{- define "jeton.flatten" -}}
+{{- range $key, $value := .settings -}}
+{{- if kindIs "map" $value -}}
+{{- include "jeton.flatten" (dict "settings" $value "flat" $.flat "prefix" (print $.prefix $key ".")) -}}
+{{- else -}}
+{{- $_ := set $.flat (print $.prefix $key) $value -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
+{{/*
+The audit log's settings, except those that the value settings has. Each of the log's files gets a
+twentieth of the volume, together with its rolled-over ones.
+*/}}
+{{- define "jeton.audit" -}}
+{{- $own := dict -}}
+{{- include "jeton.flatten" (dict "settings" .Values.settings "flat" $own "prefix" "") -}}
+{{- if not (hasKey $own "xpack.security.audit.enabled") }}
+xpack.security.audit.enabled: true
+{{- end }}
+{{- if and (ne (get $own "xpack.security.audit.enabled" | toString) "false") (not (hasKey $own "xpack.security.audit.logfile.max_size")) }}
+{{- $units := dict "M" 1e6 "G" 1e9 "T" 1e12 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 }}
+{{- $bytes := mulf (regexFind "^[0-9.]+" .Values.storage.size) (get $units (regexFind "[MGT]i?" .Values.storage.size)) }}
+{{- $files := get $own "xpack.security.audit.logfile.max_files" | default 10 | add1 }}
+xpack.security.audit.logfile.max_size: {{ divf $bytes 20 $files 1024 | int | min 102400 | max 1 }}kb
+{{- end }}
+{{- end -}}
+
 {{/* The nodes' jeton.yml. It must not depend on replicas, or scaling would restart every pod. */}}
 {{- define "jeton.settings" -}}
 {{- $name := include "jeton.name" . -}}
@@ -91,6 +120,7 @@ backup.passphrase_file: /run/secrets/jeton/backup_passphrase
 {{- end }}
 {{- end }}
 {{- end }}
+{{- include "jeton.audit" . }}
 {{- with .Values.settings }}
 {{ toYaml . }}
 {{- end }}

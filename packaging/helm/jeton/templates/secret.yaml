@@ -1,18 +1,33 @@
 {{- if not .Values.existingSecret }}
-{{- $data := (lookup "v1" "Secret" .Release.Namespace (include "jeton.name" .)).data | default dict }}
-{{- range list "join_secret" "elastic_password" "backup_passphrase" "prometheus_password" }}
-{{- $_ := set $data . (get $data . | default (randAlphaNum 40 | b64enc)) }}
+{{- $name := include "jeton.name" . }}
+{{- with lookup "v1" "Secret" .Release.Namespace $name }}
+{{- $data := .data | default dict }}
+{{- $needed := list "join_secret" "elastic_password" }}
+{{- if $.Values.backup.includeCA }}{{ $needed = append $needed "backup_passphrase" }}{{ end }}
+{{- if $.Values.serviceMonitor.enabled }}{{ $needed = concat $needed (list "prometheus_password" "users") }}{{ end }}
+{{- range $needed }}
+{{- if not (get $data .) }}
+{{- fail (printf "the Secret %s lacks the key %s: add it, because the chart never changes an existing Secret" $name .) }}
 {{- end }}
-{{- $_ := set $data "users" ($data.users | default (htpasswd "prometheus" (b64dec $data.prometheus_password) | b64enc)) -}}
+{{- end }}
+{{- else }}
+{{- $data := dict }}
+{{- range list "join_secret" "elastic_password" "backup_passphrase" "prometheus_password" }}
+{{- $_ := set $data . (randAlphaNum 40 | b64enc) }}
+{{- end }}
+{{- $_ := set $data "users" (htpasswd "prometheus" (b64dec $data.prometheus_password) | b64enc) -}}
 apiVersion: v1
 kind: Secret
 metadata:
-  name: {{ include "jeton.name" . }}
+  name: {{ $name }}
   labels:
     {{- include "jeton.label" . | nindent 4 }}
   annotations:
-    # The volumes outlive the release, so the password of their cluster must too.
+    # A hook is not a part of the release, so a rollback brings back no old password, and
+    # Helm 4 has no conflict with a changed one. It outlives the release, as the volumes do.
+    helm.sh/hook: pre-install,pre-upgrade
     helm.sh/resource-policy: keep
 data:
   {{- toYaml $data | nindent 2 }}
+{{- end }}
 {{- end }}
