@@ -231,7 +231,7 @@ func (m *member) listenAndOpen(bootstrap bool) {
 		Level:       m.level,
 		Machine:     m.machine,
 		Registry:    m.registry,
-		Topics:      map[string]Handler{"name": func(context.Context, []byte) ([]byte, error) { return []byte(m.self.Name), nil }},
+		Topics:      map[string]Handler{"name": func(context.Context, []byte) ([]byte, error) { return []byte(m.self.Name), nil }, "slow": answerSlowly},
 		Logger:      slog.New(slog.NewTextHandler(m.journal, &slog.HandlerOptions{Level: slog.LevelDebug - 4})),
 		Timing:      m.team.timing,
 		Clock:       m.clock.read,

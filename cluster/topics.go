@@ -20,8 +20,8 @@ type question struct {
 	Body  []byte `json:"body"`
 }
 
-// notAnsweringPatience is how long Ask waits for a member that did not answer the last
-// time: one unreachable member must not slow every question down.
+// notAnsweringPatience is how long Ask waits for a sign of life from a member that did not
+// answer the last time: one unreachable member must not slow every question down.
 const notAnsweringPatience = 500 * time.Millisecond
 
 // Ask sends one question to every member at the same time, this node included. A member
@@ -44,20 +44,29 @@ func (t *topics) ask(ctx context.Context, w wire, m peer.Member, q question) pee
 		return a
 	}
 	if _, known := t.notAnswering.Load(id); known {
+		// The real request may be slow on a healthy member. One without a topic is refused at once.
 		short, cancel := context.WithTimeout(ctx, notAnsweringPatience)
 		defer cancel()
-		ctx = short
+		if _, a.Err = t.send(short, w, id, question{}); peer.Unanswered(a.Err) {
+			return a
+		}
 	}
-	var body []byte
-	if body, a.Err = json.Marshal(q); a.Err == nil {
-		a.Err = w.call(ctx, id, rpcAsk, body, &a.Body)
+	a.Body, a.Err = t.send(ctx, w, id, q)
+	return a
+}
+
+// send asks another member, and records whether it answered.
+func (t *topics) send(ctx context.Context, w wire, id string, q question) (answer []byte, err error) {
+	body, err := json.Marshal(q)
+	if err == nil {
+		err = w.call(ctx, id, rpcAsk, body, &answer)
 	}
-	if peer.Unanswered(a.Err) {
+	if peer.Unanswered(err) {
 		t.notAnswering.Store(id, true)
 	} else {
 		t.notAnswering.Delete(id)
 	}
-	return a
+	return answer, err
 }
 
 func (t *topics) answerTopic(ctx context.Context, _ string, body []byte) (any, error) {
