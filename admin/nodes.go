@@ -65,6 +65,8 @@ type NodeStats struct {
 	// CertificateExpires is when the node's certificate ends, in Unix milliseconds;
 	// 0 is unknown.
 	CertificateExpires int64 `json:"certificate_expires,omitempty"`
+	// AuditEnabled is nil if the node does not answer, or runs a release that does not report it.
+	AuditEnabled *bool `json:"audit_enabled,omitempty"`
 }
 
 // nodeInfo is a node's answer to security.TopicInfo.

@@ -38,6 +38,7 @@ func memberOf(n admin.Node) response.Member {
 		LeaseMillis:      n.LeaseMillis,
 		Level:            n.Level,
 		State:            string(n.State),
+		AuditEnabled:     n.AuditEnabled,
 	}
 	if n.Lag >= 0 {
 		body.Lag = &n.Lag

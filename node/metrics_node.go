@@ -74,6 +74,7 @@ func (n *Node) reading() reading {
 // stats are this node's figures for the APIs about nodes.
 func (n *Node) stats() admin.NodeStats {
 	s := machineStats(n.opts.Version)
+	s.AuditEnabled = new(n.audit != nil)
 	if c := n.adapter.cluster.Load(); c != nil {
 		s.LeaseMillis = c.Stats().Lease.Milliseconds()
 		s.CertificateExpires = n.certs.certificate().Leaf.NotAfter.UnixMilli()

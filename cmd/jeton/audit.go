@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/httpapi/response"
 	"jeton/internal/safetext"
 	"jeton/internal/timevalue"
 )
@@ -119,6 +122,20 @@ func (p *program) printAudit(output *choice, result auditResult) error {
 		return errors.New("no node's audit log could be searched")
 	}
 	return nil
+}
+
+// noteAuditOff names the nodes that have no audit log. That may be intended, so it is not among
+// the things that need attention.
+func noteAuditOff(w io.Writer, nodes []response.Member) {
+	var off []string
+	for _, n := range nodes {
+		if n.AuditEnabled != nil && !*n.AuditEnabled {
+			off = append(off, visible(n.Name))
+		}
+	}
+	if len(off) > 0 {
+		fmt.Fprintf(w, "\nthe audit log is off on %s; turn it on with xpack.security.audit.enabled=true\n", strings.Join(off, ", "))
+	}
 }
 
 // moment is the value of a flag with a point in time, in the form that the API reads.

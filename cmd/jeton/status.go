@@ -142,6 +142,7 @@ func (s clusterStatus) write(w io.Writer) error {
 	if err := t.write(w); err != nil {
 		return err
 	}
+	noteAuditOff(w, s.Nodes)
 	if len(s.Attention) > 0 {
 		fmt.Fprint(w, "\nneeds attention:\n")
 	}

@@ -80,6 +80,9 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 	if o := first.run("audit", "--limit", "1"); !strings.Contains(o.stderr, "node2 has no audit log") || !strings.Contains(o.stderr, "--until") || strings.Count(o.stdout, "\n") != 2 {
 		t.Errorf("%+v", o)
 	}
+	if status := first.must("status"); !strings.Contains(status, "the audit log is off on node2;") {
+		t.Errorf("the status does not name the node without an audit log:\n%s", status)
+	}
 	first.run("audit", "--token-name", value).expect(t, exitUsage, "", "takes only names")
 	first.run("audit", "--token", "build").expect(t, exitUsage, "", "--token-name")
 	first.run("audit", "--since", "1h", "--until", "2020-01-01").expect(t, exitFailed, "", "no event can match")

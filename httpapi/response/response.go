@@ -30,6 +30,7 @@ type Member struct {
 	Lag                *int64  `json:"lag"`                    // log entries behind the leader
 	LastContactMillis  *int64  `json:"last_contact_in_millis"` // since its last answer to the leader
 	CertificateExpires *string `json:"certificate_expires"`
+	AuditEnabled       *bool   `json:"audit_enabled,omitempty"` // nil: unknown
 }
 
 // JoinToken is the response of POST /_jeton/join_token.
