@@ -23,6 +23,11 @@ type Token struct {
 	LastUsed      time.Time // the beginning of the hour
 	PreviousUntil time.Time // the end of the last rotation's grace period
 	KeyLastUsed   time.Time // LastUsed of the imported key; after a rotation, only uses since then count
+
+	// PreviousLastUsed is LastUsed of the value in its grace period; only uses since the rotation count.
+	PreviousLastUsed time.Time
+	// PreviousInUse is true if a caller will probably fail at PreviousUntil.
+	PreviousInUse bool
 }
 
 // An IssuedToken is a token that was just created or rotated.
@@ -31,6 +36,11 @@ type IssuedToken struct {
 	Value         Secret // the bearer token
 	Expires       time.Time
 	PreviousUntil time.Time // until when the value before a rotation works
+
+	// RevokedOldest is true if the rotation cut short the grace period of an earlier one.
+	RevokedOldest bool
+	// OldestLastUsed is the [Token.PreviousLastUsed] that the revoked value had.
+	OldestLastUsed time.Time
 }
 
 // TokenOptions are the optional settings of a new token.
@@ -69,12 +79,16 @@ type wireToken struct {
 	PreviousUntil millis `json:"previous_secret_valid_until"`
 	Imported      bool
 	KeyLastUsed   millis `json:"imported_key_last_used"`
+
+	PreviousLastUsed millis `json:"previous_secret_last_used"`
+	PreviousInUse    bool   `json:"previous_secret_in_use"`
 }
 
 func (w wireToken) token(account, name string) Token {
 	return Token{
 		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(), Imported: w.Imported, KeyLastUsed: w.KeyLastUsed.time(),
 		Created: w.Creation.time(), Expires: w.Expiration.time(), LastUsed: w.LastUsed.time(), PreviousUntil: w.PreviousUntil.time(),
+		PreviousLastUsed: w.PreviousLastUsed.time(), PreviousInUse: w.PreviousInUse,
 	}
 }
 
@@ -92,6 +106,9 @@ type issueResponse struct {
 		Expiration millis
 	}
 	PreviousUntil millis `json:"previous_secret_valid_until"`
+	Revoked       *struct {
+		LastUsed millis `json:"last_used"`
+	} `json:"revoked_secret"`
 }
 
 func (r *issueResponse) complete() bool { return r.Token.Value != "" }
@@ -153,7 +170,11 @@ func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration,
 	if err := c.call(ctx, http.MethodPost, path, options, &r); err != nil {
 		return IssuedToken{}, err
 	}
-	return IssuedToken{r.Token.Name, r.Token.Value, r.Token.Expiration.time(), r.PreviousUntil.time()}, nil
+	issued := IssuedToken{Name: r.Token.Name, Value: r.Token.Value, Expires: r.Token.Expiration.time(), PreviousUntil: r.PreviousUntil.time()}
+	if r.Revoked != nil {
+		issued.RevokedOldest, issued.OldestLastUsed = true, r.Revoked.LastUsed.time()
+	}
+	return issued, nil
 }
 
 // RevokeToken deletes a token. When it returns nil, no node accepts the token, or any access token

@@ -123,6 +123,7 @@ func (c *console) aboutTokens(r *request, data *overviewData) error {
 		security.TokenSearch
 		one, many, show string
 	}{
+		{security.TokenSearch{OldValueInUse: true}, "is still used with its previous secret, which will expire", "are still used with their previous secrets, which will expire", "previous"},
 		{security.TokenSearch{ExpiresWithin: soon}, "expires within 7 days", "expire within 7 days", "expiring-7"},
 		{security.TokenSearch{UnusedFor: 90 * day}, "was not used for 90 days", "were not used for 90 days", "unused-90"},
 		{security.TokenSearch{Imported: true}, "still has an imported key", "still have imported keys", "imported"},

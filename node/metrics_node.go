@@ -119,6 +119,7 @@ func nodeNumbers() []nodeNumber {
 	const sheds, shedsHelp = "jeton_sheds_total", "Requests that were refused because too many passwords and file tokens were waiting to be hashed, from the same source or in total."
 	const evictions, evictionsHelp = "jeton_http_evictions_total", "Idle connections that were closed, and answers that were aborted because their client did not receive them, to make room for other clients."
 	const expiring, expiringHelp = "jeton_service_tokens_expiring", "Service tokens that were used in the last 32 days and expire within this time. They are counted once a minute."
+	const oldValues, oldValuesHelp = "jeton_service_token_old_values_expiring", "Old values of rotated tokens that are still in use and expire within this time. They are counted once a minute."
 	const mode, modeHelp = "jeton_consistency_mode", "1 for the value of the setting auth.consistency, 0 for the others."
 	return []nodeNumber{
 		{name: "jeton_state_index", help: "Log index of the last command that this node has applied.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.index) }},
@@ -142,6 +143,9 @@ func nodeNumbers() []nodeNumber {
 		{name: expiring, help: expiringHelp, label: "within", value: "1d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.day) }},
 		{name: expiring, help: expiringHelp, label: "within", value: "7d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.week) }},
 		{name: expiring, help: expiringHelp, label: "within", value: "30d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.month) }},
+		{name: oldValues, help: oldValuesHelp, label: "within", value: "1d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.oldValues.day) }},
+		{name: oldValues, help: oldValuesHelp, label: "within", value: "7d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.oldValues.week) }},
+		{name: oldValues, help: oldValuesHelp, label: "within", value: "30d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.oldValues.month) }},
 
 		{name: members, help: membersHelp, label: "role", value: "voter", kind: gauge, of: func(r reading) float64 { return r.membersByVote(true) }},
 		{name: members, help: membersHelp, label: "role", value: "nonvoter", kind: gauge, of: func(r reading) float64 { return r.membersByVote(false) }},

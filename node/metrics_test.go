@@ -38,7 +38,7 @@ func measured() *metrics {
 			shedSource: 113, shedNode: 110,
 			backups:  backupStats{interval: 114 * time.Second, last: time.UnixMilli(115500), failures: 116, size: 117, took: 1180 * time.Millisecond},
 			clients:  clientStats{connections: 119, requests: 120, evictedConnections: 121, evictedRequests: 122},
-			expiring: expiringTokens{day: 131, week: 132, month: 133},
+			expiring: expiringTokens{day: 131, week: 132, month: 133, oldValues: struct{ day, week, month int }{141, 142, 143}},
 			settings: clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			open:     true,
 			stats: cluster.Stats{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security"
 	"jeton/security/account"
 )
 
@@ -12,26 +13,35 @@ import (
 const inUseFor = 32 * 24 * time.Hour
 
 // expiringTokens counts the service tokens that are in use and expire within each time.
-type expiringTokens struct{ day, week, month int }
+type expiringTokens struct {
+	day, week, month int
+	// oldValues counts the tokens whose old value is in use, by the end of the grace period.
+	oldValues struct{ day, week, month int }
+}
 
 // countExpiring reads every token, so the upkeep calls it and a scrape does not.
 func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
 	const day = 24 * time.Hour
-	usedSince := now.Add(-inUseFor).UnixMilli()
-	for t := range state.AllServiceTokens() {
-		if t.Expires <= now.UnixMilli() || t.LastUsed < usedSince { // 0 is never
-			continue
+	count := func(principal string, expires int64, inDay, inWeek, inMonth *int) {
+		left := time.UnixMilli(expires).Sub(now)
+		if left > 30*day || !accountWorks(state, principal) {
+			return
 		}
-		left := time.UnixMilli(t.Expires).Sub(now)
-		if left > 30*day || !accountWorks(state, t.Account) {
-			continue
-		}
-		n.month++
+		*inMonth++
 		if left <= 7*day {
-			n.week++
+			*inWeek++
 		}
 		if left <= day {
-			n.day++
+			*inDay++
+		}
+	}
+	usedSince := now.Add(-inUseFor).UnixMilli()
+	for t := range state.AllServiceTokens() {
+		if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince { // 0 is never
+			count(t.Account, t.Expires, &n.day, &n.week, &n.month)
+		}
+		if security.OldValueInUse(&t, now) {
+			count(t.Account, t.Previous.Until, &n.oldValues.day, &n.oldValues.week, &n.oldValues.month)
 		}
 	}
 	return n

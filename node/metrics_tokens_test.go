@@ -37,10 +37,16 @@ func TestOnlyTokensThatAreInUseAndStillWorkCountAsExpiring(t *testing.T) {
 		{Account: "apps/ci", Name: "abandoned", Expires: at(time.Hour), LastUsed: at(-40 * day)},
 		{Account: "apps/off", Name: "disabled", Expires: at(time.Hour), LastUsed: at(0)},
 		{Account: "apps/gone", Name: "deleted", Expires: at(time.Hour), LastUsed: at(0)},
+
+		{Account: "apps/ci", Name: "old-today", LastUsed: at(0), Previous: &fsm.PreviousSecret{Until: at(time.Hour), LastUsed: at(0)}},
+		{Account: "apps/ci", Name: "old-later", LastUsed: at(0), Previous: &fsm.PreviousSecret{Until: at(20 * day), LastUsed: at(0)}},
+		{Account: "apps/ci", Name: "old-unused", LastUsed: at(0), Previous: &fsm.PreviousSecret{Until: at(time.Hour)}},
+		{Account: "apps/off", Name: "old-disabled", LastUsed: at(0), Previous: &fsm.PreviousSecret{Until: at(time.Hour), LastUsed: at(0)}},
 	} {
 		apply(&fsm.CreateServiceToken{Token: token})
 	}
-	if got, want := countExpiring(state.Current(), now), (expiringTokens{day: 1, week: 2, month: 3}); got != want {
+	want := expiringTokens{day: 1, week: 2, month: 3, oldValues: struct{ day, week, month int }{1, 1, 2}}
+	if got := countExpiring(state.Current(), now); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
 }

@@ -127,7 +127,7 @@ func issuerDetails(i trust.IssuerInfo) details {
 		d = append(d, [2]string{"last error", minute(i.Keys.Failed) + ": " + i.Keys.Error})
 	}
 	return append(d, details{
-		{"trusts", strconv.Itoa(i.Trusts)}, {"created", minute(i.Created) + " by " + i.Creator.Principal}, {"last used", cmp.Or(usedHour(i.LastUsed), "never")},
+		{"trusts", strconv.Itoa(i.Trusts)}, {"created", minute(i.Created) + " by " + i.Creator.Principal}, {"last used", cmp.Or(usedHour(i.LastUsed), "not by its present trusts")},
 	}...)
 }
 

@@ -98,10 +98,12 @@ func (c *client) tokenStatus(ctx context.Context, s *clusterStatus, limit int) e
 		s.Expiring = s.Expiring[:min(len(s.Expiring), limit)]
 	}
 	now, unused := time.Now(), 0
+	var old oldValues
 	err := c.indexTokens(ctx, "", func(t tokenInfo) error {
 		if t.Expired {
 			return nil
 		}
+		old.add(t)
 		if now.Sub(t.lastTouched()) >= unusedDays*24*time.Hour {
 			unused++
 		}
@@ -114,6 +116,7 @@ func (c *client) tokenStatus(ctx context.Context, s *clusterStatus, limit int) e
 		return nil
 	})
 	keepNext()
+	s.Attention = append(s.Attention, old.warnings(c)...)
 	if unused > 0 {
 		days := fmt.Sprint(unusedDays, "d")
 		s.Attention = append(s.Attention, fmt.Sprintf("tokens that were not used for %s: %d; list them with: %s", days, unused, c.command("jeton token list", "--unused "+days)))

@@ -99,6 +99,7 @@ func (p *program) tokenRoles(ctx context.Context, c *client, account string, val
 
 func (p *program) tokenRotateCommand(f *clientFlags) *cobra.Command {
 	var grace, expires apiTime
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "rotate NAMESPACE/SERVICE NAME",
 		Short: "Give a token a new value and print it; with --expires, also renew it",
@@ -106,12 +107,14 @@ func (p *program) tokenRotateCommand(f *clientFlags) *cobra.Command {
 is not shown again.
 
 The old value works until the end of --grace: replace it everywhere before. If the output
-is lost, rotate again. That revokes the oldest value at once. The token keeps its roles.
-Without --expires it also keeps the time at which it expires.`,
+is lost, rotate again. That revokes the oldest value at once; on a terminal, the command
+asks first if that value is in use. The token keeps its roles. Without --expires it also
+keeps the time at which it expires.`,
 		Args: cobra.MatchAll(cobra.ExactArgs(2), accountArg),
 	}
 	cmd.Flags().Var(&grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
 	cmd.Flags().Var(&expires, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking an old value that is in use")
 	output := tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.withClient(f, output.reserving(func(ctx context.Context, c *client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.duration()}
@@ -123,6 +126,11 @@ Without --expires it also keeps the time at which it expires.`,
 		}
 		if o.Lifetime, err = lifetime(expires); err != nil {
 			return err
+		}
+		if !yes {
+			if err := p.confirmRotation(ctx, c, args[0], args[1]); err != nil {
+				return err
+			}
 		}
 		token, err := c.api.RotateToken(ctx, args[0], args[1], o)
 		err = missingOr(ctx, c.explained(err), c.account, args[0])

@@ -36,6 +36,9 @@ type tokenRecord struct {
 	Roles       []string `json:"roles,omitzero"`     // to which it is narrowed; nil: it has all of its account's
 	Imported    bool     `json:"imported,omitempty"` // an imported key is its value, or its old value
 	KeyLastUsed int64    `json:"imported_key_last_used,omitempty"`
+
+	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
+	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
 }
 
 // tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
@@ -63,7 +66,8 @@ File tokens are listed only if you name their account, and without a filter. NOD
 which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
 
 Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
-not recorded. An expired token stays in the list for a week.`,
+not recorded. An expired token stays in the list for a week. A warning names each old
+value of a rotation that is still in use.`,
 		Args: cobra.MatchAll(cobra.MaximumNArgs(1), accountArg),
 	}
 	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
@@ -80,7 +84,7 @@ not recorded. An expired token stays in the list for a week.`,
 			return p.listExpiring(ctx, c, output, strings.Join(args, ""), string(unused), expiring.duration())
 		}
 		if len(args) == 0 {
-			list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
+			list := p.newTokenListing(c, output, tokenHeader, tokenInfo.qualifiedRow)
 			return list.finish(c.indexTokens(ctx, string(unused), list.add))
 		}
 		return p.listTokensOf(ctx, c, output, args[0], string(unused))
@@ -89,7 +93,7 @@ not recorded. An expired token stays in the list for a week.`,
 }
 
 func (p *program) listTokensOf(ctx context.Context, c *client, output *choice, account, unused string) (err error) {
-	list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.row, [2]string{"service_account", account})
+	list := p.newTokenListing(c, output, tokenHeader, tokenInfo.row, [2]string{"service_account", account})
 	var asked nodesAsked
 	if unused == "" {
 		asked, err = c.tokensOf(ctx, account, list.add)
@@ -119,12 +123,16 @@ func (p *program) listExpiring(ctx context.Context, c *client, output *choice, a
 	if within <= 0 {
 		return usageErrorf("--expiring must be greater than zero: give a time such as 30d")
 	}
-	list := newListing(p.stdout, output, "tokens", tokenHeader, tokenInfo.qualifiedRow)
+	list := p.newTokenListing(c, output, tokenHeader, tokenInfo.qualifiedRow)
 	err := c.indexTokens(ctx, unused, func(t tokenInfo) error {
-		if account != "" && t.ServiceAccount != account || !t.expiresWithin(within) {
-			return nil
+		switch {
+		case account != "" && t.ServiceAccount != account:
+		case t.expiresWithin(within):
+			return list.add(t)
+		case time.Until(time.UnixMilli(t.PreviousUntil)) < within:
+			list.old.add(t) // only its old value expires
 		}
-		return list.add(t)
+		return nil
 	})
 	if err == nil && list.count == 0 && account != "" {
 		err = c.missingAccount(ctx, account)
@@ -148,7 +156,7 @@ func (p *program) listImported(ctx context.Context, c *client, output *choice, a
 		query.Set("unused_for", unused)
 	}
 	var silent []string
-	list := newListing(p.stdout, output, "tokens", importedHeader, tokenInfo.importedRow)
+	list := p.newTokenListing(c, output, importedHeader, tokenInfo.importedRow)
 	get := request{method: http.MethodGet, path: "/_security/service/_credentials?" + query.Encode()}
 	err := c.readList(ctx, get, "credentials", map[string]any{"uses_missing_from": &silent}, func(r *jsonReader) error {
 		return readElements(r, func(t credential) error {
@@ -204,7 +212,7 @@ func (c *client) indexTokens(ctx context.Context, unused string, yield func(toke
 	}
 	return each(ctx, c, list, func(t jetonclient.Token) error {
 		times := tokenTimes{unixMilli(t.Created), unixMilli(t.Expires), unixMilli(t.LastUsed), unixMilli(t.PreviousUntil)}
-		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported, unixMilli(t.KeyLastUsed)}))
+		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported, unixMilli(t.KeyLastUsed), unixMilli(t.PreviousLastUsed), t.PreviousInUse}))
 	})
 }
 
@@ -213,7 +221,7 @@ var tokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE U
 func (t tokenInfo) row() []string {
 	nodes, expires, used, old := "all", "", usedHour(t.LastUsed), ""
 	if t.Type == "file" {
-		nodes = strings.Join(t.Nodes, ",")
+		nodes, used = strings.Join(t.Nodes, ","), "unknown"
 	}
 	if t.Expires != 0 {
 		expires = minute(t.Expires)
@@ -223,6 +231,12 @@ func (t tokenInfo) row() []string {
 	}
 	if t.PreviousUntil != 0 {
 		old = minute(t.PreviousUntil)
+	}
+	switch {
+	case t.PreviousInUse:
+		old += " (in use)"
+	case t.PreviousLastUsed != 0:
+		old += " (last used " + usedHour(t.PreviousLastUsed) + ")"
 	}
 	row := []string{t.Name, nodes, expires, used, old}
 	if t.Roles != nil {

@@ -53,6 +53,13 @@ type issuedToken struct {
 		Expires int64  `json:"expiration,omitempty"`
 	} `json:"token"`
 	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
+
+	Revoked *revokedSecret `json:"revoked_secret,omitempty"`
+}
+
+// revokedSecret is the old value of an earlier rotation, which this one has revoked.
+type revokedSecret struct {
+	LastUsed int64 `json:"last_used,omitempty"`
 }
 
 // printToken shows a token that was created or rotated, or only its value.
@@ -64,8 +71,16 @@ func (p *program) printToken(c *client, o *tokenOutput, verb, account string, to
 	if at := response.Token.Expires; at != 0 {
 		done += ", which expires " + minute(at)
 	}
+	replaced := "the old value"
+	if token.RevokedOldest {
+		response.Revoked, replaced = &revokedSecret{unixMilli(token.OldestLastUsed)}, "the value from the last rotation"
+		done += "; the value from before the last rotation is now revoked"
+	}
 	if at := response.PreviousUntil; at != 0 {
-		done += "; the old value works until " + minute(at)
+		done += "; " + replaced + " works until " + minute(at)
+	}
+	if used := usedHour(unixMilli(token.OldestLastUsed)); used != "" {
+		defer p.notef("warning: the value that is now revoked was last used %s: callers that still send it are refused until they get the new value", used)
 	}
 	var text bytes.Buffer
 	if o.format.value == "json" {

@@ -50,7 +50,7 @@ func TestTokenListShowsTheNodesOfFileTokens(t *testing.T) {
 		"NAME      NODES        EXPIRES  LAST USED  OLD VALUE UNTIL\n"+
 		"token1    all          -        -          -\n"+
 		"token42   all          -        -          -\n"+
-		"my-token  node0,node1  -        -          -\n", "")
+		"my-token  node0,node1  -        unknown    -\n", "")
 	if got := a.header.Get("Accept"); got != acceptNodes {
 		t.Errorf("Accept %q", got)
 	}

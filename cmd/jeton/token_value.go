@@ -100,7 +100,11 @@ func findingText(f token.Finding, gathered bool) string {
 		kind += ", the value before the last rotation"
 	}
 	if f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT {
-		used = cmp.Or(usedHour(f.LastUsed), "never")
+		unused := "never"
+		if f.Kind == token.KindJWT {
+			unused = "not since the trust was created or changed"
+		}
+		used = cmp.Or(usedHour(f.LastUsed), unused)
 		if !gathered || f.UsesMissingFrom != nil {
 			used += " (not counting the last minute)"
 		}

@@ -211,7 +211,7 @@ func (p *program) trustShowCommand(f *clientFlags) *cobra.Command {
 		}
 		d = append(d, details{
 			{"roles", trustRoles(t)}, {"single use", yesNo(t.SingleUse)},
-			{"created", minute(t.Created) + " by " + t.Creator.Principal}, {"last used", cmp.Or(usedHour(t.LastUsed), "never")},
+			{"created", minute(t.Created) + " by " + t.Creator.Principal}, {"last used", cmp.Or(usedHour(t.LastUsed), "not since it was created or changed")},
 		}...)
 		for _, warning := range t.Warnings {
 			d = append(d, [2]string{"warning", warning})

@@ -81,6 +81,9 @@ func stories() []story {
 		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
 		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},
 
+		{"a program has the old value", "JetonOldValueExpires", []string{`jeton_service_token_old_values_expiring{instance="node0", job="jeton", within="7d"} 1x30`}, 6 * m, []string{`{job="jeton"}`}},
+		{"it got the new one", "JetonOldValueExpires", []string{`jeton_service_token_old_values_expiring{instance="node0", job="jeton", within="7d"} 1x20 0x9`}, 25 * m, nil},
+
 		{"an issuer is down", "JetonIssuerKeysOld", []string{fetched + ci0 + ` 60x90`, `jeton_issuer_keys` + ci0 + ` 2x90`}, 70 * m, []string{`{issuer="ci", job="jeton"}`}},
 		{"one node is cut off", "JetonIssuerKeysOld", []string{fetched + ci0 + ` 60x90`, fetched + ci1 + ` 0+60x90`, `jeton_issuer_keys` + ci0 + ` 2x90`}, 70 * m, nil},
 		{"the other alert says more", "JetonIssuerKeysOld", []string{fetched + ci0 + ` 0x90`, `jeton_issuer_keys` + ci0 + ` 0x90`}, 70 * m, nil},

@@ -330,6 +330,19 @@ groups:
             ACCOUNT NAME --expires 90d" and give its programs the new value, or
             revoke it if nothing needs it.
 
+      - alert: JetonOldValueExpires
+        expr: max by (job) (jeton_service_token_old_values_expiring{within="7d"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Old values of rotated tokens of {{ $labels.job }} that are in use and expire within a week: {{ $value }}"
+          description: >-
+            "jeton status" names the tokens. Give their programs the new value
+            before the grace period ends. Do not rotate again, because that
+            revokes the old value at once. The alert ends up to two hours after
+            the last program has changed to the new value.
+
       - alert: JetonBackupOld
         expr: >-
           jeton_backup_interval_seconds > 0
