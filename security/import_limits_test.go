@@ -62,3 +62,13 @@ func TestTheHashOfAPlaceholderIsRefused(t *testing.T) {
 		expectImport(t, n, elastic, "placeholder", keyOf("shop/api", "a", value))
 	}
 }
+
+// A node sees only the hash, so it can recognise these values only when they are sent.
+func TestAMaskOrAPasswordHashIsRefusedEvenIfItsHashWasImported(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	for i, value := range []string{"pk_" + strings.Repeat("*", 20) + "91ab", "pk_live_4f9a1c0b7d...91ab", "$2y$10$" + oldKey} {
+		expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", fmt.Sprint("k", i), value))
+		expectUnknownKey(t, n, "Bearer "+value)
+		expectUnknownKey(t, n, basic("shop/api", value))
+	}
+}

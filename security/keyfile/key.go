@@ -8,8 +8,11 @@ const MinLength = 20
 // maxLength leaves room for a key in every scheme of an Authorization header.
 const maxLength = 4096
 
-// Fits reports whether a key can have the length of the value.
-func Fits(value string) bool { return MinLength <= len(value) && len(value) <= maxLength }
+// Fits reports whether the value can be a key: it has the length of one, and is neither a masked
+// key nor a password hash. Whoever has seen the old system's pages or database knows those.
+func Fits(value string) bool {
+	return MinLength <= len(value) && len(value) <= maxLength && !isMasked(value) && !isPasswordHash(value)
+}
 
 // MaxBatch is the most keys in one request. They are imported by one log entry.
 const MaxBatch = 500

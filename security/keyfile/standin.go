@@ -9,25 +9,24 @@ import (
 	"sync"
 )
 
-// IsMaskOrHash reports whether the value is what a system shows or stores instead of a key.
-// Whoever has seen that page or database knows it, so it is never a credential.
-func IsMaskOrHash(value string) bool { return isMasked(value) || isPasswordHash(value) }
-
+// isMasked and isPasswordHash run their patterns only where they could match, because every
+// request passes through them.
 func isMasked(value string) bool {
-	return strings.Contains(value, "****") || strings.Contains(value, "xxxxxxxx") || strings.Contains(value, "XXXXXXXX")
+	has := func(part string) bool { return strings.Contains(value, part) }
+	return has("****") || has("xxxxxxxx") || has("XXXXXXXX") || has("••") || has("…") ||
+		(has("...") || has("***") || has("####")) && shortened.MatchString(value)
+}
+
+func isPasswordHash(value string) bool {
+	return (strings.HasPrefix(value, "{") || strings.Contains(value, "$")) && passwordHash.MatchString(value)
 }
 
 var passwordHash = regexp.MustCompile(`^(\$(2[abxy]?|[1567y]|apr1|argon2(id?|d)|scrypt|pbkdf2[\w-]*|bcrypt-sha256)\$|\$[PH]\$|` +
 	`(?i:\{(s?sha\d*|s?md5|crypt|bcrypt|scrypt|argon2|pbkdf2\w*)\})|(pbkdf2|scrypt|argon2|bcrypt|SCRAM-SHA)[\w:-]*\$|sha(1|256|512)\$)`)
 
-// isPasswordHash runs the pattern only where it could match, because requests pass through it.
-func isPasswordHash(value string) bool {
-	return strings.ContainsAny(value, "${") && passwordHash.MatchString(value)
-}
-
 var (
 	// shortened is a key whose middle or end is left out, as lists of keys show it.
-	shortened = regexp.MustCompile(`^[\w-]*(\.{3,}|\*{3}|#{4,}|\?{4,})[\w-]*$`)
+	shortened = regexp.MustCompile(`^[\w-]*(\.{3,}|\*{3}|#{4,})[\w-]*$`)
 	// template is a variable that was not replaced, or what a program prints instead of a secret.
 	template = regexp.MustCompile(`^(<[\w.:-]+>|\[[\w.:-]+\]|\$?\{+[\w.:-]+\}+|\$\([\w.:-]+\)|\$[A-Z_][A-Z\d_]*|%\w+%|System\.[A-Za-z.]+(\[\])?)$`)
 	// escaped is a key with the characters that keep a spreadsheet or a program from interpreting it.
@@ -43,7 +42,7 @@ func checkIsKey(value string) error {
 	switch {
 	case isPasswordHash(value):
 		return errors.New("the value is a password hash, such as bcrypt, from which the key cannot be recovered: get the key from its caller, or give the caller a token with `jeton token create`")
-	case isMasked(value) || shortened.MatchString(value) || strings.ContainsAny(value, "•●…"):
+	case isMasked(value):
 		return errors.New("the value is masked: export the whole key or its SHA-256")
 	case strings.Trim(value, value[:1]) == "" || template.MatchString(value) ||
 		slices.ContainsFunc(placeholderWords, func(word string) bool { return strings.Contains(letters, word) }):
