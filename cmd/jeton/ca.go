@@ -87,8 +87,9 @@ Then every node gets a certificate that the new CA signed. Then no node trusts t
 previous CA. The cluster does this by itself: the command only waits until it is
 done, and you may interrupt it.
 
-With --prepare, the cluster does only the first step. Give clients both
-certificates, from 'jeton node ca', then continue with 'jeton ca rotate'.`,
+With --prepare, the cluster does only the first step. Give clients and gateways both
+certificates, from 'jeton node ca', and reload each gateway. Then continue with
+'jeton ca rotate'. A gateway that has not loaded the new CA fails every request.`,
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().BoolVar(&prepare, "prepare", false, "only make the nodes trust the new CA")
@@ -159,9 +160,9 @@ func (w *caWaiter) poll(ctx context.Context) (done bool, err error) {
 	}
 	switch {
 	case w.prepare && view.Stage == "prepared" && !waits:
-		return true, w.print(w.output, view, text("every node trusts the next CA; give clients the certificates from `jeton node ca`, then continue with `jeton ca rotate`\n"))
+		return true, w.print(w.output, view, text("every node trusts the next CA; give clients and gateways the certificates from `jeton node ca`, reload the gateways, then continue with `jeton ca rotate`\n"))
 	case !w.prepare && w.replaced(view):
-		return true, w.print(w.output, view, text("the cluster's CA is now "+shortFingerprint(currentCA(view))+"; give clients its certificate, from `jeton node ca`\n"))
+		return true, w.print(w.output, view, text("the cluster's CA is now "+shortFingerprint(currentCA(view))+"; give clients and gateways its certificate, from `jeton node ca`, and reload the gateways\n"))
 	}
 	w.progress(view)
 	return false, nil

@@ -35,7 +35,8 @@ audience=URI to name the service: an access token that is bound to a service pas
 only a gateway that names it.
 
 The command asks the cluster for its nodes, which needs the privilege monitor. With
---node it needs no cluster. Run it again when the nodes change.`,
+read_security, it also warns about names in a requirement that do not exist. With
+--node it needs no cluster. Run it again when the nodes change, and reload the gateway.`,
 		Args:      cobra.ExactArgs(1),
 		ValidArgs: gateway.Names(),
 	}
@@ -65,11 +66,16 @@ The command asks the cluster for its nodes, which needs the privilege monitor. W
 			_, err := fmt.Fprint(p.stdout, gateway.Script(args[0]))
 			return err
 		case len(o.Nodes) > 0:
-			return p.printGateway(args[0], o)
+			if err := p.printGateway(args[0], o); err != nil {
+				return err
+			}
+			p.notef("The names in --require were not checked, because --node asks no cluster.")
+			return nil
 		}
 		// Report a wrong command line before asking for a password or waiting for the cluster.
 		o.Nodes = []string{"https://" + gateway.SharedName}
-		if _, err := gateway.Generate(args[0], o); err != nil {
+		draft, err := gateway.Generate(args[0], o)
+		if err != nil {
 			return usageErrorf("%v", err)
 		}
 		return p.withClient(&f, func(ctx context.Context, c *client, _ []string) (err error) {
@@ -79,7 +85,11 @@ The command asks the cluster for its nodes, which needs the privilege monitor. W
 			if err := c.checkNodeName(ctx, cmp.Or(o.NodeName, gateway.SharedName)); err != nil {
 				return err
 			}
-			return p.printGateway(args[0], o)
+			if err := p.printGateway(args[0], o); err != nil {
+				return err
+			}
+			p.warnUnknownNames(ctx, c, draft.Require)
+			return nil
 		})(cmd, args)
 	}
 	return cmd
@@ -102,6 +112,7 @@ func (p *program) printGateway(name string, o gateway.Options) error {
 	default:
 		fmt.Fprintf(p.stderr, "The gateway needs the cluster's CA, ca.crt in any node's data directory: jeton node ca > %s\n", shell.Quote(config.CAFile))
 	}
+	fmt.Fprintln(p.stderr, config.Reload)
 	return nil
 }
 

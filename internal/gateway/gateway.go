@@ -5,12 +5,16 @@
 package gateway
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"embed"
 	"fmt"
 	"net/textproto"
 	"slices"
 	"strings"
 	"text/template"
+
+	"jeton/internal/requirement"
 )
 
 //go:embed templates
@@ -44,6 +48,9 @@ type Config struct {
 	Text   string
 	Steps  []string // sentences that say what to do with Text
 	CAFile string   // where the nodes' CA belongs; empty if the nodes do not use TLS
+	Reload string   // the last step, after the CA is in place
+
+	Require requirement.Requirement
 }
 
 // Names returns the names of the gateways.
@@ -87,7 +94,8 @@ func Generate(name string, o Options) (Config, error) {
 	if err := t.Execute(&text, v); err != nil {
 		return Config{}, err
 	}
-	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile}
+	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile, Require: v.Require}
+	config.Reload = cmp.Or(k.whenToReload, "Until you reload the gateway, it keeps its previous requirement and CA") + ": " + k.reload
 	if Script(name) != "" {
 		config.Steps = append(config.Steps, "Save its script: jeton gateway "+name+" --lua > "+v.LuaFile)
 	}
@@ -99,6 +107,7 @@ func Generate(name string, o Options) (Config, error) {
 
 var functions = template.FuncMap{
 	"canonical":  textproto.CanonicalMIMEHeaderKey,
+	"digest":     func(s string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(s))) },
 	"kubernetes": inKubernetes,
 	"lower":      strings.ToLower,
 	"replace":    func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },

@@ -171,3 +171,38 @@ func TestYAMLConfigurationsAreYAML(t *testing.T) {
 		t.Errorf("the Ingress is not beside its service:\n%s", text)
 	}
 }
+
+// The controller reloads only for a change of the Ingress that it compares, such as auth-url. It
+// ignores the content of the ConfigMap with the headers.
+func TestChangedHeadersMakeIngressNginxReload(t *testing.T) {
+	seen := map[string]bool{}
+	for _, change := range []func(*Options){
+		func(*Options) {},
+		func(o *Options) { o.Require = []string{"account=apps/cron"} },
+		func(o *Options) { o.Require = append(o.Require, "audience=https://shop.example") },
+		func(o *Options) { o.TokenHeader = "X-API-Key" },
+	} {
+		o := documented()
+		change(&o)
+		text := generate(t, "ingress-nginx", o)
+		authURL := regexp.MustCompile(`/auth-url: (.*)`).FindStringSubmatch(text)[1]
+		configMap := regexp.MustCompile(`/auth-proxy-set-headers: default/(.*)`).FindStringSubmatch(text)[1]
+		if seen[authURL] || seen[configMap] || !strings.Contains(text, "kind: ConfigMap\nmetadata: {name: "+configMap+",") {
+			t.Errorf("%+v has %s and the ConfigMap %s", o, authURL, configMap)
+		}
+		seen[authURL], seen[configMap] = true, true
+	}
+}
+
+func TestTheStepsAndTheManualSayHowEachGatewayLoadsAChange(t *testing.T) {
+	page, err := os.ReadFile("../../docs/gateways.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, k := range kinds {
+		config, err := Generate(k.name, documented())
+		if err != nil || k.reload == "" || !strings.HasSuffix(config.Reload, k.reload) || !strings.Contains(string(page), "`"+k.reload+"`") {
+			t.Errorf("%s: %v, %q", k.name, err, config.Reload)
+		}
+	}
+}

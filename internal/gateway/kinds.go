@@ -13,33 +13,36 @@ type kind struct {
 	name  string
 	dir   string   // has the CA file and the script by default
 	steps []string // what the operator does with the configuration
+	// reload is the command that makes the gateway read its configuration and the CA again.
+	reload       string
+	whenToReload string // if the gateway notices some changes by itself
 	// refuse returns why the gateway cannot do what the values ask for, or nil.
 	refuse func(values) error
 }
 
 var kinds = []kind{
-	{name: "nginx", dir: "/etc/nginx", steps: []string{
+	{name: "nginx", dir: "/etc/nginx", reload: "nginx -s reload", steps: []string{
 		"Save this as /etc/nginx/conf.d/jeton.conf. If another site has the same port, give --host or remove that site.",
 	}},
-	{name: "haproxy", dir: "/etc/haproxy", steps: []string{
+	{name: "haproxy", dir: "/etc/haproxy", reload: "systemctl reload haproxy", steps: []string{
 		"Save this as /etc/haproxy/haproxy.cfg, and add your user, chroot and log lines to its global section.",
 	}},
-	{name: "caddy", dir: "/etc/caddy", steps: []string{
+	{name: "caddy", dir: "/etc/caddy", reload: "caddy reload --force --config /etc/caddy/Caddyfile", steps: []string{
 		"Save this as /etc/caddy/Caddyfile.",
 	}},
-	{name: "apache", dir: "/etc/apache2", refuse: refuseForApache, steps: []string{
+	{name: "apache", dir: "/etc/apache2", reload: "apachectl graceful", refuse: refuseForApache, steps: []string{
 		"Save this as /etc/apache2/sites-enabled/jeton.conf. If another site has the same port, give --host or remove that site.",
 		"Install what it needs: apt install lua-socket lua-sec && a2enmod lua proxy_http setenvif ssl",
 	}},
-	{name: "traefik", dir: "/etc/traefik", refuse: refuseForTraefik, steps: []string{
+	{name: "traefik", dir: "/etc/traefik", reload: "systemctl restart traefik", refuse: refuseForTraefik, steps: []string{
 		"Save this as /etc/traefik/traefik.yml. It is both the static and the dynamic configuration, for Traefik 3.7.",
 	}},
-	{name: "envoy", dir: "/etc/envoy", steps: []string{
+	{name: "envoy", dir: "/etc/envoy", reload: "systemctl restart envoy", steps: []string{
 		"Save this as /etc/envoy/envoy.yaml.",
 	}},
 	{name: "ingress-nginx", dir: "/etc/jeton", refuse: refuseForIngress, steps: []string{
 		"Merge the first ConfigMap into the controller's own, and apply the rest with kubectl. The gateway's files are those in the controller's pods.",
-	}},
+	}, reload: "kubectl -n ingress-nginx rollout restart deployment/ingress-nginx-controller", whenToReload: "The controller loads what you apply, but a changed CA needs a restart"},
 }
 
 func refuseForApache(v values) error {

@@ -30,12 +30,14 @@ func TestNginxRunsTheConfigMapsForIngressNginx(t *testing.T) {
 	if err := documents.Decode(&headers); err != nil {
 		t.Fatal(err)
 	}
-	check := "proxy_pass http://" + balancer + "/_jeton/auth/;"
+	_, authURL, _ := strings.Cut(config.Text, "/auth-url: ")
+	authURL, _, _ = strings.Cut(authURL, "\n")
+	check := "proxy_pass " + strings.ReplaceAll(authURL, "127.0.0.1:9199", balancer) + ";"
 	for name, value := range headers.Data {
 		check += fmt.Sprintf("proxy_set_header '%s' '%s';", name, value)
 	}
 	g := nginx.run(t, address, fmt.Sprintf("%s server { listen %s; location / { %s } }", controller.Data["http-snippet"], address, check), "", s.CACert())
-	if r := g.ask("GET", "/?account=apps/ci", "", "X-API-Key", s.ci); r.status != 200 || r.header.Get("Remote-User") != "apps/ci" {
+	if r := g.ask("GET", "/", "", "X-API-Key", s.ci); r.status != 200 || r.header.Get("Remote-User") != "apps/ci" {
 		t.Errorf("%+v", r)
 	}
 	g.ask("GET", "/", "", "X-API-Key", s.cron, "X-Jeton-Require", "account=*").has(t, "another account", 403)

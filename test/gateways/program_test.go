@@ -135,7 +135,7 @@ func (p program) run(t *testing.T, address, config, script string, ca []byte) *g
 	write(t, dir, "jeton.lua", script)
 	cmd := exec.Command(p.binary, p.write(t, dir, strings.ReplaceAll(config, "/etc/"+p.binary, dir))...)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
-	return &gateway{name: p.name, url: "http://" + address, log: serve(t, cmd, address), client: newClient(t)}
+	return &gateway{name: p.name, url: "http://" + address, log: serve(t, cmd, address), dir: dir, client: newClient(t)}
 }
 
 // serve runs a server until the test ends, and returns when it listens.

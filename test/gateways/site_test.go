@@ -131,6 +131,7 @@ func bearer(token string, more ...string) []string {
 type gateway struct {
 	name, url string
 	log       string // the file with its output
+	dir       string // in place of its directory below /etc
 	client    *http.Client
 }
 
