@@ -68,6 +68,11 @@ func (l layout) OffersOn(name, principal string, roles ...[]string) bool {
 	return l.c.permits(l.r, routeNamed(name).action, principal, append(roles, nil)[0])
 }
 
+// Manages is OffersOn for a form that can take rights away, which needs no right to grant roles.
+func (l layout) Manages(name, principal string) bool {
+	return l.r.who.MayOn(routeNamed(name).action, principal)
+}
+
 // Sub returns the layout with other data, for a template that needs both.
 func (l layout) Sub(data any) layout {
 	l.Data = data

@@ -83,3 +83,17 @@ func TestATeamDoesItsOwnWorkAndSeesNothingElse(t *testing.T) {
 	kim.expect(200, "1 token revoked.")(kim.confirm("revoke-tokens", "token=shop/web/t"))
 	kim.expect(200, "was deleted.")(kim.confirm("delete-account", "account=shop/web"))
 }
+
+func TestATeamCanDisableAnAccountWithAStrongerRole(t *testing.T) {
+	n := nodetest.Start(t, 1).Nodes[0]
+	mustPut(t, n, "/_security/role/team", `{"global":{"service_account":{"manage":{"names":["shop/*"],"roles":[]}}}}`)
+	mustPut(t, n, "/_security/user/kim", `{"password":"s3krit-password","roles":["team"]}`)
+	mustPut(t, n, "/_security/service/shop/strong", `{"roles":["superuser"]}`)
+	kim := signedIn(t, n, "kim", "s3krit-password")
+	kim.expect(200, ">Disable<")(kim.open("account?account=shop/strong"))
+	kim.expect(200, "is disabled.")(kim.send("change-account", "account=shop/strong", "enabled=false"))
+	if _, page := kim.open("account?account=shop/strong"); strings.Contains(page, ">Enable<") {
+		t.Error("the team is offered to enable the account")
+	}
+	kim.expect(403, "[superuser]")(kim.send("change-account", "account=shop/strong", "enabled=true"))
+}

@@ -11,6 +11,8 @@ type PutIssuer struct {
 	// Checked is the TrustsDigest of the state in which the issuer's trusts were checked against a
 	// new URL or preset. If it differs, the outcome of such a change is Changed.
 	Checked string `json:"checked,omitempty"`
+	// Limit, if set, is the number of issuers at which the outcome for a new one is Full.
+	Limit int `json:"limit,omitempty"`
 }
 
 func (c *PutIssuer) apply(next *State) Code {
@@ -18,6 +20,8 @@ func (c *PutIssuer) apply(next *State) Code {
 	switch {
 	case !holds(c.If, known):
 		return PreconditionFailed
+	case !there && c.Limit > 0 && next.Counts().Issuers >= c.Limit:
+		return Full
 	case !there:
 		known = &Issuer{Created: c.Issuer.Created, Creator: c.Issuer.Creator}
 	case known.ETag() == c.Issuer.ETag():

@@ -20,7 +20,7 @@ func TestWhatLevel3AddedIsRefusedBelowIt(t *testing.T) {
 	for name, p := range goldenProposals {
 		if _, added := goldenLevel3Proposals[name]; added {
 			entries[name] = encode(t, p)
-		} else if err := s.Check(encodeAt(t, 2, p)); err != nil && p.Command != Command(goldenOldValues) {
+		} else if err := s.Check(encodeAt(t, 2, p)); err != nil && p.Command != Command(goldenOldValues) && goldenLimits[name] == nil {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

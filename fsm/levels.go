@@ -21,6 +21,9 @@ func LevelOf(c Command) int {
 	if notes, ok := c.(*NoteTokenUses); ok && len(notes.OldValues) > 0 {
 		return OldValuesLevel
 	}
+	if hasLimits(c) {
+		return LimitsLevel
+	}
 	if usesLevel3(c) {
 		return 3
 	}

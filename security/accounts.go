@@ -74,7 +74,20 @@ func (a AccountSettings) check() (faults []string) {
 // roles too, and a delegate gives only those of its delegation.
 func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace, service string, a AccountSettings) (created bool, err error) {
 	principal := namespace + "/" + service
-	ctx, _, err = s.authorizeClaim(ctx, who, claim{account.ActionPutServiceAccount, []string{principal}, a.Roles})
+	err = s.putReducing(ctx, who, putAccountClaim(principal, a), accountReduction(principal, a), func(ctx context.Context, c claim) (err error) {
+		created, err = s.putServiceAccount(ctx, who, c, namespace, service, a)
+		return err
+	})
+	return created, err
+}
+
+func putAccountClaim(principal string, a AccountSettings) claim {
+	return claim{action: account.ActionPutServiceAccount, accounts: []string{principal}, roles: a.Roles}
+}
+
+func (s *Service) putServiceAccount(ctx context.Context, who Identity, c claim, namespace, service string, a AccountSettings) (created bool, err error) {
+	principal := namespace + "/" + service
+	ctx, _, err = s.authorizeClaim(ctx, who, c)
 	if err != nil {
 		return false, err
 	}

@@ -58,15 +58,18 @@ type claim struct {
 	action   string
 	accounts []string
 	roles    []string // that the action gives to the accounts
+	reduces  bool     // the change is a reduction, so it gives nothing
 }
 
+func (c claim) reduced() claim { return claim{action: c.action, accounts: c.accounts, reduces: true} }
+
 func (c claim) equal(other claim) bool {
-	return c.action == other.action && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
+	return c.action == other.action && c.reduces == other.reduces && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
 }
 
 // rolesGiven returns the roles that somebody gets through the account if the claim is granted.
 func (c claim) rolesGiven(state *fsm.State, principal string) []string {
-	if a, ok := state.ServiceAccount(principal); ok && account.EffectOf(c.action) == account.GivesCredentials {
+	if a, ok := state.ServiceAccount(principal); ok && !c.reduces && account.EffectOf(c.action) == account.GivesCredentials {
 		return a.Roles
 	}
 	return c.roles

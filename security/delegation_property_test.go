@@ -125,10 +125,10 @@ type teamGame struct {
 	n        *node
 	random   *rand.Rand
 	user     Identity
-	obtained []Identity      // with the team's secrets, valid or not: none may come back to life stronger
-	inside   map[string]bool // by role
-	foreign  string          // all that the team must leave unchanged
-	strong   []string        // the accounts that the administrator has made strong, with their roles
+	obtained []Identity          // with the team's secrets, valid or not: none may come back to life stronger
+	inside   map[string]bool     // by role
+	foreign  string              // all that the team must leave unchanged
+	strong   map[string][]string // the roles of the accounts that the administrator has made strong
 	history  []string
 }
 
@@ -205,12 +205,12 @@ func (g *teamGame) strengthen(principal string) {
 		expectPermitted(g.T, n.putAs(elastic, principal, "shop-read", pick(g, gameRoles[4:]).name))
 		g.history = append(g.history, "the administrator strengthens "+principal)
 	}
-	g.strong = nil
+	g.strong = map[string][]string{}
 	for a := range n.State.Current().ServiceAccountsIn("shop") {
 		if g.outside(a.Roles) {
 			g.revokeAll(a.Name)
 			expectPermitted(g.T, n.tokenAs(elastic, a.Name, "a")) // for the team to try to rotate
-			g.strong = append(g.strong, a.Name+fmt.Sprint(a.Roles))
+			g.strong[a.Name] = a.Roles
 		}
 	}
 }
@@ -269,7 +269,7 @@ func (g *teamGame) check() {
 		}
 	}
 	for a := range state.ServiceAccountsIn("shop") {
-		if g.outside(a.Roles) && !slices.Contains(g.strong, a.Name+fmt.Sprint(a.Roles)) {
+		if g.outside(a.Roles) && !within(a.Roles, g.strong[a.Name]) {
 			g.Fatalf("the team has given %s the roles %v", a.Name, a.Roles)
 		}
 	}

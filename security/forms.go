@@ -14,7 +14,7 @@ import (
 // Permits reports whether the caller may take the action on the account, by this node's present
 // state. roles are those that the action gives to the account. The operation decides again.
 func (s *Service) Permits(who Identity, action, principal string, roles []string) bool {
-	return s.directory.judge(s.state.Current(), who, claim{action, []string{principal}, roles}) == nil
+	return s.directory.judge(s.state.Current(), who, claim{action: action, accounts: []string{principal}, roles: roles}) == nil
 }
 
 // MaxTokenLifetime returns the cluster setting service_token.max_lifetime; 0 if there is no limit.

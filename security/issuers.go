@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,8 +15,9 @@ import (
 	"jeton/security/workload"
 )
 
-// maxIssuers bounds the leader's fetches, which all may run at the same time.
-const maxIssuers = 1000
+const maxIssuers = trust.MaxIssuers
+
+var errTooManyIssuers = &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", maxIssuers)}
 
 // featureIssuers needs TLS in production mode: a forged issuer or trust is as good as a stolen token.
 const featureIssuers = "workload identity"
@@ -41,15 +41,21 @@ func (s *Service) PutIssuer(ctx context.Context, who Identity, name string, sett
 	if err != nil {
 		return false, nil, err
 	}
-	if err := checkIssuerFits(state, &record); err != nil {
+	if err := checkIssuerFits(state, &record, 0); err != nil {
 		return false, nil, err
 	}
-	code, again, err := s.Propose(ctx, &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(name)})
+	put := &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(name)}
+	if state.Level() >= fsm.LimitsLevel {
+		put.Limit = maxIssuers
+	}
+	code, again, err := s.Propose(ctx, put)
 	switch {
 	case err != nil:
 		return false, nil, err
 	case again && code != fsm.OK:
 		return false, nil, ErrOutcomeUnknown // an earlier attempt may have created it
+	case code == fsm.Full:
+		return false, nil, errTooManyIssuers
 	case code == fsm.Changed:
 		return false, nil, &ArgumentError{"issuer [" + name + "] or its trusts were changed a moment ago, and nothing was changed: send the request again"}
 	}
@@ -97,10 +103,11 @@ func keyRecords(keys []workload.Key) (records []fsm.IssuerKey) {
 
 // checkIssuerFits refuses one issuer too many, and a change under which one of the issuer's trusts
 // would be refused: a condition that identifies a workload on one platform may not on another.
-func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer) error {
+// planned is the number of issuers that will be created before this one.
+func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer, planned int) error {
 	known, there := state.Issuer(issuer.Name)
-	if !there && len(slices.Collect(state.Issuers())) >= maxIssuers {
-		return &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", maxIssuers)}
+	if !there && state.Counts().Issuers+planned >= maxIssuers {
+		return errTooManyIssuers
 	}
 	if !there || known.SamePlatform(issuer) {
 		return nil

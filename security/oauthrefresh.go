@@ -97,6 +97,7 @@ func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthT
 		Now:     o.now().UnixMilli(),
 		New:     record,
 		Sealed:  fsm.Sensitive(sealed),
+		Limits:  o.limits(client, 0),
 	})
 	if err != nil {
 		return token.Pair{}, 0, err
@@ -106,6 +107,8 @@ func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthT
 		return pair, o.settings.Timeout, nil
 	case fsm.Refreshed: // by another request, or by an attempt whose outcome was dropped
 		return o.replacementPair(old.ID, presented)
+	case fsm.Full:
+		return token.Pair{}, 0, limitReached(old.Owner)
 	case fsm.Expired:
 		return token.Pair{}, 0, refusedGrant(refreshExpired)
 	case fsm.Invalidated:

@@ -19,6 +19,8 @@ type Rehearsal struct {
 	issuers  map[string]*fsm.Issuer // nil for one that was refused
 	accounts map[string]bool        // those that would be put
 	deleted  map[string]bool        // the accounts that would be deleted
+
+	newIssuers map[string]bool // those that would be created
 }
 
 // Verdict is what would happen to a change.
@@ -47,7 +49,10 @@ func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error
 	if err != nil {
 		return nil, err
 	}
-	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, issuers: map[string]*fsm.Issuer{}, accounts: map[string]bool{}, deleted: map[string]bool{}}, nil
+	return &Rehearsal{
+		s: s, who: who.reloadedIn(state), state: state,
+		issuers: map[string]*fsm.Issuer{}, accounts: map[string]bool{}, deleted: map[string]bool{}, newIssuers: map[string]bool{},
+	}, nil
 }
 
 // judge begins a verdict. read is the action that shows the record.
@@ -69,16 +74,20 @@ func (r *Rehearsal) PutRole(name string) Verdict {
 // PutIssuer rehearses Service.PutIssuer, and returns the settings as Configuration would show them.
 func (r *Rehearsal) PutIssuer(name string, settings trust.Issuer) (Verdict, trust.Issuer) {
 	r.issuers[name] = nil
+	delete(r.newIssuers, name)
 	v := r.judge(account.ActionGetIssuers, claim{action: account.ActionPutIssuer})
 	if v.Err != nil {
 		return v, settings
 	}
 	record, warnings, err := r.s.prepareIssuer(r.who, name, settings)
 	if err == nil {
-		err = checkIssuerFits(r.state, &record)
+		err = checkIssuerFits(r.state, &record, len(r.newIssuers))
 	}
 	if err != nil {
 		return Verdict{Err: err}, settings
+	}
+	if _, exists := r.state.Issuer(name); !exists {
+		r.newIssuers[name] = true
 	}
 	r.issuers[name], v.Warnings = &record, warnings
 	return v, sortedSettings(record)
@@ -87,7 +96,8 @@ func (r *Rehearsal) PutIssuer(name string, settings trust.Issuer) (Verdict, trus
 // PutServiceAccount rehearses Service.PutServiceAccount.
 func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdict {
 	r.accounts[principal] = true
-	v := r.judge(account.ActionGetServiceAccounts, claim{account.ActionPutServiceAccount, []string{principal}, a.Roles})
+	c := putAccountClaim(principal, a)
+	v := r.judge(account.ActionGetServiceAccounts, c)
 	if v.Err != nil {
 		return v
 	}
@@ -99,6 +109,11 @@ func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdi
 		return Verdict{Err: leftoverTokens(principal)}
 	}
 	if v.Denied != nil {
+		if accountReduction(principal, a)(r.state) != "" {
+			// It keeps a role that the caller may not grant, so its present roles decide about its trusts.
+			delete(r.accounts, principal)
+			v = r.judge(account.ActionGetServiceAccounts, c.reduced())
+		}
 		return v // a delegate must not learn about the roles of others
 	}
 	for _, name := range a.Roles {
@@ -130,7 +145,8 @@ func (r *Rehearsal) DeleteServiceAccount(principal string) Verdict {
 
 // PutTrust rehearses Service.PutTrust.
 func (r *Rehearsal) PutTrust(principal, name string, t trust.Trust) Verdict {
-	v := r.judge(account.ActionGetTrusts, claim{action: account.ActionPutTrust, accounts: []string{principal}})
+	c := claim{action: account.ActionPutTrust, accounts: []string{principal}, reduces: trustReduction(principal, name, t)(r.state) != ""}
+	v := r.judge(account.ActionGetTrusts, c)
 	_, exists := r.state.ServiceAccount(principal)
 	switch {
 	case v.Err != nil:
@@ -151,7 +167,10 @@ func (r *Rehearsal) PutTrust(principal, name string, t trust.Trust) Verdict {
 	if err != nil {
 		return Verdict{Err: err}
 	}
-	return Verdict{Denied: cmp.Or(v.Denied, widening(r.who, account.ActionPutTrust, principal, t.Roles)), Warnings: warnings}
+	if !c.reduces {
+		v.Denied = cmp.Or(v.Denied, widening(r.who, account.ActionPutTrust, principal, t.Roles))
+	}
+	return Verdict{Denied: v.Denied, Warnings: warnings}
 }
 
 // DeleteTrust rehearses Service.DeleteTrust.

@@ -17,11 +17,23 @@ import (
 // of the description revokes what was obtained through the trust.
 func (s *Service) PutTrust(ctx context.Context, who Identity, namespace, service, name string, settings trust.Trust) (created bool, warnings []string, err error) {
 	principal := namespace + "/" + service
-	if ctx, err = s.authorizeTrusts(ctx, who, account.ActionPutTrust, namespace, service); err != nil {
+	c := claim{action: account.ActionPutTrust, accounts: []string{principal}}
+	err = s.putReducing(ctx, who, c, trustReduction(principal, name, settings), func(ctx context.Context, c claim) (err error) {
+		created, warnings, err = s.putTrust(ctx, who, c, namespace, service, name, settings)
+		return err
+	})
+	return created, warnings, err
+}
+
+func (s *Service) putTrust(ctx context.Context, who Identity, c claim, namespace, service, name string, settings trust.Trust) (created bool, warnings []string, err error) {
+	principal := namespace + "/" + service
+	if ctx, err = s.authorizeTrusts(ctx, who, c, namespace, service); err != nil {
 		return false, nil, err
 	}
-	if err := s.checkNotWider(ctx, who, account.ActionPutTrust, principal, settings.Roles); err != nil {
-		return false, nil, err
+	if !c.reduces {
+		if err := s.checkNotWider(ctx, who, account.ActionPutTrust, principal, settings.Roles); err != nil {
+			return false, nil, err
+		}
 	}
 	if err := s.CheckLevel(ctx, &fsm.PutTrust{}); err != nil {
 		return false, nil, err // before the advice to create an issuer, which would fail too
@@ -53,8 +65,8 @@ func (s *Service) PutTrust(ctx context.Context, who Identity, namespace, service
 	return code == fsm.OK, warnings, nil
 }
 
-func (s *Service) authorizeTrusts(ctx context.Context, who Identity, action, namespace, service string) (context.Context, error) {
-	ctx, err := s.authorizeAccounts(ctx, who, action, namespace+"/"+service)
+func (s *Service) authorizeTrusts(ctx context.Context, who Identity, c claim, namespace, service string) (context.Context, error) {
+	ctx, _, err := s.authorizeClaim(ctx, who, c)
 	if err != nil {
 		return ctx, err
 	}
@@ -102,7 +114,8 @@ func (s *Service) nameCluster(ctx context.Context, state *fsm.State) error {
 // DeleteTrust removes a trust. Once it returns, no node accepts a JWT through the trust, or
 // anything that was obtained through it.
 func (s *Service) DeleteTrust(ctx context.Context, who Identity, namespace, service, name string) (found bool, err error) {
-	if ctx, err = s.authorizeTrusts(ctx, who, account.ActionDeleteTrust, namespace, service); err != nil {
+	c := claim{action: account.ActionDeleteTrust, accounts: []string{namespace + "/" + service}}
+	if ctx, err = s.authorizeTrusts(ctx, who, c, namespace, service); err != nil {
 		return false, err
 	}
 	code, again, err := s.Propose(ctx, &fsm.DeleteTrust{Account: namespace + "/" + service, Name: name})

@@ -1,0 +1,35 @@
+package fsm
+
+import (
+	"errors"
+	"testing"
+)
+
+var goldenLimits = map[string]Command{
+	"put_issuer-with_a_limit":         &PutIssuer{Issuer: goldenIssuer, Limit: 1000},
+	"create_oauth_token-with_limits":  &CreateOAuthToken{Token: goldenBound, Limits: TokenLimits{All: 50_000, OfSecret: 1000, OfRealm: 999}},
+	"refresh_oauth_token-with_limits": &RefreshOAuthToken{ID: "019b76e0-0001", Refresh: "f00d", Now: 1767226000000, New: goldenBound, Limits: TokenLimits{All: 50_000}},
+}
+
+func init() {
+	for name, c := range goldenLimits {
+		goldenProposals[name] = Proposal{ID: "9f1c0402", Seen: 401, Command: c}
+	}
+}
+
+func TestLimitsAreRefusedAtLevel3(t *testing.T) {
+	s := newStory(t)
+	s.mustDo(bootstrap(), &RaiseLevel{Level: 3, Members: []string{"id0"}})
+	for name := range goldenLimits {
+		if err := s.Check(encodeAt(t, Level, goldenProposals[name])); !errors.Is(err, ErrAboveLevel) {
+			t.Errorf("%s: got %v, want ErrAboveLevel", name, err)
+		}
+	}
+}
+
+func TestAStateAboveTheLimitOfIssuersRefusesOnlyNewOnes(t *testing.T) {
+	s := newStory(t)
+	s.mustDo(bootstrap(), &PutIssuer{Issuer: Issuer{Name: "a"}}, &PutIssuer{Issuer: Issuer{Name: "b"}})
+	want(t, "a new issuer", s.do(&PutIssuer{Issuer: Issuer{Name: "c"}, Limit: 1}), Full)
+	want(t, "a changed issuer", s.do(&PutIssuer{Issuer: Issuer{Name: "a", Audience: "other"}, Limit: 1}), Replaced)
+}
