@@ -1,6 +1,7 @@
 package security
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -186,7 +187,9 @@ func privilegesNamed(state *fsm.State, application string, names []string) iter.
 
 func shownPrivilege(p *fsm.ApplicationPrivilege) account.ApplicationPrivilege {
 	shown := account.ApplicationPrivilege{Application: p.Application, Name: p.Name, Actions: slices.Clone(p.Actions)}
-	if p.Metadata == nil || json.Unmarshal(p.Metadata, &shown.Metadata) != nil || shown.Metadata == nil {
+	metadata := json.NewDecoder(bytes.NewReader(p.Metadata))
+	metadata.UseNumber() // a float64 would lose digits
+	if metadata.Decode(&shown.Metadata) != nil || shown.Metadata == nil {
 		shown.Metadata = map[string]any{}
 	}
 	return shown

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -60,7 +61,7 @@ deleted without --prune. Roles and issuers are never deleted.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml and .yaml files, or - for stdin; repeat it for several")
+	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml, .yaml and .json files, or - for stdin; repeat it for several")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
 	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
 	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens")
@@ -109,16 +110,15 @@ func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
 }
 
 func (p *program) plan(ctx context.Context, cluster configAPI, o applyOptions) (*apply.Plan, error) {
-	var files []apply.File
+	var input apply.Found
 	for _, path := range o.paths {
 		found, err := p.inputFiles(path)
-		if err != nil {
+		if err = cmp.Or(err, input.Add(found)); err != nil {
 			return nil, fmt.Errorf("%w; nothing was changed", err)
 		}
-		files = append(files, found...)
 	}
-	options := apply.Options{Prune: o.prune, CompareOnly: o.check, SimilarRole: cluster.client.similarRoles(ctx)}
-	wanted, err := apply.Read(files)
+	options := apply.Options{Prune: o.prune, Found: input, CompareOnly: o.check, SimilarRole: cluster.client.similarRoles(ctx)}
+	wanted, err := apply.Read(input.Files)
 	if problems, ok := errors.AsType[apply.Problems](err); ok {
 		err = problems.Complete(ctx, cluster, wanted, options)
 	}
@@ -128,12 +128,12 @@ func (p *program) plan(ctx context.Context, cluster configAPI, o applyOptions) (
 	return apply.Prepare(ctx, cluster, wanted, options)
 }
 
-func (p *program) inputFiles(path string) ([]apply.File, error) {
+func (p *program) inputFiles(path string) (apply.Found, error) {
 	if path != "-" {
 		return apply.Files(path)
 	}
 	data, name, err := p.readInput(path, apply.MaxSize)
-	return []apply.File{{Name: name, Data: data}}, err
+	return apply.Found{Files: []apply.File{{Name: name, Data: data}}}, err
 }
 
 // confirmPruning returns nil if the plan deletes nothing, or if the answer is yes.

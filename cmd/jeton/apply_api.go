@@ -44,7 +44,7 @@ func (a configAPI) Check(ctx context.Context, changes []response.Record) ([]resp
 	var checked response.CheckedChanges
 	body := map[string][]response.Record{"changes": changes}
 	err := a.client.do(ctx, request{method: http.MethodPost, path: configURL + "/_check", body: body, reads: true}, &checked)
-	return checked.Changes, err
+	return checked.Changes, markBusy(err)
 }
 
 // Do implements apply.Cluster.
@@ -67,8 +67,16 @@ func (a configAPI) Do(ctx context.Context, s apply.Step) error {
 	case mayHaveHappened(err):
 		return &apply.UnknownError{Err: err}
 	default:
-		return err
+		return markBusy(err)
 	}
+}
+
+// markBusy marks a 503 that has changed nothing. That of a proxy does not say so.
+func markBusy(err error) error {
+	if isStatus(err, http.StatusServiceUnavailable) && errors.Is(err, jetonclient.ErrUnavailable) {
+		return &apply.BusyError{Err: err}
+	}
+	return err
 }
 
 // mayHaveHappened reports whether a change may have been made in spite of its error.

@@ -122,6 +122,14 @@ func TestApply(t *testing.T) {
 		{"other commands lose no update either", commandsLoseNoUpdate},
 		{"they also work without conditions", commandsWorkWithoutConditions},
 		{"more accounts than one request checks", manyAccounts},
+		{"skipped input deletes nothing", skippedInputDeletesNothing},
+		{"a missing value deletes nothing", aMissingValueDeletesNothing},
+		{"any JSON is read", anyJSONIsRead},
+		{"numbers keep their digits", numbersKeepTheirDigits},
+		{"a busy node is asked again", aBusyNodeIsAskedAgain},
+		{"a dry run counts its issuers", aDryRunCountsItsIssuers},
+		{"a team takes rights away", aTeamTakesRightsAway},
+		{"large roles do not overload a node", largeRolesDoNotOverload},
 	} {
 		t.Run(story.name, func(t *testing.T) { story.tell(applying{t, admin.url, ""}) })
 	}

@@ -3,6 +3,7 @@ package apply
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"maps"
 	"regexp"
@@ -100,6 +101,10 @@ func valueNode(value any) *yaml.Node {
 		return list
 	case string:
 		return stringNode(v)
+	case json.Number:
+		if _, err := v.Float64(); err != nil { // without the tag, YAML would read 1e400 as a string
+			return &yaml.Node{Kind: yaml.ScalarNode, Tag: "!!float", Value: v.String()}
+		}
 	}
 	return &yaml.Node{Kind: yaml.ScalarNode, Value: compact(value)}
 }

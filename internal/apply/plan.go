@@ -71,7 +71,8 @@ type Plan struct {
 	// Warnings are about what is allowed, but probably not meant.
 	Warnings []string `json:"warnings,omitempty"`
 
-	caller string // the service account that runs the plan, if it is one
+	caller   string   // the service account that runs the plan, if it is one
+	problems Problems // prevent the plan
 }
 
 // NewPlan compares the wanted records with the actual ones.
@@ -95,6 +96,9 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 			if s.enables() && accessOf(want.body).Enabled == nil { // it may have been disabled in an incident
 				p.warn(want.at, "%s is disabled, and the plan enables it; to keep it disabled, add `enabled: false`", id)
 			}
+			if want.blankRoles && len(accessOf(have.Body).Roles) > 0 {
+				p.warn(want.at, "%s loses all roles, because a value is missing; if that is intended, write `roles: []`", id)
+			}
 			p.Steps = append(p.Steps, s)
 		}
 	}
@@ -104,6 +108,8 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 			continue
 		}
 		switch owner, listed := w.records[ID{Account, id.account()}]; {
+		case (prune || owner.listsTrusts) && owner.blankTrusts:
+			p.problems = append(p.problems, Problem{owner.at, "account " + id.account() + ": a value is missing, and the account has trusts; list them, or write `trusts: {}` to delete them"})
 		case prune || owner.listsTrusts:
 			p.Steps = append(p.Steps, Step{Action: Delete, ID: id, Before: have.Body, ETag: have.ETag})
 		case listed:
@@ -142,7 +148,7 @@ func byID(c response.Config) map[ID]response.Record {
 
 // same reports whether two bodies mean the same.
 func same(kind Kind, a, b json.RawMessage) bool {
-	return reflect.DeepEqual(essence(kind, a), essence(kind, b))
+	return reflect.DeepEqual(normalize(essence(kind, a)), normalize(essence(kind, b)))
 }
 
 func (p *Plan) warn(at Position, format string, args ...any) {

@@ -9,6 +9,7 @@ import (
 	"maps"
 
 	"jeton/httpapi/response"
+	"jeton/security/trust"
 )
 
 // Cluster is the API of a cluster.
@@ -18,12 +19,18 @@ type Cluster interface {
 	// Check says what would happen to each change, and changes nothing.
 	Check(ctx context.Context, changes []response.Record) ([]response.CheckedChange, error)
 	// Do sends one step. It is called concurrently. The error is ErrConflict if the record is
-	// not the planned one, and an *UnknownError if the change may have been made.
+	// not the planned one, and an *UnknownError if the change may have been made. Like
+	// Check, it may return a *BusyError.
 	Do(ctx context.Context, s Step) error
 }
 
 // ErrConflict refuses a step that would overwrite another change.
 var ErrConflict = errors.New("somebody else changed it after the plan was made")
+
+// BusyError is a node's response that it has done nothing, and that the request may succeed later.
+type BusyError struct{ Err error }
+
+func (e *BusyError) Error() string { return e.Err.Error() }
 
 // UnknownError is the error of a step that may have been done.
 type UnknownError struct{ Err error }
@@ -33,6 +40,8 @@ func (e *UnknownError) Error() string { return e.Err.Error() }
 // Options change what Prepare plans.
 type Options struct {
 	Prune bool // see NewPlan
+	// Found is where the files came from. What was skipped there can prevent pruning.
+	Found Found
 	// CompareOnly is for a plan that will not be run. It may have steps that the caller is not allowed.
 	CompareOnly bool
 	// SimilarRole returns the role that a missing one may be a misspelling of, or "". It may be nil.
@@ -58,10 +67,15 @@ func Prepare(ctx context.Context, c Cluster, w *Wanted, o Options) (*Plan, error
 	if err != nil {
 		return nil, err
 	}
-	checked, err := check(ctx, c, NewPlan(w, actual, o.Prune).Steps)
+	draft := NewPlan(w, actual, o.Prune)
+	if err := w.checkPruning(draft, o.Found); err != nil {
+		return nil, err
+	}
+	checked, err := check(ctx, c, draft.Steps)
 	if err != nil {
 		return nil, err
 	}
+	limitIssuers(actual, draft.Steps, checked)
 	// The cluster has added defaults, such as the URL of a preset. Records that seemed to differ
 	// may now be equal.
 	w = &Wanted{records: maps.Clone(w.records)}
@@ -73,6 +87,24 @@ func Prepare(ctx context.Context, c Cluster, w *Wanted, o Options) (*Plan, error
 	}
 	p := NewPlan(w, actual, o.Prune)
 	return p, p.annotate(w, checked, o).err()
+}
+
+// limitIssuers refuses the issuers above the cluster's limit. A node counts only those of one request.
+func limitIssuers(actual response.Config, steps []Step, checked map[ID]response.CheckedChange) {
+	issuers := 0
+	for _, r := range actual.Records {
+		if r.Kind == Issuer {
+			issuers++
+		}
+	}
+	for _, s := range steps {
+		if s.Kind != Issuer || s.Action != Create {
+			continue
+		}
+		if issuers++; issuers > trust.MaxIssuers {
+			checked[s.ID] = response.CheckedChange{Error: fmt.Sprintf("the cluster would have %d issuers, and the limit is %d", issuers, trust.MaxIssuers)}
+		}
+	}
 }
 
 // Complete adds the cluster's objections to the errors of Read, so that one run shows both. If the
@@ -89,8 +121,9 @@ func (ps Problems) Complete(ctx context.Context, c Cluster, w *Wanted, o Options
 
 // annotate adds the cluster's warnings and the tokens of deleted accounts to the plan, and returns
 // what prevents it.
-func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange, o Options) (problems Problems) {
+func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange, o Options) Problems {
 	var tokens []Step
+	problems, missingRoles := p.problems, 0
 	for _, s := range p.Steps {
 		result, want := checked[s.ID], w.records[s.ID]
 		if !o.CompareOnly {
@@ -108,7 +141,8 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange, o Opti
 			p.warn(want.about(warning), "%s: %s", s.ID, warning)
 		}
 		for _, role := range result.MissingRoles {
-			if _, wanted := w.records[ID{Role, role}]; !wanted {
+			if _, wanted := w.records[ID{Role, role}]; !wanted && missingRoles < maxProblems {
+				missingRoles++
 				p.warn(want.about("["+role+"]"), "%s: role %s does not exist%s", s.ID, role, o.suggestRole(role))
 			}
 		}
@@ -160,7 +194,11 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 			}
 			add(steps[0])
 		}
-		results, err := c.Check(ctx, batch)
+		var results []response.CheckedChange
+		err := untilAccepted(ctx, func() (err error) {
+			results, err = c.Check(ctx, batch)
+			return err
+		})
 		if err != nil {
 			return nil, err
 		}

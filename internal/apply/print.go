@@ -78,8 +78,9 @@ func (s Step) details() (lines []string) {
 
 // flatten adds the leaves of an object as JSON, with keys such as claims.ref.
 func flatten(into map[string]string, prefix string, o object) {
+	const maxPrefix = 60 // every leaf repeats it
 	for key, value := range o {
-		if inner, ok := value.(object); ok && len(inner) > 0 {
+		if inner, ok := value.(object); ok && len(inner) > 0 && len(prefix+key) < maxPrefix {
 			flatten(into, prefix+key+".", inner)
 		} else {
 			into[prefix+key] = compact(value)

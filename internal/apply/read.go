@@ -21,6 +21,8 @@ type Wanted struct {
 	// empty has an error for each file without content. Such a file may have been truncated,
 	// so it prevents pruning.
 	empty Problems
+	// blankSections has an error for each key accounts without a value.
+	blankSections Problems
 }
 
 // wanted is a record of the files.
@@ -31,6 +33,9 @@ type wanted struct {
 	// stored is the body as the cluster would store it. Until the cluster has said so, it is body.
 	stored      json.RawMessage
 	listsTrusts bool // an account has the key trusts, so it must have no others
+	// An account's trusts or roles are blank if their key, or the account itself, has no value.
+	// That is what a truncated file or an unset variable leaves.
+	blankTrusts, blankRoles bool
 }
 
 // field is a key of a record, which has the same name in the API.
@@ -77,16 +82,17 @@ func keysOf(kind Kind) (keys []string) {
 // Read returns the records of the files. The error is Problems, with everything that is wrong
 // with their form. The result then has the well-formed records, for Problems.Complete.
 func Read(files []File) (*Wanted, error) {
-	r := &reader{Wanted: Wanted{records: map[ID]wanted{}}, malformed: map[ID]bool{}, anchors: map[*yaml.Node]int{}}
-	for _, f := range files {
-		r.size += len(f.Data)
-	}
-	if r.size > MaxSize {
-		return nil, errTooLarge
+	r := &reader{Wanted: Wanted{records: map[ID]wanted{}}, malformed: map[ID]bool{}, anchors: map[*yaml.Node]extent{}}
+	var err error
+	if r.size.bytes, err = checkSize(files); err != nil {
+		return nil, err
 	}
 	for _, f := range files {
 		if before := len(r.problems); !r.read(f) && len(r.problems) == before {
 			r.empty = append(r.empty, Problem{Position{File: f.Name}, "the file is empty; if that is intended, write `accounts: {}`"})
+		}
+		if r.stopped {
+			return &Wanted{}, r.problems.err()
 		}
 	}
 	if len(r.empty) == len(files) {
@@ -108,9 +114,17 @@ type reader struct {
 	file    string
 	current ID // the record that is being read, if any
 
-	size       int                // bytes of the input, and of what its aliases stand for
-	anchors    map[*yaml.Node]int // their sizes
-	unresolved bool               // an alias was refused, so the tree is incomplete
+	items   int    // see itemsIn
+	size    extent // bytes of the input, and what its aliases stand for
+	anchors map[*yaml.Node]extent
+	stopped bool // the rest of the input is not read
+}
+
+// stop reports the last error.
+func (r *reader) stop(line int, text string) {
+	if !r.stopped {
+		r.stopped, r.problems = true, append(r.problems, Problem{Position{r.file, line}, text})
+	}
 }
 
 func (r *reader) fail(n *yaml.Node, format string, args ...any) {
@@ -118,6 +132,12 @@ func (r *reader) fail(n *yaml.Node, format string, args ...any) {
 }
 
 func (r *reader) failAt(line int, text string) {
+	if len(r.problems) >= maxProblems {
+		r.stop(0, "reading stopped here, because there are too many errors")
+	}
+	if r.stopped {
+		return
+	}
 	if r.current != (ID{}) {
 		r.malformed[r.current], text = true, fmt.Sprintf("%.300s: %s", r.current, text)
 	}
@@ -131,12 +151,16 @@ func (r *reader) read(f File) (content bool) {
 	if e, ok := errors.AsType[*localfile.EncodingError](err); ok {
 		r.failAt(e.Line, "the line "+e.Err.Error())
 	}
+	if r.items += itemsIn(text); r.items > maxItems {
+		r.stop(0, fmt.Sprintf("the files have more than %d keys and list items together: apply them one namespace at a time", maxItems))
+		return true
+	}
 	documents, err := yamltext.ParseAll(text)
 	if e, ok := errors.AsType[*yamltext.SyntaxError](err); ok {
 		r.failAt(e.Line, "the line "+e.Reason)
 	}
 	for _, document := range documents {
-		if document, _ = r.resolve(document); r.unresolved {
+		if document, _ = r.resolve(document); r.stopped {
 			return true
 		}
 		content = r.document(document) || content
@@ -156,6 +180,9 @@ func (r *reader) document(n *yaml.Node) (content bool) {
 			continue
 		}
 		content = content || !yamltext.IsNull(section)
+		if kind == Account && yamltext.IsNull(section) {
+			r.blankSections = append(r.blankSections, Problem{Position{r.file, key.Line}, "accounts has no value; if that is intended, write `accounts: {}`"})
+		}
 		for name, value := range r.members(key.Value, section) {
 			r.record(ID{kind, r.word("a name", name)}, name, value)
 		}
@@ -174,11 +201,18 @@ func (r *reader) record(id ID, name, n *yaml.Node) {
 		r.fail(name, "the name must have the form NAMESPACE/SERVICE, such as apps/ci; if this is a key of an account, indent it further")
 		return
 	}
+	if id.Kind == Account && len(id.Name) > maxName {
+		r.fail(name, "the name is too long")
+		return
+	}
+	if len(r.records) >= maxRecords {
+		r.stop(name.Line, fmt.Sprintf("the files have more than %d records: apply them one namespace at a time", maxRecords))
+	}
 	w := wanted{at: Position{r.file, name.Line}, node: n}
 	if id.Kind == Role {
 		w.body = r.role(name, n)
 	} else {
-		w.body, w.listsTrusts = r.body(id, n)
+		r.body(id, &w)
 	}
 	w.stored = w.body
 	r.records[id] = w
@@ -186,27 +220,30 @@ func (r *reader) record(id ID, name, n *yaml.Node) {
 
 var accountName = regexp.MustCompile(`^[^/]+/[^/]+$`)
 
-func (r *reader) body(id ID, n *yaml.Node) (_ json.RawMessage, listsTrusts bool) {
-	body, known := object{}, fields[id.Kind]
+// body fills in what the node of the record says.
+func (r *reader) body(id ID, w *wanted) {
+	n, body, known := w.node, object{}, fields[id.Kind]
 	if id.Kind == Account {
 		body["roles"] = []string{} // the API requires it
+		w.blankTrusts, w.blankRoles = yamltext.IsNull(n), yamltext.IsNull(n)
 	}
 	for key, value := range r.members("the value", n) {
 		switch i := slices.IndexFunc(known, func(f field) bool { return f.key == key.Value }); {
 		case i < 0:
 			r.unknown(key, keysOf(id.Kind))
 		case key.Value == "trusts":
-			listsTrusts = true
+			w.listsTrusts, w.blankTrusts = true, yamltext.IsNull(value)
 			for name, trust := range r.members("trusts", value) {
 				r.record(ID{Trust, id.Name + "/" + r.word("a name", name)}, name, trust)
 			}
 		default:
+			w.blankRoles = w.blankRoles || key.Value == "roles" && yamltext.IsNull(value)
 			if v := known[i].read(r, key.Value, value); v != nil {
 				body[key.Value] = v
 			}
 		}
 	}
-	return json.RawMessage(compact(body)), listsTrusts
+	w.body = json.RawMessage(compact(body))
 }
 
 // roleKeys has the keys of a role, by the name that the API's errors give their object.

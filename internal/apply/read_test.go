@@ -215,7 +215,7 @@ func TestADirectoryGivesEachYAMLFileOnce(t *testing.T) {
 		dir := tree(t, c.files)
 		files, err := Files(dir)
 		var got []string
-		for _, f := range files {
+		for _, f := range files.Files {
 			got = append(got, filepath.ToSlash(f.Name[len(dir)+1:])+"="+string(f.Data))
 		}
 		if err != nil || strings.Join(got, " ") != c.want {

@@ -59,17 +59,16 @@ func (id ID) namespace() string {
 // object is a decoded JSON object. Its numbers are json.Number.
 type object = map[string]any
 
-// decode returns a record's body in a form in which equal bodies are deeply equal.
+// decode returns a record's body. Numbers keep their spelling.
 func decode(body json.RawMessage) object {
 	var o object
 	d := json.NewDecoder(bytes.NewReader(body))
 	d.UseNumber()
 	_ = d.Decode(&o) // a body that is not an object differs from every wanted one
-	normalize(o)
 	return o
 }
 
-// normalize spells numbers as they are after a way through YAML, which reads 1.0 as 1.
+// normalize gives equal numbers, such as 1.0 and 1, one spelling. It changes the value in place.
 func normalize(value any) any {
 	switch v := value.(type) {
 	case object:
@@ -81,17 +80,26 @@ func normalize(value any) any {
 			v[i] = normalize(v[i])
 		}
 	case json.Number:
-		if i, err := v.Int64(); err == nil {
-			return json.Number(strconv.FormatInt(i, 10))
-		}
-		if _, err := strconv.ParseUint(v.String(), 10, 64); err == nil {
-			return v
-		}
-		if f, err := v.Float64(); err == nil {
-			return json.Number(compact(cmp.Or(f, 0))) // not -0
-		}
+		return scientific(v)
 	}
 	return value
+}
+
+// scientific returns a number as its significant digits and an exponent, without rounding.
+func scientific(n json.Number) json.Number {
+	mantissa, power, _ := strings.Cut(strings.ToLower(n.String()), "e")
+	exponent, err := strconv.ParseInt(cmp.Or(power, "0"), 10, 32)
+	if err != nil {
+		return n
+	}
+	unsigned := strings.TrimPrefix(mantissa, "-")
+	whole, fraction, _ := strings.Cut(unsigned, ".")
+	digits := strings.TrimRight(whole+fraction, "0")
+	if digits == "" {
+		return "0"
+	}
+	sign := strings.TrimSuffix(mantissa, unsigned)
+	return json.Number(fmt.Sprintf("%s%se%d", sign, strings.TrimLeft(digits, "0"), exponent+int64(len(whole)-len(digits))))
 }
 
 // compact returns a decoded value as JSON on one line.

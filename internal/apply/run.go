@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 )
 
 // Outcome is what has become of a step.
@@ -21,6 +23,31 @@ const (
 
 // Width is the number of requests in flight. Concurrent changes share a write to the log.
 const Width = 256
+
+// A node holds only a few large bodies at a time, and refuses others.
+const (
+	largeBody  = 8 << 10
+	largeWidth = 4
+)
+
+// patience is how long a request is repeated while the node is busy.
+const patience = 15 * time.Second
+
+// untilAccepted repeats a request that fails with a *BusyError, with growing pauses.
+func untilAccepted(ctx context.Context, send func() error) error {
+	deadline := time.Now().Add(patience)
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		err := send()
+		if _, busy := errors.AsType[*BusyError](err); !busy || time.Now().After(deadline) {
+			return err
+		}
+		select {
+		case <-time.After(pause/2 + rand.N(pause)):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
 
 // Run carries out the plan, sets the outcome of every step, and calls progress with the number of
 // steps that have one. After a failure, or once ctx is done, it starts no more steps, and waits for
@@ -69,10 +96,14 @@ func (r *run) phase(ctx context.Context, steps []Step) {
 		next++
 		return &steps[next-1]
 	}
-	for range min(Width, len(steps)) {
+	width := Width
+	if slices.ContainsFunc(steps, func(s Step) bool { return len(s.Body) > largeBody }) {
+		width = largeWidth
+	}
+	for range min(width, len(steps)) {
 		workers.Go(func() {
 			for s := take(); s != nil; s = take() {
-				r.finish(s, r.cluster.Do(context.WithoutCancel(ctx), *s))
+				r.finish(s, untilAccepted(ctx, func() error { return r.cluster.Do(context.WithoutCancel(ctx), *s) }))
 			}
 		})
 	}

@@ -34,7 +34,7 @@ func (r *reader) members(name string, n *yaml.Node) iter.Seq2[*yaml.Node, *yaml.
 				r.fail(key, "%s has the key %s twice, first in line %d: keep one", name, quote(key.Value), line)
 				continue
 			}
-			if lines[key.Value] = key.Line; !yield(key, value) {
+			if lines[key.Value] = key.Line; r.stopped || !yield(key, value) {
 				return
 			}
 		}
@@ -116,6 +116,10 @@ func (r *reader) narrowing(name string, n *yaml.Node) any {
 func (r *reader) claims(name string, n *yaml.Node) any {
 	claims := map[string]string{}
 	for key, value := range r.members(name, n) {
+		if value.Kind == yaml.SequenceNode {
+			r.fail(value, "the claim %s must be one string, not a list: write one trust for each value", quote(key.Value))
+			continue
+		}
 		claims[r.word("a claim's name", key)] = r.word("the claim "+quote(key.Value), value)
 	}
 	return claims

@@ -138,7 +138,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/apply",
-		ours:    []string{"httpapi/response", "security/rolefile", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		ours:    []string{"httpapi/response", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{

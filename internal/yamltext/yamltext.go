@@ -3,6 +3,7 @@
 package yamltext
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -38,6 +39,9 @@ func ParseAll(text string) ([]*yaml.Node, error) { return parseText(text, true) 
 func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if !utf8.ValidString(text) {
 		return parseNonUTF8(text, several)
+	}
+	if json.Valid([]byte(text)) {
+		text = fromJSON(text)
 	}
 	if strings.Contains(text, "\u00a0") { // text that is copied from a web page has no-break spaces
 		text = indentAndKey.ReplaceAllStringFunc(text, strings.NewReplacer("\u00a0", " ").Replace)

@@ -2,10 +2,13 @@ package rolefile
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
 
@@ -116,8 +119,18 @@ func appendArray(b *bytes.Buffer, n *yaml.Node, depth int) error {
 	return nil
 }
 
+// decimal has the parts of a float in YAML: sign, integer without leading zeros, fraction, exponent.
+var decimal = regexp.MustCompile(`^(?:\+|(-))?0*(\d*)(?:(\.\d+)|\.)?([eE][-+]?\d+)?$`)
+
 // appendScalar writes a value that JSON can represent. A date becomes a string.
 func appendScalar(b *bytes.Buffer, n *yaml.Node) error {
+	if n.ShortTag() == "!!float" && strings.ContainsAny(n.Value, "0123456789") {
+		// A float64 would lose digits, also those of an integer above 64 bits.
+		if parts := decimal.FindStringSubmatch(strings.ReplaceAll(n.Value, "_", "")); parts != nil {
+			b.WriteString(parts[1] + cmp.Or(parts[2], "0") + parts[3] + parts[4])
+			return nil
+		}
+	}
 	var value any
 	switch tag := n.ShortTag(); tag {
 	case "!!str", "!!timestamp":

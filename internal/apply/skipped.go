@@ -1,0 +1,58 @@
+package apply
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"jeton/internal/localfile"
+)
+
+var accountKey = regexp.MustCompile(`([\w-]+/[\w-]+)["']?\s*:`)
+
+// doubtsIn returns the reasons to think that the skipped files and directories should have defined
+// one of the accounts.
+func doubtsIn(skipped []string, accounts map[string]bool) (doubts Problems) {
+	for _, root := range skipped {
+		if info, err := os.Stat(root); err == nil && info.IsDir() {
+			root += string(filepath.Separator) // follows a link
+		}
+		// The function returns no error: what cannot be read here, such as an editor's lock, names no account.
+		_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, _ error) error {
+			if entry != nil && entry.IsDir() && entry.Name() == ".git" {
+				return fs.SkipDir
+			}
+			data, _ := localfile.Read(path)
+			text, _ := localfile.DecodeLeniently(data)
+			for _, key := range accountKey.FindAllStringSubmatch(strings.ReplaceAll(text, `\/`, "/"), maxRecords) {
+				if accounts[key[1]] {
+					doubts = append(doubts, Problem{Position{File: path}, "the file is not read, but it names " + key[1] +
+						", which --prune would delete; name the file with -f, or move it out of the directory"})
+					break
+				}
+			}
+			return nil
+		})
+	}
+	return doubts
+}
+
+// checkPruning refuses to delete accounts if a part of the input may be missing.
+func (w *Wanted) checkPruning(p *Plan, found Found) error {
+	accounts := map[string]bool{}
+	for _, s := range p.Steps {
+		if s.Action == Delete && s.Kind == Account {
+			accounts[s.Name] = true
+		}
+	}
+	if len(accounts) == 0 {
+		return nil
+	}
+	doubts := append(doubtsIn(found.skipped, accounts), w.blankSections...)
+	for _, dir := range found.empty {
+		doubts = append(doubts, Problem{Position{File: dir}, "the directory is empty, so --prune may delete the accounts that it should have; fill it or remove it"})
+	}
+	return doubts.err()
+}
