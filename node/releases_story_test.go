@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -230,7 +231,9 @@ func TestANodeServesTheGoldenDataDirectoriesAsTheirReleaseDid(t *testing.T) {
 		for _, kind := range []string{"stopped", "killed", "compacted", "recovered"} {
 			t.Run(kind, func(t *testing.T) {
 				t.Parallel()
-				c := nodetest.StartWith(t, 0, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
+				var later clock // after the certificates in the directory have expired
+				later.pass(2 * 365 * 24 * time.Hour)
+				c := nodetest.StartWith(t, 0, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}, Tune: later.tune})
 				c.Password = "golden-elastic"
 				n := c.Prepare("node0")
 				extract(t, filepath.Join(release, kind+".tar.gz"), n.Dir)

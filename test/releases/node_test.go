@@ -191,6 +191,7 @@ type response struct {
 	AccessToken  string `json:"access_token"`
 	RefreshToken string `json:"refresh_token"`
 	Found        bool
+	Level        int
 	Username     string
 	Roles        []string
 }

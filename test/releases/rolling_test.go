@@ -51,7 +51,11 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
 		w.wantHonoured(upgraded, nodes)
 		w.wantHonoured(nodes[0], nodes)
+		if level := upgraded.clusterLevel(); level != 3 {
+			t.Errorf("a mixed cluster is at level %d", level)
+		}
 	})
+	nodes[0].until("is above level 3", func() bool { return nodes[0].clusterLevel() > 3 })
 	w.wantHonoured(nodes[0], nodes)
 	wantLevel3Commands(old, nodes[0], w)
 	wantCommandsSinceSecondRelease(old, nodes)
@@ -64,6 +68,8 @@ func TestAClusterOfTheSecondReleaseIsUpgradedNodeByNode(t *testing.T) {
 	wantLevel3(t, old, next, nodes)
 	wantCommandsSinceSecondRelease(old, nodes)
 }
+
+func (n *node) clusterLevel() int { return n.do(http.MethodGet, "/_jeton/nodes", "").Level }
 
 // upgradeNodeByNode replaces the program while tokens are created and revoked. It calls whileMixed
 // with each node that is upgraded before nodes[0], which is the last.
