@@ -28,7 +28,7 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"internal/levenshtein", "internal/apply", "security/keyfile", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/localfile", "internal/timevalue", "internal/shell", "security/trust"},
+		ours:    []string{"internal/levenshtein", "internal/apply", "security/keyfile", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/requirement", "internal/wildcard", "internal/localfile", "internal/timevalue", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term", "golang.org/x/crypto/x509roots/fallback"},
 	},
 	{
