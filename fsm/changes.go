@@ -8,6 +8,17 @@ func (v TrustsVersion) ChangesSince(other TrustsVersion) (removed, added []*Trus
 	return difference(other.trusts, v.trusts)
 }
 
+// AccountsVersion is a key for what is derived from the service accounts.
+type AccountsVersion struct{ accounts *tree[*ServiceAccount] }
+
+// AccountsVersion changes with every service account.
+func (s *State) AccountsVersion() AccountsVersion { return AccountsVersion{s.serviceAccounts} }
+
+// ChangesSince returns the records that only the other version has, and those that only this one has.
+func (v AccountsVersion) ChangesSince(other AccountsVersion) (removed, added []*ServiceAccount) {
+	return difference(other.accounts, v.accounts)
+}
+
 // difference returns the records that are only in a, and those that are only in b. It does not look
 // into the nodes that both trees share, so its cost follows the size of the change.
 func difference[T comparableKeyed](a, b *tree[T]) (onlyA, onlyB []T) {
@@ -29,6 +40,9 @@ func difference[T comparableKeyed](a, b *tree[T]) (onlyA, onlyB []T) {
 
 // withoutShared removes the elements that both lists have. Neither may repeat an element.
 func withoutShared[E comparable](a, b []E) ([]E, []E) {
+	if len(a) == 0 || len(b) == 0 {
+		return a, b
+	}
 	count := make(map[E]int, len(a))
 	for _, e := range slices.Concat(a, b) {
 		count[e]++

@@ -75,7 +75,6 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 
 // trust returns the trust that admits the token.
 func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*fsm.Trust, error) {
-	var matches []*fsm.Trust
 	var refusal error = errKeyWithdrawn
 	accepting := make([]string, 0, 2) // the issuers that accept the token
 	for _, issuer := range d.issuers.withURLs(state, c.jwt.issuerURLs) {
@@ -86,11 +85,12 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 			refusal = &jwtRefusal{reason: err.Error()}
 			continue
 		}
-		accepting, matches = append(accepting, issuer.Name), d.trusts.matching(matches, state, issuer.Name, c.jwt.claims)
+		accepting = append(accepting, issuer.Name)
 	}
 	if len(accepting) == 0 {
 		return nil, refusal
 	}
+	matches := c.candidates(d, state, accepting, now)
 	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return c.account != "" && t.Account != c.account }); len(matches) == 0 {
 		return nil, c.mismatch(d, state, accepting)
 	}
@@ -108,6 +108,26 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 		return nil, errAmbiguousJWT
 	}
 	return slices.MinFunc(matches, c.prefer), nil
+}
+
+// candidates returns the issuers' trusts that the token matches. It may leave out those that cannot
+// win, because one that the caller asks for admits the token.
+func (c *jwtCredential) candidates(d *directory, state *fsm.State, issuers []string, now time.Time) []*fsm.Trust {
+	asked := c.gateway
+	if c.account != "" {
+		asked = append(slices.Clip(asked), GatewayCondition{RequireAccount, []string{c.account}})
+	}
+	admits := func(t *fsm.Trust) bool {
+		return (c.account == "" || t.Account == c.account) && (c.exchange || !t.SingleUse)
+	}
+	if matches := d.trustViews.matching(d, state, asked, issuers, c.jwt.claims); slices.ContainsFunc(matches, admits) {
+		return matches
+	}
+	matches, work := d.trusts.matching(state, issuers, c.jwt.claims)
+	if d.trustViews.pay(state, asked, work, now) {
+		d.trustViews.matching(d, state, asked, issuers, c.jwt.claims)
+	}
+	return matches
 }
 
 // mayMeet reports whether the trust has the account and the roles that a gateway requires. It leaves

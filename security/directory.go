@@ -15,13 +15,14 @@ import (
 // directory finds users, service accounts and roles: in this node's files, and in a state of
 // the cluster that the caller has chosen. It checks no credentials and asks no other node.
 type directory struct {
-	files     *tokenfile.Store
-	fileUsers *userfile.Store
-	fileRoles *rolefile.Store
-	roles     roleCache
-	issuers   issuerIndex
-	trusts    trustIndex
-	now       func() time.Time
+	files      *tokenfile.Store
+	fileUsers  *userfile.Store
+	fileRoles  *rolefile.Store
+	roles      roleCache
+	issuers    issuerIndex
+	trusts     trustIndex
+	trustViews trustViews
+	now        func() time.Time
 }
 
 // fileUser finds a user in the node's own file, which has no reserved users.

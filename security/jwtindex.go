@@ -73,15 +73,30 @@ func (i parsedIssuer) hasKeyOf(jwt *verifiedJWT) bool {
 // trustIndex finds trusts by the claims of a token. Each search first brings it to the version of
 // the caller's state, at a cost that follows the number of changes.
 type trustIndex struct {
+	// only limits the index to the trusts that may meet these conditions; see trustViews.
+	only []GatewayCondition
+	size atomic.Int64 // the sum of the trusts' weights
+
 	mu       sync.RWMutex
-	version  fsm.TrustsVersion
+	version  trustIndexVersion
 	byIssuer map[string]*workload.Index[*fsm.Trust] // the records' LastUsed may be out of date
 }
 
-// matching appends the issuer's trusts that the claims match.
-func (x *trustIndex) matching(found []*fsm.Trust, state *fsm.State, issuer string, claims workload.Claims) []*fsm.Trust {
-	x.search(state, issuer, func(index *workload.Index[*fsm.Trust]) { found = index.Match(found, claims) })
-	return found
+type trustIndexVersion struct {
+	trusts   fsm.TrustsVersion
+	accounts fsm.AccountsVersion // zero unless the index is limited to roles
+}
+
+// matching returns the issuers' trusts that the claims match, and the work of finding them.
+func (x *trustIndex) matching(state *fsm.State, issuers []string, claims workload.Claims) (found []*fsm.Trust, work int) {
+	for _, issuer := range issuers {
+		x.search(state, issuer, func(index *workload.Index[*fsm.Trust]) {
+			var more int
+			found, more = index.Search(found, claims)
+			work += more
+		})
+	}
+	return found, work
 }
 
 // maxCompared limits the trusts with which a refused token is compared to explain the refusal.
@@ -108,7 +123,10 @@ func (x *trustIndex) similar(state *fsm.State, issuer, account string, claims wo
 
 // search calls look with the issuer's trusts in that state, if it has any.
 func (x *trustIndex) search(state *fsm.State, issuer string, look func(*workload.Index[*fsm.Trust])) {
-	version := state.TrustsVersion()
+	version := trustIndexVersion{trusts: state.TrustsVersion()}
+	if slices.ContainsFunc(x.only, func(c GatewayCondition) bool { return c.Kind == RequireRole }) {
+		version.accounts = state.AccountsVersion()
+	}
 	x.mu.RLock()
 	if x.version == version {
 		defer x.mu.RUnlock()
@@ -116,31 +134,52 @@ func (x *trustIndex) search(state *fsm.State, issuer string, look func(*workload
 		x.mu.RUnlock()
 		x.mu.Lock()
 		defer x.mu.Unlock()
-		x.moveTo(version)
+		x.moveTo(state, version)
 	}
 	if index, ok := x.byIssuer[issuer]; ok {
 		look(index)
 	}
 }
 
-func (x *trustIndex) moveTo(version fsm.TrustsVersion) {
-	if x.byIssuer == nil {
-		x.byIssuer = map[string]*workload.Index[*fsm.Trust]{}
+func (x *trustIndex) moveTo(state *fsm.State, version trustIndexVersion) {
+	if x.byIssuer == nil || slices.ContainsFunc(slices.Concat(version.accounts.ChangesSince(x.version.accounts)), x.dependsOn) {
+		x.version, x.byIssuer = trustIndexVersion{}, map[string]*workload.Index[*fsm.Trust]{}
+		x.size.Store(0)
 	}
-	removed, added := version.ChangesSince(x.version)
-	for _, t := range removed {
+	removed, added := version.trusts.ChangesSince(x.version.trusts)
+	outside := func(t *fsm.Trust) bool { return !mayMeet(state, t, x.only) }
+	for _, t := range slices.DeleteFunc(removed, outside) {
 		index := x.byIssuer[t.Issuer]
 		if index.Remove(t, conditionsOf(t)); index.Empty() {
 			delete(x.byIssuer, t.Issuer)
 		}
+		x.size.Add(-weightOf(t))
 	}
-	for _, t := range added {
+	for _, t := range slices.DeleteFunc(added, outside) {
 		if x.byIssuer[t.Issuer] == nil {
 			x.byIssuer[t.Issuer] = new(workload.Index[*fsm.Trust])
 		}
 		x.byIssuer[t.Issuer].Add(t, conditionsOf(t))
+		x.size.Add(weightOf(t))
 	}
 	x.version = version
+}
+
+// dependsOn reports whether the account has a role to which the index is limited.
+func (x *trustIndex) dependsOn(a *fsm.ServiceAccount) bool {
+	return slices.ContainsFunc(x.only, func(c GatewayCondition) bool {
+		return c.Kind == RequireRole && slices.ContainsFunc(c.Values, func(role string) bool { return slices.Contains(a.Roles, role) })
+	})
+}
+
+// weightOf estimates the memory of a trust in an index, in bytes.
+func weightOf(t *fsm.Trust) int64 {
+	const perTrust, perClaim = 1024, 256
+	weight := perTrust
+	for name := range t.Claims {
+		weight += perClaim + len(name) // the index shares the patterns with the record
+	}
+	return int64(weight)
 }
 
 // conditionsOf returns nil, which no token matches, for claims that this release cannot read.

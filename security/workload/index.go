@@ -10,15 +10,16 @@ import (
 // change.
 //
 // It is a trie. A trust's path has one step for each literal in its conditions, and a search follows
-// only the steps that the token satisfies, each of which it finds by a map lookup.
+// only the steps that the token satisfies, each of which it finds by a map lookup. A trust is stored
+// at the first free node of its path, so it adds at most one node, however many literals it has.
 type Index[T comparable] struct {
 	root node[T]
-	// byValue has the trusts by each of their patterns, and all of them under the zero Claim.
+	// byValue has the trusts by their exact values, and all of them under the zero Claim.
 	byValue map[Claim]map[T]Conditions
 }
 
 type node[T comparable] struct {
-	trusts   map[T]Conditions       // those whose path ends here
+	trusts   map[T]Conditions       // several only if their paths end here
 	branches map[string][]branch[T] // by the pointer of a claim
 }
 
@@ -48,8 +49,12 @@ type step struct {
 	shape
 }
 
+// These limits keep the index's memory for a trust independent of its conditions. Those beyond them
+// are still compared, but do not help to find the trust.
+const maxSteps, maxValues = 32, 8
+
 // path returns steps that every matching token satisfies. They are not sufficient, because they
-// ignore the order of a pattern's literals.
+// ignore the order of a pattern's literals, and end after maxSteps.
 func (cs Conditions) path() []step {
 	var steps []step
 	for _, c := range cs {
@@ -66,7 +71,9 @@ func (cs Conditions) path() []step {
 			case i == len(literals)-1:
 				s.position = suffix
 			}
-			steps = append(steps, step{c.pointer, literal, s})
+			if steps = append(steps, step{c.pointer, literal, s}); len(steps) == maxSteps {
+				return steps
+			}
 		}
 	}
 	return steps
@@ -88,7 +95,9 @@ func (x *Index[T]) Add(trust T, conditions Conditions) {
 		if next[s.literal] == nil {
 			next[s.literal] = new(node[T])
 		}
-		n = next[s.literal]
+		if n = next[s.literal]; len(n.trusts) == 0 {
+			break
+		}
 	}
 	if n.trusts == nil {
 		n.trusts = map[T]Conditions{}
@@ -109,7 +118,9 @@ func (x *Index[T]) Add(trust T, conditions Conditions) {
 func (cs Conditions) values() []Claim {
 	values := []Claim{{}}
 	for _, c := range cs {
-		values = append(values, Claim{c.pointer, c.Pattern})
+		if len(values) <= maxValues && !strings.Contains(c.Pattern, "*") {
+			values = append(values, Claim{c.pointer, c.Pattern})
+		}
 	}
 	return values
 }
@@ -163,7 +174,7 @@ func (x *Index[T]) Empty() bool { return x.root.empty() }
 func (n *node[T]) empty() bool { return len(n.trusts) == 0 && len(n.branches) == 0 }
 
 func (n *node[T]) remove(trust T, path []step) {
-	if len(path) == 0 {
+	if _, here := n.trusts[trust]; here || len(path) == 0 {
 		delete(n.trusts, trust)
 		return
 	}
@@ -186,42 +197,63 @@ func (n *node[T]) remove(trust T, path []step) {
 }
 
 // Match appends the trusts that the token matches to found, in no particular order.
-func (x *Index[T]) Match(found []T, claims Claims) []T { return x.root.match(found, claims) }
-
-func (n *node[T]) match(found []T, claims Claims) []T {
-	for trust, conditions := range n.trusts {
-		if conditions.Match(claims) {
-			found = append(found, trust)
-		}
-	}
-	// Loop over the trusts' claims or the token's, whichever are fewer.
-	if len(n.branches) <= len(claims) {
-		for pointer, branches := range n.branches {
-			found = follow(found, branches, claims.At(pointer), claims)
-		}
-		return found
-	}
-	for rest := claims; len(rest) > 0; {
-		values := rest.At(rest[0].Pointer)
-		found, rest = follow(found, n.branches[rest[0].Pointer], values, claims), rest[len(values):]
-	}
+func (x *Index[T]) Match(found []T, claims Claims) []T {
+	found, _ = x.Search(found, claims)
 	return found
 }
 
+// Search is Match, and also returns its work, in units of about one map lookup.
+func (x *Index[T]) Search(found []T, claims Claims) (_ []T, work int) {
+	s := search[T]{claims: claims, found: found}
+	s.visit(&x.root)
+	return s.found, s.work
+}
+
+type search[T comparable] struct {
+	claims Claims
+	found  []T
+	work   int
+}
+
+func (s *search[T]) visit(n *node[T]) {
+	for trust, conditions := range n.trusts {
+		for _, c := range conditions {
+			s.work += 4 + strings.Count(c.Pattern, "*")
+		}
+		if conditions.Match(s.claims) {
+			s.found = append(s.found, trust)
+		}
+	}
+	// Loop over the trusts' claims or the token's, whichever are fewer.
+	if len(n.branches) <= len(s.claims) {
+		for pointer, branches := range n.branches {
+			s.follow(branches, s.claims.At(pointer))
+		}
+		return
+	}
+	for rest := s.claims; len(rest) > 0; {
+		values := rest.At(rest[0].Pointer)
+		s.follow(n.branches[rest[0].Pointer], values)
+		rest = rest[len(values):]
+	}
+}
+
 // follow continues the search along each step that one of the values satisfies.
-func follow[T comparable](found []T, branches []branch[T], values, claims Claims) []T {
-	visited := make([]*node[T], 0, 4) // a literal may occur several times
+func (s *search[T]) follow(branches []branch[T], values Claims) {
+	s.work += 1 + len(branches)*len(values)
+	visited := map[*node[T]]bool{} // a literal may occur several times
 	for _, b := range branches {
 		for _, claim := range values {
 			length, first, last := b.within(len(claim.Value))
 			for start := first; start <= last; start++ {
-				if next := b.next[claim.Value[start:start+length]]; next != nil && !slices.Contains(visited, next) {
-					visited, found = append(visited, next), next.match(found, claims)
+				s.work++
+				if next := b.next[claim.Value[start:start+length]]; next != nil && !visited[next] {
+					visited[next] = true
+					s.visit(next)
 				}
 			}
 		}
 	}
-	return found
 }
 
 // within returns the length of the parts to look up in a value of that size, and the first and last

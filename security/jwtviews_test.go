@@ -1,0 +1,152 @@
+package security
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/fsm"
+)
+
+// crowds are the trusts with which the team ads can make the JWTs of other teams expensive.
+var crowds = map[string]func(i int) (account string, conditions []string){
+	"one-account":   func(int) (string, []string) { return "ads/all", []string{"repository_owner_id=7"} },
+	"many-accounts": func(i int) (string, []string) { return fmt.Sprint("ads/a", i), []string{"repository_owner_id=7"} },
+	"near-misses": func(i int) (string, []string) {
+		return "ads/all", []string{"repository_owner_id=7", "sub=*main*repo" + strings.Repeat("*", 1+i%50)}
+	},
+}
+
+// crowded has one trust of apps/deploy, and that many of a crowd, whose accounts have no roles.
+func crowded(t testing.TB, crowd string, count int) *platform {
+	p := github(t)
+	p.trust(fsm.Trust{}, "repository_id=42")
+	for i := range count {
+		account, conditions := crowds[crowd](i)
+		p.apply(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account}})
+		p.trust(fsm.Trust{Account: account, Name: fmt.Sprint("t", i)}, conditions...)
+	}
+	return p
+}
+
+var gatewaysOfDeploy = map[string]GatewayRequirement{
+	"account":   requires(RequireAccount, "apps/deploy"),
+	"namespace": requires(RequireAccount, "apps/*"),
+	"service":   requires(RequireAccount, "*/deploy"),
+	"role":      requires(RequireRole, "write"),
+}
+
+// atGateway returns who the JWT passes as, or why it is refused.
+func (p *platform) atGateway(jwt string, gateway GatewayRequirement) string {
+	who, err := p.n.AuthenticateAtGateway(p.n.world.T.Context(), "Bearer "+jwt, gateway.Conditions...)
+	if err != nil {
+		return err.Error()
+	}
+	return who.Username + " " + who.Workload.Trust
+}
+
+// views returns the sizes of the node's views.
+func (p *platform) views() (sizes []int64) {
+	if set := p.n.directory.trustViews.current.Load(); set != nil {
+		for _, view := range set.views.Range {
+			sizes = append(sizes, view.(*trustView).size.Load())
+		}
+	}
+	return sizes
+}
+
+func TestAGatewayOrALoginStopsSearchingTheTrustsOfOtherTeams(t *testing.T) {
+	for crowd := range crowds {
+		p := crowded(t, crowd, 200)
+		jwt := p.Sign(p.job())
+		if p.n.accessTokenFor(jwt, "apps/deploy"); len(p.views()) != 1 {
+			t.Errorf("%s: a login has built %d views", crowd, len(p.views()))
+		}
+		for name, gateway := range gatewaysOfDeploy {
+			for range 2 {
+				if got := p.atGateway(jwt, gateway); got != "apps/deploy main" {
+					t.Fatalf("%s, %s: %s", crowd, name, got)
+				}
+			}
+		}
+		own, _ := p.n.state.Current().Trust("apps/deploy", "main")
+		if got := p.views(); len(got) != len(gatewaysOfDeploy) || slices.Max(got) != weightOf(own) {
+			t.Errorf("%s: the views have the sizes %v", crowd, got)
+		}
+		p.apply(&fsm.DeleteTrust{Account: "apps/deploy", Name: "main"})
+		if got := p.atGateway(jwt, gatewaysOfDeploy["role"]); got == "apps/deploy main" {
+			t.Errorf("%s: a view has kept a deleted trust", crowd)
+		}
+		p.n.world.Later(viewLifetime + time.Second)
+		if p.atGateway(jwt, GatewayRequirement{}); p.views() != nil {
+			t.Errorf("%s: the views have not expired", crowd)
+		}
+	}
+}
+
+func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
+	p, random := crowded(t, "near-misses", 50), rand.New(rand.NewPCG(1, 2))
+	jwt, views := p.Sign(p.job()), &p.n.directory.trustViews
+	for range 300 {
+		account, name := []string{"apps/deploy", "apps/other"}[random.IntN(2)], []string{"main", "second"}[random.IntN(2)]
+		roles := [][]string{nil, {"read"}, {"write"}, {"read", "write"}}[random.IntN(4)]
+		if random.IntN(3) == 0 {
+			p.apply(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account, Roles: roles}})
+		} else {
+			p.trust(fsm.Trust{Account: account, Name: name, Roles: roles, SingleUse: random.IntN(4) == 0}, fmt.Sprint("repository_id=", 42+random.IntN(2)))
+		}
+		for name, gateway := range gatewaysOfDeploy {
+			got, set := p.atGateway(jwt, gateway), views.current.Swap(nil)
+			if want := p.atGateway(jwt, gateway); got != want {
+				t.Fatalf("%s: %q with views, and %q without", name, got, want)
+			}
+			views.current.Store(set)
+			views.wasted.Store(1 << 30)
+		}
+	}
+	if len(p.views()) != len(gatewaysOfDeploy) {
+		t.Errorf("only %d views were compared", len(p.views()))
+	}
+}
+
+func TestCountlessRequirementsDoNotFillTheMemoryWithViews(t *testing.T) {
+	p := crowded(t, "one-account", 200)
+	jwt := p.Sign(p.job())
+	for i := range 50 {
+		p.atGateway(jwt, requires(RequireAccount, "ads/*", fmt.Sprint("x/", i)))
+	}
+	var total int64
+	for _, size := range p.views() {
+		total += size
+	}
+	if total == 0 || total > 2*p.n.directory.trusts.size.Load()+spareViewMemory {
+		t.Errorf("the views have %d bytes", total)
+	}
+}
+
+// BenchmarkJWTAtAGatewayByOtherTrusts measures a JWT whose signature is cached, where other trusts
+// weigh most.
+func BenchmarkJWTAtAGatewayByOtherTrusts(b *testing.B) {
+	for crowd := range crowds {
+		b.Run(crowd, func(b *testing.B) {
+			platforms := map[int]*platform{0: crowded(b, crowd, 0), 10_000: crowded(b, crowd, 10_000)}
+			for name, gateway := range gatewaysOfDeploy {
+				for count, p := range platforms {
+					jwt := p.Sign(p.job())
+					header := "Bearer " + jwt
+					p.atGateway(jwt, gateway) // builds the view
+					b.Run(fmt.Sprint(name, "/", count), func(b *testing.B) {
+						for b.Loop() {
+							if who, err := p.n.AuthenticateAtGateway(b.Context(), header, gateway.Conditions...); err != nil || who.Username != "apps/deploy" {
+								b.Fatal(who.Username, err)
+							}
+						}
+					})
+				}
+			}
+		})
+	}
+}
