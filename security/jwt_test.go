@@ -349,7 +349,6 @@ func TestFetchedKeysAreRefreshedForAnUnknownKidAndRefusedWhenStale(t *testing.T)
 		return true
 	}
 	p.n.admits(p.Sign(p.job()), asDeploy)
-	p.n.turnsAway(p.SignWithOtherKey(p.job()), "signature is not valid")
 	p.n.turnsAway(p.SignAs("next", p.job()), "retry in a few seconds")
 	if !slices.Equal(asked, []string{p.name}) {
 		t.Errorf("asked for the keys of %v", asked)

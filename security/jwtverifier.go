@@ -139,12 +139,12 @@ func (t *jwtAttempt) tryKeys(d *directory, state *fsm.State) (_ *verifiedJWT, er
 	return nil, nil
 }
 
-// refuse returns the error for a token that none of the issuers has signed. An issuer that lacks
-// the token's kid may have rotated its keys, so they are fetched again.
+// refuse returns the error for a token that none of the issuers has signed. They may have rotated
+// their keys, even under the same kid, so the keys are fetched again.
 func (v *jwtVerifier) refuse(signed *workload.Signed, issuers []parsedIssuer) error {
 	e := &AuthenticationError{Kind: BadJWT, Reason: whyUnverified(signed, issuers)}
 	for _, issuer := range issuers {
-		if !issuer.Pasted && !issuer.hasKeyID(signed.KeyID) && v.unknownKey(issuer.Name) {
+		if !issuer.Pasted && v.unknownKey(issuer.Name) {
 			e.Temporary = true
 		}
 	}

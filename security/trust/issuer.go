@@ -22,6 +22,7 @@ import (
 type Issuer struct {
 	Preset string `json:"preset,omitempty"`
 	// URL is the JWTs' iss, or spiffe://DOMAIN for JWT-SVIDs without one. A preset may supply it.
+	// With JWKSURL or JWKS, it need not be a URL.
 	URL string `json:"url,omitempty"`
 	// Audience is what the JWTs must name in aud; "" means the cluster setting oauth.issuer.
 	Audience string          `json:"audience,omitempty"`
@@ -48,7 +49,7 @@ const (
 
 // WithDefaults returns the issuer as it is stored: with what its preset supplies.
 func (i Issuer) WithDefaults() Issuer {
-	i.URL = cmp.Or(i.URL, platforms[i.Preset].url)
+	i.URL = workload.CanonicalIssuer(cmp.Or(i.URL, platforms[i.Preset].url))
 	i.AllowPrivate = i.AllowPrivate || i.InCluster()
 	return i
 }
@@ -90,19 +91,30 @@ func (i Issuer) checkIdentity() error {
 	case i.URL == "":
 		return errors.New("an issuer needs a [url] or a [preset]")
 	}
+	if at := platformAt(i.URL); at != "" && at != i.Platform() {
+		return fmt.Errorf("[url] belongs to the preset [%s], not to [%s]", at, i.Preset)
+	}
+	discovered := i.JWKS == nil && i.JWKSURL == ""
+	if !strings.Contains(i.URL, "://") { // RFC 7519 allows any string
+		switch {
+		case len(i.URL) > maxURL || !isPlain(i.URL) || token.Redact(i.URL) != i.URL:
+			return fmt.Errorf("[url] must have at most %d bytes, no control characters or surrounding spaces, and no token", maxURL)
+		case discovered:
+			return errors.New("[url] must be a URL such as https://issuer.example; if the JWTs' [iss] is not one, also give [jwks_url] or [jwks]")
+		}
+		return nil
+	}
 	u, err := parseURL("url", i.URL)
 	if err != nil {
 		return err
 	}
-	switch at := platformAt(i.URL); {
-	case u.Scheme != "https" && u.Scheme != "http" && u.Scheme != "spiffe" || u.RawQuery != "":
-		return errors.New("[url] must be the JWTs' [iss]: an https URL without a query")
+	switch {
+	case discovered && u.RawQuery != "":
+		return errors.New("keys are not discovered at a [url] with a query; if the JWTs' [iss] has one, also give [jwks_url] or [jwks]")
 	case u.Scheme == "spiffe" && i.URL != "spiffe://"+hostOf(u):
 		return errors.New("[url] must name only the trust domain, in lower case, such as spiffe://example.org")
 	case strings.HasSuffix(u.Path, DiscoveryPath):
 		return errors.New("[url] must be the JWTs' [iss]: leave out " + DiscoveryPath)
-	case at != "" && at != i.Platform():
-		return fmt.Errorf("[url] belongs to the preset [%s], not to [%s]", at, i.Preset)
 	}
 	return nil
 }

@@ -101,8 +101,11 @@ func ParseKey(jwk []byte) (Key, error) {
 	if !slices.Contains([]string{"", "sig", useJWTSVID}, purpose.Use) || purpose.Operations != nil && !slices.Contains(purpose.Operations, "verify") {
 		return Key{}, errors.New("its use or key_ops does not allow verifying JWTs")
 	}
-	var parsed jose.JSONWebKey
-	if err := parsed.UnmarshalJSON(jwk); err != nil {
+	if purpose.Private != "" {
+		return Key{}, errors.New("it is a private key")
+	}
+	parsed, err := readPublicKey(jwk)
+	if err != nil {
 		return Key{}, fmt.Errorf("it cannot be read: %s", Excerpt(strings.TrimPrefix(err.Error(), "go-jose/go-jose: ")))
 	}
 	algorithms, err := algorithmsOf(parsed.Key)

@@ -130,7 +130,7 @@ func registeredIn(payload map[string]any) (r Registered, err error) {
 func (r *Registered) IssuerURLs() []string {
 	var urls []string
 	if r.Issuer != "" && !strings.HasPrefix(r.Issuer, spiffeScheme) {
-		urls = append(urls, r.Issuer)
+		urls = append(urls, CanonicalIssuer(r.Issuer))
 	}
 	// A trust domain speaks only for its own subjects, whatever iss says.
 	if id, ok := strings.CutPrefix(r.Subject, spiffeScheme); ok {
@@ -138,6 +138,15 @@ func (r *Registered) IssuerURLs() []string {
 		urls = append(urls, r.Subject[:len(spiffeScheme)+len(domain)])
 	}
 	return urls
+}
+
+// CanonicalIssuer returns the URL under which the issuer with that iss is stored. Only Google has two
+// spellings.
+func CanonicalIssuer(iss string) string {
+	if iss == "accounts.google.com" {
+		return "https://accounts.google.com"
+	}
+	return iss
 }
 
 const spiffeScheme = "spiffe://"
