@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -126,6 +127,8 @@ func (l Login) form(ctx context.Context) (url.Values, error) {
 // Actions. The job has the first two arguments in the variables ACTIONS_ID_TOKEN_REQUEST_URL and
 // ACTIONS_ID_TOKEN_REQUEST_TOKEN. The audience is the cluster setting oauth.issuer, unless the
 // issuer's record in Jeton names another.
+//
+// If the runner is unreachable or busy, the Source tries up to ten times within 30 seconds.
 func ActionsJWT(requestURL, requestToken, audience string) Source {
 	return func(ctx context.Context) (Secret, error) {
 		u, err := url.Parse(requestURL)
@@ -141,16 +144,41 @@ func ActionsJWT(requestURL, requestToken, audience string) Source {
 
 		ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 		defer cancel()
-		req := &http.Request{Method: http.MethodGet, URL: u, Header: http.Header{"Authorization": {"Bearer " + requestToken}, "Accept": {"application/json"}}}
-		resp, err := http.DefaultTransport.RoundTrip(req.WithContext(ctx)) // follows no redirect
-		if err != nil {
-			return "", fmt.Errorf("cannot request the job's JWT from %s: %w", u.Host, err)
+		const attempts, maxPause = 10, 3 * time.Second
+		for attempt, pause := 1, 100*time.Millisecond; ; attempt, pause = attempt+1, min(2*pause, maxPause) {
+			jwt, temporary, err := requestJWT(ctx, u, requestToken)
+			if !temporary || attempt == attempts {
+				return jwt, err
+			}
+			select {
+			case <-time.After(pause):
+			case <-ctx.Done():
+				return "", err
+			}
 		}
-		defer resp.Body.Close()
-		var body struct{ Value Secret }
-		if resp.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(resp.Body, maxFile)).Decode(&body) != nil || body.Value == "" {
-			return "", fmt.Errorf("%s did not give the job a JWT (HTTP %d)", u.Host, resp.StatusCode)
-		}
-		return body.Value, nil
 	}
+}
+
+// requestJWT asks the runner once. temporary reports whether another attempt may succeed.
+func requestJWT(ctx context.Context, u *url.URL, requestToken string) (jwt Secret, temporary bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second) // leaves time for another attempt
+	defer cancel()
+	req := &http.Request{Method: http.MethodGet, URL: u, Header: http.Header{"Authorization": {"Bearer " + requestToken}, "Accept": {"application/json"}}}
+	resp, err := http.DefaultTransport.RoundTrip(req.WithContext(ctx)) // follows no redirect
+	if err != nil {
+		var untrusted *tls.CertificateVerificationError
+		return "", !errors.As(err, &untrusted), fmt.Errorf("cannot request the job's JWT from %s: %w", u.Host, err)
+	}
+	defer resp.Body.Close()
+	status := resp.StatusCode
+	temporary = status >= http.StatusInternalServerError || status == http.StatusTooManyRequests || status == http.StatusRequestTimeout
+	if status == http.StatusOK {
+		var body struct{ Value Secret }
+		data, err := io.ReadAll(io.LimitReader(resp.Body, maxFile))
+		if json.Unmarshal(data, &body) == nil && body.Value != "" {
+			return body.Value, false, nil
+		}
+		temporary = err != nil // the response was cut off
+	}
+	return "", temporary, fmt.Errorf("%s did not give the job a JWT (HTTP %d)", u.Host, status)
 }
