@@ -98,9 +98,9 @@ func (p trustPage) Version() string { return version(p.Trust.Trust) }
 // claimExamples has conditions that identify a workload on each platform.
 var claimExamples = map[string]string{
 	"":               "sub=build-42",
-	trust.GitHub:     "repository_id=42\nref=refs/heads/main",
-	trust.Forgejo:    "repository_id=42\nref=refs/heads/main",
-	trust.GitLab:     "project_id=42\nref_path=refs/heads/main",
+	trust.GitHub:     "repository_id=42\nref=refs/heads/main\nevent_name=push",
+	trust.Forgejo:    "repository=OWNER/NAME\nref=refs/heads/main\nevent_name=push",
+	trust.GitLab:     "project_id=42\nref_path=refs/heads/main\npipeline_source=push",
 	trust.Kubernetes: "sub=system:serviceaccount:NAMESPACE:NAME",
 	trust.SPIFFE:     "sub=spiffe://DOMAIN/PATH",
 	trust.Google:     "sub=NUMBER",

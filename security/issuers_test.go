@@ -12,7 +12,7 @@ import (
 	"jeton/security/trust"
 )
 
-var mainBranch = trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42", "ref": "refs/heads/main"}}
+var mainBranch = trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42", "ref": "refs/heads/main", "event_name": "push"}}
 
 // withIssuer gives the cluster its name, the account apps/worker, and the issuer ci with pasted keys.
 func (n *node) withIssuer() *node {

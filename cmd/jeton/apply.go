@@ -43,7 +43,7 @@ func (p *program) applyCommand() *cobra.Command {
         trusts:
           main:
             issuer: github
-            claims: {repository_id: 42, ref: refs/heads/main}
+            claims: {repository_id: 42, ref: refs/heads/main, event_name: push}
 
 The command checks everything, prints its plan, and then makes the changes. It is safe to
 repeat. 'jeton export' writes such a file for what the cluster has.

@@ -25,7 +25,7 @@ func (p *program) issuerCommand() *cobra.Command {
 a trust says which of its workloads may act as which account.
 
     jeton issuer create github --preset github
-    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main`,
+    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push`,
 	},
 		p.issuerCreateCommand(&f),
 		p.issuerListCommand(&f),

@@ -34,13 +34,14 @@ func (p *program) issuerCreateCommand(f *clientFlags) *cobra.Command {
     jeton issuer create github --preset github
     jeton issuer create gitlab --preset gitlab --issuer-url https://gitlab.example
     jeton issuer create cluster --preset kubernetes      # the cluster in which Jeton runs
+    jeton issuer create openshift --preset kubernetes --issuer-url https://kubernetes.default.svc
     jeton issuer create eks --preset kubernetes --issuer-url https://oidc.eks.REGION.amazonaws.com/id/ID
-    jeton issuer create spire --preset spiffe --issuer-url spiffe://example.org --jwks-file bundle.json`,
+    jeton issuer create spire --preset spiffe --issuer-url spiffe://example.org --jwks-url https://spire.example/keys`,
 		Args: cobra.ExactArgs(1),
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&o.Preset, "preset", "", "the `platform`: "+strings.Join(trust.Presets(), ", "))
-	flags.StringVar(&o.URL, "issuer-url", "", "the `URL` in the claim iss of its JWTs (default the preset's)")
+	flags.StringVar(&o.URL, "issuer-url", "", "the `URL` or other text in the claim iss of its JWTs (default the preset's)")
 	flags.StringVar(&o.Audience, "audience", "", "the `audience` that its JWTs must name (default the cluster setting oauth.issuer)")
 	flags.StringVar(&o.JWKSURL, "jwks-url", "", "`URL` of its keys")
 	flags.StringVar(&o.jwksFile, "jwks-file", "", "`file` with its keys, which are then never fetched; - for standard input")

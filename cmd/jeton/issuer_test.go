@@ -35,7 +35,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		}
 	}
 
-	const create = "trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main"
+	const create = "trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push"
 	done("issuer create github --preset github --jwks-file "+keys, "github was created\n", "")
 	fails("issuer create github --preset github --jwks-file "+keys, "issuer github already exists; add --replace")
 	fails("issuer create other --preset github --jwks-file "+ca, "a key set must be a JSON object")
@@ -52,7 +52,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 
 	const trusts = "" +
 		"TRUST             ISSUER  ROLES   LAST USED  CLAIMS\n" +
-		"apps/deploy/main  github  deploy  -          ref=refs/heads/main repository_id=42\n" +
+		"apps/deploy/main  github  deploy  -          event_name=push ref=refs/heads/main repository_id=42\n" +
 		"apps/deploy/tags  github  (all)   -          ref=refs/tags/* repository=acme/shop\n"
 	done("trust list", trusts, "")
 	shows("account show apps/deploy", trusts)

@@ -66,7 +66,7 @@ func (p *program) trustCreateCommand(f *clientFlags) *cobra.Command {
 		Long: `Create a trust. A JWT matches if it has all of the claims. A * in a value matches any
 text, and a name that begins with / is a JSON pointer to a nested claim.
 
-    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main
+    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push
     jeton trust create apps/shop pods --issuer cluster --claim sub=system:serviceaccount:shop:web
 
 A trust that would admit strangers is refused.`,

@@ -21,3 +21,4 @@ accounts:
         claims:
           repository_id: 42 # gh api repos/OWNER/REPOSITORY --jq .id
           ref: refs/heads/main
+          event_name: push

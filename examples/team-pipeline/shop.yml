@@ -9,5 +9,6 @@ accounts:
         claims:
           repository_id: 43
           environment: production
+          event_name: push
   shop/report:
     roles: [shop-api-read]

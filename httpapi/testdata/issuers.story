@@ -26,7 +26,7 @@ POST /_jeton/issuer/cluster/_refresh
 PUT /_security/service/apps/worker/credential/trust/main
 Content-Type: application/json
 
-{"issuer":"github","claims":{"repository_id":42,"ref":"refs/heads/main"}}
+{"issuer":"github","claims":{"repository_id":42,"ref":"refs/heads/main","event_name":"push"}}
 --- 400
 
 {"error":{"root_cause":[{"type":"illegal_argument_exception","reason":"a trust needs the cluster setting [oauth.issuer], the URL that JWTs name as their audience; set it to the cluster's public URL, for example with `jeton settings set oauth.issuer=https://jeton.example`"}],"type":"illegal_argument_exception","reason":"a trust needs the cluster setting [oauth.issuer], the URL that JWTs name as their audience; set it to the cluster's public URL, for example with `jeton settings set oauth.issuer=https://jeton.example`"},"status":400}
@@ -44,7 +44,7 @@ Content-Type: application/json
 PUT /_security/service/apps/worker/credential/trust/main
 Content-Type: application/json
 
-{"issuer":"github","claims":{"repository_id":42,"ref":"refs/heads/main"}}
+{"issuer":"github","claims":{"repository_id":42,"ref":"refs/heads/main","event_name":"push"}}
 --- 200
 
 {"created":true}
@@ -53,7 +53,7 @@ Content-Type: application/json
 PUT /_security/service/apps/worker/credential/trust/main
 Content-Type: application/json
 
-{"issuer":"github","claims":{"repository_id":42,"ref":"refs/heads/main"}}
+{"issuer":"github","claims":{"repository_id":42,"ref":"refs/heads/main","event_name":"push"}}
 --- 200
 
 {"created":false}
@@ -62,7 +62,7 @@ Content-Type: application/json
 PUT /_security/service/apps/worker/credential/trust/tags
 Content-Type: application/json
 
-{"issuer":"github","claims":{"repository":"acme/shop","ref":"refs/tags/*"},"roles":["viewer"],"single_use":true,"description":"releases"}
+{"issuer":"github","claims":{"repository":"acme/shop","ref":"refs/tags/*","event_name":"push"},"roles":["viewer"],"single_use":true,"description":"releases"}
 --- 200
 
 {"created":true,"warnings":["[repository] matches by a name, which a stranger can register after a rename or deletion; match [repository_id] too"]}
@@ -80,7 +80,7 @@ Content-Type: application/json
 GET /_security/service/apps/worker/credential/trust/tags
 --- 200
 
-{"service_account":"apps/worker","name":"tags","issuer":"github","claims":{"ref":"refs/tags/*","repository":"acme/shop"},"roles":["viewer"],"single_use":true,"description":"releases","creation":1767222000000,"creator":{"principal":"elastic","realm":"reserved"},"warnings":["[repository] matches by a name, which a stranger can register after a rename or deletion; match [repository_id] too"]}
+{"service_account":"apps/worker","name":"tags","issuer":"github","claims":{"event_name":"push","ref":"refs/tags/*","repository":"acme/shop"},"roles":["viewer"],"single_use":true,"description":"releases","creation":1767222000000,"creator":{"principal":"elastic","realm":"reserved"},"warnings":["[repository] matches by a name, which a stranger can register after a rename or deletion; match [repository_id] too"]}
 
 === the trusts of an issuer
 GET /_security/service/_trusts?issuer=github&filter_path=count,trusts.name

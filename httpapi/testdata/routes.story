@@ -106,7 +106,7 @@ Content-Type: application/json
 {"issuer":"github","claims":{"repository_id":"42","ref":"refs/heads/main"}}
 --- 200
 
-{"created":true}
+{"created":true,"warnings":["jobs of events that strangers can start, such as [workflow_run] and [issue_comment], match this trust; add [event_name], such as push"]}
 
 === the explanation of a JWT with a wrong signature and another branch
 POST /_jeton/trust/_explain

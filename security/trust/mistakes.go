@@ -2,7 +2,9 @@ package trust
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -44,6 +46,26 @@ func mistakes(preset string, claims map[string]string) (warnings []string) {
 	for _, s := range shapes[preset] {
 		if value, ok := claims[s.claim]; ok && !s.fits(value) {
 			warnings = append(warnings, fmt.Sprintf("probably no JWT has this value of [%s]: %s", s.claim, s.advice))
+		}
+	}
+	return warnings
+}
+
+// leftover matches what a template leaves behind if it was not filled in, or was filled in wrongly.
+var leftover = regexp.MustCompile(strings.Join([]string{
+	`\$[{(]|\$[A-Z_]{2}|(^|[:/])\$[a-z]|\{\{|\{%|[#%]\{`, // ${NAME}, $(NAME), $NAME, {{ name }}
+	`%[A-Z_]{3,}%|__[A-Z_]+__|@[A-Z_]+@`,
+	`<[^<>]+>|%!\w?\(|^map\[|\[object Object]`, // <no value>, <PLACEHOLDER>, and printed objects
+	`(^|[:/])(null|nil|undefined|None|NaN)($|[:/])`,
+	`(^|[:/@])\d(\.\d+)?[eE]\+\d+($|[:/])|^\d\.\d+E\d+$|^\d{4,}\.0$`,                // an id that became a float
+	`refs/(heads|tags)/$|^(repo|project_path):/|^system:serviceaccount:([^:]*:$|:)`, // an empty variable
+}, "|"))
+
+// leftovers returns a warning for each condition that a template seems to have spoiled.
+func leftovers(claims map[string]string) (warnings []string) {
+	for _, name := range slices.Sorted(maps.Keys(claims)) {
+		if leftover.MatchString(claims[name]) || leftover.MatchString(name) {
+			warnings = append(warnings, fmt.Sprintf("[%s] looks like the leftover of a template, so probably no JWT matches: set the template's variable, and quote long numbers", name))
 		}
 	}
 	return warnings

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/wildcard"
 	"jeton/security/workload"
 )
 
@@ -86,7 +87,7 @@ var platforms = map[string]platform{
 			{"workflow_ref", ownerPath, "repository_id"},
 			{"repository_owner", exact, "repository_owner_id"},
 		},
-		advice: "add [repository_id] or [repository_owner_id] with an exact value",
+		advice: "add [repository_id] or [repository_owner_id] with an exact value, or [repository] if its JWTs have no ids",
 		warn:   warnActions,
 	},
 	GitLab: {
@@ -172,11 +173,23 @@ func warnActions(claims map[string]string) (warnings []string) {
 	if !narrows(claims, "ref", "environment", "workflow_ref", "job_workflow_ref") && !namesRef(claims["sub"]) {
 		warnings = append(warnings, "every branch and pull request matches this trust; add [ref] or [environment]")
 	}
-	if fork := workload.ForkEvent; claims[fork.Claim] == fork.Pattern {
+	// A pattern with a star never admits ForkEvent.
+	admitted := slices.DeleteFunc(slices.Clone(strangersEvents), func(event string) bool { return !wildcard.MatchStars(claims["event_name"], event) })
+	switch fork := workload.ForkEvent; {
+	case claims[fork.Claim] == fork.Pattern:
 		warnings = append(warnings, "a stranger's pull request can start a job of the event ["+fork.Pattern+"]; make sure that the job does not run the pull request's code")
+	case !narrows(claims, "event_name"):
+		warnings = append(warnings, "jobs of events that strangers can start, such as [workflow_run] and [issue_comment], match this trust; add [event_name], such as push")
+	case len(admitted) > 0:
+		warnings = append(warnings, "a stranger can start a job of the event ["+admitted[0]+"]; make sure that the job neither runs their code nor trusts their text")
 	}
 	return warnings
 }
+
+// strangersEvents can be caused by somebody who may only read the repository.
+var strangersEvents = strings.Fields(`
+	workflow_run issue_comment issues discussion discussion_comment fork watch gollum check_run check_suite status
+	pull_request pull_request_review pull_request_review_comment`)
 
 func warnGitLab(claims map[string]string) (warnings []string) {
 	switch {

@@ -47,13 +47,16 @@ func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 	}
 	p, known := platforms[issuer.Platform()]
 	if !known {
-		return checkOnUnknownPlatform(claims)
+		if faults, warnings = checkOnUnknownPlatform(issuer.URL, claims); faults != nil {
+			return faults, nil
+		}
+		return nil, append(warnings, leftovers(claims)...)
 	}
 	id, ok := p.identify(claims)
 	if !ok {
 		return []string{fmt.Sprintf("this trust would admit strangers: none of its claims limits it to one owner's workloads at issuer [%s]; %s", t.Issuer, p.advice)}, nil
 	}
-	warnings = append(mistakes(issuer.Platform(), claims), id.warnings()...)
+	warnings = slices.Concat(leftovers(claims), mistakes(issuer.Platform(), claims), id.warnings())
 	if p.warn != nil {
 		warnings = append(warnings, p.warn(claims)...)
 	}
@@ -128,7 +131,7 @@ var subjectForms = []string{"repo:", "project_path:", "system:serviceaccount:", 
 
 // checkOnUnknownPlatform judges a trust whose issuer has no preset and an unknown URL. It may still
 // be a self-hosted known platform, so the claims of those keep their rules.
-func checkOnUnknownPlatform(claims map[string]string) (faults, warnings []string) {
+func checkOnUnknownPlatform(issuerURL string, claims map[string]string) (faults, warnings []string) {
 	judged := slices.Clone(circumstances)
 	for _, name := range []string{GitHub, GitLab, Forgejo, Kubernetes, SPIFFE} {
 		if id, ok := platforms[name].identify(claims); ok {
@@ -153,6 +156,9 @@ func checkOnUnknownPlatform(claims map[string]string) (faults, warnings []string
 	}
 	if doubtful == "" {
 		return []string{"this trust would admit strangers: none of its claims identifies a workload; add [sub] or an id with an exact value"}, nil
+	}
+	if warning := warnOtherCustomers(issuerURL, claims); warning != "" {
+		return nil, []string{warning}
 	}
 	return nil, []string{fmt.Sprintf("Jeton does not know this issuer's claims; if others use the issuer too, make sure that %s cannot match their workloads", doubtful)}
 }

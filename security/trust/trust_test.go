@@ -27,7 +27,7 @@ var spellings = map[string][]Issuer{
 		{URL: "https://container.googleapis.com/v1/projects/p/locations/l/clusters/c"}, {URL: "https://westeurope.oic.prod-aks.azure.com/t/c/"},
 	},
 	SPIFFE: {{URL: "spiffe://example.org"}, {Preset: SPIFFE, URL: "https://spire.example"}},
-	Google: {{Preset: Google}, {URL: "https://accounts.google.com"}},
+	Google: {{Preset: Google}, {URL: "https://accounts.google.com"}, {URL: "accounts.google.com"}},
 	"":     {{URL: "https://issuer.example"}},
 }
 
@@ -62,24 +62,31 @@ func TestATrustThatWouldAdmitStrangersIsRefused(t *testing.T) {
 
 func TestWhatATrustIsWarnedAbout(t *testing.T) {
 	for _, c := range []struct{ platform, claims, warning string }{
-		{GitHub, "repository_id=42 ref=refs/heads/main", ""},
-		{GitHub, "/repository_id=42 environment=production", ""},
-		{GitHub, "sub=repo:acme@7/shop@42:ref:refs/heads/main", ""},
-		{GitHub, "repository_owner_id=7 repository=acme/* ref=refs/tags/v*", ""},
-		{GitHub, "repository=acme/shop ref=refs/heads/main", "match [repository_id]"},
-		{GitHub, "sub=repo:acme/*:ref:refs/heads/main", "match [repository_id]"},
-		{GitHub, "repository_owner=acme ref=refs/heads/main", "match [repository_owner_id]"},
-		{GitHub, "repository_id=42 ref=*", "every branch and pull request"},
+		{GitHub, "repository_id=42 ref=refs/heads/main event_name=push", ""},
+		{GitHub, "/repository_id=42 environment=production event_name=push", ""},
+		{GitHub, "sub=repo:acme@7/shop@42:ref:refs/heads/main event_name=push", ""},
+		{GitHub, "repository_owner_id=7 repository=acme/* ref=refs/tags/v* event_name=push", ""},
+		{GitHub, "repository=acme/shop ref=refs/heads/main event_name=push", "match [repository_id]"},
+		{GitHub, "sub=repo:acme/*:ref:refs/heads/main event_name=push", "match [repository_id]"},
+		{GitHub, "repository_owner=acme ref=refs/heads/main event_name=push", "match [repository_owner_id]"},
+		{GitHub, "repository_id=42 ref=* event_name=push", "every branch and pull request"},
 		{GitHub, "repository_id=42 ref=refs/heads/main event_name=pull_request_target", "a stranger's pull request"},
-		{GitHub, "repository_id=42 ref=main", "a full name, such as refs/heads/main"},
-		{GitHub, "repository_id=42 ref=release/*", "a full name"},
-		{GitHub, "repository_id=42 ref=*/main", ""},
-		{GitHub, "repository_id=acme/shop ref=refs/heads/main", "[repository_id]: it is a number"},
-		{GitHub, "repository_id=42,ref=refs/heads/main environment=production", "its own --claim"},
+		{GitHub, "repository_id=42 ref=main event_name=push", "a full name, such as refs/heads/main"},
+		{GitHub, "repository_id=42 ref=release/* event_name=push", "a full name"},
+		{GitHub, "repository_id=42 ref=*/main event_name=push", ""},
+		{GitHub, "repository_id=acme/shop ref=refs/heads/main event_name=push", "[repository_id]: it is a number"},
+		{GitHub, "repository_id=42,ref=refs/heads/main environment=production event_name=push", "its own --claim"},
+		{GitHub, "repository_id=42 ref=refs/heads/main", "add [event_name]"},
+		{GitHub, "sub=repo:acme@7/shop@42:environment:production", "add [event_name]"},
+		{GitHub, "repository_id=42 ref=refs/heads/main event_name=*", "add [event_name]"},
+		{GitHub, "repository_id=42 ref=refs/heads/main /event_name=workflow_dispatch", ""},
+		{GitHub, "repository_id=42 ref=refs/heads/main event_name=workflow_*", "a stranger can start a job of the event [workflow_run]"},
+		{GitHub, "repository_id=42 ref=refs/heads/main event_name=issue_comment", "a stranger can start"},
+		{Forgejo, "repository_id=42 ref=refs/heads/main", "add [event_name]"},
 		{GitLab, "project_id=42 ref_path=main", "a full name"},
 		{GitLab, "project_id=42 ref=refs/heads/main ref_type=branch", "a short name"},
-		{Forgejo, "repository_id=42 ref=refs/heads/main", ""},
-		{Forgejo, "sub=repo:acme-7/shop-42:ref:refs/heads/main", "match [repository_id]"},
+		{Forgejo, "repository_id=42 ref=refs/heads/main event_name=push", ""},
+		{Forgejo, "sub=repo:acme-7/shop-42:ref:refs/heads/main event_name=push", "match [repository_id]"},
 		{GitLab, "project_id=42 ref_path=refs/heads/main", ""},
 		{GitLab, "sub=project_path:acme/shop:ref_type:branch:ref:main", "match [project_id]"},
 		{GitLab, "namespace_path=acme/* ref_protected=true", "match [namespace_id]"},
@@ -105,6 +112,61 @@ func TestWhatATrustIsWarnedAbout(t *testing.T) {
 			faults, warnings := Trust{Issuer: "i", Claims: claimsOf(c.claims)}.Check("t", issuer)
 			if faults != nil || len(warnings) != min(len(c.warning), 1) || !strings.Contains(strings.Join(warnings, ""), c.warning) {
 				t.Errorf("%q for %+v: faults %q, warnings %q; want the warning %q", c.claims, issuer, faults, warnings, c.warning)
+			}
+		}
+	}
+}
+
+func TestATrustThatLeavesTheCustomerOpenGetsAStrongerWarning(t *testing.T) {
+	const terraform, unknown = "https://app.terraform.io", "https://issuer.example"
+	const certain, likely, mild = "this trust admits strangers: ", "this trust admits strangers if", "Jeton does not know"
+	for _, c := range []struct{ url, claims, warning string }{
+		{terraform, "sub=organization:*", certain},
+		{terraform, "sub=organization:acme*", certain},
+		{terraform, "sub=organization:*:project:shop:workspace:prod:run_phase:apply", certain},
+		{terraform, "terraform_full_workspace=*:workspace:prod", certain},
+		{terraform, "sub=organization:* terraform_run_phase=apply", certain},
+		{terraform, "terraform_workspace_name=prod", certain},
+		{terraform, "terraform_organization_name=acme*", certain},
+		{terraform, "terraform_organization_id=org-*", certain},
+		{terraform, "sub=organization:acme:*", mild},
+		{terraform, "sub=organization:* terraform_organization_name=acme", mild},
+		{terraform, "terraform_full_workspace=organization:acme:project:shop:workspace:prod", mild},
+		{terraform, "sub=organization:* terraform_organization_id=org-7", ""},
+		{"https://agent.buildkite.com", "pipeline_slug=deploy build_branch=main", certain},
+		{"https://agent.buildkite.com", "pipeline_slug=deploy organization_slug=acme", mild},
+		{"https://api.pulumi.com/oidc", "sub=pulumi:deploy:org:*", certain},
+		{"https://api.pulumi.com/oidc", "sub=pulumi:deploy:org:acme:*", mild},
+		{"https://oidc.vercel.com", "sub=owner:*:project:shop:environment:production", certain},
+		{unknown, "sub=org/*", likely},
+		{unknown, "sub=kunde:*", likely},
+		{unknown, "sub=https://issuer.example/tenants/*", likely},
+		{unknown, "email=*acme.example", likely},
+		{unknown, "email=*@acme.example", mild},
+		{unknown, "sub=org/7f3a/project/*", mild},
+		{unknown, "sub=acme/*", mild},
+	} {
+		faults, warnings := Trust{Issuer: "i", Claims: claimsOf(c.claims)}.Check("t", Issuer{URL: c.url})
+		if faults != nil || len(warnings) != min(len(c.warning), 1) || !strings.HasPrefix(strings.Join(warnings, ""), c.warning) {
+			t.Errorf("%q at %s: faults %q, warnings %q; want %q", c.claims, c.url, faults, warnings, c.warning)
+		}
+	}
+}
+
+func TestTheLeftoversOfTemplatesAreWarnedAbout(t *testing.T) {
+	for want, values := range map[int][]string{
+		1: {
+			"${STAGE}", "shop-$STAGE", "$stage", "$(stage)", "${{ vars.STAGE }}", "{{ .Values.stage }}", "%STAGE%", "#{stage}", "__STAGE__", "<no value>", "<your id>",
+			"%!s(int=7)", "map[]", "null", "repo:acme/undefined:*", "None", "1.234567e+06", "1e+06", "1.2345678E7", "1234567.0", "refs/heads/",
+		},
+		0: {"main", "12e45", "1.10", "2.0", "{7f3a-11}", "arn:aws:iam::7:role/a", "a%2Fb%3Ac", "HOST$", "nullable", "a@b.example", "feature/*"},
+	} {
+		for _, value := range values {
+			for _, issuer := range []Issuer{{URL: "https://issuer.example"}, {Preset: Google}} {
+				faults, warnings := Trust{Issuer: "i", Claims: map[string]string{"sub": "7", "stage": value}}.Check("t", issuer)
+				if faults != nil || len(warnings) != want || strings.Count(strings.Join(warnings, ""), "[stage] looks like the leftover") != want {
+					t.Errorf("%q: faults %q, warnings %q", value, faults, warnings)
+				}
 			}
 		}
 	}
