@@ -109,8 +109,8 @@ func (i Issuer) checkIdentity() error {
 		return err
 	}
 	switch {
-	case discovered && u.RawQuery != "":
-		return errors.New("keys are not discovered at a [url] with a query; if the JWTs' [iss] has one, also give [jwks_url] or [jwks]")
+	case discovered && (u.Scheme != "https" && u.Scheme != "http" && u.Scheme != "spiffe" || u.RawQuery != ""):
+		return errors.New("[url] must be an https URL without a query; if the JWTs' [iss] is not one, also give [jwks_url] or [jwks]")
 	case u.Scheme == "spiffe" && i.URL != "spiffe://"+hostOf(u):
 		return errors.New("[url] must name only the trust domain, in lower case, such as spiffe://example.org")
 	case strings.HasSuffix(u.Path, DiscoveryPath):
