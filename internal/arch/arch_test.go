@@ -90,7 +90,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/trust",
-		ours: []string{"security/token", "security/workload"},
+		ours: []string{"security/token", "security/workload", "internal/wildcard"},
 	},
 	{
 		pkg:  "internal/keyfetch",
