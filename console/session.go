@@ -181,17 +181,11 @@ func pick(values url.Values, names ...string) url.Values {
 func hasToken(text string) bool { return safetext.RedactTokens(text) != text }
 
 func (c *console) sessionFor(ctx context.Context, username, password, presented string) (string, error) {
-	var who security.Identity
-	var err error
-	switch _, isServiceToken := token.ParseBearer(presented); {
-	case presented == "":
-		who, err = c.Security.AuthenticatePassword(ctx, username, token.SecretFrom(password))
-	case isServiceToken:
-		who, err = c.Security.Authenticate(ctx, "Bearer "+presented, "")
-	default:
-		_, err = c.Security.AuthenticateSession(ctx, token.SecretFrom(presented))
-		return presented, err
+	if presented != "" {
+		session, err := c.Security.SessionOfToken(ctx, token.SecretFrom(presented))
+		return session.Reveal(), err
 	}
+	who, err := c.Security.AuthenticatePassword(ctx, username, token.SecretFrom(password))
 	if err != nil {
 		return "", err
 	}

@@ -67,7 +67,11 @@ func (r *request) begin(hr *http.Request, timeout time.Duration, about *security
 
 // identify authenticates the caller.
 func (s *server) identify(ctx context.Context, r *request, runAs string) (err error) {
-	r.who, err = s.security.Authenticate(ctx, r.authorization, runAs)
+	if r.client != nil {
+		r.who, err = s.authenticateClient(ctx, *r.client, runAs)
+	} else {
+		r.who, err = s.security.Authenticate(ctx, r.authorization, runAs)
+	}
 	r.read = r.report.Read() // before the handler looks up anything else
 	return err
 }

@@ -29,6 +29,8 @@ const (
 	forwardedURIHeader = "X-Forwarded-Uri"
 )
 
+var identityHeaders = [...]string{"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"}
+
 // gatewayRoute is not in the table of routes. It names the requests in logs and metrics.
 var gatewayRoute = route{path: gatewayPath, reads: true}
 
@@ -50,24 +52,13 @@ func (s *server) answerGateway(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.authorization, err = s.security.KeyAsBearer(hr.Context(), security.BasicAsBearer(r.authorization), !want.Users); err != nil {
-		return err
-	}
-	if !want.Users && schemeType(r.authorization) == security.TypeRealm {
-		// The password is not checked: the answer would tell strangers whether it is correct.
-		if want.basicOnly { // only a 401 makes git forget what it has stored, and ask again
-			h["WWW-Authenticate"] = []string{gatewayBasicChallenge}
-			return &security.AuthenticationError{Kind: security.BadUser}
-		}
-		return &security.PermissionError{Unmet: security.UnmetServiceAccount}
-	}
-	if len(hr.Header["Authorization"]) > 1 { // the service might read a different one from this node
-		r.authorization = "ambiguous"
-	}
 	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: gatewayClaims{hr, want.text}})
 	defer cancel()
 	var who security.Identity
-	r.who, err = s.security.AuthenticateAtGateway(ctx, r.authorization, want.Conditions...)
+	r.who, err = s.security.AuthenticateFor(ctx, want.GatewayRequirement, hr.Header["Authorization"]...)
+	if _, isPassword := errors.AsType[*security.PermissionError](err); isPassword && want.basicOnly {
+		err = &security.AuthenticationError{Kind: security.BadUser} // only a 401 makes git forget what it has stored, and ask again
+	}
 	if r.read = r.report.Read(); err == nil {
 		who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
 	}
@@ -78,12 +69,16 @@ func (s *server) answerGateway(c echo.Context) error {
 		return err
 	}
 	// All of them are always set, so that a gateway overwrites those that the client sent.
-	values := []string{who.Username, groupsOf(who), ""}
+	values := []string{who.Username, groupsOf(who), "", "", ""}
 	if who.Token != nil {
 		values[2] = who.Token.Name
 	}
-	h["Remote-User"], h["Remote-Groups"], h["X-Jeton-Token"] = values[0:1:1], values[1:2:2], values[2:]
-	setWorkloadHeaders(h, who)
+	if w := who.Workload; w != nil {
+		values[3], values[4] = w.Trust, percentEncoded(w.Subject)
+	}
+	for i, name := range identityHeaders {
+		h[name] = values[i : i+1 : i+1]
+	}
 	return c.NoContent(http.StatusOK)
 }
 

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/labstack/echo/v4"
+
+	"jeton/security"
 )
 
 // metrics returns the node's metrics to callers with the privilege to monitor.
@@ -70,6 +72,9 @@ var observedMethods = []string{
 func authenticationResult(c echo.Context, r *request) *Authentication {
 	status := c.Response().Status
 	a := &Authentication{Outcome: OutcomeAccepted, Realm: none, Type: schemeType(r.authorization), Read: none}
+	if r.report.TokenInBasic() {
+		a.Type = security.TypeToken
+	}
 	switch {
 	case r.route.path == consoleSignIn && r.method == http.MethodPost:
 		return signInResult(status, r.report.Read())

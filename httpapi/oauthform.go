@@ -2,7 +2,7 @@ package httpapi
 
 import (
 	"cmp"
-	"encoding/base64"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +14,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"jeton/security"
+	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/workload"
 )
@@ -35,7 +37,7 @@ var (
 func badForm(text string) *fault { return flat(http.StatusBadRequest, text) }
 
 // readForm reads the body of a request that has not been authenticated, because the body may have
-// the client's credentials. It returns them as the value of an Authorization header.
+// the client's credentials. It returns the Authorization header, or a scheme if the request has them now.
 func (s *server) readForm(c echo.Context, r *request) (authorization string, err error) {
 	hr := c.Request()
 	from, err := plainBody(c, smallBody)
@@ -71,7 +73,10 @@ func (s *server) readForm(c echo.Context, r *request) (authorization string, err
 	if r.assertion, err = r.readAssertion(hr.Header.Get("Authorization")); r.assertion != nil || err != nil {
 		return "Bearer", err // only the scheme, for the metrics
 	}
-	return r.clientCredentials(hr.Header.Get("Authorization"))
+	if r.client, err = r.readClient(hr.Header.Get("Authorization")); r.client != nil || err != nil {
+		return "Basic", err
+	}
+	return hr.Header.Get("Authorization"), nil
 }
 
 // addQueryToForm moves OAuth's parameters from the URL to the form, and drops unknown ones, as RFC
@@ -93,48 +98,43 @@ func (r *request) addQueryToForm() error {
 	return nil
 }
 
-// clientCredentials returns the value of an Authorization header that authenticates the client. A
-// service account may send its name and its token like a name and a password, in the header, in the
-// form, or in both.
-func (r *request) clientCredentials(header string) (string, error) {
+// readClient returns the client's id and secret, or nil. A client may send them like a name and a
+// password, in the header, in the form, or in both.
+func (r *request) readClient(header string) (*security.OAuthClient, error) {
 	id, secret := r.form.Get("client_id"), r.form.Get("client_secret")
-	scheme, value, _ := strings.Cut(header, " ")
-	value = strings.TrimSpace(value)
-	if strings.EqualFold(scheme, "Basic") {
-		decoded, _ := base64.RawStdEncoding.DecodeString(strings.TrimRight(value, "="))
-		var name string
-		name, value, _ = strings.Cut(string(decoded), ":")
-		if _, isToken := token.ParseBearer(tokenText(name)); isToken && value == "" {
-			name, value = "", name // curl -u "$TOKEN:"
-		}
-		if id != "" && name != "" && !sameParameter(name, id) {
-			return "", badForm("client_id and the header Authorization name different clients")
-		}
-		if id == "" {
-			id = unescaped(name)
-		}
-		if secret == "" {
-			return cmp.Or(accountAuthorization(id, value), header), nil
-		}
+	name, value := headerCredentials(header)
+	c := &security.OAuthClient{User: name, Password: token.SecretFrom(value)}
+	if value == "" && keyfile.Fits(name) && !sameParameter(name, id) && (secret == "" || tokenText(name) == tokenText(secret)) {
+		name, value = "", name // curl -u "$TOKEN:"
 	}
-	if secret == "" {
-		return header, nil
+	switch {
+	case id != "" && name != "" && !sameParameter(name, id):
+		return nil, badForm("client_id and the header Authorization name different clients")
+	case secret == "" && (value == "" || schemeType(header) != security.TypeRealm):
+		return nil, nil
+	case secret != "" && value != "" && !sameParameter(value, secret) && tokenText(value) != tokenText(secret):
+		return nil, badForm("the header Authorization and client_secret have different credentials: send only one of them")
 	}
-	asAccount := accountAuthorization(id, secret)
-	if value != "" && !sameParameter(value, secret) && (asAccount == "" || asAccount != accountAuthorization(id, value)) {
-		return "", badForm("the header Authorization and client_secret have different credentials: send only one of them")
+	id = cmp.Or(id, unescaped(name))
+	if secret != "" {
+		c.User, c.Password = id, token.SecretFrom(secret)
 	}
-	return cmp.Or(asAccount, "Basic "+base64.StdEncoding.EncodeToString([]byte(id+":"+secret))), nil
+	if c.Account = unescaped(id); c.Account == "" || strings.Contains(c.Account, "/") {
+		c.Token = token.SecretFrom(cmp.Or(secret, value))
+	}
+	return c, nil
 }
 
-// accountAuthorization returns the Authorization header for a secret that is a token of the account
-// id, or "". A token names its account, so id may be empty.
-func accountAuthorization(id, secret string) string {
-	secret = tokenText(secret)
-	if b, ok := token.ParseBearer(secret); ok && (id == "" || b.Account() == unescaped(id)) {
-		return "Bearer " + secret
+func (s *server) authenticateClient(ctx context.Context, c security.OAuthClient, runAs string) (_ security.Identity, err error) {
+	if c.Token, err = s.meant(ctx, c.Token.Reveal()); err != nil {
+		return security.Identity{}, err
 	}
-	return ""
+	return s.security.AuthenticateClient(ctx, c, runAs)
+}
+
+// meant returns the token that a client means. Only an imported key can have what tokenText removes.
+func (s *server) meant(ctx context.Context, sent string) (token.Secret, error) {
+	return s.security.Spelling(ctx, token.SecretFrom(tokenText(sent)), token.SecretFrom(sent), token.SecretFrom(unescaped(sent)))
 }
 
 // sameParameter reports whether a part of Basic credentials is the value. RFC 6749 wants the part
@@ -172,10 +172,9 @@ func tokenText(sent string) string {
 }
 
 // formToken returns the parameter token. A token_type_hint is not needed.
-func (r *request) formToken() (token.Secret, error) {
-	text := tokenText(r.form.Get("token"))
-	if text == "" {
+func (s *server) formToken(ctx context.Context, r *request) (token.Secret, error) {
+	if tokenText(r.form.Get("token")) == "" {
 		return token.Secret{}, badForm("the parameter token is missing")
 	}
-	return token.SecretFrom(text), nil
+	return s.meant(ctx, r.form.Get("token"))
 }

@@ -76,7 +76,7 @@ func (s *server) logTokenLimit(r *request, err error) {
 }
 
 func (s *server) revokeToken(ctx context.Context, r *request) (answer, error) {
-	presented, err := r.formToken()
+	presented, err := s.formToken(ctx, r)
 	if err != nil {
 		return answer{}, err
 	}
@@ -103,7 +103,7 @@ type introspection struct {
 }
 
 func (s *server) introspectToken(ctx context.Context, r *request) (answer, error) {
-	presented, err := r.formToken()
+	presented, err := s.formToken(ctx, r)
 	if err != nil {
 		return answer{}, err
 	}

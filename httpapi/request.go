@@ -35,8 +35,9 @@ type request struct {
 
 	// authorization is the caller's credential, as the value of an Authorization header.
 	authorization string
-	assertion     *security.Assertion // the JWT of a form, instead of authorization
-	report        *security.Report    // nil before begin
+	assertion     *security.Assertion   // the JWT of a form, instead of authorization
+	client        *security.OAuthClient // the id and secret of a form, instead of authorization
+	report        *security.Report      // nil before begin
 
 	// Known once the request is authenticated.
 	who        security.Identity

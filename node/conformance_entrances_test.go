@@ -80,6 +80,8 @@ func (s *stage) usesOf(h held) []attempt {
 		h.authorization(), nodetest.Header("X-Jeton-Require", h.requirement()))
 	if h.token != "" {
 		request("a gateway, as a password", http.MethodGet, h.gatewayPath(), "", as("anybody", h.token))
+		request("a gateway, as a user name", http.MethodGet, h.gatewayPath(), "", as(h.token, ""))
+		request("a gateway, in another scheme", http.MethodGet, h.gatewayPath(), "", nodetest.Header("Authorization", "Token "+h.token))
 		attempts = append(attempts, attempt{"introspection", func(n *nodetest.Node) int {
 			a := n.Do(http.MethodPost, "/oauth2/introspect", tokenForm(h.token), asForm)
 			if a.Body == `{"active":false}` {
@@ -99,7 +101,7 @@ func (s *stage) usesOf(h held) []attempt {
 		issue("/oauth2/token", "/oauth2/token", "grant_type=client_credentials", asForm, as(h.user, h.token))
 		issue("the account grant", oauth, `{"grant_type":"_user_managed_service_account","service_account_token":"`+h.token+`"}`)
 	}
-	if h.isJWT || h.imported { // the console takes only its access tokens
+	if h.isJWT { // the console takes only its access tokens
 		return attempts
 	}
 	signIn := attempt{"the console's sign-in", func(n *nodetest.Node) int {

@@ -36,6 +36,11 @@ var endings = map[string]map[string]ending{
 				s.serviceToken("")
 			}
 		},
+		"imported elsewhere, and deleted": func(s *stage) (held, func()) {
+			h := s.serviceToken("")
+			s.importCopy("/_security/service/ads/"+s.name, h.token)
+			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
+		},
 		"narrow, and deleted": func(s *stage) (held, func()) {
 			return s.serviceToken(`{"roles":[]}`), func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
 		},
@@ -89,7 +94,11 @@ var endings = map[string]map[string]ending{
 		"realm's tokens invalidated": onAccessToken(func(s *stage, _ pair) {
 			s.change(http.MethodDelete, oauth, `{"realm_name":"default_native"}`)
 		}),
-		"revoked":               onAccessToken(func(s *stage, p pair) { s.revoke(p.access) }),
+		"revoked": onAccessToken(func(s *stage, p pair) { s.revoke(p.access) }),
+		"imported, and revoked": onAccessToken(func(s *stage, p pair) {
+			s.importCopy(s.account(), p.access)
+			s.revoke(p.access)
+		}),
 		"refresh token revoked": onAccessToken(func(s *stage, p pair) { s.revoke(p.refresh) }),
 		"later refresh token revoked": onAccessToken(func(s *stage, p pair) {
 			s.revoke(pairOf(s.t, s.change(http.MethodPost, oauth, refreshGrant(p.refresh))).refresh)

@@ -17,12 +17,13 @@ const clusterAudience = "https://jeton.example"
 
 // jwtEndings cover the access tokens of the JWT too, whose parent is a trustCredential.
 var jwtEndings = map[string]ending{
-	"trust deleted":    onJWT(func(s *stage) { s.change(http.MethodDelete, s.trustPath(), "") }),
-	"trust changed":    onJWT(func(s *stage) { s.trust("43", false) }),
-	"key withdrawn":    onJWT(func(s *stage) { s.issuer() }),
-	"issuer deleted":   onJWT(func(s *stage) { s.change(http.MethodDelete, "/_jeton/issuer/"+s.name+"?force=true", "") }),
-	"account disabled": onJWT(func(s *stage) { s.change(http.MethodPut, s.account(), `{"roles":["superuser"],"enabled":false}`) }),
-	"account deleted":  onJWT(func(s *stage) { s.change(http.MethodDelete, s.account()+"?force=true", "") }),
+	"trust deleted":               onJWT(func(s *stage) { s.change(http.MethodDelete, s.trustPath(), "") }),
+	"trust changed":               onJWT(func(s *stage) { s.trust("43", false) }),
+	"key withdrawn":               onJWT(func(s *stage) { s.issuer() }),
+	"issuer deleted":              onJWT(func(s *stage) { s.change(http.MethodDelete, "/_jeton/issuer/"+s.name+"?force=true", "") }),
+	"account disabled":            onJWT(func(s *stage) { s.change(http.MethodPut, s.account(), `{"roles":["superuser"],"enabled":false}`) }),
+	"account deleted":             onJWT(func(s *stage) { s.change(http.MethodDelete, s.account()+"?force=true", "") }),
+	"imported, and trust deleted": onImportedJWT(func(s *stage) { s.change(http.MethodDelete, s.trustPath(), "") }),
 	"audience changed": func(s *stage) (held, func()) {
 		issuer := s.workload(false)
 		return s.jwt(issuer, issuer.GitHub(clusterAudience)), func() { s.putIssuer(issuer, "https://other.example") }
@@ -65,6 +66,14 @@ func onJWT(end func(*stage)) ending {
 	return func(s *stage) (held, func()) {
 		issuer := s.workload(false)
 		return s.jwt(issuer, issuer.GitHub(clusterAudience)), func() { end(s) }
+	}
+}
+
+func onImportedJWT(end func(*stage)) ending {
+	return func(s *stage) (held, func()) {
+		h, endJWT := onJWT(end)(s)
+		s.importCopy("/_security/service/ads/"+s.name, h.token)
+		return h, endJWT
 	}
 }
 

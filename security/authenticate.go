@@ -1,26 +1,44 @@
 package security
 
 import (
+	"cmp"
 	"context"
-	"encoding/base64"
+	"crypto/sha256"
 	"errors"
-	"fmt"
-	"strings"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/safetext"
 	"jeton/security/account"
+	"jeton/security/keyfile"
 	"jeton/security/token"
-	"jeton/security/workload"
 )
-
-// maxCredential bounds a presented credential, in bytes.
-const maxCredential = 8 << 10
 
 // Authenticate returns the identity for the value of an Authorization header ("" if there
 // is none). If runAs is not empty, the caller wants to run as that user.
 func (s *Service) Authenticate(ctx context.Context, authorization, runAs string) (Identity, error) {
-	who, err := refuseBound(s.authenticate(ctx, authorization))
+	return s.authenticateAs(ctx, inHeader(authorization, false), runAs)
+}
+
+// OAuthClient is a client's id and secret at a standard OAuth 2.0 endpoint. They are read as an
+// account and its token, and as a user and its password.
+type OAuthClient struct {
+	Account  string // "": the token's
+	Token    token.Secret
+	User     string
+	Password token.Secret
+}
+
+// AuthenticateClient is Authenticate for a client's id and secret.
+func (s *Service) AuthenticateClient(ctx context.Context, c OAuthClient, runAs string) (Identity, error) {
+	return s.authenticateAs(ctx, presentation{
+		value: valueOf(c.Token, c.Account), onlyServiceTokens: true,
+		scheme: schemeBasic, hasPassword: true, user: c.User, password: c.Password,
+	}, runAs)
+}
+
+func (s *Service) authenticateAs(ctx context.Context, p presentation, runAs string) (Identity, error) {
+	who, err := refuseBound(s.recognize(ctx, &p))
 	s.audit.authentication(ctx, who, err)
 	if err != nil || runAs == "" {
 		return who, err
@@ -30,109 +48,106 @@ func (s *Service) Authenticate(ctx context.Context, authorization, runAs string)
 	return acting, err
 }
 
-// AuthenticateAtGateway is Authenticate for AuthorizeGateway. It also accepts access tokens that are
-// bound to services. The gateway's conditions choose among the trusts that a JWT matches.
+// AuthenticateAtGateway is AuthenticateFor for a gateway that admits users.
 func (s *Service) AuthenticateAtGateway(ctx context.Context, authorization string, conditions ...GatewayCondition) (Identity, error) {
-	who, err := s.authenticate(ctx, authorization, conditions...)
-	if _, refused := errors.AsType[*AuthenticationError](err); refused {
-		// Refusing a password has brought the state up to date, which may have it as a key.
-		if _, key := keyInBasic(authorization); importedKeyOf(key).isIn(s.state.Current()) {
-			who, err = s.authenticate(ctx, "Bearer "+key)
-		}
+	return s.AuthenticateFor(ctx, GatewayRequirement{Conditions: conditions, Users: true}, authorization)
+}
+
+// AuthenticateFor is Authenticate for AuthorizeGateway, with all of a request's Authorization headers.
+// It also accepts access tokens that are bound to services. The gateway's conditions choose among the
+// trusts that a JWT matches. A password at a gateway that admits no users gets a *PermissionError.
+func (s *Service) AuthenticateFor(ctx context.Context, want GatewayRequirement, authorizations ...string) (Identity, error) {
+	p := inHeader(cmp.Or(authorizations...), true)
+	if len(authorizations) > 1 { // the service might read a different one from this node
+		p = presentation{unknown: unreadable("the request has several Authorization headers: send only one")}
 	}
+	if p.scheme == schemeBasic && !want.Users {
+		// The password is not checked: the response would tell strangers whether it is correct.
+		p.hasPassword, p.unknown = false, errOnlyAccounts
+	}
+	p.use.gateway = want.Conditions
+	who, err := s.recognize(ctx, &p)
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }
+
+var errOnlyAccounts = &PermissionError{Unmet: UnmetServiceAccount}
 
 // AuthenticatePassword is Authenticate for a form. Unlike the scheme Basic, it allows a colon in the
 // name.
 func (s *Service) AuthenticatePassword(ctx context.Context, name string, password token.Secret) (Identity, error) {
-	who, err := s.byPassword(ctx, name, password)
-	s.audit.authentication(ctx, who, err)
+	return s.authenticateAs(ctx, presentation{hasPassword: true, user: name, password: password}, "")
+}
+
+// authenticate judges the value of an Authorization header, and records nothing.
+func (s *Service) authenticate(ctx context.Context, authorization string) (Identity, error) {
+	return s.recognize(ctx, new(inHeader(authorization, false)))
+}
+
+// recognize judges what a caller has presented at any route.
+func (s *Service) recognize(ctx context.Context, p *presentation) (who Identity, err error) {
+	state := s.state.Current()
+	k := p.kindIn(s.directory, state)
+	// A user's password comes before a key, or the imported hash of a guess would take over the user's
+	// requests, and its last use confirm the guess. It also comes before an account of the same name.
+	asUser := p.hasPassword && (k == unknownKind || (k.name == token.KindImported || p.account != "") && s.isUser(state, p.user))
+	switch {
+	case asUser:
+		k = unknownKind
+		who, err = s.byPassword(ctx, p.user, p.password)
+	case k == unknownKind && p.unknown != nil:
+		err = p.unknown
+	default:
+		who, err = s.byKind(ctx, k, p)
+	}
+	if tried := asUser || k != unknownKind; tried && !isRefusal(err) {
+		return who, err
+	}
+	// The state was perhaps too old to know the kind: another node may just have imported the value.
+	// Refusing a password or a service token has already brought it up to date.
+	if !asUser && k.name != token.KindService && k.name != token.KindImported {
+		if err := s.awaitImport(ctx, p.value); err != nil {
+			return Identity{}, err
+		}
+	}
+	if now := p.kindIn(s.directory, s.state.Current()); now != k && now != unknownKind {
+		return s.byKind(ctx, now, p)
+	}
+	return Identity{}, err
+}
+
+func (s *Service) byKind(ctx context.Context, k *kind, p *presentation) (Identity, error) {
+	if p.scheme == schemeBasic {
+		reportOf(ctx).foundTokenInBasic()
+	}
+	who, err := k.authenticate(s, ctx, p.value, p.use)
+	if p.scheme == schemeOther && isRefusal(err) {
+		err = p.unknown
+	}
 	return who, err
 }
 
-// authenticateByForm judges the credentials that can be recognized by their form.
-func (s *Service) authenticateByForm(ctx context.Context, authorization string, gateway ...GatewayCondition) (Identity, error) {
-	scheme, value, _ := strings.Cut(authorization, " ")
-	value = strings.TrimSpace(value)
-	switch {
-	case authorization == "":
-		return Identity{}, &AuthenticationError{Kind: MissingCredentials}
-	case len(value) > maxCredential && workload.IsJWT(value):
-		return Identity{}, &AuthenticationError{Kind: BadJWT, Reason: fmt.Sprintf("the JWT is longer than %d bytes, the limit for a header: exchange it at /oauth2/token", maxCredential)}
-	case len(value) > maxCredential:
-		return Identity{}, unreadable(fmt.Sprintf("invalid authentication header value: it is longer than [%d] bytes", maxCredential))
-	case strings.EqualFold(scheme, "Basic"):
-		name, password, err := parseBasic(value)
-		if err != nil {
-			return Identity{}, err
-		}
-		return s.byPassword(ctx, name, password)
-	case value != "" && strings.EqualFold(scheme, "Bearer"):
-		if workload.IsJWT(value) {
-			return s.byJWT(ctx, value, jwtUse{gateway: gateway})
-		}
-		if bearer, ok := token.ParseBearer(value); ok {
-			if err := s.CheckTLS(featureAuthentication); err != nil {
-				return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
-			}
-			return s.authenticator.byServiceToken(ctx, bearer)
-		}
-		if !s.oauth.settings.Enabled {
-			return Identity{}, &AuthenticationError{Kind: BadBearer}
-		}
-		return s.oauth.byAccessToken(ctx, token.SecretFrom(value), isNoSession)
-	case value != "" && strings.EqualFold(scheme, "ApiKey"):
-		return Identity{}, &AuthenticationError{Kind: BadAPIKey}
-	default:
-		return Identity{}, unreadable("invalid authentication header value: [Basic] or [Bearer], a space and the credentials are expected")
-	}
+// isRefusal is false for nil, and for an error that says why this node cannot decide.
+func isRefusal(err error) bool {
+	_, refused := errors.AsType[*AuthenticationError](err)
+	return refused
 }
 
-func unreadable(reason string) error { return &AuthenticationError{Kind: BadScheme, Reason: reason} }
-
-// parseBasic reads base64, padded or not, of NAME:PASSWORD. Its errors have the texts
-// of Elasticsearch.
-func parseBasic(value string) (name string, password token.Secret, err error) {
-	encoding := base64.RawStdEncoding
-	if strings.HasSuffix(value, "=") {
-		encoding = base64.StdEncoding
-	}
-	decoded, err := encoding.DecodeString(value)
-	if err != nil {
-		return "", token.Secret{}, unreadable("invalid basic authentication header encoding")
-	}
-	name, secret, ok := strings.Cut(string(decoded), ":")
-	if !ok {
-		return "", token.Secret{}, unreadable("invalid basic authentication header value")
-	}
-	return name, token.SecretFrom(secret), nil
+func (s *Service) isUser(state *fsm.State, name string) bool {
+	_, inFile := s.directory.fileUser(name)
+	_, replicated := state.User(name)
+	return inFile || replicated
 }
 
-// BasicAsBearer returns the value of an Authorization header with the scheme Bearer if it has a
-// token as its Basic password, whatever the user name. It returns any other value unchanged. Git,
-// pip and registry clients can send a token in no other way.
-func BasicAsBearer(authorization string) string {
-	scheme, value, _ := strings.Cut(authorization, " ")
-	if !strings.EqualFold(scheme, "Basic") || len(value) > maxCredential {
-		return authorization
+// byPassword keeps a key that was sent as the user name out of the error and the audit log.
+func (s *Service) byPassword(ctx context.Context, name string, password token.Secret) (Identity, error) {
+	who, err := s.authenticator.byPassword(ctx, name, password)
+	if refusal, ok := errors.AsType[*AuthenticationError](err); ok && keyfile.Fits(name) {
+		if password.Reveal() == "" || s.state.Current().WasImported(sha256.Sum256([]byte(name))) {
+			refusal.Principal = safetext.Redacted
+		}
 	}
-	if _, password, err := parseBasic(strings.TrimSpace(value)); err == nil && (workload.IsJWT(password.Reveal()) || tokenOf(password) != nil) {
-		return "Bearer " + password.Reveal()
-	}
-	return authorization
-}
-
-// tokenOf returns the replicated credential whose form the text has, or nil.
-func tokenOf(text token.Secret) credential {
-	if b, ok := token.ParseBearer(text.Reveal()); ok {
-		return serviceTokenOf(b)
-	}
-	if c, ok := accessTokenOf(text, isNoSession); ok {
-		return c
-	}
-	return nil
+	return who, err
 }
 
 // WhoAmI returns the caller's own identity.

@@ -1,7 +1,9 @@
 package security
 
 import (
+	"cmp"
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +13,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/workload"
 )
@@ -26,6 +29,10 @@ func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Se
 		missing := s.gatherUses(ctx)
 		f, err = s.findValue(ctx, visible, value)
 		f.UsesMissingFrom = missing
+	}
+	if f.isCopy {
+		f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of a configured issuer, or a different service token: " +
+			"give its caller a token with `jeton token rotate`"
 	}
 	return f.Finding, err
 }
@@ -67,62 +74,70 @@ type found struct {
 	token.Finding
 	ofAccount bool                                  // Owner is a service account
 	revoke    func(context.Context, Identity) error // nil: Jeton cannot
-	others    []found                               // with the same value: the hash of any token can be imported
+	others    []found                               // what else the value is, in another reading or as a copy
+	isCopy    bool                                  // an imported token whose value is a different credential
 }
 
 func (f found) isVisible(v visible) bool { return v.all || f.ofAccount && v.has(f.Owner) }
 
-// findValue finds the first reading of the value that is a token, or that may be one.
-func (s *Service) findValue(ctx context.Context, visible visible, value token.Secret) (found, error) {
-	if len(value.Reveal()) > 8*maxCredential {
+// findValue finds the first reading of the value that is a token that the caller may see, or that may
+// be one. The other readings come with it.
+func (s *Service) findValue(ctx context.Context, visible visible, pasted token.Secret) (found, error) {
+	if len(pasted.Reveal()) > 8*maxCredential {
 		return found{}, &ArgumentError{"the value is too long to be a token"}
 	}
 	state, err := s.Fresh(ctx)
 	if err != nil {
 		return found{}, err
 	}
-	for _, reading := range token.Readings(value) {
-		f := s.findReplicated(state, reading)
-		if !f.isVisible(visible) {
-			continue
-		}
-		if b, ok := token.ParseBearer(reading.Reveal()); ok && builtInAccount(b.Account()) != nil {
-			s.addFileToken(ctx, &f, b)
+	var all []found
+	for _, reading := range token.Readings(pasted) {
+		v := valueOf(reading, "")
+		f := s.findReplicated(state, v, visible)
+		if f.isVisible(visible) && builtInAccount(v.bearer.Account()) != nil {
+			s.addFileToken(ctx, &f, v.bearer)
 		}
 		if f.Found || f.Unanswered != nil {
-			return f, nil
+			all = append(all, f)
 		}
 	}
-	return found{}, nil
-}
-
-// findReplicated tries the kinds in the order in which they are accepted.
-func (s *Service) findReplicated(state *fsm.State, value token.Secret) (first found) {
-	for _, find := range []func(*fsm.State, token.Secret) found{s.findServiceToken, s.findOAuthToken, s.findJoinToken, s.findImportedKey, s.findJWT} {
-		if f := find(state, value); !first.Found {
-			first = f
-		} else if f.Found {
-			first.others = append(first.others, f)
-		}
+	i := slices.IndexFunc(all, func(f found) bool { return f.isVisible(visible) })
+	if i < 0 {
+		return found{}, nil
 	}
-	return first
+	first := all[i]
+	first.others = append(first.others, slices.Delete(all, i, i+1)...)
+	return first, nil
 }
 
-func (s *Service) findServiceToken(state *fsm.State, value token.Secret) found {
-	b, _ := token.ParseBearer(value.Reveal())
-	t, ok := state.ServiceToken(b.Account(), b.Name)
+// findReplicated also finds an imported copy of the value, so that revoking the value removes it.
+func (s *Service) findReplicated(state *fsm.State, v value, visible visible) found {
+	k := s.directory.kindOf(state, v)
+	f := k.find(s, state, v, visible)
+	if copied := s.findImportedKey(state, v, visible); copied.Found && k.name != token.KindImported {
+		copied.isCopy, copied.Active = true, false
+		if !f.Found {
+			return copied
+		}
+		f.others = []found{copied}
+	}
+	return f
+}
+
+func (s *Service) findServiceToken(state *fsm.State, v value, _ visible) found {
+	t, ok := state.ServiceToken(v.bearer.Account(), v.bearer.Name)
 	if !ok {
 		return found{}
 	}
-	return s.foundIn(state, t, token.KindService, bySecret(b.Secret))
+	return s.foundIn(state, t, token.KindService, bySecret(v.bearer.Secret))
 }
 
-func (s *Service) findImportedKey(state *fsm.State, value token.Secret) found {
-	c := importedKeyOf(value.Reveal())
-	if !c.isIn(state) {
+func (s *Service) findImportedKey(state *fsm.State, v value, _ visible) found {
+	c := importedKeyCredential{sum: sha256.Sum256([]byte(v.text.Reveal()))}
+	t, ok := state.ImportedToken(c.sum)
+	if !ok || !keyfile.Fits(v.text.Reveal()) {
 		return found{}
 	}
-	t, _ := state.ImportedToken(c.sum)
 	return s.foundIn(state, t, token.KindImported, c.proves)
 }
 
@@ -156,8 +171,8 @@ func (s *Service) authorizeRevoking(ctx context.Context, who Identity, principal
 	return s.authorizeAccounts(ctx, who, account.TokenAction(namespace, account.ActionDeleteServiceToken), principal)
 }
 
-func (s *Service) findOAuthToken(state *fsm.State, value token.Secret) found {
-	named, _ := token.ParseOAuth(value)
+func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
+	named, value := v.oauth, v.text
 	t, ok := state.OAuthToken(named.ID)
 	if !ok || !sameHash(t.Access, value) && !sameHash(t.Refresh, value) {
 		return found{}
@@ -194,8 +209,8 @@ func (s *Service) findOAuthToken(state *fsm.State, value token.Secret) found {
 	return f
 }
 
-func (s *Service) findJoinToken(state *fsm.State, value token.Secret) found {
-	named, err := peer.ParseJoinToken(value.Reveal())
+func (s *Service) findJoinToken(state *fsm.State, v value, _ visible) found {
+	named, err := peer.ParseJoinToken(v.text.Reveal())
 	t, ok := state.JoinToken(named.ID)
 	if err != nil || !ok || !token.VerifyText(t.Hash.Reveal(), token.SecretFrom(named.Secret)) {
 		return found{}
@@ -218,31 +233,42 @@ func (s *Service) findJoinToken(state *fsm.State, value token.Secret) found {
 	return f
 }
 
-// findJWT finds a JWT whose signature is valid and whose claims match a trust, even if it has expired.
-func (s *Service) findJWT(state *fsm.State, value token.Secret) found {
-	signed, err := workload.Parse(value.Reveal())
+// findJWT finds a JWT whose signature is valid and whose claims match a visible trust, even if it has
+// expired. Of several trusts, it names one that admits the JWT now, with the most conditions.
+func (s *Service) findJWT(state *fsm.State, v value, visible visible) found {
+	signed, err := workload.Parse(v.text.Reveal())
 	if err != nil {
 		return found{}
 	}
+	var matches []*fsm.Trust
+	var verified *verifiedJWT
 	for _, issuer := range s.directory.issuers.withURLs(state, signed.IssuerURLs()) {
-		i := slices.IndexFunc(issuer.keys, signed.Verify)
-		if i < 0 {
-			continue
-		}
-		claims, verified := signed.Claims(), verifiedBy(signed, issuer.keys[i])
-		for t := range state.TrustsOfIssuer(issuer.Name) {
-			if !conditionsOf(t).Match(claims) {
-				continue
+		if i := slices.IndexFunc(issuer.keys, signed.Verify); i >= 0 {
+			verified = verifiedBy(signed, issuer.keys[i])
+			for t := range state.TrustsOfIssuer(issuer.Name) {
+				if visible.has(t.Account) && conditionsOf(t).Match(verified.claims) {
+					matches = append(matches, t)
+				}
 			}
-			return found{ofAccount: true, Finding: token.Finding{
-				Found: true, Kind: token.KindJWT, Owner: t.Account, Name: t.Name, LastUsed: t.LastUsed,
-				Active: s.verdict(state, &jwtCredential{verified, jwtUse{account: t.Account, exchange: true}}).Accepted,
-				Advice: fmt.Sprintf("a platform's JWT cannot be revoked: `jeton trust delete %s %s` refuses it, its access tokens and all other JWTs of that trust; "+
-					"check with `jeton trust explain` that no other trust admits it, and create the trust again once the JWT has expired", t.Account, t.Name),
-			}}
 		}
 	}
-	return found{}
+	if len(matches) == 0 {
+		return found{}
+	}
+	slices.SortFunc(matches, func(a, b *fsm.Trust) int {
+		return cmp.Or(len(b.Claims)-len(a.Claims), strings.Compare(a.Account, b.Account), strings.Compare(a.Name, b.Name))
+	})
+	refused := map[string]bool{} // accounts
+	i := slices.IndexFunc(matches, func(t *fsm.Trust) bool {
+		refused[t.Account] = refused[t.Account] || !s.verdict(state, &jwtCredential{verified, jwtUse{account: t.Account, exchange: true}}).Accepted
+		return !refused[t.Account]
+	})
+	t := matches[max(i, 0)]
+	return found{ofAccount: true, Finding: token.Finding{
+		Found: true, Kind: token.KindJWT, Owner: t.Account, Name: t.Name, LastUsed: t.LastUsed, Active: i >= 0,
+		Advice: fmt.Sprintf("a platform's JWT cannot be revoked: `jeton trust delete %s %s` refuses it, its access tokens and all other JWTs of that trust; "+
+			"check with `jeton trust explain` that no other trust admits it, and create the trust again once the JWT has expired", t.Account, t.Name),
+	}}
 }
 
 // topicFileValue asks a node whether its file has the token with this value.

@@ -16,9 +16,9 @@ import (
 // result never outlives the request, so a credential becomes invalid with the record that it
 // depends on.
 //
-// A new kind needs a case where it is parsed, a case in parentOf if access tokens can be created
-// with it, and a row in the conformance test of package node. Without the cases it is refused, and
-// without the row that test fails.
+// A new kind needs a row in kinds, a case in parentOf if access tokens can be created with it, and
+// a row in the conformance test of package node. Without the first two it is refused, and without
+// the last that test fails.
 type credential interface {
 	// identify returns the caller that the credential authenticates now, according to the state
 	// and to this node's files. It must be fast and must not block. Its error is one of the

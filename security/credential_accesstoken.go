@@ -19,15 +19,6 @@ type accessTokenCredential struct {
 	parent *parent
 }
 
-// accessTokenOf returns false if the secret does not have the form of an access token.
-func accessTokenOf(secret token.Secret, accepts func(*fsm.OAuthToken) bool) (*accessTokenCredential, bool) {
-	presented, ok := token.ParseOAuth(secret)
-	if !ok || presented.Kind != token.AccessToken {
-		return nil, false
-	}
-	return &accessTokenCredential{OAuth: presented, secret: secret, accepts: accepts}, true
-}
-
 func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identity, error) {
 	record, ok := state.OAuthToken(c.ID)
 	if !ok || !sameHash(record.Access, c.secret) || !c.accepts(record) {
@@ -51,11 +42,11 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 }
 
 // byAccessToken returns the identity for an access token that accepts returns true for.
-func (o *oauthServer) byAccessToken(ctx context.Context, secret token.Secret, accepts func(*fsm.OAuthToken) bool) (Identity, error) {
-	c, ok := accessTokenOf(secret, accepts)
-	if !ok {
+func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*fsm.OAuthToken) bool) (Identity, error) {
+	if v.oauth.Kind != token.AccessToken {
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	}
+	c := &accessTokenCredential{OAuth: v.oauth, secret: v.text, accepts: accepts}
 	who, err := o.authenticator.accept(ctx, c)
 	switch {
 	case !errors.Is(err, errInvalid):

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
-	"strings"
 	"sync"
 	"time"
 
@@ -67,17 +66,20 @@ func (s *Service) Throttle(authorization string) {
 
 // unknownToken is false for passwords, which have their own queues.
 func (s *Service) unknownToken(authorization string) bool {
-	_, value, _ := strings.Cut(BasicAsBearer(authorization), " ")
-	c := tokenOf(token.SecretFrom(strings.TrimSpace(value)))
-	if c == nil {
-		return false
-	}
-	if t, ok := c.(*serviceTokenCredential); ok {
-		if _, inFile := s.directory.fileToken(t.account, t.name); inFile {
+	v, state := inHeader(authorization, true).value, s.state.Current()
+	var c credential
+	switch s.directory.kindOf(state, v).name {
+	case token.KindService:
+		if _, inFile := s.directory.fileToken(v.bearer.Account(), v.bearer.Name); inFile {
 			return false // its hash is too slow to compare here
 		}
+		c = serviceTokenOf(v.bearer)
+	case token.KindAccess:
+		c = &accessTokenCredential{OAuth: v.oauth, secret: v.text, accepts: isNoSession}
+	default:
+		return false
 	}
-	_, err := c.identify(s.directory, s.state.Current())
+	_, err := c.identify(s.directory, state)
 	return errors.Is(err, errInvalid)
 }
 

@@ -50,8 +50,8 @@ func TestAnImportedKeyOfAnyFormWorksInAnySchemeAndAtOnceOnALaggingNode(t *testin
 	for i, form := range []string{
 		oldKey,
 		"eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiJvbGQifQ.c2lnbmF0dXJl",
-		token.Bearer{Namespace: "old", Service: "system", Name: "t", Secret: token.NewSecret()}.Encode(),
-		token.NewPair(time.Now()).Access.Reveal(),
+		token.Bearer{Namespace: "shop", Service: "api", Name: "t", Secret: token.NewSecret()}.Encode(),
+		"AQH" + strings.Repeat("x7", 26) + "q", // a random key that parses as an access token
 	} {
 		expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", fmt.Sprint("k", i), form))
 		for _, header := range []string{"Bearer " + form, form, "ApiKey " + form, "Token " + form, basic("shop/api", form)} {

@@ -3,6 +3,7 @@ package security
 import (
 	"crypto/sha256"
 	"encoding/base64"
+	"fmt"
 	"strings"
 	"sync"
 	"time"
@@ -32,7 +33,8 @@ func verifiedBy(signed *workload.Signed, key workload.Key) *verifiedJWT {
 		key.Thumbprint, base64.RawURLEncoding.EncodeToString(digest[:]),
 	}
 	if len(jwt.Subject) > maxSubject {
-		jwt.Subject = strings.ToValidUTF8(jwt.Subject[:maxSubject], "") + "..."
+		// The hash keeps subjects with the same beginning apart, and the length sets them apart from whole ones.
+		jwt.Subject = fmt.Sprintf("%s...%x", strings.ToValidUTF8(jwt.Subject[:maxSubject], ""), sha256.Sum256([]byte(jwt.Subject)))
 	}
 	return jwt
 }

@@ -20,8 +20,13 @@ func (s *Service) AuthenticateAssertion(ctx context.Context, a Assertion) (Ident
 	return s.authenticateAssertion(ctx, a.JWT, jwtUse{account: a.Account})
 }
 
-func (s *Service) authenticateAssertion(ctx context.Context, jwt token.Secret, use jwtUse) (Identity, error) {
-	who, err := s.byJWT(ctx, jwt.Reveal(), use)
+func (s *Service) authenticateAssertion(ctx context.Context, jwt token.Secret, use jwtUse) (who Identity, err error) {
+	p := presentation{value: valueOf(jwt, use.account), use: use}
+	if p.isJWT { // it may be an imported key
+		who, err = s.recognize(ctx, &p)
+	} else {
+		who, err = s.byJWT(ctx, jwt.Reveal(), use) // it says what is wrong with it
+	}
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }
@@ -40,6 +45,9 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 		return IssuedToken{}, err
 	}
 	w := holder.Workload
+	if w == nil { // an imported key in the form of a JWT
+		return s.CreateAccessTokenFor(ctx, holder, r)
+	}
 	var once *fsm.UsedJWT
 	if w.record.SingleUse {
 		once = &fsm.UsedJWT{Digest: w.admission.JWT, Until: holder.Expires}

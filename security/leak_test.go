@@ -44,23 +44,38 @@ func TestAValueIsFoundInTheLineThatLeakedIt(t *testing.T) {
 	expectFound("SHOP="+oldKey, "")
 }
 
-func TestAValueThatIsTwoTokensIsReportedAsRevokedOnlyIfBothAre(t *testing.T) {
+func TestRevokingAValueRevokesEveryReadingOfIt(t *testing.T) {
 	n := withAccounts(t, "shop/api", "billing/api")
 	n.putRole("shop-admin", delegating(`"shop/*"`, `"shop-*"`))
-	twice := func(name string) string {
+	twice := func(name string) (line, value string) {
 		native, err := n.CreateServiceToken(t.Context(), elastic, "shop", "api", name, TokenOptions{})
 		expectPermitted(t, err)
-		expectImport(t, n, elastic, "1 0 0", keyOf("billing/api", name, native.Value))
-		return native.Value
+		expectImport(t, n, elastic, "1 0 0", keyOf("billing/api", name, "SHOP="+native.Value))
+		return "SHOP=" + native.Value, native.Value
 	}
-	value := twice("a")
-	if f := n.revokeValue(elastic, value); !f.Revoked {
+	line, value := twice("a")
+	if f := n.revokeValue(elastic, line); !f.Revoked {
 		t.Errorf("%+v", f)
 	}
+	expectUnknownKey(t, n, "Bearer "+line)
 	expectUnknownKey(t, n, "Bearer "+value)
 
-	if f := n.revokeValue(n.user("ann", "shop-admin"), twice("b")); f.Revoked || !f.Active || f.Advice == "" || strings.Contains(f.Advice, "billing") {
+	line, _ = twice("b")
+	if f := n.revokeValue(n.user("ann", "shop-admin"), line); f.Revoked || !f.Active || f.Advice == "" || strings.Contains(f.Advice, "billing") {
 		t.Errorf("a team is told %+v", f)
+	}
+}
+
+func TestATeamFindsItsJWTWhateverOtherTrustsMatchIt(t *testing.T) {
+	p := github(t)
+	p.account("ads/api", false)
+	p.n.putRole("apps-admin", delegating(`"apps/*"`, `"read","write"`))
+	p.trust(fsm.Trust{Account: "ads/api", Name: "broad"}, "repository_owner_id=7")
+	p.trust(fsm.Trust{}, "repository_owner_id=7", "repository_id=42")
+	for _, who := range []Identity{p.n.user("ann", "apps-admin"), elastic} {
+		if f, err := p.n.InspectValue(t.Context(), who, token.SecretFrom(p.sign(p.job()))); err != nil || f.Owner != "apps/deploy" || !f.Active {
+			t.Errorf("%s: %+v, %v", who.Username, f, err)
+		}
 	}
 }
 

@@ -85,7 +85,8 @@ type oauthServer struct {
 	state         *fsm.Machine
 	replica       *replica
 	directory     *directory
-	authenticator *authenticator // checks the password or the service token of a grant
+	authenticator *authenticator                                         // checks access tokens, and the password of a grant
+	recognize     func(context.Context, *presentation) (Identity, error) // checks the service token of a grant
 	proposer      *proposer
 	audit         *auditTrail
 	now           func() time.Time
@@ -142,21 +143,15 @@ func (o *oauthServer) grantClientCredentials(ctx context.Context, who Identity, 
 // grantServiceAccount creates a token for the user-managed service account whose token the
 // caller has. It has no refresh token, because the service token can get another one.
 func (o *oauthServer) grantServiceAccount(ctx context.Context, _ Identity, r TokenRequest) (IssuedToken, error) {
-	bearer, ok := token.ParseBearer(r.ServiceToken.Reveal())
 	malformed := &GrantError{invalidGrant, "service_account_token is not a valid service account token"}
-	switch key := importedKeyOf(r.ServiceToken.Reveal()); {
-	case !ok && key != nil:
-		owner, err := o.authenticator.byImportedKey(ctx, *key, malformed)
-		if err != nil {
-			return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
-		}
-		return o.issueScoped(ctx, clientOf(owner), owner, r.Scope, false)
-	case !ok:
-		return IssuedToken{}, malformed
-	case bearer.Namespace == account.ReservedNamespace:
+	p := presentation{value: valueOf(*r.ServiceToken, ""), onlyServiceTokens: true, unknown: malformed}
+	if p.bearer.Namespace == account.ReservedNamespace {
 		return IssuedToken{}, &GrantError{invalidGrant, "service_account_token must belong to a user-managed service account"}
 	}
-	owner, err := o.authenticator.byServiceToken(ctx, bearer)
+	owner, err := o.recognize(ctx, &p)
+	if isRefusal(err) && p.bearer.Name == "" {
+		err = malformed // an expired key is like any other string
+	}
 	if err != nil {
 		return IssuedToken{}, o.audit.refusedFor(ctx, account.ActionCreateToken, err)
 	}

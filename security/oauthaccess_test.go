@@ -31,7 +31,7 @@ func TestOtherTextsAreRefusedAsAccessTokens(t *testing.T) {
 		rounds      int
 	}{
 		{"garbage", "garbage", 0},
-		{"a refresh token", i.RefreshToken, 1}, // it could be an imported key
+		{"a refresh token", i.RefreshToken, 0},
 		{"a token that nobody made", token.NewPair(n.world.Now).Access.Reveal(), 1},
 		{"a token with another secret", withAnotherSecret(t, i.AccessToken), 1},
 	} {

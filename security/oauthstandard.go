@@ -2,7 +2,6 @@ package security
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,7 +9,6 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/token"
-	"jeton/security/workload"
 )
 
 // The operations of the standard OAuth 2.0 endpoints. Every authenticated caller may use
@@ -97,7 +95,7 @@ func (s *Service) IntrospectToken(ctx context.Context, who Identity, presented t
 		return Identity{}, false, ErrTokensDisabled
 	}
 	owner, err = s.authenticate(ctx, "Bearer "+presented.Reveal())
-	if _, refused := errors.AsType[*AuthenticationError](err); refused {
+	if isRefusal(err) {
 		_ = s.audit.refusedFor(ctx, account.ActionAuthenticate, err)
 		return Identity{}, false, nil
 	}
@@ -117,21 +115,15 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 	if !s.oauth.settings.Enabled {
 		return ErrTokensDisabled
 	}
-	if _, ok := token.ParseBearer(presented.Reveal()); ok {
-		return &GrantError{unsupportedTokenType, "a service token is not revoked here: delete it with DELETE /_security/service/{namespace}/{service}/credential/token/{name}"}
-	}
-	if workload.IsJWT(presented.Reveal()) {
-		return &GrantError{unsupportedTokenType, "a platform's JWT cannot be revoked: delete or change the trust that admits it"}
-	}
 	state, err := s.Fresh(ctx) // another node may have just created the token
 	if err != nil {
 		return err
 	}
-	if importedKeyOf(presented.Reveal()).isIn(state) {
-		return &GrantError{unsupportedTokenType, "an imported key is not revoked here: use `jeton token revoke --value-file`"}
+	v := valueOf(presented, "")
+	if why := s.directory.kindOf(state, v).notOAuth; why != "" {
+		return &GrantError{unsupportedTokenType, why}
 	}
-	named, _ := token.ParseOAuth(presented)
-	t, ok := state.OAuthToken(named.ID)
+	t, ok := state.OAuthToken(v.oauth.ID)
 	if !ok || !sameHash(t.Access, presented) && !sameHash(t.Refresh, presented) {
 		return nil
 	}
@@ -140,7 +132,7 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 			return err
 		}
 	}
-	if named.Kind == token.RefreshToken {
+	if v.oauth.Kind == token.RefreshToken {
 		return s.oauth.revokeGrant(ctx, t)
 	}
 	return s.oauth.revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})

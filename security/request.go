@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"jeton/cluster/peer"
 	"jeton/internal/freshness"
@@ -153,6 +154,7 @@ type Report struct {
 	mu           sync.Mutex
 	read         string
 	confirmation *peer.Confirmation
+	tokenInBasic atomic.Bool
 }
 
 type reportKey struct{}
@@ -189,6 +191,15 @@ func (r *Report) readBy(how string) {
 		r.read = how
 	}
 }
+
+func (r *Report) foundTokenInBasic() {
+	if r != nil {
+		r.tokenInBasic.Store(true)
+	}
+}
+
+// TokenInBasic reports whether the caller's name and password were judged as a token.
+func (r *Report) TokenInBasic() bool { return r != nil && r.tokenInBasic.Load() }
 
 func rank(read string) int {
 	return slices.Index([]string{"", ReadByFile, ReadByLease, string(freshness.ByRound), string(freshness.ByStale)}, read)

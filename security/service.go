@@ -102,6 +102,7 @@ func New(c Config) (*Service, error) {
 		replica:       s.replica,
 		directory:     s.directory,
 		authenticator: s.authenticator,
+		recognize:     s.recognize,
 		proposer:      s.proposer,
 		audit:         s.audit,
 		now:           c.Now,

@@ -43,10 +43,26 @@ func (s *Service) StartSession(ctx context.Context, who Identity) (IssuedToken, 
 	return s.oauth.issue(ctx, fsm.Client{Username: who.Username, Realm: realmConsole}, who, false)
 }
 
+// SessionOfToken returns the session for a token that somebody signs in with: a new one for a service
+// token or an imported key, and an access token itself. A JWT gets none, which would outlive it.
+func (s *Service) SessionOfToken(ctx context.Context, text token.Secret) (token.Secret, error) {
+	p := presentation{value: valueOf(text, ""), onlyServiceTokens: true}
+	if s.directory.kindOf(s.state.Current(), p.value).name == token.KindAccess {
+		_, err := s.AuthenticateSession(ctx, text)
+		return text, err
+	}
+	who, err := s.authenticateAs(ctx, p, "")
+	if err != nil {
+		return token.Secret{}, err
+	}
+	session, err := s.StartSession(ctx, who)
+	return token.SecretFrom(session.AccessToken), err
+}
+
 // AuthenticateSession returns the identity of a session. An access token of the token service
 // is a session too, where the service is on.
 func (s *Service) AuthenticateSession(ctx context.Context, session token.Secret) (Identity, error) {
-	who, err := refuseBound(s.oauth.byAccessToken(ctx, session, func(t *fsm.OAuthToken) bool {
+	who, err := refuseBound(s.oauth.byAccessToken(ctx, valueOf(session, ""), func(t *fsm.OAuthToken) bool {
 		return isSession(t) || s.oauth.settings.Enabled
 	}))
 	s.audit.authentication(ctx, who, err)

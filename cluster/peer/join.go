@@ -73,6 +73,15 @@ func ParseJoinToken(s string) (JoinToken, error) {
 	return t, nil
 }
 
+// IsJoinToken reports whether ParseJoinToken accepts s. It allocates nothing for most other strings.
+func IsJoinToken(s string) bool {
+	if !strings.HasPrefix(s, joinTokenPrefix) {
+		return false
+	}
+	_, err := ParseJoinToken(s)
+	return err == nil
+}
+
 // The questions of new nodes that want to join: with a join token, and with the join
 // secret.
 const (

@@ -1,0 +1,128 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/security/token"
+	"jeton/security/workload"
+)
+
+// kind is a row of the table that recognizes a value.
+type kind struct {
+	name token.Kind
+	// is reports whether the value is of this kind, valid or not.
+	is           func(*directory, *fsm.State, value) bool
+	authenticate func(*Service, context.Context, value, jwtUse) (Identity, error)
+	// find returns the records that have the value. It may leave out those that are not visible.
+	find func(*Service, *fsm.State, value, visible) found
+	// notOAuth says why /oauth2/revoke does not revoke it.
+	notOAuth string
+}
+
+// kinds recognizes a value for every route. The first row that has a value decides, also if it refuses
+// it. Imported keys come first because they can have any form; importedKeyCredential.recordIn says
+// which values they may not take from the other rows.
+var kinds = []*kind{{
+	name: token.KindImported,
+	is: func(d *directory, state *fsm.State, v value) bool {
+		if state.ImportedKeys() == 0 {
+			return false
+		}
+		key, ok := v.asKey(d)
+		return ok && key.recordIn(d, state) != nil
+	},
+	authenticate: (*Service).byImportedKey,
+	find:         (*Service).findImportedKey,
+	notOAuth:     "an imported key is not revoked here: use `jeton token revoke --value-file`",
+}, {
+	name: token.KindService,
+	is: func(_ *directory, _ *fsm.State, v value) bool {
+		return v.bearer.Name != "" && (v.account == "" || v.account == v.bearer.Account())
+	},
+	authenticate: func(s *Service, ctx context.Context, v value, _ jwtUse) (Identity, error) {
+		if err := s.CheckTLS(featureAuthentication); err != nil {
+			return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
+		}
+		return s.authenticator.byServiceToken(ctx, v.bearer)
+	},
+	find:     (*Service).findServiceToken,
+	notOAuth: "a service token is not revoked here: delete it with DELETE /_security/service/{namespace}/{service}/credential/token/{name}",
+}, {
+	name: token.KindAccess, // also refresh tokens, and the console's sessions
+	is:   func(_ *directory, _ *fsm.State, v value) bool { return v.oauth.ID != "" && v.account == "" },
+	authenticate: func(s *Service, ctx context.Context, v value, _ jwtUse) (Identity, error) {
+		if !s.oauth.settings.Enabled {
+			return Identity{}, &AuthenticationError{Kind: BadBearer}
+		}
+		return s.oauth.byAccessToken(ctx, v, isNoSession)
+	},
+	find: (*Service).findOAuthToken,
+}, {
+	name: token.KindJWT,
+	is:   func(_ *directory, _ *fsm.State, v value) bool { return v.isJWT },
+	authenticate: func(s *Service, ctx context.Context, v value, use jwtUse) (Identity, error) {
+		use.account = v.account
+		return s.byJWT(ctx, v.text.Reveal(), use)
+	},
+	find:     (*Service).findJWT,
+	notOAuth: "a platform's JWT cannot be revoked: delete or change the trust that admits it",
+}, unknownKind}
+
+// unknownKind has every other value. Join tokens are among them, because they authenticate nobody.
+var unknownKind = &kind{
+	is: func(*directory, *fsm.State, value) bool { return true },
+	authenticate: func(*Service, context.Context, value, jwtUse) (Identity, error) {
+		return Identity{}, &AuthenticationError{Kind: BadBearer}
+	},
+	find: (*Service).findJoinToken,
+}
+
+// kindOf returns the row that decides about the value in that state.
+func (d *directory) kindOf(state *fsm.State, v value) *kind {
+	return kinds[slices.IndexFunc(kinds, func(k *kind) bool { return k.is(d, state, v) })]
+}
+
+// isServiceToken reports whether values of the kind are secrets of an account's tokens.
+func (k *kind) isServiceToken() bool {
+	return k.name == token.KindService || k.name == token.KindImported
+}
+
+// value is a string that may be a token, with what its form says. It has at most one of the forms.
+type value struct {
+	text    token.Secret
+	account string // whose it must be, because the caller says so; "" is anybody's
+	bearer  token.Bearer
+	oauth   token.OAuth
+	isJWT   bool
+}
+
+func valueOf(text token.Secret, account string) value {
+	v := value{text: text, account: account, isJWT: workload.IsJWT(text.Reveal())}
+	v.bearer, _ = token.ParseBearer(text.Reveal())
+	v.oauth, _ = token.ParseOAuth(text)
+	return v
+}
+
+// Spelling returns the first of several spellings of a value that is a token or an imported key, or else
+// the first one. Clients encode and quote secrets, and an imported key may look as if they had.
+func (s *Service) Spelling(ctx context.Context, first token.Secret, others ...token.Secret) (token.Secret, error) {
+	all := slices.CompactFunc(append([]token.Secret{first}, others...), func(a, b token.Secret) bool { return a.Reveal() == b.Reveal() })
+	known := func(state *fsm.State) (bool, error) {
+		i := slices.IndexFunc(all, func(text token.Secret) bool { return s.directory.kindOf(state, valueOf(text, "")) != unknownKind })
+		first = all[max(i, 0)]
+		return i >= 0, nil
+	}
+	if len(all) == 1 {
+		return first, nil
+	}
+	if ok, _ := known(s.state.Current()); ok {
+		return first, nil
+	}
+	if err := s.replica.authenticate(ctx, known); err != nil && !errors.Is(err, errMiss) {
+		return token.Secret{}, err
+	}
+	return first, nil
+}
