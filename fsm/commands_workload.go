@@ -41,6 +41,7 @@ func (c *PutIssuer) apply(next *State) Code {
 		issuer.inheritKeys(known)
 	}
 	next.issuers = put(next.issuers, &issuer)
+	next.keepOriginals()
 	return created(there)
 }
 

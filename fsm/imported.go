@@ -137,6 +137,9 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 		sum, _ := ImportedSum(c.Tokens[i].Hash)
 		next.usedJWTs = put(next.usedJWTs, &UsedJWT{Digest: receiptOf(sum), Until: forever})
 	}
+	if outcome == OK {
+		next.keepOriginals(c.UserManaged...)
+	}
 	return outcome
 }
 

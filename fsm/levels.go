@@ -66,6 +66,7 @@ func (c *RaiseLevel) apply(next *State) Code {
 		}
 	}
 	next.level = c.Level
+	next.keepOriginals(next.accountsWithKeys()...)
 	return OK
 }
 

@@ -66,3 +66,11 @@ func (s *stage) importCopy(account, value string) {
 	s.change(http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":%q,"name":"copy","sha256":"%x"}]}`,
 		strings.TrimPrefix(account, "/_security/service/"), sha256.Sum256([]byte(value))))
 }
+
+func onCopiedToken(method, path, body string) ending {
+	return func(s *stage) (held, func()) {
+		h, end := onServiceToken(method, path, body)(s)
+		s.importCopy(s.account(), h.token)
+		return h, end
+	}
+}

@@ -41,6 +41,8 @@ var endings = map[string]map[string]ending{
 			s.importCopy("/_security/service/ads/"+s.name, h.token)
 			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
 		},
+		"imported into its own account, and deleted": onCopiedToken(http.MethodDelete, "/credential/token/t", ""),
+		"imported into its own account, and rotated": onCopiedToken(http.MethodPost, "/credential/token/t/_rotate", `{"grace_period":"0"}`),
 		"narrow, and deleted": func(s *stage) (held, func()) {
 			return s.serviceToken(`{"roles":[]}`), func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
 		},

@@ -24,6 +24,9 @@ var jwtEndings = map[string]ending{
 	"account disabled":            onJWT(func(s *stage) { s.change(http.MethodPut, s.account(), `{"roles":["superuser"],"enabled":false}`) }),
 	"account deleted":             onJWT(func(s *stage) { s.change(http.MethodDelete, s.account()+"?force=true", "") }),
 	"imported, and trust deleted": onImportedJWT(func(s *stage) { s.change(http.MethodDelete, s.trustPath(), "") }),
+	"imported, and issuer deleted": onImportedJWT(func(s *stage) {
+		s.change(http.MethodDelete, "/_jeton/issuer/"+s.name+"?force=true", "")
+	}),
 	"audience changed": func(s *stage) (held, func()) {
 		issuer := s.workload(false)
 		return s.jwt(issuer, issuer.GitHub(clusterAudience)), func() { s.putIssuer(issuer, "https://other.example") }

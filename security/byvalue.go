@@ -31,7 +31,7 @@ func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Se
 		f.UsesMissingFrom = missing
 	}
 	if f.isCopy {
-		f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of a configured issuer, or a different service token: " +
+		f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of an issuer that is or was configured, or a different service token: " +
 			"give its caller a token with `jeton token rotate`"
 	}
 	return f.Finding, err

@@ -4,7 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"time"
+	"slices"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -25,10 +25,8 @@ type importedKeyCredential struct {
 
 // asKey returns false for a value that is not an imported key in any state.
 func (v value) asKey(d *directory) (key importedKeyCredential, ok bool) {
-	// Purged OAuth tokens leave no record, so their form decides. The few random keys that have
-	// it are told apart by their date, which lies far in the future.
-	const year = 365 * 24 * time.Hour
-	if !keyfile.Fits(v.text.Reveal()) || peer.IsJoinToken(v.text.Reveal()) || v.oauth.ID != "" && v.oauth.Made.Before(d.now().Add(year)) {
+	// Purged OAuth tokens leave no record, so their form decides.
+	if v.oauth.ID != "" && v.oauth.MayExistAt(d.now()) || peer.IsJoinToken(v.text.Reveal()) || !keyfile.Fits(v.text.Reveal()) {
 		return key, false
 	}
 	key = importedKeyCredential{sum: sha256.Sum256(append(make([]byte, 0, 256), v.text.Reveal()...)), account: v.account}
@@ -53,14 +51,28 @@ func (c *importedKeyCredential) isCopy(d *directory, state *fsm.State, imported 
 	if !ok {
 		return d.isOfIssuer(state, c.text)
 	}
-	named, ok := state.ServiceToken(imported.Account, b.Name)
+	if imported.Account != b.Account() {
+		return true
+	}
 	proves := bySecret(b.Secret)
-	return imported.Account != b.Account() || ok && (proves(named.Hash) || named.Previous != nil && proves(named.Previous.Hash))
+	for hash := range state.SecretsAtImports(imported.Account, b.Name) {
+		if proves(hash) {
+			return true
+		}
+	}
+	// Below feature level 4 there are no receipts.
+	named, ok := state.ServiceToken(imported.Account, b.Name)
+	return ok && (proves(named.Hash) || named.Previous != nil && proves(named.Previous.Hash))
 }
 
-// isOfIssuer reports whether the value is a JWT that names a configured issuer, valid or not.
+// isOfIssuer reports whether the value is a JWT, valid or not, that names an issuer that is or was
+// configured. Deleting an issuer revokes its JWTs, so it must not turn them into keys.
 func (d *directory) isOfIssuer(state *fsm.State, text token.Secret) bool {
-	return workload.IsJWT(text.Reveal()) && len(d.issuers.withURLs(state, workload.ClaimedIssuerURLs(text.Reveal()))) > 0
+	if !workload.IsJWT(text.Reveal()) {
+		return false
+	}
+	urls := workload.ClaimedIssuerURLs(text.Reveal())
+	return len(d.issuers.withURLs(state, urls)) > 0 || slices.ContainsFunc(urls, state.HadIssuer)
 }
 
 func (c *importedKeyCredential) identify(d *directory, state *fsm.State) (Identity, error) {

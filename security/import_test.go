@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"jeton/fsm"
+	"jeton/internal/testissuer"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 )
@@ -225,4 +227,30 @@ func BenchmarkImportedKey(b *testing.B) {
 			}
 		})
 	}
+}
+
+func TestAKeyEndsForGoodWhenItsIssuerIsConfigured(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	p := &platform{testissuer.Offline("https://github.example", "ES256"), n, "github"}
+	jwt := p.sign(p.job())
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "old", jwt))
+	n.expectAccepted("Bearer " + jwt)
+	p.publish(nil)
+	expectUnknownKey(t, n, "Bearer "+jwt)
+	p.apply(&fsm.DeleteIssuer{Name: p.name})
+	expectUnknownKey(t, n, "Bearer "+jwt)
+	if f, err := n.InspectValue(t.Context(), elastic, token.SecretFrom(jwt)); err != nil || f.Name != "old" || f.Active || !strings.Contains(f.Advice, "never accepted") {
+		t.Errorf("%+v, %v", f, err)
+	}
+}
+
+func TestAnotherClustersTokenOutlivesANativeTokenWithItsName(t *testing.T) {
+	n := withAccounts(t, "shop/api")
+	_, err := n.CreateServiceToken(t.Context(), elastic, "shop", "api", "web", TokenOptions{})
+	foreign := token.Bearer{Namespace: "shop", Service: "api", Name: "web", Secret: token.NewSecret()}
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "old-web", foreign.Encode()))
+	n.expectAccepted(presented(foreign))
+	_, deleteErr := n.DeleteServiceToken(t.Context(), elastic, "shop", "api", "web")
+	expectPermitted(t, err, deleteErr)
+	n.expectAccepted(presented(foreign))
 }

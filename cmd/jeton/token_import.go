@@ -69,6 +69,11 @@ the keys that were imported before, even if they have been revoked or rotated si
 		}
 		p.warnAboutRoles(ctx, c, rows)
 		var warnings []keyfile.RowError
+		for _, row := range rows {
+			if row.Warning != "" {
+				warnings = append(warnings, keyfile.RowError{Line: row.Line, Reason: row.Warning})
+			}
+		}
 		for _, w := range result.Warnings {
 			warnings = append(warnings, keyfile.RowError{Line: rows[w.Index].Line, Reason: w.Reason})
 		}

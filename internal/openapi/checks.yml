@@ -22,8 +22,8 @@ paths:
             Remote-User: {description: The account or the user., schema: {type: string}}
             Remote-Groups: {description: Its roles with commas between them., schema: {type: string}}
             X-Jeton-Token: {description: The name of its service token or trust., schema: {type: string}}
-            X-Jeton-Trust: {description: The trust that admitted its JWT., schema: {type: string}}
-            X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded.", schema: {type: string}}
+            X-Jeton-Trust: {description: The trust that admitted its JWT. Empty for other callers., schema: {type: string}}
+            X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded. Empty for other callers.", schema: {type: string}}
         "401": {description: The credential is missing or invalid., headers: {WWW-Authenticate: {$ref: Challenge}}}
         "403": {description: "The caller does not meet the requirement, or the requirement is invalid."}
         default: {description: "A 503: this node cannot decide, so ask another one.", headers: {Retry-After: {$ref: RetryAfter}}}

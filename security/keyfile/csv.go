@@ -23,6 +23,8 @@ import (
 type Row struct {
 	Key
 	Line int
+	// Warning says why the key may never be accepted, if its form gives a reason.
+	Warning string
 }
 
 // RowError is a mistake in a row. It quotes no cell, because a key may be in the wrong column.
@@ -116,7 +118,7 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 		for i := 0; i < len(t.watched) && t.watched[i].Number <= len(cells); i++ {
 			t.watched[i].see(cells[t.watched[i].Number-1], row.Line)
 		}
-		row.Key, err = t.key(cells)
+		row.Key, row.Warning, err = t.key(cells)
 		name := [2]string{row.Account, row.Name}
 		switch first, repeated := names[name]; {
 		case len(rows)+t.roleNames >= maxEntries:
@@ -224,7 +226,7 @@ func (h *header) findKnown(ignorable []string) (err error) {
 // mangled is what a spreadsheet makes of a key that it takes for a number or a formula.
 var mangled = regexp.MustCompile(`^[+-]?\d([.,]\d+)?[eE][+-]\d+$|^#[A-Z/0]+[?!]$|^\d{15}0{5,}$`)
 
-func (t *table) key(cells []string) (k Key, err error) {
+func (t *table) key(cells []string) (k Key, warning string, err error) {
 	cell := func(column string) string {
 		if i, ok := t.known[column]; ok && i < len(cells) {
 			return strings.TrimSpace(cells[i])
@@ -239,24 +241,27 @@ func (t *table) key(cells []string) (k Key, err error) {
 	}
 	for _, column := range knownColumns {
 		if !utf8.ValidString(cell(column)) {
-			return k, fmt.Errorf("its cell in the column %s %w", column, localfile.ErrNotUTF8)
+			return k, warning, fmt.Errorf("its cell in the column %s %w", column, localfile.ErrNotUTF8)
 		}
 	}
 	for i, text := range cells {
 		if i >= len(t.columns) && strings.TrimSpace(text) != "" {
-			return k, fmt.Errorf("it has more cells than the header: put a cell that contains %q in quotation marks", t.separator)
+			return k, warning, fmt.Errorf("it has more cells than the header: put a cell that contains %q in quotation marks", t.separator)
 		}
 	}
 	k = Key{Account: cell("account"), Name: cell("name")}
 	if err := k.CheckNames(); err != nil {
-		return k, err
+		return k, warning, err
 	}
 	if k.SHA256, err = hashOf(optional("value"), optional("sha256")); err != nil {
-		return k, err
+		return k, warning, err
+	}
+	if warning, err = checkForm(k.Account, optional("value")); err != nil {
+		return k, warning, err
 	}
 	k.Roles = t.roles(optional("roles"))
 	k.Expires, err = parseExpiry(optional("expires"))
-	return k, err
+	return k, warning, err
 }
 
 // roles returns nil for an empty cell. It also reads the arrays of JSON and PostgreSQL.

@@ -42,6 +42,10 @@ type OAuth struct {
 	Made time.Time // to the millisecond
 }
 
+// MayExistAt reports whether a node can have made the token by that time, even with a wrong clock. One
+// in 32,768 random keys of a token's length parses as one, but nearly all of those name a far future.
+func (o OAuth) MayExistAt(now time.Time) bool { return o.Made.Before(now.AddDate(1, 0, 0)) }
+
 // Pair is an access token and the refresh token that is issued with it.
 type Pair struct {
 	ID              string
