@@ -101,6 +101,11 @@ func (s *Service) Health(ctx context.Context, who security.Identity) (Health, er
 	if err := s.security.Authorize(ctx, who, account.ActionHealth); err != nil {
 		return Health{}, err
 	}
+	return s.LocalHealth(ctx), nil
+}
+
+// LocalHealth is Health for the program that runs the node, which needs no identity.
+func (s *Service) LocalHealth(ctx context.Context) Health {
 	info := s.nodes(ctx)
 	h := Health{ClusterName: info.ClusterName, NumberOfNodes: info.Header.Successful, Consistency: info.Consistency}
 	voters, answer, led := 0, 0, false
@@ -139,7 +144,7 @@ func (s *Service) Health(ctx context.Context, who security.Identity) (Health, er
 	default:
 		h.Status = "green"
 	}
-	return h, nil
+	return h
 }
 
 // Resilience is how many members the cluster can lose, as reported by the leader.

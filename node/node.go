@@ -375,6 +375,9 @@ func (n *Node) Voters() (voters, members int) {
 	return voters, members
 }
 
+// Green reports whether the cluster's health is green, as this node sees it.
+func (n *Node) Green(ctx context.Context) bool { return n.admin.LocalHealth(ctx).Status == "green" }
+
 // CreateJoinToken creates a token with which another node can join.
 func (n *Node) CreateJoinToken(ctx context.Context) (string, error) {
 	t, err := n.admin.CreateLocalJoinToken(ctx)

@@ -17,6 +17,9 @@ import (
 // devReadyTimeout bounds the start of the cluster.
 const devReadyTimeout = time.Minute
 
+// devGreenTimeout bounds the wait for green health, once the nodes are ready.
+const devGreenTimeout = 10 * time.Second
+
 // devCluster is a cluster in this process.
 type devCluster struct {
 	plan         []devNode
@@ -63,7 +66,27 @@ func (c *devCluster) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.each(func(i int) error { return c.ready(waiting, c.nodes[i]) })
+	if err := c.each(func(i int) error { return c.ready(waiting, c.nodes[i]) }); err != nil {
+		return err
+	}
+	c.awaitGreen(ctx)
+	return nil
+}
+
+// awaitGreen waits until every node has the leader's report on the new voters. A cluster from an
+// earlier run may have a reason to stay yellow, and still works.
+func (c *devCluster) awaitGreen(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, devGreenTimeout)
+	defer cancel()
+	for _, n := range c.nodes {
+		for !n.Green(ctx) {
+			select {
+			case <-ctx.Done():
+				return
+			case <-time.After(50 * time.Millisecond):
+			}
+		}
+	}
 }
 
 // each calls do for every node concurrently.

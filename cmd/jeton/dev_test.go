@@ -242,10 +242,10 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 		t.Log("no curl here: the line with it is not run")
 		use = strings.ReplaceAll(use, "  curl", "  : curl")
 	}
-	shell := exec.Command("sh", "-ec", export+use+"jeton status")
+	shell := exec.Command("sh", "-ec", export+"\njeton status\n"+use)
 	shell.Env = []string{runAsJeton + "=1", "PATH=" + os.Getenv("PATH")}
 	o := finish(t, shell)
-	if o.code != exitOK || !strings.Contains(o.stdout, "apps/ci/build was revoked") || !strings.Contains(o.stdout, "cluster jeton is ") {
+	if o.code != exitOK || !strings.Contains(o.stdout, "apps/ci/build was revoked") || !strings.Contains(o.stdout, "cluster jeton is green") {
 		t.Errorf("the printed lines: %+v", o)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
