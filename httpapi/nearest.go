@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/clustersettings"
 	"jeton/internal/levenshtein"
 )
 
@@ -37,6 +38,14 @@ func didYouMean(unknown string, known []string) string {
 	default:
 		return " -> did you mean any of [" + strings.Join(words, ", ") + "]?"
 	}
+}
+
+// meantSetting is didYouMean for the name of a cluster setting.
+func meantSetting(unknown string) string {
+	if meant := levenshtein.Meant(unknown, clustersettings.Names()); meant != "" {
+		return " -> did you mean [" + meant + "]?"
+	}
+	return ""
 }
 
 // similarity is 1 for equal words and 0 for words that share nothing. One of the words must not

@@ -50,6 +50,7 @@ func TestRefusedSettingsChangeNothing(t *testing.T) {
 		`{"persistent":{"oauth.audiences":["a,b"]}}`:                "strings without commas",
 		`{"persistent":{"auth.lease":["1s"]}}`:                      "failed to parse field [auth.lease]",
 		`{"persistent":{"auth.lease":"1s","a":1}}`:                  "persistent setting [a], not recognized",
+		`{"persistent":{"lease":"1s"}}`:                             "did you mean [auth.lease]?",
 		`{"persistent":{"auth":null}}`:                              "persistent setting [auth], not recognized",
 		`{"persistent":{"auth.*":"1s"}}`:                            "persistent setting [auth.*], not recognized",
 		`{"persistent":{"auth":{"lease":{"time":"1s"}}}}`:           "persistent setting [auth.lease.time], not recognized",

@@ -123,7 +123,7 @@ func (s sentSetting) resetsMany() bool { return s.text == nil && strings.HasSuff
 func allKnown(section string, list []sentSetting) error {
 	for _, s := range list {
 		if len(s.names()) == 0 && !s.resetsMany() {
-			return illegalArgument("%s setting [%s], not recognized%s", section, s.name, didYouMean(s.name, clustersettings.Names()))
+			return illegalArgument("%s setting [%s], not recognized%s", section, s.name, meantSetting(s.name))
 		}
 	}
 	return nil

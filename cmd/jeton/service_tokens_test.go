@@ -79,7 +79,7 @@ func TestFileTokenFailuresHaveTheDocumentedTextsAndCodes(t *testing.T) {
 		{"list elastic/foo", 67, "Unknown service account principal: [elastic/foo]. Must be one of [" + knownAccounts + "]"},
 		{"create elastic/fleet-server _x", 70, badName},
 		{"delete elastic/fleet-server _x", 70, badName},
-		{"create elastic/fleet-server x -Efoo=bar", 78, "unknown setting [foo] in -E: did you mean ["},
+		{"create elastic/fleet-server x -Efoo=bar", 78, "unknown setting [foo] in -E: remove it"},
 		{"list --config no-such-directory", 74, "The config directory cannot be used, name it with --config: "},
 	}
 	for _, test := range tests {

@@ -15,11 +15,15 @@ func unknownSetting(name, origin string) error {
 		return fmt.Errorf("setting [%s] in %s must be written as name: value, with a space after the colon", meant, origin)
 	}
 	unknown := fmt.Sprintf("unknown setting [%s] in %s: ", strings.Trim(quoted(name), `"`), origin)
-	nearest := nearestTo(name, append(allNames(), clustersettings.Names()...))
-	if isSetting(nearest) {
-		return fmt.Errorf("%sdid you mean [%s]?", unknown, nearest)
+	switch meant := levenshtein.Meant(name, append(allNames(), clustersettings.Names()...)); {
+	case meant == "":
+		return fmt.Errorf("%sremove it, or look up its name in docs/settings.md", unknown)
+	case isSetting(meant):
+		return fmt.Errorf("%sdid you mean [%s]?", unknown, meant)
+	case meant != name:
+		return fmt.Errorf("%sdid you mean [%s]? %s", unknown, meant, useClusterSettings(meant))
 	}
-	return fmt.Errorf("%s%s", unknown, useClusterSettings(nearest))
+	return fmt.Errorf("%s%s", unknown, useClusterSettings(name))
 }
 
 // withoutValue cuts a name off where a wrong separator has joined its value to it. The value may be
