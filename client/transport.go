@@ -28,12 +28,13 @@ func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	return &loginTransport{base: base, login: func(ctx context.Context) (AccessToken, error) { return c.Login(ctx, l) }}
+	return &loginTransport{base: base, toJeton: c.transport, login: func(ctx context.Context) (AccessToken, error) { return c.Login(ctx, l) }}
 }
 
 type loginTransport struct {
-	base  http.RoundTripper
-	login func(context.Context) (AccessToken, error)
+	base    http.RoundTripper
+	toJeton http.RoundTripper
+	login   func(context.Context) (AccessToken, error)
 
 	mu        sync.Mutex
 	current   *AccessToken // nil if there is none
@@ -75,6 +76,16 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 	return t.base.RoundTrip(again)
+}
+
+// CloseIdleConnections is called by [http.Client.CloseIdleConnections]. It also closes the idle
+// connections to Jeton, which logins leave behind.
+func (t *loginTransport) CloseIdleConnections() {
+	for _, transport := range []http.RoundTripper{t.base, t.toJeton} {
+		if closer, ok := transport.(interface{ CloseIdleConnections() }); ok {
+			closer.CloseIdleConnections()
+		}
+	}
 }
 
 func withToken(req *http.Request, token *AccessToken) *http.Request {
