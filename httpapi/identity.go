@@ -8,16 +8,33 @@ import (
 )
 
 type authentication struct {
-	Username            string             `json:"username"`
-	Roles               []string           `json:"roles"`
-	FullName            *string            `json:"full_name"`
-	Email               *string            `json:"email"`
-	Token               *security.TokenRef `json:"token,omitempty"`
-	Metadata            json.RawMessage    `json:"metadata"`
-	Enabled             bool               `json:"enabled"`
-	AuthenticationRealm security.Realm     `json:"authentication_realm"`
-	LookupRealm         security.Realm     `json:"lookup_realm"`
-	AuthenticationType  string             `json:"authentication_type"`
+	Username            string          `json:"username"`
+	Roles               []string        `json:"roles"`
+	FullName            *string         `json:"full_name"`
+	Email               *string         `json:"email"`
+	Token               *presentedToken `json:"token,omitempty"`
+	Metadata            json.RawMessage `json:"metadata"`
+	Enabled             bool            `json:"enabled"`
+	AuthenticationRealm security.Realm  `json:"authentication_realm"`
+	LookupRealm         security.Realm  `json:"lookup_realm"`
+	AuthenticationType  string          `json:"authentication_type"`
+}
+
+// presentedToken has no name for a user's access token.
+type presentedToken struct {
+	*security.TokenRef
+	ManagedBy string `json:"managed_by,omitempty"`
+}
+
+// presentedTokenOf returns nil if the response has no token. The legacy formats lack managed_by.
+func presentedTokenOf(who security.Identity, m media) *presentedToken {
+	switch {
+	case who.Type == security.TypeToken && !m.legacy():
+		return &presentedToken{who.Token, "elasticsearch"}
+	case who.Token != nil:
+		return &presentedToken{TokenRef: who.Token}
+	}
+	return nil
 }
 
 func (s *server) authenticate(ctx context.Context, r *request) (answer, error) {
@@ -25,18 +42,18 @@ func (s *server) authenticate(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	return ok(authenticationOf(who)), nil
+	return ok(authenticationOf(who, r.media)), nil
 }
 
 // authenticationOf returns the response for an identity. Enabled is always true, because a
 // disabled user cannot authenticate. The two realms differ if the caller runs as another user.
-func authenticationOf(who security.Identity) authentication {
+func authenticationOf(who security.Identity, m media) authentication {
 	a := authentication{
 		Username:            who.Username,
 		Roles:               orEmpty(who.Roles),
 		FullName:            who.FullName,
 		Email:               who.Email,
-		Token:               who.Token,
+		Token:               presentedTokenOf(who, m),
 		Metadata:            who.Metadata,
 		Enabled:             true,
 		AuthenticationRealm: who.AuthenticationRealm(),

@@ -99,13 +99,18 @@ func (m media) checkContentType(header string) error {
 	switch {
 	case r.version != "" && !slices.Contains(versions, r.version):
 		return wrongVersion("Content-Type version must be %s, but found %s. Content-Type=%s", supportedVersions(), r.version, header)
-	case r.version == m.version:
+	case r.version == m.version, !namesVersion(header) && !namesVersion(m.header):
 		return nil
 	case r.version == "" || m.version == "":
 		return wrongVersion(both, "", m.header, header)
 	default:
 		return wrongVersion(both, " and the compatible versions must match", m.header, header)
 	}
+}
+
+// namesVersion is false for the vendor type without a version, which goes with plain JSON.
+func namesVersion(header string) bool {
+	return strings.Contains(strings.ToLower(header), "compatible-with")
 }
 
 // supportedVersions returns "either version 9, 8 or 7".

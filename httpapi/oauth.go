@@ -50,7 +50,7 @@ func (s *server) createOAuthToken(ctx context.Context, r *request) (answer, erro
 		Scope:        t.Scope,
 	}
 	if r.route.path != oldTokenPath || !r.media.legacy() {
-		a := authenticationOf(t.Authentication)
+		a := authenticationOf(t.Authentication, r.media)
 		body.Authentication = &a
 	}
 	return ok(body), nil

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/labstack/echo/v4"
 
 	"jeton/internal/logthrottle"
 	"jeton/security"
@@ -130,6 +133,20 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 
 // oauthIssuer is the cluster's name if it has one, else this node's address.
 func (s *server) oauthIssuer() string { return cmp.Or(s.security.OAuthIssuer(), s.url) }
+
+// discoveryWithPath routes the address that RFC 8414, section 3.1, gives the metadata of an issuer
+// with a path: that path follows the well-known one.
+func (s *server) discoveryWithPath(next echo.HandlerFunc) echo.HandlerFunc {
+	return func(c echo.Context) error {
+		asked := c.Request().URL
+		if path, ok := strings.CutPrefix(asked.Path, serverMetadataPath+"/"); ok {
+			if issuer, err := url.Parse(s.oauthIssuer()); err == nil && issuer.Path == "/"+path {
+				asked.Path, asked.RawPath = serverMetadataPath, ""
+			}
+		}
+		return next(c)
+	}
+}
 
 // serverMetadata is the response of RFC 8414. Its URLs never depend on the request: a client that
 // trusts the issuer would send its secret to a host that somebody else has chosen.

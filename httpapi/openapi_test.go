@@ -36,6 +36,8 @@ type operation struct {
 type parameter struct {
 	Name, In string
 	Ref      string `json:"$ref"`
+	Explode  *bool
+	Schema   json.RawMessage
 }
 
 // describedOperations returns the operations of the served document, by "METHOD /path/:segment".
@@ -141,6 +143,18 @@ func TestTheOpenAPIDocumentNamesThePrivilegesThatARouteNeeds(t *testing.T) {
 			status := statusWith(slices.Delete(slices.Clone(o.Privileges), i, i+1))
 			if status != http.StatusForbidden && status != http.StatusBadRequest {
 				t.Errorf("%s does not need %s: %d", name, privilege, status)
+			}
+		}
+	}
+}
+
+// A repeated parameter would mean "and" to the server, where a list means "or".
+func TestListsInAQueryAreDescribedWithCommas(t *testing.T) {
+	for name, o := range describedOperations(t) {
+		for _, p := range o.Parameters {
+			isList := strings.Contains(string(p.Schema), "Strings") || strings.Contains(string(p.Schema), `"array"`)
+			if isList && (p.Explode == nil || *p.Explode) {
+				t.Errorf("%s: %s lacks explode: false", name, p.Name)
 			}
 		}
 	}

@@ -120,7 +120,7 @@ func newServer(cfg Config) *server {
 
 func (s *server) handler() *Handler {
 	e := echo.New()
-	e.Pre(s.accept)
+	e.Pre(s.accept, s.discoveryWithPath)
 	e.Use(s.routed)
 	for i := range routes {
 		rt := &routes[i]

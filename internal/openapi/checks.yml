@@ -9,9 +9,9 @@ paths:
         `privilege` is required. Every parameter must hold; commas separate its alternatives.
         No response has a body.
       parameters:
-        - {name: account, in: query, description: "Patterns of accounts, such as `apps/*`.", schema: {$ref: Strings}}
-        - {name: role, in: query, description: Names of roles., schema: {$ref: Strings}}
-        - {name: privilege, in: query, description: "Application privileges, such as `inventory:read`.", schema: {$ref: Strings}}
+        - {name: account, in: query, explode: false, description: "Patterns of accounts, such as `apps/*`.", schema: {$ref: Strings}}
+        - {name: role, in: query, explode: false, description: Names of roles., schema: {$ref: Strings}}
+        - {name: privilege, in: query, explode: false, description: "Application privileges, such as `inventory:read`.", schema: {$ref: Strings}}
         - {name: audience, in: query, description: "The service behind the gateway, which a bound token must name.", schema: {type: string}}
         - {name: users, in: query, description: "Also admits users, not only service accounts.", schema: {type: boolean}}
         - {name: challenge, in: query, description: Makes a 401 offer only Basic., schema: {type: string, enum: [basic]}}
@@ -76,11 +76,11 @@ components:
         email: {type: [string, "null"]}
         token:
           type: object
-          description: The account's service token or trust.
-          required: [name, type]
+          description: The account's service token or trust. A user's access token has only `managed_by`.
           properties:
             name: {type: string}
             type: {$ref: CredentialType}
+            managed_by: {type: string, enum: [elasticsearch], description: Only with `compatible-with=8` or `9`.}
         metadata: {$ref: Metadata}
         enabled: {type: boolean}
         authentication_realm: {$ref: Realm}

@@ -33,6 +33,7 @@ paths:
     get:
       operationId: getOAuthMetadata
       summary: Discover the endpoints of OAuth 2.0
+      description: If `oauth.issuer` has a path, that path may follow this one.
       security: []
       responses:
         "200": {description: The metadata of RFC 8414., schema: {$ref: OAuthMetadata}}

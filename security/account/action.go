@@ -92,7 +92,7 @@ const (
 // namespace. manage_service_account does not cover tokens of user-managed accounts,
 // because such an account may have more privileges than the caller.
 func TokenAction(namespace, action string) string {
-	if namespace == ReservedNamespace {
+	if strings.EqualFold(namespace, ReservedNamespace) { // no user-managed account can be in ELASTIC
 		return action
 	}
 	return strings.Replace(action, "/service_account/", "/user_managed_service_account/", 1)
