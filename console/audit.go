@@ -48,7 +48,11 @@ func (c *console) audit(r *request) (view, error) {
 	found, err := c.Security.SearchAudit(r.Context(), r.who, q)
 	for _, n := range found.Nodes {
 		if n.Status == security.AuditSearched || n.Status == security.AuditPartial {
-			data.Searched = append(data.Searched, n.Name)
+			name := n.Name
+			if n.CompleteSince != 0 {
+				name += " (since " + time.UnixMilli(n.CompleteSince).UTC().Format(time.DateTime) + ")"
+			}
+			data.Searched = append(data.Searched, name)
 		}
 		if n.Problem != "" {
 			data.Problems = append(data.Problems, n.Problem)

@@ -126,6 +126,8 @@ func TestTheAuditPageReadsAllNodes(t *testing.T) {
 		})
 	}
 	says("audit", "elastic signed in to the console")
+	says("audit", "From the logs of node0 (since 20")
+	says("audit?show=all&action=authentication_success", "The result is incomplete: node0 may lack authentication_success")
 	says("audit?about=apps/*&name=build&action=create&since=2020-01-01T00:00", "elastic created the token build of apps/ci")
 	for _, filter := range []string{"about=shop/*", "name=other", "action=delete_role", "until=2020-01-01T00:00"} {
 		ann.expect(200, "No event matches.")(ann.open("audit?" + filter))

@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/safetext"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -178,7 +177,7 @@ func pick(values url.Values, names ...string) url.Values {
 	return picked
 }
 
-func hasToken(text string) bool { return safetext.RedactTokens(text) != text }
+func hasToken(text string) bool { return token.HasSecret(text) }
 
 func (c *console) sessionFor(ctx context.Context, username, password, presented string) (string, error) {
 	if presented != "" {

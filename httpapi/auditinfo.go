@@ -39,7 +39,7 @@ func (r *request) AuditedURL() (path, query string) {
 		name, ok := strings.CutPrefix(s, ":")
 		switch value := r.segments[name]; {
 		case !ok:
-		case isToken(value):
+		case isToken(value) && (token.HasSecret(value) || strings.Contains(value, " ")):
 			segments[i] = redacted
 		default:
 			segments[i] = url.PathEscape(value)

@@ -47,6 +47,7 @@ type auditEvent struct {
 	Outcome  audit.Outcome   `json:"outcome"`
 	User     string          `json:"user,omitempty"`
 	Address  string          `json:"address,omitempty"`
+	Claimed  string          `json:"claimed_address,omitempty"`
 	Sentence string          `json:"sentence"`
 	Event    json.RawMessage `json:"event"`
 }
@@ -61,7 +62,7 @@ func (s *server) searchAudit(ctx context.Context, r *request) (answer, error) {
 	result, err := s.security.SearchAudit(ctx, r.who, q)
 	events := make([]auditEvent, len(result.Records))
 	for i, e := range result.Records {
-		events[i] = auditEvent{e.Time.UnixMilli(), e.Node, e.Action, e.Outcome, e.User, e.Address, e.Sentence(), e.Line}
+		events[i] = auditEvent{e.Time.UnixMilli(), e.Node, e.Action, e.Outcome, e.User, e.Address, e.ClaimedAddress(), e.Sentence(), e.Line}
 	}
-	return ok(object{{"nodes", result.Nodes}, {"more", result.More}, {"events", events}}), err
+	return ok(object{{"nodes", result.Nodes}, {"complete", result.Complete()}, {"more", result.More}, {"events", events}}), err
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,21 +17,66 @@ import (
 )
 
 // auditLog is the files of the audit log. Events that are easy to cause must not push out
-// the others, so there are three files, each with its own queue and size limit: refusals,
-// which anybody can cause; accesses, which take a valid credential; and changes, which
-// take a privilege.
-type auditLog []*audit.Log
+// the others, so there are several files, each with its own queue and size limit.
+type auditLog []auditFile
+
+type auditFile struct {
+	*audit.Log
+	auditPart
+	shares *auditShares
+	pipe   bool
+}
+
+// auditPart describes a file of the audit log.
+type auditPart struct {
+	end    string // the programs that ship Elasticsearch's audit log look for *_audit.json
+	kinds  audit.Kinds
+	events string // in a warning that some are missing
+}
 
 const (
 	changes  = audit.Kinds(1 << audit.SecurityConfigChange)
 	refusals = audit.Kinds(1<<audit.AuthenticationFailed | 1<<audit.AnonymousAccessDenied)
+	denials  = audit.Kinds(1<<audit.AccessDenied | 1<<audit.RunAsDenied)
 )
+
+// The positions of the files in an auditLog.
+const (
+	accessFile   = iota // takes a valid credential
+	changesFile         // takes a privilege
+	refusalsFile        // anybody can fill it
+	oauthFile           // takes a valid credential
+	overflowFile        // changes beyond a party's share of changesFile
+	denialsFile         // copies from accessFile, which busy gateways roll over within minutes
+)
+
+var auditParts = []auditPart{
+	accessFile:   {"_audit", ^(changes | refusals), "requests"},
+	changesFile:  {"_changes_audit", changes, "changes"},
+	refusalsFile: {"_refusals_audit", refusals, "refused credentials"},
+	oauthFile:    {"_oauth_audit", changes, "events of OAuth tokens"},
+	overflowFile: {"_overflow_audit", changes, "changes beyond a team's share"},
+	denialsFile:  {"_denials", denials, ""},
+}
+
+// oauthChanges are the changes that the ordinary use of OAuth causes.
+var oauthChanges = []string{"create_token", "refresh_token", "invalidate_token"}
+
+// These directories are in path.data, where no log shipper takes their files for new events.
+const (
+	coverageDir = "audit-coverage" // from when each file is complete
+	denialsDir  = "audit-denials"
+)
+
+// maxDenials limits denialsFile, in bytes, because it shares a disk with Raft's log.
+const maxDenials = 16 << 20
 
 // openAudit opens the audit log; nil if the settings do not enable it.
 func openAudit(o Options, id string, log *slog.Logger) (auditLog, error) {
 	s := o.Settings
+	coverage := filepath.Join(s.PathData, coverageDir)
 	if s.AuditEnabled == nil || !*s.AuditEnabled {
-		return nil, nil
+		return nil, os.RemoveAll(coverage)
 	}
 	include, err := audit.ParseKinds(s.AuditInclude)
 	if err != nil {
@@ -41,48 +87,71 @@ func openAudit(o Options, id string, log *slog.Logger) (auditLog, error) {
 		return nil, fmt.Errorf("setting [xpack.security.audit.logfile.events.exclude]: %w", err)
 	}
 	wanted := include.Without(exclude)
+	_, noRaft := os.Stat(filepath.Join(s.PathData, raftDir))
 	var files auditLog
-	for _, f := range []struct {
-		end   string // the programs that ship Elasticsearch's audit log look for *_audit.json
-		kinds audit.Kinds
-	}{
-		{"_audit", wanted.Without(changes | refusals)},
-		{"_changes_audit", wanted & changes},
-		{"_refusals_audit", wanted & refusals},
-	} {
-		l, err := audit.Open(audit.Options{
+	for i, f := range auditParts {
+		options := audit.Options{
 			Dir:      cmp.Or(s.PathLogs, filepath.Join(s.PathData, "logs")),
 			Name:     fileName(s.ClusterName) + f.end,
 			Source:   audit.Source{ID: id, Name: s.NodeName},
-			Kinds:    f.kinds,
+			Kinds:    wanted & f.kinds,
 			MaxSize:  s.AuditMaxSize,
 			MaxFiles: s.AuditMaxFiles,
 			Logger:   log,
 			Room:     o.AuditRoom,
-		})
+
+			CoverageDir: coverage,
+			NewNode:     errors.Is(noRaft, os.ErrNotExist),
+		}
+		if i == denialsFile {
+			options.Dir, options.CoverageDir = filepath.Join(s.PathData, denialsDir), ""
+			options.MaxSize, options.MaxFiles = min(s.AuditMaxSize, maxDenials), 1
+		}
+		l, err := audit.Open(options)
 		if err != nil {
 			return files, err
 		}
-		files = append(files, l)
+		files = append(files, auditFile{l, f, &auditShares{maxSize: options.MaxSize}, l.IsPipe()})
 	}
 	return files, nil
 }
 
 // Wants implements security.Auditor.
 func (l auditLog) Wants(k audit.Kind) bool {
-	return slices.ContainsFunc(l, func(f *audit.Log) bool { return f.Wants(k) })
+	return slices.ContainsFunc(l, func(f auditFile) bool { return f.Wants(k) })
 }
 
-// Record implements security.Auditor. Each file ignores the kinds of the others.
+// Record implements security.Auditor.
 func (l auditLog) Record(e audit.Event) {
-	for _, f := range l {
-		f.Record(e)
+	l[l.fileOf(e)].Record(e)
+	if copies := l[denialsFile]; copies.Wants(e.Kind) {
+		// A team can create any number of accounts, but only in its namespace.
+		if namespace, _, _ := strings.Cut(e.User.Name, "/"); copies.shares.admit("of "+namespace, copies.Size(e), e.Time) {
+			copies.Record(e)
+		}
 	}
+}
+
+func (l auditLog) fileOf(e audit.Event) int {
+	f, oauth := l[changesFile], slices.Contains(oauthChanges, e.Change.Name)
+	switch {
+	case refusals.Has(e.Kind):
+		return refusalsFile
+	case !changes.Has(e.Kind):
+		return accessFile
+	case f.pipe: // it pushes nothing out, and its reader may look at no other file
+		return changesFile
+	case (e.Party != "" || !oauth) && f.shares.admit(e.Party, f.Size(e), e.Time):
+		return changesFile
+	case oauth:
+		return oauthFile
+	}
+	return overflowFile
 }
 
 // Latest implements security.Auditor.
 func (l auditLog) Latest() (all []audit.Entry, err error) {
-	for _, f := range l {
+	for _, f := range l[:denialsFile] {
 		entries, fileErr := f.Latest()
 		all, err = append(all, entries...), errors.Join(err, fileErr)
 	}
@@ -117,7 +186,7 @@ func (n *Node) closeAudit(ctx context.Context) error {
 }
 
 func (n *Node) auditStats() (sum audit.Stats) {
-	for _, f := range n.audit {
+	for _, f := range n.audit[:min(len(n.audit), denialsFile)] { // copies are not counted
 		s := f.Stats()
 		sum.Events += s.Events
 		sum.Dropped += s.Dropped

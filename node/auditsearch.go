@@ -3,25 +3,47 @@ package node
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"sync"
 
 	"jeton/security/audit"
 )
 
-// changesFile is the position of the file of changes in an auditLog.
-const changesFile = 1
-
 // Search implements security.AuditSearcher. It searches the files concurrently, so that a long one
 // does not use up the time of the others.
 func (l auditLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
-	if q.OnlyChanges() {
-		return l[changesFile].Search(ctx, q)
-	}
 	found, errs := make([]audit.Found, len(l)), make([]error, len(l))
+	wantsOAuth := slices.ContainsFunc(oauthChanges, func(name string) bool { return strings.Contains(name, q.Action) })
 	var searching sync.WaitGroup
 	for i, f := range l {
-		searching.Go(func() { found[i], errs[i] = f.Search(ctx, q) })
+		if f.kinds&q.Kinds() == 0 || i == oauthFile && !wantsOAuth {
+			continue
+		}
+		searching.Go(func() {
+			found[i], errs[i] = f.Search(ctx, q)
+			for j := range found[i].Gaps {
+				found[i].Gaps[j].Events = f.events
+			}
+		})
 	}
 	searching.Wait()
-	return audit.Merge(q.Limit, found...), errors.Join(errs...)
+	found[denialsFile].Gaps = nil // its copies promise nothing beyond accessFile
+	all := audit.Merge(q.Limit, found...)
+	if missing := l.excluded(q); missing != 0 {
+		all.Gaps = append(all.Gaps, audit.Gap{Events: strings.Join(missing.Names(), ", "), Cause: audit.Excluded})
+	}
+	return all, errors.Join(errs...)
+}
+
+// excluded returns the kinds that the query asks for and the settings leave out.
+func (l auditLog) excluded(q audit.Query) audit.Kinds {
+	missing := q.Kinds()
+	if q.Action != audit.AuthenticationSuccess.String() { // off by default, and access_granted shows the same requests
+		missing = missing.Without(1 << audit.AuthenticationSuccess)
+	}
+	for _, f := range l {
+		missing = missing.Without(f.Kinds())
+	}
+	return missing
 }

@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -44,11 +45,17 @@ func (t *auditTrail) authentication(ctx context.Context, who Identity, err error
 	}
 	t.record(ctx, kind, Identity{Username: refused.Principal}, func(e *audit.Event) {
 		e.Authentication = audit.Authentication{Type: form, TokenName: refused.TokenName, Subject: refused.Subject}
-		if refused.Kind == BadJWT {
-			e.Authentication.Failure = refused.Reason
-		}
+		e.Authentication.Failure = cmp.Or(refused.Reason, failures[refused.Kind])
 		e.Action = refused.Action
 	})
+}
+
+// failures are the reasons for refused credentials whose error has none of its own.
+var failures = map[AuthenticationKind]string{
+	BadServiceToken: "the token is unknown, wrong, expired or revoked, or its account is disabled",
+	BadBearer:       "the value is no known token or key",
+	TokenExpired:    "the token has expired or was revoked",
+	BadAPIKey:       "the value is no known key",
 }
 
 // runAs records whether a caller may run as another user.
@@ -70,18 +77,18 @@ func (t *auditTrail) access(ctx context.Context, who Identity, action string, er
 	if t.auditor == nil {
 		return
 	}
-	kind := audit.AccessGranted
+	kind, unmet := audit.AccessGranted, ""
 	if err != nil {
 		refused, ok := errors.AsType[*PermissionError](err)
 		if !ok || refused.RunAs != "" {
 			return
 		}
-		kind, who = audit.AccessDenied, refused.Caller
+		kind, who, unmet = audit.AccessDenied, refused.Caller, refused.Unmet
 	}
 	if !requestOf(ctx).noteDecision(who, action, err == nil) {
 		return
 	}
-	t.record(ctx, kind, who, func(e *audit.Event) { e.Action = action })
+	t.record(ctx, kind, who, func(e *audit.Event) { e.Action, e.Unmet = action, unmet })
 }
 
 // refusedFor adds the action to the error of a refused credential, and records it.
@@ -204,9 +211,39 @@ func (t *auditTrail) command(ctx context.Context, c fsm.Command, code fsm.Code, 
 	}
 	if change := changeBy(c); change.Name != "" {
 		change.Outcome = outcome
-		t.change(ctx, change)
+		t.change(ctx, change, partyOf(requestOf(ctx), c, change))
 	}
 }
+
+// partyOf returns the Party of a change's event.
+func partyOf(r *Request, c fsm.Command, change audit.Change) string {
+	switch c := c.(type) {
+	case *fsm.SetPassword:
+		if c.Previous != "" { // the user's own
+			return "user " + c.Name
+		}
+	case *fsm.InvalidateOAuthTokens: // it takes the same privilege as obtaining a token
+		return "user " + r.lastCaller().Username
+	case *fsm.CreateOAuthToken, *fsm.RefreshOAuthToken, *fsm.InvalidateOAuthToken:
+		if who := r.lastCaller(); who.May(account.ActionGetAuditEvents) { // an administrator's are evidence
+			return "user " + who.Username
+		}
+	case *fsm.SetIssuerKeys:
+		return "issuer " + c.Name
+	}
+	if !r.mayBeDelegated() || len(change.Fields) == 0 || !slices.Contains(delegable, change.Path[len(change.Path)-1]) {
+		return ""
+	}
+	name, _ := change.Fields[0].Value.(string)
+	if names, _ := change.Fields[0].Value.([]string); len(names) > 0 {
+		name = names[0]
+	}
+	namespace, _, _ := strings.Cut(name, "/")
+	return "namespace " + namespace
+}
+
+// delegable are the objects that teams change. The first field of each begins with its namespace.
+var delegable = []string{"service_account", "service_token", "service_tokens", "trust"}
 
 // outcomeOf returns false for a command that has certainly changed nothing.
 func outcomeOf(code fsm.Code, again bool, err error) (audit.Outcome, bool) {
@@ -224,10 +261,10 @@ func outcomeOf(code fsm.Code, again bool, err error) (audit.Outcome, bool) {
 
 // AuditChange records a change that no command describes: one of the cluster's members, or
 // a saved backup.
-func (s *Service) AuditChange(ctx context.Context, c audit.Change) { s.audit.change(ctx, c) }
+func (s *Service) AuditChange(ctx context.Context, c audit.Change) { s.audit.change(ctx, c, "") }
 
-func (t *auditTrail) change(ctx context.Context, c audit.Change) {
-	t.record(ctx, audit.SecurityConfigChange, requestOf(ctx).lastCaller(), func(e *audit.Event) { e.Change = c })
+func (t *auditTrail) change(ctx context.Context, c audit.Change, party string) {
+	t.record(ctx, audit.SecurityConfigChange, requestOf(ctx).lastCaller(), func(e *audit.Event) { e.Change, e.Party = c, party })
 }
 
 // changed returns a Change; path is separated by dots.

@@ -33,6 +33,9 @@ type AuditNode struct {
 	Status AuditStatus `json:"status"`
 	// Problem is a sentence about the events that are missing; "" if none are.
 	Problem string `json:"problem,omitempty"`
+	// CompleteSince is from when the node has all the events that it records and the query asks
+	// for, in Unix milliseconds; 0 if that is unknown.
+	CompleteSince int64 `json:"complete_since,omitempty"`
 }
 
 // AuditStatus is the outcome of a search at one node.
@@ -64,6 +67,7 @@ type auditAnswer struct {
 	More       bool              `json:"more,omitempty"`
 	Unsearched time.Time         `json:"unsearched,omitzero"`
 	Error      string            `json:"error,omitempty"`
+	Gaps       []audit.Gap       `json:"gaps,omitempty"` // an older release sends none
 }
 
 // SearchAudit searches the audit logs of all nodes. A Limit of 0 means 100. It needs no leader.
@@ -89,10 +93,54 @@ func (s *Service) SearchAudit(ctx context.Context, who Identity, q audit.Query) 
 		found, node := readAuditAnswer(a)
 		all, result.Nodes = append(all, found), append(result.Nodes, node)
 	}
-	slices.SortFunc(result.Nodes, func(a, b AuditNode) int { return strings.Compare(a.Name, b.Name) })
 	merged := audit.Merge(q.Limit, all...)
 	result.Records, result.More = merged.Records, merged.More
+	if n := len(merged.Records); merged.More && n > 0 {
+		q.Since = merged.Records[n-1].Time // the result claims nothing about earlier events
+	}
+	// Before a node existed, it can have missed only what a node that is gone has received.
+	state := s.state.Current()
+	replaced := len(state.RemovedMembers()) > 0 || state.Cluster() != nil && len(state.Cluster().Lineage) > 0
+	for i, found := range all {
+		result.Nodes[i].noteGaps(found.Gaps, q.Since, replaced)
+	}
+	slices.SortFunc(result.Nodes, func(a, b AuditNode) int { return strings.Compare(a.Name, b.Name) })
 	return result, nil
+}
+
+// noteGaps makes the node's result partial if it may lack events after since.
+func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
+	var reasons []string
+	events := map[string][]string{} // by reason
+	for _, g := range gaps {
+		reason := ", because " + string(g.Cause)
+		if g.Cause != audit.Excluded {
+			n.CompleteSince = max(n.CompleteSince, g.Before.UnixMilli())
+			if !g.Before.After(since) || g.Cause == audit.NewNode && !replaced {
+				continue
+			}
+			// Rounded up, so that a search from that time on is complete.
+			reason = " before " + g.Before.Add(time.Second).UTC().Format(time.RFC3339) + reason
+		}
+		if events[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		events[reason] = append(events[reason], g.Events)
+	}
+	var problems []string
+	if n.Problem != "" {
+		problems = append(problems, n.Problem)
+	}
+	for _, reason := range reasons {
+		n.Status = AuditPartial
+		problems = append(problems, n.Name+" may lack "+strings.Join(events[reason], ", ")+reason)
+	}
+	n.Problem = strings.Join(problems, "; ")
+}
+
+// Complete reports whether no node may lack events that the query selects.
+func (r AuditResult) Complete() bool {
+	return len(r.Nodes) > 0 && !slices.ContainsFunc(r.Nodes, func(n AuditNode) bool { return n.Status != AuditSearched })
 }
 
 func checkAuditQuery(q audit.Query) error {
@@ -111,7 +159,7 @@ func checkAuditQuery(q audit.Query) error {
 
 func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 	is := func(status AuditStatus, problem string) AuditNode {
-		return AuditNode{a.Name, status, a.Name + " " + problem}
+		return AuditNode{Name: a.Name, Status: status, Problem: a.Name + " " + problem}
 	}
 	var answer auditAnswer
 	err := a.Err
@@ -127,7 +175,7 @@ func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 	case answer.Off:
 		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
 	}
-	found := audit.Found{More: answer.More}
+	found := audit.Found{More: answer.More, Gaps: answer.Gaps}
 	for _, line := range answer.Lines {
 		if r, ok := audit.ParseRecord(line); ok {
 			r.Node = a.Name // a node cannot speak for another
@@ -139,6 +187,8 @@ func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 		return found, is(AuditPartial, "could not search everything: "+answer.Error)
 	case !answer.Unsearched.IsZero():
 		return found, is(AuditPartial, "ran out of time: to see its older events, search until "+answer.Unsearched.UTC().Format(time.RFC3339Nano))
+	case len(answer.Gaps) == 0:
+		return found, is(AuditPartial, "runs an older release, which does not say from when its audit log is complete")
 	}
 	return found, AuditNode{Name: a.Name, Status: AuditSearched}
 }
@@ -156,7 +206,7 @@ func (s *Service) searchLocalAudit(ctx context.Context, body []byte) ([]byte, er
 	ctx, cancel := context.WithTimeout(ctx, auditSearchTime)
 	defer cancel()
 	found, err := searcher.Search(ctx, q)
-	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched}
+	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Gaps: found.Gaps}
 	if err != nil {
 		answer.Error = err.Error()
 	}

@@ -62,6 +62,17 @@ func (r *Request) allowClaim(who Identity, c claim) {
 	}
 }
 
+// mayBeDelegated reports whether a delegation has permitted the request, or another member has
+// forwarded it, which does not say who asked.
+func (r *Request) mayBeDelegated() bool {
+	if r == nil {
+		return false
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.claims) > 0 || r.Member != ""
+}
+
 // errNotAuthorized is a mistake in an operation.
 var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
 

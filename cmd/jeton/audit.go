@@ -16,35 +16,38 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/httpapi/response"
-	"jeton/internal/safetext"
 	"jeton/internal/timevalue"
+	"jeton/security/token"
 )
 
 // auditResult is the response of GET /_jeton/audit, and the output of -o json.
 type auditResult struct {
-	Nodes  []auditNode `json:"nodes"`
-	More   bool        `json:"more"`
-	Events []struct {
+	Nodes    []auditNode `json:"nodes"`
+	Complete *bool       `json:"complete,omitempty"` // nil from an older release
+	More     bool        `json:"more"`
+	Events   []struct {
 		Time     int64           `json:"time"` // Unix milliseconds
 		Node     string          `json:"node"`
 		Action   string          `json:"action"`
 		Outcome  string          `json:"outcome"`
 		User     string          `json:"user,omitempty"`
 		Address  string          `json:"address,omitempty"`
+		Claimed  string          `json:"claimed_address,omitempty"`
 		Sentence string          `json:"sentence"`
 		Event    json.RawMessage `json:"event"`
 	} `json:"events"`
 }
 
 type auditNode struct {
-	Name    string `json:"name"`
-	Status  string `json:"status"`
-	Problem string `json:"problem,omitempty"`
+	Name          string `json:"name"`
+	Status        string `json:"status"`
+	Problem       string `json:"problem,omitempty"`
+	CompleteSince int64  `json:"complete_since,omitempty"` // Unix milliseconds
 }
 
 func (p *program) auditCommand() *cobra.Command {
 	var f clientFlags
-	var account, token, action string
+	var account, tokenName, action string
 	var since, until moment
 	var limit int
 	only := &choice{choices: []string{"changes", "refusals", "unknown"}}
@@ -52,7 +55,7 @@ func (p *program) auditCommand() *cobra.Command {
 		Use:   "audit",
 		Short: "Search the audit logs of all nodes",
 		Long: `Search the audit logs of all nodes, and print the newest events first. A warning names
-each node whose events are missing.
+each node that may lack events, and says before which time.
 
     jeton audit --only changes --since 24h
     jeton audit --account apps/ci --token-name build`,
@@ -61,7 +64,7 @@ each node whose events are missing.
 	flags := cmd.Flags()
 	f.register(flags)
 	flags.StringVar(&account, "account", "", "events by or about this account or user; the `name` may have * and ?")
-	flags.StringVar(&token, "token-name", "", "events by or about the service token with this `name`")
+	flags.StringVar(&tokenName, "token-name", "", "events by or about the service token with this `name`")
 	flags.StringVar(&action, "action", "", "events whose action contains this `text`, such as delete_service_token")
 	flags.Var(only, "only", "only changes, refusals, or changes whose outcome is unknown")
 	flags.Var(&since, "since", "events from this time on: an age such as 2h, or '2026-05-04 13:00' in local time")
@@ -73,7 +76,7 @@ each node whose events are missing.
 		if own := flags.Lookup("token"); own != nil && own.Changed && len(own.Value.String()) < 20 {
 			return usageErrorf("--token is your own credential; to see the events of a token, give --token-name")
 		}
-		if all := account + " " + token + " " + action; safetext.RedactTokens(all) != all {
+		if slices.ContainsFunc([]string{account, tokenName, action}, token.HasSecret) {
 			return usageErrorf("a filter has the value of a token, and takes only names; find them with: jeton token inspect --value-file -")
 		}
 		if limit < 1 {
@@ -84,7 +87,7 @@ each node whose events are missing.
 	cmd.RunE = p.withClient(&f, func(ctx context.Context, c *client, _ []string) error {
 		query := url.Values{"limit": {strconv.Itoa(limit)}}
 		for name, value := range map[string]string{
-			"account": account, "token_name": token, "action": action, "only": only.value, "since": string(since), "until": string(until),
+			"account": account, "token_name": tokenName, "action": action, "only": only.value, "since": string(since), "until": string(until),
 		} {
 			if value != "" {
 				query.Set(name, value)
@@ -103,7 +106,11 @@ func (p *program) printAudit(output *choice, result auditResult) error {
 	searched := slices.ContainsFunc(result.Nodes, func(n auditNode) bool { return n.Status == "searched" || n.Status == "partial" })
 	t := table{header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT"}}
 	for _, e := range result.Events {
-		t.rows = append(t.rows, []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, e.Address, e.Action, e.Sentence})
+		from := e.Address
+		if e.Claimed != "" {
+			from = e.Claimed + " (claimed by " + e.Address + ")"
+		}
+		t.rows = append(t.rows, []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, from, e.Action, e.Sentence})
 	}
 	if searched || output.value == "json" {
 		if err := p.print(output, result, t.write); err != nil {
@@ -114,6 +121,9 @@ func (p *program) printAudit(output *choice, result auditResult) error {
 		if n.Problem != "" {
 			p.notef("warning: %s", n.Problem)
 		}
+	}
+	if searched && result.Complete != nil && !*result.Complete {
+		p.notef("warning: the result is incomplete, so a missing event may still have happened")
 	}
 	if n := len(result.Events); result.More && n > 0 {
 		p.notef("older events match too: raise --limit, or go on with --until %s", time.UnixMilli(result.Events[n-1].Time).UTC().Format(time.RFC3339Nano))

@@ -105,3 +105,19 @@ func TestDevGivesItsSettingsToEveryNode(t *testing.T) {
 	}
 	jeton(t, nil, "", "dev", "-E", "http.port=1").expect(t, exitUsage, "", "use --http-port")
 }
+
+func TestAuditShowsTheCallerBehindAGatewayAndWhatIsMissing(t *testing.T) {
+	c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{
+		"xpack.security.audit.enabled=true", "xpack.security.audit.logfile.events.exclude=access_granted",
+	}})
+	o := operator{t: t}.at(c.Nodes[0])
+	c.Nodes[0].Do("GET", "/_jeton/auth?account=apps/ci", "", nodetest.Bearer("made-up"), nodetest.Header("X-Forwarded-For", "203.0.113.9"))
+	c.Eventually("the refusal is written", func() error {
+		got := o.run("audit", "--since", "30d")
+		if !strings.Contains(got.stdout, "203.0.113.9 (claimed by 127.0.0.1)") || !strings.Contains(got.stdout, "no known token or key") ||
+			!strings.Contains(got.stderr, "node0 may lack access_granted") || !strings.Contains(got.stderr, "incomplete") {
+			return fmt.Errorf("%+v", got)
+		}
+		return nil
+	})
+}

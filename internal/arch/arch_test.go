@@ -73,7 +73,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/audit",
-		ours: []string{"internal/wildcard", "security/token"},
+		ours: []string{"internal/localfile", "internal/wildcard", "security/token"},
 	},
 	{
 		pkg:  "security/userfile",

@@ -120,6 +120,7 @@ components:
       required: [nodes, more, events]
       properties:
         nodes: {type: array, items: {$ref: AuditNode}}
+        complete: {type: boolean, description: No node may lack events that match.}
         more: {type: boolean, description: Older events match too.}
         events: {type: array, items: {$ref: AuditEvent}}
     AuditNode:
@@ -129,6 +130,7 @@ components:
         name: {type: string}
         status: {type: string, enum: [searched, partial, "off", older_release, unreachable]}
         problem: {type: string, description: Why events of this node are missing.}
+        complete_since: {$ref: UnixMillis, description: From when the node has all matching events of the types that it records.}
     AuditEvent:
       type: object
       required: [time, node, action, outcome, sentence, event]
@@ -138,6 +140,7 @@ components:
         action: {type: string}
         outcome: {type: string, enum: [success, refused, unknown]}
         user: {type: string}
-        address: {type: string}
+        address: {type: string, description: The other end of the connection.}
+        claimed_address: {type: string, description: "The caller's address, as a gateway claims it."}
         sentence: {type: string, description: The event in plain words.}
         event: {type: object, additionalProperties: true, description: Its line in the log.}

@@ -78,16 +78,29 @@ func (l *line) list(name string, values []string) {
 		if i > 0 {
 			l.text = append(l.text, ',')
 		}
-		l.quote(clip(v, maxText))
+		l.quote(clipName(v))
 	}
 	l.text = append(l.text, ']')
 }
 
 // clip limits the length of a text, and replaces credentials and invalid UTF-8.
-func clip(text string, limit int) string {
+func clip(text string, limit int) string { return clipWith(redactText, text, limit) }
+
+// clipName is clip for the name of something that exists.
+func clipName(name string) string { return clipWith(token.RedactName, name, maxText) }
+
+// redactText keeps a word that only resembles a token, such as a path with an account's name.
+func redactText(text string) string {
+	if strings.Contains(text, " ") || token.HasSecret(text) {
+		return token.Redact(text)
+	}
+	return text
+}
+
+func clipWith(redact func(string) string, text string, limit int) string {
 	// A token that crosses the limit is only recognised by what lies beyond it.
 	long := len(text) > limit
-	text = token.Redact(text[:min(len(text), 2*limit)])
+	text = redact(text[:min(len(text), 2*limit)])
 	if long {
 		text = text[:min(len(text), limit)] + "…"
 	}
@@ -146,6 +159,7 @@ func (s Source) encode(text []byte, e Event) []byte {
 	}
 	l.string("request.method", e.Origin.Method)
 	l.gateway(e.Gateway)
+	l.string("gateway.unmet", e.Unmet)
 	l.string("request.id", e.RequestID)
 	l.string("action", e.Action)
 	l.string("opaque_id", e.OpaqueID)
@@ -154,7 +168,11 @@ func (s Source) encode(text []byte, e Event) []byte {
 }
 
 func (l *line) user(prefix string, u User) {
-	l.string(prefix+".name", u.Name)
+	if u.Realm != "" && u.Name != "" {
+		l.plain(prefix+".name", clipName(u.Name))
+	} else {
+		l.string(prefix+".name", u.Name) // a refused caller may have sent anything
+	}
 	l.string(prefix+".realm", u.Realm)
 }
 
@@ -179,7 +197,7 @@ func (l *line) change(c Change) {
 		case []string: // all of them: any role may be the one that matters
 			l.list(f.Name, v)
 		case string:
-			l.value(f.Name, clip(v, maxText))
+			l.value(f.Name, clipName(v))
 		default:
 			l.value(f.Name, v)
 		}

@@ -24,6 +24,10 @@ type Event struct {
 	OpaqueID       string // X-Opaque-Id
 	Action         string // cluster:…, allowed or denied
 	Change         Change // of a SecurityConfigChange
+	Unmet          string // what a caller lacks that a gateway has refused
+	// Party, such as a team, is set for a change that may be evidence but may also be routine. The
+	// change then counts against that party's share of the log. Party is not written.
+	Party string
 }
 
 // Authentication is the type of a credential, and the name of a service token or a trust.
@@ -33,7 +37,7 @@ type Authentication struct {
 	TokenType string
 	Previous  bool   // the caller sent the value from before the token's last rotation
 	Subject   string // of a JWT
-	Failure   string // why a JWT was refused
+	Failure   string // why a token or a JWT was refused
 }
 
 // User is a caller.
@@ -172,3 +176,13 @@ func (s Kinds) Without(other Kinds) Kinds { return s &^ other }
 
 // Has reports whether the kind is in the set.
 func (s Kinds) Has(k Kind) bool { return s&(1<<k) != 0 }
+
+// Names returns the names of the kinds in the set.
+func (s Kinds) Names() (names []string) {
+	for k := range kinds {
+		if s.Has(k) {
+			names = append(names, k.String())
+		}
+	}
+	return names
+}

@@ -19,6 +19,10 @@ type Options struct {
 	MaxSize  int64 // in bytes; a larger file is rolled over
 	MaxFiles int   // rolled-over files to keep
 	Logger   *slog.Logger
+	// CoverageDir is where the log records from when it is complete. Remove it when the node runs
+	// without a log. If it is "", a search reports no gaps at the log's beginning.
+	CoverageDir string
+	NewNode     bool // the node has never run, so it has missed no events
 
 	Room  int           // capacity of the queue, in events; 0: 8192
 	Retry time.Duration // between attempts to write; 0: a second
@@ -50,6 +54,8 @@ type Log struct {
 	giveUp chan struct{} // closed: do not try again
 	done   chan struct{}
 
+	coverage atomic.Pointer[coverage] // nil without a CoverageDir
+
 	written, dropped, failures atomic.Uint64
 	writing                    atomic.Int64 // taken from the queue, and not yet written
 	failing                    bool         // used only by the writer: the last attempt failed
@@ -75,12 +81,18 @@ func Open(o Options) (*Log, error) {
 	if err := l.out.tryOpen(); err != nil {
 		return nil, fmt.Errorf("open the audit log: %w; set [path.logs] to a directory that this user may write to", err)
 	}
+	if o.CoverageDir != "" {
+		l.resumeCoverage()
+	}
 	go l.run()
 	return l, nil
 }
 
 // Wants reports whether events of that kind are recorded.
 func (l *Log) Wants(k Kind) bool { return l.o.Kinds.Has(k) }
+
+// Kinds returns the kinds that are recorded.
+func (l *Log) Kinds() Kinds { return l.o.Kinds }
 
 // Record queues the event, or drops and counts it if the queue is full. It encodes the
 // event at once, so that long texts do not fill the queue.
@@ -92,6 +104,9 @@ func (l *Log) Record(e Event) {
 		l.dropped.Add(1)
 	}
 }
+
+// Size returns the length of the event's line, in bytes.
+func (l *Log) Size(e Event) int64 { return int64(len(l.o.Source.encode(nil, e))) }
 
 // Stats returns the current numbers.
 func (l *Log) Stats() Stats {
@@ -157,6 +172,7 @@ func (l *Log) drain() {
 		if !l.write(text) {
 			return
 		}
+		l.noteWritten(text)
 		l.written.Add(uint64(pending))
 		l.writing.Add(int64(-pending))
 		text, pending = text[:0], 0

@@ -42,6 +42,19 @@ func (q Query) OnlyChanges() bool {
 	return isChange || q.Only == Changes || q.Only == UnknownOutcomes
 }
 
+// Kinds returns the kinds of events that the query asks for.
+func (q Query) Kinds() Kinds {
+	switch i := slices.Index(kindNames[:], q.Action); {
+	case q.OnlyChanges():
+		return 1 << SecurityConfigChange
+	case i >= 0:
+		return 1 << i
+	case q.Only == Refusals:
+		return 1<<AccessDenied | 1<<AnonymousAccessDenied | 1<<AuthenticationFailed | 1<<RunAsDenied
+	}
+	return 1<<kinds - 1
+}
+
 func (q Query) selects(r Record) bool {
 	switch {
 	case q.OnlyChanges() && !r.IsChange(),

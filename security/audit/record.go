@@ -31,6 +31,8 @@ type Record struct {
 		Method      string `json:"request.method"`
 		Path        string `json:"url.path"`
 		Requirement string `json:"gateway.requirement"`
+		Unmet       string `json:"gateway.unmet"`
+		Client      string `json:"gateway.claimed.address"`
 		Host        string `json:"gateway.claimed.host"`
 		ClientPath  string `json:"gateway.claimed.path"`
 		ClientVerb  string `json:"gateway.claimed.method"`
@@ -68,6 +70,10 @@ func innermost(name string, object map[string]any) (string, map[string]any) {
 
 // IsChange reports whether the event is a change, and not a decision about a request.
 func (r Record) IsChange() bool { return r.fields.Type == SecurityConfigChange.String() }
+
+// ClaimedAddress returns the caller's address as a gateway claims it, or "". Address is then the
+// gateway's.
+func (r Record) ClaimedAddress() string { return r.fields.Client }
 
 // text returns a field of the changed object.
 func (r Record) text(name string) string {

@@ -19,6 +19,8 @@ type Found struct {
 	// Unsearched, unless it is zero, is the time before which some events were not searched,
 	// because the search took too long.
 	Unsearched time.Time
+	// Gaps say which events the log may lack. They may end before the time that was searched.
+	Gaps []Gap
 }
 
 // maxFound limits the lines of a result, in bytes.
@@ -30,9 +32,21 @@ var ErrPipe = errors.New("its audit log is written to a pipe")
 // Search returns the newest events that the query selects, from the current file and the
 // rolled-over ones. When ctx ends, it returns what it has found until then.
 func (l *Log) Search(ctx context.Context, q Query) (Found, error) {
-	if info, err := os.Stat(l.out.path()); err == nil && !info.Mode().IsRegular() {
+	if l.IsPipe() {
 		return Found{}, ErrPipe
 	}
+	found, err := l.searchFiles(ctx, q)
+	found.Gaps = append(found.Gaps, l.gaps()...) // last, because files may be deleted during the search
+	return found, err
+}
+
+// IsPipe reports whether the log is written to a pipe or a device.
+func (l *Log) IsPipe() bool {
+	info, err := os.Stat(l.out.path())
+	return err == nil && !info.Mode().IsRegular()
+}
+
+func (l *Log) searchFiles(ctx context.Context, q Query) (Found, error) {
 	s := search{query: q, sieve: q.sieve()}
 	if err := s.file(ctx, l.out.path()); err != nil || s.done {
 		return s.Found, err
@@ -75,9 +89,7 @@ func (s *search) file(ctx context.Context, path string) error {
 		return err
 	}
 	s.read = append(s.read, info)
-	var head [len(linePrefix) + len(timestamp)]byte
-	_, _ = f.ReadAt(head[:], 0) // an incomplete line has no time
-	if first, ok := timeOf(head[:]); ok && s.tooNew(first.Add(-disorder)) {
+	if first, ok := firstTime(f); ok && s.tooNew(first.Add(-disorder)) {
 		return nil
 	}
 	return linesBackward(f, info.Size(), func(line []byte) bool {
@@ -86,10 +98,19 @@ func (s *search) file(ctx context.Context, path string) error {
 	})
 }
 
+func firstTime(f io.ReaderAt) (time.Time, bool) {
+	var head [len(linePrefix) + len(timestamp)]byte
+	_, _ = f.ReadAt(head[:], 0) // an incomplete line has no time
+	return timeOf(head[:])
+}
+
 func (s *search) tooNew(t time.Time) bool { return !s.query.Until.IsZero() && t.After(s.query.Until) }
 
 func (s *search) line(ctx context.Context, line []byte) {
 	at, ok := timeOf(line)
+	if from, dropped := droppedFrom(line); dropped && s.Gaps == nil && !s.tooNew(from) {
+		s.Gaps = []Gap{{Cause: Dropped, Before: at}}
+	}
 	switch {
 	case !ok:
 	case at.Add(disorder).Before(s.query.Since):
@@ -156,7 +177,7 @@ func linesBackward(f io.ReaderAt, size int64, take func(line []byte) bool) error
 func Merge(limit int, results ...Found) (all Found) {
 	var cutOff time.Time
 	for _, f := range results {
-		all.Records = append(all.Records, f.Records...)
+		all.Records, all.Gaps = append(all.Records, f.Records...), append(all.Gaps, f.Gaps...)
 		if f.Unsearched.After(all.Unsearched) {
 			all.Unsearched = f.Unsearched
 		}
@@ -180,7 +201,7 @@ func Merge(limit int, results ...Found) (all Found) {
 }
 
 // withoutCopies drops the leader's line about a change that came through another node, if that
-// node's own line is there, which also names the caller.
+// node's own line is there, which also names the caller. It also drops the copy of a denial.
 func withoutCopies(records []Record) []Record {
 	type change struct{ node, action, detail string }
 	originals := map[change][]time.Time{}
@@ -190,7 +211,13 @@ func withoutCopies(records []Record) []Record {
 			originals[c] = append(originals[c], r.Time)
 		}
 	}
+	denials := map[string]bool{} // true: its copy may follow
 	return slices.DeleteFunc(records, func(r Record) bool {
+		if r.Action == AccessDenied.String() || r.Action == RunAsDenied.String() {
+			isCopy := denials[string(r.Line)]
+			denials[string(r.Line)] = !isCopy
+			return isCopy
+		}
 		c := change{r.fields.Member, r.Action, r.Detail}
 		i := slices.IndexFunc(originals[c], func(t time.Time) bool { return t.Sub(r.Time).Abs() < disorder })
 		if r.fields.Member == "" || i < 0 {

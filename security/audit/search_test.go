@@ -70,11 +70,11 @@ func TestASentenceNamesTheWorkloadAndWhyItsJWTWasRefused(t *testing.T) {
 		return Event{Kind: kind, Time: moment, User: User{Name: user}, Authentication: a}.at("GET", "/x")
 	}
 	for want, e := range map[string]Event{
-		"apps/ci (trust main, subject repo:acme/shop) was allowed GET /x":   event(AccessGranted, "apps/ci", Authentication{TokenName: "main", TokenType: trustType, Subject: job}),
-		"apps/ci (trust main) was allowed GET /x":                           event(AccessGranted, "apps/ci", Authentication{TokenName: "main", TokenType: trustType}),
-		"apps/ci (subject repo:acme/shop) failed to authenticate: no trust": event(AuthenticationFailed, "apps/ci", Authentication{Subject: job, Failure: "no trust"}),
-		"A workload (subject repo:acme/shop) was refused GET /x: no trust":  event(AuthenticationFailed, "", Authentication{Subject: job, Failure: "no trust"}),
-		"A caller with an invalid credential was refused GET /x: expired":   event(AuthenticationFailed, "", Authentication{Failure: "expired"}),
+		"apps/ci (trust main, subject repo:acme/shop) was allowed GET /x":              event(AccessGranted, "apps/ci", Authentication{TokenName: "main", TokenType: trustType, Subject: job}),
+		"apps/ci (trust main) was allowed GET /x":                                      event(AccessGranted, "apps/ci", Authentication{TokenName: "main", TokenType: trustType}),
+		"apps/ci (subject repo:acme/shop) failed to authenticate for GET /x: no trust": event(AuthenticationFailed, "apps/ci", Authentication{Subject: job, Failure: "no trust"}),
+		"A workload (subject repo:acme/shop) was refused GET /x: no trust":             event(AuthenticationFailed, "", Authentication{Subject: job, Failure: "no trust"}),
+		"A caller with an invalid credential was refused GET /x: expired":              event(AuthenticationFailed, "", Authentication{Failure: "expired"}),
 	} {
 		if got := recordOf(t, "node0", e).Sentence(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)

@@ -14,6 +14,9 @@ func (r Record) Sentence() string {
 	case "access_granted":
 		return r.actor() + " was allowed " + r.request()
 	case "access_denied":
+		if f.Unmet != "" {
+			return r.actor() + " was refused " + r.request() + ": it requires " + f.Unmet
+		}
 		return r.actor() + " was refused " + r.request()
 	case "authentication_success":
 		return r.actor() + " authenticated"
@@ -101,6 +104,10 @@ func (r Record) failure() string {
 		return "A caller with an invalid credential was refused " + r.request()
 	case r.fields.Path == signInPath:
 		return r.actor() + " failed to sign in to the console"
+	case r.fields.Requirement != "" || r.fields.ClientPath != "":
+		return r.actor() + " was refused " + r.request()
+	case r.fields.Path != "":
+		return r.actor() + " failed to authenticate for " + r.request()
 	}
 	return r.actor() + " failed to authenticate"
 }
