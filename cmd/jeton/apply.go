@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +20,10 @@ import (
 
 // exitDrift is the exit code of apply --check if the cluster differs from the files.
 const exitDrift = 2
+
+// applyMemory makes the garbage collector work harder above this size. Otherwise garbage would
+// double the memory of the largest input, and exceed a container's 1 GiB.
+const applyMemory = 640 << 20
 
 var errDrift = errors.New("the cluster differs from the files")
 
@@ -73,6 +79,10 @@ deleted without --prune. Roles and issuers are never deleted.`,
 }
 
 func (p *program) apply(ctx context.Context, c *client, o applyOptions) error {
+	if debug.SetMemoryLimit(-1) == math.MaxInt64 { // GOMEMLIMIT is not set
+		debug.SetMemoryLimit(applyMemory)
+		defer debug.SetMemoryLimit(math.MaxInt64)
+	}
 	cluster := newConfigAPI(c)
 	plan, err := p.plan(ctx, cluster, o)
 	if err != nil {

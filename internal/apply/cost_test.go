@@ -30,6 +30,7 @@ func TestSmallInputThatWouldTakeMuchMemoryIsRefused(t *testing.T) {
 		"nested merge keys":           {[]string{"x-a: " + strings.Repeat("{<<: ", 2000) + "{" + numbered(2000, "k%d,") + strings.Repeat("}", 2001)}, "stand for more than"},
 		"records behind aliases":      {[]string{"x-t: &t {" + numbered(500, "t%d,") + "}\naccounts:\n" + numbered(600, "  a/s%d: {trusts: *t}\n")}, "more than 200000 records"},
 		"a long name before others":   {[]string{"accounts:\n  ? a/" + strings.Repeat("s", 30_000) + "\n  : {trusts: {" + numbered(5000, "t%d,") + "}}"}, "the name is too long"},
+		"a long prefix of many tags":  {[]string{"%TAG ! " + strings.Repeat("t", 30_000) + "\n---\nx-a: [" + strings.Repeat("!a b,", 5000) + "]"}, "%TAG directive"},
 		"many dense files":            {[]string{dense, dense, dense}, "keys and list items"},
 	} {
 		t.Run(name, func(t *testing.T) {

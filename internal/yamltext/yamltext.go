@@ -40,6 +40,9 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 	if !utf8.ValidString(text) {
 		return parseNonUTF8(text, several)
 	}
+	if at := longTagPrefix.FindStringIndex(text); at != nil { // the library copies it into every tagged value
+		return nil, &SyntaxError{strings.Count(text[:at[0]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
+	}
 	if json.Valid([]byte(text)) {
 		text = fromJSON(text)
 	}
@@ -82,6 +85,7 @@ func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag(
 
 var (
 	tabsBeforeNothing = regexp.MustCompile(`(?m)^ *\t[ \t]*(#|$)`)
+	longTagPrefix     = regexp.MustCompile(`%TAG[ \t]+\S+[ \t]+\S{64}`)
 	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
 	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
 	markdownFence     = regexp.MustCompile("(?m)^```")
