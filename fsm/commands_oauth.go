@@ -4,16 +4,12 @@ package fsm
 type CreateOAuthToken struct {
 	Token OAuthToken `json:"token"`
 	// SingleUse is the JWT that is exchanged for the token, if it may be exchanged only once.
-	SingleUse *UsedJWT    `json:"single_use,omitempty"`
-	Limits    TokenLimits `json:"limits,omitzero"`
+	SingleUse *UsedJWT `json:"single_use,omitempty"`
 }
 
 func (c *CreateOAuthToken) apply(next *State) Code {
 	if _, taken := next.OAuthToken(c.Token.ID); taken {
 		return Exists
-	}
-	if c.Limits.reached(next, &c.Token) {
-		return Full
 	}
 	if c.SingleUse != nil {
 		if _, used := next.UsedJWT(c.SingleUse.Digest); used {
@@ -37,8 +33,6 @@ type RefreshOAuthToken struct {
 	Now     int64      `json:"now"`     // Unix milliseconds, by the proposer's clock
 	New     OAuthToken `json:"new"`
 	Sealed  Sensitive  `json:"sealed"` // the new pair; see ReplacementPair
-
-	Limits TokenLimits `json:"limits,omitzero"`
 }
 
 func (c *RefreshOAuthToken) apply(next *State) Code {
@@ -57,8 +51,6 @@ func (c *RefreshOAuthToken) apply(next *State) Code {
 		return Refreshed
 	case taken:
 		return Exists
-	case c.Limits.reached(next, &c.New):
-		return Full
 	}
 	spent := *old
 	spent.Refreshed = max(c.Now, 1) // one use, whatever the proposer's clock says

@@ -14,12 +14,10 @@ import (
 const (
 	compactOAuthVersion = 3
 	compactOAuthLevel   = 3
-	// compactLimitsVersion begins such an entry if it has limits. They come before the other fields.
-	compactLimitsVersion = 4
 )
 
 var (
-	rareInCreateOAuth = fieldsExcept[CreateOAuthToken]("Token", "SingleUse", "Limits")
+	rareInCreateOAuth = fieldsExcept[CreateOAuthToken]("Token", "SingleUse")
 	rareInNewOAuth    = fieldsExcept[OAuthToken]("ID", "Access", "Refresh", "Created", "Expires", "Until", "Owner", "Client", "Roles", "Audiences")
 )
 
@@ -34,14 +32,7 @@ func appendCompactOAuth(b []byte, p Proposal) []byte {
 	if !t.plain() || !allPlain(p.ID) || !allPlain(t.Roles...) || !allPlain(t.Audiences...) || c.SingleUse != nil && !plain(c.SingleUse.Digest) {
 		return nil
 	}
-	if hasLimits(c) {
-		b = append(b, compactLimitsVersion)
-		for _, limit := range []int{c.Limits.All, c.Limits.OfSecret, c.Limits.OfRealm} {
-			b = appendNumber(b, int64(limit))
-		}
-	} else {
-		b = append(b, compactOAuthVersion)
-	}
+	b = append(b, compactOAuthVersion)
 	for _, text := range []string{p.ID, t.ID, string(t.Access), string(t.Refresh), t.Owner.Username, t.Owner.Realm, t.Client.Username, t.Client.Realm} {
 		b = appendText(b, text)
 	}
@@ -64,12 +55,8 @@ func appendCompactOAuth(b []byte, p Proposal) []byte {
 // decodeCompactOAuth accepts only what appendCompactOAuth writes.
 func decodeCompactOAuth(data []byte) (p Proposal, err error) {
 	f := fields(data[1:])
-	var limits TokenLimits
-	if data[0] == compactLimitsVersion {
-		limits = TokenLimits{int(f.number()), int(f.number()), int(f.number())}
-	}
 	p.ID = strings.Clone(f.text()) // it may be kept for longer than the rest
-	c := &CreateOAuthToken{Limits: limits, Token: OAuthToken{
+	c := &CreateOAuthToken{Token: OAuthToken{
 		ID:      f.text(),
 		Access:  Sensitive(f.text()),
 		Refresh: Sensitive(f.text()),

@@ -10,7 +10,7 @@ import (
 )
 
 // EntryVersion is the first byte of a log entry in JSON: the version of its format. The other
-// formats are compactVersion, compactOAuthVersion and compactLimitsVersion.
+// formats are compactVersion and compactOAuthVersion.
 const EntryVersion = 1
 
 // MaxEntry bounds a log entry, in bytes. Only one that stages a single record may be larger.
@@ -104,10 +104,10 @@ func Decode(data []byte) (p Proposal, err error) {
 		p, err = decodeJSON(data[1:])
 	case len(data) > 0 && data[0] == compactVersion:
 		p, err = decodeCompact(data)
-	case len(data) > 0 && (data[0] == compactOAuthVersion || data[0] == compactLimitsVersion):
+	case len(data) > 0 && data[0] == compactOAuthVersion:
 		p, err = decodeCompactOAuth(data)
 	default:
-		err = fmt.Errorf("log entry whose version is not %d to %d; run a newer release", EntryVersion, compactLimitsVersion)
+		err = fmt.Errorf("log entry whose version is not %d to %d; run a newer release", EntryVersion, compactOAuthVersion)
 	}
 	if err == nil && len(data) > entryLimit(p.Command) {
 		err = errEntrySize(data)

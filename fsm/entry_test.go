@@ -13,7 +13,7 @@ func TestAnUnreadableEntryStopsAndChangesNothing(t *testing.T) {
 	entries := map[string][]byte{
 		"empty":                          {},
 		"only a version":                 {EntryVersion},
-		"a later version":                append([]byte{compactLimitsVersion + 1}, good[1:]...),
+		"a later version":                append([]byte{compactOAuthVersion + 1}, good[1:]...),
 		"no version":                     good[1:],
 		"cut short":                      good[:len(good)-1],
 		"data after its end":             append(bytes.Clone(good), "{}"...),

@@ -21,7 +21,7 @@ func LevelOf(c Command) int {
 	if notes, ok := c.(*NoteTokenUses); ok && len(notes.OldValues) > 0 {
 		return OldValuesLevel
 	}
-	if hasLimits(c) {
+	if put, ok := c.(*PutIssuer); ok && put.Limit != 0 {
 		return LimitsLevel
 	}
 	if usesLevel3(c) {

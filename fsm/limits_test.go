@@ -6,9 +6,7 @@ import (
 )
 
 var goldenLimits = map[string]Command{
-	"put_issuer-with_a_limit":         &PutIssuer{Issuer: goldenIssuer, Limit: 1000},
-	"create_oauth_token-with_limits":  &CreateOAuthToken{Token: goldenBound, Limits: TokenLimits{All: 50_000, OfSecret: 1000, OfRealm: 999}},
-	"refresh_oauth_token-with_limits": &RefreshOAuthToken{ID: "019b76e0-0001", Refresh: "f00d", Now: 1767226000000, New: goldenBound, Limits: TokenLimits{All: 50_000}},
+	"put_issuer-with_a_limit": &PutIssuer{Issuer: goldenIssuer, Limit: 1000},
 }
 
 func init() {

@@ -87,5 +87,5 @@ func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r Acc
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, clientOf(who), who, owner, false, once, maxTokensOfSecret)
+	return o.issueAs(ctx, clientOf(who), who, owner, false, once)
 }

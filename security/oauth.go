@@ -182,13 +182,12 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, client, owner, kept, refreshable, nil, 0)
+	return o.issueAs(ctx, client, owner, kept, refreshable, nil)
 }
 
 // issueAs is issue for a caller that already has the result of ownerOf. If once is not nil, the
-// same log entry records that JWT as used; the error is errReplayed if it was. ofSecret is the
-// limit that the caller has checked with checkSecret, or 0.
-func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT, ofSecret int) (IssuedToken, error) {
+// same log entry records that JWT as used; the error is errReplayed if it was.
+func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT) (IssuedToken, error) {
 	if err := o.checkOwner(ctx, kept); err != nil {
 		return IssuedToken{}, err
 	}
@@ -207,12 +206,9 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	}
 	// If a token with this id exists, an earlier attempt whose outcome was dropped has
 	// created it.
-	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.CreateOAuthToken{Token: record, SingleUse: once, Limits: o.limits(client, ofSecret)})
+	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, &fsm.CreateOAuthToken{Token: record, SingleUse: once})
 	if err != nil {
 		return IssuedToken{}, err
-	}
-	if code == fsm.Full {
-		return IssuedToken{}, limitReached(kept)
 	}
 	if code == fsm.Replayed {
 		return IssuedToken{}, errReplayed
@@ -268,22 +264,6 @@ type TokenLimitError struct {
 // Unwrap returns the GrantError.
 func (e *TokenLimitError) Unwrap() error { return e.GrantError }
 
-// limits returns those for the command that creates a token, if the cluster can enforce them.
-func (o *oauthServer) limits(client fsm.Client, ofSecret int) fsm.TokenLimits {
-	switch {
-	case o.state.Current().Level() < fsm.LimitsLevel:
-		return fsm.TokenLimits{}
-	case client.Realm == realmConsole:
-		return fsm.TokenLimits{All: o.limit, OfRealm: maxSessions}
-	}
-	return fsm.TokenLimits{All: o.limit, OfSecret: ofSecret}
-}
-
-// limitReached is the error for the outcome Full.
-func limitReached(owner fsm.Owner) error {
-	return &TokenLimitError{&GrantError{invalidRequest, "concurrent requests have reached the limit of tokens for [" + owner.Username + "]: reuse each token until it expires"}, owner.Username}
-}
-
 // checkOwner refuses a token above the owner's limit.
 func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
 	return o.checkRoom(ctx, owner,
@@ -309,8 +289,8 @@ func (o *oauthServer) checkLimit(ctx context.Context, owner fsm.Owner, limit int
 	}, func() string { return description })
 }
 
-// checkRoom returns a TokenLimitError unless the state has room for another token. It keeps
-// requests out of the log; among concurrent ones, the limits in the command decide.
+// checkRoom returns a TokenLimitError unless the state has room for another token. Concurrent
+// requests may exceed a limit by their number.
 func (o *oauthServer) checkRoom(ctx context.Context, owner fsm.Owner, hasRoom func(*fsm.State) bool, describe func() string) error {
 	err := o.replica.decide(ctx, func(state *fsm.State) (bool, error) { return hasRoom(state), nil })
 	if errors.Is(err, errMiss) {

@@ -97,7 +97,6 @@ func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthT
 		Now:     o.now().UnixMilli(),
 		New:     record,
 		Sealed:  fsm.Sensitive(sealed),
-		Limits:  o.limits(client, 0),
 	})
 	if err != nil {
 		return token.Pair{}, 0, err
@@ -107,8 +106,6 @@ func (o *oauthServer) refresh(ctx context.Context, who Identity, old *fsm.OAuthT
 		return pair, o.settings.Timeout, nil
 	case fsm.Refreshed: // by another request, or by an attempt whose outcome was dropped
 		return o.replacementPair(old.ID, presented)
-	case fsm.Full:
-		return token.Pair{}, 0, limitReached(old.Owner)
 	case fsm.Expired:
 		return token.Pair{}, 0, refusedGrant(refreshExpired)
 	case fsm.Invalidated:
