@@ -86,7 +86,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/keyfile",
-		ours: []string{"security/token"},
+		ours: []string{"security/token", "internal/localfile"},
 	},
 	{
 		pkg:  "security/trust",
@@ -196,6 +196,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/yamltext",
+		ours:    []string{"internal/localfile"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
