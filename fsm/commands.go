@@ -72,6 +72,9 @@ var commands = []command{
 	{"import_service_tokens", 3, false, func() Command { return new(ImportServiceTokens) }},
 	{"revoke_previous_secret", 3, true, func() Command { return new(RevokePreviousSecret) }},
 	{"delete_join_token", 3, true, func() Command { return new(DeleteJoinToken) }},
+
+	{"put_record", GenericLevel, true, func() Command { return new(PutRecord) }},
+	{"delete_record", GenericLevel, true, func() Command { return new(DeleteRecord) }},
 }
 
 var (

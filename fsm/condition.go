@@ -17,6 +17,43 @@ const (
 	IfAbsent  Condition = "absent"  // If-None-Match: *
 )
 
+// Conditional is a command that enforces a Condition.
+type Conditional interface {
+	Command
+	// Require sets the condition under which the command changes its record.
+	Require(Condition)
+}
+
+// Require implements Conditional.
+func (c *PutRole) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *DeleteRole) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *PutServiceAccount) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *DeleteServiceAccount) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *PutIssuer) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *DeleteIssuer) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *PutTrust) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *DeleteTrust) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *PutRecord) Require(condition Condition) { c.If = condition }
+
+// Require implements Conditional.
+func (c *DeleteRecord) Require(condition Condition) { c.If = condition }
+
 // tagged is a pointer to a record that has an ETag.
 type tagged interface {
 	comparable
@@ -40,7 +77,7 @@ func (r *Role) ETag() string { return etag(r.Descriptor) }
 
 // ETag is a digest of the account's roles, description, and whether it is disabled.
 func (a *ServiceAccount) ETag() string {
-	return etag(append([]string{}, a.Roles...), a.Disabled, a.Description)
+	return a.Added.etag(append([]string{}, a.Roles...), a.Disabled, a.Description)
 }
 
 // ETag is a digest of what an administrator has configured. Fetched keys are not part of it.
@@ -49,12 +86,12 @@ func (i *Issuer) ETag() string {
 	if i.Pasted {
 		keys = keyDigests(i.Keys)
 	}
-	return etag(i.URL, i.Preset, i.Audience, i.JWKSURL, i.CA, i.BearerTokenFile, i.AllowPrivate, i.Pasted, keys)
+	return i.Added.etag(i.URL, i.Preset, i.Audience, i.JWKSURL, i.CA, i.BearerTokenFile, i.AllowPrivate, i.Pasted, keys)
 }
 
 // ETag is a digest of what an administrator has configured.
 func (t *Trust) ETag() string {
-	return etag(t.Issuer, t.Claims, t.Roles, t.SingleUse, t.Description)
+	return t.Added.etag(t.Issuer, t.Claims, t.Roles, t.SingleUse, t.Description)
 }
 
 // keyDigests identifies a set of keys, in whatever order it is.

@@ -75,7 +75,8 @@ func TestEntriesAreWrittenByteForByte(t *testing.T) {
 
 var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1.txt":        goldenLevel2Snapshot,
-	"testdata/snapshot/v1-level3.txt": goldenSnapshot,
+	"testdata/snapshot/v1-level3.txt": goldenLevel3Snapshot,
+	"testdata/snapshot/v1-level4.txt": goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

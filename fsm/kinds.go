@@ -57,6 +57,9 @@ var laterKinds = []kind{
 	kindOf("used JWTs and past imports", func(c *Counts) *int { return &c.UsedJWTs },
 		func(s *State) **tree[*UsedJWT] { return &s.usedJWTs },
 		func(r *Restorable) **UsedJWT { return &r.UsedJWT }),
+	kindOf("", func(c *Counts) *int { return &c.Records },
+		func(s *State) **tree[*Record] { return &s.records },
+		func(r *Restorable) **Record { return &r.Record }),
 }
 
 // kind connects a tree of State with its fields in Restorable and Counts.

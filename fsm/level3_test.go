@@ -13,6 +13,9 @@ import (
 	"pgregory.net/rapid"
 )
 
+// firstOfLevel4 is the lowest Seen among the golden proposals of level 4.
+const firstOfLevel4 = 400
+
 func TestWhatLevel3AddedIsRefusedBelowIt(t *testing.T) {
 	s := newStory(t)
 	s.mustDo(bootstrap(), &RaiseLevel{Level: 2, Members: []string{"id0"}})
@@ -20,7 +23,7 @@ func TestWhatLevel3AddedIsRefusedBelowIt(t *testing.T) {
 	for name, p := range goldenProposals {
 		if _, added := goldenLevel3Proposals[name]; added {
 			entries[name] = encode(t, p)
-		} else if err := s.Check(encodeAt(t, 2, p)); err != nil && p.Command != Command(goldenOldValues) && goldenLimits[name] == nil {
+		} else if err := s.Check(encodeAt(t, 2, p)); err != nil && p.Seen < firstOfLevel4 {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -17,7 +17,9 @@ var ErrAboveLevel = errors.New("not every member of the cluster runs a release t
 
 // LevelOf is the level that a cluster must have reached for the command, with the fields that
 // it has.
-func LevelOf(c Command) int {
+func LevelOf(c Command) int { return max(levelOfCommand(c), levelOfFields(c)) }
+
+func levelOfCommand(c Command) int {
 	if notes, ok := c.(*NoteTokenUses); ok && len(notes.OldValues) > 0 {
 		return OldValuesLevel
 	}

@@ -127,6 +127,8 @@ type ServiceAccount struct {
 	// UpdatedBy and UpdatedAt are those of the last replacement, if there was one.
 	UpdatedBy *Creator `json:"updated_by,omitempty"`
 	UpdatedAt int64    `json:"updated_at,omitempty"`
+
+	Added Fields `json:"added,omitzero"` // the settings of GenericLevel and later levels
 }
 
 // OAuthToken is an access token and the refresh token that was issued with it. Client
@@ -251,6 +253,8 @@ type Restorable struct {
 	Issuer        *Issuer        `json:"issuer,omitempty"`
 	Trust         *Trust         `json:"trust,omitempty"`
 	UsedJWT       *UsedJWT       `json:"used_jwt,omitempty"`
+
+	Record *Record `json:"record,omitempty"`
 }
 
 // Format implements fmt.Formatter for every verb: fmt would not call the Format methods
@@ -284,6 +288,7 @@ type Counts struct {
 	Issuers               int `json:"issuers,omitempty"`
 	Trusts                int `json:"trusts,omitempty"`
 	UsedJWTs              int `json:"used_jwts,omitempty"`
+	Records               int `json:"records,omitempty"` // of the kinds that are stored as a Record
 }
 
 // Restored is the report of the last restore.

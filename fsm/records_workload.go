@@ -33,6 +33,8 @@ type Issuer struct {
 
 	Created int64   `json:"created"` // Unix milliseconds
 	Creator Creator `json:"creator"`
+
+	Added Fields `json:"added,omitzero"` // the settings of GenericLevel and later levels
 }
 
 // IssuerKey is a public key of an issuer.
@@ -57,7 +59,7 @@ func (i *Issuer) Key(thumbprint string) (*IssuerKey, bool) {
 type Trust struct {
 	Account string `json:"account"` // NAMESPACE/SERVICE
 	Name    string `json:"name"`
-	// ID is random, and changes with Issuer, Claims, Roles and SingleUse. What was obtained
+	// ID is random, and changes with every setting but Description. What was obtained
 	// through the trust is valid only while the ID is the same.
 	ID string `json:"id"`
 
@@ -70,6 +72,8 @@ type Trust struct {
 	Created  int64   `json:"created"` // of this ID, in Unix milliseconds
 	Creator  Creator `json:"creator"`
 	LastUsed int64   `json:"last_used,omitempty"`
+
+	Added Fields `json:"added,omitzero"` // the settings of GenericLevel and later levels
 }
 
 // UsedJWT records that a JWT was exchanged through a single-use trust.

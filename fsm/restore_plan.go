@@ -41,6 +41,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	}
 	p.contents(&after)
 	p.workloads(&after)
+	p.records(&after)
 	p.tokenSettings(&after)
 	after.restored = &Restored{
 		ID: c.ID, At: c.Now, By: c.By, Source: c.Source, Foreign: !known, BringBack: c.BringBack,
@@ -263,6 +264,15 @@ type merge[T comparable] struct {
 	gone func(backup T) (T, string)
 	// stays, if set, reports whether to keep a record that the backup does not have.
 	stays func(present T) bool
+	// kindOf, if set, replaces kind for a tree that holds several kinds.
+	kindOf func(T) string
+}
+
+func (m merge[T]) kindName(record T) string {
+	if m.kindOf != nil {
+		return m.kindOf(record)
+	}
+	return m.kind
 }
 
 // merged returns the restored tree. It shares all unchanged records with the present
@@ -280,7 +290,7 @@ func merged[T comparableKeyed](r *report, present, backup *tree[T], m merge[T]) 
 			record, what = m.gone(was)
 		}
 		if what != "" {
-			r.add(m.kind, what, m.name(was))
+			r.add(m.kindName(was), what, m.name(was))
 		}
 		switch {
 		case record == none:
@@ -293,7 +303,7 @@ func merged[T comparableKeyed](r *report, present, backup *tree[T], m merge[T]) 
 		if _, there := get(backup, now.key()); there || m.stays != nil && m.stays(now) {
 			continue
 		}
-		r.add(m.kind, Dropped, m.name(now))
+		r.add(m.kindName(now), Dropped, m.name(now))
 		after = remove(after, now.key())
 	}
 	return after

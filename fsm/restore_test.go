@@ -54,6 +54,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"issuers":          func(s *State) { s.issuers = empty.issuers },
 		"trusts":           func(s *State) { s.trusts = empty.trusts },
 		"usedJWTs":         func(s *State) { s.usedJWTs = empty.usedJWTs },
+		"records":          func(s *State) { s.records = empty.records },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}
 	fields := slices.Sorted(maps.Keys(clear))

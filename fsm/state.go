@@ -37,6 +37,8 @@ type State struct {
 	usedJWTs      *tree[*UsedJWT]
 	tokenSettings *TokenSettings // nil while all are unset
 
+	records *tree[*Record]
+
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised
 
@@ -49,6 +51,13 @@ type State struct {
 
 // Index is the log index of the last command in this state.
 func (s *State) Index() uint64 { return s.index }
+
+// Try returns the outcome of a command and the state after it, for a dry run. It changes nothing.
+func (s *State) Try(c Command) (*State, Code) {
+	next := *s
+	code := c.apply(&next)
+	return &next, code
+}
 
 // Epoch increases whenever this node's state is replaced by a snapshot, which may be
 // older. It is local to the node and not replicated.

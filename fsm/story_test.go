@@ -106,6 +106,7 @@ type contents struct {
 	Trusts        []Trust
 	UsedJWTs      []UsedJWT
 	TokenSettings TokenSettings
+	Records       []Record
 
 	Replicas   []string
 	Autopilot  AutopilotSettings
@@ -137,6 +138,7 @@ func contentsOf(s *State) contents {
 		Trusts:        values(s.trusts),
 		UsedJWTs:      values(s.usedJWTs),
 		TokenSettings: s.TokenSettings(),
+		Records:       values(s.records),
 
 		Replicas:   keys(s.replicas),
 		Autopilot:  s.Autopilot(),

@@ -12,14 +12,12 @@ type builtInAccount struct {
 }
 
 type userManagedAccount struct {
-	Type        string           `json:"type"`
-	Roles       []string         `json:"roles"`
-	Enabled     bool             `json:"enabled"`
-	Description *string          `json:"description,omitempty"`
-	CreatedBy   *security.Author `json:"created_by,omitempty"`
-	CreatedAt   int64            `json:"created_at,omitempty"`
-	UpdatedBy   *security.Author `json:"updated_by,omitempty"`
-	UpdatedAt   int64            `json:"updated_at,omitempty"`
+	Type string `json:"type"`
+	security.AccountSettings
+	CreatedBy *security.Author `json:"created_by,omitempty"`
+	CreatedAt int64            `json:"created_at,omitempty"`
+	UpdatedBy *security.Author `json:"updated_by,omitempty"`
+	UpdatedAt int64            `json:"updated_at,omitempty"`
 }
 
 func (s *server) serviceAccounts(ctx context.Context, r *request) (answer, error) {
@@ -40,8 +38,9 @@ func (s *server) serviceAccounts(ctx context.Context, r *request) (answer, error
 }
 
 func userManagedOf(a security.ServiceAccount) userManagedAccount {
+	a.Roles = orEmpty(a.Roles)
 	return userManagedAccount{
-		Type: a.Type, Roles: orEmpty(a.Roles), Enabled: a.Enabled, Description: a.Description,
+		Type: a.Type, AccountSettings: a.AccountSettings,
 		CreatedBy: a.CreatedBy, CreatedAt: a.CreatedAt, UpdatedBy: a.UpdatedBy, UpdatedAt: a.UpdatedAt,
 	}
 }
@@ -55,34 +54,6 @@ func orEmpty(names []string) []string {
 
 type created struct {
 	Created bool `json:"created"`
-}
-
-// decodeAccount reads a whole account: a field that is left out gets its default.
-func (r *request) decodeAccount() (security.AccountSettings, error) {
-	a := security.AccountSettings{Enabled: true}
-	err := r.decodeBody("put_user_managed_service_account_request", map[string]any{
-		"roles":       &texts{into: &a.Roles},
-		"enabled":     &lenientBool{&a.Enabled},
-		"description": &a.Description,
-	})
-	if err == nil && a.Roles == nil {
-		err = illegalArgument("Required [roles]")
-	}
-	return a, err
-}
-
-func (s *server) putServiceAccount(ctx context.Context, r *request) (answer, error) {
-	a, err := r.decodeAccount()
-	if err != nil {
-		return answer{}, err
-	}
-	isNew, err := s.security.PutServiceAccount(ctx, r.who, r.segment("namespace"), r.segment("service"), a)
-	return ok(created{isNew}), err
-}
-
-func (s *server) deleteServiceAccount(ctx context.Context, r *request) (answer, error) {
-	existed, err := s.security.DeleteServiceAccount(ctx, r.who, r.segment("namespace"), r.segment("service"), r.flag("force"))
-	return foundOne(existed), err
 }
 
 type queriedAccounts struct {

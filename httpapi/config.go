@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"jeton/httpapi/response"
+	"jeton/internal/resource"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -52,7 +53,7 @@ func (s *server) config(ctx context.Context, r *request) (answer, error) {
 			return answer{}, err
 		}
 	}
-	c, err := s.security.Configuration(ctx, r.who, name)
+	roles, records, err := s.security.Configured(ctx, r.who, name)
 	body := response.Config{Records: []response.Record{}}
 	if r.who.ServiceAccount {
 		body.Account = r.who.Username
@@ -60,25 +61,15 @@ func (s *server) config(ctx context.Context, r *request) (answer, error) {
 	add := func(kind response.RecordKind, name, etag string, value any) {
 		body.Records = append(body.Records, response.Record{Kind: kind, Name: name, ETag: etag, Body: rawJSON(value)})
 	}
-	for _, role := range c.Roles {
+	for _, role := range roles {
 		add(response.RoleRecord, role.Name, role.ETag, role.Value)
 	}
-	for _, i := range c.Issuers {
-		add(response.IssuerRecord, i.Name, i.ETag, i.Value)
-	}
-	for _, a := range c.Accounts {
-		add(response.AccountRecord, a.Name, a.ETag, accountBody{orEmpty(a.Value.Roles), a.Value.Enabled, a.Value.Description})
-	}
-	for _, t := range c.Trusts {
-		add(response.TrustRecord, t.Name, t.ETag, t.Value)
+	for _, kind := range resource.Kinds {
+		for _, record := range records[kind] {
+			add(response.RecordKind(kind.Name), record.Name, record.ETag, record.Settings)
+		}
 	}
 	return ok(body), err
-}
-
-type accountBody struct {
-	Roles       []string `json:"roles"`
-	Enabled     bool     `json:"enabled"`
-	Description *string  `json:"description,omitempty"`
 }
 
 func rawJSON(record any) json.RawMessage {
@@ -114,55 +105,35 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 	}
 	body := response.CheckedChanges{Changes: []response.CheckedChange{}}
 	for _, change := range changes {
-		v, stored := rehearse(ctx, rehearsal, change)
+		v := rehearse(ctx, rehearsal, change)
 		if err := ctx.Err(); err != nil {
 			return answer{}, err
 		}
-		body.Changes = append(body.Changes, response.CheckedChange{
-			Error: reason(v.Err), Denied: reason(v.Denied), Body: stored, Warnings: v.Warnings, MissingRoles: v.MissingRoles, Tokens: v.Tokens,
-		})
+		checked := response.CheckedChange{Error: reason(v.Err), Denied: reason(v.Denied), Warnings: v.Warnings, MissingRoles: v.MissingRoles, Tokens: v.Tokens}
+		if v.Completed != nil {
+			checked.Body = rawJSON(v.Completed)
+		}
+		body.Changes = append(body.Changes, checked)
 	}
 	return ok(body), nil
 }
 
-// rehearse also returns the record as it would be stored, if the cluster adds defaults to its kind.
-func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Record) (_ security.Verdict, stored json.RawMessage) {
-	put, deletes := &request{body: c.Body}, c.Body == nil
-	parts := append(strings.SplitN(c.Name, "/", 3), "", "")
-	principal, trustName := parts[0]+"/"+parts[1], parts[2]
-	switch {
+func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Record) security.Verdict {
+	switch kind, deletes := resource.Find(string(c.Kind)), c.Body == nil; {
 	case c.Kind == response.RoleRecord && !deletes:
 		v := rehearsal.PutRole(c.Name)
 		if v.Err == nil { // only now, because parsing can be expensive
 			_, v.Err = account.ParseDescriptor(account.NewWork(ctx), c.Body)
 		}
-		return v, nil
-	case c.Kind == response.IssuerRecord && !deletes:
-		settings, err := put.decodeIssuer()
+		return v
+	case kind != nil && !deletes:
+		settings, err := decodeRecord(kind, c.Body)
 		if err != nil {
-			return security.Verdict{Err: err}, nil
+			return security.Verdict{Err: err}
 		}
-		v, settings := rehearsal.PutIssuer(c.Name, settings)
-		if v.Err == nil {
-			stored = rawJSON(settings)
-		}
-		return v, stored
-	case c.Kind == response.AccountRecord && deletes:
-		return rehearsal.DeleteServiceAccount(c.Name), nil
-	case c.Kind == response.AccountRecord:
-		a, err := put.decodeAccount()
-		if err != nil {
-			return security.Verdict{Err: err}, nil
-		}
-		return rehearsal.PutServiceAccount(c.Name, a), nil
-	case c.Kind == response.TrustRecord && deletes:
-		return rehearsal.DeleteTrust(principal), nil
-	case c.Kind == response.TrustRecord:
-		t, err := put.decodeTrust()
-		if err != nil {
-			return security.Verdict{Err: err}, nil
-		}
-		return rehearsal.PutTrust(principal, trustName, t), nil
+		return rehearsal.Put(ctx, kind, kind.Split(c.Name), settings)
+	case kind != nil && kind.Owned():
+		return rehearsal.Delete(ctx, kind, kind.Split(c.Name))
 	}
-	return security.Verdict{Err: illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust")}, nil
+	return security.Verdict{Err: illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust")}
 }

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"jeton/security/account"
@@ -55,7 +56,6 @@ const (
 	tokenServicePath = "/_security/oauth2/token"
 
 	findRotated     = "look at previous_secret_valid_until in GET " + servicePath + "/{namespace}/{service}/credential?detail=true, and try the old secret; if the token was rotated, rotate it once more, which revokes the old secret at once"
-	findAccount     = "look at GET " + servicePath + "/{namespace}/{service}?type=user_managed"
 	findGranted     = "nothing needs to be undone: a token that was not received expires by itself. Send the request again; a refresh token that was used returns the same new pair for 30s"
 	findInvalidated = "send the same request again: it is safe, and invalidates what is still valid"
 
@@ -87,7 +87,10 @@ const (
 	probeTimeout = 2 * time.Second
 )
 
-// routes lists every path that the node answers.
+// allRoutes returns every path that the node answers.
+func allRoutes() []route { return slices.Concat(routes, recordRoutes()) }
+
+// routes lists the paths that do not follow from a kind of record.
 var routes = []route{
 	{methods: "POST PUT", path: tokenPath, handler: (*server).createToken, params: writeParams, body: optionalBody, action: account.ActionCreateServiceToken, findOut: findCreated},
 	{methods: "POST", path: tokensPath, handler: (*server).createToken, params: writeParams, body: optionalBody, action: account.ActionCreateServiceToken, findOut: findCreated},
@@ -102,21 +105,15 @@ var routes = []route{
 	{methods: "GET", path: servicePath, handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: servicePath + "/:namespace", handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: accountPath, handler: (*server).serviceAccounts, params: accountParams},
-	{methods: "PUT", path: accountPath, handler: conditional((*server).putServiceAccount), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutServiceAccount, findOut: findAccount},
-	{methods: "DELETE", path: accountPath, handler: conditional((*server).deleteServiceAccount), params: withConditions(forceParams), findOut: findAccount},
 	{methods: "GET POST", path: queryPath + "/service", handler: (*server).queryServiceAccounts, params: accountQueryParams, body: optionalBody, action: account.ActionQueryServiceAccount, reads: true},
 
 	{methods: "GET", path: issuersPath, handler: (*server).issuers, params: unusedParams},
 	{methods: "GET", path: issuerPath, handler: (*server).issuer},
-	{methods: "PUT", path: issuerPath, handler: conditional((*server).putIssuer), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutIssuer, findOut: findIssuer},
-	{methods: "DELETE", path: issuerPath, handler: conditional((*server).deleteIssuer), params: withConditions(forceParams), findOut: findIssuer},
 	{methods: "POST", path: issuerPath + "/_refresh", handler: (*server).refreshIssuer, reads: true},
 	{methods: "POST", path: explainPath, handler: (*server).explainJWT, body: requiredBody, action: account.ActionGetTrusts, reads: true},
 	{methods: "GET", path: servicePath + "/_trusts", handler: (*server).trusts, params: trustsParams},
 	{methods: "GET", path: trustsPath, handler: (*server).trusts, params: trustsParams},
 	{methods: "GET", path: trustPath, handler: (*server).trust},
-	{methods: "PUT", path: trustPath, handler: conditional((*server).putTrust), params: withConditions(writeParams), body: requiredBody, action: account.ActionPutTrust, findOut: findTrust},
-	{methods: "DELETE", path: trustPath, handler: conditional((*server).deleteTrust), params: withConditions(writeParams), findOut: findTrust},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "POST", path: oldTokenPath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},

@@ -122,9 +122,8 @@ func (s *server) handler() *Handler {
 	e := echo.New()
 	e.Pre(s.accept, s.discoveryWithPath)
 	e.Use(s.routed)
-	for i := range routes {
-		rt := &routes[i]
-		e.Match(strings.Fields(rt.methods), rt.path, s.handle(rt))
+	for _, rt := range allRoutes() {
+		e.Match(strings.Fields(rt.methods), rt.path, s.handle(&rt))
 	}
 	return &Handler{e}
 }

@@ -23,7 +23,7 @@ const createToken = "POST /_security/service/elastic/fleet-server/credential/tok
 
 // eachRoute yields every route by each of its methods.
 func eachRoute(yield func(string, route) bool) {
-	for _, rt := range routes {
+	for _, rt := range allRoutes() {
 		for method := range strings.FieldsSeq(rt.methods) {
 			if !yield(method, rt) {
 				return

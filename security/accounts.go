@@ -3,12 +3,11 @@ package security
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
-	"unicode/utf16"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/query"
 )
@@ -31,11 +30,7 @@ type ServiceAccount struct {
 }
 
 // AccountSettings are what the caller of PutServiceAccount decides.
-type AccountSettings struct {
-	Roles       []string
-	Enabled     bool
-	Description *string // nil: none
-}
+type AccountSettings = account.Settings
 
 // Author is who created or updated a service account.
 type Author struct {
@@ -44,104 +39,18 @@ type Author struct {
 	RealmType string `json:"realm_type"`
 }
 
-// The limits of AccountSettings. A description is counted in UTF-16 units.
-const (
-	maxAccountRoles       = 1000
-	maxAccountDescription = 1000
-)
-
-// check returns everything that is wrong with the settings.
-func (a AccountSettings) check() (faults []string) {
-	for _, name := range a.Roles {
-		if err := account.CheckName("role", name); err != nil {
-			faults = append(faults, err.Error())
-			break // the text is the same for every name
-		}
-	}
-	if n := len(a.Roles); n > maxAccountRoles {
-		faults = append(faults, fmt.Sprintf("a service account may not have more than %d roles, but [%d] were given", maxAccountRoles, n))
-	}
-	if a.Description != nil {
-		if n := len(utf16.Encode([]rune(*a.Description))); n > maxAccountDescription {
-			faults = append(faults, fmt.Sprintf("a service account description may not be more than %d characters long, but [%d] were given", maxAccountDescription, n))
-		}
-	}
-	return faults
-}
-
 // PutServiceAccount creates or replaces a user-managed service account. Its roles need not
 // exist, and may grant more than the caller holds: a caller that may put accounts may put
 // roles too, and a delegate gives only those of its delegation.
 func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace, service string, a AccountSettings) (created bool, err error) {
-	principal := namespace + "/" + service
-	err = s.putReducing(ctx, who, putAccountClaim(principal, a), accountReduction(principal, a), func(ctx context.Context, c claim) (err error) {
-		created, err = s.putServiceAccount(ctx, who, c, namespace, service, a)
-		return err
-	})
+	created, _, err = s.Put(ctx, who, resource.Accounts, resource.Name{namespace, service}, &a)
 	return created, err
-}
-
-func putAccountClaim(principal string, a AccountSettings) claim {
-	return claim{action: account.ActionPutServiceAccount, accounts: []string{principal}, roles: a.Roles}
-}
-
-func (s *Service) putServiceAccount(ctx context.Context, who Identity, c claim, namespace, service string, a AccountSettings) (created bool, err error) {
-	principal := namespace + "/" + service
-	ctx, _, err = s.authorizeClaim(ctx, who, c)
-	if err != nil {
-		return false, err
-	}
-	if err := s.CheckTLS(featurePutAccount); err != nil {
-		return false, err
-	}
-	if faults := append(s.checkAccountName(namespace, service), a.check()...); faults != nil {
-		return false, &ValidationError{faults}
-	}
-	code, again, err := s.Propose(ctx, &fsm.PutServiceAccount{Account: fsm.ServiceAccount{
-		Name: principal, Roles: slices.Compact(slices.Sorted(slices.Values(a.Roles))), Disabled: !a.Enabled, Description: a.Description,
-		CreatedBy: who.Creator(), CreatedAt: s.now().UnixMilli(),
-	}})
-	switch {
-	case err != nil:
-		return false, err
-	case again && code != fsm.OK:
-		return false, ErrOutcomeUnknown // an earlier attempt may have created it
-	case code == fsm.HasTokens:
-		return false, leftoverTokens(principal)
-	}
-	return code == fsm.OK, nil
-}
-
-func leftoverTokens(principal string) error {
-	return &ArgumentError{"cannot create service account [" + principal + "] because it has leftover service tokens; delete the tokens first"}
 }
 
 // DeleteServiceAccount removes a user-managed service account. An account with tokens or
 // trusts is removed only with force, and its trusts with it; the tokens stay, but are no longer accepted.
 func (s *Service) DeleteServiceAccount(ctx context.Context, who Identity, namespace, service string, force bool) (found bool, err error) {
-	ctx, err = s.authorizeAccounts(ctx, who, account.ActionDeleteServiceAccount, namespace+"/"+service)
-	if err != nil {
-		return false, err
-	}
-	if err := s.CheckTLS(featureDeleteAccount); err != nil {
-		return false, err
-	}
-	if faults := s.checkAccountName(namespace, service); faults != nil {
-		return false, &ValidationError{faults}
-	}
-	principal := namespace + "/" + service
-	code, again, err := s.Propose(ctx, &fsm.DeleteServiceAccount{Name: principal, Force: force})
-	switch {
-	case err != nil:
-		return false, err
-	case again && code != fsm.OK:
-		return false, ErrOutcomeUnknown // an earlier attempt may have deleted it
-	case code == fsm.HasTokens:
-		return false, &ArgumentError{"cannot delete service account [" + principal + "] because it has service tokens; delete the tokens first, or set force=true to delete the account and leave its tokens in place"}
-	case code == fsm.HasTrusts:
-		return false, &ArgumentError{"cannot delete service account [" + principal + "] because it has trusts; delete the trusts first, or set force=true to delete them with the account"}
-	}
-	return code == fsm.OK, nil
+	return s.Delete(ctx, who, resource.Accounts, resource.Name{namespace, service}, force)
 }
 
 // ServiceAccounts lists the accounts of a namespace and a service ("" means all) with one
@@ -219,7 +128,7 @@ func userManagedAccounts(state *fsm.State, namespace, service string) []*fsm.Ser
 func shownAccount(a *fsm.ServiceAccount) ServiceAccount {
 	return ServiceAccount{
 		Principal: a.Name, Type: UserManaged,
-		AccountSettings: AccountSettings{Roles: a.Roles, Enabled: !a.Disabled, Description: a.Description},
+		AccountSettings: *accountSettings(a),
 		CreatedBy:       authorOf(&a.CreatedBy), CreatedAt: a.CreatedAt,
 		UpdatedBy: authorOf(a.UpdatedBy), UpdatedAt: a.UpdatedAt,
 	}

@@ -294,10 +294,6 @@ func changeBy(c fsm.Command) audit.Change {
 			fields = append(fields, is("expiration", *c.Expires))
 		}
 		return changed("rotate_service_token", "change.service_token", fields...)
-	case *fsm.PutServiceAccount:
-		return changed("put_user_managed_service_account", "put.service_account", is("name", c.Account.Name), is("enabled", !c.Account.Disabled), is("roles", c.Account.Roles))
-	case *fsm.DeleteServiceAccount:
-		return changed("delete_user_managed_service_account", "delete.service_account", is("name", c.Name), is("force", c.Force))
 	case *fsm.ImportServiceTokens:
 		names := make([]string, len(c.Tokens))
 		for i, t := range c.Tokens {
@@ -305,16 +301,8 @@ func changeBy(c fsm.Command) audit.Change {
 		}
 		return changed("import_service_tokens", "create.service_tokens", is("names", names))
 
-	case *fsm.PutIssuer:
-		return changed("put_issuer", "put.issuer", issuerFields(&c.Issuer)...)
 	case *fsm.SetIssuerKeys:
 		return changed("change_issuer_keys", "change.issuer", is("name", c.Name), is("keys", thumbprints(c.Keys)))
-	case *fsm.DeleteIssuer:
-		return changed("delete_issuer", "delete.issuer", is("name", c.Name), is("force", c.Force))
-	case *fsm.PutTrust:
-		return changed("put_trust", "put.trust", trustFields(&c.Trust)...)
-	case *fsm.DeleteTrust:
-		return changed("delete_trust", "delete.trust", serviceToken(c.Account, c.Name)...)
 
 	case *fsm.PutUser:
 		return changed("put_user", "put.user", is("name", c.User.Name), is("enabled", !c.User.Disabled), is("roles", c.User.Roles), is("has_password", c.User.Password != ""))
@@ -350,6 +338,9 @@ func changeBy(c fsm.Command) audit.Change {
 		return changed("invalidate_token", "invalidate.token", is("type", kind))
 	case *fsm.InvalidateOAuthTokens:
 		return changed("invalidate_tokens", "invalidate.tokens.user", is("name", c.Username), is("realm", c.Realm))
+	}
+	if record, ok := recordChangedBy(c); ok {
+		return record.event()
 	}
 	return changeOfCluster(c)
 }

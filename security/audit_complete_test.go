@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/resource"
 	"jeton/internal/servicetest"
 )
 
@@ -63,7 +64,7 @@ func TestEveryCommandHasAnAuditEvent(t *testing.T) {
 		t.Fatalf("found %d commands only", len(commands))
 	}
 	functions(t, ".", func(f *ast.FuncDecl) {
-		if !slices.Contains([]string{"changeBy", "changeOfCluster"}, f.Name.Name) {
+		if !slices.Contains([]string{"changeBy", "recordChangedBy", "changeOfCluster"}, f.Name.Name) {
 			return
 		}
 		ast.Inspect(f, func(n ast.Node) bool {
@@ -96,7 +97,8 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"d.judge":                    {"checkClaims", "Permits"},
 		"denied":                     {"checkAction", "checkClaims", "judge"},
 		"&PermissionError":           {"denied", "judge", "widening", "AuthorizeGateway"},
-		"widening":                   {"checkNotWider", "PutTrust"}, // that of Rehearsal, which attempts nothing
+		"widening":                   {"checkNotWider", "widening"},
+		"wants.widening":             {"authorize"},
 	}
 	seen := map[string]bool{}
 	check := func(f *ast.FuncDecl) {
@@ -181,6 +183,9 @@ func TestTheDocumentedTableHasEveryChange(t *testing.T) {
 			return true
 		})
 	})
+	for _, kind := range resource.Kinds {
+		changes[kind.Operation("put")], changes[kind.Operation("delete")] = true, true
+	}
 	if len(changes) < 30 {
 		t.Fatalf("found %d changes only", len(changes))
 	}

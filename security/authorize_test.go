@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/internal/servicetest"
 	"jeton/security/account"
 	"jeton/security/audit"
@@ -67,6 +68,38 @@ var useCases = []struct {
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.Configuration(ctx, who, "")
+			return err
+		},
+	},
+	{
+		"Configured", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.Configured(ctx, who, "")
+			return err
+		},
+	},
+	{
+		"Records", "cluster:admin/xpack/security/issuer/get",
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.Records(ctx, who, resource.Issuers, nil)
+			return err
+		},
+	},
+	{
+		"Put", "cluster:admin/xpack/security/issuer/put",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.Put(ctx, who, resource.Issuers, resource.Name{"_bad name"}, &trust.Issuer{})
+			return err
+		},
+	},
+	{
+		"Delete", "cluster:admin/xpack/security/issuer/delete",
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.Delete(ctx, who, resource.Issuers, resource.Name{"_bad name"}, false)
 			return err
 		},
 	},
@@ -511,6 +544,7 @@ func TestEveryCallerCanReadTheirOwnIdentity(t *testing.T) {
 
 // Methods that take no identity, with the reason why clients cannot misuse them.
 var withoutIdentity = map[string]string{
+	"IfAsNow":               "only adds a condition to a context",
 	"IfUnchanged":           "only adds a condition to a context",
 	"MaxTokenLifetime":      "is a limit that every refusal names",
 	"Permits":               "decides what to offer, and attempts nothing",

@@ -12,42 +12,40 @@ var ErrPreconditionFailed = errors.New("the record is not the one that [if_match
 
 type conditionKey struct{}
 
-// IfMatch returns a context in which a role, an issuer, an account or a trust is put or deleted
+// IfMatch returns a context in which a role or a record is put or deleted
 // only if it has this ETag; "*" matches any record that exists.
 func IfMatch(ctx context.Context, etag string) context.Context {
 	if etag == "*" {
-		return context.WithValue(ctx, conditionKey{}, fsm.IfPresent)
+		return withCondition(ctx, fsm.IfPresent)
 	}
-	return context.WithValue(ctx, conditionKey{}, fsm.Condition(etag))
+	return withCondition(ctx, fsm.Condition(etag))
 }
 
 // IfAbsent is IfMatch for a record that must not exist.
 func IfAbsent(ctx context.Context) context.Context {
-	return context.WithValue(ctx, conditionKey{}, fsm.IfAbsent)
+	return withCondition(ctx, fsm.IfAbsent)
+}
+
+func withCondition(ctx context.Context, c fsm.Condition) context.Context {
+	return context.WithValue(ctx, conditionKey{}, c)
+}
+
+func conditionOf(ctx context.Context) fsm.Condition {
+	c, _ := ctx.Value(conditionKey{}).(fsm.Condition)
+	return c
 }
 
 // addCondition copies the context's condition into the command, because only Apply can decide it.
-func addCondition(ctx context.Context, c fsm.Command) {
-	condition, ok := ctx.Value(conditionKey{}).(fsm.Condition)
-	if !ok {
-		return
+// It refuses a command that would ignore the condition.
+func addCondition(ctx context.Context, c fsm.Command) error {
+	condition := conditionOf(ctx)
+	if condition == "" {
+		return nil
 	}
-	switch c := c.(type) {
-	case *fsm.PutRole:
-		c.If = condition
-	case *fsm.DeleteRole:
-		c.If = condition
-	case *fsm.PutIssuer:
-		c.If = condition
-	case *fsm.DeleteIssuer:
-		c.If = condition
-	case *fsm.PutServiceAccount:
-		c.If = condition
-	case *fsm.DeleteServiceAccount:
-		c.If = condition
-	case *fsm.PutTrust:
-		c.If = condition
-	case *fsm.DeleteTrust:
-		c.If = condition
+	conditional, can := c.(fsm.Conditional)
+	if !can {
+		return &ArgumentError{"the change [" + fsm.NameOf(c) + "] cannot be conditional, and nothing was changed: send it without a condition"}
 	}
+	conditional.Require(condition)
+	return nil
 }

@@ -1,11 +1,10 @@
 package security
 
 import (
-	"bytes"
 	"context"
-	"slices"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/trust"
 )
@@ -25,58 +24,68 @@ type Tagged[T any] struct {
 	Value      T
 }
 
-// Configuration returns the records of one state that the caller may see. It leaves out what is
-// built in, and what is in a node's files. Unless only is empty, it returns just the records with
-// that name.
+// Configuration is Configured with a list for each of the first kinds.
 func (s *Service) Configuration(ctx context.Context, who Identity, only string) (c Configuration, err error) {
-	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
-	if err != nil {
-		return c, err
+	var records map[*resource.Kind][]Record
+	c.Roles, records, err = s.Configured(ctx, who, only)
+	c.Issuers = tagged[trust.Issuer](records[resource.Issuers])
+	c.Accounts = tagged[AccountSettings](records[resource.Accounts])
+	c.Trusts = tagged[trust.Trust](records[resource.Trusts])
+	return c, err
+}
+
+func tagged[T any, S interface {
+	*T
+	resource.Settings
+}](records []Record) (list []Tagged[T]) {
+	for _, r := range records {
+		list = append(list, Tagged[T]{r.Name, r.ETag, *r.Settings.(S)})
+	}
+	return list
+}
+
+// Configured returns the roles and records of one state that the caller may see. It leaves out what
+// is built in, and what is in a node's files. Unless only is empty, it returns just those with that
+// name.
+func (s *Service) Configured(ctx context.Context, who Identity, only string) (roles []Tagged[account.Descriptor], records map[*resource.Kind][]Record, err error) {
+	if _, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts); err != nil {
+		return nil, nil, err
 	}
 	if err := s.CheckTLS(featureServiceAccounts); err != nil {
-		return c, err
+		return nil, nil, err
 	}
 	state, err := s.Fresh(ctx)
 	if err != nil {
-		return c, err
+		return nil, nil, err
 	}
-	who = who.reloadedIn(state)
-	wanted := func(name string) bool { return only == "" || name == only }
+	who, records = who.reloadedIn(state), map[*resource.Kind][]Record{}
 	if who.May(account.ActionGetRole) {
-		for r := range state.Roles() {
-			if _, reserved := account.ReservedRole(r.Name); reserved || !wanted(r.Name) {
-				continue
-			}
-			if d, readable := s.directory.roles.descriptor(state, r); readable {
-				c.Roles = append(c.Roles, Tagged[account.Descriptor]{r.Name, r.ETag(), *d})
-			}
+		roles = s.configuredRoles(state, only)
+	}
+	for _, kind := range resource.Kinds {
+		var name resource.Name
+		if only != "" {
+			name = kind.Split(only)
+		}
+		get := kind.Actions().Get
+		switch v := (visible{who.May(get), who.delegate(get)}); {
+		case !v.all && (v.delegate == nil || !kind.Owned()): // a delegate can list issuers, but they are not its configuration
+		case name != nil && kind.Parent != nil && builtInAccount(kind.Owner(name)) != nil:
+		default:
+			records[kind] = v.records(state, kind, name)
 		}
 	}
-	if who.May(account.ActionGetIssuers) { // a delegate can list issuers, but they are not its configuration
-		for i := range state.Issuers() {
-			if wanted(i.Name) {
-				c.Issuers = append(c.Issuers, Tagged[trust.Issuer]{i.Name, i.ETag(), sortedSettings(*i)})
-			}
-		}
-	}
-	for _, a := range visibleAccounts(state, visible) {
-		if wanted(a.Name) {
-			c.Accounts = append(c.Accounts, Tagged[AccountSettings]{a.Name, a.ETag(), shownAccount(a).AccountSettings})
-		}
-		if state.TrustList(a.Name).Len() == 0 || !who.MayOn(account.ActionGetTrusts, a.Name) {
-			continue
-		}
-		for t := range state.Trusts(a.Name) {
-			if name := a.Name + "/" + t.Name; wanted(name) {
-				c.Trusts = append(c.Trusts, Tagged[trust.Trust]{name, t.ETag(), trustSettings(t)})
-			}
-		}
-	}
-	return c, nil
+	return roles, records, nil
 }
 
-// sortedSettings is issuerSettings with the keys in one order, because their order means nothing.
-func sortedSettings(i fsm.Issuer) trust.Issuer {
-	i.Keys = slices.SortedFunc(slices.Values(i.Keys), func(a, b fsm.IssuerKey) int { return bytes.Compare(a.JWK, b.JWK) })
-	return issuerSettings(&i)
+func (s *Service) configuredRoles(state *fsm.State, only string) (roles []Tagged[account.Descriptor]) {
+	for r := range state.Roles() {
+		if _, reserved := account.ReservedRole(r.Name); reserved || only != "" && r.Name != only {
+			continue
+		}
+		if d, readable := s.directory.roles.descriptor(state, r); readable {
+			roles = append(roles, Tagged[account.Descriptor]{r.Name, r.ETag(), *d})
+		}
+	}
+	return roles
 }

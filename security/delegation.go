@@ -57,7 +57,7 @@ func (id Identity) delegate(action string) *account.Delegate {
 type claim struct {
 	action   string
 	accounts []string
-	roles    []string // that the action gives to the accounts
+	roles    []string // that the action gives to the accounts, or narrows their new credential to
 	reduces  bool     // the change is a reduction, so it gives nothing
 }
 
@@ -69,10 +69,21 @@ func (c claim) equal(other claim) bool {
 
 // rolesGiven returns the roles that somebody gets through the account if the claim is granted.
 func (c claim) rolesGiven(state *fsm.State, principal string) []string {
-	if a, ok := state.ServiceAccount(principal); ok && !c.reduces && account.EffectOf(c.action) == account.GivesCredentials {
+	if c.reduces || account.EffectOf(c.action) != account.GivesCredentials {
+		return c.roles
+	}
+	if a, ok := state.ServiceAccount(principal); ok {
 		return a.Roles
 	}
-	return c.roles
+	return nil
+}
+
+// widening returns an error if the claim would give a narrow credential a wider one.
+func (c claim) widening(who Identity) error {
+	if c.reduces || account.EffectOf(c.action) != account.GivesCredentials {
+		return nil
+	}
+	return widening(who, c.action, c.accounts[0], c.roles)
 }
 
 func (s *Service) authorizeClaim(ctx context.Context, who Identity, c claim) (context.Context, visible, error) {

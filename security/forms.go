@@ -2,11 +2,10 @@ package security
 
 import (
 	"context"
-	"path"
-	"strings"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 )
 
 // What a user interface needs to offer only what will work, and to save a form safely.
@@ -33,28 +32,27 @@ const (
 	TrustRecord
 )
 
-// IfUnchanged is IfMatch for the record as it is now, or IfAbsent if there is none. Call it before
-// reading the record. During a rolling upgrade from a release without conditions, it adds none.
+var kindsOfRecords = map[RecordKind]*resource.Kind{AccountRecord: resource.Accounts, IssuerRecord: resource.Issuers, TrustRecord: resource.Trusts}
+
+// IfUnchanged is IfAsNow for a role, or for a record of one of the first kinds.
 func (s *Service) IfUnchanged(ctx context.Context, kind RecordKind, name string) (context.Context, error) {
+	return s.IfAsNow(ctx, kindsOfRecords[kind], name)
+}
+
+// IfAsNow is IfMatch for the record as it is now, or IfAbsent if there is none. A nil kind stands for
+// roles. Call it before reading the record. During a rolling upgrade from a release without
+// conditions, it adds none.
+func (s *Service) IfAsNow(ctx context.Context, kind *resource.Kind, name string) (context.Context, error) {
 	state, err := s.Fresh(ctx)
 	if err != nil || state.Level() < fsm.LevelOf(&fsm.PutRole{If: fsm.IfAbsent}) {
 		return ctx, err
 	}
-	var record interface{ ETag() string }
-	var exists bool
-	switch kind {
-	case RoleRecord:
-		record, exists = state.Role(name)
-	case AccountRecord:
-		record, exists = state.ServiceAccount(name)
-	case IssuerRecord:
-		record, exists = state.Issuer(name)
-	case TrustRecord:
-		principal, trust := path.Split(name)
-		record, exists = state.Trust(strings.TrimSuffix(principal, "/"), trust)
+	if kind == nil {
+		if role, exists := state.Role(name); exists {
+			return IfMatch(ctx, role.ETag()), nil
+		}
+	} else if record, exists := storeOf(kind).find(state, kind.Split(name)); exists {
+		return IfMatch(ctx, record.ETag), nil
 	}
-	if !exists {
-		return IfAbsent(ctx), nil
-	}
-	return IfMatch(ctx, record.ETag()), nil
+	return IfAbsent(ctx), nil
 }

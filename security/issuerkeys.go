@@ -88,7 +88,7 @@ type keyReport struct {
 func newKeyKeeper(p *proposer, now func() time.Time) *keyKeeper {
 	return &keyKeeper{
 		state: p.state, proposer: p, peers: p.peers, now: now,
-		requests: make(chan fetchRequest, maxIssuers), wake: make(chan struct{}, 1),
+		requests: make(chan fetchRequest, trust.MaxIssuers), wake: make(chan struct{}, 1),
 		plans: map[string]*fetchPlan{}, reports: map[string]keyReport{},
 	}
 }

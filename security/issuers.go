@@ -3,26 +3,19 @@ package security
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/trust"
-	"jeton/security/workload"
 )
-
-const maxIssuers = trust.MaxIssuers
-
-var errTooManyIssuers = &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", maxIssuers)}
 
 // featureIssuers needs TLS in production mode: a forged issuer or trust is as good as a stolen token.
 const featureIssuers = "workload identity"
 
-// NotFoundError is an issuer or a trust that does not exist.
+// NotFoundError is a record that does not exist.
 type NotFoundError struct{ Kind, Name string }
 
 func (e *NotFoundError) Error() string { return fmt.Sprintf("%s [%s] does not exist", e.Kind, e.Name) }
@@ -30,127 +23,15 @@ func (e *NotFoundError) Error() string { return fmt.Sprintf("%s [%s] does not ex
 // PutIssuer creates or replaces an issuer. It does not wait for its keys, which the leader
 // fetches in the background. The warnings name the pasted keys that cannot be used.
 func (s *Service) PutIssuer(ctx context.Context, who Identity, name string, settings trust.Issuer) (created bool, warnings []string, err error) {
-	if err := s.authorizeIssuers(ctx, who, account.ActionPutIssuer); err != nil {
-		return false, nil, err
-	}
-	record, warnings, err := s.prepareIssuer(who, name, settings)
-	if err != nil {
-		return false, nil, err
-	}
-	state, err := s.Fresh(ctx)
-	if err != nil {
-		return false, nil, err
-	}
-	if err := checkIssuerFits(state, &record, 0); err != nil {
-		return false, nil, err
-	}
-	put := &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(name)}
-	if state.Level() >= fsm.LimitsLevel {
-		put.Limit = maxIssuers
-	}
-	code, again, err := s.Propose(ctx, put)
-	switch {
-	case err != nil:
-		return false, nil, err
-	case again && code != fsm.OK:
-		return false, nil, ErrOutcomeUnknown // an earlier attempt may have created it
-	case code == fsm.Full:
-		return false, nil, errTooManyIssuers
-	case code == fsm.Changed:
-		return false, nil, &ArgumentError{"issuer [" + name + "] or its trusts were changed a moment ago, and nothing was changed: send the request again"}
-	}
-	if !record.Pasted {
-		s.keys.request(fetchRequest{Issuer: name, AtOnce: true})
-	}
-	return code == fsm.OK, warnings, nil
-}
-
-func (s *Service) authorizeIssuers(ctx context.Context, who Identity, action string) error {
-	if err := s.Authorize(ctx, who, action); err != nil {
-		return err
-	}
-	return s.CheckTLS(featureIssuers)
-}
-
-// prepareIssuer validates the settings and returns their record.
-func (s *Service) prepareIssuer(who Identity, name string, i trust.Issuer) (record fsm.Issuer, warnings []string, err error) {
-	if faults := i.Check(name); faults != nil {
-		return record, nil, &ValidationError{faults}
-	}
-	i = i.WithDefaults()
-	record = fsm.Issuer{
-		Name: name, ID: rand.Text(), URL: i.URL, Preset: i.Preset, Audience: i.Audience,
-		JWKSURL: i.JWKSURL, CA: i.CA, BearerTokenFile: i.BearerTokenFile, AllowPrivate: i.AllowPrivate, Pasted: i.JWKS != nil,
-		Created: s.now().UnixMilli(), Creator: who.Creator(),
-	}
-	if !record.Pasted {
-		return record, nil, nil
-	}
-	keys, skipped, err := workload.ParseKeySet(i.JWKS)
-	record.Keys = keyRecords(keys)
-	if len(skipped) > 0 {
-		warnings = []string{fmt.Sprintf("keys in [jwks] that are ignored: %d; the first is %s", len(skipped), skipped[0])}
-	}
-	return record, warnings, err
-}
-
-func keyRecords(keys []workload.Key) (records []fsm.IssuerKey) {
-	for _, k := range keys {
-		records = append(records, fsm.IssuerKey{Thumbprint: k.Thumbprint, JWK: k.JWK})
-	}
-	return records
-}
-
-// checkIssuerFits refuses one issuer too many, and a change under which one of the issuer's trusts
-// would be refused: a condition that identifies a workload on one platform may not on another.
-// planned is the number of issuers that will be created before this one.
-func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer, planned int) error {
-	known, there := state.Issuer(issuer.Name)
-	if !there && state.Counts().Issuers+planned >= maxIssuers {
-		return errTooManyIssuers
-	}
-	if !there || known.SamePlatform(issuer) {
-		return nil
-	}
-	// A request that leaves out the URL gets that of its preset, where the same names and ids belong
-	// to strangers.
-	toDefault := issuer.URL == trust.Issuer{Preset: issuer.Preset}.WithDefaults().URL && !strings.HasPrefix(known.URL+"/", issuer.URL+"/")
-	for t := range state.TrustsOfIssuer(issuer.Name) {
-		if faults, _ := trustSettings(t).Check(t.Name, issuerSource(issuer)); faults != nil {
-			return &ArgumentError{fmt.Sprintf("first change or delete the trust [%s/%s], which does not fit the new [url] or [preset]: %s", t.Account, t.Name, faults[0])}
-		}
-		if toDefault {
-			return &ArgumentError{fmt.Sprintf("the trust [%s/%s] would admit other workloads at %s: keep [url] at %s (--issuer-url), or create another issuer",
-				t.Account, t.Name, issuer.URL, known.URL)}
-		}
-	}
-	return nil
-}
-
-// issuerSource returns the settings of a record, without its pasted keys.
-func issuerSource(i *fsm.Issuer) trust.Issuer {
-	return trust.Issuer{
-		Preset: i.Preset, URL: i.URL, Audience: i.Audience,
-		JWKSURL: i.JWKSURL, CA: i.CA, BearerTokenFile: i.BearerTokenFile, AllowPrivate: i.AllowPrivate,
-	}
-}
-
-// issuerSettings returns the settings with which PutIssuer would leave the record unchanged.
-func issuerSettings(i *fsm.Issuer) trust.Issuer {
-	settings := issuerSource(i)
-	if i.Pasted {
-		keys := []json.RawMessage{}
-		for _, k := range i.Keys {
-			keys = append(keys, k.JWK)
-		}
-		settings.JWKS, _ = json.Marshal(map[string][]json.RawMessage{"keys": keys}) // the state holds only valid JSON
-	}
-	return settings
+	return s.Put(ctx, who, resource.Issuers, resource.Name{name}, &settings)
 }
 
 // RefreshIssuer asks the leader to fetch an issuer's keys now. It does not wait for them.
 func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) error {
-	if err := s.authorizeIssuers(ctx, who, account.ActionPutIssuer); err != nil {
+	if err := s.Authorize(ctx, who, account.ActionPutIssuer); err != nil {
+		return err
+	}
+	if err := s.CheckTLS(featureIssuers); err != nil {
 		return err
 	}
 	state, err := s.Fresh(ctx)
@@ -169,19 +50,7 @@ func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) 
 
 // DeleteIssuer removes an issuer. One with trusts is removed only with force, together with them.
 func (s *Service) DeleteIssuer(ctx context.Context, who Identity, name string, force bool) (found bool, err error) {
-	if err := s.authorizeIssuers(ctx, who, account.ActionDeleteIssuer); err != nil {
-		return false, err
-	}
-	code, again, err := s.Propose(ctx, &fsm.DeleteIssuer{Name: name, Force: force})
-	switch {
-	case err != nil:
-		return false, err
-	case again && code != fsm.OK:
-		return false, ErrOutcomeUnknown // an earlier attempt may have deleted it
-	case code == fsm.HasTrusts:
-		return false, &ArgumentError{"cannot delete issuer [" + name + "] because it has trusts; delete them first, or set force=true to delete them with it"}
-	}
-	return code == fsm.OK, nil
+	return s.Delete(ctx, who, resource.Issuers, resource.Name{name}, force)
 }
 
 // IssuerFilter selects issuers; the zero value selects all.

@@ -61,8 +61,8 @@ func checkRoleLimit(principal string, roles []string) (faults []string) {
 		return nil
 	case builtInAccount(principal) != nil:
 		return []string{"the built-in account [" + principal + "] has fixed privileges and no roles to choose from: leave out [roles]"}
-	case len(roles) > maxAccountRoles:
-		return []string{fmt.Sprintf("a credential may not name more than %d roles, but [%d] were given", maxAccountRoles, len(roles))}
+	case len(roles) > account.MaxRoles:
+		return []string{fmt.Sprintf("a credential may not name more than %d roles, but [%d] were given", account.MaxRoles, len(roles))}
 	}
 	for _, name := range roles {
 		if err := account.CheckName("role", name); err != nil {

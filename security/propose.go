@@ -19,7 +19,6 @@ import (
 // It checks every action that the request was authorized for again, because the request may have
 // waited for a hash or for the rest of a backup.
 func (s *Service) Propose(ctx context.Context, c fsm.Command) (code fsm.Code, again bool, err error) {
-	addCondition(ctx, c)
 	switch code, again, err = s.proposer.propose(ctx, peer.AnyTerm, c); {
 	case code == fsm.PreconditionFailed && again:
 		err = ErrOutcomeUnknown // an earlier attempt may be what changed the record
@@ -47,6 +46,9 @@ type proposer struct {
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
+	if err := addCondition(ctx, c); err != nil {
+		return "", false, err
+	}
 	for {
 		guard, err := p.authorizeAgain(ctx)
 		if err != nil {

@@ -134,3 +134,26 @@ func TestAChangeNeedsEveryPrivilegeThatItsRequestWasAuthorizedFor(t *testing.T) 
 		t.Errorf("without the first privilege: %v", err)
 	}
 }
+
+func TestAChangeThatNothingHasAuthorizedIsRefusedWhoeverAsks(t *testing.T) {
+	n := oneNode(t)
+	for name, request := range map[string]*Request{"a request without a URL": {ID: "r1"}, "another member": {Member: "id-1"}} {
+		if _, _, err := n.Propose(WithRequest(t.Context(), request), &fsm.DeleteUser{Name: "ann"}); !errors.Is(err, errNotAuthorized) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestAConditionThatNoCommandEnforcesIsRefused(t *testing.T) {
+	n := oneNode(t)
+	n.user("ann")
+
+	_, err := n.DeleteUser(IfMatch(t.Context(), "00ff"), elastic, "ann")
+
+	if _, refused := errors.AsType[*ArgumentError](err); !refused {
+		t.Errorf("got %v, want a refusal", err)
+	}
+	if _, there := n.state.Current().User("ann"); !there {
+		t.Error("the user was deleted")
+	}
+}

@@ -3,24 +3,22 @@ package security
 import (
 	"cmp"
 	"context"
-	"strings"
+	"errors"
 
 	"jeton/fsm"
+	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/trust"
 )
 
-// Rehearsal says what would happen to changes, and makes none. It judges a trust as if the
-// issuers and accounts that were rehearsed before it had been put.
+// Rehearsal says what would happen to changes, and makes none. It runs their real code against a
+// private copy of the state, so each change is judged as if those before it had been made.
 type Rehearsal struct {
 	s        *Service
 	who      Identity
 	state    *fsm.State
-	issuers  map[string]*fsm.Issuer // nil for one that was refused
-	accounts map[string]bool        // those that would be put
-	deleted  map[string]bool        // the accounts that would be deleted
-
-	newIssuers map[string]bool // those that would be created
+	verdicts map[resource.Ref]Verdict // of the puts so far
+	denied   error                    // of the change in progress
 }
 
 // Verdict is what would happen to a change.
@@ -31,6 +29,8 @@ type Verdict struct {
 	Warnings     []string
 	MissingRoles []string
 	Tokens       []string // of an account that would be deleted
+	// Completed has the settings with what the cluster would add, if it adds anything to their kind.
+	Completed resource.Settings
 }
 
 // Rehearse needs only the privilege to read, so that a caller who may change nothing can still
@@ -49,10 +49,7 @@ func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error
 	if err != nil {
 		return nil, err
 	}
-	return &Rehearsal{
-		s: s, who: who.reloadedIn(state), state: state,
-		issuers: map[string]*fsm.Issuer{}, accounts: map[string]bool{}, deleted: map[string]bool{}, newIssuers: map[string]bool{},
-	}, nil
+	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, verdicts: map[resource.Ref]Verdict{}}, nil
 }
 
 // judge begins a verdict. read is the action that shows the record.
@@ -71,109 +68,125 @@ func (r *Rehearsal) PutRole(name string) Verdict {
 	return v
 }
 
-// PutIssuer rehearses Service.PutIssuer, and returns the settings as Configuration would show them.
-func (r *Rehearsal) PutIssuer(name string, settings trust.Issuer) (Verdict, trust.Issuer) {
-	r.issuers[name] = nil
-	delete(r.newIssuers, name)
-	v := r.judge(account.ActionGetIssuers, claim{action: account.ActionPutIssuer})
-	if v.Err != nil {
-		return v, settings
+// authorize lets a change continue that the caller may see but not make, so that its content is
+// judged too.
+func (r *Rehearsal) authorize(ctx context.Context, c *change, wants claim) (context.Context, error) {
+	read := c.kind.Actions().Get
+	if wants.action == account.ActionDeleteServiceAccount {
+		read = account.ActionGetServiceCredentials // the verdict names the account's tokens
 	}
-	record, warnings, err := r.s.prepareIssuer(r.who, name, settings)
-	if err == nil {
-		err = checkIssuerFits(r.state, &record, len(r.newIssuers))
+	v := r.judge(read, wants)
+	r.denied = cmp.Or(v.Denied, wants.widening(r.who))
+	return ctx, v.Err
+}
+
+func (r *Rehearsal) fresh(context.Context) (*fsm.State, error) { return r.state, nil }
+
+func (r *Rehearsal) propose(ctx context.Context, command fsm.Command) (code fsm.Code, again bool, err error) {
+	if err := cmp.Or(addCondition(ctx, command), r.s.CheckLevel(ctx, command)); err != nil {
+		return "", false, err
 	}
+	if r.state, code = r.state.Try(command); code == fsm.PreconditionFailed {
+		err = ErrPreconditionFailed
+	}
+	return code, false, err
+}
+
+// Put rehearses Service.Put.
+func (r *Rehearsal) Put(ctx context.Context, kind *resource.Kind, name resource.Name, settings resource.Settings) Verdict {
+	c := &change{s: r.s, target: r, who: r.who, kind: kind, name: name, settings: settings}
+	_, err := c.put(ctx)
+	v := Verdict{Denied: r.denied, Warnings: c.warnings, Completed: c.completed}
 	if err != nil {
-		return Verdict{Err: err}, settings
+		v = Verdict{Err: err}
+	} else if kind == resource.Accounts && r.mayGive(c) { // a delegate must not learn about the roles of others
+		v.MissingRoles = r.missingRoles(storeOf(kind).roles(settings))
 	}
-	if _, exists := r.state.Issuer(name); !exists {
-		r.newIssuers[name] = true
-	}
-	r.issuers[name], v.Warnings = &record, warnings
-	return v, sortedSettings(record)
+	r.verdicts[resource.Ref{Kind: kind, Name: name.String()}] = v
+	return r.withoutConsequences(c, v)
 }
 
-// PutServiceAccount rehearses Service.PutServiceAccount.
-func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdict {
-	r.accounts[principal] = true
-	c := putAccountClaim(principal, a)
-	v := r.judge(account.ActionGetServiceAccounts, c)
-	if v.Err != nil {
-		return v
-	}
-	namespace, service, _ := strings.Cut(principal, "/")
-	if faults := append(r.s.checkAccountName(namespace, service), a.check()...); faults != nil {
-		return Verdict{Err: &ValidationError{faults}}
-	}
-	if _, exists := r.state.ServiceAccount(principal); !exists && r.state.ServiceTokenList(principal).Len() > 0 {
-		return Verdict{Err: leftoverTokens(principal)}
-	}
-	if v.Denied != nil {
-		if accountReduction(principal, a)(r.state) != "" {
-			// It keeps a role that the caller may not grant, so its present roles decide about its trusts.
-			delete(r.accounts, principal)
-			v = r.judge(account.ActionGetServiceAccounts, c.reduced())
-		}
-		return v // a delegate must not learn about the roles of others
-	}
-	for _, name := range a.Roles {
+func (r *Rehearsal) mayGive(c *change) bool {
+	wants := c.claim(c.kind.Actions().Put)
+	wants.roles = storeOf(c.kind).roles(c.settings)
+	return r.s.directory.judge(r.state, r.who, wants) == nil
+}
+
+func (r *Rehearsal) missingRoles(names []string) (missing []string) {
+	for _, name := range names {
 		if _, exists := r.s.directory.roleNamed(r.state, name); !exists {
-			v.MissingRoles = append(v.MissingRoles, name)
+			missing = append(missing, name)
+		}
+	}
+	return missing
+}
+
+// withoutConsequences leaves out the objections to a record that only follow from those to a record
+// that it needs.
+func (r *Rehearsal) withoutConsequences(c *change, v Verdict) Verdict {
+	if _, hidden := errors.AsType[*PermissionError](v.Err); hidden {
+		return v
+	}
+	for _, needed := range c.kind.Needs(c.name, c.settings) {
+		_, noParent := errors.AsType[*UnknownAccountError](v.Err)
+		switch earlier, isParent := r.verdicts[needed], needed.Kind == c.kind.Parent; {
+		case earlier.Err != nil && !isParent:
+			return Verdict{Denied: r.denied}
+		case earlier.Err != nil && noParent:
+			v = Verdict{Warnings: c.warnings}
+		case earlier.Denied != nil && isParent && r.who.MayOn(c.kind.Actions().Put, needed.Name):
+			v.Denied = nil
 		}
 	}
 	return v
 }
 
-// DeleteServiceAccount rehearses the deletion of an account's tokens, and then of the account.
-func (r *Rehearsal) DeleteServiceAccount(principal string) Verdict {
-	accounts := []string{principal}
-	v := r.judge(account.ActionGetServiceCredentials, claim{action: account.ActionDeleteServiceAccount, accounts: accounts})
-	// A name that is not an account's may be a prefix of the keys of other accounts' tokens. And a
-	// request that repeats a deletion must not multiply the size of the response.
-	if _, exists := r.state.ServiceAccount(principal); v.Err != nil || !exists || r.deleted[principal] {
-		return v
-	}
-	r.deleted[principal] = true
-	for t := range r.state.ServiceTokens(principal) {
-		v.Tokens = append(v.Tokens, t.Name)
-	}
-	if namespace, _, _ := strings.Cut(principal, "/"); v.Denied == nil && v.Tokens != nil {
-		v.Denied = r.s.directory.judge(r.state, r.who, claim{action: account.TokenAction(namespace, account.ActionDeleteServiceToken), accounts: accounts})
-	}
-	return v
-}
-
-// PutTrust rehearses Service.PutTrust.
-func (r *Rehearsal) PutTrust(principal, name string, t trust.Trust) Verdict {
-	c := claim{action: account.ActionPutTrust, accounts: []string{principal}, reduces: trustReduction(principal, name, t)(r.state) != ""}
-	v := r.judge(account.ActionGetTrusts, c)
-	_, exists := r.state.ServiceAccount(principal)
-	switch {
-	case v.Err != nil:
-		return v
-	case r.accounts[principal] && r.who.MayOn(account.ActionPutTrust, principal):
-		v.Denied = nil // it was about the account's present roles, and its new ones have been judged
-	case !r.accounts[principal] && !exists:
-		return Verdict{Err: &UnknownAccountError{principal}}
-	}
-	issuer, rehearsed := r.issuers[t.Issuer]
-	if rehearsed && issuer == nil {
-		return v // the issuer's error is enough
-	}
-	if !rehearsed {
-		issuer, _ = r.state.Issuer(t.Issuer)
-	}
-	_, warnings, err := r.s.prepareTrust(r.state, r.who, issuer, principal, name, t)
+// Delete rehearses Service.Delete. For an account it rehearses the deletion of its tokens, and then of
+// the account with force.
+func (r *Rehearsal) Delete(ctx context.Context, kind *resource.Kind, name resource.Name) Verdict {
+	c := &change{s: r.s, target: r, who: r.who, kind: kind, name: name, force: kind == resource.Accounts}
+	found, err := c.delete(ctx)
 	if err != nil {
 		return Verdict{Err: err}
 	}
-	if !c.reduces {
-		v.Denied = cmp.Or(v.Denied, widening(r.who, account.ActionPutTrust, principal, t.Roles))
+	v := Verdict{Denied: r.denied}
+	if !found || kind != resource.Accounts {
+		return v
 	}
-	return Verdict{Denied: v.Denied, Warnings: warnings}
+	for t := range r.state.ServiceTokens(name.String()) {
+		v.Tokens = append(v.Tokens, t.Name)
+	}
+	if v.Denied == nil && v.Tokens != nil {
+		v.Denied = r.s.directory.judge(r.state, r.who, c.claim(account.TokenAction(name[0], account.ActionDeleteServiceToken)))
+	}
+	return v
 }
 
-// DeleteTrust rehearses Service.DeleteTrust.
+// PutIssuer is Put for an issuer. It returns the settings as Configuration would show them.
+func (r *Rehearsal) PutIssuer(name string, settings trust.Issuer) (Verdict, trust.Issuer) {
+	v := r.Put(context.Background(), resource.Issuers, resource.Name{name}, &settings)
+	if completed, ok := v.Completed.(*trust.Issuer); ok {
+		return v, *completed
+	}
+	return v, settings
+}
+
+// PutServiceAccount is Put for an account.
+func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdict {
+	return r.Put(context.Background(), resource.Accounts, resource.Accounts.Split(principal), &a)
+}
+
+// DeleteServiceAccount is Delete for an account.
+func (r *Rehearsal) DeleteServiceAccount(principal string) Verdict {
+	return r.Delete(context.Background(), resource.Accounts, resource.Accounts.Split(principal))
+}
+
+// PutTrust is Put for a trust.
+func (r *Rehearsal) PutTrust(principal, name string, t trust.Trust) Verdict {
+	return r.Put(context.Background(), resource.Trusts, append(resource.Accounts.Split(principal), name), &t)
+}
+
+// DeleteTrust is Delete for any trust of the account.
 func (r *Rehearsal) DeleteTrust(principal string) Verdict {
-	return r.judge(account.ActionGetTrusts, claim{action: account.ActionDeleteTrust, accounts: []string{principal}})
+	return r.Delete(context.Background(), resource.Trusts, append(resource.Accounts.Split(principal), ""))
 }

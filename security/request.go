@@ -76,15 +76,15 @@ func (r *Request) mayBeDelegated() bool {
 // errNotAuthorized is a mistake in an operation.
 var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
 
-// allowed returns what allow has recorded. It fails for a client's request that nothing has
-// authorized. What this node or another member does by itself needs no privilege.
+// allowed returns what allow has recorded. It fails for every request that nothing has authorized,
+// whoever sent it. Without a request, this node acts by itself, which needs no privilege.
 func (r *Request) allowed() (who Identity, actions []string, claims []claim, err error) {
 	if r == nil {
 		return Identity{}, nil, nil, nil
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.URL != nil && len(r.needs)+len(r.claims) == 0 && !r.exempt {
+	if len(r.needs)+len(r.claims) == 0 && !r.exempt {
 		return Identity{}, nil, nil, errNotAuthorized
 	}
 	return r.changer, r.needs, r.claims, nil

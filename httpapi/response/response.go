@@ -101,6 +101,7 @@ type Counts struct {
 	Issuers               int `json:"issuers,omitempty"`
 	Trusts                int `json:"trusts,omitempty"`
 	UsedJWTs              int `json:"used_jwts,omitempty"`
+	Records               int `json:"records,omitempty"` // of all other kinds
 }
 
 // RestoredRecords are records of one kind with the same outcome.

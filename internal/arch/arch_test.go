@@ -47,7 +47,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "internal/openapi", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
+		ours:    []string{"httpapi/response", "internal/openapi", "internal/resource", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -63,7 +63,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload"},
+		ours:    []string{"fsm", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -86,7 +86,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/keyfile",
-		ours: []string{"security/token", "internal/localfile"},
+		ours: []string{"security/token", "security/workload", "internal/localfile"},
 	},
 	{
 		pkg:  "security/trust",
@@ -142,6 +142,10 @@ var rules = []rule{
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
+		pkg:  "internal/resource",
+		ours: []string{"security/account", "security/trust"},
+	},
+	{
 		pkg:     "internal/openapi",
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
@@ -182,7 +186,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/servicetest",
-		ours: []string{"fsm", "security/token", "security/audit", "internal/freshness", "cluster/peer"},
+		ours: []string{"fsm", "internal/resource", "security/token", "security/audit", "internal/freshness", "cluster/peer"},
 	},
 	{
 		pkg: "internal/timevalue",

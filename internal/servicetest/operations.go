@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+
+	"jeton/internal/resource"
 )
 
 // Operation is an exported method of a service that takes the caller.
@@ -46,8 +48,17 @@ func Operations[Caller any](t testing.TB, service any, withoutCaller map[string]
 	return operations
 }
 
-// zero returns the zero value, except that a struct has an empty io.Reader.
+// zero returns the zero value, except that a struct has an empty io.Reader, and that a record is
+// an issuer.
 func zero(t reflect.Type) reflect.Value {
+	switch t {
+	case reflect.TypeFor[*resource.Kind]():
+		return reflect.ValueOf(resource.Issuers)
+	case reflect.TypeFor[resource.Name]():
+		return reflect.ValueOf(resource.Name{""})
+	case reflect.TypeFor[resource.Settings]():
+		return reflect.ValueOf(resource.Issuers.New())
+	}
 	v := reflect.New(t).Elem()
 	if t.Kind() == reflect.Struct {
 		for _, f := range reflect.VisibleFields(t) {

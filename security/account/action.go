@@ -108,3 +108,18 @@ func AlsoNeeds(action string) string {
 	}
 	return ""
 }
+
+// The actions on the kinds of records that have no names of their own begin with these prefixes.
+const (
+	recordActions     = "cluster:admin/xpack/security/record/"
+	teamRecordActions = "cluster:admin/xpack/security/team_record/"
+)
+
+// RecordAction returns the action that gets, puts or deletes a kind of record. manage_security grants
+// all of them, and read_security grants get. A delegation grants those on a team's records.
+func RecordAction(kind, verb string, ofTeams bool) string {
+	if ofTeams {
+		return teamRecordActions + verb + "/" + kind
+	}
+	return recordActions + verb + "/" + kind
+}

@@ -94,7 +94,12 @@ var delegable = map[string]Effect{
 }
 
 // EffectOf returns the effect of an action.
-func EffectOf(action string) Effect { return delegable[action] }
+func EffectOf(action string) Effect {
+	if strings.HasPrefix(action, teamRecordActions) {
+		return GivesNothing // such a record gives its owner's account no role and no credential
+	}
+	return delegable[action]
+}
 
 // takeovers are the actions, beside those that give something to an account, with which a
 // caller can become somebody else or change what a role grants.

@@ -130,6 +130,8 @@ var clusterPrivileges = [...]privilege{
 		"cluster:admin/xpack/security/service_account/query",
 		ActionGetIssuers,
 		ActionGetTrusts,
+		recordActions + "get/*",
+		teamRecordActions + "get/*",
 	}},
 	{name: "read_slm", allow: []string{
 		"cluster:admin/slm/status",

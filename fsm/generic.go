@@ -1,0 +1,151 @@
+package fsm
+
+import (
+	"encoding/json"
+	"iter"
+)
+
+// GenericLevel is the feature level that introduced Record and Fields.
+const GenericLevel = 4
+
+// Fields are settings that the state stores without understanding them. Package resource describes
+// them, so a new field or a new kind of record needs no new command.
+type Fields struct {
+	// Level is the feature level that a release must know to understand all of them. A release that
+	// ignored a field could admit callers that the field keeps out.
+	Level int             `json:"level"`
+	JSON  json.RawMessage `json:"json"` // an object
+}
+
+// etag digests a record's other values and then these fields. Without any, the ETag is what it was
+// before records had them.
+func (f Fields) etag(others ...any) string {
+	if f.JSON != nil {
+		others = append(others, f.JSON)
+	}
+	return etag(others...)
+}
+
+// Record is a record of any kind that has no commands of its own.
+type Record struct {
+	Kind   string `json:"kind"`
+	Name   string `json:"name"`
+	Fields Fields `json:"fields"`
+
+	Created int64   `json:"created"` // Unix milliseconds
+	Creator Creator `json:"creator"`
+}
+
+func (r *Record) key() string { return recordKey(r.Kind, r.Name) }
+
+func recordKey(kind, name string) string { return kind + "/" + name }
+
+// ETag is a digest of the record's fields.
+func (r *Record) ETag() string { return r.Fields.etag() }
+
+// Record returns the record of that kind and name.
+func (s *State) Record(kind, name string) (*Record, bool) {
+	return get(s.records, recordKey(kind, name))
+}
+
+// Records yields the records of a kind in the order of their names.
+func (s *State) Records(kind string) iter.Seq[*Record] { return walk(s.records, recordKey(kind, "")) }
+
+// PutRecord adds or replaces a record.
+type PutRecord struct {
+	// Record has the caller and the time of this change. They are ignored if the record exists.
+	Record Record    `json:"record"`
+	If     Condition `json:"if,omitempty"`
+}
+
+func (c *PutRecord) apply(next *State) Code {
+	record := c.Record
+	known, there := next.Record(record.Kind, record.Name)
+	switch {
+	case !holds(c.If, known):
+		return PreconditionFailed
+	case there && known.ETag() == record.ETag():
+		return Unchanged
+	case there:
+		record.Created, record.Creator = known.Created, known.Creator
+	}
+	next.records = put(next.records, &record)
+	return created(there)
+}
+
+// DeleteRecord removes a record.
+type DeleteRecord struct {
+	Kind string    `json:"kind"`
+	Name string    `json:"name"`
+	If   Condition `json:"if,omitempty"`
+}
+
+func (c *DeleteRecord) apply(next *State) Code {
+	known, there := next.Record(c.Kind, c.Name)
+	switch {
+	case !holds(c.If, known):
+		return PreconditionFailed
+	case !there:
+		return NotFound
+	}
+	next.records = remove(next.records, known.key())
+	return OK
+}
+
+// records restores by the rules of credentials, because a record may admit callers. A backup
+// without any record of a kind deletes none of that kind: its release may not have known the kind.
+func (p *planner) records(after *State) {
+	after.records = merged(&p.report, p.present.records, p.backup.records, merge[*Record]{
+		kindOf: func(r *Record) string { return r.Kind },
+		name:   func(r *Record) string { return r.Name },
+		both: func(present, backup *Record) (*Record, string) {
+			switch {
+			case present.ETag() == backup.ETag():
+				return present, ""
+			case p.asBackup:
+				return backup, Overwritten
+			default:
+				return present, StaysAsIs
+			}
+		},
+		gone:  func(r *Record) (*Record, string) { return goneCredential(p, r, 0) },
+		stays: func(r *Record) bool { return !nonEmpty(p.backup.Records(r.Kind)) },
+	})
+}
+
+// levelOfFields returns the level that the Fields in a command need; 0 if it has none.
+func levelOfFields(c Command) (level int) {
+	switch c := c.(type) {
+	case *PutRecord:
+		return c.Record.Fields.Level
+	case *PutServiceAccount:
+		return c.Account.Added.Level
+	case *PutIssuer:
+		return c.Issuer.Added.Level
+	case *PutTrust:
+		return c.Trust.Added.Level
+	case *StageRestore:
+		for _, r := range c.Records {
+			level = max(level, r.levelOfFields())
+		}
+	case *CommitRestore:
+		if c.Records.Records != 0 {
+			return GenericLevel
+		}
+	}
+	return level
+}
+
+func (r Restorable) levelOfFields() int {
+	switch {
+	case r.Record != nil:
+		return max(GenericLevel, r.Record.Fields.Level)
+	case r.ServiceAccount != nil:
+		return r.ServiceAccount.Added.Level
+	case r.Issuer != nil:
+		return r.Issuer.Added.Level
+	case r.Trust != nil:
+		return r.Trust.Added.Level
+	}
+	return 0
+}

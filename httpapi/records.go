@@ -1,0 +1,178 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"net/http"
+	"regexp"
+
+	"jeton/internal/resource"
+	"jeton/security"
+)
+
+// recordAPI has what is special about the routes of a kind of record.
+type recordAPI struct {
+	ownReads bool   // its GET routes are in the table of routes
+	findOut  string // see route
+	// required is a field whose absence is an error of the parser, as in Elasticsearch.
+	required string
+}
+
+var specialAPIs = map[*resource.Kind]recordAPI{
+	resource.Accounts: {ownReads: true, findOut: "look at GET " + servicePath + "/{namespace}/{service}?type=user_managed", required: "roles"},
+	resource.Issuers:  {ownReads: true},
+	resource.Trusts:   {ownReads: true},
+}
+
+var pathParameter = regexp.MustCompile(`:(\w+)`)
+
+// recordRoutes returns the routes that follow from the kinds of records.
+func recordRoutes() (all []route) {
+	for _, kind := range resource.Kinds {
+		h, special, deleteParams := recordHandlers{kind}, specialAPIs[kind], writeParams
+		if kind.HasDependents() {
+			deleteParams = forceParams
+		}
+		findOut := cmp.Or(special.findOut, "look at GET "+pathParameter.ReplaceAllString(kind.Path, "{$1}")+"; sending the same request again is safe")
+		all = append(all,
+			route{methods: "PUT", path: kind.Path, handler: conditional(h.put), params: withConditions(writeParams), body: requiredBody, action: kind.Actions().Put, findOut: findOut},
+			route{methods: "DELETE", path: kind.Path, handler: conditional(h.delete), params: withConditions(deleteParams), findOut: findOut})
+		if !special.ownReads {
+			all = append(all, route{methods: "GET", path: kind.Path, handler: h.get}, route{methods: "GET", path: kind.ListPath(), handler: h.list})
+		}
+	}
+	return all
+}
+
+// recordHandlers has the handlers of one kind.
+type recordHandlers struct{ kind *resource.Kind }
+
+func (h recordHandlers) name(r *request) (name resource.Name) {
+	for _, parameter := range h.kind.Parameters() {
+		name = append(name, r.segment(parameter))
+	}
+	return name
+}
+
+// createdWithWarnings is the response to a PUT of a record.
+type createdWithWarnings struct {
+	Created  bool     `json:"created"`
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// put replaces the whole record: a field that is left out gets its default.
+func (h recordHandlers) put(s *server, ctx context.Context, r *request) (answer, error) {
+	settings, err := decodeRecord(h.kind, r.body)
+	if err != nil {
+		return answer{}, err
+	}
+	isNew, warnings, err := s.security.Put(ctx, r.who, h.kind, h.name(r), settings)
+	return ok(createdWithWarnings{isNew, warnings}), err
+}
+
+func (h recordHandlers) delete(s *server, ctx context.Context, r *request) (answer, error) {
+	existed, err := s.security.Delete(ctx, r.who, h.kind, h.name(r), r.flag("force"))
+	return foundOne(existed), err
+}
+
+func (h recordHandlers) get(s *server, ctx context.Context, r *request) (answer, error) {
+	records, err := s.security.Records(ctx, r.who, h.kind, h.name(r))
+	if err != nil {
+		return answer{}, err
+	}
+	return ok(h.shown(records[0])), nil
+}
+
+func (h recordHandlers) list(s *server, ctx context.Context, r *request) (answer, error) {
+	records, err := s.security.Records(ctx, r.who, h.kind, nil)
+	list := make([]object, len(records))
+	for i, record := range records {
+		list[i] = h.shown(record)
+	}
+	return long(object{{"count", len(list)}, {h.kind.Plural(), list}}), err
+}
+
+func (h recordHandlers) shown(r security.Record) object {
+	shown, body := object{{"name", r.Name}}, resource.BodyOf(r.Settings)
+	for _, f := range h.kind.Fields {
+		if value, set := body[f.Key]; set {
+			shown = append(shown, member{f.Key, value})
+		}
+	}
+	return append(shown, member{"creation", r.Created}, member{"creator", r.Creator})
+}
+
+func recordNotFound(_ *request, e *security.NotFoundError) *fault {
+	return &fault{status: http.StatusNotFound, kind: "resource_not_found_exception", reason: e.Error()}
+}
+
+// decodeRecord reads the body of a PUT.
+func decodeRecord(kind *resource.Kind, text []byte) (resource.Settings, error) {
+	p, body := newParser(kind.Operation("put")+"_request", text), resource.Body{}
+	err := p.document(func(key string) any {
+		if f, known := resource.Lookup(kind.Fields, key); known {
+			return reader(func() error { return p.recordField(f, body) })
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if key := specialAPIs[kind].required; key != "" && body[key] == nil {
+		return nil, illegalArgument("Required [%s]", key)
+	}
+	return kind.Decode(body)
+}
+
+// recordField reads the value of a field into the body, in the one form that its Go type has.
+func (p *parser) recordField(f resource.Field, body resource.Body) (err error) {
+	switch f.Type {
+	case resource.Word, resource.Prose, resource.Certificates:
+		var text *string
+		if err = p.field(f.Key, &text); text != nil {
+			resource.Set(body, f.Key, *text)
+		}
+	case resource.Bool:
+		var on bool
+		err = p.field(f.Key, &lenientBool{&on})
+		resource.Set(body, f.Key, on)
+	case resource.Names, resource.Limit:
+		var names []string
+		err = p.field(f.Key, &texts{into: &names})
+		resource.Set(body, f.Key, names)
+	case resource.Claims:
+		var claims map[string]string
+		err = p.claims(&claims)()
+		resource.Set(body, f.Key, claims)
+	case resource.KeySet:
+		var set json.RawMessage
+		err = p.anyObject(&set)()
+		body[f.Key] = set
+	}
+	return err
+}
+
+// claims reads the conditions of a trust. A number or a boolean stands for its text, as in a JWT.
+func (p *parser) claims(into *map[string]string) reader {
+	return func() error {
+		*into = map[string]string{}
+		return p.object(func(name string) any {
+			return reader(func() error {
+				var value json.RawMessage
+				if err := p.Decode(&value); err != nil {
+					return p.Malformed(err)
+				}
+				text := string(value)
+				switch value[0] {
+				case '[', '{', 'n':
+					return p.refuse("claim [%s] must have one value; create a trust for each alternative, and name a nested claim with a JSON pointer such as /kubernetes.io/namespace", name)
+				case '"':
+					_ = json.Unmarshal(value, &text) // Decode has checked it
+				}
+				(*into)[name] = text
+				return nil
+			})
+		})
+	}
+}

@@ -1,0 +1,63 @@
+package resource
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Field describes one field of a kind's struct.
+type Field struct {
+	// Key is the field's name in JSON and in files.
+	Key  string
+	Type Type
+	// Help is a sentence about the field, in Markdown.
+	Help string
+	// Required fields cannot be left out. CheckForm must refuse that.
+	Required bool
+	// Default is the JSON of a field that is left out, unless that is its type's zero value.
+	Default string
+	// Choices has the only values of a Word. CheckForm must refuse any other.
+	Choices []string
+	// Refers is the kind of the record that a Word names.
+	Refers *Kind
+	// Level is the feature level that added the field to a kind that had been released. Leaving such
+	// a field out must mean what its kind meant before.
+	Level int
+	// Flag is the field's flag on the command line, if that differs from the key with hyphens.
+	Flag string
+}
+
+// Type says how a field is written, read and shown.
+type Type int
+
+// The types of fields. Each comment begins with the Go type.
+const (
+	Word         Type = iota // string: a name, a URL or another value that is used exactly as written
+	Prose                    // string or *string: a description for people, which decides nothing
+	Bool                     // bool
+	Names                    // []string: a set
+	Limit                    // []string: a set that narrows something; nil does not narrow, and an empty list leaves nothing
+	Claims                   // map[string]string
+	KeySet                   // json.RawMessage: a JWK set
+	Certificates             // string: PEM
+)
+
+// Lookup returns the field with this key.
+func Lookup(fields []Field, key string) (Field, bool) {
+	if i := slices.IndexFunc(fields, func(f Field) bool { return f.Key == key }); i >= 0 {
+		return fields[i], true
+	}
+	return Field{}, false
+}
+
+// FlagName returns the name of the field's flag.
+func (f Field) FlagName() string { return cmp.Or(f.Flag, strings.ReplaceAll(f.Key, "_", "-")) }
+
+// IsDefault reports whether a value, as compact JSON, means the same as leaving the field out.
+func (f Field) IsDefault(value string) bool {
+	return value == "null" || value == cmp.Or(f.Default, zeros[f.Type])
+}
+
+// zeros has the JSON of the zero values that are not null.
+var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]"}

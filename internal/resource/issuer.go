@@ -1,0 +1,37 @@
+package resource
+
+import (
+	"jeton/security/account"
+	"jeton/security/trust"
+)
+
+// Issuers are the platforms whose JWTs a trust can admit.
+var Issuers = &Kind{
+	Name:  "issuer",
+	Help:  "An issuer is a platform that signs JWTs for its workloads.",
+	Path:  "/_jeton/issuer/:name",
+	Level: 3,
+	New:   func() Settings { return new(trust.Issuer) },
+	Fields: []Field{
+		{Key: "preset", Type: Word, Choices: trust.Presets(), Help: "The platform, if Jeton knows it."},
+		{Key: "url", Type: Word, Flag: "issuer-url", Help: "The `iss` of its JWTs. Some presets have a default."},
+		{Key: "audience", Type: Word, Help: "What `aud` must contain. The default is the setting `oauth.issuer`."},
+		{Key: "jwks_url", Type: Word, Help: "Where its keys are, in place of discovery."},
+		{Key: "jwks", Type: KeySet, Flag: "jwks-file", Help: "A JWK set of pasted keys. With it, nothing is fetched."},
+		{Key: "ca", Type: Certificates, Flag: "ca-file", Help: "Certificates in PEM that replace the system's CAs for fetching."},
+		{Key: "bearer_token_file", Type: Word, Help: "A file at each node with a token for fetching."},
+		{Key: "allow_private_addresses", Type: Bool, Help: "Allows fetching from private and loopback addresses."},
+	},
+	// The keys are pasted, so that no test fetches any.
+	Examples: [2]string{
+		`{"url": "https://issuer.example", "jwks": ` + exampleKeys + `}`,
+		`{"url": "https://issuer.example", "jwks": ` + exampleKeys + `, "audience": "https://other.example"}`,
+	},
+
+	actions:      Actions{Get: account.ActionGetIssuers, Put: account.ActionPutIssuer, Delete: account.ActionDeleteIssuer},
+	auditedFirst: []string{"url"},
+}
+
+// exampleKeys has the public key of RFC 7515, appendix A.3.
+const exampleKeys = `{"keys": [{"kty": "EC", "crv": "P-256",
+	"x": "f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU", "y": "x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0"}]}`

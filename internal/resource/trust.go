@@ -1,0 +1,30 @@
+package resource
+
+import (
+	"jeton/security/account"
+	"jeton/security/trust"
+)
+
+// Trusts let workloads act as accounts.
+var Trusts = &Kind{
+	Name:   "trust",
+	Help:   "A trust lets workloads act as an account, with the JWTs that their platform gives them.",
+	Path:   Accounts.Path + "/credential/trust/:name",
+	Parent: Accounts,
+	Level:  3,
+	New:    func() Settings { return new(trust.Trust) },
+	Fields: []Field{
+		{Key: "description", Type: Prose, Help: "What the trust is for."},
+		{Key: "issuer", Type: Word, Required: true, Refers: Issuers, Help: "The issuer's name."},
+		{Key: "claims", Type: Claims, Required: true, Flag: "claim", Help: "Patterns that must all match, by the name or JSON pointer of a claim."},
+		{Key: "roles", Type: Limit, Flag: "role", Help: "Narrows the workload. Without it, the workload has all roles of the account."},
+		{Key: "single_use", Type: Bool, Help: "A JWT can only be exchanged, and only once."},
+	},
+	Examples: [2]string{
+		`{"issuer": "example", "claims": {"sub": "build-42"}, "single_use": false}`,
+		`{"issuer": "example", "claims": {"sub": "build-43"}, "roles": ["read"], "single_use": true, "description": "Nightly builds"}`,
+	},
+
+	actions:      Actions{Get: account.ActionGetTrusts, Put: account.ActionPutTrust, Delete: account.ActionDeleteTrust},
+	auditedFirst: []string{"issuer", "claims", "single_use"},
+}

@@ -1,0 +1,155 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+)
+
+// Put creates or replaces a record. Once it returns, no node decides by the previous one. IfMatch
+// and IfAbsent make it conditional, and Rehearsal.Put is its dry run. Show the warnings to a person.
+func (s *Service) Put(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, settings resource.Settings) (created bool, warnings []string, err error) {
+	c := &change{s: s, target: live{s}, who: who, kind: kind, name: name, settings: settings}
+	if created, err = c.put(ctx); err != nil {
+		return false, nil, err
+	}
+	if c.afterwards != nil {
+		c.afterwards()
+	}
+	return created, c.warnings, nil
+}
+
+// Delete removes a record. One that others depend on is removed only with force. IfMatch makes it
+// conditional, and Rehearsal.Delete is its dry run.
+func (s *Service) Delete(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name, force bool) (found bool, err error) {
+	c := &change{s: s, target: live{s}, who: who, kind: kind, name: name, force: force}
+	return c.delete(ctx)
+}
+
+// change is a put or a deletion of one record. A real change and its dry run are the same code with
+// different targets.
+type change struct {
+	s      *Service
+	target target
+	who    Identity
+
+	kind     *resource.Kind
+	name     resource.Name
+	settings resource.Settings // nil for a deletion
+	force    bool
+
+	// The kind's store sets these.
+	warnings   []string
+	completed  resource.Settings // the settings with what the cluster adds, if it adds anything
+	afterwards func()            // called after a real put
+}
+
+// target is what a change is made to: the cluster, or the private state of a Rehearsal.
+type target interface {
+	// authorize returns the context in which the change continues.
+	authorize(ctx context.Context, c *change, wants claim) (context.Context, error)
+	fresh(ctx context.Context) (*fsm.State, error)
+	propose(ctx context.Context, command fsm.Command) (code fsm.Code, again bool, err error)
+}
+
+// live is the cluster as a target.
+type live struct{ s *Service }
+
+func (l live) authorize(ctx context.Context, c *change, wants claim) (context.Context, error) {
+	ctx, _, err := l.s.authorizeClaim(ctx, c.who, wants)
+	if err == nil {
+		if err = wants.widening(c.who); err != nil {
+			l.s.audit.access(ctx, c.who, wants.action, err)
+		}
+	}
+	return ctx, err
+}
+
+func (l live) fresh(ctx context.Context) (*fsm.State, error) { return l.s.Fresh(ctx) }
+
+func (l live) propose(ctx context.Context, command fsm.Command) (fsm.Code, bool, error) {
+	return l.s.Propose(ctx, command)
+}
+
+// claim returns the claim to take an action on the record.
+func (c *change) claim(action string) claim {
+	if !c.kind.Owned() {
+		return claim{action: action}
+	}
+	return claim{action: action, accounts: []string{c.kind.Owner(c.name)}}
+}
+
+// put makes a reduction conditional, because it could give back what a concurrent change has taken
+// away.
+func (c *change) put(ctx context.Context) (created bool, err error) {
+	store, wants := storeOf(c.kind), c.claim(c.kind.Actions().Put)
+	wants.roles = store.roles(c.settings)
+	if c.who.May(wants.action) && c.who.limit == nil || !c.kind.Owned() || !c.who.MayOn(wants.action, wants.accounts[0]) {
+		return c.make(ctx, wants, store.put) // a reduction makes no difference for this caller
+	}
+	for {
+		state, err := c.target.fresh(ctx)
+		if err != nil {
+			return false, err
+		}
+		known, there := store.find(state, c.name)
+		if !there || !c.reduces(known.Settings) {
+			return c.make(ctx, wants, store.put)
+		}
+		if asked := conditionOf(ctx); !slices.Contains([]fsm.Condition{"", fsm.IfPresent, fsm.Condition(known.ETag)}, asked) {
+			return false, ErrPreconditionFailed
+		}
+		if created, err := c.make(IfMatch(ctx, known.ETag), wants.reduced(), store.put); !errors.Is(err, ErrPreconditionFailed) {
+			return created, err
+		}
+	}
+}
+
+func (c *change) delete(ctx context.Context) (found bool, err error) {
+	return c.make(ctx, c.claim(c.kind.Actions().Delete), storeOf(c.kind).delete)
+}
+
+// make authorizes the change, and then prepares and proposes its command. It reports whether the
+// record was created or deleted. No store is called in any other way, so none can omit a step.
+func (c *change) make(ctx context.Context, wants claim, prepare func(context.Context, *change) (fsm.Conditional, error)) (bool, error) {
+	ctx, err := c.target.authorize(ctx, c, wants)
+	if err != nil {
+		return false, err
+	}
+	store := storeOf(c.kind)
+	if err := c.s.CheckTLS(store.feature(c)); err != nil {
+		return false, err
+	}
+	command, err := prepare(ctx, c)
+	if err != nil {
+		return false, err
+	}
+	code, again, err := c.target.propose(ctx, command)
+	switch {
+	case err != nil:
+		return false, err
+	case again && code != fsm.OK:
+		return false, ErrOutcomeUnknown // an earlier attempt may have made the change
+	case code == fsm.OK || code == fsm.Replaced || code == fsm.Unchanged || code == fsm.NotFound && c.settings == nil:
+		return code == fsm.OK, nil
+	}
+	if err := store.refusal(c, code); err != nil {
+		return false, err
+	}
+	return false, fmt.Errorf("the change of %s [%s] had the unexpected outcome [%s]", c.kind.Name, c.name, code)
+}
+
+// checkForm returns a *ValidationError with the faults of the name and of the settings, or nil.
+func (c *change) checkForm(nameFaults ...string) error {
+	if c.settings != nil {
+		nameFaults = append(nameFaults, c.settings.CheckForm(c.name.Last())...)
+	}
+	if nameFaults != nil {
+		return &ValidationError{nameFaults}
+	}
+	return nil
+}

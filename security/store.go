@@ -1,0 +1,193 @@
+package security
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/token"
+	"jeton/security/trust"
+)
+
+// Record is a record of a kind in package resource.
+type Record struct {
+	Name     string // the parts, joined with slashes
+	ETag     string // for IfMatch
+	Settings resource.Settings
+	Created  int64 // Unix milliseconds
+	Creator  trust.Creator
+}
+
+// store connects a kind of record with the replicated state.
+type store interface {
+	find(state *fsm.State, name resource.Name) (Record, bool)
+	// all yields the records in the order of their names.
+	all(state *fsm.State) iter.Seq[Record]
+
+	// put and delete validate an authorized change, and return its command.
+	put(ctx context.Context, c *change) (fsm.Conditional, error)
+	delete(ctx context.Context, c *change) (fsm.Conditional, error)
+	// refusal returns the error for an outcome that has changed nothing.
+	refusal(c *change, code fsm.Code) error
+
+	// feature names the change in a TLSRequiredError.
+	feature(c *change) string
+	// roles returns those that the settings give to an account, or narrow a credential to.
+	roles(settings resource.Settings) []string
+	// reduces reports whether the settings only take away rights that the previous ones gave.
+	reduces(settings, previous resource.Settings) bool
+}
+
+// storeOf returns a genericStore, except for the kinds that are older than it.
+func storeOf(kind *resource.Kind) store {
+	switch kind {
+	case resource.Accounts:
+		return accountStore{}
+	case resource.Issuers:
+		return issuerStore{}
+	case resource.Trusts:
+		return trustStore{}
+	}
+	return genericStore{kind: kind}
+}
+
+// givesNothing is part of the stores whose records give no roles.
+type givesNothing struct{}
+
+func (givesNothing) roles(resource.Settings) []string    { return nil }
+func (givesNothing) reduces(_, _ resource.Settings) bool { return false }
+
+// genericStore stores each record as an fsm.Record.
+type genericStore struct {
+	givesNothing
+	kind *resource.Kind
+}
+
+func (g genericStore) record(r *fsm.Record) Record {
+	return Record{r.Name, r.ETag(), decoded(g.kind, g.kind.New(), r.Fields), r.Created, trust.Creator(r.Creator)}
+}
+
+func (g genericStore) find(state *fsm.State, name resource.Name) (Record, bool) {
+	if r, there := state.Record(g.kind.Name, name.String()); there {
+		return g.record(r), true
+	}
+	return Record{}, false
+}
+
+func (g genericStore) all(state *fsm.State) iter.Seq[Record] {
+	return records(state.Records(g.kind.Name), g.record)
+}
+
+func (g genericStore) put(_ context.Context, c *change) (fsm.Conditional, error) {
+	if err := c.checkForm(g.checkName(c.name)...); err != nil {
+		return nil, err
+	}
+	fields, level := g.kind.Since(0, c.settings)
+	return &fsm.PutRecord{Record: fsm.Record{
+		Kind: g.kind.Name, Name: c.name.String(), Fields: encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator(),
+	}}, nil
+}
+
+func (g genericStore) delete(_ context.Context, c *change) (fsm.Conditional, error) {
+	return &fsm.DeleteRecord{Kind: g.kind.Name, Name: c.name.String()}, c.checkForm(g.checkName(c.name)...)
+}
+
+func (g genericStore) checkName(name resource.Name) (faults []string) {
+	if g.kind.Owned() {
+		faults, name = account.CheckServiceName(name[0], name[1]), name[2:]
+	}
+	for _, part := range name {
+		if !token.ValidName(part) {
+			faults = append(faults, fmt.Sprintf("the name of the %s must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore", g.kind.Name))
+		}
+	}
+	return faults
+}
+
+func (genericStore) refusal(*change, fsm.Code) error { return nil }
+
+func (g genericStore) feature(*change) string { return g.kind.Plural() }
+
+// records converts what the state holds.
+func records[T any](stored iter.Seq[T], convert func(T) Record) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		for r := range stored {
+			if !yield(convert(r)) {
+				return
+			}
+		}
+	}
+}
+
+// added returns the settings for which the record of an older kind has no fields of its own.
+func added(kind *resource.Kind, settings resource.Settings) fsm.Fields {
+	if fields, level := kind.Since(fsm.GenericLevel, settings); len(fields) > 0 {
+		return encoded(fields, level)
+	}
+	return fsm.Fields{}
+}
+
+func encoded(fields resource.Body, level int) fsm.Fields {
+	text, _ := json.Marshal(fields) // each value is valid JSON
+	return fsm.Fields{Level: level, JSON: text}
+}
+
+// decoded completes settings with stored fields, and with the defaults of those that are not stored.
+func decoded[S resource.Settings](kind *resource.Kind, settings S, stored fsm.Fields) S {
+	for _, f := range kind.Fields {
+		if f.Default != "" && max(kind.Level, f.Level) >= fsm.GenericLevel {
+			_ = json.Unmarshal(fmt.Appendf(nil, `{%q: %s}`, f.Key, f.Default), settings) // a test of the table checks it
+		}
+	}
+	if stored.JSON != nil {
+		_ = json.Unmarshal(stored.JSON, settings) // encoded wrote it, at a level that this release knows
+	}
+	return settings
+}
+
+// Records returns the records of a kind that the caller may see, in the order of their names. Unless
+// name is nil, it returns only that one, or a *NotFoundError.
+func (s *Service) Records(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name) ([]Record, error) {
+	c := &change{kind: kind, name: name}
+	wants := claim{action: kind.Actions().Get}
+	if name != nil {
+		wants = c.claim(wants.action)
+	}
+	ctx, visible, err := s.authorizeClaim(ctx, who, wants)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.CheckTLS(storeOf(kind).feature(c)); err != nil {
+		return nil, err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	list := visible.records(state, kind, name)
+	if name != nil && len(list) == 0 {
+		return nil, &NotFoundError{kind.Name, name.String()}
+	}
+	return list, nil
+}
+
+// records returns the visible records of a kind; unless name is nil, only the one with that name.
+func (v visible) records(state *fsm.State, kind *resource.Kind, name resource.Name) (list []Record) {
+	keep := func(r Record) {
+		if !kind.Owned() || v.has(kind.Owner(kind.Split(r.Name))) {
+			list = append(list, r)
+		}
+	}
+	if name == nil {
+		for r := range storeOf(kind).all(state) {
+			keep(r)
+		}
+	} else if r, there := storeOf(kind).find(state, name); there {
+		keep(r)
+	}
+	return list
+}

@@ -1,0 +1,148 @@
+package security
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/trust"
+	"jeton/security/workload"
+)
+
+// issuerStore stores issuers.
+type issuerStore struct{ givesNothing }
+
+var errTooManyIssuers = &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", trust.MaxIssuers)}
+
+func (issuerStore) record(i *fsm.Issuer) Record {
+	return Record{i.Name, i.ETag(), new(sortedSettings(*i)), i.Created, trust.Creator(i.Creator)}
+}
+
+func (s issuerStore) find(state *fsm.State, name resource.Name) (Record, bool) {
+	if i, there := state.Issuer(name.String()); there {
+		return s.record(i), true
+	}
+	return Record{}, false
+}
+
+func (s issuerStore) all(state *fsm.State) iter.Seq[Record] {
+	return records(state.Issuers(), s.record)
+}
+
+func (issuerStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
+	if err := c.checkForm(); err != nil {
+		return nil, err
+	}
+	i := c.settings.(*trust.Issuer).WithDefaults()
+	record := fsm.Issuer{
+		Name: c.name.String(), ID: rand.Text(), URL: i.URL, Preset: i.Preset, Audience: i.Audience,
+		JWKSURL: i.JWKSURL, CA: i.CA, BearerTokenFile: i.BearerTokenFile, AllowPrivate: i.AllowPrivate, Pasted: i.JWKS != nil,
+		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: added(c.kind, &i),
+	}
+	if record.Pasted {
+		keys, skipped, err := workload.ParseKeySet(i.JWKS)
+		if err != nil {
+			return nil, err
+		}
+		if record.Keys = keyRecords(keys); len(skipped) > 0 {
+			c.warnings = []string{fmt.Sprintf("keys in [jwks] that are ignored: %d; the first is %s", len(skipped), skipped[0])}
+		}
+	} else {
+		c.afterwards = func() { c.s.keys.request(fetchRequest{Issuer: record.Name, AtOnce: true}) }
+	}
+	c.completed = new(sortedSettings(record))
+	state, err := c.target.fresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	put := &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(record.Name)}
+	if state.Level() >= fsm.LimitsLevel {
+		put.Limit = trust.MaxIssuers
+	}
+	return put, checkIssuerFits(state, &record)
+}
+
+func (issuerStore) delete(_ context.Context, c *change) (fsm.Conditional, error) {
+	return &fsm.DeleteIssuer{Name: c.name.String(), Force: c.force}, nil
+}
+
+func (issuerStore) refusal(c *change, code fsm.Code) error {
+	switch name := c.name.String(); code {
+	case fsm.Full:
+		return errTooManyIssuers
+	case fsm.Changed:
+		return &ArgumentError{"issuer [" + name + "] or its trusts were changed a moment ago, and nothing was changed: send the request again"}
+	case fsm.HasTrusts:
+		return &ArgumentError{"cannot delete issuer [" + name + "] because it has trusts; delete them first, or set force=true to delete them with it"}
+	default:
+		return nil
+	}
+}
+
+func (issuerStore) feature(*change) string { return featureIssuers }
+
+func keyRecords(keys []workload.Key) (records []fsm.IssuerKey) {
+	for _, k := range keys {
+		records = append(records, fsm.IssuerKey{Thumbprint: k.Thumbprint, JWK: k.JWK})
+	}
+	return records
+}
+
+// checkIssuerFits refuses one issuer too many, and a change under which one of the issuer's trusts
+// would be refused: a condition that identifies a workload on one platform may not on another.
+func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer) error {
+	known, there := state.Issuer(issuer.Name)
+	if !there && state.Counts().Issuers >= trust.MaxIssuers {
+		return errTooManyIssuers
+	}
+	if !there || known.SamePlatform(issuer) {
+		return nil
+	}
+	// A request that leaves out the URL gets that of its preset, where the same names and ids belong
+	// to strangers.
+	toDefault := issuer.URL == trust.Issuer{Preset: issuer.Preset}.WithDefaults().URL && !strings.HasPrefix(known.URL+"/", issuer.URL+"/")
+	for t := range state.TrustsOfIssuer(issuer.Name) {
+		if faults, _ := trustSettings(t).Check(t.Name, issuerSource(issuer)); faults != nil {
+			return &ArgumentError{fmt.Sprintf("first change or delete the trust [%s/%s], which does not fit the new [url] or [preset]: %s", t.Account, t.Name, faults[0])}
+		}
+		if toDefault {
+			return &ArgumentError{fmt.Sprintf("the trust [%s/%s] would admit other workloads at %s: keep [url] at %s (--issuer-url), or create another issuer",
+				t.Account, t.Name, issuer.URL, known.URL)}
+		}
+	}
+	return nil
+}
+
+// issuerSource returns the settings of a record, without its pasted keys.
+func issuerSource(i *fsm.Issuer) trust.Issuer {
+	return *decoded(resource.Issuers, &trust.Issuer{
+		Preset: i.Preset, URL: i.URL, Audience: i.Audience,
+		JWKSURL: i.JWKSURL, CA: i.CA, BearerTokenFile: i.BearerTokenFile, AllowPrivate: i.AllowPrivate,
+	}, i.Added)
+}
+
+// issuerSettings returns the settings with which PutIssuer would leave the record unchanged.
+func issuerSettings(i *fsm.Issuer) trust.Issuer {
+	settings := issuerSource(i)
+	if i.Pasted {
+		keys := []json.RawMessage{}
+		for _, k := range i.Keys {
+			keys = append(keys, k.JWK)
+		}
+		settings.JWKS, _ = json.Marshal(map[string][]json.RawMessage{"keys": keys}) // the state holds only valid JSON
+	}
+	return settings
+}
+
+// sortedSettings is issuerSettings with the keys in one order, because their order means nothing.
+func sortedSettings(i fsm.Issuer) trust.Issuer {
+	i.Keys = slices.SortedFunc(slices.Values(i.Keys), func(a, b fsm.IssuerKey) int { return bytes.Compare(a.JWK, b.JWK) })
+	return issuerSettings(&i)
+}

@@ -1,0 +1,115 @@
+package security
+
+import (
+	"context"
+	"crypto/rand"
+	"iter"
+
+	"jeton/fsm"
+	"jeton/internal/clustersettings"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/trust"
+)
+
+// trustStore stores trusts.
+type trustStore struct{}
+
+func trustSettings(t *fsm.Trust) trust.Trust {
+	return *decoded(resource.Trusts, &trust.Trust{Issuer: t.Issuer, Claims: t.Claims, Roles: t.Roles, SingleUse: t.SingleUse, Description: t.Description}, t.Added)
+}
+
+func (trustStore) record(t *fsm.Trust) Record {
+	return Record{t.Account + "/" + t.Name, t.ETag(), new(trustSettings(t)), t.Created, trust.Creator(t.Creator)}
+}
+
+func (s trustStore) find(state *fsm.State, name resource.Name) (Record, bool) {
+	if t, there := state.Trust(name[:2].String(), name.Last()); there {
+		return s.record(t), true
+	}
+	return Record{}, false
+}
+
+// all leaves out the trusts of built-in accounts, which files cannot describe.
+func (s trustStore) all(state *fsm.State) iter.Seq[Record] {
+	return func(yield func(Record) bool) {
+		for a := range state.ServiceAccounts() {
+			for t := range state.Trusts(a.Name) {
+				if !yield(s.record(t)) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
+	t, principal := c.settings.(*trust.Trust), c.kind.Owner(c.name)
+	if err := checkPath(c.name[0], c.name[1]); err != nil {
+		return nil, err
+	}
+	if err := c.s.CheckLevel(ctx, &fsm.PutTrust{}); err != nil {
+		return nil, err // before the advice to create an issuer, which would fail too
+	}
+	state, err := c.target.fresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if faults := append(t.CheckForm(c.name.Last()), checkRoleLimit(principal, t.Roles)...); faults != nil {
+		return nil, &ValidationError{faults}
+	}
+	issuer, there := state.Issuer(t.Issuer)
+	if !there {
+		return nil, &ArgumentError{"issuer [" + t.Issuer + "] does not exist; create it first, with `jeton issuer create`"}
+	}
+	faults, warnings := t.Check(c.name.Last(), issuerSource(issuer))
+	if c.warnings = warnings; faults != nil {
+		return nil, &ValidationError{faults}
+	}
+	_, builtIn := account.Lookup(c.name[0], c.name[1])
+	return &fsm.PutTrust{BuiltIn: builtIn, IssuerIf: fsm.Condition(issuer.ETag()), Trust: fsm.Trust{
+		Account: principal, Name: c.name.Last(), ID: rand.Text(),
+		Issuer: t.Issuer, Claims: t.Claims, Roles: roleLimit(t.Roles), SingleUse: t.SingleUse, Description: t.Description,
+		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: added(c.kind, t),
+	}}, nameCluster(ctx, c, state)
+}
+
+// nameCluster sets oauth.issuer to Config.DefaultIssuer if it is not set.
+func nameCluster(ctx context.Context, c *change, state *fsm.State) error {
+	switch {
+	case state.TokenSettings().Issuer != "":
+		return nil
+	case c.s.defaultIssuer == "":
+		return &ArgumentError{"a trust needs the cluster setting [oauth.issuer], the URL that JWTs name as their audience; " +
+			"set it to the cluster's public URL, for example with `jeton settings set oauth.issuer=https://jeton.example`"}
+	}
+	// The request's condition is about the trust.
+	_, _, err := c.target.propose(withCondition(ctx, ""), clustersettings.Change{PutSettings: fsm.PutSettings{Issuer: &c.s.defaultIssuer}}.Command(state.Settings()))
+	return err
+}
+
+func (trustStore) delete(_ context.Context, c *change) (fsm.Conditional, error) {
+	return &fsm.DeleteTrust{Account: c.kind.Owner(c.name), Name: c.name.Last()}, checkPath(c.name[0], c.name[1])
+}
+
+func (trustStore) refusal(c *change, code fsm.Code) error {
+	switch code {
+	case fsm.NotFound:
+		return &UnknownAccountError{c.kind.Owner(c.name)}
+	case fsm.NoIssuer, fsm.Changed:
+		return &ArgumentError{"issuer [" + c.settings.(*trust.Trust).Issuer + "] was changed or deleted a moment ago, and nothing was changed: send the request again"}
+	default:
+		return nil
+	}
+}
+
+func (trustStore) feature(*change) string { return featureIssuers }
+
+func (trustStore) roles(settings resource.Settings) []string { return settings.(*trust.Trust).Roles }
+
+// reduces recognises settings that admit no other JWT than the trust does, to no other role.
+func (trustStore) reduces(settings, previous resource.Settings) bool {
+	t, known := settings.(*trust.Trust), previous.(*trust.Trust)
+	return t.Issuer == known.Issuer && (t.SingleUse || !known.SingleUse) && admitsNoMore(t.Claims, known.Claims) &&
+		(known.Roles == nil || t.Roles != nil && within(t.Roles, known.Roles))
+}
