@@ -99,7 +99,9 @@ func echo(w http.ResponseWriter, r *http.Request) {
 	var lines []string
 	for name, values := range r.Header {
 		for _, v := range values {
-			if identity.MatchString(name) {
+			// For callers without a trust, some gateways pass on Jeton's empty headers, and others drop them.
+			noWorkload := v == "" && (name == "X-Jeton-Trust" || name == "X-Jeton-Subject")
+			if identity.MatchString(name) && !noWorkload {
 				lines = append(lines, strings.ToLower(name)+": "+v+"\n")
 			}
 		}
