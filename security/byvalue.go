@@ -172,7 +172,7 @@ func (s *Service) authorizeRevoking(ctx context.Context, who Identity, principal
 }
 
 func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
-	named, value := v.oauth, v.text
+	named, value := v.oauth, token.SecretFrom(v.text.Reveal())
 	t, ok := state.OAuthToken(named.ID)
 	if !ok || !sameHash(t.Access, value) && !sameHash(t.Refresh, value) {
 		return found{}

@@ -46,7 +46,7 @@ func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*
 	if v.oauth.Kind != token.AccessToken {
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	}
-	c := &accessTokenCredential{OAuth: v.oauth, secret: v.text, accepts: accepts}
+	c := &accessTokenCredential{OAuth: v.oauth, secret: token.SecretFrom(v.text.Reveal()), accepts: accepts}
 	who, err := o.authenticator.accept(ctx, c)
 	switch {
 	case !errors.Is(err, errInvalid):

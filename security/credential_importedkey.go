@@ -19,8 +19,8 @@ import (
 // neither change whose the value is, nor outlive the original. So asKey and recordIn leave it unused.
 type importedKeyCredential struct {
 	sum     fsm.KeySum
-	account string       // that the token must belong to; "" is any
-	text    token.Secret // only if it has the form of a service token or a JWT
+	account string        // that the token must belong to; "" is any
+	text    fsm.Sensitive // only if it has the form of a service token or a JWT
 }
 
 // asKey returns false for a value that is not an imported key in any state.
@@ -67,7 +67,7 @@ func (c *importedKeyCredential) isCopy(d *directory, state *fsm.State, imported 
 
 // isOfIssuer reports whether the value is a JWT, valid or not, that names an issuer that is or was
 // configured. Deleting an issuer revokes its JWTs, so it must not turn them into keys.
-func (d *directory) isOfIssuer(state *fsm.State, text token.Secret) bool {
+func (d *directory) isOfIssuer(state *fsm.State, text fsm.Sensitive) bool {
 	if !workload.IsJWT(text.Reveal()) {
 		return false
 	}

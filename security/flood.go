@@ -75,7 +75,7 @@ func (s *Service) unknownToken(authorization string) bool {
 		}
 		c = serviceTokenOf(v.bearer)
 	case token.KindAccess:
-		c = &accessTokenCredential{OAuth: v.oauth, secret: v.text, accepts: isNoSession}
+		c = &accessTokenCredential{OAuth: v.oauth, secret: token.SecretFrom(v.text.Reveal()), accepts: isNoSession}
 	default:
 		return false
 	}

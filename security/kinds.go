@@ -92,15 +92,15 @@ func (k *kind) isServiceToken() bool {
 
 // value is a string that may be a token, with what its form says. It has at most one of the forms.
 type value struct {
-	text    token.Secret
-	account string // whose it must be, because the caller says so; "" is anybody's
+	text    fsm.Sensitive // a token.Secret would cost every check an allocation
+	account string        // whose it must be, because the caller says so; "" is anybody's
 	bearer  token.Bearer
 	oauth   token.OAuth
 	isJWT   bool
 }
 
 func valueOf(text token.Secret, account string) value {
-	v := value{text: text, account: account, isJWT: workload.IsJWT(text.Reveal())}
+	v := value{text: fsm.Sensitive(text.Reveal()), account: account, isJWT: workload.IsJWT(text.Reveal())}
 	v.bearer, _ = token.ParseBearer(text.Reveal())
 	v.oauth, _ = token.ParseOAuth(text)
 	return v
