@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"jeton/internal/cli"
 	"jeton/node/nodetest"
 )
 
@@ -25,11 +26,11 @@ func BenchmarkApply(b *testing.B) {
 		b.Fatal(err)
 	}
 	env := []string{"JETON_URL=" + cluster.Leader().URL(), "JETON_CACERT=" + ca, "JETON_PASSWORD=" + nodetest.Password}
-	c, err := (&program{environ: env}).client(clientFlags{})
+	c, err := (&cli.Program{Environ: env}).NewClient(cli.ClientFlags{})
 	if err != nil {
 		b.Fatal(err)
 	}
-	transport := c.http.Transport.(*http.Transport)
+	transport := c.HTTP.Transport.(*http.Transport)
 	transport.MaxIdleConns, transport.MaxIdleConnsPerHost = accounts, accounts
 
 	namespaces := 0
@@ -48,7 +49,7 @@ func BenchmarkApply(b *testing.B) {
 			for i := range accounts {
 				all.Go(func() error {
 					c, body := *c, map[string][]string{"roles": {"viewer"}}
-					return c.do(b.Context(), request{method: http.MethodPut, path: accountURL(fmt.Sprint(namespace, "/s", i)), body: body}, nil)
+					return c.Do(b.Context(), cli.Request{Method: http.MethodPut, Path: cli.AccountURL(fmt.Sprint(namespace, "/s", i)), Body: body}, nil)
 				})
 			}
 			return all.Wait()

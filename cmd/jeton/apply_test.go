@@ -79,7 +79,7 @@ func (a applying) through(intercept func(w http.ResponseWriter, r *http.Request,
 	target, _ := url.Parse(a.url)
 	node := httputil.NewSingleHostReverseProxy(target)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.HasPrefix(r.URL.Path, configURL) {
+		if strings.HasPrefix(r.URL.Path, "/_jeton/config") {
 			node.ServeHTTP(w, r)
 		} else {
 			intercept(w, r, node)

@@ -64,7 +64,7 @@ func TestARestoreWithoutAResponseHasAnUnknownOutcome(t *testing.T) {
 	}))
 	defer server.Close()
 	jeton(t, nil, backupText(t), "backup", "restore", "-", "--id", "r1", "--url", server.URL).
-		expect(t, exitFailed, "", outcomeUnknown)
+		expect(t, exitFailed, "", "the outcome is unknown: check whether the change was made before you repeat it")
 }
 
 func TestARestoreFailsIfTheRequestedCAWasNotRestored(t *testing.T) {

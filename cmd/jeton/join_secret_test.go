@@ -6,6 +6,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+
+	"jeton/internal/testkit"
 )
 
 func joinSecretIn(t *testing.T, path string) string {
@@ -30,13 +32,6 @@ func TestAJoinSecretIsCreatedOnceAndNotPrinted(t *testing.T) {
 	jeton(t, nil, "", "join-secret", path).expect(t, exitOK, "", "")
 	if joinSecretIn(t, path) != made {
 		t.Error("the second start has another secret")
-	}
-}
-
-func TestJoinSecretsDiffer(t *testing.T) {
-	first, second := newJoinSecret(), newJoinSecret()
-	if first.Reveal() == second.Reveal() {
-		t.Error("two are alike")
 	}
 }
 
@@ -79,5 +74,13 @@ func TestAJoinSecretCanBeInTheCurrentDirectory(t *testing.T) {
 	jeton(t, nil, "", "join-secret", "js").expect(t, exitOK, "", "")
 	if len(joinSecretIn(t, "js")) < minJoinSecret {
 		t.Error("no secret was made")
+	}
+}
+
+func TestAJoinSecretIsAcceptedHoweverItIsSaved(t *testing.T) {
+	secret := filepath.Join(t.TempDir(), "secret")
+	for _, save := range testkit.WaysToSave() {
+		writeFile(t, secret, save(strings.Repeat("s", minJoinSecret)+"\n"))
+		jeton(t, nil, "", "join-secret", secret).expect(t, exitOK, "", "")
 	}
 }

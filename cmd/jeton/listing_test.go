@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jeton/internal/cli"
+	"jeton/internal/cli/tokens"
 )
 
 // repeated joins n members or elements.
@@ -70,13 +73,13 @@ func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
 	}
 	printed := o.must("token", "list", "-o", "json")
 	var list struct {
-		Tokens []tokenInfo `json:"tokens"`
+		Tokens []tokens.TokenInfo `json:"tokens"`
 	}
 	var again bytes.Buffer
-	if err := json.Unmarshal([]byte(printed), &list); err != nil || writeJSON(&again, list) != nil || again.String() != printed {
+	if err := json.Unmarshal([]byte(printed), &list); err != nil || cli.WriteJSON(&again, list) != nil || again.String() != printed {
 		t.Fatalf("%v: the layout differs from that of other JSON:\n%s", err, printed)
 	}
-	if !slices.EqualFunc(list.Tokens, want, func(t tokenInfo, name string) bool { return t.ServiceAccount+"/"+t.Name == name }) {
+	if !slices.EqualFunc(list.Tokens, want, func(t tokens.TokenInfo, name string) bool { return t.ServiceAccount+"/"+t.Name == name }) {
 		t.Error(printed)
 	}
 	if count := o.node.Do(http.MethodGet, "/_security/service/_credentials", "").JSON(t)["count"]; count != 3.0 {

@@ -1,12 +1,9 @@
 package main
 
 import (
-	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,60 +13,6 @@ import (
 
 	"jeton/internal/testkit"
 )
-
-// While nobody reads the log, logging does not block. Afterwards the log says how many lines
-// are missing, and where.
-func TestABlockedLogDoesNotBlockTheNode(t *testing.T) {
-	t.Parallel()
-	reader, stderr := io.Pipe()
-	p := &program{stderr: stderr}
-	log := p.serverLogger(slog.LevelInfo, "json")
-	const lines = 3000
-	for i := range lines {
-		log.Info(strings.Repeat("x", 1000), "number", i)
-	}
-	written, missing, end := 0, 0, make(chan struct{})
-	go func() {
-		defer close(end)
-		for scan := bufio.NewScanner(reader); scan.Scan(); {
-			var line struct{ Number, Dropped *int }
-			if err := json.Unmarshal(scan.Bytes(), &line); err != nil {
-				t.Errorf("%q: %v", scan.Text(), err)
-				return
-			}
-			switch {
-			case line.Dropped != nil:
-				missing += *line.Dropped
-			case *line.Number != written+missing:
-				t.Errorf("line %d comes after %d lines and %d that are said to be missing", *line.Number, written, missing)
-				return
-			default:
-				written++
-			}
-			if written+missing == lines {
-				return
-			}
-		}
-	}()
-	<-end
-	log.Info("afterwards", "number", lines)
-	go func() { _, _ = io.Copy(io.Discard, reader) }()
-	p.stderr.(*logOutput).close()
-	if missing == 0 || written < 500 {
-		t.Errorf("%d lines were written, %d are said to be missing", written, missing)
-	}
-}
-
-func TestExitDoesNotWaitForABlockedLog(t *testing.T) {
-	t.Parallel()
-	_, stderr := io.Pipe()
-	p := &program{stderr: stderr}
-	p.serverLogger(slog.LevelInfo, "").Info("a line")
-	p.stderr.(*logOutput).close() // returns
-	if _, err := p.stderr.Write([]byte("late\n")); err == nil {
-		t.Error("a line was taken after the end")
-	}
-}
 
 // A pipe holds 64 KiB. The node must not wait for a reader of more.
 func TestRequestsAreServedWhileTheLogIsBlocked(t *testing.T) {

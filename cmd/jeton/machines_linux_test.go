@@ -53,7 +53,8 @@ func newMachines(t *testing.T, n int) *machines {
 	return m
 }
 
-func (m *machines) name(i int) string    { return fmt.Sprintf("%sn%d", m.prefix, i) }
+func (m *machines) name(i int) string { return fmt.Sprintf("%sn%d", m.prefix, i) }
+
 func (m *machines) address(i int) string { return fmt.Sprintf("10.77.0.%d", i) }
 
 // on is the start of a command line that runs on machine i.

@@ -11,6 +11,30 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"jeton/internal/cli"
+)
+
+// Scripts rely on these exit codes.
+const (
+	exitOK     = 0
+	exitFailed = 1
+	exitDrift  = 2
+	exitUsage  = 64
+	exitData   = 65
+	exitNoUser = 67
+	exitCode   = 70
+	exitIO     = 74
+	exitConfig = 78
+)
+
+// Limits and names of the commands.
+const (
+	maxAnswer     = 16 << 20
+	tableBlock    = 10_000
+	maxOldValues  = 10
+	minJoinSecret = 32
+	helperPrefix  = "reset_password_"
 )
 
 // outcome is the result of a command.
@@ -68,6 +92,7 @@ func TestWrongUseIsExitCode64(t *testing.T) {
 		"two kinds of a role":   {[]string{"role", "create", "a", "--application", "a:b", "--file", "a.json"}, "give --application or --file, not both"},
 		"a kept password":       {[]string{"user", "create", "ann", "--replace", "--new-password-file", "new"}, "change it with: jeton user password ann --new-password-file new"},
 		"no nodes":              {[]string{"dev", "--nodes", "0"}, "--nodes must be from 1 to 99"},
+		"a port as a setting":   {[]string{"dev", "-E", "http.port=1"}, "use --http-port"},
 		"port out of range":     {[]string{"dev", "--http-port", "70000"}, "--http-port"},
 	}
 	for name, test := range tests {
@@ -93,13 +118,25 @@ func TestEveryCommandThatPrintsDataHasAnOutputFormat(t *testing.T) {
 			check(c)
 		}
 	}
-	check((&program{}).rootCommand())
+	check(rootCommand(&cli.Program{}))
 }
 
 func TestHelpSucceeds(t *testing.T) {
 	for _, args := range [][]string{{"help"}, {"--help"}, {"node", "list", "-h"}, {"help", "token", "create"}, {"service-tokens", "-h"}} {
 		if o := jeton(t, nil, "", args...); o.code != exitOK || !strings.Contains(o.stdout, "Usage:") || o.stderr != "" {
 			t.Errorf("%v: %+v", args, o)
+		}
+	}
+}
+
+func TestHelpShowsTheCommandsInGroups(t *testing.T) {
+	help := jeton(t, nil, "", "--help").stdout
+	if !strings.Contains(help, "\nManage credentials:\n  account ") {
+		t.Error(help)
+	}
+	for _, cmd := range rootCommand(&cli.Program{}).Commands() {
+		if cmd.GroupID == "" && !cmd.Hidden && cmd.Name() != "version" {
+			t.Errorf("%s is in no group", cmd.Name())
 		}
 	}
 }

@@ -51,13 +51,19 @@ func (o operator) paste(message string) string {
 	return o.must(strings.Split(strings.TrimSuffix(string(words), "\x00"), "\x00")...)
 }
 
-func (o operator) user(name string) (u userInfo) {
+type listedUser struct {
+	Username string
+	Roles    []string
+	Enabled  bool
+}
+
+func (o operator) user(name string) (u listedUser) {
 	o.t.Helper()
-	var list struct{ Users []userInfo }
+	var list struct{ Users []listedUser }
 	if err := json.Unmarshal([]byte(o.must("user", "list", "-o", "json")), &list); err != nil {
 		o.t.Fatal(err)
 	}
-	if i := slices.IndexFunc(list.Users, func(u userInfo) bool { return u.Username == name }); i >= 0 {
+	if i := slices.IndexFunc(list.Users, func(u listedUser) bool { return u.Username == name }); i >= 0 {
 		return list.Users[i]
 	}
 	return u
@@ -151,7 +157,7 @@ func TestNothingPrintedCanControlATerminal(t *testing.T) {
 			t.Errorf("%q prints %q", args, all)
 		}
 	}
-	var a accountInfo
+	var a struct{ Description string }
 	if err := json.Unmarshal([]byte(o.must("account", "show", "apps/ci", "-o", "json")), &a); err != nil || a.Description != hostile {
 		t.Errorf("the description is %q: %v", a.Description, err)
 	}

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"jeton/internal/testkit"
+	"jeton/node"
 )
 
 func TestRecoverNeedsTheDiskOfAMember(t *testing.T) {
@@ -47,7 +48,7 @@ func TestRecoverAfterLosingTwoOfThreeMachines(t *testing.T) {
 	}
 
 	looked := nodes[0].recover("-o", "json")
-	var held recovered
+	var held struct{ Survivor *node.Survivor }
 	if err := json.Unmarshal([]byte(looked.stdout), &held); err != nil || held.Survivor == nil || len(held.Survivor.Members) != 3 {
 		t.Fatalf("%+v: %v", looked, err)
 	}

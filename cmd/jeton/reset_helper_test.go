@@ -33,7 +33,7 @@ func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T)
 		t.Fatalf("exit code %d: %s", o.code, o.stderr)
 	}
 	expectLogin(t, url, "elastic", strings.TrimSpace(o.stdout), http.StatusOK)
-	if exists(filepath.Join(data, userfile.RecoveryFile)) {
+	if _, err := os.Stat(filepath.Join(data, userfile.RecoveryFile)); err == nil {
 		t.Error("the helper was left in the data directory")
 	}
 	expectNoHelper(t, p.config(""))
@@ -60,12 +60,12 @@ func TestTheToolsTakeElasticsearchsNamesFlagsAndVariable(t *testing.T) {
 	n := newResetNode(t, accepted)
 	env := []string{"ES_PATH_CONF=" + n.dir}
 	args := []string{"-u", "elastic", "-b", "-f", "-v", "--url", n.URL}
-	o := called(t, "/usr/bin/"+resetPasswordTool, env, "", args...)
+	o := called(t, "/usr/bin/elasticsearch-reset-password", env, "", args...)
 	o.expect(t, exitOK, "New value: "+n.set+"\n", "the temporary user is in ["+n.dir+"]")
 	o = jeton(t, env, "", append([]string{"reset-password"}, args...)...)
 	o.expect(t, exitOK, "New value: "+n.set+"\n", "the temporary user is in ["+n.dir+"]")
 
-	called(t, usersTool, env, "", "useradd", "ann", "-p", "anns-password").expect(t, exitOK, "", "")
+	called(t, "elasticsearch-users", env, "", "useradd", "ann", "-p", "anns-password").expect(t, exitOK, "", "")
 	jeton(t, env, "", "users", "list").expect(t, exitOK, "ann            : -\n", "")
 	jeton(t, append(env, "JETON_PATH_CONF="+t.TempDir()), "", "users", "list").expect(t, exitConfig, "", "is missing")
 }

@@ -1,8 +1,6 @@
 package main
 
-import (
-	"testing"
-)
+import "testing"
 
 func TestAMistakeInARoleFileIsNamedWithItsLine(t *testing.T) {
 	for file, want := range map[string]string{

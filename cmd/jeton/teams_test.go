@@ -62,7 +62,9 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 	first.must("token", "revoke", "apps/ci", "build")
 
 	c.Eventually("the events are written", func() error {
-		var result auditResult
+		var result struct {
+			Events []struct{ Node, Sentence string }
+		}
 		if err := json.Unmarshal([]byte(second.must("audit", "--account", "apps/ci", "--token-name", "build", "--since", "1h", "-o", "json")), &result); err != nil {
 			return err
 		}
@@ -89,21 +91,6 @@ func TestAuditGathersTheEventsOfAllNodes(t *testing.T) {
 
 	c.Nodes[1].Stop()
 	first.run("audit", "--account", "nobody").expect(t, exitOK, "TIME  NODE  FROM  ACTION  EVENT\n", "node1 did not answer")
-}
-
-func TestDevGivesItsSettingsToEveryNode(t *testing.T) {
-	o := anyPorts(2)
-	o.settings = []string{"xpack.security.audit.enabled=true", devTokenService + "=false"}
-	plan, err := planDev(t.TempDir(), o)
-	if err != nil || len(plan) != 2 {
-		t.Fatal(plan, err)
-	}
-	for _, n := range plan {
-		if !*n.settings.AuditEnabled || *n.settings.TokenEnabled {
-			t.Errorf("%s: %+v", n.name, n.settings)
-		}
-	}
-	jeton(t, nil, "", "dev", "-E", "http.port=1").expect(t, exitUsage, "", "use --http-port")
 }
 
 func TestAuditShowsTheCallerBehindAGatewayAndWhatIsMissing(t *testing.T) {

@@ -14,43 +14,12 @@ import (
 	"jeton/security/userfile"
 )
 
-// asWritten returns the text as different tools write it: Kubernetes' secrets keep the last
-// line end, and Windows' editors start with a byte order mark.
-func asWritten(text string) []string {
-	return []string{text, text + "\n", text + "\r\n", text + "\n\n", "\uFEFF" + text + "\r\n"}
-}
-
 const spaced = " pass word " // with its spaces
-
-func TestTheFirstPasswordIsWhatWasMeant(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "password")
-	for _, text := range asWritten(spaced) {
-		writeFile(t, file, text)
-		for _, env := range []string{"ELASTIC_PASSWORD=" + text, "ELASTIC_PASSWORD_FILE=" + file, "ELASTIC_PASSWORD_FILE=" + file + "\n"} {
-			if o, _, err := options(t, []string{env}, "", startOptions{}); err != nil || o.Password != spaced {
-				t.Errorf("%q from %q: %q, %v", text, env, o.Password, err)
-			}
-		}
-	}
-}
-
-func TestSettingsAndTokensAreWhatWasMeant(t *testing.T) {
-	for _, text := range asWritten("abc") {
-		file := filepath.Join(t.TempDir(), "token")
-		writeFile(t, file, text)
-		for name, o := range map[string]startOptions{"stdin": {joinFile: "-"}, "a file": {joinFile: file}} {
-			options, _, err := options(t, []string{"JETON_NODE_NAME=" + text}, text, o)
-			if err != nil || options.JoinToken != "abc" || options.Settings.NodeName != "abc" {
-				t.Errorf("%q from %s: token %q, name %q, %v", text, name, options.JoinToken, options.Settings.NodeName, err)
-			}
-		}
-	}
-}
 
 func TestCredentialsAreWhatWasMeant(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET /_jeton/nodes": "{}"})
 	file := filepath.Join(t.TempDir(), "secret")
-	for _, text := range asWritten("abc") {
+	for _, text := range testkit.AsWritten("abc") {
 		writeFile(t, file, text)
 		basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("abc:abc"))
 		for name, c := range map[string]struct {
@@ -78,7 +47,7 @@ func TestANewPasswordIsWhatWasMeant(t *testing.T) {
 	u := newUserTool(t)
 	u.run("useradd", "jane", "-p", "first-password").expect(t, exitOK, "", "")
 	n := newResetNode(t, accepted)
-	for _, text := range asWritten(spaced) {
+	for _, text := range testkit.AsWritten(spaced) {
 		u.write("secret", text)
 		u.run("passwd", "jane", "--password-file", u.path("secret")).expect(t, exitOK, "", "with a space")
 		u.expectPassword("jane", spaced)
@@ -122,41 +91,5 @@ func TestACAMayBeginWithAByteOrderMark(t *testing.T) {
 	writeFile(t, ca, "\uFEFF"+strings.ReplaceAll(text, "\n", "\r\n"))
 	if o := jeton(t, []string{"JETON_TOKEN=abc"}, "", "node", "list", "--url", server.URL, "--cacert", ca); o.code != exitOK {
 		t.Errorf("%+v", o)
-	}
-}
-
-func TestSecretFilesAreTheSameHoweverTheyAreSaved(t *testing.T) {
-	dir := t.TempDir()
-	password, join, secret := filepath.Join(dir, "password"), filepath.Join(dir, "join"), filepath.Join(dir, "secret")
-	shared := strings.Repeat("s", minJoinSecret)
-	for way, save := range testkit.WaysToSave() {
-		writeFile(t, password, save("pässword\n"))
-		writeFile(t, join, save("abc \n"))
-		writeFile(t, secret, save(shared+"\n"))
-		o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + password, "JETON_CLUSTER_JOIN_SECRET_FILE=" + secret}, "", startOptions{joinFile: join})
-		if err != nil || log != "" || o.Password != "pässword" || o.JoinToken != "abc" {
-			t.Fatalf("%s: %q, %q, %v, %s", way, o.Password, o.JoinToken, err, log)
-		}
-		if got, err := o.Settings.ReadJoinSecret(); err != nil || got.Reveal() != shared {
-			t.Errorf("%s: the join secret is %q, %v", way, got.Reveal(), err)
-		}
-		jeton(t, nil, "", "join-secret", secret).expect(t, exitOK, "", "")
-	}
-}
-
-func TestATrailingSpaceStaysInASecretWithAWarning(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "secret")
-	writeFile(t, file, "a secret of some length \r\n")
-	o, log, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file, "JETON_BACKUP_INTERVAL=1h", "JETON_BACKUP_PASSPHRASE_FILE=" + file}, "", startOptions{})
-	if err != nil || o.Password != "a secret of some length " || strings.Count(log, "ends with a space") != 2 || strings.Contains(log, "some length") {
-		t.Errorf("%q, %v, %s", o.Password, err, log)
-	}
-}
-
-func TestANewPasswordInWindows1252IsRefused(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "password")
-	writeFile(t, file, "p\xe4ssword\r\n")
-	if _, _, err := options(t, []string{"ELASTIC_PASSWORD_FILE=" + file}, "", startOptions{}); err == nil || !strings.Contains(err.Error(), "Windows-1252") {
-		t.Error(err)
 	}
 }

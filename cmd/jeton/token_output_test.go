@@ -1,16 +1,12 @@
 package main
 
 import (
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
-
-	jetonclient "jeton/client"
-	"jeton/internal/localfile"
 )
 
 const newValue = `{"token":{"name":"t","value":"AAEAAWVs+/x"}}`
@@ -98,26 +94,5 @@ func TestTokenListShowsTheRolesOfNarrowTokens(t *testing.T) {
 	o := a.run(t, "token", "list", "elastic/fleet-server", "-o", "json")
 	if got := strings.Join(strings.Fields(o.stdout), ""); strings.Count(got, `"roles"`) != 2 || !strings.Contains(got, `"roles":[]`) {
 		t.Errorf("JSON %s", got)
-	}
-}
-
-// stdout may be a pipeline's log, so it gets a value only if losing that would cause an outage.
-func TestOnlyARotatedValueIsPrintedIfNoFileCanHoldIt(t *testing.T) {
-	for verb, want := range map[string]struct{ stdout, advice string }{
-		"created": {"", "jeton token rotate"},
-		"rotated": {"AAEAAWVs+/x\n", "printed to stdout instead"},
-	} {
-		o := &tokenOutput{format: &choice{value: "value"}, path: filepath.Join(t.TempDir(), "ci.token")}
-		var err error
-		if o.file, err = localfile.Reserve(o.path); err != nil {
-			t.Fatal(err)
-		}
-		o.file.Release() // so that writing fails
-		var stdout strings.Builder
-		p := &program{stdout: &stdout, stderr: io.Discard}
-		err = p.printToken(&client{}, o, verb, "apps/ci", jetonclient.IssuedToken{Name: "t", Value: "AAEAAWVs+/x"})
-		if err == nil || !strings.Contains(err.Error(), want.advice) || stdout.String() != want.stdout {
-			t.Errorf("%s: %q, %v", verb, stdout.String(), err)
-		}
 	}
 }

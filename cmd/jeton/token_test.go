@@ -51,7 +51,7 @@ func TestTokenListShowsTheNodesOfFileTokens(t *testing.T) {
 		"token1    all          -        -          -\n"+
 		"token42   all          -        -          -\n"+
 		"my-token  node0,node1  -        unknown    -\n", "")
-	if got := a.header.Get("Accept"); got != acceptNodes {
+	if got := a.header.Get("Accept"); got != "application/vnd.elasticsearch+json;compatible-with=9" {
 		t.Errorf("Accept %q", got)
 	}
 	o := a.run(t, "token", "list", "elastic/fleet-server", "-o", "json")

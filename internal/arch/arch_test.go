@@ -28,9 +28,25 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"internal/levenshtein", "internal/apply", "security/keyfile", "client", "node", "node/settings", "httpapi/response", "security/tokenfile", "security/userfile", "security/rolefile", "security/token", "security/account", "admin/backup", "internal/gateway", "internal/requirement", "internal/wildcard", "internal/localfile", "internal/timevalue", "internal/shell", "security/trust"},
-		foreign: []string{"github.com/spf13/cobra", "github.com/spf13/pflag", "golang.org/x/term", "golang.org/x/crypto/x509roots/fallback"},
+		ours:    []string{"internal/cli/...", "node"},
+		foreign: []string{"github.com/spf13/cobra", "golang.org/x/crypto/x509roots/fallback"},
 	},
+	{
+		pkg:     "internal/cli",
+		ours:    []string{"client", "httpapi/response", "internal/levenshtein", "internal/localfile", "internal/shell", "internal/timevalue", "node/settings"},
+		foreign: []string{"github.com/spf13", "golang.org/x/term"},
+	},
+	commands("access", "internal/cli/record", "security/account"),
+	commands("apply", "internal/apply", "internal/cli/record"),
+	commands("audit", "internal/timevalue", "security/token"),
+	commands("backup", "admin/backup"),
+	commands("cluster", "node", "node/settings"),
+	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
+	commands("gateway", "internal/gateway", "internal/requirement", "internal/wildcard"),
+	commands("record", "security/trust"),
+	commands("server", "node", "node/settings", "security/token"),
+	commands("status", "internal/cli/record", "internal/cli/tokens"),
+	commands("tokens", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
 		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch"},
@@ -234,6 +250,15 @@ var rules = []rule{
 		pkg:  "examples/go-service",
 		ours: []string{"client"},
 	},
+}
+
+// commands is the rule for a group of commands. It names what the group needs beyond what all may use.
+func commands(group string, ours ...string) rule {
+	return rule{
+		pkg:     "internal/cli/" + group,
+		ours:    append(ours, "internal/cli", "client", "httpapi/response", "internal/localfile", "internal/shell"),
+		foreign: []string{"github.com/spf13"},
+	}
 }
 
 // imported is one import of a file.

@@ -30,3 +30,9 @@ func toUTF16(text string, firstShift, secondShift int) string {
 	}
 	return string(data)
 }
+
+// AsWritten returns the text as different tools write it: Kubernetes' secrets keep the last
+// line end, and Windows' editors start with a byte order mark.
+func AsWritten(text string) []string {
+	return []string{text, text + "\n", text + "\r\n", text + "\n\n", "\uFEFF" + text + "\r\n"}
+}

@@ -1,0 +1,257 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"jeton/internal/localfile"
+	"jeton/internal/shell"
+)
+
+const defaultURL = "http://127.0.0.1:9200"
+
+// dialer bounds the time until the next node is tried. With TLS, that includes the handshake.
+var dialer = &net.Dialer{Timeout: 10 * time.Second}
+
+// ClientFlags say where the cluster is and who the user is. The environment gives what no
+// flag does.
+type ClientFlags struct {
+	url          string
+	caCert       string
+	user         string
+	PasswordFile string
+	token        string
+	TokenFile    string
+}
+
+func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
+	flags.StringVar(&f.url, "url", "", "address of any node, or of several, separated by commas: if one does not answer, the next is asked (JETON_URL; default "+defaultURL+")")
+	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
+}
+
+func (f *ClientFlags) Register(flags *pflag.FlagSet) {
+	f.RegisterAddress(flags)
+	flags.StringVar(&f.user, "user", "", "user name (JETON_USER; default elastic when there is a password)")
+	flags.StringVar(&f.PasswordFile, "password-file", "", "`file` with the user's password, - for stdin (JETON_PASSWORD; a terminal is asked)")
+	flags.StringVar(&f.token, "token", "", "bearer token; others may see it in the list of processes (JETON_TOKEN)")
+	flags.StringVar(&f.TokenFile, "token-file", "", "`file` with a bearer token, - for stdin")
+}
+
+// Words returns the flags that were given, as a shell reads them, but without --token.
+func (f ClientFlags) Words() string {
+	var words []string
+	for _, flag := range [][2]string{{"--url", f.url}, {"--cacert", f.caCert}, {"--user", f.user}, {"--password-file", f.PasswordFile}, {"--token-file", f.TokenFile}} {
+		if flag[1] != "" {
+			words = append(words, flag[0], shell.Quote(flag[1]))
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// NewClient makes the client for the flags and the environment.
+func (p *Program) NewClient(f ClientFlags) (*Client, error) {
+	c, err := p.AnonymousClient(f)
+	if err != nil {
+		return nil, err
+	}
+	c.Authorization, err = p.authorization(f)
+	return c, err
+}
+
+// AnonymousClient is like client, but ignores all credentials.
+func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
+	var nodes []*url.URL
+	for address := range strings.SplitSeq(cmp.Or(f.url, p.Getenv("JETON_URL"), defaultURL), ",") {
+		u, err := parseURL(strings.TrimSpace(address))
+		if err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, u)
+	}
+	h, err := newHTTPClient(cmp.Or(f.caCert, p.Getenv("JETON_CACERT")))
+	if err != nil {
+		return nil, err
+	}
+	return Client{HTTP: h, flags: f.Words()}.to(nodes...)
+}
+
+// WithClient is the RunE of a command that begins with a client.
+func (p *Program) WithClient(f *ClientFlags, run func(ctx context.Context, c *Client, args []string) error) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		c, err := p.NewClient(*f)
+		if err != nil {
+			return err
+		}
+		err = run(cmd.Context(), c, args)
+		switch {
+		case !IsStatus(err, http.StatusUnauthorized):
+			return err
+		case c.Authorization == "":
+			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints", err)
+		}
+		p.warnRefusedPassword(c.Authorization)
+		return fmt.Errorf("%w; check the credentials for %s in your flags, or in JETON_USER, JETON_PASSWORD and JETON_TOKEN", err, c.Base)
+	}
+}
+
+func parseURL(text string) (*url.URL, error) {
+	u, err := url.Parse(text)
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" || u.RawQuery != "" || u.Fragment != "" {
+		return nil, UsageErrorf("the node's address, from --url or JETON_URL, must have the form http://host:port or https://host:port")
+	}
+	if strings.Contains(text, "@") { // a slash in the password would make the rest a path
+		return nil, UsageErrorf("the node's address must not contain a password: use --user and --password-file")
+	}
+	u.Path, u.RawPath = strings.TrimRight(u.Path, "/"), ""
+	return u, nil
+}
+
+// newHTTPClient trusts the CA certificates in the file caCert, or the system's if it is "".
+func newHTTPClient(caCert string) (*http.Client, error) {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+	if caCert != "" {
+		pem, err := localfile.ReadPEM(caCert)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, &NoCAError{caCert}
+		}
+		if err != nil {
+			return nil, fmt.Errorf("the CA of --cacert or JETON_CACERT: %w", err)
+		}
+		pool := x509.NewCertPool()
+		if !pool.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("%s contains no PEM certificate", caCert)
+		}
+		transport.TLSClientConfig.RootCAs = pool
+	}
+	transport.DialContext = dialer.DialContext
+	transport.DialTLSContext = dialTLS(transport.TLSClientConfig)
+	return &http.Client{
+		Transport:     transport,
+		Timeout:       ClientTimeout,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}, nil
+}
+
+// dialTLS returns a dialer that accepts certificates that are not valid yet. A cluster that
+// was bootstrapped while a clock was ahead has them, and `jeton ca rotate` must be able to
+// replace them.
+func dialTLS(config *tls.Config) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		at := time.Now()
+		for {
+			c := config.Clone()
+			c.Time = func() time.Time { return at }
+			conn, err := (&tls.Dialer{NetDialer: dialer, Config: c}).DialContext(ctx, network, address)
+			invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
+			if !ok || invalid.Reason != x509.Expired || !invalid.Cert.NotBefore.After(at) {
+				return conn, err
+			}
+			at = invalid.Cert.NotBefore
+		}
+	}
+}
+
+// authorization is the Authorization header, or "" without credentials. Credentials in flags
+// take precedence over all of those in the environment.
+func (p *Program) authorization(f ClientFlags) (string, error) {
+	byToken, byUser := f.token != "" || f.TokenFile != "", f.user != "" || f.PasswordFile != ""
+	switch {
+	case byToken && byUser, f.token != "" && f.TokenFile != "":
+		return "", UsageErrorf("--token, --token-file and --user with --password-file exclude each other")
+	case byToken:
+		return p.bearer(f.token, f.TokenFile)
+	case byUser:
+		return p.basic(f.user, f.PasswordFile)
+	}
+	byToken, byUser = p.Getenv("JETON_TOKEN") != "", p.Getenv("JETON_USER") != "" || p.Getenv("JETON_PASSWORD") != ""
+	switch {
+	case byToken && byUser:
+		return "", UsageErrorf("JETON_TOKEN and JETON_USER with JETON_PASSWORD exclude each other")
+	case byToken:
+		return p.bearer(p.Getenv("JETON_TOKEN"), "")
+	case byUser:
+		return p.basic("", "")
+	}
+	return "", nil
+}
+
+func (p *Program) bearer(token, file string) (string, error) {
+	if file != "" {
+		var err error
+		if token, err = p.ReadToken(file); err != nil {
+			return "", fmt.Errorf("--token-file: %w", err)
+		}
+	}
+	token = strings.TrimSpace(token)
+	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return "", UsageErrorf("the token must be one line of base64")
+	}
+	return "Bearer " + token, nil
+}
+
+func (p *Program) basic(user, file string) (string, error) {
+	user = cmp.Or(user, p.Getenv("JETON_USER"), "elastic")
+	if strings.Contains(user, ":") {
+		return "", UsageErrorf("the user name must not contain a colon: give the password with --password-file or JETON_PASSWORD")
+	}
+	password, err := p.userPassword(user, file)
+	if err != nil {
+		return "", err
+	}
+	return "Basic " + base64.StdEncoding.EncodeToString([]byte(user+":"+password)), nil
+}
+
+func (p *Program) userPassword(user, file string) (string, error) {
+	if file != "" {
+		password, err := p.ReadSecret(file)
+		if err != nil {
+			return "", fmt.Errorf("--password-file: %w", err)
+		}
+		return password, nil
+	}
+	if password := p.Getenv("JETON_PASSWORD"); password != "" {
+		return password, nil
+	}
+	password, asked, err := p.askPassword(user)
+	if err == nil && !asked {
+		err = UsageErrorf("the password of %s is missing: give --password-file, - for stdin, or JETON_PASSWORD", user)
+	}
+	return password, err
+}
+
+// AddTrustedCAs makes the client trust the cluster's CAs too, if it was given CAs to trust.
+// During a rotation, the nodes switch to certificates from the new CA.
+func (c *Client) AddTrustedCAs(cas string) {
+	transport, ok := c.HTTP.Transport.(*http.Transport)
+	if !ok || transport.TLSClientConfig.RootCAs == nil {
+		return
+	}
+	roots := transport.TLSClientConfig.RootCAs.Clone()
+	if !roots.AppendCertsFromPEM([]byte(cas)) || roots.Equal(transport.TLSClientConfig.RootCAs) {
+		return
+	}
+	next := transport.Clone()
+	next.TLSClientConfig.RootCAs = roots
+	next.DialTLSContext = dialTLS(next.TLSClientConfig)
+	h := *c.HTTP // a request to a slow node may still be using it
+	h.Transport = next
+	c.HTTP = &h
+}
+
+// ClientCommand is the work of a command that has a client.
+type ClientCommand = func(ctx context.Context, c *Client, args []string) error

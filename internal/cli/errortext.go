@@ -1,0 +1,128 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"jeton/internal/safetext"
+	"jeton/internal/shell"
+)
+
+// Errors end up in the logs of build jobs, and people put secrets in the wrong place on a
+// command line. A token can be recognised by its form, but a password cannot. So an error
+// does not repeat a word that the command had no use for, unless it is too short to be one.
+
+// unexpected returns a word that a command cannot use, as an error may show it.
+func unexpected(word string) string {
+	if len(word) < MinPassword {
+		return word
+	}
+	return safetext.Redacted
+}
+
+// WithExtra joins the arguments of a command that takes only the first n of them.
+func WithExtra(args []string, n int, separator string) string {
+	shown := slices.Clone(args)
+	for i := n; i < len(shown); i++ {
+		shown[i] = unexpected(shown[i])
+	}
+	return strings.Join(shown, separator)
+}
+
+// UnknownCommand is like unexpected, but shows a word that resembles a command of cmd.
+func UnknownCommand(cmd *cobra.Command, word string) string {
+	cmd.SuggestionsMinimumDistance = 3
+	if len(cmd.SuggestionsFor(word)) > 0 {
+		return word
+	}
+	return unexpected(word)
+}
+
+var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
+
+// ParseError words an error of cobra or pflag without the values that they would repeat.
+func ParseError(cmd *cobra.Command, err error) string {
+	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
+		if e.GetSpecifiedShortnames() != "" {
+			return fmt.Sprintf("unknown flag: -%.1s; put -- before a name that begins with a dash", e.GetSpecifiedName())
+		}
+		name := flagName.FindString(safetext.Redact(e.GetSpecifiedName()))
+		return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name))
+	}
+	if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
+		return strings.ReplaceAll(e.Error(), strconv.Quote(e.GetValue()), strconv.Quote(unexpected(e.GetValue())))
+	}
+	if e, ok := errors.AsType[*pflag.InvalidSyntaxError](err); ok {
+		return "bad flag syntax: " + unexpected(e.GetSpecifiedFlag())
+	}
+	// Cobra has no type for this error.
+	rest, unknown := strings.CutPrefix(err.Error(), "unknown command ")
+	quoted, _ := strconv.QuotedPrefix(rest)
+	word, notQuoted := strconv.Unquote(quoted)
+	if !unknown || notQuoted != nil {
+		return err.Error()
+	}
+	message := "unknown command " + strconv.Quote(UnknownCommand(cmd, word)) + rest[len(quoted):]
+	if !cmd.HasSubCommands() {
+		message += ", which takes no arguments"
+	}
+	return message
+}
+
+// errorText makes the message of a failed command safe for a terminal and for a log.
+func (p *Program) errorText(cmd *cobra.Command, message string) string {
+	message = safetext.Lines(message)
+	for _, secret := range p.misplacedSecrets(cmd) {
+		if unexpected(secret) == secret {
+			continue
+		}
+		for _, form := range []string{shell.Quote(secret), strconv.Quote(secret), secret} {
+			word := regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(safetext.Lines(form)) + `($|[^\w-])`)
+			message = word.ReplaceAllString(message, "${1}"+safetext.Redacted+"${2}")
+		}
+	}
+	return safetext.Redact(message)
+}
+
+// misplacedSecrets returns the words of the command line that are secrets from the
+// environment, or that stand where the name of a secret's file belongs and are not a path.
+func (p *Program) misplacedSecrets(cmd *cobra.Command) (secrets []string) {
+	words := slices.Clone(cmd.Flags().Args())
+	cmd.Flags().Visit(func(f *pflag.Flag) {
+		value := f.Value.String()
+		if strings.HasSuffix(f.Name, "-file") && f.Name != "output-file" && !looksLikePath(value) {
+			secrets = append(secrets, value)
+		}
+		if list, ok := f.Value.(pflag.SliceValue); ok {
+			words = append(words, list.GetSlice()...)
+		}
+		words = append(words, value)
+	})
+	for _, name := range []string{"JETON_PASSWORD", "JETON_TOKEN", "ELASTIC_PASSWORD"} {
+		if secret := p.Getenv(name); slices.Contains(words, secret) {
+			secrets = append(secrets, secret)
+		}
+	}
+	return secrets
+}
+
+// pathForm matches how people begin and end the names of files with secrets.
+var pathForm = regexp.MustCompile(`(?i)^(~|\.\.?)/|\.(txt|token|password|passphrase|pass|pw|secret|key|pem|env)$`)
+
+func looksLikePath(s string) bool {
+	dir, _ := filepath.Split(s)
+	return Exists(s) || filepath.IsAbs(s) || Exists(dir) || pathForm.MatchString(s)
+}
+
+// Notef prints a line to standard error, for a command that continues.
+func (p *Program) Notef(format string, a ...any) {
+	_, _ = fmt.Fprintln(p.Stderr, safetext.Redact(Visible(fmt.Sprintf(format, a...))))
+}

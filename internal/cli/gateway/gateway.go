@@ -1,0 +1,148 @@
+// Package gateway has the command gateway.
+package gateway
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/cli"
+	"jeton/internal/gateway"
+	"jeton/internal/shell"
+)
+
+func GatewayCommand(p *cli.Program) *cobra.Command {
+	var (
+		f   cli.ClientFlags
+		o   gateway.Options
+		lua bool
+	)
+	cmd := &cobra.Command{
+		Use:   "gateway " + strings.Join(gateway.Names(), "|") + " --require REQUIREMENT --service URL",
+		Short: "Print the configuration of a gateway that asks this cluster about each request",
+		Long: `Print the configuration of a gateway that lets only the callers that you name
+reach a service. The configuration goes to stdout, and the next steps to stderr:
+
+    jeton gateway nginx --require account=apps/ci --service http://127.0.0.1:8080
+
+A requirement is account=NAMESPACE/SERVICE, role=NAME or
+privilege=APPLICATION:PRIVILEGE. Of values separated by commas, one is enough; of
+several requirements, all must hold. Add users=true to admit users too, and
+challenge=basic for clients that send the token as a password, such as git. Add
+audience=URI to name the service: an access token that is bound to a service passes
+only a gateway that names it.
+
+The command asks the cluster for its nodes, which needs the privilege monitor. With
+read_security, it also warns about names in a requirement that do not exist. With
+--node it needs no cluster. Run it again when the nodes change, and reload the gateway.`,
+		Args:      cobra.ExactArgs(1),
+		ValidArgs: gateway.Names(),
+	}
+	flags := cmd.Flags()
+	flags.StringArrayVar(&o.Require, "require", nil, "the `requirement` that callers must meet, such as account=apps/ci; can be repeated")
+	flags.StringVar(&o.Service, "service", "", "`URL` of the service, such as http://127.0.0.1:8080")
+	flags.StringSliceVar(&o.Nodes, "node", nil, "`URLs` of the nodes as the gateway reaches them, separated by commas (default: ask the cluster)")
+	flags.StringVar(&o.Listen, "listen", "", "`[ADDRESS:]PORT` of the gateway (default 80, or 443 with --certificate)")
+	flags.StringVar(&o.Host, "host", "", "`name` by which callers reach the gateway (default: any)")
+	flags.StringVar(&o.Certificate, "certificate", "", "PEM `file` on the gateway with its certificate and key, to serve callers with TLS")
+	flags.StringVar(&o.CAFile, "ca-file", "", "`file` on the gateway with the nodes' CA (default: jeton-ca.crt in the gateway's directory)")
+	flags.StringVar(&o.NodeName, "node-name", "", "`name` in the certificates of all nodes, if they are your own (default "+gateway.SharedName+")")
+	flags.BoolVar(&o.GRPC, "grpc", false, "the service speaks gRPC")
+	flags.BoolVar(&o.WebSocket, "websocket", false, "the service accepts WebSockets")
+	flags.StringSliceVar(&o.Public, "public", nil, "`paths` that need no token, with everything below them, such as /healthz")
+	flags.BoolVar(&o.Preflight, "cors-preflight", false, "let CORS preflight requests reach the service without a token")
+	flags.StringVar(&o.TokenHeader, "token-header", "", "`header` with the bare token, such as X-API-Key; the service then gets the caller's Authorization")
+	flags.BoolVar(&lua, "lua", false, "print the script that the configuration of haproxy or apache loads, instead of the configuration")
+	flags.StringVar(&o.LuaFile, "lua-file", "", "`file` on the gateway with that script (default: jeton.lua in the gateway's directory)")
+	f.Register(flags)
+
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case lua && gateway.Script(args[0]) == "":
+			return cli.UsageErrorf("--lua is only for haproxy and apache")
+		case lua:
+			_, err := fmt.Fprint(p.Stdout, gateway.Script(args[0]))
+			return err
+		case len(o.Nodes) > 0:
+			if err := printGateway(p, args[0], o); err != nil {
+				return err
+			}
+			p.Notef("The names in --require were not checked, because --node asks no cluster.")
+			return nil
+		}
+		// Report a wrong command line before asking for a password or waiting for the cluster.
+		o.Nodes = []string{"https://" + gateway.SharedName}
+		draft, err := gateway.Generate(args[0], o)
+		if err != nil {
+			return cli.UsageErrorf("%v", err)
+		}
+		return p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) (err error) {
+			if o.Nodes, err = nodeURLs(ctx, c); err != nil {
+				return fmt.Errorf("%w; without a cluster, name the nodes with --node", err)
+			}
+			if err := checkNodeName(ctx, c, cmp.Or(o.NodeName, gateway.SharedName)); err != nil {
+				return err
+			}
+			if err := printGateway(p, args[0], o); err != nil {
+				return err
+			}
+			warnUnknownNames(ctx, p, c, draft.Require)
+			return nil
+		})(cmd, args)
+	}
+	return cmd
+}
+
+func printGateway(p *cli.Program, name string, o gateway.Options) error {
+	config, err := gateway.Generate(name, o)
+	if err != nil {
+		return cli.UsageErrorf("%v", err)
+	}
+	if _, err := fmt.Fprint(p.Stdout, config.Text); err != nil {
+		return err
+	}
+	fmt.Fprintln(p.Stderr, strings.Join(config.Steps, "\n"))
+	switch {
+	case config.CAFile == "":
+		fmt.Fprintln(p.Stderr, "The nodes do not use TLS, so the gateway needs no CA and sends them tokens unencrypted.")
+	case o.NodeName != "":
+		fmt.Fprintf(p.Stderr, "Copy the CA of the nodes' certificates to %s on the gateway.\n", config.CAFile)
+	default:
+		fmt.Fprintf(p.Stderr, "The gateway needs the cluster's CA, ca.crt in any node's data directory: jeton node ca > %s\n", shell.Quote(config.CAFile))
+	}
+	fmt.Fprintln(p.Stderr, config.Reload)
+	return nil
+}
+
+// nodeURLs returns the addresses that the members publish for clients, including those of
+// members that are down: the configuration outlives an outage.
+func nodeURLs(ctx context.Context, c *cli.Client) ([]string, error) {
+	list, err := c.Members(ctx)
+	var urls []string
+	for _, m := range list.Nodes {
+		if m.HTTPAddress != "" && m.State != "leaving" {
+			urls = append(urls, c.Base.Scheme+"://"+m.HTTPAddress)
+		}
+	}
+	return urls, err
+}
+
+// checkNodeName fails if a gateway that expects this name would refuse the node's certificate.
+func checkNodeName(ctx context.Context, c *cli.Client, name string) error {
+	resp, err := c.Ask(ctx, c.HTTP, cli.Request{Method: http.MethodGet, Path: "/livez"})
+	if err != nil {
+		return err
+	}
+	_ = resp.Body.Close()
+	if resp.TLS == nil {
+		return nil
+	}
+	if err := resp.TLS.PeerCertificates[0].VerifyHostname(name); err != nil {
+		return fmt.Errorf("a gateway could not verify %s: %w; give --node-name a name that is in the certificates of all nodes", c.Base.Redacted(), err)
+	}
+	return nil
+}

@@ -1,0 +1,182 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/spf13/pflag"
+
+	"jeton/internal/safetext"
+	"jeton/internal/timevalue"
+)
+
+// Choice is the value of a flag that takes one of a few words.
+type Choice struct {
+	Value   string
+	Choices []string
+}
+
+func (c *Choice) String() string { return c.Value }
+
+func (c *Choice) Type() string { return strings.Join(c.Choices, "|") }
+
+func (c *Choice) Set(text string) error {
+	if !slices.Contains(c.Choices, text) {
+		return fmt.Errorf("must be one of %s", strings.Join(c.Choices, ", "))
+	}
+	c.Value = text
+	return nil
+}
+
+// APITime is the value of a flag with a time that the API reads, such as 90d.
+type APITime string
+
+func (t *APITime) String() string { return string(*t) }
+
+func (t *APITime) Type() string { return "time" }
+
+func (t *APITime) Set(text string) error {
+	if _, err := timevalue.Parse("", text); err != nil {
+		return errors.New("must be a whole number with a unit, such as 90d, 12h or 30m")
+	}
+	*t = APITime(text)
+	return nil
+}
+
+// Duration returns the time, or 0 if the flag was not given.
+func (t APITime) Duration() time.Duration {
+	d, _ := timevalue.Parse("", string(t)) // Set has checked it
+	return d
+}
+
+// OutputFlag adds -o. The first choice is the default.
+func OutputFlag(flags *pflag.FlagSet, choices ...string) *Choice {
+	c := &Choice{choices[0], choices}
+	flags.VarP(c, "output", "o", "output format")
+	return c
+}
+
+// Print prints v as JSON if -o asks for it, else what write writes.
+func (p *Program) Print(output *Choice, v any, write func(io.Writer) error) error {
+	if output.Value == "json" {
+		return WriteJSON(p.Stdout, v)
+	}
+	out := &checkedWriter{w: p.Stdout}
+	return cmp.Or(write(out), out.err)
+}
+
+// checkedWriter remembers that a write failed, for code that does not check every one.
+type checkedWriter struct {
+	w   io.Writer
+	err error
+}
+
+func (c *checkedWriter) Write(p []byte) (int, error) {
+	n, err := c.w.Write(p)
+	c.err = cmp.Or(c.err, err)
+	return n, err
+}
+
+// Text writes s for print.
+func Text(s string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, s)
+		return err
+	}
+}
+
+type Table struct {
+	Header []string
+	Rows   [][]string
+}
+
+func (t Table) Write(w io.Writer) error {
+	tw := NewTableWriter(w, t.Header)
+	for _, row := range t.Rows {
+		if err := tw.Add(row); err != nil {
+			return err
+		}
+	}
+	return tw.Flush()
+}
+
+func WriteJSON(w io.Writer, v any) error {
+	data, err := marshal(v, "")
+	if err == nil {
+		_, err = w.Write(append(data, '\n'))
+	}
+	return err
+}
+
+// marshal returns indented JSON in which nothing can control a terminal. Lines after the
+// first begin with prefix.
+func marshal(v any, prefix string) ([]byte, error) {
+	var b bytes.Buffer
+	encoder := json.NewEncoder(&b)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent(prefix, "  ")
+	err := encoder.Encode(v)
+	return safetext.JSON(bytes.TrimSuffix(b.Bytes(), []byte("\n"))), err
+}
+
+// Visible replaces what could control a terminal in text from elsewhere.
+func Visible(text string) string {
+	return strings.Map(func(r rune) rune {
+		if !unicode.IsPrint(r) || safetext.Hidden(r) {
+			return '?'
+		}
+		return r
+	}, text)
+}
+
+// UsedHour shows the whole hour of a last use. The API has its beginning, which may be before the
+// credential was created.
+func UsedHour(millis int64) string {
+	if millis == 0 {
+		return ""
+	}
+	return Minute(millis) + time.UnixMilli(millis).Add(time.Hour).Format("-15:04")
+}
+
+// UnixMilli returns a time as JSON output has it: 0 stands for none.
+func UnixMilli(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
+	}
+	return t.UnixMilli()
+}
+
+// Changed prints the result of a command that changes something.
+func (p *Program) Changed(output *Choice, name, result string) error {
+	return p.ChangedTo(output, name, result, name+" was "+result)
+}
+
+// ChangedTo does the same with its own text.
+func (p *Program) ChangedTo(output *Choice, name, result, done string) error {
+	change := struct {
+		Name   string `json:"name"`
+		Result string `json:"result"`
+	}{name, result}
+	if err := p.Print(output, change, Text(Visible(done)+"\n")); err != nil {
+		return fmt.Errorf("%s, but this result could not be printed: %w", done, err)
+	}
+	return nil
+}
+
+func YesNo(b bool) string {
+	if b {
+		return "yes"
+	}
+	return "no"
+}
+
+// Minute formats Unix milliseconds.
+func Minute(millis int64) string { return time.UnixMilli(millis).Local().Format("2006-01-02 15:04") }

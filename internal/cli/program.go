@@ -1,0 +1,174 @@
+// Package cli is what all commands of jeton share: input and output, flags, exit codes, signals,
+// the connection to a cluster, and the wording of its errors.
+//
+// Each package below it holds one group of commands. Package server runs nodes; the client
+// commands reach a cluster only through its HTTP API.
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/localfile"
+)
+
+// Exit codes of all commands but service-tokens and users, which have those of the
+// Elasticsearch tools that they copy.
+const (
+	exitOK     = 0
+	exitFailed = 1
+	ExitUsage  = 64
+)
+
+// Program is one run of jeton.
+type Program struct {
+	Stdin   io.Reader
+	Stdout  io.Writer
+	Stderr  io.Writer
+	Environ []string // as os.Environ returns it
+	Version string
+
+	parsed bool // the command line was parsed without an error
+}
+
+// Execute runs the command that args name, and returns the exit code.
+func (p *Program) Execute(root *cobra.Command, args []string) int {
+	root.SilenceErrors, root.SilenceUsage = true, true
+	root.PersistentPreRun = func(*cobra.Command, []string) { p.parsed = true }
+	words := []string{}
+	for _, word := range args {
+		words = append(words, localfile.Text(word)) // Kubernetes can put a secret's value, with its line break, into an argument
+	}
+	root.SetArgs(words)
+	root.SetIn(p.Stdin)
+	help := &checkedWriter{w: p.Stdout} // cobra ignores errors when it prints help
+	root.SetOut(help)
+	root.SetErr(p.Stderr)
+	checkBuiltInArgs(root, words)
+	cmd, err := root.ExecuteContextC(context.Background())
+	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
+		p.Notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
+	}
+	if err == nil && help.err != nil {
+		p.parsed, err = true, help.err
+	}
+	code := p.report(cmd, err)
+	p.CloseLog()
+	return code
+}
+
+// checkBuiltInArgs makes cobra's own commands fail for an unknown shell or topic. By default
+// they print their help and succeed.
+func checkBuiltInArgs(root *cobra.Command, words []string) {
+	root.InitDefaultHelpCmd()
+	root.InitDefaultCompletionCmd(words...)
+	for _, cmd := range root.Commands() {
+		switch cmd.Name() {
+		case "completion": // cobra checks the arguments only of a command that can run
+			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
+		case "help":
+			cmd.Args = func(_ *cobra.Command, args []string) error {
+				if _, _, err := root.Find(args); err != nil {
+					return UsageErrorf("there is no help for %q", UnknownCommand(root, args[0]))
+				}
+				return nil
+			}
+		}
+	}
+}
+
+// Group makes a command that only holds other commands.
+func (p *Program) Group(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
+	cmd.AddCommand(commands...)
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			var names []string
+			for _, c := range cmd.Commands() {
+				names = append(names, c.Name())
+			}
+			return UsageErrorf("unknown command %q for %q, which has: %s", args[0], cmd.CommandPath(), strings.Join(names, ", "))
+		}
+		fmt.Fprint(p.Stderr, cmd.UsageString(), "\n")
+		return UsageErrorf("a command is missing")
+	}
+	return cmd
+}
+
+// Getenv returns the variable's text, "" when it is not set.
+func (p *Program) Getenv(name string) string {
+	value := ""
+	for _, e := range p.Environ {
+		if text, ok := strings.CutPrefix(e, name+"="); ok {
+			value = localfile.Text(text)
+		}
+	}
+	return value
+}
+
+// usageError is a wrong command line.
+type usageError struct{ reason string }
+
+func (e *usageError) Error() string { return e.reason }
+
+func UsageErrorf(format string, a ...any) error {
+	return &usageError{fmt.Sprintf(format, a...)}
+}
+
+// report prints why a command failed, and returns the exit code.
+func (p *Program) report(cmd *cobra.Command, err error) int {
+	var usage *usageError
+	var tool *ToolError
+	switch {
+	case err == nil:
+		return exitOK
+	case errors.Is(err, ErrDrift): // the plan has been printed
+		return exitDrift
+	case errors.As(err, &tool):
+		tool.Message = p.errorText(cmd, tool.Message)
+		return tool.report(p.Stderr)
+	case errors.As(err, &usage) || !p.parsed:
+		fmt.Fprintf(p.Stderr, "jeton: %s\nusage: %s\nRun '%s --help' for more.\n", p.errorText(cmd, ParseError(cmd, err)), cmd.UseLine(), cmd.CommandPath())
+		return ExitUsage
+	default:
+		fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, err.Error()))
+		return exitFailed
+	}
+}
+
+// UntilSignal returns a context that ends when a signal asks the command to end. It is for
+// commands that must clean up before they exit. After stop, a signal ends the process at
+// once.
+func UntilSignal(ctx context.Context) (_ context.Context, stop func()) {
+	signal.Ignore(syscall.SIGPIPE) // sent when the reader of the output has gone
+	signals := []os.Signal{os.Interrupt, syscall.SIGTERM}
+	if !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+		signals = append(signals, syscall.SIGHUP)
+	}
+	return signal.NotifyContext(ctx, signals...)
+}
+
+// exitDrift is the exit code of apply --check if the cluster differs from the files.
+const exitDrift = 2
+
+var ErrDrift = errors.New("the cluster differs from the files")
+
+// Pause waits for d. It returns false if ctx ends first.
+func Pause(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-timer.C:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

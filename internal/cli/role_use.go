@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+
+	"jeton/internal/levenshtein"
+)
+
+// RoleNames returns the roles that exist; for a delegate, those that it may grant.
+func (c *Client) RoleNames(ctx context.Context) ([]string, error) {
+	var answer struct{ Roles []string }
+	err := c.Do(ctx, Request{Method: http.MethodGet, Path: "/_jeton/role"}, &answer)
+	return answer.Roles, err
+}
+
+// WarnMissingRoles names roles that do not exist. They may be created later.
+func (p *Program) WarnMissingRoles(ctx context.Context, c *Client, names []string) {
+	if len(names) == 0 {
+		return
+	}
+	known, unlisted := c.RoleNames(ctx)
+	for _, name := range names {
+		if slices.Contains(known, name) {
+			continue
+		}
+		if unlisted != nil { // a node of an earlier release has no such list
+			if _, err := c.Role(ctx, name); !IsMissing(err) {
+				continue
+			}
+		}
+		if meant := Nearest(name, known); meant != "" {
+			p.Notef("warning: role %s does not exist; did you mean %s?", name, meant)
+		} else {
+			p.Notef("warning: %v", c.Missing("role", name))
+		}
+	}
+}
+
+// SimilarRoles returns nearest for the cluster's roles, which it fetches when they are first needed.
+func (c *Client) SimilarRoles(ctx context.Context) func(missing string) string {
+	known := sync.OnceValue(func() []string {
+		names, _ := c.RoleNames(ctx) // without them, there is only no suggestion
+		return names
+	})
+	meant := map[string]string{}
+	return func(missing string) string {
+		if _, done := meant[missing]; !done {
+			meant[missing] = Nearest(missing, known())
+		}
+		return meant[missing]
+	}
+}
+
+// Nearest returns the candidate that name is most likely a misspelling of, or "".
+func Nearest(name string, candidates []string) (meant string) {
+	const compared = 100 // bytes; the cost of a comparison grows with the square
+	fold := func(s string) string { return strings.ToLower(s[:min(len(s), compared)]) }
+	name = fold(name)
+	least := max(2, len(name)/3) + 1
+	for _, candidate := range candidates {
+		if d := levenshtein.Distance(name, fold(candidate)); d < least && d < len(name) {
+			meant, least = candidate, d
+		}
+	}
+	return meant
+}

@@ -1,0 +1,211 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"strings"
+
+	"golang.org/x/term"
+
+	"jeton/internal/localfile"
+)
+
+const MinPassword = 6 // characters
+
+// MaxSecretFile bounds files with a password or a token, in bytes.
+const MaxSecretFile = 64 << 10
+
+// ReadInput reads a file of at most limit bytes, or stdin for "-". name is for messages.
+func (p *Program) ReadInput(path string, limit int) (data []byte, name string, err error) {
+	if path != "-" {
+		data, err = localfile.ReadUpTo(path, limit)
+		return data, path, err
+	}
+	if data, err = io.ReadAll(io.LimitReader(p.Stdin, int64(limit)+1)); err != nil {
+		return nil, "", fmt.Errorf("cannot read stdin: %w", err)
+	}
+	if len(data) > limit {
+		return nil, "", fmt.Errorf("stdin is larger than %d bytes", limit)
+	}
+	return data, "stdin", nil
+}
+
+// ReadWith reads a file, or stdin for "-", with one of the decoders of package localfile. The
+// result is never empty.
+func (p *Program) ReadWith(decode func([]byte) (string, error), path string, limit int) (string, error) {
+	data, name, err := p.ReadInput(path, limit)
+	if err != nil {
+		return "", err
+	}
+	text, err := decode(data)
+	switch {
+	case err != nil:
+		return "", fmt.Errorf("%s: %w", name, err)
+	case text == "":
+		return "", fmt.Errorf("%s is empty", name)
+	}
+	return text, nil
+}
+
+// ReadText reads a document of at most limit bytes as UTF-8 with line feeds.
+func (p *Program) ReadText(path string, limit int) (string, error) {
+	return p.ReadWith(localfile.Decode, path, limit)
+}
+
+// ReadSecret reads a file that holds one password or passphrase, or stdin for "-".
+func (p *Program) ReadSecret(path string) (string, error) {
+	return p.ReadWith(localfile.Secret, path, MaxSecretFile)
+}
+
+// ReadToken reads a file that holds one token, or stdin for "-".
+func (p *Program) ReadToken(path string) (string, error) {
+	return p.ReadWith(localfile.Token, path, MaxSecretFile)
+}
+
+// ReadPassphrase reads the file of --passphrase-file, and warns if it has more than it seems to.
+func (p *Program) ReadPassphrase(path string) (string, error) {
+	passphrase, err := p.ReadSecret(path)
+	if err != nil {
+		return "", fmt.Errorf("--passphrase-file: %w", err)
+	}
+	p.Warn(DoubtsAbout("the passphrase of --passphrase-file", passphrase))
+	return passphrase, nil
+}
+
+// DoubtsAbout returns a warning if a secret has characters that were probably not meant.
+func DoubtsAbout(what, secret string) (warnings []string) {
+	if doubt := localfile.Doubt(secret); doubt != "" {
+		return []string{what + " " + doubt}
+	}
+	return nil
+}
+
+// CheckNewPassword refuses a password that is not text, which nobody could type and JSON
+// cannot carry. It warns about one that is easy to mistype.
+func CheckNewPassword(password string) (warnings []string, err error) {
+	if _, err := localfile.Decode([]byte(password)); err != nil {
+		return nil, fmt.Errorf("the new password %w", errors.Unwrap(err))
+	}
+	return DoubtsAbout("the new password", password), nil
+}
+
+// warnRefusedPassword names what may be wrong with the password in a refused Authorization header.
+func (p *Program) warnRefusedPassword(authorization string) {
+	r := http.Request{Header: http.Header{"Authorization": {authorization}}}
+	if _, password, ok := r.BasicAuth(); ok {
+		p.Warn(DoubtsAbout("the refused password", password))
+	}
+}
+
+var ErrMismatch = errors.New("the two passwords differ; nothing was changed")
+
+// AskNewPassword asks for a new password twice on the terminal. Without a terminal, stdin
+// holds the password: one line, or the same line twice, as scripts write for a tool that
+// asks twice.
+func (p *Program) AskNewPassword(prompt, promptAgain string) (string, error) {
+	password, terminal, err := p.ask(prompt)
+	if err != nil {
+		return "", err
+	}
+	if !terminal {
+		return p.newPasswordFromStdin()
+	}
+	again, _, err := p.ask(promptAgain)
+	if err == nil && again != password {
+		err = ErrMismatch
+	}
+	return password, err
+}
+
+func (p *Program) newPasswordFromStdin() (string, error) {
+	text, err := p.ReadSecret("-")
+	if err != nil {
+		return "", fmt.Errorf("without a terminal, stdin must contain the new password: %w", err)
+	}
+	password, again, twice := strings.Cut(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text), "\n")
+	if twice && again != password {
+		return "", ErrMismatch
+	}
+	return password, nil
+}
+
+// askPassword asks on the terminal; ok is false without one.
+func (p *Program) askPassword(user string) (password string, ok bool, err error) {
+	return p.ask(fmt.Sprintf("password of %s: ", user))
+}
+
+// ask asks on the terminal, without showing the answer; ok is false without a terminal.
+func (p *Program) ask(prompt string) (answer string, ok bool, err error) {
+	f, ok := p.Stdin.(*os.File)
+	if !ok || !IsTerminalIn(f) {
+		return "", false, nil
+	}
+	fmt.Fprint(p.Stderr, prompt)
+	typed, err := term.ReadPassword(int(f.Fd()))
+	fmt.Fprintln(p.Stderr)
+	return localfile.Text(string(typed)), true, err
+}
+
+// ElasticPassword is the first password of the user elastic from the environment, or "".
+func (p *Program) ElasticPassword() (string, error) {
+	password, file := p.Getenv("ELASTIC_PASSWORD"), p.Getenv("ELASTIC_PASSWORD_FILE")
+	switch {
+	case password != "" && file != "":
+		return "", errors.New("ELASTIC_PASSWORD and ELASTIC_PASSWORD_FILE are both set: remove one")
+	case file == "-": // a file with this name: the environment has no stdin
+		return p.ReadSecret("./-")
+	case file != "":
+		password, err := p.ReadSecret(file)
+		if err != nil {
+			return "", fmt.Errorf("ELASTIC_PASSWORD_FILE: %w", err)
+		}
+		return password, nil
+	}
+	return password, nil
+}
+
+func IsTerminalIn(r io.Reader) bool {
+	f, ok := r.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+func IsTerminal(w io.Writer) bool {
+	f, ok := w.(*os.File)
+	return ok && term.IsTerminal(int(f.Fd()))
+}
+
+// ReadAnswer reads the first line of stdin, and leaves the rest for the password.
+func (p *Program) ReadAnswer() (string, error) {
+	line, err := readLine(p.Stdin, maxAnswerLine)
+	if err != nil || !strings.Contains(line, "\x00") {
+		return line, err
+	}
+	// In UTF-16, a line does not end at the byte of its line feed, so decode all of stdin.
+	p.Stdin = io.MultiReader(strings.NewReader(line), p.Stdin)
+	text, err := p.ReadText("-", MaxSecretFile)
+	line, rest, _ := strings.Cut(text, "\n")
+	p.Stdin = strings.NewReader(rest)
+	return line, err
+}
+
+// maxAnswerLine bounds the line with y or N, in bytes.
+const maxAnswerLine = 1 << 10
+
+// readLine reads to the end of the line and no further: a password may follow.
+func readLine(from io.Reader, limit int) (string, error) {
+	var line []byte
+	for one := make([]byte, 1); len(line) < limit; {
+		n, err := from.Read(one)
+		if n == 1 && one[0] == '\n' || errors.Is(err, io.EOF) {
+			return string(append(line, one[:n]...)), nil
+		}
+		if err != nil {
+			return "", err
+		}
+		line = append(line, one[:n]...)
+	}
+	return "", fmt.Errorf("the line is longer than %d bytes", limit)
+}

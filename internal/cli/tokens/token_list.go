@@ -1,0 +1,273 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/internal/cli"
+)
+
+// acceptNodes asks for the response with the file tokens of all nodes.
+const acceptNodes = "application/vnd.elasticsearch+json;compatible-with=9"
+
+// TokenInfo is a token in the output of -o json.
+type TokenInfo struct {
+	ServiceAccount string   `json:"service_account"`
+	Name           string   `json:"name"`
+	Type           string   `json:"type"`  // index or file
+	Nodes          []string `json:"nodes"` // with the file token; empty for an index token, which is on every node
+	Expired        bool     `json:"expired"`
+	tokenRecord
+}
+
+// tokenRecord is what the API lists about an index token.
+type tokenRecord struct {
+	tokenTimes
+	Roles       []string `json:"roles,omitzero"`     // to which it is narrowed; nil: it has all of its account's
+	Imported    bool     `json:"imported,omitempty"` // an imported key is its value, or its old value
+	KeyLastUsed int64    `json:"imported_key_last_used,omitempty"`
+
+	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
+	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
+}
+
+// tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
+type tokenTimes struct {
+	Created       int64 `json:"creation,omitempty"`
+	Expires       int64 `json:"expiration,omitempty"`
+	LastUsed      int64 `json:"last_used,omitempty"`
+	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
+}
+
+func indexToken(account, name string, t tokenRecord) TokenInfo {
+	expired := t.Expires != 0 && t.Expires <= time.Now().UnixMilli()
+	return TokenInfo{account, name, "index", []string{}, expired, t}
+}
+
+func tokenListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var unused, expiring cli.APITime
+	var imported bool
+	cmd := &cobra.Command{
+		Use:   "list [NAMESPACE/SERVICE]",
+		Short: "List the tokens of a service account, or of all accounts",
+		Long: `List the tokens of a service account, or of all accounts.
+
+File tokens are listed only if you name their account, and without a filter. NODES says
+which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
+
+Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
+not recorded. An expired token stays in the list for a week. A warning names each old
+value of a rotation that is still in use.`,
+		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg),
+	}
+	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
+	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the old value of a rotation")
+	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `time`, such as 30d")
+	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		switch {
+		case imported && expiring != "":
+			return cli.UsageErrorf("give either --imported or --expiring")
+		case imported:
+			return listImported(ctx, p, c, output, strings.Join(args, ""), string(unused))
+		case expiring != "":
+			return listExpiring(ctx, p, c, output, strings.Join(args, ""), string(unused), expiring.Duration())
+		}
+		if len(args) == 0 {
+			list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
+			return list.finish(IndexTokens(ctx, c, string(unused), list.add))
+		}
+		return listTokensOf(ctx, p, c, output, args[0], string(unused))
+	})
+	return cmd
+}
+
+func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) (err error) {
+	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.row, [2]string{"service_account", account})
+	var asked nodesAsked
+	if unused == "" {
+		asked, err = tokensOf(ctx, c, account, list.add)
+	} else {
+		err = IndexTokens(ctx, c, unused, func(t TokenInfo) error {
+			if t.ServiceAccount != account {
+				return nil
+			}
+			return list.add(t)
+		})
+	}
+	if err == nil && list.Count == 0 {
+		err = c.MissingAccount(ctx, account)
+	}
+	if err == nil && asked.Failed > 0 {
+		p.Notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
+		if list.JSON != nil {
+			list.JSON.Close()
+			err = list.JSON.Value("failed_nodes", asked.Failed)
+		}
+	}
+	return list.finish(err)
+}
+
+// listExpiring lists the tokens that expire within a time: those of the account, or all for "".
+func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string, within time.Duration) error {
+	if within <= 0 {
+		return cli.UsageErrorf("--expiring must be greater than zero: give a time such as 30d")
+	}
+	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
+	err := IndexTokens(ctx, c, unused, func(t TokenInfo) error {
+		switch {
+		case account != "" && t.ServiceAccount != account:
+		case t.ExpiresWithin(within):
+			return list.add(t)
+		case time.Until(time.UnixMilli(t.PreviousUntil)) < within:
+			list.old.Add(t) // only its old value expires
+		}
+		return nil
+	})
+	if err == nil && list.Count == 0 && account != "" {
+		err = c.MissingAccount(ctx, account)
+	}
+	return list.finish(err)
+}
+
+func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
+	return t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
+}
+
+// listImported lists the tokens with an imported key: those of the account, or all for "".
+func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) error {
+	type credential struct {
+		Account string `json:"service_account"`
+		Name    string `json:"name"`
+		tokenRecord
+	}
+	query := url.Values{"imported": {"true"}}
+	if unused != "" {
+		query.Set("unused_for", unused)
+	}
+	var silent []string
+	list := newTokenListing(p, c, output, importedHeader, TokenInfo.importedRow)
+	get := cli.Request{Method: http.MethodGet, Path: "/_security/service/_credentials?" + query.Encode()}
+	err := c.ReadList(ctx, get, "credentials", map[string]any{"uses_missing_from": &silent}, func(r *cli.JSONReader) error {
+		return cli.ReadElements(r, func(t credential) error {
+			if account != "" && t.Account != account {
+				return nil
+			}
+			return list.add(indexToken(t.Account, t.Name, t.tokenRecord))
+		})
+	})
+	if err == nil && list.Count == 0 && account != "" {
+		err = c.MissingAccount(ctx, account)
+	}
+	noteMissingUses(p, silent)
+	return list.finish(err)
+}
+
+func noteMissingUses(p *cli.Program, nodes []string) {
+	if len(nodes) > 0 {
+		p.Notef("warning: no answer from %s, so uses there in the last minute are missing", cli.Visible(strings.Join(nodes, ", ")))
+	}
+}
+
+// nodesAsked counts the nodes that were asked for their file tokens.
+type nodesAsked struct{ Total, Failed int }
+
+// tokensOf yields the tokens of an account: the index tokens, then the file tokens, each sorted
+// by name.
+func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(TokenInfo) error) (nodesAsked, error) {
+	var files struct {
+		Asked  nodesAsked                          `json:"_nodes"`
+		Tokens map[string]struct{ Nodes []string } `json:"file_tokens"`
+	}
+	get := cli.Request{Method: http.MethodGet, Path: cli.CredentialPath(account) + "?detail=true", Accept: acceptNodes}
+	err := c.ReadList(ctx, get, "tokens", map[string]any{"nodes_credentials": &files}, func(r *cli.JSONReader) error {
+		return cli.ReadMembers(r, func(name string, t tokenRecord) error { return yield(indexToken(account, name, t)) })
+	})
+	for _, name := range slices.Sorted(maps.Keys(files.Tokens)) {
+		if err == nil {
+			err = yield(TokenInfo{ServiceAccount: account, Name: name, Type: "file", Nodes: files.Tokens[name].Nodes})
+		}
+	}
+	return files.Asked, err
+}
+
+// IndexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
+// yields only those that nobody has used for it.
+func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
+	if unused != "" && cli.APITime(unused).Duration() == 0 { // to the client, 0 means all tokens
+		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
+	}
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.AllTokens(ctx, cli.APITime(unused).Duration())
+	}
+	return cli.Each(ctx, c, list, func(t jetonclient.Token) error {
+		times := tokenTimes{cli.UnixMilli(t.Created), cli.UnixMilli(t.Expires), cli.UnixMilli(t.LastUsed), cli.UnixMilli(t.PreviousUntil)}
+		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse}))
+	})
+}
+
+var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "ONLY ROLES" + cli.OptionalColumn}
+
+func (t TokenInfo) row() []string {
+	nodes, expires, used, old := "all", "", cli.UsedHour(t.LastUsed), ""
+	if t.Type == "file" {
+		nodes, used = strings.Join(t.Nodes, ","), "unknown"
+	}
+	if t.Expires != 0 {
+		expires = cli.Minute(t.Expires)
+	}
+	if t.Expired {
+		expires = "expired " + expires
+	}
+	if t.PreviousUntil != 0 {
+		old = cli.Minute(t.PreviousUntil)
+	}
+	switch {
+	case t.PreviousInUse:
+		old += " (in use)"
+	case t.PreviousLastUsed != 0:
+		old += " (last used " + cli.UsedHour(t.PreviousLastUsed) + ")"
+	}
+	row := []string{t.Name, nodes, expires, used, old}
+	if t.Roles != nil {
+		row = append(row, cmp.Or(cli.RoleList(t.Roles), "(none)"))
+	}
+	return row
+}
+
+var importedHeader = []string{"NAME", "KEY LAST USED", "ROTATED", "KEY VALID UNTIL"}
+
+// importedRow is about the imported key alone, not about the value that has replaced it.
+func (t TokenInfo) importedRow() []string {
+	until := ""
+	if end := cmp.Or(t.PreviousUntil, t.Expires); end != 0 {
+		until = cli.Minute(end)
+	}
+	return []string{t.ServiceAccount + "/" + t.Name, cli.UsedHour(t.KeyLastUsed), cli.YesNo(t.PreviousUntil != 0), until}
+}
+
+// QualifiedRow is the row in a table with the tokens of several accounts.
+func (t TokenInfo) QualifiedRow() []string {
+	t.Name = t.ServiceAccount + "/" + t.Name
+	return t.row()
+}
+
+// LastTouched is the end of the hour in which the token was last used, or else its creation.
+// The API's unused_for counts from the same time.
+func (t tokenTimes) LastTouched() time.Time {
+	if t.LastUsed == 0 {
+		return time.UnixMilli(t.Created)
+	}
+	return time.UnixMilli(t.LastUsed).Add(time.Hour)
+}

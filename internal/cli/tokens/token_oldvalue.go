@@ -1,0 +1,86 @@
+package tokens
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"jeton/internal/cli"
+	"jeton/internal/localfile"
+)
+
+// maxOldValues is how many old values get a warning of their own.
+const maxOldValues = 10
+
+// OldValues collects warnings about old values of rotations that are still in use.
+type OldValues struct {
+	named []string
+	count int
+}
+
+func (o *OldValues) Add(t TokenInfo) {
+	if !t.PreviousInUse {
+		return
+	}
+	if o.count++; o.count <= maxOldValues {
+		o.named = append(o.named, fmt.Sprintf("the old value of %s/%s is still in use (last used %s) and expires %s: give its callers the new value",
+			t.ServiceAccount, t.Name, cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil)))
+	}
+}
+
+func (o *OldValues) Warnings(c *cli.Client) []string {
+	if o.count <= maxOldValues {
+		return o.named
+	}
+	return append(o.named, fmt.Sprintf("more old values that are still in use: %d; they are marked in: %s", o.count-maxOldValues, c.Command("jeton token list", "")))
+}
+
+// tokenListing is a list of tokens that ends with warnings about their old values.
+type tokenListing struct {
+	*cli.Listing[TokenInfo]
+	old  OldValues
+	warn func(*OldValues)
+}
+
+func newTokenListing(p *cli.Program, c *cli.Client, output *cli.Choice, header []string, row func(TokenInfo) []string, head ...[2]string) *tokenListing {
+	return &tokenListing{Listing: cli.NewListing(p.Stdout, output, "tokens", header, row, head...), warn: func(old *OldValues) {
+		for _, warning := range old.Warnings(c) {
+			p.Notef("warning: %s", cli.Visible(warning))
+		}
+	}}
+}
+
+func (l *tokenListing) add(t TokenInfo) error {
+	l.old.Add(t)
+	return l.Listing.Add(t)
+}
+
+func (l *tokenListing) finish(err error) error {
+	defer l.warn(&l.old)
+	return l.Listing.Finish(err)
+}
+
+// confirmRotation asks before a rotation revokes an old value that is in use. Without a terminal
+// it does not ask, because scripts must keep working.
+func confirmRotation(ctx context.Context, p *cli.Program, c *cli.Client, account, name string) error {
+	if !cli.IsTerminalIn(p.Stdin) || !cli.IsTerminal(p.Stderr) {
+		return nil
+	}
+	var token TokenInfo
+	_, err := tokensOf(ctx, c, account, func(t TokenInfo) error {
+		if t.Name == name && t.Type == "index" {
+			token = t
+		}
+		return nil
+	})
+	if inUse := err == nil && token.PreviousInUse; !inUse {
+		return nil // after an error, the rotation reports the cause or what it has revoked
+	}
+	fmt.Fprintf(p.Stderr, "The old value of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue? [y/N] ", cli.UsedHour(token.PreviousLastUsed))
+	answer, err := p.ReadAnswer()
+	if answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); err != nil || answer != "y" && answer != "yes" {
+		return errors.New("nothing was changed: the answer was not y; skip the question with --yes")
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/cli"
+	"jeton/security/keyfile"
+	"jeton/security/token"
+)
+
+// orByValue gives the command inspect or revoke a second form, which takes a token's value instead
+// of the command's arguments.
+func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Command {
+	path := cmd.Flags().String("value-file", "", "`file` with the value of a token of any kind, or - for stdin, instead of the arguments")
+	checkNames, byName := cmd.Args, cmd.RunE
+	cmd.Example = "  jeton token " + cmd.Name() + " --value-file leaked.txt"
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *path != "" && len(args) > 0:
+			return errors.New("--value-file takes the place of the arguments: leave them out")
+		case *path != "":
+			return nil
+		case len(args) == 1 && looksLikeValue(args[0]):
+			return errors.New("give a token's value with --value-file FILE, or on stdin with --value-file -")
+		}
+		return checkNames(cmd, args)
+	}
+	byValue := p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		return byValue(ctx, p, c, cmd.Name(), *path, &cli.Choice{Value: cmd.Flag("output").Value.String()})
+	})
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *path == "" {
+			return byName(cmd, args)
+		}
+		return byValue(cmd, args)
+	}
+	return cmd
+}
+
+// looksLikeValue reports whether an argument is a token, or could be an imported key and no account.
+func looksLikeValue(arg string) bool {
+	return token.Redact(arg) != arg || keyfile.Fits(arg) && !strings.Contains(arg, "/")
+}
+
+func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path string, output *cli.Choice) error {
+	value, err := p.ReadText(path, cli.MaxSecretFile)
+	if err != nil {
+		return err
+	}
+	if strings.Contains(strings.TrimSpace(value), "\n") {
+		return errors.New("--value-file has several lines: give one token, on one line")
+	}
+	var f token.Finding
+	r := cli.Request{Method: http.MethodPost, Path: "/_jeton/token/_" + verb, Body: map[string]string{"value": value}, Reads: verb == "inspect"}
+	if err := c.Do(ctx, r, &f); err != nil {
+		return err
+	}
+	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
+		return err
+	}
+	noteMissingUses(p, f.UsesMissingFrom)
+	switch {
+	case !f.Found && f.Advice != "":
+		return fmt.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
+	case !f.Found:
+		return errors.New("no token that you may see has this value: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
+	case f.Advice != "" && verb == "revoke":
+		return errors.New(cli.Visible(f.Advice))
+	case f.Advice != "":
+		p.Notef("%s", cli.Visible(f.Advice))
+	}
+	return nil
+}
+
+// findingText describes a finding. With gathered, the nodes were asked for their latest uses.
+func findingText(f token.Finding, gathered bool) string {
+	if !f.Found {
+		return ""
+	}
+	var b strings.Builder
+	line := func(label, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "%-11s%s\n", label+":", cli.Visible(value))
+		}
+	}
+	at := func(millis int64) string {
+		if millis == 0 {
+			return ""
+		}
+		return cli.Minute(millis)
+	}
+	kind, used, state := strings.ReplaceAll(string(f.Kind), "_", " "), cmp.Or(at(f.LastUsed), "not recorded"), "not accepted"
+	if f.Previous {
+		kind += ", the value before the last rotation"
+	}
+	if f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT {
+		unused := "never"
+		if f.Kind == token.KindJWT {
+			unused = "not since the trust was created or changed"
+		}
+		used = cmp.Or(cli.UsedHour(f.LastUsed), unused)
+		if !gathered || f.UsesMissingFrom != nil {
+			used += " (not counting the last minute)"
+		}
+	}
+	switch {
+	case f.Active:
+		state = "valid"
+	case f.Revoked:
+		state = "revoked on all nodes"
+	case f.Unanswered != nil:
+		state = "unknown on " + strings.Join(f.Unanswered, ", ")
+	}
+	line("Kind", kind)
+	line("Owner", f.Owner)
+	line("Name", f.Name)
+	line("Nodes", strings.Join(f.Nodes, ", "))
+	line("Created", at(f.Created))
+	line("Expires", at(f.Expires))
+	line("Last used", used)
+	line("State", state)
+	return b.String()
+}
