@@ -21,6 +21,8 @@ type Field struct {
 	Choices []string
 	// Refers is the kind of the record that a Word names.
 	Refers *Kind
+	// Revokes names the credentials that stop working when the field changes. Plans show it.
+	Revokes string
 	// Level is the feature level that added the field to a kind that had been released. Leaving such
 	// a field out must mean what its kind meant before.
 	Level int
@@ -60,4 +62,4 @@ func (f Field) IsDefault(value string) bool {
 }
 
 // zeros has the JSON of the zero values that are not null.
-var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]"}
+var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]", Claims: "{}"}

@@ -14,10 +14,10 @@ var Issuers = &Kind{
 	New:   func() Settings { return new(trust.Issuer) },
 	Fields: []Field{
 		{Key: "preset", Type: Word, Choices: trust.Presets(), Help: "The platform, if Jeton knows it."},
-		{Key: "url", Type: Word, Flag: "issuer-url", Help: "The `iss` of its JWTs. Some presets have a default."},
-		{Key: "audience", Type: Word, Help: "What `aud` must contain. The default is the setting `oauth.issuer`."},
-		{Key: "jwks_url", Type: Word, Help: "Where its keys are, in place of discovery."},
-		{Key: "jwks", Type: KeySet, Flag: "jwks-file", Help: "A JWK set of pasted keys. With it, nothing is fetched."},
+		{Key: "url", Type: Word, Flag: "issuer-url", Revokes: obtainedThroughIt, Help: "The `iss` of its JWTs. Some presets have a default."},
+		{Key: "audience", Type: Word, Revokes: obtainedThroughIt, Help: "What `aud` must contain. The default is the setting `oauth.issuer`."},
+		{Key: "jwks_url", Type: Word, Revokes: obtainedWithLostKeys, Help: "Where its keys are, in place of discovery."},
+		{Key: "jwks", Type: KeySet, Flag: "jwks-file", Revokes: obtainedWithLostKeys, Help: "A JWK set of pasted keys. With it, nothing is fetched."},
 		{Key: "ca", Type: Certificates, Flag: "ca-file", Help: "Certificates in PEM that replace the system's CAs for fetching."},
 		{Key: "bearer_token_file", Type: Word, Help: "A file at each node with a token for fetching."},
 		{Key: "allow_private_addresses", Type: Bool, Help: "Allows fetching from private and loopback addresses."},
@@ -31,6 +31,12 @@ var Issuers = &Kind{
 	actions:      Actions{Get: account.ActionGetIssuers, Put: account.ActionPutIssuer, Delete: account.ActionDeleteIssuer},
 	auditedFirst: []string{"url"},
 }
+
+// What a change of an issuer or a trust revokes.
+const (
+	obtainedThroughIt    = "the access tokens obtained through it"
+	obtainedWithLostKeys = "the access tokens obtained with keys that it loses"
+)
 
 // exampleKeys has the public key of RFC 7515, appendix A.3.
 const exampleKeys = `{"keys": [{"kty": "EC", "crv": "P-256",

@@ -71,6 +71,14 @@ func Find(name string) *Kind {
 // Plural names the kind's section in files, and its list in responses.
 func (k *Kind) Plural() string { return k.Name + "s" }
 
+// WithArticle returns the kind's name for a sentence, such as "an issuer".
+func (k *Kind) WithArticle() string {
+	if strings.ContainsAny(k.Name[:1], "aeio") {
+		return "an " + k.Name
+	}
+	return "a " + k.Name
+}
+
 // Owned reports whether the names of records begin with NAMESPACE/NAME, which a delegation can cover.
 func (k *Kind) Owned() bool { return strings.Contains(k.Path, "/:namespace/") }
 

@@ -15,10 +15,10 @@ var Trusts = &Kind{
 	New:    func() Settings { return new(trust.Trust) },
 	Fields: []Field{
 		{Key: "description", Type: Prose, Help: "What the trust is for."},
-		{Key: "issuer", Type: Word, Required: true, Refers: Issuers, Help: "The issuer's name."},
-		{Key: "claims", Type: Claims, Required: true, Flag: "claim", Help: "Patterns that must all match, by the name or JSON pointer of a claim."},
-		{Key: "roles", Type: Limit, Flag: "role", Help: "Narrows the workload. Without it, the workload has all roles of the account."},
-		{Key: "single_use", Type: Bool, Help: "A JWT can only be exchanged, and only once."},
+		{Key: "issuer", Type: Word, Required: true, Refers: Issuers, Revokes: obtainedThroughIt, Help: "The issuer's name."},
+		{Key: "claims", Type: Claims, Required: true, Flag: "claim", Revokes: obtainedThroughIt, Help: "Patterns that must all match, by the name or JSON pointer of a claim."},
+		{Key: "roles", Type: Limit, Flag: "role", Revokes: obtainedThroughIt, Help: "Narrows the workload. Without it, the workload has all roles of the account."},
+		{Key: "single_use", Type: Bool, Revokes: obtainedThroughIt, Help: "A JWT can only be exchanged, and only once."},
 	},
 	Examples: [2]string{
 		`{"issuer": "example", "claims": {"sub": "build-42"}, "single_use": false}`,
