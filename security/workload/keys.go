@@ -38,6 +38,7 @@ type Key struct {
 
 // keyPurpose has the members of a JWK that say what it may be used for. go-jose ignores them.
 type keyPurpose struct {
+	Type       string   `json:"kty"`
 	ID         string   `json:"kid"`
 	Use        string   `json:"use"`
 	Operations []string `json:"key_ops"`
@@ -104,6 +105,9 @@ func ParseKey(jwk []byte) (Key, error) {
 	if purpose.Private != "" {
 		return Key{}, errors.New("it is a private key")
 	}
+	if purpose.Type == "oct" {
+		return Key{}, errKeyType
+	}
 	parsed, err := readPublicKey(jwk)
 	if err != nil {
 		return Key{}, fmt.Errorf("it cannot be read: %s", Excerpt(strings.TrimPrefix(err.Error(), "go-jose/go-jose: ")))
@@ -157,5 +161,7 @@ func algorithmsOf(key crypto.PublicKey) ([]jose.SignatureAlgorithm, error) {
 	case ed25519.PublicKey:
 		return []jose.SignatureAlgorithm{jose.EdDSA}, nil
 	}
-	return nil, errors.New("it is not a public RSA, EC or Ed25519 key")
+	return nil, errKeyType
 }
+
+var errKeyType = errors.New("it is not a public RSA, EC or Ed25519 key")
