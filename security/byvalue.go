@@ -34,6 +34,9 @@ func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Se
 		f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of an issuer that is or was configured, or a different service token: " +
 			"give its caller a token with `jeton token rotate`"
 	}
+	if f.Kind == token.KindImported && f.Active && keyfile.IsStandIn(strings.TrimSpace(value.Reveal())) {
+		f.Advice = "this imported key looks like a masked key, a password hash or a placeholder, which others may know: revoke it unless it is the real key"
+	}
 	return f.Finding, err
 }
 

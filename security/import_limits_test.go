@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/security/keyfile"
+	"jeton/security/token"
 )
 
 func TestAnImportedKeyIsNarrowedToItsRoles(t *testing.T) {
@@ -63,12 +64,21 @@ func TestTheHashOfAPlaceholderIsRefused(t *testing.T) {
 	}
 }
 
-// A node sees only the hash, so it can recognise these values only when they are sent.
-func TestAMaskOrAPasswordHashIsRefusedEvenIfItsHashWasImported(t *testing.T) {
+// A node sees only the hash, so it can recognise a mask only when it is sent.
+func TestAsterisksAreRefusedEvenIfTheirHashWasImported(t *testing.T) {
+	n, value := withAccounts(t, "shop/api"), "pk_"+strings.Repeat("*", 20)+"91ab"
+	expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", "masked", value))
+	expectUnknownKey(t, n, "Bearer "+value)
+	expectUnknownKey(t, n, basic("shop/api", value))
+}
+
+func TestAKeyThatOnlyLooksLikeAStandInWorksAndGetsAWarning(t *testing.T) {
 	n := withAccounts(t, "shop/api")
-	for i, value := range []string{"pk_" + strings.Repeat("*", 20) + "91ab", "pk_live_4f9a1c0b7d...91ab", "$2y$10$" + oldKey} {
+	for i, value := range []string{"pk_xxxxxxxx_" + oldKey, "live...4f9a1c0b7d91ab4f9a1c0b", "$2a$10$" + oldKey, "{SHA}" + oldKey} {
 		expectImport(t, n, elastic, "1 0 0", keyOf("shop/api", fmt.Sprint("k", i), value))
-		expectUnknownKey(t, n, "Bearer "+value)
-		expectUnknownKey(t, n, basic("shop/api", value))
+		n.expectAccepted("Bearer " + value)
+		if f, err := n.InspectValue(t.Context(), elastic, token.SecretFrom(value)); err != nil || !strings.Contains(f.Advice, "others may know") {
+			t.Errorf("key %d: got the advice %q, %v", i, f.Advice, err)
+		}
 	}
 }

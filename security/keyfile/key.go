@@ -2,16 +2,18 @@
 // lists them, and the request and the result of an import.
 package keyfile
 
+import "strings"
+
 // MinLength is the length in bytes below which a key could be guessed, or found from its hash.
 const MinLength = 20
 
 // maxLength leaves room for a key in every scheme of an Authorization header.
 const maxLength = 4096
 
-// Fits reports whether the value can be a key: it has the length of one, and is neither a masked
-// key nor a password hash. Whoever has seen the old system's pages or database knows those.
+// Fits reports whether the value can be a key: it has the length of one, and is not masked with
+// asterisks. No other form disqualifies it, because real keys can look like anything.
 func Fits(value string) bool {
-	return MinLength <= len(value) && len(value) <= maxLength && !isMasked(value) && !isPasswordHash(value)
+	return MinLength <= len(value) && len(value) <= maxLength && !strings.Contains(value, "****")
 }
 
 // MaxBatch is the most keys in one request. They are imported by one log entry.

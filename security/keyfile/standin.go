@@ -9,24 +9,16 @@ import (
 	"sync"
 )
 
-// isMasked and isPasswordHash run their patterns only where they could match, because every
-// request passes through them.
-func isMasked(value string) bool {
-	has := func(part string) bool { return strings.Contains(value, part) }
-	return has("****") || has("xxxxxxxx") || has("XXXXXXXX") || has("••") || has("…") ||
-		(has("...") || has("***") || has("####")) && shortened.MatchString(value)
-}
-
-func isPasswordHash(value string) bool {
-	return (strings.HasPrefix(value, "{") || strings.Contains(value, "$")) && passwordHash.MatchString(value)
-}
+// IsStandIn reports whether the value looks like a masked key, a password hash or a placeholder.
+// Whoever has seen the old system's pages or database may know such a value.
+func IsStandIn(value string) bool { return value != "" && checkIsKey(value) != nil }
 
 var passwordHash = regexp.MustCompile(`^(\$(2[abxy]?|[1567y]|apr1|argon2(id?|d)|scrypt|pbkdf2[\w-]*|bcrypt-sha256)\$|\$[PH]\$|` +
 	`(?i:\{(s?sha\d*|s?md5|crypt|bcrypt|scrypt|argon2|pbkdf2\w*)\})|(pbkdf2|scrypt|argon2|bcrypt|SCRAM-SHA)[\w:-]*\$|sha(1|256|512)\$)`)
 
 var (
-	// shortened is a key whose middle or end is left out, as lists of keys show it.
-	shortened = regexp.MustCompile(`^[\w-]*(\.{3,}|\*{3}|#{4,})[\w-]*$`)
+	// masked is a key whose middle or end is hidden or left out, as lists of keys show it.
+	masked = regexp.MustCompile(`\*{4}|x{8}|X{8}|••|…|^[\w-]*(\.{3,}|\*{3}|#{4,})[\w-]*$`)
 	// template is a variable that was not replaced, or what a program prints instead of a secret.
 	template = regexp.MustCompile(`^(<[\w.:-]+>|\[[\w.:-]+\]|\$?\{+[\w.:-]+\}+|\$\([\w.:-]+\)|\$[A-Z_][A-Z\d_]*|%\w+%|System\.[A-Za-z.]+(\[\])?)$`)
 	// escaped is a key with the characters that keep a spreadsheet or a program from interpreting it.
@@ -40,9 +32,9 @@ var (
 func checkIsKey(value string) error {
 	letters := withoutJoiners.Replace(strings.ToLower(value))
 	switch {
-	case isPasswordHash(value):
+	case passwordHash.MatchString(value):
 		return errors.New("the value is a password hash, such as bcrypt, from which the key cannot be recovered: get the key from its caller, or give the caller a token with `jeton token create`")
-	case isMasked(value):
+	case masked.MatchString(value):
 		return errors.New("the value is masked: export the whole key or its SHA-256")
 	case strings.Trim(value, value[:1]) == "" || template.MatchString(value) ||
 		slices.ContainsFunc(placeholderWords, func(word string) bool { return strings.Contains(letters, word) }):
