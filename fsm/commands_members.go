@@ -192,5 +192,6 @@ func (c *RecoverCluster) apply(next *State) Code {
 		next.settings = &settings
 	}
 	next.level = max(next.Level(), c.Level)
+	next.keepAllOriginals()
 	return OK
 }

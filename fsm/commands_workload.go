@@ -11,7 +11,8 @@ type PutIssuer struct {
 	// Checked is the TrustsDigest of the state in which the issuer's trusts were checked against a
 	// new URL or preset. If it differs, the outcome of such a change is Changed.
 	Checked string `json:"checked,omitempty"`
-	// Limit, if set, is the number of issuers at which the outcome for a new one is Full.
+	// Limit, if set, is the number of issuers at which the outcome for a new one is Full. Only Apply
+	// can enforce it among concurrent requests.
 	Limit int `json:"limit,omitempty"`
 }
 

@@ -123,7 +123,7 @@ var (
 	anyCondition  = rapid.SampledFrom([]Condition{"", "", "", "", IfAbsent, IfPresent})
 )
 
-// drawLevel3 draws a command as a proposer with this state would make it: its IDs are new.
+// drawLevel3 draws a command of level 3 or 4 as a proposer with this state would make it: its IDs are new.
 func (s *story) drawLevel3(t *rapid.T) Command {
 	id, now := fmt.Sprint("id", s.Index()), int64(s.Index())
 	issuer, name := anyIssuerName.Draw(t, "issuer"), rapid.SampledFrom([]string{"a", "b"}).Draw(t, "name")
@@ -137,9 +137,9 @@ func (s *story) drawLevel3(t *rapid.T) Command {
 	}
 	flag := rapid.Bool().Draw(t, "flag")
 	// rapid prefers the ends of a range.
-	switch rapid.Uint64().Draw(t, "command") * 2654435761 % 19 {
+	switch rapid.Uint64().Draw(t, "command") * 2654435761 % 20 {
 	case 0, 1:
-		return &PutIssuer{Issuer: Issuer{Name: issuer, ID: id, URL: name, Pasted: flag, Keys: anyKeys.Draw(t, "keys"), Created: now}, If: anyCondition.Draw(t, "if")}
+		return &PutIssuer{Issuer: Issuer{Name: issuer, ID: id, URL: name, Pasted: flag, Keys: anyKeys.Draw(t, "keys"), Created: now}, If: anyCondition.Draw(t, "if"), Limit: rapid.IntRange(0, 2).Draw(t, "limit")}
 	case 2, 3:
 		return &SetIssuerKeys{issuer, known.ID, known.Version, anyKeys.Draw(t, "keys"), now}
 	case 4:
@@ -168,6 +168,12 @@ func (s *story) drawLevel3(t *rapid.T) Command {
 		return &DeleteServiceToken{Account: worker, Name: name}
 	case 17:
 		return exchange(id, anyID.Draw(t, "jwt"))
+	case 18:
+		use := TokenUse{Account: worker, Name: name, ID: id, At: anyTime.Draw(t, "at")}
+		if t, there := s.Current().ServiceToken(worker, name); there && t.Previous != nil && flag {
+			use.ID = t.OldValueID()
+		}
+		return &NoteTokenUses{OldValues: []TokenUse{use}}
 	default:
 		return &PutSettings{Issuer: new(anyName.Draw(t, "setting")), Audiences: new(append([]string{}, token.Roles...))}
 	}
@@ -205,7 +211,9 @@ func TestLevel3KeepsItsInvariantsThroughRestartsAndRestores(t *testing.T) {
 		}
 		backups := []*State{s.Current()}
 		for range 60 {
-			switch n := rapid.IntRange(0, 11).Draw(t, "step"); n {
+			switch n := rapid.IntRange(0, 12).Draw(t, "step"); n {
+			case 4:
+				do(func(s *story) Code { return s.do(s.everybody()) })
 			case 5:
 				backups = append(backups, s.Current())
 			case 6, 7:
@@ -235,6 +243,15 @@ func wantConsistent(t *rapid.T, before, s *State) {
 	}
 	if !reflect.DeepEqual(values(before.trusts), values(s.trusts)) && before.TrustsVersion() == s.TrustsVersion() {
 		t.Fatal("the trusts changed, but not their version")
+	}
+	for issuer := range s.Issuers() {
+		want(t, "a receipt of the issuer "+issuer.Name, s.Level() < originalsLevel || s.ImportedKeys() == 0 || s.HadIssuer(issuer.URL), true)
+	}
+	for token := range s.AllServiceTokens() {
+		old, there := before.ServiceToken(token.Account, token.Name)
+		if there && old.Previous != nil && token.Previous != nil && old.Previous.Hash == token.Previous.Hash && s.Restored() == before.Restored() {
+			want(t, "the last use of an old value moves back", token.Previous.LastUsed < old.Previous.LastUsed, false)
+		}
 	}
 	for used := range before.UsedJWTs() {
 		wantFound(t, "used JWT "+used.Digest, func() (*UsedJWT, bool) { return s.UsedJWT(used.Digest) }, true)

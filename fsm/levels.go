@@ -12,6 +12,9 @@ import (
 // gives them that level in the table.
 const Level = 4
 
+// LimitsLevel is the feature level that PutIssuer.Limit needs.
+const LimitsLevel = 4
+
 // ErrAboveLevel: a command is of a level that the cluster has not reached.
 var ErrAboveLevel = errors.New("not every member of the cluster runs a release that knows this change, and nothing was changed: upgrade those of older releases first; `jeton node list` shows the versions")
 
@@ -68,7 +71,7 @@ func (c *RaiseLevel) apply(next *State) Code {
 		}
 	}
 	next.level = c.Level
-	next.keepOriginals(next.accountsWithKeys()...)
+	next.keepAllOriginals()
 	return OK
 }
 

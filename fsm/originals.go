@@ -32,21 +32,22 @@ func (s *State) keepOriginals(accounts ...string) {
 	}
 	for _, account := range accounts {
 		for t := range s.ServiceTokens(account) {
-			if keep(&t, t.Hash); t.Previous != nil {
+			keep(&t, t.Hash)
+			if t.Previous != nil {
 				keep(&t, t.Previous.Hash)
 			}
 		}
 	}
 }
 
-// accountsWithKeys returns the accounts that have imported keys, in order.
-func (s *State) accountsWithKeys() []string {
+// keepAllOriginals is keepOriginals for every account that has imported keys.
+func (s *State) keepAllOriginals() {
 	accounts := map[string]bool{}
 	for key := range walk(s.imported, "") {
 		name := key.tokenKey()
 		accounts[name[:strings.LastIndexByte(name, '/')]] = true
 	}
-	return slices.Sorted(maps.Keys(accounts))
+	s.keepOriginals(slices.Sorted(maps.Keys(accounts))...)
 }
 
 func (s *State) keepReceipt(digest string) {

@@ -22,3 +22,31 @@ func TestRaisingTheLevelRecordsWhatStoredKeysMayBeCopiesOf(t *testing.T) {
 		t.Errorf("%d hashes; the issuer is remembered: %t", len(hashes), s.HadIssuer("https://ci.example"))
 	}
 }
+
+func TestARestoreRecordsWhatTheKeysOfAnOlderBackupMayBeCopiesOf(t *testing.T) {
+	backup, s := atLevel3WithAKey(t).Current(), newStory(t)
+	s.mustDo(bootstrap())
+	s.mustDo(s.everybody())
+	want(t, "restore", s.restoreBackup(backup, true), OK)
+	wantOriginals(t, s.Current())
+}
+
+func TestARecoveryThatRaisesTheLevelRecordsWhatKeysMayBeCopiesOf(t *testing.T) {
+	s := atLevel3WithAKey(t)
+	s.mustDo(&RecoverCluster{UUID: "recovered", Member: Member{ID: "r", Name: "node"}, Level: originalsLevel})
+	wantOriginals(t, s.Current())
+}
+
+func atLevel3WithAKey(t *testing.T) *story {
+	s := newStory(t)
+	s.mustDo(bootstrap(), &RaiseLevel{Level: 3, Members: []string{"id0"}}, putWorker(), putCI("i"), importOf(importedAs("copy", 1)),
+		&CreateServiceToken{Token: ServiceToken{Account: worker, Name: "web", ID: "w", Hash: "native"}, UserManaged: true})
+	want(t, "the issuer is remembered at level 3", s.Current().HadIssuer("https://ci.example"), false)
+	return s
+}
+
+func wantOriginals(t *testing.T, s *State) {
+	t.Helper()
+	want(t, "the token is remembered", slices.Contains(slices.Collect(s.SecretsAtImports(worker, "web")), "native"), true)
+	want(t, "the issuer is remembered", s.HadIssuer("https://ci.example"), true)
+}

@@ -161,7 +161,7 @@ func (c *CommitRestore) apply(next *State) Code {
 	after, code := c.plan(next)
 	if code == OK {
 		*next = *after
-		next.keepOriginals(next.accountsWithKeys()...) // an older backup has no receipts
+		next.keepAllOriginals() // an older backup has no receipts
 	}
 	return code
 }
