@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/safetext"
 	"jeton/security/account"
+	"jeton/security/internal/slowhash"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 )
@@ -162,7 +163,7 @@ func (s *Service) WhoAmI(ctx context.Context, who Identity) (Identity, error) {
 type authenticator struct {
 	replica    *replica
 	directory  *directory
-	verifier   *verifier
+	verifier   *slowhash.Verifier
 	uses       *uses
 	trustUses  *trustUses
 	oldKeyUses uses // of imported keys in their grace period
@@ -175,7 +176,7 @@ type authenticator struct {
 
 // verify compares a secret with a hash that may be slow. Errors: errInvalid, ErrOverloaded.
 func (a *authenticator) verify(ctx context.Context, queue string, hash token.Hash, secret token.Secret) error {
-	matches, err := a.verifier.verify(ctx, queue, hash, secret)
+	matches, err := a.verifier.Verify(ctx, queue, hash, secret)
 	if err == nil && !matches {
 		return errInvalid
 	}

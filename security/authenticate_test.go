@@ -340,7 +340,7 @@ func TestAnIndexTokenOfAFileTokensNameIsNotHashedUnderALease(t *testing.T) {
 	}{{false, 0}, {true, 1}, {true, 1}} {
 		here.Log.WithoutLease = c.withoutLease
 		here.expectAccepted(presented(b))
-		if n := len(here.verifier.wrong.ring); n != c.hashes {
+		if n := here.wrongSecrets(); n != c.hashes {
 			t.Errorf("without a lease %v: %d hashes so far, want %d", c.withoutLease, n, c.hashes)
 		}
 	}

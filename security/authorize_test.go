@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"testing"
-	"time"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -612,25 +611,14 @@ func isPermissionError(err error) bool {
 func TestAChangeThatWaitedForAHashNeedsAStillValidCredential(t *testing.T) {
 	n := oneNode(t)
 	ann := n.user("ann", "superuser")
-	ctx, queue := WithRequest(t.Context(), &Request{}), queueKey{userQueue("backdoor"), ""}
-	leave, err := n.verifier.enter(ctx, queue, 1, maxWaiting)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ctx, leave := WithRequest(t.Context(), &Request{}), n.occupy()
 	put := make(chan error)
 	go func() {
 		password := NewPassword{Clear: new(token.SecretFrom("a-long-password"))}
 		_, err := n.PutUser(ctx, ann, UserChange{Username: "backdoor", Password: password, Roles: []string{"superuser"}, Enabled: true})
 		put <- err
 	}()
-	waiting := func() int {
-		n.verifier.mu.Lock()
-		defer n.verifier.mu.Unlock()
-		return n.verifier.queues[queue].waiting
-	}
-	for waiting() < 2 {
-		time.Sleep(time.Millisecond)
-	}
+	n.within5s(func() bool { return n.waitingForHashes() == 1 })
 	n.propose(&fsm.DeleteUser{Name: "ann"})
 	leave()
 	if _, refused := errors.AsType[*PermissionError](<-put); !refused {

@@ -70,7 +70,7 @@ func (s *Service) clearLocalRealms(body []byte) error {
 			return errors.New("could not find active realm [" + name + "]")
 		}
 	}
-	s.verifier.forgetAll()
+	s.verifier.ForgetAll()
 	return nil
 }
 
@@ -113,8 +113,14 @@ func (s *Service) clearLocalCache(body []byte) error {
 	}
 	for _, name := range c.Names {
 		if hash, ok := files.Lookup(c.Account, name); ok {
-			s.verifier.forget(hash)
+			s.verifier.Forget(hash)
 		}
 	}
 	return nil
+}
+
+// Sheds returns how many requests got ErrOverloaded because too many secrets waited to be
+// hashed: from the same source, or on the whole node.
+func (s *Service) Sheds() (source, node uint64) {
+	return s.verifier.Sheds()
 }

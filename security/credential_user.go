@@ -73,7 +73,7 @@ func (a *authenticator) replicatedUser(ctx context.Context, name string, passwor
 			// tried for one of them would be remembered for all, and the fast answer
 			// would reveal that they are unknown.
 			tried := token.SecretFrom(name + ":" + password.Reveal())
-			return false, a.verifier.refuse(ctx, userQueue(name), a.unknownUser, tried)
+			return false, a.verifier.Refuse(ctx, userQueue(name), a.unknownUser, tried)
 		}
 		if user.Password == wrong {
 			return false, nil

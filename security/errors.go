@@ -8,6 +8,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/security/internal/slowhash"
 	"jeton/security/token"
 )
 
@@ -18,7 +19,7 @@ var (
 	ErrOutcomeUnknown = peer.ErrOutcomeUnknown
 	ErrNotMember      = peer.ErrNotMember
 	// ErrOverloaded: a queue is full; nothing happened.
-	ErrOverloaded = errors.New("too many requests are waiting at this node; nothing was decided or changed: retry, or ask another node")
+	ErrOverloaded = slowhash.ErrOverloaded
 	// ErrTooLarge: the change does not fit one entry of the log.
 	ErrTooLarge = errors.New("the change is larger than 1 MiB, the limit for one change; nothing was changed: split it into smaller requests")
 	// ErrTokensDisabled: the OAuth 2.0 token service is off on this node.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security/internal/slowhash"
 	"jeton/security/workload"
 )
 
@@ -23,7 +24,7 @@ type jwtVerifier struct {
 	authenticator *authenticator
 	cache         jwtCache
 	// queues are separate from those of passwords, whose hashes take a thousand times as long.
-	queues  *verifier
+	queues  *slowhash.Verifier
 	penalty penalty
 	// unknownKey asks for an issuer's keys to be fetched. It never blocks, and reports whether a
 	// retry may soon succeed.
@@ -105,7 +106,7 @@ func (t *jwtAttempt) untried(issuers []parsedIssuer) (keys []workload.Key) {
 // tryKeys waits for its turn, and tries the state's keys that the attempt has not tried. It returns
 // nil if none has signed the token.
 func (v *jwtVerifier) tryKeys(ctx context.Context, t *jwtAttempt, state *fsm.State) (*verifiedJWT, error) {
-	leave, err := v.queues.enterSlot(ctx, maxQueues)
+	leave, err := v.queues.EnterSlot(ctx)
 	if err != nil {
 		return nil, err
 	}

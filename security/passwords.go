@@ -37,7 +37,7 @@ func (s *Service) newPassword(ctx context.Context, name string, p NewPassword, o
 		if err == nil && own {
 			// Compute a hash anyway: otherwise changes would cost so little that any user
 			// could fill the Raft log and the audit log.
-			_, err = s.verifier.hash(ctx, userQueue(name), s.hashing, token.NewSecret())
+			_, err = s.verifier.Hash(ctx, userQueue(name), s.hashing, token.NewSecret())
 		}
 		return given, err
 	case p.Clear == nil:
@@ -46,7 +46,7 @@ func (s *Service) newPassword(ctx context.Context, name string, p NewPassword, o
 	if err := checkPassword(p.Clear.Reveal(), s.hashing); err != nil {
 		return "", err
 	}
-	hash, err := s.verifier.hash(ctx, userQueue(name), s.hashing, *p.Clear)
+	hash, err := s.verifier.Hash(ctx, userQueue(name), s.hashing, *p.Clear)
 	return fsm.Sensitive(hash.Text()), err
 }
 

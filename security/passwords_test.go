@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"errors"
+	"runtime"
 	"testing"
 
 	"jeton/fsm"
@@ -166,7 +167,7 @@ func TestSettingOnesOwnHashTakesAsLongAsAPassword(t *testing.T) {
 	n.user("bob")
 	bob := n.expectAccepted(basic("bob", "secret of bob"))
 	hash := NewPassword{Hash: new(token.SecretFrom(hashed(n.world, "secret of bob").Text()))}
-	defer n.verifier.occupy()()
+	defer n.occupy()()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := n.ChangePassword(ctx, bob, "", hash); !errors.Is(err, ErrOverloaded) {
@@ -212,7 +213,7 @@ func TestAPasswordIsNotChangedIfHashingTimesOut(t *testing.T) {
 	n.user("bob")
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	release := n.verifier.occupy()
+	release := n.occupy()
 	if err := n.ChangePassword(ctx, elastic, "bob", n.world.clear("another password")); !errors.Is(err, ErrOverloaded) {
 		t.Errorf("%v", err)
 	}
@@ -269,7 +270,7 @@ func TestUsersCannotDisableThemselves(t *testing.T) {
 func TestAVerifiedPasswordStaysFastDuringGuessing(t *testing.T) {
 	n := oneNode(t)
 	n.user("bob")
-	defer n.verifier.occupy()() // all hashes that can be under way are under way
+	defer n.occupy()() // all hashes that can be under way are under way
 	ctx, cancel := context.WithCancel(withSource(t.Context(), "one proxy"))
 	var guesses []chan error
 	for _, guess := range []string{"guess 1", "guess 2", "guess 3"} {
@@ -280,7 +281,7 @@ func TestAVerifiedPasswordStaysFastDuringGuessing(t *testing.T) {
 		}()
 		guesses = append(guesses, done)
 	}
-	n.within5s(func() bool { return n.verifier.waiting() >= len(guesses) })
+	n.within5s(func() bool { return n.waitingForHashes() >= len(guesses) })
 	for _, source := range []string{"one proxy", "another"} {
 		if _, err := n.Authenticate(withSource(t.Context(), source), basic("bob", "secret of bob"), ""); err != nil {
 			t.Errorf("from %s: %v", source, err)
@@ -294,16 +295,31 @@ func TestAVerifiedPasswordStaysFastDuringGuessing(t *testing.T) {
 	}
 }
 
-// waiting counts the requests in the queues of names.
-func (v *verifier) waiting() (sum int) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	for key, l := range v.queues {
-		if key.name != "" {
-			sum += l.waiting
+// occupy takes all slots, so that no hash can be computed until they are given back.
+func (n *node) occupy() (release func()) {
+	var leaves []func()
+	for range max(1, runtime.GOMAXPROCS(0)/2) {
+		leave, err := n.verifier.EnterSlot(withSource(context.Background(), "occupant"))
+		if err != nil {
+			n.world.T.Fatal(err)
+		}
+		leaves = append(leaves, leave)
+	}
+	return func() {
+		for _, leave := range leaves {
+			leave()
 		}
 	}
-	return sum
+}
+
+func (n *node) waitingForHashes() int {
+	waiting, _ := n.verifier.Load()
+	return waiting
+}
+
+func (n *node) wrongSecrets() int {
+	_, wrong := n.verifier.Load()
+	return wrong
 }
 
 func TestAWrongPasswordIsHashedOnce(t *testing.T) {
@@ -323,9 +339,9 @@ func TestEveryRefusedUserCostsOneHash(t *testing.T) {
 	n.fileUser("carol", "the password in the file")
 	for _, name := range []string{"bob", "disabled", "carol", "unknown", ReservedUser, "kibana"} {
 		n.expectHashNeeded(basic(name, "wrong"))
-		before := len(n.verifier.wrong.ring)
+		before := n.wrongSecrets()
 		n.expectRefused(basic(name, "wrong"), badUser(name))
-		if hashed := len(n.verifier.wrong.ring) - before; hashed != 1 {
+		if hashed := n.wrongSecrets() - before; hashed != 1 {
 			t.Errorf("%s: %d hashes", name, hashed)
 		}
 	}

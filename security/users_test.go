@@ -55,7 +55,7 @@ func TestAWrongPasswordAndAnUnknownUserAreTheSameRefusal(t *testing.T) {
 // withoutHashing authenticates while no hash can be computed: if one is needed, the
 // result is ErrOverloaded.
 func (n *node) withoutHashing(authorization string) error {
-	defer n.verifier.occupy()()
+	defer n.occupy()()
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	_, err := n.Authenticate(ctx, authorization, "")
@@ -84,8 +84,8 @@ func TestAWrongPasswordIsHashedOnceWhenTheStoredHashStays(t *testing.T) {
 	n.Log.BeforeCatchUp = func(context.Context) {
 		// Not even the verifier's memory is left to answer the second look.
 		cancel()
-		n.verifier.wrong = recent{max: maxWrong}
-		t.Cleanup(n.verifier.occupy())
+		n.verifier.ForgetAll()
+		t.Cleanup(n.occupy())
 	}
 	_, err := n.Authenticate(ctx, basic(ReservedUser, "wrong"), "")
 	expectError(t, err, badUser(ReservedUser))

@@ -79,8 +79,12 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"fsm", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload"},
+		ours:    []string{"fsm", "security/internal/...", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
+	},
+	{
+		pkg:  "security/internal/slowhash",
+		ours: []string{"security/token"},
 	},
 	{
 		pkg:     "admin/backup",

@@ -1,4 +1,4 @@
-package security
+package slowhash
 
 import (
 	"context"
@@ -22,7 +22,7 @@ import (
 
 // occupy takes all slots, so that no hash can be computed until they are given
 // back.
-func (v *verifier) occupy() (release func()) {
+func (v *Verifier) occupy() (release func()) {
 	for range cap(v.slots) {
 		v.slots <- struct{}{}
 	}
@@ -34,8 +34,8 @@ func (v *verifier) occupy() (release func()) {
 }
 
 // narrow is a verifier that computes one hash at a time.
-func narrow() *verifier {
-	v := newVerifier()
+func narrow() *Verifier {
+	v := NewVerifier(sourceOf)
 	v.slots = make(chan struct{}, 1)
 	return v
 }
@@ -47,14 +47,14 @@ type call struct {
 }
 
 // start begins a verification and returns once it is stuck or done.
-func (v *verifier) start(ctx context.Context, h token.Hash, secret string) *call {
+func (v *Verifier) start(ctx context.Context, h token.Hash, secret string) *call {
 	return v.startAs(ctx, h.Text(), h, secret)
 }
 
-func (v *verifier) startAs(ctx context.Context, name string, h token.Hash, secret string) *call {
+func (v *Verifier) startAs(ctx context.Context, name string, h token.Hash, secret string) *call {
 	c := new(call)
 	go func() {
-		c.right, c.err = v.verify(ctx, name, h, token.SecretFrom(secret))
+		c.right, c.err = v.Verify(ctx, name, h, token.SecretFrom(secret))
 		c.done = true
 	}()
 	synctest.Wait()
@@ -62,10 +62,10 @@ func (v *verifier) startAs(ctx context.Context, name string, h token.Hash, secre
 }
 
 // startUnknown is startAs for an unknown name.
-func (v *verifier) startUnknown(ctx context.Context, name string, h token.Hash, secret string) *call {
+func (v *Verifier) startUnknown(ctx context.Context, name string, h token.Hash, secret string) *call {
 	c := new(call)
 	go func() {
-		c.err = v.refuse(ctx, name, h, token.SecretFrom(name+secret))
+		c.err = v.Refuse(ctx, name, h, token.SecretFrom(name+secret))
 		c.done = true
 	}()
 	synctest.Wait()
@@ -87,7 +87,7 @@ func (c *call) expect(t *testing.T, right bool, err error) {
 }
 
 // flood lets a source guess with as many wrong secrets as may wait.
-func (v *verifier) flood(ctx context.Context, h token.Hash) []*call {
+func (v *Verifier) flood(ctx context.Context, h token.Hash) []*call {
 	var calls []*call
 	for i := range maxWaiting {
 		calls = append(calls, v.start(ctx, h, "guess "+strconv.Itoa(i)))
@@ -95,10 +95,19 @@ func (v *verifier) flood(ctx context.Context, h token.Hash) []*call {
 	return calls
 }
 
-func from(t *testing.T, source string) context.Context { return withSource(t.Context(), source) }
+func from(t *testing.T, source string) context.Context {
+	return context.WithValue(t.Context(), sourceKey{}, source)
+}
+
+type sourceKey struct{}
+
+func sourceOf(ctx context.Context) string {
+	source, _ := ctx.Value(sourceKey{}).(string)
+	return source
+}
 
 // expectIdle checks that no request has left anything behind.
-func (v *verifier) expectIdle(t *testing.T) {
+func (v *Verifier) expectIdle(t *testing.T) {
 	t.Helper()
 	synctest.Wait()
 	if len(v.queues)+len(v.slots)+len(v.flights) != 0 {
@@ -108,7 +117,20 @@ func (v *verifier) expectIdle(t *testing.T) {
 
 func hashOf(t *testing.T, secret string) token.Hash {
 	t.Helper()
-	return slowHash(t, token.SecretFrom(secret))
+	h, err := cheapest(t).Hash(token.SecretFrom(secret))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return h
+}
+
+func cheapest(t *testing.T) token.Algorithm {
+	t.Helper()
+	a, err := token.ParseAlgorithm("pbkdf2_1000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
 }
 
 func TestAProvenSecretNeverWaits(t *testing.T) {
@@ -170,7 +192,7 @@ func TestConcurrentRequestsWithOneSecretHashItOnce(t *testing.T) {
 }
 
 // reserve waits for a slot after all present requests and keeps it until release.
-func (v *verifier) reserve() (release func()) {
+func (v *Verifier) reserve() (release func()) {
 	go func() { v.slots <- struct{}{} }()
 	synctest.Wait()
 	return func() { <-v.slots }
@@ -316,13 +338,13 @@ func TestNewPasswordsAreHashedInTurns(t *testing.T) {
 		made := make(chan token.Hash, maxWaiting)
 		for range maxWaiting {
 			go func() {
-				if hash, err := v.hash(from(t, "a"), "name", cheapest(t), token.SecretFrom("new")); err == nil {
+				if hash, err := v.Hash(from(t, "a"), "name", cheapest(t), token.SecretFrom("new")); err == nil {
 					made <- hash
 				}
 			}()
 		}
 		synctest.Wait()
-		if _, err := v.hash(from(t, "a"), "name", cheapest(t), token.SecretFrom("new")); !errors.Is(err, ErrOverloaded) {
+		if _, err := v.Hash(from(t, "a"), "name", cheapest(t), token.SecretFrom("new")); !errors.Is(err, ErrOverloaded) {
 			t.Errorf("one too many: %v", err)
 		}
 		victim := v.start(from(t, "b"), h, "right")
@@ -346,7 +368,7 @@ func TestACancelledHashIsNotComputed(t *testing.T) {
 	defer v.occupy()()
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := v.hash(ctx, "name", cheapest(t), token.SecretFrom("new")); !errors.Is(err, ErrOverloaded) {
+	if _, err := v.Hash(ctx, "name", cheapest(t), token.SecretFrom("new")); !errors.Is(err, ErrOverloaded) {
 		t.Errorf("%v", err)
 	}
 }
@@ -411,7 +433,7 @@ func TestAClearedHashIsVerifiedAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v, h := narrow(), hashOf(t, "right")
 		v.start(t.Context(), h, "right").expect(t, true, nil)
-		v.forget(h)
+		v.Forget(h)
 		release := v.occupy()
 		c := v.start(t.Context(), h, "right")
 		c.expectStuck(t)
@@ -435,7 +457,7 @@ func TestTheCacheIsLimited(t *testing.T) {
 	for i := range maxProven {
 		v.proven[strconv.Itoa(i)] = [sha256.Size]byte{}
 	}
-	if right, err := v.verify(t.Context(), "a name", h, token.SecretFrom("right")); !right || err != nil {
+	if right, err := v.Verify(t.Context(), "a name", h, token.SecretFrom("right")); !right || err != nil {
 		t.Fatal(right, err)
 	}
 	if _, known := v.proven[h.Text()]; !known || len(v.proven) > maxProven {
@@ -451,15 +473,15 @@ func TestTheCacheNeverChangesAResult(t *testing.T) {
 		hashes = append(hashes, hashOf(t, s))
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		v := newVerifier()
+		v := NewVerifier(sourceOf)
 		v.wrong.max = 2
 		for range rapid.IntRange(1, 12).Draw(t, "steps") {
 			i := rapid.IntRange(0, len(hashes)-1).Draw(t, "hash")
 			if rapid.IntRange(0, 5).Draw(t, "forget") == 0 {
-				v.forget(hashes[i])
+				v.Forget(hashes[i])
 			}
 			s := rapid.SampledFrom(secrets).Draw(t, "secret")
-			right, err := v.verify(t.Context(), "a name", hashes[i], token.SecretFrom(s))
+			right, err := v.Verify(t.Context(), "a name", hashes[i], token.SecretFrom(s))
 			if right != (s == secrets[i]) || err != nil {
 				t.Fatalf("secret %q for the hash of %q: %v, %v", s, secrets[i], right, err)
 			}
@@ -495,7 +517,7 @@ func TestHashingNewSecretsForOneNameDelaysNoOther(t *testing.T) {
 		v := narrow()
 		release := v.occupy()
 		for range 10 {
-			go func() { _, _ = v.hash(t.Context(), "bob", cheapest(t), token.SecretFrom("new")) }()
+			go func() { _, _ = v.Hash(t.Context(), "bob", cheapest(t), token.SecretFrom("new")) }()
 		}
 		synctest.Wait()
 		if before := v.queues[queueKey{}].waiting; before != 1 {

@@ -1,10 +1,13 @@
-package security
+// Package slowhash computes the slow hashes of passwords and file tokens, and shares the CPU fairly
+// among those who ask for them.
+package slowhash
 
 import (
 	"context"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
+	"errors"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -13,7 +16,10 @@ import (
 	"jeton/security/token"
 )
 
-// verifier compares secrets with slow hashes. It prevents clients that guess secrets from
+// ErrOverloaded: a queue is full; nothing happened.
+var ErrOverloaded = errors.New("too many requests are waiting at this node; nothing was decided or changed: retry, or ask another node")
+
+// Verifier compares secrets with slow hashes. It prevents clients that guess secrets from
 // using up the CPU or delaying others:
 //
 //   - A secret that was correct once is verified again with one keyed hash. The
@@ -26,9 +32,10 @@ import (
 //   - An unknown name waits and costs a hash like a known one. But if many
 //     requests of a source wait, it only waits as long as a hash takes and
 //     uses no slot, so that invented names do not delay existing users.
-type verifier struct {
-	key   []byte        // of the MACs; random, so that the cache is useless to other processes
-	slots chan struct{} // hashes under way; served in the order of arrival
+type Verifier struct {
+	source func(context.Context) string
+	key    []byte        // of the MACs; random, so that the cache is useless to other processes
+	slots  chan struct{} // hashes under way; served in the order of arrival
 
 	mu     sync.Mutex
 	proven map[string][sha256.Size]byte // stored hash → MAC of its secret
@@ -42,10 +49,19 @@ type verifier struct {
 	sheds    struct{ source, node atomic.Uint64 }
 }
 
-// Sheds returns how many requests got ErrOverloaded because too many secrets waited to be
-// hashed: from the same source, or on the whole node.
-func (s *Service) Sheds() (source, node uint64) {
-	return s.verifier.sheds.source.Load(), s.verifier.sheds.node.Load()
+// Sheds returns how many requests got ErrOverloaded because a source's queue or the whole node was full.
+func (v *Verifier) Sheds() (source, node uint64) { return v.sheds.source.Load(), v.sheds.node.Load() }
+
+// Load returns how many requests are in the queues of names, and how many wrong secrets are remembered.
+func (v *Verifier) Load() (waiting, wrong int) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for key, l := range v.queues {
+		if key.name != "" {
+			waiting += l.waiting
+		}
+	}
+	return waiting, len(v.wrong.ring)
 }
 
 const (
@@ -69,10 +85,12 @@ type hashQueue struct {
 	waiting int
 }
 
-func newVerifier() *verifier {
+// NewVerifier returns a Verifier. source names the machine or network that a request comes from.
+func NewVerifier(source func(context.Context) string) *Verifier {
 	key := make([]byte, sha256.Size)
 	_, _ = rand.Read(key)
-	return &verifier{
+	return &Verifier{
+		source: source,
 		key:    key,
 		slots:  make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/2)),
 		proven: map[string][sha256.Size]byte{},
@@ -83,18 +101,18 @@ func newVerifier() *verifier {
 	}
 }
 
-// verify reports whether the secret matches the hash. name identifies the user or token;
+// Verify reports whether the secret matches the hash. name identifies the user or token;
 // it must not be empty. ErrOverloaded means that the secret was not checked.
-func (v *verifier) verify(ctx context.Context, name string, h token.Hash, secret token.Secret) (bool, error) {
+func (v *Verifier) Verify(ctx context.Context, name string, h token.Hash, secret token.Secret) (bool, error) {
 	if !h.Slow() {
 		return h.Verify(secret), nil
 	}
 	return v.check(ctx, attempt{name, h, secret, false})
 }
 
-// refuse takes as long for an unknown name as verify for a wrong secret; h is a hash that
+// Refuse takes as long for an unknown name as verify for a wrong secret; h is a hash that
 // no secret matches. ErrOverloaded is as from verify.
-func (v *verifier) refuse(ctx context.Context, name string, h token.Hash, secret token.Secret) error {
+func (v *Verifier) Refuse(ctx context.Context, name string, h token.Hash, secret token.Secret) error {
 	_, err := v.check(ctx, attempt{name, h, secret, true})
 	return err
 }
@@ -107,7 +125,7 @@ type attempt struct {
 	unknown bool // the name is unknown
 }
 
-func (v *verifier) check(ctx context.Context, a attempt) (bool, error) {
+func (v *Verifier) check(ctx context.Context, a attempt) (bool, error) {
 	stored, mac := a.hash.Text(), v.mac(a.hash, a.secret)
 	for {
 		right, known, flight, mine := v.recall(stored, mac)
@@ -131,8 +149,8 @@ func (v *verifier) check(ctx context.Context, a attempt) (bool, error) {
 }
 
 // decide waits for its turn and verifies the secret.
-func (v *verifier) decide(ctx context.Context, a attempt) (bool, error) {
-	leave, err := v.enter(ctx, queueKey{a.name, source(ctx)}, 1, maxWaiting)
+func (v *Verifier) decide(ctx context.Context, a attempt) (bool, error) {
+	leave, err := v.enter(ctx, queueKey{a.name, v.source(ctx)}, 1, maxWaiting)
 	if err != nil {
 		return false, err
 	}
@@ -145,14 +163,14 @@ func (v *verifier) decide(ctx context.Context, a attempt) (bool, error) {
 }
 
 // compute computes the hash, unless the name is unknown and the source has a backlog.
-func (v *verifier) compute(ctx context.Context, a attempt) (right, hashed bool, err error) {
+func (v *Verifier) compute(ctx context.Context, a attempt) (right, hashed bool, err error) {
 	// Each queue has at most one request here, so maxQueues is never exceeded.
-	leave, err := v.enterSlot(ctx, maxQueues)
+	leave, err := v.EnterSlot(ctx)
 	if err != nil {
 		return false, false, err
 	}
 	defer leave()
-	if a.unknown && v.hasBacklog(source(ctx)) {
+	if a.unknown && v.hasBacklog(v.source(ctx)) {
 		return false, false, nil
 	}
 	start := time.Now()
@@ -162,7 +180,7 @@ func (v *verifier) compute(ctx context.Context, a attempt) (right, hashed bool, 
 }
 
 // pretend waits as long as a hash takes.
-func (v *verifier) pretend(ctx context.Context) error {
+func (v *Verifier) pretend(ctx context.Context) error {
 	timer := time.NewTimer(time.Duration(v.lastHash.Load()))
 	defer timer.Stop()
 	select {
@@ -173,16 +191,16 @@ func (v *verifier) pretend(ctx context.Context) error {
 	}
 }
 
-func (v *verifier) hasBacklog(source string) bool {
+func (v *Verifier) hasBacklog(source string) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	l, ok := v.queues[queueKey{"", source}]
 	return ok && l.waiting > maxBacklog*cap(v.slots)
 }
 
-// enterSlot waits for the source's turn and then for a slot.
-func (v *verifier) enterSlot(ctx context.Context, limit int) (leave func(), err error) {
-	leaveSource, err := v.enter(ctx, queueKey{"", source(ctx)}, cap(v.slots), limit)
+// EnterSlot waits for the source's turn and then for a slot.
+func (v *Verifier) EnterSlot(ctx context.Context) (leave func(), err error) {
+	leaveSource, err := v.enter(ctx, queueKey{"", v.source(ctx)}, cap(v.slots), maxQueues)
 	if err != nil {
 		return nil, err
 	}
@@ -195,15 +213,15 @@ func (v *verifier) enterSlot(ctx context.Context, limit int) (leave func(), err 
 	}
 }
 
-// hash hashes a new secret for a name. It waits in the same queues as verify, so a user
+// Hash hashes a new secret for a name. It waits in the same queues as verify, so a user
 // who keeps changing their password does not delay others.
-func (v *verifier) hash(ctx context.Context, name string, a token.Algorithm, secret token.Secret) (token.Hash, error) {
-	leaveName, err := v.enter(ctx, queueKey{name, source(ctx)}, 1, maxWaiting)
+func (v *Verifier) Hash(ctx context.Context, name string, a token.Algorithm, secret token.Secret) (token.Hash, error) {
+	leaveName, err := v.enter(ctx, queueKey{name, v.source(ctx)}, 1, maxWaiting)
 	if err != nil {
 		return token.Hash{}, err
 	}
 	defer leaveName()
-	leave, err := v.enterSlot(ctx, maxQueues)
+	leave, err := v.EnterSlot(ctx)
 	if err != nil {
 		return token.Hash{}, err
 	}
@@ -213,14 +231,14 @@ func (v *verifier) hash(ctx context.Context, name string, a token.Algorithm, sec
 
 // mac returns the key for a pair of stored hash and secret. The result never leaves the process, so
 // a keyed hash does as well as an HMAC, and allocates nothing.
-func (v *verifier) mac(h token.Hash, secret token.Secret) [sha256.Size]byte {
+func (v *Verifier) mac(h token.Hash, secret token.Secret) [sha256.Size]byte {
 	text := append(append(make([]byte, 0, 256), v.key...), h.Text()...)
 	return sha256.Sum256(append(append(text, 0), secret.Reveal()...))
 }
 
 // recall returns the cached result for the pair. If there is none, it returns the flight
 // that verifies the pair; mine means that the caller must carry it out.
-func (v *verifier) recall(stored string, mac [sha256.Size]byte) (right, known bool, flight chan struct{}, mine bool) {
+func (v *Verifier) recall(stored string, mac [sha256.Size]byte) (right, known bool, flight chan struct{}, mine bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if proven, ok := v.proven[stored]; ok && hmac.Equal(proven[:], mac[:]) {
@@ -237,14 +255,14 @@ func (v *verifier) recall(stored string, mac [sha256.Size]byte) (right, known bo
 	return false, false, flight, !ok
 }
 
-func (v *verifier) land(mac [sha256.Size]byte, flight chan struct{}) {
+func (v *Verifier) land(mac [sha256.Size]byte, flight chan struct{}) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.flights, mac)
 	close(flight)
 }
 
-func (v *verifier) remember(stored string, mac [sha256.Size]byte, right bool) {
+func (v *Verifier) remember(stored string, mac [sha256.Size]byte, right bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if !right {
@@ -257,15 +275,15 @@ func (v *verifier) remember(stored string, mac [sha256.Size]byte, right bool) {
 	v.proven[stored] = mac
 }
 
-// forget drops the cached secret of a stored hash.
-func (v *verifier) forget(h token.Hash) {
+// Forget drops the cached secret of a stored hash.
+func (v *Verifier) Forget(h token.Hash) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	delete(v.proven, h.Text())
 }
 
-// forgetAll clears the cache.
-func (v *verifier) forgetAll() {
+// ForgetAll clears the cache.
+func (v *Verifier) ForgetAll() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	clear(v.proven)
@@ -274,7 +292,7 @@ func (v *verifier) forgetAll() {
 
 // enter waits for a turn in the queue, which runs up to room requests at a time and holds
 // up to limit.
-func (v *verifier) enter(ctx context.Context, key queueKey, room, limit int) (leave func(), err error) {
+func (v *Verifier) enter(ctx context.Context, key queueKey, room, limit int) (leave func(), err error) {
 	v.mu.Lock()
 	l, ok := v.queues[key]
 	if !ok {
@@ -302,7 +320,7 @@ func (v *verifier) enter(ctx context.Context, key queueKey, room, limit int) (le
 	}
 }
 
-func (v *verifier) exit(key queueKey, l *hashQueue) {
+func (v *Verifier) exit(key queueKey, l *hashQueue) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if l.waiting--; l.waiting == 0 {
