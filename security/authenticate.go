@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/safetext"
 	"jeton/security/account"
+	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/keyfile"
 	"jeton/security/token"
@@ -161,7 +162,7 @@ func (s *Service) WhoAmI(ctx context.Context, who Identity) (Identity, error) {
 
 // authenticator checks passwords and service tokens, and decides who may run as another user.
 type authenticator struct {
-	replica    *replica
+	replica    *replica.Replica
 	directory  *directory
 	verifier   *slowhash.Verifier
 	uses       *uses

@@ -6,6 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/replica"
 )
 
 // Authorize is the first step of every operation, here and in package admin. Before it
@@ -51,15 +52,15 @@ func (s *Service) authorizeOwn(ctx context.Context, who Identity, action string)
 
 // checkAction checks the caller's current credential and roles. They may have changed
 // since the caller was authenticated: reading the body can take half a minute.
-func checkAction(ctx context.Context, r *replica, who Identity, action string) error {
-	now := who.reloadedIn(r.trusted(ctx))
+func checkAction(ctx context.Context, r *replica.Replica, who Identity, action string) error {
+	now := who.reloadedIn(r.Trusted(ctx))
 	if now.May(action) {
 		return nil
 	}
 	if who.credential == nil || who.deniedRunAs != "" {
 		return denied(who, action)
 	}
-	err := r.decide(ctx, func(state *fsm.State) (bool, error) {
+	err := r.Decide(ctx, func(state *fsm.State) (bool, error) {
 		now = who.reloadedIn(state)
 		return now.May(action), nil
 	})

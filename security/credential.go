@@ -50,7 +50,7 @@ func (d *directory) identify(c credential, state *fsm.State) (Identity, error) {
 // refusal of identify, or says why this node cannot decide.
 func (a *authenticator) accept(ctx context.Context, c credential) (who Identity, err error) {
 	var refusal error
-	err = a.replica.authenticate(ctx, func(state *fsm.State) (bool, error) {
+	err = a.replica.Authenticate(ctx, func(state *fsm.State) (bool, error) {
 		if who, refusal = a.directory.identify(c, state); errors.Is(refusal, errMiss) {
 			return false, nil
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"jeton/fsm"
+	"jeton/security/internal/replica"
 	"jeton/security/token"
 )
 
@@ -30,5 +31,5 @@ func (a *authenticator) byFileToken(ctx context.Context, b token.Bearer, hash to
 	if err := a.verify(ctx, b.QualifiedName(), hash, b.Secret); err != nil {
 		return Identity{}, err
 	}
-	return a.acceptByFile(ctx, &fileTokenCredential{b.Account(), b.Name, byHash(hash.Text())}, emptyState)
+	return a.acceptByFile(ctx, &fileTokenCredential{b.Account(), b.Name, byHash(hash.Text())}, replica.EmptyState)
 }

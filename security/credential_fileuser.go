@@ -32,5 +32,5 @@ func (a *authenticator) byFileUser(ctx context.Context, u userfile.User, passwor
 	if err := a.verify(ctx, userQueue(u.Name), u.Hash, password); err != nil {
 		return Identity{}, err
 	}
-	return a.acceptByFile(ctx, &fileUserCredential{u.Name, byHash(u.Hash.Text())}, a.replica.trusted(ctx))
+	return a.acceptByFile(ctx, &fileUserCredential{u.Name, byHash(u.Hash.Text())}, a.replica.Trusted(ctx))
 }

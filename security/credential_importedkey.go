@@ -95,7 +95,7 @@ func (s *Service) awaitImport(ctx context.Context, v value) error {
 	if !ok || s.requireTLS || s.directory.isOfIssuer(s.state.Current(), v.text) {
 		return nil
 	}
-	err := s.replica.authenticate(ctx, func(state *fsm.State) (bool, error) { return key.recordIn(s.directory, state) != nil, nil })
+	err := s.replica.Authenticate(ctx, func(state *fsm.State) (bool, error) { return key.recordIn(s.directory, state) != nil, nil })
 	if errors.Is(err, errMiss) {
 		return nil
 	}

@@ -39,7 +39,7 @@ func (a *authenticator) runAs(ctx context.Context, who Identity, name string) (I
 		return who, nil
 	}
 	var other Identity
-	err := a.replica.decide(ctx, func(state *fsm.State) (bool, error) {
+	err := a.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		var refusal error
 		other, refusal = a.directory.identify(&runAsCredential{who.credential, name}, state)
 		return refusal == nil, nil

@@ -86,7 +86,7 @@ func (a *authenticator) byServiceToken(ctx context.Context, b token.Bearer) (Ide
 
 // acceptsNow reports whether accept would succeed without a round with the leader.
 func (a *authenticator) acceptsNow(c credential) bool {
-	return a.replica.accepts(func(state *fsm.State) (bool, error) {
+	return a.replica.Accepts(func(state *fsm.State) (bool, error) {
 		_, err := c.identify(a.directory, state)
 		return err == nil, nil
 	})

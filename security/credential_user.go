@@ -59,7 +59,7 @@ func userQueue(name string) string { return "user " + name[:min(len(name), 64)] 
 func (a *authenticator) replicatedUser(ctx context.Context, name string, password token.Secret, spent bool) (Identity, error) {
 	var who Identity
 	var wrong fsm.Sensitive // the hash that did not match
-	err := a.replica.authenticate(ctx, func(state *fsm.State) (bool, error) {
+	err := a.replica.Authenticate(ctx, func(state *fsm.State) (bool, error) {
 		user, known := state.User(name)
 		// A disabled user counts as unknown: the verifier may still remember the correct
 		// password, and its fast answer would reveal that the password is correct.

@@ -9,6 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/replica"
 )
 
 // authorizeAccounts is Authorize for an action on these accounts, which a cluster privilege or
@@ -105,12 +106,12 @@ func (s *Service) authorizeClaim(ctx context.Context, who Identity, c claim) (co
 
 // checkClaims is checkAction for claims. It returns the state that permits all of them, and
 // the caller as it is in that state.
-func checkClaims(ctx context.Context, r *replica, d *directory, who Identity, claims []claim) (now Identity, state *fsm.State, err error) {
+func checkClaims(ctx context.Context, r *replica.Replica, d *directory, who Identity, claims []claim) (now Identity, state *fsm.State, err error) {
 	if who.deniedRunAs != "" || who.credential == nil && who.delegate(claims[0].action) == nil {
 		return who, nil, denied(who, claims[0].action)
 	}
 	var refusal error
-	err = r.decide(ctx, func(s *fsm.State) (bool, error) {
+	err = r.Decide(ctx, func(s *fsm.State) (bool, error) {
 		now, state = who.reloadedIn(s), s
 		for _, c := range claims {
 			if refusal = d.judge(state, now, c); refusal != nil {

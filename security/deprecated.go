@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 
+	"jeton/security/internal/replica"
 	"jeton/security/token"
 )
 
@@ -31,7 +32,7 @@ func (s *Service) Recall(...string) any { return nil }
 //
 // Deprecated: AuthenticateFor reads such headers itself.
 func BasicAsBearer(authorization string) string {
-	if p := inHeader(authorization, true); p.scheme == schemeBasic && new(directory).kindOf(emptyState, p.value) != unknownKind {
+	if p := inHeader(authorization, true); p.scheme == schemeBasic && new(directory).kindOf(replica.EmptyState, p.value) != unknownKind {
 		return "Bearer " + p.text.Reveal()
 	}
 	return authorization

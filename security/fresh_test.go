@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"jeton/cluster/peer"
@@ -86,22 +87,23 @@ func TestEveryRevocationWaitsForTheBarrier(t *testing.T) {
 
 func TestANodeIsReadyWhenItHasCaughtUp(t *testing.T) {
 	n := oneNode(t)
-	if err := n.Ready(t.Context()); err != nil {
-		t.Error(err)
-	}
-	n.Log.ExpectTrips(0, 1)
-	for range 100 { // probes share what one has found
+	synctest.Test(t, func(t *testing.T) {
 		if err := n.Ready(t.Context()); err != nil {
 			t.Error(err)
 		}
-	}
-	n.Log.ExpectTrips(0, 0)
-	longAgo := time.Now().Add(-readyLife)
-	n.replica.confirmed.Store(&longAgo)
-	n.Log.Failure = ErrNotMember
-	if err := n.Ready(t.Context()); !errors.Is(err, ErrNotMember) {
-		t.Errorf("%v", err)
-	}
+		n.Log.ExpectTrips(0, 1)
+		for range 100 { // probes share what one has found
+			if err := n.Ready(t.Context()); err != nil {
+				t.Error(err)
+			}
+		}
+		n.Log.ExpectTrips(0, 0)
+		time.Sleep(time.Second) // of the bubble's clock
+		n.Log.Failure = ErrNotMember
+		if err := n.Ready(t.Context()); !errors.Is(err, ErrNotMember) {
+			t.Errorf("%v", err)
+		}
+	})
 }
 
 // expectRead authenticates and checks the reported source of the decision.

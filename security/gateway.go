@@ -69,8 +69,8 @@ func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want Gatew
 			return unmet == "", work.Err()
 		}
 		// A caller that a file has authenticated may need no other node.
-		if ok, err := look(s.replica.trusted(ctx)); !ok || err != nil {
-			if err := s.replica.decide(ctx, look); err != nil && !errors.Is(err, errMiss) {
+		if ok, err := look(s.replica.Trusted(ctx)); !ok || err != nil {
+			if err := s.replica.Decide(ctx, look); err != nil && !errors.Is(err, errMiss) {
 				return Identity{}, err
 			}
 		}

@@ -27,7 +27,7 @@ type parsedIssuer struct {
 // withURLs returns the state's issuers that have one of the URLs. The result must not be modified.
 func (x *issuerIndex) withURLs(state *fsm.State, urls []string) (issuers []parsedIssuer) {
 	if state.IssuersVersion() == (fsm.IssuersVersion{}) {
-		return nil // emptyState must not displace the cached version
+		return nil // replica.EmptyState must not displace the cached version
 	}
 	set := x.latest.Load()
 	if set == nil || set.version != state.IssuersVersion() {

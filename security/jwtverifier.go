@@ -64,13 +64,13 @@ func (v *jwtVerifier) authenticate(ctx context.Context, jwt string, use jwtUse) 
 func (v *jwtVerifier) verify(ctx context.Context, jwt string) (*verifiedJWT, error) {
 	a := v.authenticator
 	attempt := jwtAttempt{jwt: jwt, tried: map[string]bool{}}
-	state := a.replica.state.Current()
+	state := a.replica.Current().State
 	for {
 		if verified, err := v.tryKeys(ctx, &attempt, state); verified != nil || err != nil {
 			return verified, err
 		}
 		var issuers []parsedIssuer
-		err := a.replica.authenticate(ctx, func(newer *fsm.State) (bool, error) {
+		err := a.replica.Authenticate(ctx, func(newer *fsm.State) (bool, error) {
 			state, issuers = newer, a.directory.issuers.withURLs(newer, attempt.signed.IssuerURLs())
 			return len(attempt.untried(issuers)) > 0, nil
 		})

@@ -121,7 +121,7 @@ func (s *Service) Spelling(ctx context.Context, first token.Secret, others ...to
 	if ok, _ := known(s.state.Current()); ok {
 		return first, nil
 	}
-	if err := s.replica.authenticate(ctx, known); err != nil && !errors.Is(err, errMiss) {
+	if err := s.replica.Authenticate(ctx, known); err != nil && !errors.Is(err, errMiss) {
 		return token.Secret{}, err
 	}
 	return first, nil

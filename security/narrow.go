@@ -107,7 +107,7 @@ func (o *oauthServer) narrow(ctx context.Context, owner Identity, r AccessReques
 	}
 	var granted Identity
 	var refusal error
-	err := o.replica.decide(ctx, func(state *fsm.State) (bool, error) {
+	err := o.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		granted, refusal = o.directory.granted(state, owner.latestIn(state), r)
 		return refusal == nil, nil
 	})
@@ -189,7 +189,7 @@ func (o *oauthServer) narrowByText(ctx context.Context, owner Identity, scope *s
 	if scope == nil || *scope == "" || strings.EqualFold(*scope, fullScope) {
 		return owner, nil
 	}
-	state, err := o.replica.fresh(ctx)
+	state, err := o.replica.Fresh(ctx)
 	if err != nil {
 		return Identity{}, err
 	}

@@ -12,6 +12,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/replica"
 	"jeton/security/token"
 )
 
@@ -83,7 +84,7 @@ type oauthServer struct {
 	settings      TokenService
 	limit         int // of tokens per owner
 	state         *fsm.Machine
-	replica       *replica
+	replica       *replica.Replica
 	directory     *directory
 	authenticator *authenticator                                         // checks access tokens, and the password of a grant
 	recognize     func(context.Context, *presentation) (Identity, error) // checks the service token of a grant
@@ -292,7 +293,7 @@ func (o *oauthServer) checkLimit(ctx context.Context, owner fsm.Owner, limit int
 // checkRoom returns a TokenLimitError unless the state has room for another token. Concurrent
 // requests may exceed a limit by their number.
 func (o *oauthServer) checkRoom(ctx context.Context, owner fsm.Owner, hasRoom func(*fsm.State) bool, describe func() string) error {
-	err := o.replica.decide(ctx, func(state *fsm.State) (bool, error) { return hasRoom(state), nil })
+	err := o.replica.Decide(ctx, func(state *fsm.State) (bool, error) { return hasRoom(state), nil })
 	if errors.Is(err, errMiss) {
 		return &TokenLimitError{&GrantError{invalidRequest, describe()}, owner.Username}
 	}

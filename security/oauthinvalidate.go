@@ -47,7 +47,7 @@ func (o *oauthServer) invalidate(ctx context.Context, i Invalidation) (Invalidat
 		return Invalidated{}, err
 	}
 	// A token that another node has just created must be found.
-	if _, err := o.replica.fresh(ctx); err != nil {
+	if _, err := o.replica.Fresh(ctx); err != nil {
 		return Invalidated{}, err
 	}
 	switch {

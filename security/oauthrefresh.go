@@ -30,7 +30,7 @@ func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenReq
 		return IssuedToken{}, refusedGrant(notRefreshed)
 	}
 	// Another node may have just created the token, and a third one deleted its owner.
-	state, err := o.replica.fresh(ctx)
+	state, err := o.replica.Fresh(ctx)
 	if err != nil {
 		return IssuedToken{}, err
 	}

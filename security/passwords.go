@@ -153,7 +153,7 @@ func errNoSuchUser() error { return invalid("user must exist in order to change 
 
 // presentedPassword returns the hash of the password with which the caller authenticated.
 func (s *Service) presentedPassword(ctx context.Context, who Identity) (shown fsm.Sensitive, err error) {
-	err = s.replica.decide(ctx, func(state *fsm.State) (bool, error) {
+	err = s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		u, ok := state.User(who.Username)
 		if !ok || !who.validIn(state) {
 			return false, nil

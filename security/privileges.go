@@ -40,7 +40,7 @@ func (s *Service) HasPrivileges(ctx context.Context, who Identity, username stri
 	}
 	var answer account.PrivilegesAnswer
 	work := account.NewWork(ctx)
-	err := s.replica.decide(ctx, func(state *fsm.State) (bool, error) {
+	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		answer = who.reloadedIn(state).privileges.Check(work, r, definitions(state))
 		return answer.HasAll, work.Err()
 	})

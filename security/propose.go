@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/security/internal/replica"
 )
 
 // Propose is the last step of every change: it commits a command and returns its outcome.
@@ -40,7 +41,7 @@ type proposer struct {
 	log       Log
 	peers     Peers
 	state     *fsm.Machine
-	replica   *replica
+	replica   *replica.Replica
 	audit     *auditTrail
 	directory *directory
 }
@@ -176,7 +177,7 @@ func (p *proposer) requireLevel(ctx context.Context, needed int) error {
 	if needed <= p.state.Current().Level() {
 		return nil
 	}
-	if state, err := p.replica.fresh(ctx); err != nil || needed <= state.Level() {
+	if state, err := p.replica.Fresh(ctx); err != nil || needed <= state.Level() {
 		return err
 	}
 	return olderThan(ctx, p.peers, needed)

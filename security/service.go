@@ -8,6 +8,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/freshness"
 	"jeton/security/audit"
+	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/rolefile"
 	"jeton/security/token"
@@ -51,7 +52,7 @@ type TokenService struct {
 type Service struct {
 	// The parts, each of which uses only those above it.
 	audit         *auditTrail        // records decisions
-	replica       *replica           // reads the cluster's state
+	replica       *replica.Replica   // reads the cluster's state
 	proposer      *proposer          // changes it
 	keys          *keyKeeper         // fetches the keys of issuers
 	directory     *directory         // finds users, service accounts and roles
@@ -79,7 +80,7 @@ func New(c Config) (*Service, error) {
 	}
 	s := &Service{
 		audit:         &auditTrail{c.Auditor, c.Now},
-		replica:       &replica{log: c.Log, state: c.State, timeout: c.AuthTimeout},
+		replica:       replica.New(c.Log, c.State, c.AuthTimeout, reportRead),
 		directory:     &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, now: c.Now},
 		verifier:      slowhash.NewVerifier(source),
 		peers:         c.Peers,

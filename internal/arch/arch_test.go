@@ -87,6 +87,11 @@ var rules = []rule{
 		ours: []string{"security/token"},
 	},
 	{
+		pkg:     "security/internal/replica",
+		ours:    []string{"cluster/peer", "fsm", "internal/clustersettings", "internal/freshness"},
+		foreign: []string{"golang.org/x/sync/singleflight"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,4 +1,4 @@
-package security
+package replica
 
 import (
 	"context"
@@ -9,9 +9,9 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/freshness"
-	"jeton/security/token"
 )
 
 // Each wrong credential needs a round, and anybody can send them. In a flood, rounds would follow
@@ -52,66 +52,41 @@ func (f *flood) active() bool {
 	return time.Now().Before(f.until)
 }
 
-// Throttle pauses during a flood if the Authorization header has a token that this node does not
-// know. A server calls it before any other work for a request, so that valid requests
-// overtake a burst of guesses. It decides nothing: the token may be new.
-//
-// The pause reveals whether a token is valid, even if the request is never authenticated. So there
-// is none if the audit log must record each use of a valid token.
-func (s *Service) Throttle(authorization string) {
-	if s.replica.flood.active() && !s.audit.recordsSuccess() && s.unknownToken(authorization) {
-		time.Sleep(rand.N(floodSpread))
-	}
-}
-
-// unknownToken is false for passwords, which have their own queues.
-func (s *Service) unknownToken(authorization string) bool {
-	v, state := inHeader(authorization, true).value, s.state.Current()
-	var c credential
-	switch s.directory.kindOf(state, v).name {
-	case token.KindService:
-		if _, inFile := s.directory.fileToken(v.bearer.Account(), v.bearer.Name); inFile {
-			return false // its hash is too slow to compare here
-		}
-		c = serviceTokenOf(v.bearer)
-	case token.KindAccess:
-		c = &accessTokenCredential{OAuth: v.oauth, secret: token.SecretFrom(v.text.Reveal()), accepts: isNoSession}
-	default:
-		return false
-	}
-	_, err := c.identify(s.directory, state)
-	return errors.Is(err, errInvalid)
-}
-
-// authenticate is decide for a credential that a client presents.
-func (r *replica) authenticate(ctx context.Context, look func(*fsm.State) (bool, error)) error {
-	err := decideFrom(ctx, floodSource{r}, look)
-	if errors.Is(err, errMiss) {
+// Authenticate is decide for a credential that a client presents.
+func (r *Replica) Authenticate(ctx context.Context, look func(*fsm.State) (bool, error)) error {
+	err := r.decideFrom(ctx, floodSource{r}, look)
+	if errors.Is(err, freshness.ErrMiss) {
 		r.flood.countRefusal()
 		if r.flood.active() {
-			time.Sleep(rand.N(floodSpread))
+			Pause()
 		}
 	}
 	return err
 }
 
+// Flooded reports whether wrong credentials arrive in a flood.
+func (r *Replica) Flooded() bool { return r.flood.active() }
+
+// Pause delays a guess, or its refusal, during a flood.
+func Pause() { time.Sleep(rand.N(floodSpread)) }
+
 // floodSource is a replica that makes fewer rounds during a flood.
-type floodSource struct{ *replica }
+type floodSource struct{ *Replica }
 
 // CatchUp implements freshness.Source.
 func (s floodSource) CatchUp(ctx context.Context) (view, error) {
 	// Without a lease, valid credentials need a round too, and must not wait.
-	if !s.flood.active() || !s.accepts(func(*fsm.State) (bool, error) { return true, nil }) {
-		return s.replica.CatchUp(ctx)
+	if !s.flood.active() || !s.Accepts(func(*fsm.State) (bool, error) { return true, nil }) {
+		return s.Replica.CatchUp(ctx)
 	}
 	select {
 	case round := <-s.flood.rounds.DoChan("", s.gather):
 		if round.Err == nil {
-			reportOf(ctx).readBy(string(freshness.ByRound))
+			s.report(ctx, freshness.ByRound)
 		}
 		return round.Val.(view), round.Err
 	case <-ctx.Done():
-		return view{}, ErrNoLeader
+		return view{}, peer.ErrNoLeader
 	}
 }
 
@@ -119,5 +94,5 @@ func (s floodSource) CatchUp(ctx context.Context) (view, error) {
 func (s floodSource) gather() (any, error) {
 	time.Sleep(floodGather)
 	s.flood.rounds.Forget("") // a round proves nothing for a request that arrives after its start
-	return s.replica.CatchUp(context.Background())
+	return s.Replica.CatchUp(context.Background())
 }

@@ -1,0 +1,137 @@
+// Package replica reads this node's copy of the cluster's state, and makes a round with the leader
+// whenever that copy may be too old for an answer.
+package replica
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/internal/clustersettings"
+	"jeton/internal/freshness"
+)
+
+// Replica is this node's copy of the cluster's state. It knows when the node may answer from
+// it, and asks the leader when it may not.
+type Replica struct {
+	log       Log
+	report    func(context.Context, freshness.Read)
+	state     *fsm.Machine
+	timeout   time.Duration             // auth.timeout
+	confirmed atomic.Pointer[time.Time] // when the latest successful round began; nil: there was none
+	flood     flood
+}
+
+// Log is the part of security.Log that a Replica needs.
+type Log interface {
+	ReadIndex(ctx context.Context) (uint64, error)
+	Permit() freshness.Permit
+}
+
+// New returns the Replica of a state. It calls report with the source of each decision.
+func New(log Log, state *fsm.Machine, timeout time.Duration, report func(context.Context, freshness.Read)) *Replica {
+	return &Replica{log: log, state: state, timeout: timeout, report: report}
+}
+
+// Decide is where replicated state leads to a yes or a no. A yes from this
+// node's own state needs a lease. Otherwise look is called again after a round with the
+// leader, because a credential must not be refused here once any node has acknowledged
+// its creation. Errors: freshness.ErrMiss; ErrNoLeader or ErrNotMember if the node cannot decide;
+// those of look.
+func (r *Replica) Decide(ctx context.Context, look func(*fsm.State) (bool, error)) error {
+	return r.decideFrom(ctx, r, look)
+}
+
+func (r *Replica) decideFrom(ctx context.Context, from freshness.Source[view], look func(*fsm.State) (bool, error)) error {
+	read, err := freshness.Decide(ctx, from, func(v view) (bool, error) { return look(v.State) })
+	if err == nil {
+		r.report(ctx, read)
+	}
+	return err
+}
+
+// Accepts reports whether decide would return yes without a round.
+func (r *Replica) Accepts(look func(*fsm.State) (bool, error)) bool {
+	return freshness.Now(r, func(v view) (bool, error) { return look(v.State) }) != ""
+}
+
+// Trusted returns this node's state if it may decide from it, else an empty one. It never
+// asks the leader. It is for callers that a file has authenticated: before they are refused
+// anything, their roles are looked up again after a round.
+func (r *Replica) Trusted(ctx context.Context) *fsm.State {
+	trusted := EmptyState
+	_, _ = freshness.Decide(ctx, localOnly{r}, func(v view) (bool, error) {
+		trusted = v.State
+		return true, nil
+	})
+	return trusted
+}
+
+// EmptyState is a state without any records.
+var EmptyState = fsm.New().Current()
+
+// localOnly is a replica that never asks the leader.
+type localOnly struct{ *Replica }
+
+// CatchUp implements freshness.Source.
+func (localOnly) CatchUp(context.Context) (view, error) { return view{}, freshness.ErrMiss }
+
+// Permit implements freshness.Source.
+func (r *Replica) Permit() freshness.Permit { return r.log.Permit() }
+
+// Current implements freshness.Source.
+func (r *Replica) Current() view { return view{r.state.Current()} }
+
+// CatchUp implements freshness.Source: it is fresh within auth.timeout.
+func (r *Replica) CatchUp(ctx context.Context) (view, error) {
+	ctx, cancel := context.WithTimeout(ctx, r.timeout)
+	defer cancel()
+	state, err := r.Fresh(ctx)
+	return view{state}, err
+}
+
+// view is a state as a freshness.State.
+type view struct{ *fsm.State }
+
+// Mode implements freshness.State.
+func (v view) Mode() freshness.Mode {
+	switch clustersettings.AuthOf(v.State).Consistency {
+	case clustersettings.Quorum:
+		return freshness.Quorum
+	case clustersettings.Available:
+		return freshness.Available
+	default:
+		return freshness.Lease
+	}
+}
+
+// Fresh returns the state after a round with the leader.
+func (r *Replica) Fresh(ctx context.Context) (*fsm.State, error) {
+	asked := time.Now()
+	index, err := r.log.ReadIndex(ctx)
+	if err != nil {
+		return nil, err
+	}
+	state, err := r.state.At(ctx, index)
+	if err != nil {
+		return nil, errors.Join(peer.ErrNoLeader, err)
+	}
+	r.confirmed.Store(&asked)
+	r.report(ctx, freshness.ByRound)
+	return state, nil
+}
+
+// readyLife is how long a successful round proves that the node is ready.
+const readyLife = time.Second
+
+// Ready returns nil if a round began within readyLife, or else succeeds now.
+func (r *Replica) Ready(ctx context.Context) error {
+	if at := r.confirmed.Load(); at != nil && time.Since(*at) < readyLife {
+		return nil
+	}
+	_, err := r.CatchUp(ctx)
+	return err
+}
