@@ -83,7 +83,7 @@ func (s *Service) configuredRoles(state *fsm.State, only string) (roles []Tagged
 		if _, reserved := account.ReservedRole(r.Name); reserved || only != "" && r.Name != only {
 			continue
 		}
-		if d, readable := s.directory.roles.descriptor(state, r); readable {
+		if d, readable := s.directory.roles.Descriptor(state, r); readable {
 			roles = append(roles, Tagged[account.Descriptor]{r.Name, r.ETag(), *d})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/rolecache"
 	"jeton/security/rolefile"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -18,7 +19,7 @@ type directory struct {
 	files      *tokenfile.Store
 	fileUsers  *userfile.Store
 	fileRoles  *rolefile.Store
-	roles      roleCache
+	roles      rolecache.Cache
 	issuers    issuerIndex
 	trusts     trustIndex
 	trustViews trustViews
@@ -130,7 +131,7 @@ func (d *directory) replicatedRole(state *fsm.State, name string) (*account.Desc
 		return role, true
 	}
 	if r, ok := state.Role(name); ok {
-		return d.roles.descriptor(state, r)
+		return d.roles.Descriptor(state, r)
 	}
 	return nil, false
 }

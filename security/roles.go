@@ -135,7 +135,7 @@ func (s *Service) QueryRoles(ctx context.Context, who Identity, body []byte) (qu
 		Name: func(i int) string { return roles.At(i).Name },
 		Value: func(i int) Role {
 			record := roles.At(i)
-			d, ok := s.directory.roles.descriptor(state, record)
+			d, ok := s.directory.roles.Descriptor(state, record)
 			if !ok {
 				allReadable = false
 				return Role{Name: record.Name}
@@ -149,7 +149,7 @@ func (s *Service) QueryRoles(ctx context.Context, who Identity, body []byte) (qu
 	// Roles that this release cannot read are left out, which shifts the positions of the others.
 	var readable []Role
 	for r := range state.Roles() {
-		if d, ok := s.directory.roles.descriptor(state, r); ok {
+		if d, ok := s.directory.roles.Descriptor(state, r); ok {
 			readable = append(readable, Role{r.Name, *d})
 		}
 	}

@@ -92,6 +92,10 @@ var rules = []rule{
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
+		pkg:  "security/internal/rolecache",
+		ours: []string{"fsm", "security/account"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,15 +1,20 @@
-package security
+package rolecache
 
 import (
 	"fmt"
 	"testing"
 
 	"jeton/fsm"
+	"jeton/security/account"
 )
 
 func TestTheRoleCacheKeepsAllRolesAndDropsReplacedOnes(t *testing.T) {
 	const roles = 5000
-	machine, d := fsm.New(), new(directory)
+	machine, d := fsm.New(), new(Cache)
+	read := func(name string) (*account.Descriptor, bool) {
+		role, _ := machine.Current().Role(name)
+		return d.Descriptor(machine.Current(), role)
+	}
 	putAndRead := func(name string) {
 		index := machine.Index()
 		role := fsm.Role{Name: name, Descriptor: fmt.Appendf(nil, `{"description":"%d"}`, index)}
@@ -17,22 +22,22 @@ func TestTheRoleCacheKeepsAllRolesAndDropsReplacedOnes(t *testing.T) {
 		if err == nil {
 			err = machine.Apply(index+1, entry)
 		}
-		if got, ok := d.replicatedRole(machine.Current(), name); err != nil || !ok || got.Description != fmt.Sprint(index) {
+		if got, ok := read(name); err != nil || !ok || got.Description != fmt.Sprint(index) {
 			t.Fatalf("role %s: %v, %v", name, got, err)
 		}
 	}
 	putAndRead("first")
-	first, _ := d.replicatedRole(machine.Current(), "first")
+	first, _ := read("first")
 	for range 4 * spareRoles {
 		putAndRead("replaced")
 	}
-	if n := len(d.roles.known); n > 2*spareRoles {
+	if n := len(d.known); n > 2*spareRoles {
 		t.Errorf("%d records are cached for two roles", n)
 	}
 	for i := range roles {
 		putAndRead(fmt.Sprint("role", i))
 	}
-	if again, _ := d.replicatedRole(machine.Current(), "first"); again != first {
+	if again, _ := read("first"); again != first {
 		t.Error("the first role was parsed again")
 	}
 }

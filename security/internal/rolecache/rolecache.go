@@ -1,4 +1,5 @@
-package security
+// Package rolecache parses each replicated role once.
+package rolecache
 
 import (
 	"maps"
@@ -8,9 +9,9 @@ import (
 	"jeton/security/account"
 )
 
-// roleCache caches parsed roles by the address of their record. Records never change, so
+// Cache caches parsed roles by the address of their record. Records never change, so
 // the cache is never outdated. It has room for every role that exists.
-type roleCache struct {
+type Cache struct {
 	mu    sync.RWMutex
 	known map[*fsm.Role]*account.Descriptor
 }
@@ -19,8 +20,8 @@ type roleCache struct {
 // drops those that were replaced or deleted, which it would keep from being garbage-collected.
 const spareRoles = 64
 
-// descriptor returns the parsed form of a role of the state.
-func (c *roleCache) descriptor(state *fsm.State, r *fsm.Role) (*account.Descriptor, bool) {
+// Descriptor returns the parsed form of a role of the state.
+func (c *Cache) Descriptor(state *fsm.State, r *fsm.Role) (*account.Descriptor, bool) {
 	c.mu.RLock()
 	d, ok := c.known[r]
 	c.mu.RUnlock()
