@@ -68,7 +68,7 @@ var harmlessCells = []struct {
 	cells map[string]bool
 }{
 	{ // a mark on a dead or limited key
-		regexp.MustCompile(`revo[ckq]|révo|delet|remov|destroy|discard|archiv|suspend|block|locked|banned|cancel|retire|terminat|deprecat|` +
+		regexp.MustCompile(`revo[ckq]|révo|delet|remov|destroy|discard|archiv|suspend|block|locked|banned|cancel|retire|terminat|deprecat|supersed|replaced|` +
 			`compromis|leak|inactiv|deactiv|disabl|paused|frozen|gesperrt|gelöscht|read.?only|restrict|limited|single.?use|one.?time|^ro$`),
 		setOf(` null \n none never false f no n 0 - faux falsch non nein`),
 	},
@@ -89,7 +89,7 @@ var harmlessCells = []struct {
 // These are words of a cell, in lower case.
 var (
 	saysDead = setOf("revoked disabled inactive deactivated deleted expired suspended blocked banned locked cancelled canceled " +
-		"retired archived terminated compromised leaked invalid readonly révoqué révoquée désactivé expiré gesperrt widerrufen")
+		"retired archived terminated compromised leaked invalid readonly restricted révoqué révoquée désactivé expiré gesperrt widerrufen")
 	// excusing words come before one that is not about this key: "replaces the revoked key".
 	excusing = setOf("not never non the a an replaces")
 )

@@ -20,7 +20,7 @@ func TestAColumnThatLimitsAKeyIsRefusedUntilItIsNamed(t *testing.T) {
 		{"deleted_at", "2025-01-01"}, {"is_inactive", "true"}, {"read_only", "1"}, {"Read Only", "yes"}, {"can_write", "no"},
 		{"scopes", ""}, {"role", "viewer"}, {"permissions", "orders"}, {"allowed_ips", "10.0.0.0/8"}, {"IP", "10.0.0.1"},
 		{"ends_at", "2030-01-01"}, {"notAfter", "2030-01-01"}, {"ttl", "3600"}, {"rate_limit", "10"},
-		{"uses_remaining", "0"}, {"has_access", "false"}, {"permissions", "none"},
+		{"uses_remaining", "0"}, {"type", "restricted"}, {"replaced_by", "k2"}, {"superseded_at", "2025-01-01"}, {"has_access", "false"}, {"permissions", "none"},
 		{"note", "was revoked in May"}, {"type", "read-only"}, {"note", "DO NOT USE"}, {"", "disabled"}, {"note", "r\xe9voqu\xe9e"},
 	} {
 		file := withColumn(c[0], c[1])
@@ -49,10 +49,13 @@ func TestAHarmlessColumnIsNamedAndRefusesNothing(t *testing.T) {
 }
 
 func TestWhatStandsInForAKeyIsRefused(t *testing.T) {
+	const nilUUID = "00000000-0000-0000-0000-000000000000"
 	for cause, values := range map[string][]string{
 		"masked":         {strings.Repeat("*", 24), "pk_" + strings.Repeat("*", 20) + "91ab", "sk-xxxxxxxxxxxxxxxxxxxx", "sk_live_4f9a1c0b7d...5b10", "sk_live_••••••••5b10"},
 		"password hash":  {"$2y$10$" + key, "$argon2id$v=19$" + key, "pbkdf2_sha256$600000$" + key, "{SSHA}" + key, "$6$salt$" + key},
-		"placeholder":    {strings.Repeat("z", 32), "<the-key-of-the-partner>", "${PARTNER_PRODUCTION_KEY}", "YOUR_API_KEY_GOES_HERE", "REDACTED-BY-THE-EXPORT"},
+		"placeholder":    {strings.Repeat("z", 32), "<the-key-of-the-partner>", "${PARTNER_PRODUCTION_KEY}", "YOUR_API_KEY_GOES_HERE", "REDACTED-BY-THE-EXPORT", nilUUID},
+		"secret store":   {"vault:v1:" + key, `"ENC[AES256_GCM,data:` + key + `]"`, "op://shop/partner/credential", "arn:aws:secretsmanager:eu-west-1:1:secret:k"},
+		"column sha256":  {"sha256:" + sum},
 		"around the key": {"'+" + key, "'" + key + "'", `"=""` + key + `"""`},
 		"Windows-1252":   {key + "\xe9"},
 	} {
@@ -62,7 +65,7 @@ func TestWhatStandsInForAKeyIsRefused(t *testing.T) {
 			}
 		}
 	}
-	for _, value := range []string{"\n", "NULL", strings.Repeat("*", 24)} {
+	for _, value := range []string{"\n", "NULL", strings.Repeat("*", 24), nilUUID} {
 		if _, errs := Parse(fmt.Sprintf("account,name,sha256\na/b,c,%x", sha256.Sum256([]byte(value)))); !strings.Contains(fmt.Sprint(errs), "placeholder") {
 			t.Errorf("the hash of %q: %v", value, errs)
 		}

@@ -23,6 +23,8 @@ var (
 	template = regexp.MustCompile(`^(<[\w.:-]+>|\[[\w.:-]+\]|\$?\{+[\w.:-]+\}+|\$\([\w.:-]+\)|\$[A-Z_][A-Z\d_]*|%\w+%|System\.[A-Za-z.]+(\[\])?)$`)
 	// escaped is a key with the characters that keep a spreadsheet or a program from interpreting it.
 	escaped = regexp.MustCompile(`^('[-+=@].*|'[\w+/=.:-]+'?|=".*"|"[\w+/=.:-]+"|b'.*')$`)
+	// stored is a key that Vault or SOPS has encrypted, or its address in 1Password or at AWS.
+	stored = regexp.MustCompile(`^(vault:v\d+:|ENC\[|op://|arn:aws[\w-]*:)`)
 
 	placeholderWords = []string{"redacted", "placeholder", "changeme", "replaceme", "yourapi", "yourkey", "yourtoken", "yoursecret", "keyhere", "tokenhere", "secrethere", "goeshere"}
 	withoutJoiners   = strings.NewReplacer("-", "", "_", "")
@@ -36,9 +38,13 @@ func checkIsKey(value string) error {
 		return errors.New("the value is a password hash, such as bcrypt, from which the key cannot be recovered: get the key from its caller, or give the caller a token with `jeton token create`")
 	case masked.MatchString(value):
 		return errors.New("the value is masked: export the whole key or its SHA-256")
-	case strings.Trim(value, value[:1]) == "" || template.MatchString(value) ||
+	case strings.Trim(value, value[:1]+"-") == "" || template.MatchString(value) ||
 		slices.ContainsFunc(placeholderWords, func(word string) bool { return strings.Contains(letters, word) }):
 		return errors.New("the value is a placeholder: fill in the real key")
+	case stored.MatchString(value):
+		return errors.New("the value is encrypted, or is an address in a secret store: export the key itself or its SHA-256")
+	case strings.HasPrefix(letters, "sha256:"):
+		return errors.New("the value is a hash: if it is the SHA-256 of exactly the key, put it into the column sha256, without the prefix")
 	}
 	return nil
 }
@@ -48,7 +54,7 @@ var placeholderSums = sync.OnceValue(func() map[[sha256.Size]byte]bool {
 	sums := map[[sha256.Size]byte]bool{}
 	const known = `,null,nil,none,undefined,\N,n/a,todo,test,password,secret,changeme,redacted,[redacted],<redacted>,[filtered],placeholder,` +
 		`your-api-key,your_api_key,your-api-key-here,your_api_key_here,your-api-key-goes-here,your_api_key_goes_here,` +
-		`[object Object],None,System.Security.SecureString`
+		`[object Object],None,System.Security.SecureString,00000000-0000-0000-0000-000000000000`
 	for text := range strings.SplitSeq(known, ",") {
 		for _, end := range []string{"", "\n", "\r\n"} { // echo adds one
 			sums[sha256.Sum256([]byte(text+end))], sums[sha256.Sum256([]byte(strings.ToUpper(text)+end))] = true, true
