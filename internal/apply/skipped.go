@@ -25,7 +25,12 @@ func doubtsIn(skipped []string, accounts map[string]bool) (doubts Problems) {
 				return fs.SkipDir
 			}
 			data, _ := localfile.Read(path)
-			text, _ := localfile.DecodeLeniently(data)
+			text, notText := localfile.DecodeLeniently(data)
+			if path == root && isUnreadableConfiguration(filepath.Base(path), text, notText != nil) {
+				doubts = append(doubts, Problem{Position{File: path}, "the file is named like configuration, but its content is not, " +
+					"so --prune may delete the accounts that it should have; repair it, or move it out of the directory"})
+				return nil
+			}
 			for _, key := range accountKey.FindAllStringSubmatch(strings.ReplaceAll(text, `\/`, "/"), maxRecords) {
 				if accounts[key[1]] {
 					doubts = append(doubts, Problem{Position{File: path}, "the file is not read, but it names " + key[1] +
@@ -38,6 +43,18 @@ func doubtsIn(skipped []string, accounts map[string]bool) (doubts Problems) {
 	}
 	return doubts
 }
+
+// isUnreadableConfiguration reports whether a skipped file may stand for accounts without naming
+// them, as cron.yml.gz does, or a cron.json into which a generator wrote null or an error.
+func isUnreadableConfiguration(name, text string, binary bool) bool {
+	if strings.HasPrefix(name, ".") || !copyOf.MatchString(name) {
+		return false
+	}
+	return binary || strings.EqualFold(filepath.Ext(name), ".json") && !startOfJSON.MatchString(text)
+}
+
+// startOfJSON matches an object, an array or a comment.
+var startOfJSON = regexp.MustCompile(`^\s*[{[/]`)
 
 // checkPruning refuses to delete accounts if a part of the input may be missing.
 func (w *Wanted) checkPruning(p *Plan, found Found) error {
