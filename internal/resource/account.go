@@ -10,7 +10,7 @@ var Accounts = &Kind{
 	Level: 1,
 	New:   func() Settings { return new(account.Settings) },
 	Fields: []Field{
-		{Key: "description", Type: Prose, Help: "What the account is for."},
+		{Key: "description", Type: Prose, Help: "What the account is for.", Label: "Description"},
 		{Key: "enabled", Type: Bool, Default: "true", Help: "While it is false, no node accepts the account's credentials."},
 		{Key: "roles", Type: Names, Required: true, Flag: "role", Help: "The account's roles, which need not exist yet."},
 	},

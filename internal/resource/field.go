@@ -28,6 +28,8 @@ type Field struct {
 	Level int
 	// Flag is the field's flag on the command line, if that differs from the key with hyphens.
 	Flag string
+	// Label and Hint name and explain the field in the console. Without a Label, it shows Key and Help.
+	Label, Hint string
 }
 
 // Type says how a field is written, read and shown.

@@ -14,11 +14,13 @@ var Trusts = &Kind{
 	Level:  3,
 	New:    func() Settings { return new(trust.Trust) },
 	Fields: []Field{
-		{Key: "description", Type: Prose, Help: "What the trust is for."},
+		{Key: "description", Type: Prose, Help: "What the trust is for.", Label: "Description"},
 		{Key: "issuer", Type: Word, Required: true, Refers: Issuers, Revokes: obtainedThroughIt, Help: "The issuer's name."},
-		{Key: "claims", Type: Claims, Required: true, Flag: "claim", Revokes: obtainedThroughIt, Help: "Patterns that must all match, by the name or JSON pointer of a claim."},
+		{Key: "claims", Type: Claims, Required: true, Flag: "claim", Revokes: obtainedThroughIt, Help: "Patterns that must all match, by the name or JSON pointer of a claim.",
+			Label: "Claims", Hint: "One NAME=VALUE on each line. All must match, and * stands for any text. Prefer ids to names, which a stranger can register again."},
 		{Key: "roles", Type: Limit, Flag: "role", Revokes: obtainedThroughIt, Help: "Narrows the workload. Without it, the workload has all roles of the account."},
-		{Key: "single_use", Type: Bool, Revokes: obtainedThroughIt, Help: "A JWT can only be exchanged, and only once."},
+		{Key: "single_use", Type: Bool, Revokes: obtainedThroughIt, Help: "A JWT can only be exchanged, and only once.",
+			Label: "Single use", Hint: "Each JWT can only be exchanged for an access token, once."},
 	},
 	Examples: [2]string{
 		`{"issuer": "example", "claims": {"sub": "build-42"}, "single_use": false}`,
