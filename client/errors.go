@@ -24,6 +24,8 @@ var (
 	ErrNotFound = errors.New("jeton: not found")
 	// ErrExists means that a token of that name exists already.
 	ErrExists = errors.New("jeton: already exists")
+	// ErrConflict means that the [Condition] of a change does not hold.
+	ErrConflict = errors.New("jeton: conflict")
 	// ErrUnavailable means that no node could be reached or could decide. Try again later.
 	ErrUnavailable = errors.New("jeton: unavailable")
 	// ErrOutcomeUnknown means that a change was sent, and may or may not have been made.
@@ -105,6 +107,8 @@ func readError(resp *http.Response, change bool) *Error {
 		e.kind, e.Reason = ErrNotFound, printable(cmp.Or(cause.Reason, "not found"))
 	case e.Status == http.StatusConflict && e.Type == "version_conflict_engine_exception":
 		e.kind = ErrExists
+	case e.Status == http.StatusPreconditionFailed:
+		e.kind = ErrConflict
 	case e.Status == http.StatusBadRequest, e.Status == http.StatusRequestEntityTooLarge:
 		e.kind = ErrInvalid
 	}

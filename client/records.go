@@ -1,0 +1,232 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+// Fields has the JSON of a record's fields, by their keys.
+type Fields map[string]json.RawMessage
+
+// MarshalJSON implements [json.Marshaler].
+func (f Fields) MarshalJSON() ([]byte, error) { return json.Marshal(map[string]json.RawMessage(f)) }
+
+// A Description is a record as its own route shows it: with its settings, and with what Jeton
+// adds, such as its creator.
+type Description struct {
+	Name string // with all of its parts, such as NAMESPACE/SERVICE/NAME for a trust
+	JSON json.RawMessage
+}
+
+func (d *Description) complete() bool { return d.Name != "" }
+
+// described is a Description whose name is in its JSON.
+type described struct{ Description }
+
+func (d *described) UnmarshalJSON(data []byte) error {
+	var names struct {
+		Account string `json:"service_account"`
+		Name    string
+	}
+	err := json.Unmarshal(data, &names)
+	if d.Name, d.JSON = names.Name, append(json.RawMessage{}, data...); names.Account != "" {
+		d.Name = names.Account + "/" + d.Name
+	}
+	return err
+}
+
+func keyed(value json.RawMessage, name string) Description { return Description{name, value} }
+
+// DescribeRecord returns one record, or [ErrNotFound].
+func (c *Client) DescribeRecord(ctx context.Context, kind Kind, name string) (Description, error) {
+	path, err := kind.path(name)
+	if err != nil {
+		return Description{}, err
+	}
+	if special := specialRoutes[kind.Name]; special.keyed {
+		if kind == RoleKind && strings.Contains(name, ",") {
+			path = rolesPath // nodes of earlier releases read such a name only as a list of names
+		}
+		return only(list(ctx, c, path+special.query, "", keyed), kind.Name+" "+name, func(d Description) bool { return d.Name == name })
+	}
+	var d described
+	err = c.call(ctx, http.MethodGet, path, nil, &d)
+	return d.Description, err
+}
+
+// A Filter narrows a list. A node refuses a field that the kind does not support.
+type Filter struct {
+	Parent    string        // only the records that belong to this one, such as an account's trusts
+	Issuer    string        // only the trusts of this issuer
+	UnusedFor time.Duration // only the issuers or trusts that were neither used nor created for so long
+}
+
+// DescribeRecords lists the records of a kind. An error ends the list.
+func (c *Client) DescribeRecords(ctx context.Context, kind Kind, filter Filter) iter.Seq2[Description, error] {
+	path, err := kind.listPath(filter.Parent)
+	if err != nil {
+		return failed[Description](err)
+	}
+	special := specialRoutes[kind.Name]
+	query, _ := url.ParseQuery(strings.TrimPrefix(special.query, "?")) // it is a constant
+	if filter.Issuer != "" {
+		query.Set("issuer", filter.Issuer)
+	}
+	if filter.UnusedFor != 0 {
+		query.Set("unused_for", timeValue(filter.UnusedFor))
+	}
+	if path = withQuery(path, query); special.keyed {
+		return list(ctx, c, path, "", keyed)
+	}
+	return list(ctx, c, path, kind.Name+"s", func(d described, _ string) Description { return d.Description })
+}
+
+func withQuery(path string, query url.Values) string {
+	return strings.TrimSuffix(path+"?"+query.Encode(), "?")
+}
+
+// A Condition must hold for a change to be made. Otherwise the error is [ErrConflict]. The zero
+// Condition always holds.
+type Condition struct {
+	IfMatch  string // the record has this [Record.ETag]; * matches any record that exists
+	IfAbsent bool   // the record does not exist
+}
+
+func (c Condition) query() url.Values {
+	query := url.Values{}
+	if c.IfMatch != "" {
+		query.Set("if_match", c.IfMatch)
+	}
+	if c.IfAbsent {
+		query.Set("if_none_match", "*")
+	}
+	return query
+}
+
+// PutResult says what putting a record did.
+type PutResult struct {
+	Created  bool
+	Warnings []string // show them to a person
+}
+
+// recordPut is the response to a PUT of any kind. That of a role is nested.
+type recordPut struct {
+	putResponse
+	Role putResponse
+}
+
+func (r *recordPut) complete() bool { return r.Created != nil || r.Role.complete() }
+
+// PutRecord creates a record, or replaces all of its settings.
+func (c *Client) PutRecord(ctx context.Context, kind Kind, name string, settings json.Marshaler, condition Condition) (PutResult, error) {
+	path, err := kind.path(name)
+	if err != nil {
+		return PutResult{}, err
+	}
+	var r recordPut
+	if err := c.call(ctx, http.MethodPut, withQuery(path, condition.query()), settings, &r); err != nil {
+		return PutResult{}, err
+	}
+	if r.Created == nil {
+		r.putResponse = r.Role
+	}
+	return PutResult{*r.Created, r.Warnings}, nil
+}
+
+// DeleteOptions change what [Client.DeleteRecord] does.
+type DeleteOptions struct {
+	Condition
+	// Force deletes an account or an issuer although other records depend on it. Their trusts are
+	// deleted too. An account's tokens stop working, and remain until they are revoked.
+	Force bool
+}
+
+// DeleteRecord deletes a record, or returns [ErrNotFound].
+func (c *Client) DeleteRecord(ctx context.Context, kind Kind, name string, o DeleteOptions) error {
+	path, err := kind.path(name)
+	if err != nil {
+		return err
+	}
+	query := o.query()
+	if o.Force {
+		query.Set("force", "true")
+	}
+	return c.delete(ctx, withQuery(path, query), kind.Name+" "+name)
+}
+
+// UpdateRecord reads a record, and puts the settings that change returns. change receives all
+// current settings, including those that this package does not know, or nil if there is no such
+// record. Its error ends the update.
+//
+// If another client changes the record in between, change is called again. After five attempts,
+// the error is [ErrConflict]. The put has no condition if the caller may not read accounts, or if a
+// node's release is too old for conditions.
+func (c *Client) UpdateRecord(ctx context.Context, kind Kind, name string, change func(current Fields) (json.Marshaler, error)) (PutResult, error) {
+	var previous Condition
+	for range 5 {
+		current, condition, err := c.readForUpdate(ctx, kind, name)
+		if err != nil {
+			return PutResult{}, err
+		}
+		if condition.IfAbsent && previous.IfAbsent { // it exists but no route shows it, like a role that cannot be read
+			condition = Condition{}
+		}
+		previous = condition
+		settings, err := change(current)
+		if err != nil {
+			return PutResult{}, err
+		}
+		result, err := c.PutRecord(ctx, kind, name, settings, condition)
+		if statusOf(err) == http.StatusConflict && condition != (Condition{}) { // another member runs an earlier release
+			result, err = c.PutRecord(ctx, kind, name, settings, Condition{})
+		}
+		if !errors.Is(err, ErrConflict) {
+			return result, err
+		}
+	}
+	return PutResult{}, fmt.Errorf("%w: other clients keep changing %s %s", ErrConflict, kind.Name, printable(name))
+}
+
+// readForUpdate returns a record's settings, or nil, and the condition that they are still the same.
+func (c *Client) readForUpdate(ctx context.Context, kind Kind, name string) (settings Fields, same Condition, err error) {
+	d, err := c.DescribeRecord(ctx, kind, name)
+	if err == nil {
+		err = json.Unmarshal(d.JSON, &settings)
+	}
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return nil, same, err
+	}
+	dropReadOnly(kind, settings)
+
+	r, err := c.Record(ctx, kind, name)
+	switch status := statusOf(err); {
+	case err == nil:
+		settings = nil
+		err = json.Unmarshal(r.Body, &settings)
+		return settings, Condition{IfMatch: r.ETag}, err
+	case status >= http.StatusBadRequest && status <= http.StatusInternalServerError && status != http.StatusUnauthorized:
+		return settings, Condition{}, nil // the node has no ETags for this caller
+	case !errors.Is(err, ErrNotFound):
+		return nil, same, err
+	case settings == nil:
+		return nil, Condition{IfAbsent: true}, nil
+	}
+	// The configuration leaves out some records that exist, such as a built-in account's trusts.
+	return settings, Condition{IfMatch: "*"}, nil
+}
+
+// statusOf returns the status of the response that err describes, or 0.
+func statusOf(err error) int {
+	var e *Error
+	if errors.As(err, &e) {
+		return e.Status
+	}
+	return 0
+}
