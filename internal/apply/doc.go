@@ -1,4 +1,5 @@
-// Package apply makes a cluster's roles, issuers, accounts and trusts match YAML files.
+// Package apply makes a cluster's roles, and its records of the kinds in package resource, match
+// YAML files.
 //
 // [Read] turns the files into the wanted records. [NewPlan] compares them with the actual ones,
 // and has no side effects. [Prepare] lets the cluster check that plan, and [Plan.Run] carries it

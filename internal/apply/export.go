@@ -13,37 +13,38 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"jeton/httpapi/response"
+	"jeton/internal/resource"
 	"jeton/internal/safetext"
 )
 
 // Export returns a file that applies to the cluster without a change. With namespaces, it has
-// only their accounts and trusts.
+// only the records in them. It includes the fields that this release does not know, so that Read
+// refuses the file instead of creating records without them.
 func Export(actual response.Config, namespaces []string) ([]byte, error) {
-	top := map[Kind]*yaml.Node{Role: mapping(), Issuer: mapping(), Account: mapping()}
-	trusts, found := map[string]*yaml.Node{}, map[string]bool{}
-	records := slices.SortedFunc(slices.Values(actual.Records), func(a, b response.Record) int {
-		return cmp.Or(cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Name, b.Name)) // trusts before accounts
-	})
-	for _, r := range records {
+	file, found := mapping(), map[string]bool{}
+	nodes := map[ID]*yaml.Node{}
+	// lists has the records of a kind, by their parent's name. A file without a section would be refused.
+	lists := map[ID]*yaml.Node{{Kind: Account}: mapping()}
+	parentsFirst := func(a, b response.Record) int { return cmp.Compare(a.Name, b.Name) }
+	for _, r := range slices.SortedFunc(slices.Values(actual.Records), parentsFirst) {
 		id := idOf(r)
-		if !slices.Contains(putOrder, r.Kind) || len(namespaces) > 0 && !slices.Contains(namespaces, id.namespace()) {
+		if r.Kind != Role && resource.Find(string(r.Kind)) == nil {
+			file.HeadComment = "This file lacks records of kinds that this release does not know: upgrade jeton to export them."
 			continue
 		}
-		found[id.namespace()] = true
-		order := keysOf(r.Kind)
-		if r.Kind == Role {
-			order = roleKeys["role"]
-		}
-		node := objectNode(essence(r.Kind, r.Body), order)
-		account, name := id.Split()
-		if r.Kind == Trust {
-			trusts[account] = add(cmp.Or(trusts[account], mapping()), name, node)
+		if len(namespaces) > 0 && !slices.Contains(namespaces, id.namespace()) {
 			continue
 		}
-		if list := trusts[account]; list != nil {
-			add(node, "trusts", list)
+		found[id.namespace()], nodes[id] = true, objectNode(essence(r.Kind, r.Body), keysOf(r.Kind))
+		parent, name := id.parent(), r.Name
+		list := ID{r.Kind, parent.Name}
+		lists[list] = cmp.Or(lists[list], mapping())
+		if above := nodes[parent]; above != nil {
+			if name = name[len(parent.Name+"/"):]; len(lists[list].Content) == 0 {
+				add(above, rowOf(r.Kind).Plural(), lists[list])
+			}
 		}
-		add(top[r.Kind], r.Name, node)
+		add(lists[list], name, nodes[id])
 	}
 	for _, namespace := range namespaces {
 		if strings.ContainsAny(namespace, "/*?") {
@@ -53,10 +54,9 @@ func Export(actual response.Config, namespaces []string) ([]byte, error) {
 			return nil, fmt.Errorf("the namespace %s has no accounts that you may see", quote(namespace))
 		}
 	}
-	file := mapping()
-	for _, kind := range []Kind{Role, Issuer, Account} {
-		if len(top[kind].Content) > 0 || kind == Account { // an empty file would be refused
-			add(file, string(kind)+"s", top[kind])
+	for _, section := range sections() {
+		if list := lists[ID{Kind: kindIn(section)}]; list != nil {
+			add(file, section, list)
 		}
 	}
 	var b bytes.Buffer

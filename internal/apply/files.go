@@ -48,7 +48,7 @@ func Files(path string) (Found, error) {
 		return Found{}, err
 	}
 	if len(w.Files) == 0 {
-		return Found{}, fmt.Errorf("%s has no file whose name ends in .yml or .yaml, and no .json file with roles, issuers or accounts", path)
+		return Found{}, fmt.Errorf("%s has no file whose name ends in .yml or .yaml, and no .json file with %s", path, enumerate(sections(), "or"))
 	}
 	return w.Found, nil
 }
@@ -120,17 +120,16 @@ func (w *walk) entry(path, shown string, parents []os.FileInfo) (read bool, err 
 	return true, nil
 }
 
-var sectionKey = regexp.MustCompile(`"(roles|issuers|accounts)"\s*:\s*(\{|null|$)`)
-
 // isOtherJSON reports whether a file is for another program, as package.json is. An empty or a
 // broken file may be a truncated part of the configuration.
 func isOtherJSON(data []byte) bool {
 	text, _ := localfile.DecodeLeniently(data)
 	var top map[string]json.RawMessage
 	if _, broken := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), &top)); broken {
+		sectionKey := regexp.MustCompile(`"(` + strings.Join(sections(), "|") + `)"\s*:\s*(\{|null|$)`)
 		return strings.TrimSpace(text) != "" && !sectionKey.MatchString(text)
 	}
-	for key := range sections {
+	for _, key := range sections() {
 		if value := top[key]; value != nil && (value[0] == '{' || value[0] == 'n') { // an object, or null
 			return false
 		}

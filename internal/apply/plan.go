@@ -7,8 +7,10 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	"jeton/httpapi/response"
+	"jeton/internal/resource"
 )
 
 // Action is what a step does to its record.
@@ -72,26 +74,28 @@ type Plan struct {
 	Warnings []string `json:"warnings,omitempty"`
 
 	caller   string   // the service account that runs the plan, if it is one
+	order    []Kind   // see creationOrder
 	problems Problems // prevent the plan
 }
 
 // NewPlan compares the wanted records with the actual ones.
 //
-// An account that lists its trusts loses the others. With prune, the namespaces of the wanted
-// accounts lose every account and trust that is not wanted. Roles and issuers belong to no
-// namespace and are never deleted.
+// An account that lists its trusts loses the others. With prune, a namespace loses the records that
+// are not wanted, but only of the kinds of which the files have a record there. Records without a
+// namespace, such as roles and issuers, are never deleted.
 func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
-	p := &Plan{Steps: []Step{}, caller: actual.Account}
-	existing, namespaces := byID(actual), map[string]bool{}
+	p := &Plan{Steps: []Step{}, caller: actual.Account, order: creationOrder()}
+	existing, managed := byID(actual), map[scope]bool{}
 	for _, id := range slices.SortedFunc(maps.Keys(w.records), byName) { // so that warnings have one order
 		want := w.records[id]
-		if id.Kind == Account {
-			namespaces[id.namespace()] = true
-		}
+		managed[scopeOf(id)] = id.namespace() != ""
 		switch have, exists := existing[id]; {
 		case !exists:
 			p.Steps = append(p.Steps, Step{Action: Create, ID: id, After: want.stored, Body: want.body})
 		case !same(id.Kind, have.Body, want.stored):
+			if p.keepUnknownFields(&want, have) && same(id.Kind, have.Body, want.stored) {
+				continue
+			}
 			s := Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag}
 			if s.enables() && accessOf(want.body).Enabled == nil { // it may have been disabled in an incident
 				p.warn(want.at, "%s is disabled, and the plan enables it; to keep it disabled, add `enabled: false`", id)
@@ -104,10 +108,10 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 	}
 	for _, have := range actual.Records {
 		id := idOf(have)
-		if _, wanted := w.records[id]; wanted || id.Kind != Account && id.Kind != Trust || !namespaces[id.namespace()] {
+		if _, wanted := w.records[id]; wanted || !managed[scopeOf(id)] {
 			continue
 		}
-		switch owner, listed := w.records[ID{Account, id.account()}]; {
+		switch owner, listed := w.records[id.parent()]; {
 		case (prune || owner.listsTrusts) && owner.blankTrusts:
 			p.problems = append(p.problems, Problem{owner.at, "account " + id.account() + ": a value is missing, and the account has trusts; list them, or write `trusts: {}` to delete them"})
 		case prune || owner.listsTrusts:
@@ -119,6 +123,34 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 	p.postponeWidening()
 	p.sort()
 	return p
+}
+
+// scope is what is pruned as a whole. Trusts are in the scope of their accounts.
+type scope struct {
+	kind      Kind
+	namespace string
+}
+
+func scopeOf(id ID) scope { return scope{cmp.Or(id.parent().Kind, id.Kind), id.namespace()} }
+
+// keepUnknownFields copies the fields of a later release from the actual record to the wanted one,
+// and reports whether there are any. Files cannot have them, so an update would erase them.
+func (p *Plan) keepUnknownFields(want *wanted, have response.Record) bool {
+	unknown := decode(have.Body)
+	for _, key := range keysOf(have.Kind) {
+		delete(unknown, key)
+	}
+	if have.Kind == Role || len(unknown) == 0 {
+		return false
+	}
+	for _, body := range []*json.RawMessage{&want.body, &want.stored} {
+		o := decode(*body)
+		maps.Copy(o, unknown)
+		*body = json.RawMessage(compact(o))
+	}
+	p.warn(want.at, "%s keeps the fields that this release does not know (%s); upgrade jeton to change them",
+		idOf(have), strings.Join(slices.Sorted(maps.Keys(unknown)), ", "))
+	return true
 }
 
 func byName(a, b ID) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Kind, b.Kind)) }
@@ -155,20 +187,14 @@ func (p *Plan) warn(at Position, format string, args ...any) {
 	p.Warnings = append(p.Warnings, Problem{at, fmt.Sprintf(format, args...)}.String())
 }
 
-var (
-	putOrder    = []Kind{Role, Issuer, Account, Trust}
-	deleteOrder = []Kind{Trust, Token, Account}
-)
-
 // phase orders the steps. Those of one phase do not depend on each other. A record is created
 // before those that refer to it, and deleted after them. The caller's own account comes last,
 // because a change to it can revoke the credential that the other steps need.
 func (p *Plan) phase(s Step) int {
-	phase := slices.Index(putOrder, s.Kind)
+	phase, last := slices.Index(p.order, s.Kind), 2*len(p.order)
 	if s.Action == Delete {
-		phase = len(putOrder) + slices.Index(deleteOrder, s.Kind)
+		phase = last - 1 - phase
 	}
-	last := len(putOrder) + len(deleteOrder)
 	switch {
 	case s.last:
 		phase = last
@@ -182,6 +208,23 @@ func (p *Plan) sort() {
 	slices.SortFunc(p.Steps, func(a, b Step) int {
 		return cmp.Or(cmp.Compare(p.phase(a), p.phase(b)), cmp.Compare(a.Name, b.Name))
 	})
+}
+
+// Deletions counts the records that the plan deletes, such as "accounts (1) and trusts (0)". It
+// returns "" if there are none.
+func (p *Plan) Deletions() string {
+	var counts []string
+	total := 0
+	for _, row := range resource.Kinds {
+		n := p.Count(Delete, Kind(row.Name))
+		if total += n; n > 0 || row == resource.Accounts || row == resource.Trusts {
+			counts = append(counts, fmt.Sprintf("%s (%d)", row.Plural(), n))
+		}
+	}
+	if total == 0 {
+		return ""
+	}
+	return enumerate(counts, "and")
 }
 
 // Count returns the number of steps with this action and kind.

@@ -3,7 +3,6 @@ package apply
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -169,7 +168,7 @@ const (
 	batchBytes   = 256 << 10
 )
 
-// check asks the cluster about the steps. A trust is checked against its issuer and its account as
+// check asks the cluster about the steps. A record is checked against those that it needs as
 // they will be, so their steps precede it in the same request.
 func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.CheckedChange, error) {
 	puts := map[ID]Step{}
@@ -182,16 +181,17 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 	for len(steps) > 0 {
 		var batch []response.Record
 		size, added := 0, map[ID]bool{}
-		add := func(s Step) {
-			batch = append(batch, response.Record{Kind: s.Kind, Name: s.Name, Body: s.Body})
-			size, added[s.ID] = size+len(s.Name)+len(s.Body), true
-		}
-		for ; len(steps) > 0 && len(batch) < batchChanges && (size == 0 || size+len(steps[0].Body) < batchBytes); steps = steps[1:] {
-			for _, id := range needs(steps[0].ID, steps[0].Body) {
+		var add func(s Step)
+		add = func(s Step) {
+			for _, id := range needs(s.ID, s.Body) {
 				if needed, changes := puts[id]; changes && !added[id] {
 					add(needed)
 				}
 			}
+			batch = append(batch, response.Record{Kind: s.Kind, Name: s.Name, Body: s.Body})
+			size, added[s.ID] = size+len(s.Name)+len(s.Body), true
+		}
+		for ; len(steps) > 0 && len(batch) < batchChanges && (size == 0 || size+len(steps[0].Body) < batchBytes); steps = steps[1:] {
 			add(steps[0])
 		}
 		var results []response.CheckedChange
@@ -210,13 +210,4 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 		}
 	}
 	return checked, nil
-}
-
-// needs returns the issuer and the account of a trust that is put.
-func needs(id ID, body json.RawMessage) []ID {
-	if id.Kind != Trust || body == nil {
-		return nil
-	}
-	issuer, _ := decode(body)["issuer"].(string)
-	return []ID{{Issuer, issuer}, {Account, id.account()}}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/resource"
 	"jeton/internal/safetext"
 )
 
@@ -32,18 +33,19 @@ func (p *Plan) String() string {
 
 // consequence says which credentials stop working, or work again.
 func (s Step) consequence() string {
+	if s.Action == Create {
+		return ""
+	}
 	before, after := essence(s.Kind, s.Before), essence(s.Kind, s.After)
-	changes := func(keys ...string) bool {
-		return slices.ContainsFunc(keys, func(key string) bool { return compact(before[key]) != compact(after[key]) })
+	changes := func(key string) bool { return compact(before[key]) != compact(after[key]) }
+	for _, f := range rowOf(s.Kind).Fields {
+		if f.Revokes != "" && changes(f.Key) {
+			return " (revokes " + f.Revokes + ")"
+		}
 	}
 	switch {
-	case s.Action == Create:
 	case s.Kind == Token:
 		return " (is revoked)"
-	case s.Kind == Trust && changes("issuer", "claims", "roles", "single_use"), s.Kind == Issuer && changes("url", "audience"):
-		return " (revokes the access tokens obtained through it)"
-	case s.Kind == Issuer && changes("jwks", "jwks_url"):
-		return " (revokes the access tokens obtained with keys that it loses)"
 	case s.enables():
 		return " (ENABLES it: its tokens and trusts work again)"
 	case s.Kind == Account && changes("enabled") && after["enabled"] == false:
@@ -63,7 +65,7 @@ func (s Step) details() (lines []string) {
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 	slices.Sort(keys)
 	shown := func(values map[string]string, key string) string {
-		return cmp.Or(values[key], defaults[s.Kind][key], "(not set)")
+		return cmp.Or(values[key], shownDefault(s.Kind, key), "(not set)")
 	}
 	for _, key := range slices.Compact(keys) {
 		switch {
@@ -75,6 +77,17 @@ func (s Step) details() (lines []string) {
 	}
 	return lines
 }
+
+// shownDefault returns the JSON of a field that is left out, or "" if that leaves it unset.
+func shownDefault(kind Kind, key string) string {
+	if kind == Role {
+		return roleDefaults[key]
+	}
+	f, _ := resource.Lookup(rowOf(kind).Fields, key)
+	return cmp.Or(f.Default, shownZeros[f.Type])
+}
+
+var shownZeros = map[resource.Type]string{resource.Prose: `""`, resource.Bool: "false", resource.Names: "[]"}
 
 // flatten adds the leaves of an object as JSON, with keys such as claims.ref.
 func flatten(into map[string]string, prefix string, o object) {

@@ -11,6 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"jeton/internal/localfile"
+	"jeton/internal/resource"
 	"jeton/internal/yamltext"
 	"jeton/security/rolefile"
 )
@@ -21,7 +22,7 @@ type Wanted struct {
 	// empty has an error for each file without content. Such a file may have been truncated,
 	// so it prevents pruning.
 	empty Problems
-	// blankSections has an error for each key accounts without a value.
+	// blankSections has an error for each key without a value whose records can be pruned.
 	blankSections Problems
 }
 
@@ -36,47 +37,6 @@ type wanted struct {
 	// An account's trusts or roles are blank if their key, or the account itself, has no value.
 	// That is what a truncated file or an unset variable leaves.
 	blankTrusts, blankRoles bool
-}
-
-// field is a key of a record, which has the same name in the API.
-type field struct {
-	key  string
-	read func(r *reader, name string, n *yaml.Node) any
-}
-
-// fields has the keys of each kind, in the order in which they are exported. Package rolefile
-// reads roles.
-var fields = map[Kind][]field{
-	Issuer: {
-		{"preset", (*reader).text},
-		{"url", (*reader).text},
-		{"audience", (*reader).text},
-		{"jwks_url", (*reader).text},
-		{"jwks", (*reader).keySet},
-		{"ca", (*reader).text},
-		{"bearer_token_file", (*reader).text},
-		{"allow_private_addresses", (*reader).boolean},
-	},
-	Account: {
-		{"description", (*reader).prose},
-		{"enabled", (*reader).boolean},
-		{"roles", (*reader).names},
-		{"trusts", nil}, // each is a record
-	},
-	Trust: {
-		{"description", (*reader).prose},
-		{"issuer", (*reader).text},
-		{"claims", (*reader).claims},
-		{"roles", (*reader).narrowing},
-		{"single_use", (*reader).boolean},
-	},
-}
-
-func keysOf(kind Kind) (keys []string) {
-	for _, f := range fields[kind] {
-		keys = append(keys, f.key)
-	}
-	return keys
 }
 
 // Read returns the records of the files. The error is Problems, with everything that is wrong
@@ -168,20 +128,18 @@ func (r *reader) read(f File) (content bool) {
 	return content
 }
 
-var sections = map[string]Kind{"roles": Role, "issuers": Issuer, "accounts": Account}
-
 func (r *reader) document(n *yaml.Node) (content bool) {
 	for key, section := range r.members("the file", n) {
-		kind, known := sections[key.Value]
-		if !known {
+		kind := kindIn(key.Value)
+		if !slices.Contains(sections(), key.Value) {
 			if !strings.HasPrefix(key.Value, "x-") { // a place for anchors, as in Docker Compose
-				r.unknown(key, []string{"roles", "issuers", "accounts"})
+				r.unknown(key, sections())
 			}
 			continue
 		}
 		content = content || !yamltext.IsNull(section)
-		if kind == Account && yamltext.IsNull(section) {
-			r.blankSections = append(r.blankSections, Problem{Position{r.file, key.Line}, "accounts has no value; if that is intended, write `accounts: {}`"})
+		if rowOf(kind).Owned() && yamltext.IsNull(section) {
+			r.blankSections = append(r.blankSections, Problem{Position{r.file, key.Line}, fmt.Sprintf("%s has no value; if that is intended, write `%[1]s: {}`", key.Value)})
 		}
 		for name, value := range r.members(key.Value, section) {
 			r.record(ID{kind, r.word("a name", name)}, name, value)
@@ -197,12 +155,7 @@ func (r *reader) record(id ID, name, n *yaml.Node) {
 		r.fail(name, "it is also defined at %s: keep one", first.at)
 		return
 	}
-	if id.Kind == Account && !accountName.MatchString(id.Name) {
-		r.fail(name, "the name must have the form NAMESPACE/SERVICE, such as apps/ci; if this is a key of an account, indent it further")
-		return
-	}
-	if id.Kind == Account && len(id.Name) > maxName {
-		r.fail(name, "the name is too long")
+	if row := rowOf(id.Kind); row.Owned() && row.Parent == nil && !r.checkName(row, name) {
 		return
 	}
 	if len(r.records) >= maxRecords {
@@ -218,29 +171,45 @@ func (r *reader) record(id ID, name, n *yaml.Node) {
 	r.records[id] = w
 }
 
-var accountName = regexp.MustCompile(`^[^/]+/[^/]+$`)
+// checkName reports whether a name that begins with a namespace has all of its parts.
+func (r *reader) checkName(row *resource.Kind, name *yaml.Node) bool {
+	switch parts := row.Split(name.Value); {
+	case slices.Contains(parts, "") || strings.Contains(parts.Last(), "/"):
+		r.fail(name, "the name must have the form %s, such as apps%s; if this is a key of %s, indent it further",
+			strings.ToUpper(strings.Join(row.Parameters(), "/")), strings.Repeat("/ci", len(parts)-1), row.WithArticle())
+	case len(name.Value) > maxName:
+		r.fail(name, "the name is too long")
+	default:
+		return true
+	}
+	return false
+}
 
 // body fills in what the node of the record says.
 func (r *reader) body(id ID, w *wanted) {
-	n, body, known := w.node, object{}, fields[id.Kind]
+	n, body, row := w.node, object{}, rowOf(id.Kind)
+	for _, f := range row.Fields {
+		if f.Required && f.Type == resource.Names {
+			body[f.Key] = []string{} // files may leave it out, but the API requires it
+		}
+	}
 	if id.Kind == Account {
-		body["roles"] = []string{} // the API requires it
 		w.blankTrusts, w.blankRoles = yamltext.IsNull(n), yamltext.IsNull(n)
 	}
 	for key, value := range r.members("the value", n) {
-		switch i := slices.IndexFunc(known, func(f field) bool { return f.key == key.Value }); {
-		case i < 0:
-			r.unknown(key, keysOf(id.Kind))
-		case key.Value == "trusts":
-			w.listsTrusts, w.blankTrusts = true, yamltext.IsNull(value)
-			for name, trust := range r.members("trusts", value) {
-				r.record(ID{Trust, id.Name + "/" + r.word("a name", name)}, name, trust)
-			}
-		default:
+		switch f, known := resource.Lookup(row.Fields, key.Value); {
+		case known:
 			w.blankRoles = w.blankRoles || key.Value == "roles" && yamltext.IsNull(value)
-			if v := known[i].read(r, key.Value, value); v != nil {
+			if v := r.field(f, value); v != nil {
 				body[key.Value] = v
 			}
+		case slices.Contains(sectionsBelow(row), key.Value):
+			w.listsTrusts, w.blankTrusts = true, yamltext.IsNull(value)
+			for name, child := range r.members(key.Value, value) {
+				r.record(ID{kindIn(key.Value), id.Name + "/" + r.word("a name", name)}, name, child)
+			}
+		default:
+			r.unknown(key, keysOf(id.Kind))
 		}
 	}
 	w.body = json.RawMessage(compact(body))

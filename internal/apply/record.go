@@ -9,52 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/httpapi/response"
 	"jeton/internal/safetext"
 )
-
-// Kind is a kind of record.
-type Kind = response.RecordKind
-
-// The kinds of records. Files have no tokens: a plan only revokes those of an account that it
-// deletes.
-const (
-	Role         = response.RoleRecord
-	Issuer       = response.IssuerRecord
-	Account      = response.AccountRecord
-	Trust        = response.TrustRecord
-	Token   Kind = "token"
-)
-
-// ID identifies a record. The name of a trust or a token begins with that of its account.
-type ID struct {
-	Kind Kind   `json:"kind"`
-	Name string `json:"name"`
-}
-
-func idOf(r response.Record) ID { return ID{r.Kind, r.Name} }
-
-func (id ID) String() string { return string(id.Kind) + " " + id.Name }
-
-// Split returns the account that the record is or belongs to, if any, and the rest of its name.
-func (id ID) Split() (account, name string) {
-	if id.Kind == Role || id.Kind == Issuer {
-		return "", id.Name
-	}
-	namespace, rest, _ := strings.Cut(id.Name, "/")
-	service, name, _ := strings.Cut(rest, "/")
-	return namespace + "/" + service, name
-}
-
-func (id ID) account() string {
-	account, _ := id.Split()
-	return account
-}
-
-func (id ID) namespace() string {
-	namespace, _, _ := strings.Cut(id.account(), "/")
-	return namespace
-}
 
 // object is a decoded JSON object. Its numbers are json.Number.
 type object = map[string]any
@@ -109,29 +65,6 @@ func compact(value any) string {
 	e.SetEscapeHTML(false)
 	_ = e.Encode(value) // it came from JSON or from a string
 	return strings.TrimSuffix(b.String(), "\n")
-}
-
-// defaults has, as JSON, the values that mean the same as a field that is left out. The roles
-// of a trust have none: without the field it has all roles of its account.
-var defaults = map[Kind]map[string]string{
-	Role: {
-		"cluster": "[]", "indices": "[]", "applications": "[]", "run_as": "[]", "metadata": "{}",
-		"transient_metadata": `{"enabled":true}`,
-	},
-	Issuer:  {"allow_private_addresses": "false"},
-	Account: {"enabled": "true", "description": `""`},
-	Trust:   {"single_use": "false", "description": `""`},
-}
-
-// essence returns a record's body without the fields that have their defaults.
-func essence(kind Kind, body json.RawMessage) object {
-	o := decode(body)
-	for key, value := range o {
-		if text, ok := defaults[kind][key]; ok && compact(value) == text {
-			delete(o, key)
-		}
-	}
-	return o
 }
 
 // Position is a line of a file. Line is 0 for the whole file.
@@ -195,6 +128,12 @@ func list(lines []string) string {
 		b.WriteString("\n" + safetext.Line(line))
 	}
 	return b.String()
+}
+
+// enumerate joins two or more words as in "a, b or c".
+func enumerate(words []string, conjunction string) string {
+	last := len(words) - 1
+	return strings.Join(words[:last], ", ") + " " + conjunction + " " + words[last]
 }
 
 func count(n int, noun string) string {

@@ -10,16 +10,17 @@ import (
 	"jeton/internal/localfile"
 )
 
-var accountKey = regexp.MustCompile(`([\w-]+/[\w-]+)["']?\s*:`)
+// nameKey finds the last two parts of a name that is a key.
+var nameKey = regexp.MustCompile(`([\w-]+/[\w-]+)["']?\s*:`)
 
 // doubtsIn returns the reasons to think that the skipped files and directories should have defined
-// one of the accounts.
-func doubtsIn(skipped []string, accounts map[string]bool) (doubts Problems) {
+// one of the records, which are given by the last two parts of their names.
+func doubtsIn(skipped []string, records map[string]bool) (doubts Problems) {
 	for _, root := range skipped {
 		if info, err := os.Stat(root); err == nil && info.IsDir() {
 			root += string(filepath.Separator) // follows a link
 		}
-		// The function returns no error: what cannot be read here, such as an editor's lock, names no account.
+		// The function returns no error: what cannot be read here, such as an editor's lock, names no record.
 		_ = filepath.WalkDir(root, func(path string, entry fs.DirEntry, _ error) error {
 			if entry != nil && entry.IsDir() && entry.Name() == ".git" {
 				return fs.SkipDir
@@ -31,8 +32,8 @@ func doubtsIn(skipped []string, accounts map[string]bool) (doubts Problems) {
 					"so --prune may delete the accounts that it should have; repair it, or move it out of the directory"})
 				return nil
 			}
-			for _, key := range accountKey.FindAllStringSubmatch(strings.ReplaceAll(text, `\/`, "/"), maxRecords) {
-				if accounts[key[1]] {
+			for _, key := range nameKey.FindAllStringSubmatch(strings.ReplaceAll(text, `\/`, "/"), maxRecords) {
+				if records[key[1]] {
 					doubts = append(doubts, Problem{Position{File: path}, "the file is not read, but it names " + key[1] +
 						", which --prune would delete; name the file with -f, or move it out of the directory"})
 					break
@@ -56,20 +57,21 @@ func isUnreadableConfiguration(name, text string, binary bool) bool {
 // startOfJSON matches an object, an array or a comment.
 var startOfJSON = regexp.MustCompile(`^\s*[{[/]`)
 
-// checkPruning refuses to delete accounts if a part of the input may be missing.
+// checkPruning refuses to delete the records of a section if a part of the input may be missing.
 func (w *Wanted) checkPruning(p *Plan, found Found) error {
-	accounts := map[string]bool{}
+	records, section := map[string]bool{}, ""
 	for _, s := range p.Steps {
-		if s.Action == Delete && s.Kind == Account {
-			accounts[s.Name] = true
+		if row := rowOf(s.Kind); s.Action == Delete && row.Owned() && row.Parent == nil {
+			name := row.Split(s.Name)
+			records[name[len(name)-2:].String()], section = true, row.Plural()
 		}
 	}
-	if len(accounts) == 0 {
+	if len(records) == 0 {
 		return nil
 	}
-	doubts := append(doubtsIn(found.skipped, accounts), w.blankSections...)
+	doubts := append(doubtsIn(found.skipped, records), w.blankSections...)
 	for _, dir := range found.empty {
-		doubts = append(doubts, Problem{Position{File: dir}, "the directory is empty, so --prune may delete the accounts that it should have; fill it or remove it"})
+		doubts = append(doubts, Problem{Position{File: dir}, "the directory is empty, so --prune may delete the " + section + " that it should have; fill it or remove it"})
 	}
 	return doubts.err()
 }

@@ -10,6 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"jeton/internal/levenshtein"
+	"jeton/internal/resource"
 	"jeton/internal/safetext"
 	"jeton/internal/yamltext"
 )
@@ -63,9 +64,27 @@ func (r *reader) word(name string, n *yaml.Node) string {
 	return r.literal(name, n)
 }
 
-// The following methods read the value of a field. They return nil to leave it out.
-
-func (r *reader) text(name string, n *yaml.Node) any { return r.word(name, n) }
+// field reads the value of a field. Like the methods that it calls, it returns nil to leave it out.
+func (r *reader) field(f resource.Field, n *yaml.Node) any {
+	switch f.Type {
+	case resource.Word, resource.Certificates:
+		return r.word(f.Key, n)
+	case resource.Prose:
+		return r.prose(f.Key, n)
+	case resource.Bool:
+		return r.boolean(f.Key, n)
+	case resource.Names:
+		return r.names(f.Key, n)
+	case resource.Limit:
+		return r.narrowing(f.Key, n)
+	case resource.Claims:
+		return r.claims(f.Key, n)
+	case resource.KeySet:
+		return r.keySet(f.Key, n)
+	}
+	r.fail(n, "%s has a type that files cannot hold", f.Key)
+	return nil
+}
 
 func (r *reader) prose(name string, n *yaml.Node) any {
 	if yamltext.IsNull(n) {
@@ -105,10 +124,14 @@ func (r *reader) names(name string, n *yaml.Node) any {
 	return slices.Compact(names)
 }
 
-// narrowing is names for a trust, where no list and an empty list are opposites.
+// narrowing is names for a field where no list and an empty list are opposites.
 func (r *reader) narrowing(name string, n *yaml.Node) any {
 	if yamltext.IsNull(n) {
-		r.fail(n, "%s has no value: write [] for no roles, or remove the line for all roles of the account", name)
+		all := name
+		if parent := rowOf(r.current.Kind).Parent; parent != nil {
+			all += " of the " + parent.Name
+		}
+		r.fail(n, "%s has no value: write [] for no %[1]s, or remove the line for all %s", name, all)
 	}
 	return r.names(name, n)
 }
@@ -117,7 +140,7 @@ func (r *reader) claims(name string, n *yaml.Node) any {
 	claims := map[string]string{}
 	for key, value := range r.members(name, n) {
 		if value.Kind == yaml.SequenceNode {
-			r.fail(value, "the claim %s must be one string, not a list: write one trust for each value", quote(key.Value))
+			r.fail(value, "the claim %s must be one string, not a list: write one %s for each value", quote(key.Value), r.current.Kind)
 			continue
 		}
 		claims[r.word("a claim's name", key)] = r.word("the claim "+quote(key.Value), value)

@@ -167,7 +167,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/apply",
-		ours:    []string{"httpapi/response", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		ours:    []string{"httpapi/response", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -176,6 +176,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/openapi",
+		ours:    []string{"internal/resource"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
