@@ -96,7 +96,7 @@ func (h recordHandlers) list(s *server, ctx context.Context, r *request) (answer
 func (h recordHandlers) shown(r security.Record) object {
 	shown, body := object{{"name", r.Name}}, resource.BodyOf(r.Settings)
 	for _, f := range h.kind.Fields {
-		if value, set := body[f.Key]; set {
+		if value, set := body[f.Key]; set && string(value) != "null" {
 			shown = append(shown, member{f.Key, value})
 		}
 	}

@@ -16,25 +16,13 @@ paths:
   /_security/service/{namespace}/{service}:
     parameters: [$ref: Namespace, $ref: Service]
     get: {<<: *list, operationId: getAccount, summary: Get an account}
-    put:
-      operationId: putAccount
-      summary: Create or replace an account
-      description: A team may do this for its accounts. A field that is left out gets its default.
-      x-privileges: [manage_security]
-      parameters: [$ref: IfMatch, $ref: IfNoneMatch, $ref: Refresh]
-      requestBody: {required: true, schema: {$ref: AccountSettings}}
-      responses: {"200": {$ref: Stored}}
+    put: {responses: {"200": {$ref: Stored}}}
     delete:
-      operationId: deleteAccount
-      summary: Delete an account
-      description: A team may do this for its accounts.
-      x-privileges: [manage_security]
       parameters:
         - {name: force, in: query, description: "Deletes an account that has tokens or trusts. Its trusts are deleted; its tokens are refused but stay listed.", schema: {type: boolean}}
         - $ref: IfMatch
         - $ref: IfNoneMatch
         - $ref: Refresh
-      responses: {"200": {$ref: Deleted}, "404": {$ref: NothingDeleted}}
   /_security/_query/service:
     post: &search
       operationId: searchAccounts
@@ -49,20 +37,13 @@ paths:
 
 components:
   schemas:
-    AccountSettings:
-      type: object
-      required: [roles]
-      properties: &settings
-        roles: {$ref: Strings, description: They need not exist yet.}
-        enabled: {type: boolean, default: true, description: Every credential of a disabled account is refused.}
-        description: {type: string}
     AccountsByName: {type: object, description: By NAMESPACE/SERVICE., additionalProperties: {$ref: Account}}
     Account:
       type: object
       description: A built-in account has only `type` and `role_descriptor`, and a user-managed one has the rest.
       required: [type]
+      x-fields: account
       properties: &account
-        <<: *settings
         type: {$ref: AccountType}
         role_descriptor: {$ref: Role}
         created_at: {$ref: UnixMillis}
@@ -84,4 +65,5 @@ components:
     AccountHit:
       type: object
       required: [username, type, roles, enabled]
+      x-fields: account
       properties: {<<: *account, username: {type: string}, _sort: {$ref: SortValues}}

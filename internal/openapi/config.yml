@@ -102,7 +102,7 @@ components:
       type: object
       required: [kind, name]
       properties:
-        kind: {type: string, enum: [role, issuer, account, trust]}
+        kind: {type: string} # openapi.go adds the kinds
         name: {type: string, description: "NAMESPACE/SERVICE for an account, and NAMESPACE/SERVICE/NAME for a trust."}
         etag: {type: string, description: The value for `if_match`.}
         body: {type: object, additionalProperties: true, description: What the record's `PUT` takes. A change without it is a deletion.}

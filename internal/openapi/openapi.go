@@ -9,6 +9,9 @@
 //   - x-privileges lists the cluster privileges that an operation needs, and is repeated in its
 //     description.
 //   - A path gets the root's x-common-parameters, unless it sets that key itself.
+//   - The row of each kind in package resource adds record.yml.tmpl to the file that has the kind's
+//     path. What that file says wins. A new kind needs no file.
+//   - x-fields names a kind, and adds its fields to a schema's properties.
 package openapi
 
 import (
@@ -20,9 +23,11 @@ import (
 	"sync"
 
 	"go.yaml.in/yaml/v3"
+
+	"jeton/internal/resource"
 )
 
-//go:embed *.yml
+//go:embed *.yml *.tmpl
 var files embed.FS
 
 // JSON returns the document, which the caller must not change. It is assembled at the first call.
@@ -44,12 +49,21 @@ func assemble() (object, error) {
 	if err != nil {
 		return nil, err
 	}
+	areas := map[string]object{}
 	for _, tag := range list(doc["tags"]) {
 		name := fmt.Sprint(child(tag, "name"))
-		area, err := read(name)
-		if err != nil {
+		if areas[name], err = read(name); err != nil {
 			return nil, err
 		}
+	}
+	kinds := []string{"role"}
+	for _, kind := range resource.Kinds {
+		if err := addKind(doc, areas, kind); err != nil {
+			return nil, err
+		}
+		kinds = append(kinds, kind.Name)
+	}
+	for name, area := range areas {
 		for _, path := range members(area["paths"]) {
 			completePath(members(path), name, doc[commonParameters])
 		}
@@ -63,6 +77,8 @@ func assemble() (object, error) {
 		}
 	}
 	delete(doc, commonParameters)
+	configRecord := child(child(doc["components"], "schemas"), "ConfigRecord")
+	members(child(child(configRecord, "properties"), "kind"))["enum"] = kinds
 
 	pointers := map[string]string{}
 	for kind, components := range members(doc["components"]) {

@@ -17,24 +17,12 @@ paths:
       x-privileges: [read_security]
       responses:
         "200": {description: The issuer., schema: {$ref: Issuer}}
-    put:
-      operationId: putIssuer
-      summary: Create or replace an issuer
-      description: A field that is left out gets its default.
-      x-privileges: [manage_security]
-      parameters: [$ref: IfMatch, $ref: IfNoneMatch, $ref: Refresh]
-      requestBody: {required: true, schema: {$ref: IssuerSettings}}
-      responses: {"200": {$ref: StoredWithWarnings}}
     delete:
-      operationId: deleteIssuer
-      summary: Delete an issuer
-      x-privileges: [manage_security]
       parameters:
         - {name: force, in: query, description: Also deletes its trusts., schema: {type: boolean}}
         - $ref: IfMatch
         - $ref: IfNoneMatch
         - $ref: Refresh
-      responses: {"200": {$ref: Deleted}, "404": {$ref: NothingDeleted}}
   /_jeton/issuer/{name}/_refresh:
     parameters: [$ref: Name]
     post:
@@ -66,21 +54,8 @@ paths:
       x-privileges: [read_security]
       responses:
         "200": {description: The trust., schema: {$ref: Trust}}
-    put:
-      operationId: putTrust
-      summary: Create or replace a trust
-      description: A team may do this for its accounts. A trust that would admit strangers is refused.
-      x-privileges: [manage_security]
-      parameters: [$ref: IfMatch, $ref: IfNoneMatch, $ref: Refresh]
-      requestBody: {required: true, schema: {$ref: TrustSettings}}
-      responses: {"200": {$ref: StoredWithWarnings}}
-    delete:
-      operationId: deleteTrust
-      summary: Delete a trust and revoke its access tokens
-      description: A team may do this for its accounts.
-      x-privileges: [manage_security]
-      parameters: [$ref: IfMatch, $ref: IfNoneMatch, $ref: Refresh]
-      responses: {"200": {$ref: Deleted}, "404": {$ref: NothingDeleted}}
+    put: {description: A team may do this for its accounts. A trust that would admit strangers is refused.}
+    delete: {summary: Delete a trust and revoke its access tokens}
   /_jeton/trust/_explain:
     post:
       operationId: explainJWT
@@ -109,23 +84,12 @@ components:
       properties:
         created: {type: boolean, description: False if a record of this name existed before.}
         warnings: {$ref: Strings}
-    IssuerSettings:
-      type: object
-      properties: &issuer
-        preset: {$ref: Preset}
-        url: {type: string, description: The `iss` of its JWTs. Some presets have a default.}
-        audience: {type: string, description: What `aud` must contain. The default is the setting `oauth.issuer`.}
-        jwks_url: {type: string, description: "Where its keys are, in place of discovery."}
-        jwks: {type: object, additionalProperties: true, description: "A JWK set of pasted keys. With it, nothing is fetched."}
-        ca: {type: string, description: Certificates in PEM that replace the system's CAs for fetching.}
-        bearer_token_file: {type: string, description: A file at each node with a token for fetching.}
-        allow_private_addresses: {type: boolean, description: Allows fetching from private and loopback addresses.}
-    Preset: {type: string, enum: [forgejo, github, gitlab, google, kubernetes, spiffe]}
+    Preset: {type: string} # the row has its values
     Issuer:
       type: object
       required: [name, url, keys, trusts, creation, creator]
+      x-fields: issuer
       properties:
-        <<: *issuer
         name: {type: string}
         expected_audience: {type: string, description: "`audience`, or its default."}
         keys: {$ref: IssuerKeys}
@@ -150,23 +114,11 @@ components:
       type: object
       required: [count, issuers]
       properties: {count: {type: integer}, issuers: {type: array, items: {$ref: Issuer}}}
-    TrustSettings:
-      type: object
-      required: [issuer, claims]
-      properties: &trust
-        issuer: {type: string, description: The issuer's name.}
-        claims:
-          type: object
-          description: Patterns that must all match, by the name or JSON pointer of a claim.
-          additionalProperties: {type: string}
-        roles: {$ref: Strings, description: "Narrows the workload. Without it, the workload has all roles of the account."}
-        single_use: {type: boolean, description: "A JWT can only be exchanged, and only once."}
-        description: {type: string}
     Trust:
       type: object
       required: [service_account, name, issuer, claims, single_use, creation, creator]
+      x-fields: trust
       properties:
-        <<: *trust
         service_account: {type: string}
         name: {type: string}
         creation: {$ref: UnixMillis, description: When it got its present conditions.}

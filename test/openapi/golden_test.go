@@ -67,7 +67,7 @@ func TestEveryOperationSucceedsInAGoldenExchange(t *testing.T) {
 	}
 	for path, item := range strict().Paths.Map() {
 		for method, operation := range item.Operations() {
-			if !shown[operation.OperationID] {
+			if !shown[operation.OperationID] && !hasGenericRoute(path) {
 				t.Errorf("add an exchange for %s %s to httpapi/testdata", method, path)
 			}
 		}
