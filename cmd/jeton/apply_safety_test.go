@@ -123,6 +123,8 @@ accounts: {less/a: {roles: [viewer, editor], trusts: {t: {issuer: github, claims
 	a.has(team.apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+", new: {issuer: github, claims: {repository_id: 2}}}}}"),
 		exitFailed, "because of 1 error", "trust less/a/new")
 	a.has(team.apply("accounts: {less/a: {roles: viewer, trusts: {"+narrower+"}}}"), exitOK, "2 to update", "Applied.")
+	a.must("account", "create", "less/b", "--role", "viewer,editor")
+	team.run("", "account", "create", "less/b", "--replace", "--role", "viewer").expect(a.T, exitOK, "less/b was replaced\n", "")
 	team.must("account", "disable", "less/a")
 	a.has(team.run("", "account", "enable", "less/a"), exitFailed, "may not grant the role [viewer]")
 	a.has(team.apply("accounts: {less/a: {roles: viewer}}", "--dry-run"), exitFailed, "may not grant the role [viewer]")

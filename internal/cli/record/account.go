@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -93,6 +94,8 @@ a role. Names that begin with elastic/ are reserved.`,
 		if err != nil {
 			return err
 		}
+		// A team cannot see the roles that an administrator gave, so it would be told that they are missing.
+		added := slices.DeleteFunc(slices.Clone(roles), func(role string) bool { return slices.Contains(a.Roles, role) })
 		if result == "created" || cmd.Flags().Changed("role") {
 			a.Roles = roles
 		}
@@ -102,7 +105,7 @@ a role. Names that begin with elastic/ are reserved.`,
 		if result, err = putAccount(ctx, c, a, result); err != nil {
 			return err
 		}
-		p.WarnMissingRoles(ctx, c, roles)
+		p.WarnMissingRoles(ctx, c, added)
 		return p.Changed(output, args[0], result)
 	}))
 	return cmd
