@@ -177,8 +177,25 @@ func IsTerminal(w io.Writer) bool {
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
-// ReadAnswer reads the first line of stdin, and leaves the rest for the password.
-func (p *Program) ReadAnswer() (string, error) {
+// Confirm asks a question, and returns nil only if the answer is yes. howToSkip ends the error for any
+// other answer.
+func (p *Program) Confirm(question, howToSkip string) error {
+	fmt.Fprint(p.Stderr, question+" [y/N] ")
+	answer, err := p.readAnswer()
+	if !IsTerminalIn(p.Stdin) {
+		fmt.Fprintln(p.Stderr) // no terminal has echoed a line feed
+	}
+	switch answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); {
+	case err != nil:
+		return fmt.Errorf("cannot read the answer: %w; nothing was changed", err)
+	case answer == "y", answer == "yes":
+		return nil
+	}
+	return errors.New("nothing was changed: the answer was not y; " + howToSkip)
+}
+
+// readAnswer reads the first line of stdin, and leaves the rest for the password.
+func (p *Program) readAnswer() (string, error) {
 	line, err := readLine(p.Stdin, maxAnswerLine)
 	if err != nil || !strings.Contains(line, "\x00") {
 		return line, err

@@ -17,7 +17,6 @@ import (
 
 	"jeton/internal/apply"
 	"jeton/internal/cli"
-	"jeton/internal/localfile"
 )
 
 // applyMemory makes the garbage collector work harder above this size. Otherwise garbage would
@@ -149,15 +148,8 @@ func confirmPruning(p *cli.Program, plan *apply.Plan) error {
 	if accounts+trusts == 0 {
 		return nil
 	}
-	fmt.Fprintf(p.Stderr, "This deletes accounts (%d) and trusts (%d), and revokes tokens (%d) for good. Continue? [y/N] ", accounts, trusts, plan.Count(apply.Delete, apply.Token))
-	answer, err := p.ReadAnswer()
-	if !cli.IsTerminalIn(p.Stdin) {
-		fmt.Fprintln(p.Stderr) // no terminal has echoed a line feed
-	}
-	if answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); err != nil || answer != "y" && answer != "yes" {
-		return errors.New("nothing was changed: the answer was not y; in a pipeline, skip the question with --yes")
-	}
-	return nil
+	question := fmt.Sprintf("This deletes accounts (%d) and trusts (%d), and revokes tokens (%d) for good. Continue?", accounts, trusts, plan.Count(apply.Delete, apply.Token))
+	return p.Confirm(question, "in a pipeline, skip the question with --yes")
 }
 
 // runPlan lets the requests in flight finish after a signal, so that it can say what was done. A

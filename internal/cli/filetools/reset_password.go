@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"jeton/internal/cli"
-	"jeton/internal/localfile"
 	"jeton/security/token"
 )
 
@@ -123,18 +121,8 @@ func resetAsHelper(ctx context.Context, p *cli.Program, c *cli.Client, o resetOp
 
 // confirmReset returns nil only if the answer is yes.
 func confirmReset(p *cli.Program, user string) error {
-	fmt.Fprintf(p.Stderr, "The password of [%s] will be replaced, on all nodes. Please confirm that you would like to continue [y/N] ", cli.Visible(user))
-	answer, err := p.ReadAnswer()
-	if !cli.IsTerminalIn(p.Stdin) {
-		fmt.Fprintln(p.Stderr) // no terminal has echoed a line feed
-	}
-	switch answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); {
-	case err != nil:
-		return fmt.Errorf("cannot read the answer: %w; nothing was changed", err)
-	case answer == "y", answer == "yes":
-		return nil
-	}
-	return errors.New("nothing was changed: the answer was not y; in a script, or without a terminal, skip the question with --batch")
+	question := fmt.Sprintf("The password of [%s] will be replaced, on all nodes. Please confirm that you would like to continue", cli.Visible(user))
+	return p.Confirm(question, "in a script, or without a terminal, skip the question with --batch")
 }
 
 func passwordToSet(p *cli.Program, o resetOptions) (token.Secret, error) {

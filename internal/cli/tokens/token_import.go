@@ -2,7 +2,6 @@ package tokens
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -80,8 +79,10 @@ the keys that were imported before, even if they have been revoked or rotated si
 		}
 		noteRows(p, "warning: ", warnings)
 		if !how.DryRun && result.Imported > 0 {
-			if file.Ignored != nil && args[0] != "-" && cli.IsTerminalIn(p.Stdin) && cli.IsTerminal(p.Stderr) && !agrees(p, "Import the keys without the ignored columns?") {
-				return errors.New("nothing was imported: the answer was not y; skip the question with --ignore-column")
+			if file.Ignored != nil && args[0] != "-" && cli.IsTerminalIn(p.Stdin) && cli.IsTerminal(p.Stderr) {
+				if err := p.Confirm("Import the keys without the ignored columns?", "skip the question with --ignore-column"); err != nil {
+					return err
+				}
 			}
 			if result, _, err = importKeys(ctx, c, rows, how); err != nil {
 				return fmt.Errorf("%w\nat least %d keys were imported; run the same command again for the rest", err, result.Imported)
@@ -97,14 +98,6 @@ the keys that were imported before, even if they have been revoked or rotated si
 		return p.Print(output, result, cli.Text(fmt.Sprintf("%d %s, %d unchanged, %d skipped\n", result.Imported, verb, result.Unchanged, result.Retired)))
 	})
 	return cmd
-}
-
-// agrees asks a question on the terminal, and reports whether the answer is yes.
-func agrees(p *cli.Program, question string) bool {
-	fmt.Fprint(p.Stderr, question+" [y/N] ")
-	answer, err := p.ReadAnswer()
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return err == nil && (answer == "y" || answer == "yes")
 }
 
 // warnAboutRoles names the roles that the accounts of the keys lack.

@@ -2,12 +2,9 @@ package tokens
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"strings"
 
 	"jeton/internal/cli"
-	"jeton/internal/localfile"
 )
 
 // maxOldValues is how many old values get a warning of their own.
@@ -77,10 +74,6 @@ func confirmRotation(ctx context.Context, p *cli.Program, c *cli.Client, account
 	if inUse := err == nil && token.PreviousInUse; !inUse {
 		return nil // after an error, the rotation reports the cause or what it has revoked
 	}
-	fmt.Fprintf(p.Stderr, "The old value of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue? [y/N] ", cli.UsedHour(token.PreviousLastUsed))
-	answer, err := p.ReadAnswer()
-	if answer = strings.ToLower(strings.TrimSpace(localfile.Text(answer))); err != nil || answer != "y" && answer != "yes" {
-		return errors.New("nothing was changed: the answer was not y; skip the question with --yes")
-	}
-	return nil
+	question := fmt.Sprintf("The old value of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue?", cli.UsedHour(token.PreviousLastUsed))
+	return p.Confirm(question, "skip the question with --yes")
 }
