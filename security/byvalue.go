@@ -261,10 +261,14 @@ func (s *Service) findJWT(state *fsm.State, v value, visible visible) found {
 	slices.SortFunc(matches, func(a, b *fsm.Trust) int {
 		return cmp.Or(len(b.Claims)-len(a.Claims), strings.Compare(a.Account, b.Account), strings.Compare(a.Name, b.Name))
 	})
-	refused := map[string]bool{} // accounts
+	untried := map[string][]*fsm.Trust{} // by account
+	for _, t := range matches {
+		untried[t.Account] = append(untried[t.Account], t)
+	}
 	i := slices.IndexFunc(matches, func(t *fsm.Trust) bool {
-		refused[t.Account] = refused[t.Account] || !s.verdict(state, &jwtCredential{verified, jwtUse{account: t.Account, exchange: true}}).Accepted
-		return !refused[t.Account]
+		use := jwtUse{account: t.Account, exchange: true, matches: untried[t.Account]}
+		delete(untried, t.Account)
+		return use.matches != nil && s.verdict(state, &jwtCredential{verified, use}).Accepted
 	})
 	t := matches[max(i, 0)]
 	return found{ofAccount: true, Finding: token.Finding{

@@ -27,6 +27,8 @@ type jwtUse struct {
 	scope    []string // the roles that an exchange asks for
 	// gateway has the conditions of the gateway at which the JWT is presented.
 	gateway []GatewayCondition
+	// matches, if not nil, are the account's trusts that the JWT matches, so that no search is needed.
+	matches []*fsm.Trust
 }
 
 // jwtRefusal says why a JWT is refused, in words for its holder. It never has a value of a trust.
@@ -113,6 +115,9 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 // candidates returns the issuers' trusts that the token matches. It may leave out those that cannot
 // win, because one that the caller asks for admits the token.
 func (c *jwtCredential) candidates(d *directory, state *fsm.State, issuers []string, now time.Time) []*fsm.Trust {
+	if c.matches != nil {
+		return slices.DeleteFunc(slices.Clone(c.matches), func(t *fsm.Trust) bool { return !slices.Contains(issuers, t.Issuer) })
+	}
 	asked := c.gateway
 	if c.account != "" {
 		asked = append(slices.Clip(asked), GatewayCondition{RequireAccount, []string{c.account}})

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security/token"
 )
 
 // crowds are the trusts with which the team ads can make the JWTs of other teams expensive.
@@ -148,5 +149,20 @@ func BenchmarkJWTAtAGatewayByOtherTrusts(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// A search for each account would cost the square of their number, and would build views.
+func TestInspectingAJWTSearchesTheTrustsOnlyOnce(t *testing.T) {
+	p := github(t)
+	for i := range 200 {
+		account := fmt.Sprint("ads/a", i)
+		p.apply(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account, Disabled: true}})
+		p.trust(fsm.Trust{Account: account}, "repository_owner_id=7")
+	}
+	p.trust(fsm.Trust{}, "repository_id=42")
+	f, err := p.n.InspectValue(t.Context(), elastic, token.SecretFrom(p.Sign(p.job())))
+	if err != nil || f.Owner != "apps/deploy" || !f.Active || len(p.views()) != 0 {
+		t.Errorf("got %+v, %v, and %d views", f, err, len(p.views()))
 	}
 }
