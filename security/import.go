@@ -149,19 +149,14 @@ func compareLimits(state *fsm.State, wanted *fsm.ServiceToken, expires int64) (w
 	switch {
 	case expires != 0 && (end == 0 || expires < end):
 		return "", errors.New("the key is already imported, but expires later or never" + advice)
-	case !isWithin(stored.Roles, wanted.Roles):
+	case !withinLimit(stored.Roles, wanted.Roles):
 		return "", errors.New("the key is already imported, but is not narrowed to these roles" + advice)
-	case !isWithin(wanted.Roles, stored.Roles):
+	case !withinLimit(wanted.Roles, stored.Roles):
 		return "the key keeps the fewer roles of its first import" + advice, nil
 	case current && expires != end && (expires != 0 || state.TokenSettings().MaxLifetime == 0):
 		return "the key still expires at " + time.UnixMilli(end).UTC().Format(time.RFC3339) + advice, nil
 	}
 	return "", nil
-}
-
-// isWithin reports whether a token with these roles has none beyond the limit. nil is all roles.
-func isWithin(roles, limit []string) bool {
-	return limit == nil || roles != nil && len(intersection(roles, limit)) == len(roles)
 }
 
 func importedExpiry(state *fsm.State, now, expires int64) (int64, error) {

@@ -20,6 +20,11 @@ func (c *change) reduces(previous resource.Settings) bool {
 
 func within(names, others []string) bool { return len(intersection(names, others)) == len(names) }
 
+// withinLimit is within for the roles to which a token or a trust is narrowed, where nil is all roles.
+func withinLimit(roles, limit []string) bool {
+	return limit == nil || roles != nil && within(roles, limit)
+}
+
 // admitsNoMore reports whether every JWT that matches the claims certainly matches the previous ones.
 func admitsNoMore(claims, previous map[string]string) bool {
 	conditions, err := workload.Compile(previous)

@@ -111,5 +111,5 @@ func (trustStore) roles(settings resource.Settings) []string { return settings.(
 func (trustStore) reduces(settings, previous resource.Settings) bool {
 	t, known := settings.(*trust.Trust), previous.(*trust.Trust)
 	return t.Issuer == known.Issuer && (t.SingleUse || !known.SingleUse) && admitsNoMore(t.Claims, known.Claims) &&
-		(known.Roles == nil || t.Roles != nil && within(t.Roles, known.Roles))
+		withinLimit(t.Roles, known.Roles)
 }
