@@ -9,10 +9,21 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/resource"
 	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
 )
+
+// accountEditor leaves the roles and the switch to changeAccount. An account's page offers the form
+// edit-account only if accounts have a field that is not placed.
+var accountEditor = &editor{
+	Kind:     resource.Accounts,
+	placed:   []string{"description", "enabled", "roles"},
+	apart:    []string{"enabled", "roles"},
+	form:     "edit-account",
+	deleting: "Its tokens and trusts stop working at once, at every node, and are deleted with it.",
+}
 
 // accountRow is a service account in the list.
 type accountRow struct {
@@ -26,8 +37,9 @@ func (c *console) accounts(r *request) (view, error) {
 		Rows, BuiltIn []accountRow
 		BuiltInUsed   bool // one of them has tokens
 		Delegations   []account.Delegation
+		Record        record
 		pager
-	}{pager: pagerOf(r, "accounts")}
+	}{Record: accountEditor.blank(), pager: pagerOf(r, "accounts")}
 	found, err := c.Security.SearchServiceAccounts(r.Context(), r.who, data.search())
 	if err != nil {
 		return view{}, err
@@ -88,23 +100,18 @@ func (c *console) delegations(r *request) (list []account.Delegation, err error)
 	return list, err
 }
 
-// accountLink is the page of an account.
-func accountLink(principal string) string {
-	return root + "account?" + url.Values{"account": {principal}}.Encode()
-}
-
+// createAccount does not rely on IfAbsent, because a cluster may have accounts but no conditions yet.
 func (c *console) createAccount(r *request) (done, error) {
-	principal := strings.TrimSpace(r.PostForm.Get("account"))
+	principal := r.text("account")
 	namespace, service, _ := strings.Cut(principal, "/")
-	roles, err := c.chosenRoles(r, nil)
-	if err = cmp.Or(r.refuseTokens("account", "description"), err); err != nil {
+	roles, rolesErr := c.chosenRoles(r, nil)
+	body := resource.Body{}
+	resource.Set(body, "roles", roles)
+	settings, err := accountEditor.entered(r, body)
+	if err = cmp.Or(err, rolesErr); err != nil {
 		return done{}, err
 	}
-	a := security.AccountSettings{Roles: roles, Enabled: true}
-	if text := r.PostForm.Get("description"); text != "" {
-		a.Description = &text
-	}
-	ctx, err := c.Security.IfUnchanged(r.Context(), security.AccountRecord, principal)
+	ctx, err := c.Security.IfAsNow(r.Context(), resource.Accounts, principal)
 	if err != nil {
 		return done{}, err
 	}
@@ -115,16 +122,16 @@ func (c *console) createAccount(r *request) (done, error) {
 	if err != nil {
 		return done{}, err
 	}
-	created, err := c.Security.PutServiceAccount(ctx, r.who, namespace, service, a)
+	created, _, err := c.Security.Put(ctx, r.who, resource.Accounts, resource.Name{namespace, service}, settings)
 	if err == nil && !created {
 		err = replaced("service account", principal)
 	}
-	return done{next: accountLink(principal), notice: "Service account " + principal + " was created. Give it a token or a trust."}, err
+	return done{next: accountEditor.link(principal), notice: "Service account " + principal + " was created. Give it a token or a trust."}, err
 }
 
 // changeAccount changes the roles of an account, or enables or disables it.
 func (c *console) changeAccount(r *request) (done, error) {
-	ctx, err := c.Security.IfUnchanged(r.Context(), security.AccountRecord, r.FormValue("account"))
+	ctx, err := c.Security.IfAsNow(r.Context(), resource.Accounts, r.FormValue("account"))
 	if err != nil {
 		return done{}, err
 	}
@@ -140,7 +147,7 @@ func (c *console) changeAccount(r *request) (done, error) {
 	case !r.PostForm.Has("enabled"):
 		var changed bool
 		if a.Roles, changed, err = c.changedRoles(r, a.Roles); !changed {
-			return done{next: accountLink(a.Principal), notice: sameRoles}, err
+			return done{next: accountEditor.link(a.Principal), notice: sameRoles}, err
 		}
 	case r.PostForm.Get("enabled") == "true":
 		a.Enabled, notice = true, "The tokens of "+a.Principal+" are accepted again."
@@ -153,16 +160,14 @@ func (c *console) changeAccount(r *request) (done, error) {
 	if created {
 		err = &refusal{http.StatusConflict, "somebody else deleted service account [" + a.Principal + "] at the same moment, and this form has created it again. Delete it if it is not needed"}
 	}
-	return done{next: accountLink(a.Principal), notice: notice}, err
+	return done{next: accountEditor.link(a.Principal), notice: notice}, err
 }
 
 func (c *console) askDeleteAccount(r *request) (question, error) {
 	a, err := c.accountOf(r)
-	return question{
-		Text:   "Delete service account " + a.Principal + "?",
-		Detail: "Its tokens and trusts stop working at once, at every node, and are deleted with it. This cannot be undone.",
-		Button: "Delete account", Cancel: accountLink(a.Principal), Form: url.Values{"account": {a.Principal}},
-	}, err
+	q := accountEditor.question(a.Principal)
+	q.Text = "Delete service account " + a.Principal + "?"
+	return q, err
 }
 
 // deleteAccount deletes an account and then its tokens, like `jeton account delete --force`. In
@@ -234,6 +239,7 @@ func (c *console) accountNamed(r *request, principal string) (security.ServiceAc
 // accountPage is the data of an account's page.
 type accountPage struct {
 	security.ServiceAccount
+	Record    record // only of a user-managed account
 	Tokens    tokenTable
 	Trusts    trustTable
 	Lifetimes []lifetime
@@ -264,6 +270,8 @@ func (c *console) account(r *request) (view, error) {
 			return view{}, err
 		}
 		data.Files, data.Silent = found.FileTokens, found.Nodes.Failures
+	} else {
+		data.Record, err = accountEditor.stored(c, r)
 	}
-	return view{"account", a.Principal, data}, nil
+	return view{"account", a.Principal, data}, err
 }

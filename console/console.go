@@ -39,7 +39,8 @@ type Config struct {
 
 type console struct {
 	Config
-	pages map[string]*template.Template
+	pages  map[string]*template.Template
+	routes []route
 }
 
 // root is the path of the first page.
@@ -47,16 +48,16 @@ const root = "/_console/"
 
 // New returns the handler of /_console.
 func New(cfg Config) http.Handler {
-	c := &console{Config: cfg}
+	c := &console{Config: cfg, routes: withPlainRoutes(routes)}
 	c.pages = parsePages(c.Now)
 	mux := http.NewServeMux()
 	mux.Handle("GET /_console", http.RedirectHandler(root, http.StatusMovedPermanently))
 	mux.HandleFunc("GET /_console/static/{version}/{file}", static)
 	mux.HandleFunc("GET /_console/sign-in", c.signInPage)
 	mux.HandleFunc("POST /_console/sign-in", c.signIn)
-	for i := range routes {
-		for _, pattern := range routes[i].patterns() {
-			mux.HandleFunc(pattern, func(w http.ResponseWriter, hr *http.Request) { c.serve(w, hr, &routes[i]) })
+	for i := range c.routes {
+		for _, pattern := range c.routes[i].patterns() {
+			mux.HandleFunc(pattern, func(w http.ResponseWriter, hr *http.Request) { c.serve(w, hr, &c.routes[i]) })
 		}
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -115,6 +116,7 @@ type question struct {
 	Form         url.Values // what the confirmation sends
 }
 
+// routes has all but the plain pages and forms of records; see withPlainRoutes.
 var routes = []route{
 	{name: "{$}", title: "Overview", page: (*console).overview},
 	{name: "accounts", title: "Accounts", action: account.ActionGetServiceAccounts, page: (*console).accounts, search: true},
@@ -141,14 +143,11 @@ var routes = []route{
 	{name: "leaked-token", action: account.ActionAllCredentials, page: (*console).leakForm},
 	{name: "revoke-leaked-token", action: account.ActionAllCredentials, page: (*console).leakForm, do: (*console).revokeLeak},
 
-	{name: "create-trust", action: account.ActionPutTrust, page: (*console).newTrust, do: (*console).createTrust},
+	{name: "create-trust", action: account.ActionPutTrust, page: (*console).newTrust, do: trustEditor.create},
 	{name: "create-trust", action: account.ActionPutTrust, page: (*console).newTrust},
-	{name: "change-trust", action: account.ActionPutTrust, page: (*console).trust, do: (*console).changeTrust},
-	{name: "delete-trust", action: account.ActionDeleteTrust, page: (*console).trust, do: (*console).deleteTrust, ask: (*console).askDeleteTrust},
 	{name: "explain-trusts", action: account.ActionGetTrusts, page: (*console).explainForm, do: (*console).explainJWT},
 	{name: "explain-trusts", action: account.ActionGetTrusts, page: (*console).explainForm},
 	{name: "create-issuer", action: account.ActionPutIssuer, page: (*console).issuers, do: (*console).createIssuer},
-	{name: "change-issuer", action: account.ActionPutIssuer, page: (*console).issuer, do: (*console).changeIssuer},
 	{name: "refresh-issuer", action: account.ActionPutIssuer, page: (*console).issuer, do: (*console).refreshIssuer},
 	{name: "delete-issuer", action: account.ActionDeleteIssuer, page: (*console).issuer, do: (*console).deleteIssuer, ask: (*console).askDeleteIssuer},
 

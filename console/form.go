@@ -39,6 +39,9 @@ func (f form) TextAt(field string, row int) template.HTML {
 	return escaped(text)
 }
 
+// All returns the values of a field that is repeated.
+func (f form) All(field string) []string { return f.values[field] }
+
 // Has reports whether a field has the value, as a ticked box or a selected option.
 func (f form) Has(field, value string) bool { return slices.Contains(f.values[field], value) }
 

@@ -2,17 +2,20 @@ package console
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
-	"errors"
-	"html/template"
-	"net/url"
 	"slices"
 	"strings"
 
+	"jeton/internal/resource"
 	"jeton/security"
 	"jeton/security/trust"
 )
+
+var issuerEditor = &editor{
+	Kind:     resource.Issuers,
+	placed:   []string{"preset", "url", "audience", "jwks_url", "jwks", "ca", "bearer_token_file", "allow_private_addresses"},
+	deleting: "No trust uses it.",
+	deleted:  "No node accepts its JWTs.",
+}
 
 // platforms has the names of the presets as people know them.
 var platforms = map[string]string{
@@ -47,29 +50,6 @@ func (i issuerRow) Meaning() string {
 	}[i.Keys.State]
 }
 
-// Values returns the fields of the issuer's form.
-func (i issuerRow) Values() url.Values {
-	return url.Values{
-		"preset": {i.Preset}, "url": {i.URL}, "audience": {i.Audience}, "jwks_url": {i.JWKSURL}, "jwks": {string(i.JWKS)},
-		"ca": {i.CA}, "bearer_token_file": {i.BearerTokenFile},
-		"private": tick(i.AllowPrivate && !i.InCluster()), // the preset gave that consent, and only for the API server
-	}
-}
-
-// Public returns a field with certificates or public keys. Parts of their base64 look like tokens,
-// so they are not redacted. Anything else, such as a private key, is not sent back.
-func (f form) Public(field string) template.HTML {
-	text := strings.ReplaceAll(f.values.Get(field), "\r\n", "\n")
-	isCA := strings.Contains(text, "-----BEGIN CERTIFICATE-----") && !strings.Contains(text, "PRIVATE KEY")
-	if f.Again && !isCA && trust.CheckKeySet([]byte(text)) != nil {
-		return ""
-	}
-	return escaped(text)
-}
-
-// Version identifies the issuer's settings as they are shown.
-func (i issuerRow) Version() string { return version(i.Issuer) }
-
 func (c *console) issuerRows(r *request, f security.IssuerFilter) (rows []issuerRow, err error) {
 	found, err := c.Security.Issuers(r.Context(), r.who, f)
 	for _, i := range found {
@@ -83,8 +63,9 @@ func (c *console) issuers(r *request) (view, error) {
 		Rows    []issuerRow
 		Filters []filter
 		Any     bool // no filter or text selects
+		Record  record
 		pager
-	}{pager: pagerOf(r, "issuers")}
+	}{Record: issuerEditor.blank(), pager: pagerOf(r, "issuers")}
 	f := security.IssuerFilter{UnusedFor: unusedFor(r)}
 	rows, err := c.issuerRows(r, f)
 	rows = slices.DeleteFunc(rows, func(i issuerRow) bool { return !strings.Contains(i.Name+" "+i.URL, data.Text) })
@@ -97,79 +78,40 @@ func (c *console) issuers(r *request) (view, error) {
 	return view{"issuers", "Issuers", data}, err
 }
 
-// issuerOf returns the issuer that a request names.
-func (c *console) issuerOf(r *request) (issuerRow, error) {
-	name := r.FormValue("issuer")
-	found, err := c.issuerRows(r, security.IssuerFilter{Name: name})
-	if err == nil && (name == "" || len(found) == 0) {
-		err = absent("issuer", name)
-	}
-	return append(found, issuerRow{})[0], err
-}
-
 func (c *console) issuer(r *request) (view, error) {
-	i, err := c.issuerOf(r)
+	rec, err := issuerEditor.stored(c, r)
 	if err != nil {
 		return view{}, err
 	}
-	trusts, err := c.trustTable(r, pagerOf(r, "issuer", "issuer"), security.TrustFilter{Issuer: i.Name})
-	return view{"issuer", i.Name, struct {
+	found, err := c.issuerRows(r, security.IssuerFilter{Name: rec.Name})
+	if len(found) == 0 {
+		return view{}, cmp.Or(err, absent("issuer", rec.Name))
+	}
+	if found[0].InCluster() {
+		rec.values.Del("private") // the preset gave that consent, and only for the API server
+	}
+	trusts, err := c.trustTable(r, pagerOf(r, "issuer", "issuer"), security.TrustFilter{Issuer: rec.Name})
+	return view{"issuer", rec.Name, struct {
+		Record record
 		Issuer issuerRow
 		Trusts trustTable
-	}{i, trusts}}, err
+	}{rec, found[0], trusts}}, err
 }
 
-func issuerLink(name string) string { return root + "issuer?" + url.Values{"issuer": {name}}.Encode() }
-
-// saveIssuer saves the form over the stored settings, and says what there is to warn about.
-func (c *console) saveIssuer(ctx context.Context, r *request, name string, stored trust.Issuer, result string) (done, error) {
-	if err := r.refuseTokens("issuer", "url", "audience", "jwks_url", "bearer_token_file"); err != nil {
-		return done{}, err
-	}
-	i := trust.Issuer{
-		Preset: r.text("preset"), URL: r.text("url"), Audience: r.text("audience"), JWKSURL: r.text("jwks_url"),
-		CA: r.edited("ca", stored.CA), BearerTokenFile: r.text("bearer_token_file"), AllowPrivate: r.ticked("private"),
-	}
-	if keys := r.text("jwks"); keys != "" {
-		i.JWKS = json.RawMessage(keys)
-	}
-	_, warnings, err := c.Security.PutIssuer(ctx, r.who, name, i)
-	notice := "Issuer " + name + " was " + result + "."
-	for _, warning := range warnings {
-		notice += " Warning: " + warning + "."
-	}
-	return done{next: issuerLink(name), notice: notice}, err
-}
-
+// createIssuer names an issuer after its preset, unless it has a name.
 func (c *console) createIssuer(r *request) (done, error) {
-	name := cmp.Or(r.text("issuer"), r.text("preset"))
-	d, err := c.saveIssuer(security.IfAbsent(r.Context()), r, name, trust.Issuer{}, "created")
-	if errors.Is(err, security.ErrPreconditionFailed) {
-		err = exists("issuer", name)
-	}
-	return d, err
-}
-
-func (c *console) changeIssuer(r *request) (done, error) {
-	ctx, err := c.Security.IfUnchanged(r.Context(), security.IssuerRecord, r.FormValue("issuer"))
-	if err != nil {
-		return done{}, err
-	}
-	i, err := c.issuerOf(r)
-	if err = cmp.Or(err, r.checkShown("the issuer", i.Version())); err != nil {
-		return done{}, err
-	}
-	return c.saveIssuer(ctx, r, i.Name, i.Issuer, "saved")
+	r.Form.Set("issuer", cmp.Or(r.text("issuer"), r.text("preset")))
+	return issuerEditor.create(c, r)
 }
 
 func (c *console) refreshIssuer(r *request) (done, error) {
 	name := r.PostForm.Get("issuer")
-	return done{next: issuerLink(name), notice: "The leader was asked to fetch the keys of " + name + "."}, c.Security.RefreshIssuer(r.Context(), r.who, name)
+	return done{next: issuerEditor.link(name), notice: "The leader was asked to fetch the keys of " + name + "."}, c.Security.RefreshIssuer(r.Context(), r.who, name)
 }
 
 // trustsOfIssuer returns the trusts that deleting the issuer would delete, as ACCOUNT/NAME.
 func (c *console) trustsOfIssuer(r *request) (issuer string, names []string, err error) {
-	i, err := c.issuerOf(r)
+	i, err := issuerEditor.stored(c, r)
 	if err != nil {
 		return "", nil, err
 	}
@@ -182,10 +124,8 @@ func (c *console) trustsOfIssuer(r *request) (issuer string, names []string, err
 
 func (c *console) askDeleteIssuer(r *request) (question, error) {
 	name, trusts, err := c.trustsOfIssuer(r)
-	q := question{
-		Text: "Delete issuer " + name + "?", Detail: "No trust uses it. This cannot be undone.", Items: trusts,
-		Button: "Delete issuer", Cancel: issuerLink(name), Form: url.Values{"issuer": {name}, "shown": {version(trusts)}},
-	}
+	q := issuerEditor.question(name)
+	q.Items, q.Form["shown"] = trusts, []string{version(trusts)}
 	if len(trusts) > 0 {
 		q.Detail = "Its trusts are deleted with it. Its JWTs, and the access tokens obtained with them, stop working at once, at every node. This cannot be undone."
 		q.Button += " and " + count(len(trusts), "trust")
@@ -194,13 +134,9 @@ func (c *console) askDeleteIssuer(r *request) (question, error) {
 }
 
 func (c *console) deleteIssuer(r *request) (done, error) {
-	name, trusts, err := c.trustsOfIssuer(r)
+	_, trusts, err := c.trustsOfIssuer(r)
 	if err = cmp.Or(err, r.checkShown("the issuer's trusts", version(trusts))); err != nil {
 		return done{}, err
 	}
-	found, err := c.Security.DeleteIssuer(r.Context(), r.who, name, len(trusts) > 0)
-	if err == nil && !found {
-		err = absent("issuer", name)
-	}
-	return done{next: root + "issuers", notice: "Issuer " + name + " was deleted. No node accepts its JWTs."}, err
+	return issuerEditor.remove(c, r, len(trusts) > 0)
 }

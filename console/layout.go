@@ -31,46 +31,42 @@ type layout struct {
 // Nav returns the pages that the caller may see.
 func (l layout) Nav() []navigation {
 	var nav []navigation
-	for i := range routes {
-		if rt := &routes[i]; rt.title != "" && l.r.may(rt.action) {
-			nav = append(nav, navigation{rt.title, rt.path(), rt == l.route.parent()})
+	for _, rt := range l.c.routes {
+		if rt.title != "" && l.r.may(rt.action) {
+			nav = append(nav, navigation{rt.title, rt.path(), l.route.belongsTo(rt.name)})
 		}
 	}
 	return nav
 }
 
-// parent returns the page in the navigation to which a page or a form belongs: users for user and
-// delete-user.
-func (rt *route) parent() *route {
+// belongsTo reports whether a page or a form belongs to a page in the navigation, as user and
+// delete-user do to users.
+func (rt *route) belongsTo(list string) bool {
+	noun := rt.name[strings.LastIndex(rt.name, "-")+1:]
+	return noun == list || noun+"s" == list
+}
+
+// routeNamed returns the first route with the name, or nil.
+func routeNamed(routes []route, name string) *route {
 	for i := range routes {
-		name := strings.TrimSuffix(routes[i].name, "s")
-		if routes[i].title != "" && strings.Contains(rt.name, name) {
+		if routes[i].name == name {
 			return &routes[i]
 		}
 	}
 	return nil
 }
 
-func routeNamed(name string) *route {
-	for i := range routes {
-		if routes[i].name == name {
-			return &routes[i]
-		}
-	}
-	panic("console: no route " + name) // a mistake in a template
-}
-
 // Offers reports whether the caller may use the page or the form, at least for some account.
-func (l layout) Offers(name string) bool { return l.r.may(routeNamed(name).action) }
+func (l layout) Offers(name string) bool { return l.r.may(routeNamed(l.c.routes, name).action) }
 
 // OffersOn is Offers for one account. roles are those that the form would save with it.
 func (l layout) OffersOn(name, principal string, roles ...[]string) bool {
-	return l.c.permits(l.r, routeNamed(name).action, principal, append(roles, nil)[0])
+	return l.c.permits(l.r, routeNamed(l.c.routes, name).action, principal, append(roles, nil)[0])
 }
 
 // Manages is OffersOn for a form that can take rights away, which needs no right to grant roles.
 func (l layout) Manages(name, principal string) bool {
-	return l.r.who.MayOn(routeNamed(name).action, principal)
+	return l.r.who.MayOn(routeNamed(l.c.routes, name).action, principal)
 }
 
 // Sub returns the layout with other data, for a template that needs both.

@@ -54,7 +54,7 @@ func (c *console) showFinding(r *request, f token.Finding, value token.Secret) d
 		data.Sealed = r.seal(value)
 	}
 	if _, err := c.accountNamed(r, f.Owner); err == nil {
-		data.Link = accountLink(f.Owner)
+		data.Link = accountEditor.link(f.Owner)
 	}
 	return done{view: view{"leak", "Leaked token", data}}
 }

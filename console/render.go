@@ -55,6 +55,7 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		"join":         strings.Join,
 		"names":        formatNames,
 		"entered":      entered,
+		"capital":      capital,
 		"count":        count,
 		"claim":        claimName,
 		"metadata":     metadataOf[json.RawMessage],

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/resource"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -72,7 +73,7 @@ func (c *console) askToSignIn(w http.ResponseWriter, r *request, err error) {
 	}
 	next := url.Values{}
 	if r.Method == http.MethodGet && r.URL.Path != root {
-		next.Set("next", pageLink(r.URL.RequestURI()))
+		next.Set("next", c.pageLink(r.URL.RequestURI()))
 	}
 	http.Redirect(w, r.Request, strings.TrimSuffix(root+"sign-in?"+next.Encode(), "?"), http.StatusSeeOther)
 }
@@ -124,7 +125,7 @@ func tokenIn(field string) error {
 type signInData struct{ Next, Username string }
 
 func (c *console) signInPage(w http.ResponseWriter, r *http.Request) {
-	c.render(w, http.StatusOK, "sign-in", layout{Title: "Sign in", Notice: takeNotice(w, r), Static: staticPath, Data: signInData{Next: pageLink(r.FormValue("next"))}})
+	c.render(w, http.StatusOK, "sign-in", layout{Title: "Sign in", Notice: takeNotice(w, r), Static: staticPath, Data: signInData{Next: c.pageLink(r.FormValue("next"))}})
 }
 
 // signIn starts a session for a username and a password or for a service token. An access token is a
@@ -134,7 +135,7 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		session, err = c.sessionFor(r.Context(), r.PostFormValue("username"), r.PostFormValue("password"), strings.TrimSpace(r.PostFormValue("token")))
 	}
-	next := pageLink(r.PostFormValue("next"))
+	next := c.pageLink(r.PostFormValue("next"))
 	if err == nil {
 		setCookie(w, r, sessionCookie, session)
 		http.Redirect(w, r, next, http.StatusSeeOther)
@@ -154,13 +155,17 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 // pageLink returns the link with only the parameters that pages take, or root if it does not lead
 // to a page of the console. Its beginning does not show that: /_console/../\example.com leads to
 // another site.
-func pageLink(link string) string {
+func (c *console) pageLink(link string) string {
 	path, rawQuery, _ := strings.Cut(link, "?")
-	if !slices.ContainsFunc(routes, func(rt route) bool { return rt.do == nil && rt.path() == path }) {
+	if !slices.ContainsFunc(c.routes, func(rt route) bool { return rt.do == nil && rt.path() == path }) {
 		return root
 	}
 	query, _ := url.ParseQuery(rawQuery) // the parameters that are well-formed
-	return strings.TrimSuffix(path+"?"+pick(query, append([]string{"user", "role", "token", "trust", "page"}, listParameters...)...).Encode(), "?")
+	known := append([]string{"user", "role", "token", "page"}, listParameters...)
+	for _, kind := range resource.Kinds {
+		known = append(known, kind.Name)
+	}
+	return strings.TrimSuffix(path+"?"+pick(query, known...).Encode(), "?")
 }
 
 // pick returns the named parameters that are not empty, for a link or a form. It leaves out

@@ -118,7 +118,7 @@ type secret struct {
 }
 
 func (c *console) secret(t security.CreatedToken, principal string) secret {
-	return secret{t, principal, c.URL, strings.HasPrefix(c.URL, "https:"), accountLink(principal)}
+	return secret{t, principal, c.URL, strings.HasPrefix(c.URL, "https:"), accountEditor.link(principal)}
 }
 
 func (c *console) createToken(r *request) (done, error) {

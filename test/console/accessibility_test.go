@@ -19,6 +19,7 @@ var accessibility string
 var screenshots = flag.String("screenshots", "", "save a picture of every page in this `directory`")
 
 func TestEveryPageIsAccessibleInLightAndDarkOnADeskAndOnAPhone(t *testing.T) {
+	addQueues(t)
 	b, c := openBrowser(t), newCompany(t)
 	visit := func(name, page string) {
 		t.Helper()
@@ -45,6 +46,14 @@ func TestEveryPageIsAccessibleInLightAndDarkOnADeskAndOnAPhone(t *testing.T) {
 	b.click("Explain")
 	b.sees("does not match")
 	b.check("explanation")
+	b.open(c.node.URL() + "/_console/queues")
+	b.click("New queue")
+	b.fill("create-queue", "description", "New orders")
+	b.fill("create-queue", "readers", "shop/checkout")
+	b.fill("create-queue", "queue", "shop/orders\r")
+	b.sees("was created.")
+	b.check("plain-record")
+	visit("plain-list", "queues")
 	b.open(c.node.URL() + "/_console/role?role=shop-read")
 	b.click("Delete…")
 	b.sees("account shop/checkout")

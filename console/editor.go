@@ -1,0 +1,155 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/url"
+	"path"
+	"slices"
+	"strings"
+
+	"jeton/internal/resource"
+	"jeton/security"
+)
+
+// editor creates, changes and deletes the records of a kind. A kind that has nothing special needs
+// only its row.
+type editor struct {
+	*resource.Kind
+	// placed has the fields that the kind's own templates show. All others follow them.
+	placed []string
+	// apart has the fields that only the kind's own forms change.
+	apart []string
+	// form is the name of the form that changes a record, if that is not change-KIND.
+	form string
+	// deleting warns before a deletion, and deleted follows its notice.
+	deleting, deleted string
+}
+
+func editorOf(kind *resource.Kind) *editor {
+	for _, e := range []*editor{accountEditor, issuerEditor, trustEditor} {
+		if e.Kind == kind {
+			return e
+		}
+	}
+	return &editor{Kind: kind}
+}
+
+func (e *editor) changeForm() string { return cmp.Or(e.form, "change-"+e.Name) }
+
+// identity returns the parameters that name a record: one that is called like its kind, and one for
+// its parent.
+func (e *editor) identity(name string) url.Values {
+	if e.Parent != nil {
+		return url.Values{e.Parent.Name: {path.Dir(name)}, e.Name: {path.Base(name)}}
+	}
+	return url.Values{e.Name: {name}}
+}
+
+// nameIn is the reverse of identity.
+func (e *editor) nameIn(r *request) resource.Name {
+	name := strings.TrimSpace(r.FormValue(e.Name))
+	if e.Parent != nil {
+		return append(e.Parent.Split(r.FormValue(e.Parent.Name)), name)
+	}
+	return e.Split(name)
+}
+
+// link is the page of a record.
+func (e *editor) link(name string) string { return root + e.Name + "?" + e.identity(name).Encode() }
+
+// stored returns the record that a request names. That of another team does not exist.
+func (e *editor) stored(c *console, r *request) (record, error) {
+	name := e.nameIn(r)
+	if e.Owned() && !r.who.MayOn(e.Actions().Get, e.Owner(name)) {
+		return record{}, absent(e.Name, name.String())
+	}
+	found, err := c.Security.Records(r.Context(), r.who, e.Kind, name)
+	if as[*security.NotFoundError](err) != nil {
+		err = absent(e.Name, name.String())
+	}
+	if err != nil {
+		return record{}, err
+	}
+	return e.record(found[0]), nil
+}
+
+// entered returns the settings that result from reading the form over a body.
+func (e *editor) entered(r *request, body resource.Body) (resource.Settings, error) {
+	if err := r.refuseTokens(e.Name); err != nil {
+		return nil, err
+	}
+	for _, f := range e.Fields {
+		if slices.Contains(e.apart, f.Key) {
+			continue
+		}
+		if err := (field{Field: f}).read(r, body); err != nil {
+			return nil, err
+		}
+	}
+	return e.Decode(body)
+}
+
+// save puts the form over a body, under the condition that ctx has.
+func (e *editor) save(ctx context.Context, c *console, r *request, body resource.Body, result string) (done, error) {
+	settings, err := e.entered(r, body)
+	if err != nil {
+		return done{}, err
+	}
+	name := e.nameIn(r)
+	_, warnings, err := c.Security.Put(ctx, r.who, e.Kind, name, settings)
+	notice := capital(e.Name) + " " + name.String() + " was " + result + "."
+	if e.Kind != resource.Trusts { // a trust's page always shows its warnings
+		for _, warning := range warnings {
+			notice += " Warning: " + warning + "."
+		}
+	}
+	return done{next: e.link(name.String()), notice: notice}, err
+}
+
+func (e *editor) create(c *console, r *request) (done, error) {
+	d, err := e.save(security.IfAbsent(r.Context()), c, r, resource.Body{}, "created")
+	if errors.Is(err, security.ErrPreconditionFailed) {
+		err = exists(e.Name, e.nameIn(r).String())
+	}
+	return d, err
+}
+
+// change saves a form if the record still has the ETag that it had when the page was opened.
+func (e *editor) change(c *console, r *request) (done, error) {
+	rec, err := e.stored(c, r)
+	if err = cmp.Or(err, r.checkShown("the "+e.Name, rec.ETag)); err != nil {
+		return done{}, err
+	}
+	return e.save(security.IfMatch(r.Context(), rec.ETag), c, r, resource.BodyOf(rec.Settings), "saved")
+}
+
+// question asks whether to delete a record.
+func (e *editor) question(name string) question {
+	return question{
+		Text: "Delete " + e.Name + " " + name + "?", Detail: strings.TrimSpace(e.deleting + " This cannot be undone."),
+		Button: "Delete " + e.Name, Cancel: e.link(name), Form: e.identity(name),
+	}
+}
+
+func (e *editor) askDelete(c *console, r *request) (question, error) {
+	rec, err := e.stored(c, r)
+	return e.question(rec.Name), err
+}
+
+func (e *editor) delete(c *console, r *request) (done, error) { return e.remove(c, r, false) }
+
+// remove deletes a record, and leads on to its parent or its list.
+func (e *editor) remove(c *console, r *request, force bool) (done, error) {
+	name := e.nameIn(r)
+	found, err := c.Security.Delete(r.Context(), r.who, e.Kind, name, force)
+	if err == nil && !found {
+		err = absent(e.Name, name.String())
+	}
+	d := done{next: root + e.Plural(), notice: strings.TrimSpace(capital(e.Name) + " " + name.String() + " was deleted. " + e.deleted)}
+	if e.Parent != nil {
+		d.next = editorOf(e.Parent).link(path.Dir(name.String()))
+	}
+	return d, err
+}

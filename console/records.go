@@ -1,0 +1,123 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"strings"
+
+	"jeton/internal/resource"
+	"jeton/security"
+)
+
+// withPlainRoutes adds the pages and forms of every kind, apart from those that the table has. A
+// kind therefore gets a richer page, or another form, through a route of the same name.
+func withPlainRoutes(table []route) []route {
+	table = slices.Clone(table)
+	add := func(rt route) handler {
+		if own := routeNamed(table, rt.name); own != nil {
+			return own.page
+		}
+		// In the navigation, records come before users.
+		table = slices.Insert(table, slices.IndexFunc(table, func(rt route) bool { return rt.name == "users" }), rt)
+		return rt.page
+	}
+	for _, kind := range resource.Kinds {
+		e, may := editorOf(kind), kind.Actions()
+		list := add(route{name: kind.Plural(), title: capital(kind.Plural()), action: may.Get, page: e.list, search: true})
+		page := add(route{name: kind.Name, action: may.Get, page: e.page})
+		add(route{name: "create-" + kind.Name, action: may.Put, page: list, do: e.create})
+		add(route{name: e.changeForm(), action: may.Put, page: page, do: e.change})
+		add(route{name: "delete-" + kind.Name, action: may.Delete, page: page, do: e.delete, ask: e.askDelete})
+	}
+	return table
+}
+
+// record is what the templates in pages/parts/records.html show. They expect it as the field Record
+// of a page's data. Its name is empty in the form that creates it.
+type record struct {
+	security.Record
+	Kind   *resource.Kind
+	editor *editor
+	values url.Values
+}
+
+func (e *editor) record(stored security.Record) record {
+	rec, body := record{stored, e.Kind, e, url.Values{}}, resource.BodyOf(stored.Settings)
+	for _, f := range e.Fields {
+		field{Field: f}.show(body, rec.values)
+	}
+	return rec
+}
+
+// blank returns the record with which the form for a new one starts.
+func (e *editor) blank() record {
+	defaults, err := e.Decode(nil)
+	if err != nil {
+		panic(err) // a mistake in the kind's row
+	}
+	return e.record(security.Record{Settings: defaults})
+}
+
+// Link is the record's page.
+func (rec record) Link() string { return rec.editor.link(rec.Name) }
+
+// Identity returns the fields by which a form names the record.
+func (rec record) Identity() url.Values { return rec.editor.identity(rec.Name) }
+
+// Action is the name of the form that saves the record.
+func (rec record) Action() string {
+	if rec.Name == "" {
+		return "create-" + rec.Kind.Name
+	}
+	return rec.editor.changeForm()
+}
+
+// Owner is what a team's delegation must cover; "" if the kind is not Owned.
+func (rec record) Owner() string { return rec.Kind.Owner(rec.Kind.Split(rec.Name)) }
+
+// Fields returns the fields with these keys, with the values that a form has.
+func (rec record) Fields(in form, keys ...string) (fields []field) {
+	for _, key := range keys {
+		f, _ := resource.Lookup(rec.Kind.Fields, key)
+		fields = append(fields, field{f, in})
+	}
+	return fields
+}
+
+// Others returns the fields that the kind's own templates do not place. Every form ends with them.
+func (rec record) Others(in form) (fields []field) {
+	for _, f := range rec.Kind.Fields {
+		if !slices.Contains(rec.editor.placed, f.Key) {
+			fields = append(fields, field{f, in})
+		}
+	}
+	return fields
+}
+
+// Facts is Others with the stored values, for a page.
+func (rec record) Facts() []field { return rec.Others(form{values: rec.values}) }
+
+// RecordForm returns the form that saves the record.
+func (l layout) RecordForm(rec record) form { return l.Form(rec.Action(), rec.values) }
+
+// recordPage is the data of a plain page.
+type recordPage struct{ Record record }
+
+func (e *editor) page(c *console, r *request) (view, error) {
+	rec, err := e.stored(c, r)
+	return view{"record", rec.Name, recordPage{rec}}, err
+}
+
+func (e *editor) list(c *console, r *request) (view, error) {
+	data := struct {
+		Rows   []record
+		Record record
+		pager
+	}{Record: e.blank(), pager: pagerOf(r, e.Plural())}
+	found, err := c.Security.Records(r.Context(), r.who, e.Kind, nil)
+	found = slices.DeleteFunc(found, func(rec security.Record) bool { return !strings.Contains(rec.Name, data.Text) })
+	for _, rec := range pageOf(&data.pager, found, orders[security.Record]{"created": by(func(rec security.Record) int64 { return rec.Created })}) {
+		data.Rows = append(data.Rows, e.record(rec))
+	}
+	return view{"records", capital(e.Plural()), data}, err
+}
