@@ -144,11 +144,11 @@ func inputFiles(p *cli.Program, path string) (apply.Found, error) {
 
 // confirmPruning returns nil if the plan deletes nothing, or if the answer is yes.
 func confirmPruning(p *cli.Program, plan *apply.Plan) error {
-	accounts, trusts := plan.Count(apply.Delete, apply.Account), plan.Count(apply.Delete, apply.Trust)
-	if accounts+trusts == 0 {
+	deletions := plan.Deletions()
+	if deletions == "" {
 		return nil
 	}
-	question := fmt.Sprintf("This deletes accounts (%d) and trusts (%d), and revokes tokens (%d) for good. Continue?", accounts, trusts, plan.Count(apply.Delete, apply.Token))
+	question := fmt.Sprintf("This deletes %s, and revokes tokens (%d) for good. Continue?", deletions, plan.Count(apply.Delete, apply.Token))
 	return p.Confirm(question, "in a pipeline, skip the question with --yes")
 }
 
