@@ -1,0 +1,32 @@
+package localfile
+
+import (
+	"log/slog"
+	"sync/atomic"
+)
+
+// Latest has what was last parsed from a file that is followed.
+type Latest[T any] struct {
+	current  atomic.Pointer[T]
+	follower *Follower
+}
+
+// FollowParsed is Follow for a file that stands for one value, which is at first the zero value. A
+// parsed value replaces it unless they are equal, and loaded is called after that.
+func FollowParsed[T any](path string, log *slog.Logger, parse func(data []byte) *T, equal func(a, b *T) bool, loaded func(*T)) *Latest[T] {
+	l := &Latest[T]{}
+	l.current.Store(new(T))
+	l.follower = Follow(path, log, func(data []byte) {
+		if value := parse(data); !equal(value, l.Current()) {
+			l.current.Store(value)
+			loaded(value)
+		}
+	})
+	return l
+}
+
+// Current returns the current value, never nil.
+func (l *Latest[T]) Current() *T { return l.current.Load() }
+
+// Close stops reloading. Current remains usable.
+func (l *Latest[T]) Close() { l.follower.Close() }
