@@ -186,28 +186,13 @@ func (r *reader) tree(name string, n *yaml.Node, depth int) any {
 // unknown reports a key that is not among the known ones.
 func (r *reader) unknown(key *yaml.Node, known []string) {
 	advice := "the keys here are " + strings.Join(known, ", ")
-	if near := nearest(key.Value, known); near != "" {
+	if near := levenshtein.Nearest(key.Value, known, min(len(key.Value)/3+1, 3)); near != "" {
 		advice = fmt.Sprintf("did you mean %q?", near)
 	}
 	if slices.Contains([]string{"token", "tokens", "password", "secret"}, key.Value) {
 		advice = "these files hold no secrets: add a trust, or run `jeton token create`"
 	}
 	r.fail(key, "unknown key %s; %s", quote(key.Value), advice)
-}
-
-// nearest returns the known word that was probably meant, or "".
-func nearest(word string, known []string) (near string) {
-	const longest = 64 // the cost of a comparison is the product of the lengths
-	limit := min(len(word)/3+1, 3)
-	for _, candidate := range known {
-		if max(len(word), len(candidate)) > longest {
-			continue
-		}
-		if d := levenshtein.Distance(strings.ToLower(word), candidate); d <= limit {
-			near, limit = candidate, d-1
-		}
-	}
-	return near
 }
 
 // quote returns a word of the input for a message.

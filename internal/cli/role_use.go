@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strings"
 	"sync"
 
 	"jeton/internal/levenshtein"
@@ -56,15 +55,7 @@ func (c *Client) SimilarRoles(ctx context.Context) func(missing string) string {
 }
 
 // Nearest returns the candidate that name is most likely a misspelling of, or "".
-func Nearest(name string, candidates []string) (meant string) {
-	const compared = 100 // bytes; the cost of a comparison grows with the square
-	fold := func(s string) string { return strings.ToLower(s[:min(len(s), compared)]) }
-	name = fold(name)
-	least := max(2, len(name)/3) + 1
-	for _, candidate := range candidates {
-		if d := levenshtein.Distance(name, fold(candidate)); d < least && d < len(name) {
-			meant, least = candidate, d
-		}
-	}
-	return meant
+func Nearest(name string, candidates []string) string {
+	length := min(len(name), 100) // no more is compared
+	return levenshtein.Nearest(name, candidates, min(max(2, length/3), length-1))
 }

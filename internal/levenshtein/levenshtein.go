@@ -3,19 +3,28 @@ package levenshtein
 
 import "strings"
 
+// Nearest returns the first of the candidates that differ least from word, apart from letter case. It
+// returns "" if all of them need more than maxEdits.
+func Nearest(word string, candidates []string, maxEdits int) (nearest string) {
+	word = fold(word)
+	for _, candidate := range candidates {
+		if d := Distance(word, fold(candidate)); d <= maxEdits {
+			nearest, maxEdits = candidate, d-1
+		}
+	}
+	return nearest
+}
+
+// fold shortens a word, because the cost of a comparison is the product of the lengths.
+func fold(word string) string { return strings.ToLower(word[:min(len(word), 100)]) }
+
 // Meant returns the setting that name is a misspelling or the end of, or "" if there is none. A looser
 // match would mislead, because unrelated settings share long prefixes.
 func Meant(name string, settings []string) (meant string) {
-	name = strings.ToLower(name[:min(len(name), 100)])
-	least := 3 // edits
-	for _, setting := range settings {
-		if d := Distance(name, setting); d < least {
-			meant, least = setting, d
-		}
-	}
-	if meant != "" {
+	if meant = Nearest(name, settings, 2); meant != "" {
 		return meant
 	}
+	name = fold(name)
 	for _, setting := range settings {
 		if strings.HasSuffix(setting, "."+name) {
 			if meant != "" {

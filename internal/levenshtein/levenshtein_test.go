@@ -31,3 +31,12 @@ func TestDistanceIsAMetric(t *testing.T) {
 		}
 	})
 }
+
+func TestNearestIsTheFirstOfTheClosestWithinTheLimit(t *testing.T) {
+	candidates := []string{"reader", "Read", "reed", "write"}
+	for word, want := range map[string]string{"READ": "Read", "red": "Read", "readers": "reader", "wrt": "write", "admin": ""} {
+		if got := Nearest(word, candidates, 2); got != want {
+			t.Errorf("%s: got %q, want %q", word, got, want)
+		}
+	}
+}

@@ -40,15 +40,6 @@ func useClusterSettings(name string) string {
 	return fmt.Sprintf(`[%s] is a setting of the whole cluster; set it with PUT /_cluster/settings at any node, for example: curl -u elastic -X PUT -H 'Content-Type: application/json' 'http://127.0.0.1:9200/_cluster/settings' -d '{"persistent":{"%s":"…"}}'`, name, name)
 }
 
-// nearestTo is the candidate with the smallest edit distance from the first 100 bytes of
-// name.
-func nearestTo(name string, candidates []string) string {
-	name = name[:min(len(name), 100)]
-	return slices.MinFunc(candidates, func(a, b string) int {
-		return levenshtein.Distance(name, a) - levenshtein.Distance(name, b)
-	})
-}
-
 // looksLikeSetting reports whether the variable may be meant for this program. That includes
 // the forms that Elasticsearch's images accept: node.name and ES_SETTING_NODE_NAME. meant is
 // the name that this program would accept.
@@ -78,7 +69,7 @@ func didYouMean(variable string) string {
 			return " (" + useClusterSettings(name) + ")"
 		}
 	}
-	if nearest := nearestTo(variable, known); levenshtein.Distance(variable, nearest) <= 2 {
+	if nearest := levenshtein.Nearest(variable, known, 2); nearest != "" {
 		return " (did you mean " + nearest + "?)"
 	}
 	return ""

@@ -3,6 +3,7 @@ package userfile
 import (
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 
 	"jeton/internal/levenshtein"
@@ -49,23 +50,9 @@ func unknownNames(roles []byte, users *Users) (wrong []LineError) {
 			case users.Len() == 0:
 				report("%q is not in the file %s, which has no users", name, UsersFile)
 			default:
-				report("%q is not in the file %s and gets no role; the nearest name there is %q", name, UsersFile, users.nearest(name))
+				report("%q is not in the file %s and gets no role; the nearest name there is %q", name, UsersFile, levenshtein.Nearest(name, users.Names(), math.MaxInt))
 			}
 		}
 	}
 	return wrong
-}
-
-// nearest returns the user whose name differs least from name, apart from letter case.
-func (u *Users) nearest(name string) (nearest string) {
-	const compared = 64 // bytes; the cost of a comparison grows with the square
-	fold := func(s string) string { return strings.ToLower(s[:min(len(s), compared)]) }
-	name = fold(name)
-	least := compared + 1
-	for candidate := range u.byName {
-		if d := levenshtein.Distance(name, fold(candidate)); d < least || d == least && candidate < nearest {
-			nearest, least = candidate, d
-		}
-	}
-	return nearest
 }
