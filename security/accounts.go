@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 	"jeton/security/query"
 )
 
@@ -128,7 +129,7 @@ func userManagedAccounts(state *fsm.State, namespace, service string) []*fsm.Ser
 func shownAccount(a *fsm.ServiceAccount) ServiceAccount {
 	return ServiceAccount{
 		Principal: a.Name, Type: UserManaged,
-		AccountSettings: *accountSettings(a),
+		AccountSettings: *stored.AccountSettings(a),
 		CreatedBy:       authorOf(&a.CreatedBy), CreatedAt: a.CreatedAt,
 		UpdatedBy: authorOf(a.UpdatedBy), UpdatedAt: a.UpdatedAt,
 	}

@@ -7,6 +7,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/audit"
+	"jeton/security/internal/stored"
 	"jeton/security/workload"
 )
 
@@ -16,20 +17,20 @@ func recordChangedBy(command fsm.Command) (c change, ok bool) {
 	name := ""
 	switch command := command.(type) {
 	case *fsm.PutServiceAccount:
-		c.kind, name, c.settings = resource.Accounts, command.Account.Name, accountSettings(&command.Account)
+		c.kind, name, c.settings = resource.Accounts, command.Account.Name, stored.AccountSettings(&command.Account)
 	case *fsm.DeleteServiceAccount:
 		c.kind, name, c.force = resource.Accounts, command.Name, command.Force
 	case *fsm.PutIssuer:
-		c.kind, name, c.settings = resource.Issuers, command.Issuer.Name, new(issuerSettings(&command.Issuer))
+		c.kind, name, c.settings = resource.Issuers, command.Issuer.Name, new(stored.IssuerSettings(&command.Issuer))
 	case *fsm.DeleteIssuer:
 		c.kind, name, c.force = resource.Issuers, command.Name, command.Force
 	case *fsm.PutTrust:
-		c.kind, name, c.settings = resource.Trusts, command.Trust.Account+"/"+command.Trust.Name, new(trustSettings(&command.Trust))
+		c.kind, name, c.settings = resource.Trusts, command.Trust.Account+"/"+command.Trust.Name, new(stored.TrustSettings(&command.Trust))
 	case *fsm.DeleteTrust:
 		c.kind, name = resource.Trusts, command.Account+"/"+command.Name
 	case *fsm.PutRecord:
 		if c.kind, name = resource.Find(command.Record.Kind), command.Record.Name; c.kind != nil {
-			c.settings = decoded(c.kind, c.kind.New(), command.Record.Fields)
+			c.settings = stored.Decoded(c.kind, c.kind.New(), command.Record.Fields)
 		}
 	case *fsm.DeleteRecord:
 		c.kind, name = resource.Find(command.Kind), command.Name
@@ -76,7 +77,7 @@ func auditedField(f resource.Field, body resource.Body) audit.Field {
 		return is(f.Key, pairs)
 	case resource.KeySet:
 		keys, _, _ := workload.ParseKeySet(body[f.Key]) // without a set there are no keys
-		return is("keys", thumbprints(keyRecords(keys)))
+		return is("keys", thumbprints(stored.KeyRecords(keys)))
 	case resource.Certificates:
 		return is("has_"+f.Key, body[f.Key] != nil)
 	case resource.Word, resource.Prose:

@@ -14,6 +14,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/safetext"
+	"jeton/security/internal/stored"
 	"jeton/security/token"
 	"jeton/security/trust"
 	"jeton/security/workload"
@@ -261,7 +262,7 @@ func (k *keyKeeper) refresh(ctx context.Context, source KeySource, issuer *fsm.I
 func fetchKeys(ctx context.Context, source KeySource, issuer *fsm.Issuer) ([]fsm.IssuerKey, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()
-	set, err := source.Fetch(ctx, issuerSource(issuer))
+	set, err := source.Fetch(ctx, stored.IssuerSource(issuer))
 	if err != nil {
 		return nil, err
 	}
@@ -269,7 +270,7 @@ func fetchKeys(ctx context.Context, source KeySource, issuer *fsm.Issuer) ([]fsm
 	if err != nil {
 		return nil, fmt.Errorf("the issuer's response cannot be used: %w", err)
 	}
-	return keyRecords(keys), nil
+	return stored.KeyRecords(keys), nil
 }
 
 // record reports whether the command was applied to the issuer for which it was made.

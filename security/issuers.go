@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
 
@@ -87,7 +88,7 @@ func (s *Service) Issuers(ctx context.Context, who Identity, f IssuerFilter) ([]
 	for i := range state.Issuers() {
 		if u := usages[i.Name]; (f.Name == "" || i.Name == f.Name) && unused(max(i.Created, u.touched)) {
 			list = append(list, trust.IssuerInfo{
-				Name: i.Name, Issuer: issuerSettings(i), ExpectedAudience: cmp.Or(i.Audience, s.clusterName(state)),
+				Name: i.Name, Issuer: stored.IssuerSettings(i), ExpectedAudience: cmp.Or(i.Audience, s.clusterName(state)),
 				Keys: keysStatus(i, s.now()), Trusts: u.trusts, Created: i.Created, Creator: trust.Creator(i.Creator), LastUsed: u.lastUsed,
 			})
 		}

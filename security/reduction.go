@@ -6,6 +6,7 @@ import (
 
 	"jeton/internal/resource"
 	"jeton/internal/wildcard"
+	"jeton/security/internal/stored"
 	"jeton/security/workload"
 )
 
@@ -15,7 +16,7 @@ import (
 // reduces reports whether the change is a reduction of the previous settings. A store judges only
 // the fields that it knows, so the others must stay as they are.
 func (c *change) reduces(previous resource.Settings) bool {
-	return storeOf(c.kind).reduces(c.settings, previous) && bytes.Equal(added(c.kind, c.settings).JSON, added(c.kind, previous).JSON)
+	return storeOf(c.kind).reduces(c.settings, previous) && bytes.Equal(stored.Added(c.kind, c.settings).JSON, stored.Added(c.kind, previous).JSON)
 }
 
 func within(names, others []string) bool { return len(intersection(names, others)) == len(names) }

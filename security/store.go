@@ -2,13 +2,13 @@ package security
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"iter"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 	"jeton/security/token"
 	"jeton/security/trust"
 )
@@ -68,7 +68,7 @@ type genericStore struct {
 }
 
 func (g genericStore) record(r *fsm.Record) Record {
-	return Record{r.Name, r.ETag(), decoded(g.kind, g.kind.New(), r.Fields), r.Created, trust.Creator(r.Creator)}
+	return Record{r.Name, r.ETag(), stored.Decoded(g.kind, g.kind.New(), r.Fields), r.Created, trust.Creator(r.Creator)}
 }
 
 func (g genericStore) find(state *fsm.State, name resource.Name) (Record, bool) {
@@ -88,7 +88,7 @@ func (g genericStore) put(_ context.Context, c *change) (fsm.Conditional, error)
 	}
 	fields, level := g.kind.Since(0, c.settings)
 	return &fsm.PutRecord{Record: fsm.Record{
-		Kind: g.kind.Name, Name: c.name.String(), Fields: encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator(),
+		Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator(),
 	}}, nil
 }
 
@@ -121,32 +121,6 @@ func records[T any](stored iter.Seq[T], convert func(T) Record) iter.Seq[Record]
 			}
 		}
 	}
-}
-
-// added returns the settings for which the record of an older kind has no fields of its own.
-func added(kind *resource.Kind, settings resource.Settings) fsm.Fields {
-	if fields, level := kind.Since(fsm.GenericLevel, settings); len(fields) > 0 {
-		return encoded(fields, level)
-	}
-	return fsm.Fields{}
-}
-
-func encoded(fields resource.Body, level int) fsm.Fields {
-	text, _ := json.Marshal(fields) // each value is valid JSON
-	return fsm.Fields{Level: level, JSON: text}
-}
-
-// decoded completes settings with stored fields, and with the defaults of those that are not stored.
-func decoded[S resource.Settings](kind *resource.Kind, settings S, stored fsm.Fields) S {
-	for _, f := range kind.Fields {
-		if f.Default != "" && max(kind.Level, f.Level) >= fsm.GenericLevel {
-			_ = json.Unmarshal(fmt.Appendf(nil, `{%q: %s}`, f.Key, f.Default), settings) // a test of the table checks it
-		}
-	}
-	if stored.JSON != nil {
-		_ = json.Unmarshal(stored.JSON, settings) // encoded wrote it, at a level that this release knows
-	}
-	return settings
 }
 
 // Records returns the records of a kind that the caller may see, in the order of their names. Unless

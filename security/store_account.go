@@ -8,18 +8,15 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
 
 // accountStore stores user-managed service accounts.
 type accountStore struct{}
 
-func accountSettings(a *fsm.ServiceAccount) *account.Settings {
-	return decoded(resource.Accounts, &account.Settings{Roles: a.Roles, Enabled: !a.Disabled, Description: a.Description}, a.Added)
-}
-
 func (accountStore) record(a *fsm.ServiceAccount) Record {
-	settings := accountSettings(a)
+	settings := stored.AccountSettings(a)
 	if settings.Roles == nil {
 		settings.Roles = []string{} // a put requires the field
 	}
@@ -44,7 +41,7 @@ func (accountStore) put(_ context.Context, c *change) (fsm.Conditional, error) {
 	a := c.settings.(*account.Settings)
 	return &fsm.PutServiceAccount{Account: fsm.ServiceAccount{
 		Name: c.name.String(), Roles: slices.Compact(slices.Sorted(slices.Values(a.Roles))), Disabled: !a.Enabled, Description: a.Description,
-		CreatedBy: c.who.Creator(), CreatedAt: c.s.now().UnixMilli(), Added: added(c.kind, a),
+		CreatedBy: c.who.Creator(), CreatedAt: c.s.now().UnixMilli(), Added: stored.Added(c.kind, a),
 	}}, nil
 }
 

@@ -1,17 +1,15 @@
 package security
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/security/internal/stored"
 	"jeton/security/trust"
 	"jeton/security/workload"
 )
@@ -22,7 +20,7 @@ type issuerStore struct{ givesNothing }
 var errTooManyIssuers = &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", trust.MaxIssuers)}
 
 func (issuerStore) record(i *fsm.Issuer) Record {
-	return Record{i.Name, i.ETag(), new(sortedSettings(*i)), i.Created, trust.Creator(i.Creator)}
+	return Record{i.Name, i.ETag(), new(stored.SortedSettings(*i)), i.Created, trust.Creator(i.Creator)}
 }
 
 func (s issuerStore) find(state *fsm.State, name resource.Name) (Record, bool) {
@@ -44,20 +42,20 @@ func (issuerStore) put(ctx context.Context, c *change) (fsm.Conditional, error) 
 	record := fsm.Issuer{
 		Name: c.name.String(), ID: rand.Text(), URL: i.URL, Preset: i.Preset, Audience: i.Audience,
 		JWKSURL: i.JWKSURL, CA: i.CA, BearerTokenFile: i.BearerTokenFile, AllowPrivate: i.AllowPrivate, Pasted: i.JWKS != nil,
-		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: added(c.kind, &i),
+		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: stored.Added(c.kind, &i),
 	}
 	if record.Pasted {
 		keys, skipped, err := workload.ParseKeySet(i.JWKS)
 		if err != nil {
 			return nil, err
 		}
-		if record.Keys = keyRecords(keys); len(skipped) > 0 {
+		if record.Keys = stored.KeyRecords(keys); len(skipped) > 0 {
 			c.warnings = []string{fmt.Sprintf("keys in [jwks] that are ignored: %d; the first is %s", len(skipped), skipped[0])}
 		}
 	} else {
 		c.afterwards = func() { c.s.keys.request(fetchRequest{Issuer: record.Name, AtOnce: true}) }
 	}
-	c.completed = new(sortedSettings(record))
+	c.completed = new(stored.SortedSettings(record))
 	state, err := c.target.fresh(ctx)
 	if err != nil {
 		return nil, err
@@ -88,13 +86,6 @@ func (issuerStore) refusal(c *change, code fsm.Code) error {
 
 func (issuerStore) feature(*change) string { return featureIssuers }
 
-func keyRecords(keys []workload.Key) (records []fsm.IssuerKey) {
-	for _, k := range keys {
-		records = append(records, fsm.IssuerKey{Thumbprint: k.Thumbprint, JWK: k.JWK})
-	}
-	return records
-}
-
 // checkIssuerFits refuses one issuer too many, and a change under which one of the issuer's trusts
 // would be refused: a condition that identifies a workload on one platform may not on another.
 func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer) error {
@@ -109,7 +100,7 @@ func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer) error {
 	// to strangers.
 	toDefault := issuer.URL == trust.Issuer{Preset: issuer.Preset}.WithDefaults().URL && !strings.HasPrefix(known.URL+"/", issuer.URL+"/")
 	for t := range state.TrustsOfIssuer(issuer.Name) {
-		if faults, _ := trustSettings(t).Check(t.Name, issuerSource(issuer)); faults != nil {
+		if faults, _ := stored.TrustSettings(t).Check(t.Name, stored.IssuerSource(issuer)); faults != nil {
 			return &ArgumentError{fmt.Sprintf("first change or delete the trust [%s/%s], which does not fit the new [url] or [preset]: %s", t.Account, t.Name, faults[0])}
 		}
 		if toDefault {
@@ -118,31 +109,4 @@ func checkIssuerFits(state *fsm.State, issuer *fsm.Issuer) error {
 		}
 	}
 	return nil
-}
-
-// issuerSource returns the settings of a record, without its pasted keys.
-func issuerSource(i *fsm.Issuer) trust.Issuer {
-	return *decoded(resource.Issuers, &trust.Issuer{
-		Preset: i.Preset, URL: i.URL, Audience: i.Audience,
-		JWKSURL: i.JWKSURL, CA: i.CA, BearerTokenFile: i.BearerTokenFile, AllowPrivate: i.AllowPrivate,
-	}, i.Added)
-}
-
-// issuerSettings returns the settings with which PutIssuer would leave the record unchanged.
-func issuerSettings(i *fsm.Issuer) trust.Issuer {
-	settings := issuerSource(i)
-	if i.Pasted {
-		keys := []json.RawMessage{}
-		for _, k := range i.Keys {
-			keys = append(keys, k.JWK)
-		}
-		settings.JWKS, _ = json.Marshal(map[string][]json.RawMessage{"keys": keys}) // the state holds only valid JSON
-	}
-	return settings
-}
-
-// sortedSettings is issuerSettings with the keys in one order, because their order means nothing.
-func sortedSettings(i fsm.Issuer) trust.Issuer {
-	i.Keys = slices.SortedFunc(slices.Values(i.Keys), func(a, b fsm.IssuerKey) int { return bytes.Compare(a.JWK, b.JWK) })
-	return issuerSettings(&i)
 }

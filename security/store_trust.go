@@ -9,18 +9,15 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
 
 // trustStore stores trusts.
 type trustStore struct{}
 
-func trustSettings(t *fsm.Trust) trust.Trust {
-	return *decoded(resource.Trusts, &trust.Trust{Issuer: t.Issuer, Claims: t.Claims, Roles: t.Roles, SingleUse: t.SingleUse, Description: t.Description}, t.Added)
-}
-
 func (trustStore) record(t *fsm.Trust) Record {
-	return Record{t.Account + "/" + t.Name, t.ETag(), new(trustSettings(t)), t.Created, trust.Creator(t.Creator)}
+	return Record{t.Account + "/" + t.Name, t.ETag(), new(stored.TrustSettings(t)), t.Created, trust.Creator(t.Creator)}
 }
 
 func (s trustStore) find(state *fsm.State, name resource.Name) (Record, bool) {
@@ -62,7 +59,7 @@ func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	if !there {
 		return nil, &ArgumentError{"issuer [" + t.Issuer + "] does not exist; create it first, with `jeton issuer create`"}
 	}
-	faults, warnings := t.Check(c.name.Last(), issuerSource(issuer))
+	faults, warnings := t.Check(c.name.Last(), stored.IssuerSource(issuer))
 	if c.warnings = warnings; faults != nil {
 		return nil, &ValidationError{faults}
 	}
@@ -70,7 +67,7 @@ func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	return &fsm.PutTrust{BuiltIn: builtIn, IssuerIf: fsm.Condition(issuer.ETag()), Trust: fsm.Trust{
 		Account: principal, Name: c.name.Last(), ID: rand.Text(),
 		Issuer: t.Issuer, Claims: t.Claims, Roles: roleLimit(t.Roles), SingleUse: t.SingleUse, Description: t.Description,
-		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: added(c.kind, t),
+		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: stored.Added(c.kind, t),
 	}}, nameCluster(ctx, c, state)
 }
 

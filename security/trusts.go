@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
 
@@ -69,9 +70,9 @@ func (s *Service) Trusts(ctx context.Context, who Identity, f TrustFilter) ([]tr
 }
 
 func trustInfo(state *fsm.State, t *fsm.Trust) trust.Info {
-	info := trust.Info{Account: t.Account, Name: t.Name, Trust: trustSettings(t), Created: t.Created, Creator: trust.Creator(t.Creator), LastUsed: t.LastUsed}
+	info := trust.Info{Account: t.Account, Name: t.Name, Trust: stored.TrustSettings(t), Created: t.Created, Creator: trust.Creator(t.Creator), LastUsed: t.LastUsed}
 	if issuer, ok := state.Issuer(t.Issuer); ok {
-		faults, warnings := info.Check(t.Name, issuerSource(issuer))
+		faults, warnings := info.Check(t.Name, stored.IssuerSource(issuer))
 		info.Warnings = append(faults, warnings...) // a later release may refuse what an earlier one stored
 	}
 	return info

@@ -96,6 +96,10 @@ var rules = []rule{
 		ours: []string{"fsm", "security/account"},
 	},
 	{
+		pkg:  "security/internal/stored",
+		ours: []string{"fsm", "internal/resource", "security/account", "security/trust", "security/workload"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},
