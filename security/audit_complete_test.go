@@ -63,8 +63,8 @@ func TestEveryCommandHasAnAuditEvent(t *testing.T) {
 	if len(commands) < 20 {
 		t.Fatalf("found %d commands only", len(commands))
 	}
-	functions(t, ".", func(f *ast.FuncDecl) {
-		if !slices.Contains([]string{"changeBy", "recordChangedBy", "changeOfCluster"}, f.Name.Name) {
+	functions(t, "internal/auditevent", func(f *ast.FuncDecl) {
+		if !slices.Contains([]string{"ChangeBy", "recordChangedBy", "changeOfCluster"}, f.Name.Name) {
 			return
 		}
 		ast.Inspect(f, func(n ast.Node) bool {
@@ -77,11 +77,11 @@ func TestEveryCommandHasAnAuditEvent(t *testing.T) {
 		})
 	})
 	for name := range commands {
-		t.Errorf("the command fsm.%s has no case in security/audit.go: add its audit event, or list it as housekeeping", name)
+		t.Errorf("the command fsm.%s has no case in security/internal/auditevent: add its audit event, or list it as housekeeping", name)
 	}
 }
 
-// Only these functions may make these calls, here and in package admin; each of them audits.
+// Only these functions may make these calls, here, below internal and in package admin; each of them audits.
 func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 	allowed := map[string][]string{
 		"p.log.Commit":               {"commit"},
@@ -121,6 +121,13 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 	}
 	functions(t, ".", check)
 	functions(t, "../admin", check)
+	parts, err := filepath.Glob("internal/*")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, dir := range parts {
+		functions(t, dir, check)
+	}
 	if len(seen) != len(allowed) {
 		t.Errorf("of %v only %v were found: have they other names now?", allowed, seen)
 	}
@@ -167,7 +174,7 @@ func TestTheDocumentedTableHasEveryChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	changes := map[string]bool{}
-	functions(t, ".", func(f *ast.FuncDecl) {
+	functions(t, "internal/auditevent", func(f *ast.FuncDecl) {
 		ast.Inspect(f, func(n ast.Node) bool {
 			call, ok := n.(*ast.CallExpr)
 			if !ok || dotted(call.Fun) != "changed" {

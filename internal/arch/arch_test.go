@@ -100,6 +100,10 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/resource", "security/account", "security/trust", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/auditevent",
+		ours: []string{"cluster/peer", "fsm", "internal/clustersettings", "internal/resource", "security/audit", "security/internal/stored", "security/workload"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,4 +1,4 @@
-package security
+package auditevent
 
 import (
 	"maps"
@@ -10,6 +10,14 @@ import (
 	"jeton/security/internal/stored"
 	"jeton/security/workload"
 )
+
+// change is a put or a deletion of one record.
+type change struct {
+	kind     *resource.Kind
+	name     resource.Name
+	settings resource.Settings // nil for a deletion
+	force    bool
+}
 
 // recordChangedBy returns the change that a command stands for. Events are made from commands,
 // because the leader also records those that other members propose.
