@@ -27,6 +27,7 @@ type NodeFailure struct {
 const (
 	topicFileTokens  = "file_tokens"
 	topicNoteUses    = "note_uses"
+	topicFetchKeys   = "fetch_keys"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -47,7 +48,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicFileValue:   s.hasFileValue,
 		topicNoteUses:    s.noteUsesNow,
 		topicAudit:       s.searchLocalAudit,
-		topicFetchKeys:   s.keys.receive,
+		topicFetchKeys:   s.keys.Receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },
 		topicClearRealms: func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalRealms(body) },
 	}

@@ -10,6 +10,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/wildcard"
+	"jeton/security/internal/issuerkeys"
 	"jeton/security/workload"
 )
 
@@ -166,7 +167,7 @@ func checkIssuer(state *fsm.State, issuer *fsm.Issuer, jwt *workload.Registered,
 	if err := jwt.CheckAudience(audience); err != nil {
 		return err
 	}
-	if keysAreStale(issuer, now) {
+	if issuerkeys.KeysAreStale(issuer, now) {
 		return fmt.Errorf("the keys of the JWT's issuer could not be fetched since %s, so they are no longer trusted: an administrator can see why with `jeton issuer show`",
 			time.UnixMilli(issuer.Confirmed).UTC().Format(time.RFC3339))
 	}

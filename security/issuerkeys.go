@@ -2,38 +2,12 @@ package security
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"log/slog"
-	"maps"
-	"strings"
-	"sync"
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/fsm"
-	"jeton/internal/safetext"
-	"jeton/security/internal/stored"
-	"jeton/security/token"
+	"jeton/security/internal/issuerkeys"
 	"jeton/security/trust"
-	"jeton/security/workload"
-)
-
-const (
-	// keyRefresh is the time between regular fetches, and so how long a withdrawn key can go unnoticed.
-	keyRefresh = 5 * time.Minute
-	// unknownKeyPause separates the fetches that JWTs with unknown keys cause, which anybody can send.
-	unknownKeyPause = time.Minute
-	// keyTick is how often the leader looks for due fetches, and how often a node may report
-	// unknown keys of one issuer. It is also the first pause after a failure.
-	keyTick      = 5 * time.Second
-	fetchTimeout = 10 * time.Second
-	// keyCommitTimeout is above the longest wait of a revocation for an unreachable member.
-	keyCommitTimeout = 2 * time.Minute
-	maxFetchError    = 1000 // bytes
-
-	topicFetchKeys = "fetch_keys"
 )
 
 // KeySource is what KeepKeys needs from the node.
@@ -44,251 +18,34 @@ type KeySource struct {
 	Log   *slog.Logger
 }
 
-// keyKeeper keeps the keys of issuers up to date. The leader fetches and proposes them, each
-// issuer in its own goroutine; the other nodes only send it requests.
-type keyKeeper struct {
-	state    *fsm.Machine
-	proposer *proposer
-	peers    Peers
-	now      func() time.Time
-	requests chan fetchRequest // to be sent to the leader
-	wake     chan struct{}
-
-	mu      sync.Mutex
-	plans   map[string]*fetchPlan // by issuer; empty unless this node leads
-	reports map[string]keyReport  // by issuer
-}
-
-// fetchRequest asks the leader for a fetch.
-type fetchRequest struct {
-	Issuer string `json:"issuer"`
-	AtOnce bool   `json:"at_once,omitempty"` // an administrator asks, not a JWT
-}
-
-// fetchPlan says when the leader fetches an issuer's keys.
-type fetchPlan struct {
-	// id and version are those of the record that the last fetch left. Any other record was put or
-	// restored since, and is due at once.
-	id      string
-	version uint64
-	running bool
-	next    time.Time
-	pause   time.Duration // after the last failure; 0 after a success
-
-	unknownKey  bool      // one was reported since the last fetch began
-	nextUnknown time.Time // the earliest fetch for that reason
-}
-
-// keyReport is what this node has told the leader about unknown keys of an issuer.
-type keyReport struct {
-	sent    time.Time
-	first   time.Time // of the reports that one fetch serves
-	version uint64    // of the issuer at that time
-}
-
-func newKeyKeeper(p *proposer, now func() time.Time) *keyKeeper {
-	return &keyKeeper{
-		state: p.state, proposer: p, peers: p.peers, now: now,
-		requests: make(chan fetchRequest, trust.MaxIssuers), wake: make(chan struct{}, 1),
-		plans: map[string]*fetchPlan{}, reports: map[string]keyReport{},
-	}
-}
-
-// unknownKey reports a JWT whose key the issuer does not have. It never blocks. refreshing is true
-// while a fetch may be about to bring the key.
-func (k *keyKeeper) unknownKey(name string) (refreshing bool) {
-	issuer, there := k.state.Current().Issuer(name)
-	if !there || issuer.Pasted {
-		return false
-	}
-	now := k.now()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	r := k.reports[name]
-	if now.Sub(r.first) >= unknownKeyPause {
-		r = keyReport{first: now, version: issuer.Version}
-	}
-	if now.Sub(r.sent) >= keyTick {
-		r.sent = now
-		k.reports[name] = r
-		k.request(fetchRequest{Issuer: name})
-	}
-	return issuer.Version == r.version && now.Sub(r.first) < fetchTimeout
-}
-
-// request never blocks. A lost request only delays a fetch.
-func (k *keyKeeper) request(r fetchRequest) {
-	select {
-	case k.requests <- r:
-	default:
-	}
-}
-
-// send gives a request to all nodes, of which only the leader has a plan to change.
-func (k *keyKeeper) send(ctx context.Context, r fetchRequest) {
-	body, _ := json.Marshal(r) // a string and a bool
-	ask(ctx, k.peers, topicFetchKeys, body, func(peer.Member, []byte) error { return nil })
-}
-
-// receive handles topicFetchKeys.
-func (k *keyKeeper) receive(_ context.Context, body []byte) ([]byte, error) {
-	var r fetchRequest
-	if err := json.Unmarshal(body, &r); err != nil {
-		return nil, err
-	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	switch plan := k.plans[r.Issuer]; {
-	case plan == nil: // a new plan is due at once
-	case r.AtOnce:
-		plan.next = time.Time{}
-	default:
-		plan.unknownKey = true
-	}
-	k.wakeUp()
-	return nil, nil
-}
-
-func (k *keyKeeper) wakeUp() {
-	select {
-	case k.wake <- struct{}{}:
-	default:
-	}
-}
-
 // KeepKeys keeps the keys of issuers up to date until ctx ends. Every node runs it.
 func (s *Service) KeepKeys(ctx context.Context, source KeySource) {
-	var running sync.WaitGroup
-	defer running.Wait()
-	tick := time.NewTicker(keyTick)
-	defer tick.Stop()
-	for {
-		for _, issuer := range s.keys.due(source.Leads()) {
-			running.Go(func() { s.keys.refresh(ctx, source, issuer) })
-		}
-		select {
-		case r := <-s.keys.requests:
-			running.Go(func() { s.keys.send(ctx, r) })
-		case <-s.keys.wake:
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
-	}
+	s.keys.KeepKeys(ctx, issuerkeys.KeySource(source))
 }
 
-// due returns the issuers to refresh now. A new leader has no plans, so it fetches all keys.
-func (k *keyKeeper) due(leads bool) (due []*fsm.Issuer) {
-	state, now := k.state.Current(), k.now()
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	maps.DeleteFunc(k.reports, func(_ string, r keyReport) bool { return now.Sub(r.first) >= unknownKeyPause })
-	maps.DeleteFunc(k.plans, func(name string, plan *fetchPlan) bool {
-		issuer, there := state.Issuer(name)
-		return !plan.running && (!leads || !there || issuer.Pasted)
-	})
-	if !leads {
-		return nil
-	}
-	for issuer := range state.Issuers() {
-		if issuer.Pasted {
+func (s *Service) askForKeys(ctx context.Context, body []byte) {
+	ask(ctx, s.peers, topicFetchKeys, body, func(peer.Member, []byte) error { return nil })
+}
+
+// KeyMetrics describes the keys of an issuer that are fetched.
+type KeyMetrics struct {
+	Issuer  string
+	Usable  int       // 0 once they are stale
+	Fetched time.Time // the Unix epoch if they never were
+	Failed  bool      // the last fetch
+}
+
+// FetchedKeys returns the node's metrics about issuers, from its own state.
+func (s *Service) FetchedKeys() (list []KeyMetrics) {
+	for i := range s.state.Current().Issuers() {
+		if i.Pasted {
 			continue
 		}
-		if k.plans[issuer.Name] == nil {
-			k.plans[issuer.Name] = &fetchPlan{}
+		m := KeyMetrics{i.Name, len(i.Keys), time.UnixMilli(i.Confirmed), i.FetchError != ""}
+		if issuerkeys.KeysAreStale(i, s.now()) {
+			m.Usable = 0
 		}
-		if k.plans[issuer.Name].begin(issuer, now) {
-			due = append(due, issuer)
-		}
+		list = append(list, m)
 	}
-	return due
-}
-
-// begin reports whether a fetch is due, and if so notes that it runs.
-func (p *fetchPlan) begin(issuer *fsm.Issuer, now time.Time) bool {
-	forUnknownKey := p.unknownKey && !now.Before(p.nextUnknown)
-	if p.running || issuer.ID == p.id && issuer.Version == p.version && now.Before(p.next) && !forUnknownKey {
-		return false
-	}
-	if forUnknownKey {
-		p.nextUnknown = now.Add(unknownKeyPause)
-	}
-	p.id, p.version = issuer.ID, issuer.Version
-	p.running, p.unknownKey, p.next = true, false, now.Add(keyRefresh)
-	return true
-}
-
-// end plans the retry of a failed fetch, unless another fetch is due earlier.
-func (p *fetchPlan) end(fetched, recorded bool, now time.Time) {
-	if p.running = false; recorded {
-		p.version++
-	}
-	if fetched && recorded {
-		p.pause = 0
-		return
-	}
-	p.pause = min(max(2*p.pause, keyTick), keyRefresh)
-	if retry := now.Add(p.pause); retry.Before(p.next) {
-		p.next = retry
-	}
-}
-
-// refresh fetches an issuer's keys and replicates them, or the reason why there are none.
-func (k *keyKeeper) refresh(ctx context.Context, source KeySource, issuer *fsm.Issuer) {
-	keys, err := fetchKeys(ctx, source, issuer)
-	if ctx.Err() != nil {
-		return // the node stops, which says nothing about the issuer
-	}
-	note := &fsm.NoteIssuerFetch{Name: issuer.Name, ID: issuer.ID, Version: issuer.Version, Error: fetchErrorText(err), Now: k.now().UnixMilli()}
-	switch {
-	case note.Error == issuer.FetchError:
-	case err != nil:
-		source.Log.Warn("cannot get the keys of an issuer; retrying", "issuer", issuer.Name, "error", note.Error)
-	default:
-		source.Log.Info("the keys of an issuer can be fetched again", "issuer", issuer.Name)
-	}
-	var c fsm.Command = note
-	// A well-formed set without a usable key withdraws all keys; the retry then notes the error.
-	if (err == nil || errors.Is(err, workload.ErrNoKeys)) && !issuer.HasKeys(keys) {
-		c = &fsm.SetIssuerKeys{Name: note.Name, ID: note.ID, Version: note.Version, Keys: keys, Now: note.Now}
-	}
-	recorded := k.record(ctx, source.Log, c)
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.plans[issuer.Name].end(err == nil, recorded, k.now())
-	k.wakeUp()
-}
-
-func fetchKeys(ctx context.Context, source KeySource, issuer *fsm.Issuer) ([]fsm.IssuerKey, error) {
-	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
-	defer cancel()
-	set, err := source.Fetch(ctx, stored.IssuerSource(issuer))
-	if err != nil {
-		return nil, err
-	}
-	keys, _, err := workload.ParseKeySet(set)
-	if err != nil {
-		return nil, fmt.Errorf("the issuer's response cannot be used: %w", err)
-	}
-	return stored.KeyRecords(keys), nil
-}
-
-// record reports whether the command was applied to the issuer for which it was made.
-func (k *keyKeeper) record(ctx context.Context, log *slog.Logger, c fsm.Command) bool {
-	ctx, cancel := context.WithTimeout(ctx, keyCommitTimeout)
-	defer cancel()
-	code, _, err := k.proposer.propose(ctx, peer.AnyTerm, c)
-	if err != nil {
-		log.Debug("cannot record the result of fetching keys; trying again later", "error", err)
-	}
-	return err == nil && code == fsm.OK
-}
-
-// fetchErrorText returns an error, which may quote the issuer, in a form that is safe to store and show.
-func fetchErrorText(err error) string {
-	if err == nil {
-		return ""
-	}
-	text := safetext.Line(token.Redact(err.Error()))
-	return strings.ToValidUTF8(text[:min(len(text), maxFetchError)], "")
+	return list
 }

@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
@@ -45,7 +46,7 @@ func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) 
 	case issuer.Pasted:
 		return &ArgumentError{"the keys of issuer [" + name + "] are pasted, and never fetched; replace its [jwks]"}
 	}
-	s.keys.request(fetchRequest{Issuer: name, AtOnce: true})
+	s.keys.FetchNow(name)
 	return nil
 }
 
@@ -89,7 +90,7 @@ func (s *Service) Issuers(ctx context.Context, who Identity, f IssuerFilter) ([]
 		if u := usages[i.Name]; (f.Name == "" || i.Name == f.Name) && unused(max(i.Created, u.touched)) {
 			list = append(list, trust.IssuerInfo{
 				Name: i.Name, Issuer: stored.IssuerSettings(i), ExpectedAudience: cmp.Or(i.Audience, s.clusterName(state)),
-				Keys: keysStatus(i, s.now()), Trusts: u.trusts, Created: i.Created, Creator: trust.Creator(i.Creator), LastUsed: u.lastUsed,
+				Keys: issuerkeys.KeysStatus(i, s.now()), Trusts: u.trusts, Created: i.Created, Creator: trust.Creator(i.Creator), LastUsed: u.lastUsed,
 			})
 		}
 	}

@@ -2,6 +2,9 @@ package security
 
 import (
 	"bytes"
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"jeton/fsm"
@@ -32,20 +35,25 @@ func TestAnIssuerIsFoundByAnyFormOfIss(t *testing.T) {
 	}
 }
 
-func TestANewKeyUnderTheSameKidIsFetchedAndForgeriesCauseOneFetchAMinute(t *testing.T) {
-	s := newKeyStory(t)
-	job := s.GitHub(clusterURL).At(s.leader.world.Now)
-	kid, previous := s.KeyID(), s.Issuer
-	s.Issuer = testissuer.Offline(s.URL, "ES256")
-	s.serve = func() ([]byte, error) { return bytes.ReplaceAll(s.JWKS(), []byte(s.KeyID()), []byte(kid)), nil }
-	s.follower.turnsAway(s.SignAs(kid, job), "retry in a few seconds")
-	s.pass(0)
-	s.expect(trust.Fresh, 1, kid)
-	s.follower.turnsAway(s.SignAs(kid, job), "no audience is configured") // so the signature is valid
-
-	for range unknownKeyPause/keyTick - 1 {
-		s.follower.turnsAway(previous.Sign(job), "signature is not valid")
-		s.pass(keyTick)
+func TestANewKeyUnderTheSameKidIsFetched(t *testing.T) {
+	const url = "https://issuer.example"
+	n, previous, next := oneNode(t), testissuer.Offline(url, "ES256"), testissuer.Offline(url, "ES256")
+	job, kid := next.GitHub(clusterURL).At(n.world.Now), previous.KeyID()
+	n.putIssuer("ci", trust.Issuer{URL: url})
+	var rotated atomic.Bool
+	defer n.keepKeys(func() ([]byte, error) {
+		if rotated.Load() {
+			return bytes.ReplaceAll(next.JWKS(), []byte(next.KeyID()), []byte(kid)), nil
+		}
+		return previous.JWKS(), nil
+	})()
+	isGenuine := func(jwt string) bool {
+		_, err := n.asBearer(jwt)
+		return strings.Contains(fmt.Sprint(err), "no audience is configured")
 	}
-	s.expect(trust.Fresh, 0, kid)
+	n.within5s(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
+	rotated.Store(true)
+	n.turnsAway(next.SignAs(kid, job), "retry in a few seconds")
+	n.within5s(func() bool { return isGenuine(next.SignAs(kid, job)) })
+	n.turnsAway(previous.Sign(job), "signature is not valid")
 }

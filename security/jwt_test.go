@@ -353,7 +353,7 @@ func TestFetchedKeysAreRefreshedForAnUnknownKidAndRefusedWhenStale(t *testing.T)
 	if !slices.Equal(asked, []string{p.name}) {
 		t.Errorf("asked for the keys of %v", asked)
 	}
-	p.n.world.Later(maxKeyAge)
+	p.n.world.Later(24 * time.Hour)
 	p.n.turnsAway(p.Sign(p.job()), "could not be fetched since")
 }
 

@@ -67,6 +67,12 @@ func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (cod
 	}
 }
 
+// outcomeOf is propose for a command whose outcome means the same after an earlier attempt.
+func (p *proposer) outcomeOf(ctx context.Context, c fsm.Command) (fsm.Code, error) {
+	code, _, err := p.propose(ctx, peer.AnyTerm, c)
+	return code, err
+}
+
 // authorizeAgain checks everything that the request was authorized for. It returns the guard that
 // a delegated change needs, if any.
 func (p *proposer) authorizeAgain(ctx context.Context) (*fsm.Guard, error) {

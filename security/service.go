@@ -8,6 +8,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/freshness"
 	"jeton/security/audit"
+	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/rolefile"
@@ -51,15 +52,15 @@ type TokenService struct {
 // Service has one method for each operation; see the package comment.
 type Service struct {
 	// The parts, each of which uses only those above it.
-	audit         *auditTrail        // records decisions
-	replica       *replica.Replica   // reads the cluster's state
-	proposer      *proposer          // changes it
-	keys          *keyKeeper         // fetches the keys of issuers
-	directory     *directory         // finds users, service accounts and roles
-	verifier      *slowhash.Verifier // compares secrets with slow hashes
-	authenticator *authenticator     // checks passwords and service tokens
-	jwts          *jwtVerifier       // checks the JWTs of workloads
-	oauth         *oauthServer       // issues and checks OAuth 2.0 tokens
+	audit         *auditTrail           // records decisions
+	replica       *replica.Replica      // reads the cluster's state
+	proposer      *proposer             // changes it
+	keys          *issuerkeys.KeyKeeper // fetches the keys of issuers
+	directory     *directory            // finds users, service accounts and roles
+	verifier      *slowhash.Verifier    // compares secrets with slow hashes
+	authenticator *authenticator        // checks passwords and service tokens
+	jwts          *jwtVerifier          // checks the JWTs of workloads
+	oauth         *oauthServer          // issues and checks OAuth 2.0 tokens
 
 	peers         Peers
 	state         *fsm.Machine
@@ -94,9 +95,9 @@ func New(c Config) (*Service, error) {
 		now:           c.Now,
 	}
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
-	s.keys = newKeyKeeper(s.proposer, c.Now)
+	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, s.trustUses, uses{}, uses{}, unknown, c.Now}
-	s.jwts = &jwtVerifier{authenticator: s.authenticator, cache: jwtCache{limit: maxJWTCache}, queues: slowhash.NewVerifier(source), unknownKey: s.keys.unknownKey}
+	s.jwts = &jwtVerifier{authenticator: s.authenticator, cache: jwtCache{limit: maxJWTCache}, queues: slowhash.NewVerifier(source), unknownKey: s.keys.UnknownKey}
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,
 		limit:         maxTokensOfOwner,

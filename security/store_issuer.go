@@ -53,7 +53,7 @@ func (issuerStore) put(ctx context.Context, c *change) (fsm.Conditional, error) 
 			c.warnings = []string{fmt.Sprintf("keys in [jwks] that are ignored: %d; the first is %s", len(skipped), skipped[0])}
 		}
 	} else {
-		c.afterwards = func() { c.s.keys.request(fetchRequest{Issuer: record.Name, AtOnce: true}) }
+		c.afterwards = func() { c.s.keys.FetchNow(record.Name) }
 	}
 	c.completed = new(stored.SortedSettings(record))
 	state, err := c.target.fresh(ctx)

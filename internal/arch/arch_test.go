@@ -104,6 +104,10 @@ var rules = []rule{
 		ours: []string{"cluster/peer", "fsm", "internal/clustersettings", "internal/resource", "security/audit", "security/internal/stored", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/issuerkeys",
+		ours: []string{"fsm", "internal/safetext", "security/internal/stored", "security/token", "security/trust", "security/workload"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

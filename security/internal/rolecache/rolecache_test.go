@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/servicetest"
 	"jeton/security/account"
 )
 
@@ -18,12 +19,9 @@ func TestTheRoleCacheKeepsAllRolesAndDropsReplacedOnes(t *testing.T) {
 	putAndRead := func(name string) {
 		index := machine.Index()
 		role := fsm.Role{Name: name, Descriptor: fmt.Appendf(nil, `{"description":"%d"}`, index)}
-		entry, err := fsm.Encode(fsm.Proposal{ID: fmt.Sprint(index), Seen: index, Command: &fsm.PutRole{Role: role}})
-		if err == nil {
-			err = machine.Apply(index+1, entry)
-		}
-		if got, ok := read(name); err != nil || !ok || got.Description != fmt.Sprint(index) {
-			t.Fatalf("role %s: %v, %v", name, got, err)
+		servicetest.Apply(t, machine, &fsm.PutRole{Role: role})
+		if got, ok := read(name); !ok || got.Description != fmt.Sprint(index) {
+			t.Fatalf("role %s: %v", name, got)
 		}
 	}
 	putAndRead("first")

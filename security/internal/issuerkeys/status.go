@@ -1,4 +1,4 @@
-package security
+package issuerkeys
 
 import (
 	"cmp"
@@ -13,12 +13,13 @@ import (
 // somebody who can block the fetches can keep a withdrawn key valid.
 const maxKeyAge = 24 * time.Hour
 
-// keysAreStale reports whether the issuer's keys are too old to verify a JWT.
-func keysAreStale(i *fsm.Issuer, now time.Time) bool {
+// KeysAreStale reports whether the issuer's keys are too old to verify a JWT.
+func KeysAreStale(i *fsm.Issuer, now time.Time) bool {
 	return !i.Pasted && i.Confirmed != 0 && now.UnixMilli()-i.Confirmed >= maxKeyAge.Milliseconds()
 }
 
-func keysStatus(i *fsm.Issuer, now time.Time) trust.KeysStatus {
+// KeysStatus describes the issuer's keys for an administrator.
+func KeysStatus(i *fsm.Issuer, now time.Time) trust.KeysStatus {
 	status := trust.KeysStatus{State: keyState(i, now), IDs: []string{}, Confirmed: i.Confirmed, Error: i.FetchError, Failed: i.FetchFailed}
 	if !i.Pasted && i.Confirmed != 0 {
 		status.Expires = i.Confirmed + maxKeyAge.Milliseconds()
@@ -39,33 +40,10 @@ func keyState(i *fsm.Issuer, now time.Time) trust.KeyState {
 		return trust.Pending
 	case len(i.Keys) == 0:
 		return trust.Missing
-	case keysAreStale(i, now):
+	case KeysAreStale(i, now):
 		return trust.Stale
 	case i.FetchError != "":
 		return trust.Failing
 	}
 	return trust.Fresh
-}
-
-// KeyMetrics describes the keys of an issuer that are fetched.
-type KeyMetrics struct {
-	Issuer  string
-	Usable  int       // 0 once they are stale
-	Fetched time.Time // the Unix epoch if they never were
-	Failed  bool      // the last fetch
-}
-
-// FetchedKeys returns the node's metrics about issuers, from its own state.
-func (s *Service) FetchedKeys() (list []KeyMetrics) {
-	for i := range s.state.Current().Issuers() {
-		if i.Pasted {
-			continue
-		}
-		m := KeyMetrics{i.Name, len(i.Keys), time.UnixMilli(i.Confirmed), i.FetchError != ""}
-		if keysAreStale(i, s.now()) {
-			m.Usable = 0
-		}
-		list = append(list, m)
-	}
-	return list
 }
