@@ -13,6 +13,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/jwtverify"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/workload"
@@ -244,12 +245,12 @@ func (s *Service) findJWT(state *fsm.State, v value, visible visible) found {
 		return found{}
 	}
 	var matches []*fsm.Trust
-	var verified *verifiedJWT
-	for _, issuer := range s.directory.issuers.withURLs(state, signed.IssuerURLs()) {
-		if i := slices.IndexFunc(issuer.keys, signed.Verify); i >= 0 {
-			verified = verifiedBy(signed, issuer.keys[i])
+	var verified *jwtverify.VerifiedJWT
+	for _, issuer := range s.directory.issuers.WithURLs(state, signed.IssuerURLs()) {
+		if jwt := issuer.Verify(signed); jwt != nil {
+			verified = jwt
 			for t := range state.TrustsOfIssuer(issuer.Name) {
-				if visible.has(t.Account) && conditionsOf(t).Match(verified.claims) {
+				if visible.has(t.Account) && conditionsOf(t).Match(verified.Claims) {
 					matches = append(matches, t)
 				}
 			}

@@ -72,7 +72,7 @@ func (d *directory) isOfIssuer(state *fsm.State, text fsm.Sensitive) bool {
 		return false
 	}
 	urls := workload.ClaimedIssuerURLs(text.Reveal())
-	return len(d.issuers.withURLs(state, urls)) > 0 || slices.ContainsFunc(urls, state.HadIssuer)
+	return len(d.issuers.WithURLs(state, urls)) > 0 || slices.ContainsFunc(urls, state.HadIssuer)
 }
 
 func (c *importedKeyCredential) identify(d *directory, state *fsm.State) (Identity, error) {

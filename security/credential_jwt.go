@@ -2,6 +2,7 @@ package security
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,13 +12,14 @@ import (
 	"jeton/fsm"
 	"jeton/internal/wildcard"
 	"jeton/security/internal/issuerkeys"
+	"jeton/security/internal/jwtverify"
 	"jeton/security/workload"
 )
 
 // jwtCredential is a platform's JWT whose signature has been verified. Whether the key, the audience
 // and the claims are trusted is decided from the state each time.
 type jwtCredential struct {
-	jwt *verifiedJWT
+	jwt *jwtverify.VerifiedJWT
 	jwtUse
 }
 
@@ -60,11 +62,11 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 		return Identity{}, err
 	}
 	issuer, _ := state.Issuer(trust.Issuer)
-	key, ok := issuer.Key(c.jwt.thumbprint)
+	key, ok := issuer.Key(c.jwt.Thumbprint)
 	if !ok {
 		return Identity{}, errKeyWithdrawn
 	}
-	admission := trustCredential{trust.Account, trust.Name, trust.ID, issuer.ID, key.Thumbprint, key.Added, c.jwt.Subject, c.jwt.digest}
+	admission := trustCredential{trust.Account, trust.Name, trust.ID, issuer.ID, key.Thumbprint, key.Added, c.jwt.Subject, c.jwt.Digest}
 	who, err := admission.identify(d, state)
 	if err != nil {
 		return Identity{}, errJWTOfDisabled
@@ -76,12 +78,31 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 	return who, nil
 }
 
+// byJWT returns the identity for a JWT.
+func (s *Service) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
+	if err := s.CheckTLS(featureAuthentication); err != nil {
+		return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
+	}
+	verified, err := s.jwts.Verify(ctx, jwt)
+	if refusal, ok := errors.AsType[*jwtverify.Refusal](err); ok {
+		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.Reason, Temporary: refusal.Temporary}
+	}
+	if err != nil {
+		return Identity{}, err
+	}
+	who, err := s.authenticator.accept(ctx, &jwtCredential{verified, use})
+	if refusal, ok := errors.AsType[*jwtRefusal](err); ok {
+		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.reason, Principal: use.account, Subject: verified.Subject}
+	}
+	return who, err
+}
+
 // trust returns the trust that admits the token.
 func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*fsm.Trust, error) {
 	var refusal error = errKeyWithdrawn
 	accepting := make([]string, 0, 2) // the issuers that accept the token
-	for _, issuer := range d.issuers.withURLs(state, c.jwt.issuerURLs) {
-		if !issuer.hasKeyOf(c.jwt) {
+	for _, issuer := range d.issuers.WithURLs(state, c.jwt.IssuerURLs) {
+		if !issuer.HasKeyOf(c.jwt) {
 			continue
 		}
 		if err := checkIssuer(state, issuer.Issuer, &c.jwt.Registered, now); err != nil {
@@ -126,12 +147,12 @@ func (c *jwtCredential) candidates(d *directory, state *fsm.State, issuers []str
 	admits := func(t *fsm.Trust) bool {
 		return (c.account == "" || t.Account == c.account) && (c.exchange || !t.SingleUse)
 	}
-	if matches := d.trustViews.matching(d, state, asked, issuers, c.jwt.claims); slices.ContainsFunc(matches, admits) {
+	if matches := d.trustViews.matching(d, state, asked, issuers, c.jwt.Claims); slices.ContainsFunc(matches, admits) {
 		return matches
 	}
-	matches, work := d.trusts.matching(state, issuers, c.jwt.claims)
+	matches, work := d.trusts.matching(state, issuers, c.jwt.Claims)
 	if d.trustViews.pay(state, asked, work, now) {
-		d.trustViews.matching(d, state, asked, issuers, c.jwt.claims)
+		d.trustViews.matching(d, state, asked, issuers, c.jwt.Claims)
 	}
 	return matches
 }
@@ -197,8 +218,8 @@ func (c *jwtCredential) prefer(a, b *fsm.Trust) int {
 func (c *jwtCredential) mismatch(d *directory, state *fsm.State, issuers []string) error {
 	var closest [][]string
 	for _, issuer := range issuers {
-		for _, conditions := range d.trusts.similar(state, issuer, c.account, c.jwt.claims) {
-			switch failed := conditions.Failed(c.jwt.claims); {
+		for _, conditions := range d.trusts.similar(state, issuer, c.account, c.jwt.Claims) {
+			switch failed := conditions.Failed(c.jwt.Claims); {
 			case len(failed) == 0:
 			case closest == nil || len(failed) < len(closest[0]):
 				closest = [][]string{failed}
@@ -222,7 +243,7 @@ func (c *jwtCredential) mismatch(d *directory, state *fsm.State, issuers []strin
 	claims = slices.Compact(claims)
 	const maxNamed = 3
 	reason += ": it fails on the claim " + strings.Join(claims[:min(len(claims), maxNamed)], " or ")
-	if workload.ForkEvent.Holds(c.jwt.claims) {
+	if workload.ForkEvent.Holds(c.jwt.Claims) {
 		reason += "; the event pull_request_target passes only a trust that names it"
 	}
 	return &jwtRefusal{reason: reason}

@@ -6,6 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/rolecache"
 	"jeton/security/rolefile"
 	"jeton/security/token"
@@ -20,7 +21,7 @@ type directory struct {
 	fileUsers  *userfile.Store
 	fileRoles  *rolefile.Store
 	roles      rolecache.Cache
-	issuers    issuerIndex
+	issuers    jwtverify.IssuerIndex
 	trusts     trustIndex
 	trustViews trustViews
 	now        func() time.Time

@@ -3,7 +3,6 @@ package security
 import (
 	"cmp"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/testissuer"
 	"jeton/security/audit"
+	"jeton/security/internal/jwtverify"
 	"jeton/security/token"
 	"jeton/security/workload"
 )
@@ -344,10 +344,10 @@ func TestFetchedKeysAreRefreshedForAnUnknownKidAndRefusedWhenStale(t *testing.T)
 	issuer, _ := p.n.state.Current().Issuer(p.name)
 	p.apply(&fsm.SetIssuerKeys{Name: p.name, ID: issuer.ID, Version: issuer.Version, Keys: p.stored(p.JWKS()), Now: p.n.world.Now.UnixMilli()})
 	var asked []string
-	p.n.jwts.unknownKey = func(issuer string) bool {
+	p.n.jwts = jwtverify.New(p.n.replica, &p.n.directory.issuers, p.n.verifier, func(issuer string) bool {
 		asked = append(asked, issuer)
 		return true
-	}
+	}, p.n.now)
 	p.n.admits(p.Sign(p.job()), asDeploy)
 	p.n.turnsAway(p.SignAs("next", p.job()), "retry in a few seconds")
 	if !slices.Equal(asked, []string{p.name}) {
@@ -416,43 +416,6 @@ func TestAnExplanationComparesEvenAnExpiredJWT(t *testing.T) {
 	}
 }
 
-func TestTheCacheHoldsTwoTokensOfTenThousandPodsAndStaysWithinItsLimit(t *testing.T) {
-	p := github(t)
-	signed, err := workload.Parse(p.sign(p.Kubernetes(clusterURL, "shop", "web")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	jwt, cache, now := verifiedBy(signed, workload.Key{}), &p.n.jwts.cache, p.n.world.Now
-	fill := func(from, to int) {
-		for i := from; i < to; i++ {
-			cache.put(sha256.Sum256(fmt.Append(nil, i)), jwt, now)
-		}
-	}
-	if fill(0, 20_000); len(cache.jwts) != 20_000 {
-		t.Errorf("%d tokens are cached", len(cache.jwts))
-	}
-	if fill(10_000, 60_000); cache.size > maxJWTCache || cache.size != len(cache.jwts)*jwt.size() {
-		t.Errorf("%d bytes for %d tokens", cache.size, len(cache.jwts))
-	}
-	now = jwt.Expires
-	if fill(0, 1); len(cache.jwts) != 1 {
-		t.Errorf("%d expired tokens are left", len(cache.jwts)-1)
-	}
-}
-
-func TestRefusalsArePacedByTheirWorkUpToALimit(t *testing.T) {
-	var p penalty
-	now, work := time.Now(), 100*time.Microsecond
-	for i := range time.Duration(1000) {
-		if got, want := p.add(now, work), min((i+1)*penaltyFactor*work, maxPenalty); got != want {
-			t.Fatalf("refusal %d waits %v, want %v", i, got, want)
-		}
-	}
-	if got := p.add(now.Add(maxPenalty), work); got != penaltyFactor*work {
-		t.Errorf("after the flood, a refusal waits %v", got)
-	}
-}
-
 // BenchmarkJWTsInUse compares 1,000 JWTs with as many service tokens of the same account.
 func BenchmarkJWTsInUse(b *testing.B) {
 	p := github(b)
@@ -497,7 +460,7 @@ func BenchmarkLoginByTrusts(b *testing.B) {
 				}
 				jwt := p.Sign(p.job())
 				login := func() {
-					p.n.jwts.cache.jwts, p.n.jwts.cache.size = nil, 0
+					p.n.jwts = jwtverify.New(p.n.replica, &p.n.directory.issuers, p.n.verifier, p.n.keys.UnknownKey, p.n.now) // with an empty cache
 					p.n.admits(jwt, "apps/deploy t0 [read write]")
 				}
 				login()

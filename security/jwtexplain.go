@@ -7,6 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/jwtverify"
 	"jeton/security/trust"
 	"jeton/security/workload"
 )
@@ -38,17 +39,17 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 	}
 
 	e := trust.Explanation{Claims: map[string][]string{}, Issuers: []trust.IssuerCheck{}}
-	claims, issuers := signed.Claims(), s.directory.issuers.withURLs(state, signed.IssuerURLs())
+	claims, issuers := signed.Claims(), s.directory.issuers.WithURLs(state, signed.IssuerURLs())
 	for _, c := range claims {
 		e.Claims[c.Pointer] = append(e.Claims[c.Pointer], c.Value)
 	}
-	var verified *verifiedJWT
+	var verified *jwtverify.VerifiedJWT
 	for _, issuer := range issuers {
 		check := trust.IssuerCheck{Name: issuer.Name, Problems: []string{}}
-		if i := slices.IndexFunc(issuer.keys, signed.Verify); i >= 0 {
-			verified = verifiedBy(signed, issuer.keys[i])
+		if jwt := issuer.Verify(signed); jwt != nil {
+			verified = jwt
 		} else {
-			check.Problems = append(check.Problems, whyUnverified(signed, []parsedIssuer{issuer})+adviceOnKeys(issuer))
+			check.Problems = append(check.Problems, jwtverify.WhyUnverified(signed, []jwtverify.ParsedIssuer{issuer})+adviceOnKeys(issuer))
 		}
 		if err := checkIssuer(state, issuer.Issuer, &signed.Registered, s.now()); err != nil {
 			check.Problems = append(check.Problems, err.Error())
@@ -56,7 +57,7 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 		e.Issuers = append(e.Issuers, check)
 	}
 	if verified == nil {
-		e.Bearer.Reason = whyUnverified(signed, issuers)
+		e.Bearer.Reason = jwtverify.WhyUnverified(signed, issuers)
 		e.Exchange = e.Bearer
 	} else {
 		e.Bearer = s.verdict(state, &jwtCredential{verified, jwtUse{}})
@@ -66,13 +67,13 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 		e.Exchange = trust.Verdict{Reason: "this node creates no access tokens: set xpack.security.authc.token.enabled: true on every node"}
 	}
 	e.Trusts, e.Count = closestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
-		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i parsedIssuer) bool { return i.Name == t.Issuer })
+		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i jwtverify.ParsedIssuer) bool { return i.Name == t.Issuer })
 	})
 	return e, nil
 }
 
 // adviceOnKeys tells an administrator why the issuer may lack the key of a genuine JWT.
-func adviceOnKeys(issuer parsedIssuer) string {
+func adviceOnKeys(issuer jwtverify.ParsedIssuer) string {
 	switch {
 	case issuer.Pasted:
 		return "; its keys are pasted, so if it has rotated them, run `jeton issuer create " + issuer.Name + " --replace --jwks-file FILE`"
@@ -87,7 +88,7 @@ func (s *Service) verdict(state *fsm.State, c *jwtCredential) trust.Verdict {
 	if err != nil {
 		return trust.Verdict{Reason: err.Error()}
 	}
-	if _, used := state.UsedJWT(c.jwt.digest); used && who.Workload.record.SingleUse {
+	if _, used := state.UsedJWT(c.jwt.Digest); used && who.Workload.record.SingleUse {
 		return trust.Verdict{Reason: errReplayed.Error()}
 	}
 	return trust.Verdict{Accepted: true, Account: who.Username, Trust: who.Workload.Trust}

@@ -10,66 +10,6 @@ import (
 	"jeton/security/workload"
 )
 
-// issuerIndex finds issuers by their URL. It is cached by the version of the issuers.
-type issuerIndex struct{ latest atomic.Pointer[issuerSet] }
-
-type issuerSet struct {
-	version fsm.IssuersVersion
-	byURL   map[string][]parsedIssuer // many Kubernetes clusters have the same URL
-	keys    map[string]workload.Key   // by JWK, so that the next version need not parse them
-}
-
-type parsedIssuer struct {
-	*fsm.Issuer
-	keys []workload.Key
-}
-
-// withURLs returns the state's issuers that have one of the URLs. The result must not be modified.
-func (x *issuerIndex) withURLs(state *fsm.State, urls []string) (issuers []parsedIssuer) {
-	if state.IssuersVersion() == (fsm.IssuersVersion{}) {
-		return nil // replica.EmptyState must not displace the cached version
-	}
-	set := x.latest.Load()
-	if set == nil || set.version != state.IssuersVersion() {
-		set = parseIssuers(state, set)
-		x.latest.Store(set)
-	}
-	if len(urls) == 1 {
-		return set.byURL[urls[0]]
-	}
-	for _, url := range urls {
-		issuers = append(issuers, set.byURL[url]...)
-	}
-	return issuers
-}
-
-func parseIssuers(state *fsm.State, previous *issuerSet) *issuerSet {
-	if previous == nil {
-		previous = &issuerSet{}
-	}
-	set := &issuerSet{state.IssuersVersion(), map[string][]parsedIssuer{}, map[string]workload.Key{}}
-	for record := range state.Issuers() {
-		issuer := parsedIssuer{Issuer: record}
-		for _, stored := range record.Keys {
-			key, ok := previous.keys[string(stored.JWK)]
-			if !ok {
-				var err error
-				if key, err = workload.ParseKey(stored.JWK); err != nil {
-					continue // stored by a newer release; it verifies nothing here
-				}
-			}
-			set.keys[string(stored.JWK)], issuer.keys = key, append(issuer.keys, key)
-		}
-		set.byURL[record.URL] = append(set.byURL[record.URL], issuer)
-	}
-	return set
-}
-
-// hasKeyOf reports whether the issuer has the key that verified the token.
-func (i parsedIssuer) hasKeyOf(jwt *verifiedJWT) bool {
-	return slices.ContainsFunc(i.keys, func(key workload.Key) bool { return key.Thumbprint == jwt.thumbprint && jwt.Selects(key) })
-}
-
 // trustIndex finds trusts by the claims of a token. Each search first brings it to the version of
 // the caller's state, at a cost that follows the number of changes.
 type trustIndex struct {

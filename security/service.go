@@ -9,6 +9,7 @@ import (
 	"jeton/internal/freshness"
 	"jeton/security/audit"
 	"jeton/security/internal/issuerkeys"
+	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/rolefile"
@@ -59,7 +60,7 @@ type Service struct {
 	directory     *directory            // finds users, service accounts and roles
 	verifier      *slowhash.Verifier    // compares secrets with slow hashes
 	authenticator *authenticator        // checks passwords and service tokens
-	jwts          *jwtVerifier          // checks the JWTs of workloads
+	jwts          *jwtverify.Verifier   // checks the signatures of JWTs
 	oauth         *oauthServer          // issues and checks OAuth 2.0 tokens
 
 	peers         Peers
@@ -97,7 +98,7 @@ func New(c Config) (*Service, error) {
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, s.trustUses, uses{}, uses{}, unknown, c.Now}
-	s.jwts = &jwtVerifier{authenticator: s.authenticator, cache: jwtCache{limit: maxJWTCache}, queues: slowhash.NewVerifier(source), unknownKey: s.keys.UnknownKey}
+	s.jwts = jwtverify.New(s.replica, &s.directory.issuers, slowhash.NewVerifier(source), s.keys.UnknownKey, c.Now)
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,
 		limit:         maxTokensOfOwner,

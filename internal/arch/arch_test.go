@@ -108,6 +108,10 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/safetext", "security/internal/stored", "security/token", "security/trust", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/jwtverify",
+		ours: []string{"fsm", "internal/freshness", "security/internal/replica", "security/internal/slowhash", "security/workload"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,4 +1,4 @@
-package security
+package jwtverify
 
 import (
 	"crypto/sha256"
@@ -11,24 +11,24 @@ import (
 	"jeton/security/workload"
 )
 
-// verifiedJWT says that a key has signed certain claims. That holds in every state, so it can be
+// VerifiedJWT says that a key has signed certain claims. That holds in every state, so it can be
 // cached. It has no signature, and so is not a secret.
-type verifiedJWT struct {
+type VerifiedJWT struct {
 	workload.Header
 	workload.Registered
-	claims     workload.Claims
-	issuerURLs []string
-	thumbprint string // of the key
-	digest     string // identifies the token, whatever its signature
+	Claims     workload.Claims
+	IssuerURLs []string
+	Thumbprint string // of the key
+	Digest     string // identifies the token, whatever its signature
 }
 
 // maxSubject limits the subject in access tokens, headers and the audit log, in bytes. Conditions
 // see all of it.
 const maxSubject = 512
 
-func verifiedBy(signed *workload.Signed, key workload.Key) *verifiedJWT {
+func newVerifiedJWT(signed *workload.Signed, key workload.Key) *VerifiedJWT {
 	digest := signed.Digest()
-	jwt := &verifiedJWT{
+	jwt := &VerifiedJWT{
 		signed.Header, signed.Registered, signed.Claims(), signed.IssuerURLs(),
 		key.Thumbprint, base64.RawURLEncoding.EncodeToString(digest[:]),
 	}
@@ -40,10 +40,10 @@ func verifiedBy(signed *workload.Signed, key workload.Key) *verifiedJWT {
 }
 
 // size estimates the memory of a cache entry, in bytes.
-func (v *verifiedJWT) size() int {
+func (v *VerifiedJWT) size() int {
 	const perEntry, perClaim = 512, 48
 	size := perEntry + len(v.KeyID)
-	for _, c := range v.claims {
+	for _, c := range v.Claims {
 		size += perClaim + len(c.Pointer) + len(c.Value)
 	}
 	return size
@@ -57,11 +57,11 @@ type jwtCache struct {
 	limit int // in bytes
 
 	mu   sync.RWMutex
-	jwts map[[sha256.Size]byte]*verifiedJWT
+	jwts map[[sha256.Size]byte]*VerifiedJWT
 	size int
 }
 
-func (c *jwtCache) get(key [sha256.Size]byte) *verifiedJWT {
+func (c *jwtCache) get(key [sha256.Size]byte) *VerifiedJWT {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.jwts[key]
@@ -70,11 +70,11 @@ func (c *jwtCache) get(key [sha256.Size]byte) *verifiedJWT {
 // put adds a token. It looks at a few random entries and drops those that have expired. A full cache
 // drops random entries: unlike dropping the oldest, that still gives hits when more tokens than fit
 // are used in rotation.
-func (c *jwtCache) put(key [sha256.Size]byte, jwt *verifiedJWT, now time.Time) {
+func (c *jwtCache) put(key [sha256.Size]byte, jwt *VerifiedJWT, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.jwts == nil {
-		c.jwts = map[[sha256.Size]byte]*verifiedJWT{}
+		c.jwts = map[[sha256.Size]byte]*VerifiedJWT{}
 	}
 	if previous, ok := c.jwts[key]; ok {
 		c.size -= previous.size()

@@ -1,28 +1,32 @@
-package security
+// Package jwtverify finds the key of an issuer that has signed a JWT, and caches the result. Whether
+// the JWT authenticates anybody is for package security to decide.
+package jwtverify
 
 import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/freshness"
+	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/workload"
 )
 
-// jwtVerifier authenticates callers that present a JWT. Anybody can send bad signatures, which cost
+// Verifier checks the signatures of JWTs. Anybody can send bad signatures, which cost
 // much more than a wrong service token, so:
 //
 //   - A token that was verified once costs one hash and waits for nothing.
 //   - The others are verified on at most half of the cores, and sources take turns.
 //   - The refusal of a bad token is delayed in proportion to the work that such tokens have caused.
-type jwtVerifier struct {
-	authenticator *authenticator
-	cache         jwtCache
+type Verifier struct {
+	replica *replica.Replica
+	issuers *IssuerIndex
+	now     func() time.Time
+	cache   jwtCache
 	// queues are separate from those of passwords, whose hashes take a thousand times as long.
 	queues  *slowhash.Verifier
 	penalty penalty
@@ -31,50 +35,47 @@ type jwtVerifier struct {
 	unknownKey func(issuer string) bool
 }
 
-// byJWT returns the identity for a JWT.
-func (s *Service) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
-	if err := s.CheckTLS(featureAuthentication); err != nil {
-		return Identity{}, &AuthenticationError{Kind: NotTried, Cause: err}
-	}
-	return s.jwts.authenticate(ctx, jwt, use)
+// New returns a Verifier. The queues must be its own.
+func New(r *replica.Replica, issuers *IssuerIndex, queues *slowhash.Verifier, unknownKey func(string) bool, now func() time.Time) *Verifier {
+	return &Verifier{replica: r, issuers: issuers, now: now, cache: jwtCache{limit: maxJWTCache}, queues: queues, unknownKey: unknownKey}
 }
 
-func (v *jwtVerifier) authenticate(ctx context.Context, jwt string, use jwtUse) (Identity, error) {
+// Refusal says why a JWT is not genuine, in words for its holder.
+type Refusal struct {
+	Reason    string
+	Temporary bool // the issuer's keys are being fetched, so a retry may succeed
+}
+
+func (r *Refusal) Error() string { return r.Reason }
+
+// Verify returns what one of the issuers' keys has signed. The key may have been withdrawn since.
+// Errors: *Refusal, and those that say why this node cannot decide.
+func (v *Verifier) Verify(ctx context.Context, jwt string) (verified *VerifiedJWT, err error) {
 	// The buffer is on the stack, so a token of the usual size causes no garbage.
-	a, hash := v.authenticator, sha256.Sum256(append(make([]byte, 0, 2048), jwt...))
-	verified := v.cache.get(hash)
-	if verified == nil {
-		var err error
-		if verified, err = v.verify(ctx, jwt); err != nil {
-			return Identity{}, err
-		}
-		v.cache.put(hash, verified, a.now())
+	hash := sha256.Sum256(append(make([]byte, 0, 2048), jwt...))
+	if verified = v.cache.get(hash); verified != nil {
+		return verified, nil
 	}
-	who, err := a.accept(ctx, &jwtCredential{verified, use})
-	if err == nil {
-		return who, nil
+	if verified, err = v.verify(ctx, jwt); err == nil {
+		v.cache.put(hash, verified, v.now())
 	}
-	if refusal, ok := errors.AsType[*jwtRefusal](err); ok {
-		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.reason, Principal: use.account, Subject: verified.Subject}
-	}
-	return Identity{}, err
+	return verified, err
 }
 
 // verify finds the key that has signed the token. It refuses only by an up-to-date state.
-func (v *jwtVerifier) verify(ctx context.Context, jwt string) (*verifiedJWT, error) {
-	a := v.authenticator
+func (v *Verifier) verify(ctx context.Context, jwt string) (*VerifiedJWT, error) {
 	attempt := jwtAttempt{jwt: jwt, tried: map[string]bool{}}
-	state := a.replica.Current().State
+	state := v.replica.Current().State
 	for {
 		if verified, err := v.tryKeys(ctx, &attempt, state); verified != nil || err != nil {
 			return verified, err
 		}
-		var issuers []parsedIssuer
-		err := a.replica.Authenticate(ctx, func(newer *fsm.State) (bool, error) {
-			state, issuers = newer, a.directory.issuers.withURLs(newer, attempt.signed.IssuerURLs())
+		var issuers []ParsedIssuer
+		err := v.replica.Authenticate(ctx, func(newer *fsm.State) (bool, error) {
+			state, issuers = newer, v.issuers.WithURLs(newer, attempt.signed.IssuerURLs())
 			return len(attempt.untried(issuers)) > 0, nil
 		})
-		if errors.Is(err, errMiss) {
+		if errors.Is(err, freshness.ErrMiss) {
 			v.penalty.wait(ctx, attempt.work)
 			return nil, v.refuse(attempt.signed, issuers)
 		}
@@ -92,7 +93,7 @@ type jwtAttempt struct {
 	work   time.Duration
 }
 
-func (t *jwtAttempt) untried(issuers []parsedIssuer) (keys []workload.Key) {
+func (t *jwtAttempt) untried(issuers []ParsedIssuer) (keys []workload.Key) {
 	for _, issuer := range issuers {
 		for _, key := range issuer.keys {
 			if t.signed.Selects(key) && !t.tried[key.Thumbprint] {
@@ -105,36 +106,36 @@ func (t *jwtAttempt) untried(issuers []parsedIssuer) (keys []workload.Key) {
 
 // tryKeys waits for its turn, and tries the state's keys that the attempt has not tried. It returns
 // nil if none has signed the token.
-func (v *jwtVerifier) tryKeys(ctx context.Context, t *jwtAttempt, state *fsm.State) (*verifiedJWT, error) {
+func (v *Verifier) tryKeys(ctx context.Context, t *jwtAttempt, state *fsm.State) (*VerifiedJWT, error) {
 	leave, err := v.queues.EnterSlot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	start := time.Now()
-	verified, err := func() (*verifiedJWT, error) {
+	verified, err := func() (*VerifiedJWT, error) {
 		defer leave()
-		return t.tryKeys(v.authenticator.directory, state)
+		return t.tryKeys(v.issuers, state, v.now())
 	}()
 	if t.work += time.Since(start); err != nil {
 		v.penalty.wait(ctx, t.work)
-		return nil, &AuthenticationError{Kind: BadJWT, Reason: err.Error()}
+		return nil, &Refusal{Reason: err.Error()}
 	}
 	return verified, nil
 }
 
 // tryKeys fails for a token that no state can accept.
-func (t *jwtAttempt) tryKeys(d *directory, state *fsm.State) (_ *verifiedJWT, err error) {
+func (t *jwtAttempt) tryKeys(issuers *IssuerIndex, state *fsm.State, now time.Time) (_ *VerifiedJWT, err error) {
 	if t.signed == nil {
 		if t.signed, err = workload.Parse(t.jwt); err != nil {
 			return nil, err
 		}
 	}
-	if err := t.signed.CheckTime(d.now()); err != nil {
+	if err := t.signed.CheckTime(now); err != nil {
 		return nil, err
 	}
-	for _, key := range t.untried(d.issuers.withURLs(state, t.signed.IssuerURLs())) {
+	for _, key := range t.untried(issuers.WithURLs(state, t.signed.IssuerURLs())) {
 		if t.tried[key.Thumbprint] = true; t.signed.Verify(key) {
-			return verifiedBy(t.signed, key), nil
+			return newVerifiedJWT(t.signed, key), nil
 		}
 	}
 	return nil, nil
@@ -142,8 +143,8 @@ func (t *jwtAttempt) tryKeys(d *directory, state *fsm.State) (_ *verifiedJWT, er
 
 // refuse returns the error for a token that none of the issuers has signed. They may have rotated
 // their keys, even under the same kid, so the keys are fetched again.
-func (v *jwtVerifier) refuse(signed *workload.Signed, issuers []parsedIssuer) error {
-	e := &AuthenticationError{Kind: BadJWT, Reason: whyUnverified(signed, issuers)}
+func (v *Verifier) refuse(signed *workload.Signed, issuers []ParsedIssuer) error {
+	e := &Refusal{Reason: WhyUnverified(signed, issuers)}
 	for _, issuer := range issuers {
 		if !issuer.Pasted && v.unknownKey(issuer.Name) {
 			e.Temporary = true
@@ -153,26 +154,6 @@ func (v *jwtVerifier) refuse(signed *workload.Signed, issuers []parsedIssuer) er
 		e.Reason += "; the issuer's keys are being fetched: retry in a few seconds"
 	}
 	return e
-}
-
-func (i parsedIssuer) hasKeyID(kid string) bool {
-	return kid != "" && slices.ContainsFunc(i.keys, func(key workload.Key) bool { return key.ID == kid })
-}
-
-// whyUnverified says nothing about trusts, because anybody can have made the token.
-func whyUnverified(signed *workload.Signed, issuers []parsedIssuer) string {
-	urls := signed.IssuerURLs()
-	if len(urls) == 0 {
-		return "the JWT names no issuer: it needs the claim [iss], or a SPIFFE ID as its claim [sub]"
-	}
-	url := workload.Excerpt(urls[0])
-	switch {
-	case len(issuers) == 0:
-		return fmt.Sprintf("the JWT's issuer [%s] (claim [iss]) is not configured: an administrator can add it with `jeton issuer create`, with exactly this URL", url)
-	case signed.KeyID != "" && !slices.ContainsFunc(issuers, func(i parsedIssuer) bool { return i.hasKeyID(signed.KeyID) }):
-		return fmt.Sprintf("the JWT's key (kid [%s]) is not among the known keys of the issuer [%s]", workload.Excerpt(signed.KeyID), url)
-	}
-	return fmt.Sprintf("the JWT's signature is not valid for the keys of the issuer [%s]", url)
 }
 
 const (
