@@ -14,6 +14,7 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/jwtverify"
+	"jeton/security/internal/trustindex"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/workload"
@@ -250,7 +251,7 @@ func (s *Service) findJWT(state *fsm.State, v value, visible visible) found {
 		if jwt := issuer.Verify(signed); jwt != nil {
 			verified = jwt
 			for t := range state.TrustsOfIssuer(issuer.Name) {
-				if visible.has(t.Account) && conditionsOf(t).Match(verified.Claims) {
+				if visible.has(t.Account) && trustindex.ConditionsOf(t).Match(verified.Claims) {
 					matches = append(matches, t)
 				}
 			}

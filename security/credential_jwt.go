@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/wildcard"
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
+	"jeton/security/internal/trustindex"
 	"jeton/security/workload"
 )
 
@@ -114,16 +114,20 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 	if len(accepting) == 0 {
 		return nil, refusal
 	}
-	matches := c.candidates(d, state, accepting, now)
+	gateway := make([]trustindex.Condition, 0, 8) // on the stack
+	for _, g := range c.gateway {
+		gateway = append(gateway, trustindex.Condition{Kind: string(g.Kind), Values: g.Values})
+	}
+	matches := c.candidates(d, state, gateway, accepting, now)
 	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return c.account != "" && t.Account != c.account }); len(matches) == 0 {
-		return nil, c.mismatch(d, state, accepting)
+		return nil, &jwtRefusal{reason: d.trusts.Mismatch(state, accepting, c.account, c.jwt.Claims)}
 	}
 	if matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return t.SingleUse && !c.exchange }); len(matches) == 0 {
 		return nil, errSingleUse
 	}
 	// A trust that the gateway would refuse does not count. Otherwise anybody who may create a trust
 	// could lock out the workloads of another account.
-	wanted := func(t *fsm.Trust) bool { return mayMeet(state, t, c.gateway) }
+	wanted := func(t *fsm.Trust) bool { return trustindex.MayMeet(state, t, gateway) }
 	if len(matches) > 1 && slices.ContainsFunc(matches, wanted) {
 		matches = slices.DeleteFunc(matches, func(t *fsm.Trust) bool { return !wanted(t) })
 	}
@@ -136,47 +140,16 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 
 // candidates returns the issuers' trusts that the token matches. It may leave out those that cannot
 // win, because one that the caller asks for admits the token.
-func (c *jwtCredential) candidates(d *directory, state *fsm.State, issuers []string, now time.Time) []*fsm.Trust {
+func (c *jwtCredential) candidates(d *directory, state *fsm.State, asked []trustindex.Condition, issuers []string, now time.Time) []*fsm.Trust {
 	if c.matches != nil {
 		return slices.DeleteFunc(slices.Clone(c.matches), func(t *fsm.Trust) bool { return !slices.Contains(issuers, t.Issuer) })
 	}
-	asked := c.gateway
 	if c.account != "" {
-		asked = append(slices.Clip(asked), GatewayCondition{RequireAccount, []string{c.account}})
+		asked = append(asked, trustindex.Condition{Kind: trustindex.KindAccount, Values: []string{c.account}})
 	}
-	admits := func(t *fsm.Trust) bool {
+	return d.trusts.Matching(state, asked, issuers, c.jwt.Claims, now, func(t *fsm.Trust) bool {
 		return (c.account == "" || t.Account == c.account) && (c.exchange || !t.SingleUse)
-	}
-	if matches := d.trustViews.matching(d, state, asked, issuers, c.jwt.Claims); slices.ContainsFunc(matches, admits) {
-		return matches
-	}
-	matches, work := d.trusts.matching(state, issuers, c.jwt.Claims)
-	if d.trustViews.pay(state, asked, work, now) {
-		d.trustViews.matching(d, state, asked, issuers, c.jwt.Claims)
-	}
-	return matches
-}
-
-// mayMeet reports whether the trust has the account and the roles that a gateway requires. It leaves
-// privileges, and whether the roles exist, to AuthorizeGateway.
-func mayMeet(state *fsm.State, t *fsm.Trust, conditions []GatewayCondition) bool {
-	for _, c := range conditions {
-		holds := func(value string) bool {
-			switch c.Kind {
-			case RequireAccount:
-				return wildcard.MatchStars(value, t.Account)
-			case RequireRole:
-				a, ok := state.ServiceAccount(t.Account)
-				return ok && slices.Contains(a.Roles, value) && (t.Roles == nil || slices.Contains(t.Roles, value))
-			default:
-				return true
-			}
-		}
-		if !slices.ContainsFunc(c.Values, holds) {
-			return false
-		}
-	}
-	return true
+	})
 }
 
 // checkIssuer refuses a token that the issuer has signed, but that it does not accept.
@@ -212,39 +185,4 @@ func (c *jwtCredential) prefer(a, b *fsm.Trust) int {
 	}
 	rankA, rankB := rank(a), rank(b)
 	return cmp.Or(slices.Compare(rankA[:], rankB[:]), strings.Compare(a.Name, b.Name))
-}
-
-// mismatch names the claims on which the token fails the trusts that it comes closest to.
-func (c *jwtCredential) mismatch(d *directory, state *fsm.State, issuers []string) error {
-	var closest [][]string
-	for _, issuer := range issuers {
-		for _, conditions := range d.trusts.similar(state, issuer, c.account, c.jwt.Claims) {
-			switch failed := conditions.Failed(c.jwt.Claims); {
-			case len(failed) == 0:
-			case closest == nil || len(failed) < len(closest[0]):
-				closest = [][]string{failed}
-			case len(failed) == len(closest[0]):
-				closest = append(closest, failed)
-			}
-		}
-	}
-	reason := "the JWT matches no trust"
-	if c.account != "" {
-		reason += " of the service account [" + workload.Excerpt(c.account) + "]"
-	}
-	if closest == nil {
-		return &jwtRefusal{reason: reason + ": there is none for its issuer; an administrator can add one with `jeton trust create`"}
-	}
-	var claims []string
-	for _, failed := range closest {
-		claims = append(claims, "["+workload.Excerpt(strings.Join(failed, ", "))+"]")
-	}
-	slices.Sort(claims)
-	claims = slices.Compact(claims)
-	const maxNamed = 3
-	reason += ": it fails on the claim " + strings.Join(claims[:min(len(claims), maxNamed)], " or ")
-	if workload.ForkEvent.Holds(c.jwt.Claims) {
-		reason += "; the event pull_request_target passes only a trust that names it"
-	}
-	return &jwtRefusal{reason: reason}
 }

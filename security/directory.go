@@ -8,6 +8,7 @@ import (
 	"jeton/security/account"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/rolecache"
+	"jeton/security/internal/trustindex"
 	"jeton/security/rolefile"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -17,14 +18,13 @@ import (
 // directory finds users, service accounts and roles: in this node's files, and in a state of
 // the cluster that the caller has chosen. It checks no credentials and asks no other node.
 type directory struct {
-	files      *tokenfile.Store
-	fileUsers  *userfile.Store
-	fileRoles  *rolefile.Store
-	roles      rolecache.Cache
-	issuers    jwtverify.IssuerIndex
-	trusts     trustIndex
-	trustViews trustViews
-	now        func() time.Time
+	files     *tokenfile.Store
+	fileUsers *userfile.Store
+	fileRoles *rolefile.Store
+	roles     rolecache.Cache
+	issuers   jwtverify.IssuerIndex
+	trusts    *trustindex.Index
+	now       func() time.Time
 }
 
 // fileUser finds a user in the node's own file, which has no reserved users.

@@ -163,7 +163,7 @@ func TestARefusalNamesTheClaimButNoValueOfATrust(t *testing.T) {
 	p := github(t)
 	p.n.turnsAway(p.Sign(p.job()), "there is none for its issuer")
 	p.trust(fsm.Trust{}, "repository_id=42", "ref=refs/heads/hidden")
-	for i := range 2 * maxCompared {
+	for i := range 2 * 64 { // more than a refusal is compared with
 		p.trust(fsm.Trust{Account: "apps/other", Name: fmt.Sprint("t", i)}, fmt.Sprint("repository_id=hidden", i), "ref=refs/heads/main")
 	}
 	wanted := p.job().With("ref", "refs/heads/hidden")

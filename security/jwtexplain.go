@@ -1,19 +1,16 @@
 package security
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/jwtverify"
+	"jeton/security/internal/trustindex"
 	"jeton/security/trust"
 	"jeton/security/workload"
 )
-
-// maxExplained limits the trusts in an explanation.
-const maxExplained = 100
 
 // ExplainJWT compares a JWT with the trusts that the caller may see, or with those of a.Account. It
 // compares the claims even of a token that has expired or is not signed, and does not count as a
@@ -66,7 +63,7 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 	if !s.oauth.settings.Enabled {
 		e.Exchange = trust.Verdict{Reason: "this node creates no access tokens: set xpack.security.authc.token.enabled: true on every node"}
 	}
-	e.Trusts, e.Count = closestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
+	e.Trusts, e.Count = trustindex.ClosestTrusts(state.TrustList(a.Account), claims, func(t *fsm.Trust) bool {
 		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i jwtverify.ParsedIssuer) bool { return i.Name == t.Issuer })
 	})
 	return e, nil
@@ -92,43 +89,4 @@ func (s *Service) verdict(state *fsm.State, c *jwtCredential) trust.Verdict {
 		return trust.Verdict{Reason: errReplayed.Error()}
 	}
 	return trust.Verdict{Accepted: true, Account: who.Username, Trust: who.Workload.Trust}
-}
-
-// closestTrusts compares the claims with the selected trusts. It returns those with the fewest
-// failed conditions, and the number of all.
-func closestTrusts(trusts fsm.List[*fsm.Trust], claims workload.Claims, selected func(*fsm.Trust) bool) ([]trust.Comparison, int) {
-	type ranked struct {
-		*fsm.Trust
-		failed int
-	}
-	var all []ranked
-	for i := range trusts.Len() {
-		if t := trusts.At(i); selected(t) {
-			all = append(all, ranked{t, len(conditionsOf(t).Failed(claims))})
-		}
-	}
-	slices.SortStableFunc(all, func(a, b ranked) int {
-		return cmp.Or(cmp.Compare(a.failed, b.failed), cmp.Compare(len(b.Claims), len(a.Claims)))
-	})
-	closest := []trust.Comparison{}
-	for _, t := range all[:min(len(all), maxExplained)] {
-		closest = append(closest, compareWith(t.Trust, claims))
-	}
-	return closest, len(all)
-}
-
-func compareWith(t *fsm.Trust, claims workload.Claims) trust.Comparison {
-	conditions := conditionsOf(t)
-	result := trust.Comparison{Account: t.Account, Name: t.Name, Issuer: t.Issuer, SingleUse: t.SingleUse, Matches: conditions.Match(claims)}
-	for _, c := range conditions {
-		check := trust.ClaimCheck{Name: c.Claim, Expected: c.Pattern, Actual: []string{}, Matches: c.Holds(claims)}
-		for _, actual := range c.Values(claims) {
-			check.Actual = append(check.Actual, actual.Value)
-		}
-		result.Claims = append(result.Claims, check)
-	}
-	if fork := workload.ForkEvent; conditions.RefusesFork(claims) {
-		result.Claims = append(result.Claims, trust.ClaimCheck{Name: fork.Claim, Expected: "another event, unless the trust names this one", Actual: []string{fork.Pattern}})
-	}
-	return result
 }

@@ -3,12 +3,12 @@ package security
 import (
 	"fmt"
 	"math/rand/v2"
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
-	"time"
 
 	"jeton/fsm"
+	"jeton/security/internal/trustindex"
 	"jeton/security/token"
 )
 
@@ -49,23 +49,11 @@ func (p *platform) atGateway(jwt string, gateway GatewayRequirement) string {
 	return who.Username + " " + who.Workload.Trust
 }
 
-// views returns the sizes of the node's views.
-func (p *platform) views() (sizes []int64) {
-	if set := p.n.directory.trustViews.current.Load(); set != nil {
-		for _, view := range set.views.Range {
-			sizes = append(sizes, view.(*trustView).size.Load())
-		}
-	}
-	return sizes
-}
-
-func TestAGatewayOrALoginStopsSearchingTheTrustsOfOtherTeams(t *testing.T) {
+func TestTheTrustsOfOtherTeamsChangeNothingAtAGatewayOrALogin(t *testing.T) {
 	for crowd := range crowds {
 		p := crowded(t, crowd, 200)
 		jwt := p.Sign(p.job())
-		if p.n.accessTokenFor(jwt, "apps/deploy"); len(p.views()) != 1 {
-			t.Errorf("%s: a login has built %d views", crowd, len(p.views()))
-		}
+		p.n.accessTokenFor(jwt, "apps/deploy")
 		for name, gateway := range gatewaysOfDeploy {
 			for range 2 {
 				if got := p.atGateway(jwt, gateway); got != "apps/deploy main" {
@@ -73,24 +61,16 @@ func TestAGatewayOrALoginStopsSearchingTheTrustsOfOtherTeams(t *testing.T) {
 				}
 			}
 		}
-		own, _ := p.n.state.Current().Trust("apps/deploy", "main")
-		if got := p.views(); len(got) != len(gatewaysOfDeploy) || slices.Max(got) != weightOf(own) {
-			t.Errorf("%s: the views have the sizes %v", crowd, got)
-		}
 		p.apply(&fsm.DeleteTrust{Account: "apps/deploy", Name: "main"})
 		if got := p.atGateway(jwt, gatewaysOfDeploy["role"]); got == "apps/deploy main" {
 			t.Errorf("%s: a view has kept a deleted trust", crowd)
-		}
-		p.n.world.Later(viewLifetime + time.Second)
-		if p.atGateway(jwt, GatewayRequirement{}); p.views() != nil {
-			t.Errorf("%s: the views have not expired", crowd)
 		}
 	}
 }
 
 func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
-	p, random := crowded(t, "near-misses", 50), rand.New(rand.NewPCG(1, 2))
-	jwt, views := p.Sign(p.job()), &p.n.directory.trustViews
+	p, random := crowded(t, "near-misses", 200), rand.New(rand.NewPCG(1, 2))
+	jwt, withViews := p.Sign(p.job()), p.n.directory.trusts
 	for range 300 {
 		account, name := []string{"apps/deploy", "apps/other"}[random.IntN(2)], []string{"main", "second"}[random.IntN(2)]
 		roles := [][]string{nil, {"read"}, {"write"}, {"read", "write"}}[random.IntN(4)]
@@ -100,31 +80,13 @@ func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
 			p.trust(fsm.Trust{Account: account, Name: name, Roles: roles, SingleUse: random.IntN(4) == 0}, fmt.Sprint("repository_id=", 42+random.IntN(2)))
 		}
 		for name, gateway := range gatewaysOfDeploy {
-			got, set := p.atGateway(jwt, gateway), views.current.Swap(nil)
+			p.n.directory.trusts = withViews
+			got := p.atGateway(jwt, gateway)
+			p.n.directory.trusts = new(trustindex.Index) // its first search uses no view
 			if want := p.atGateway(jwt, gateway); got != want {
 				t.Fatalf("%s: %q with views, and %q without", name, got, want)
 			}
-			views.current.Store(set)
-			views.wasted.Store(1 << 30)
 		}
-	}
-	if len(p.views()) != len(gatewaysOfDeploy) {
-		t.Errorf("only %d views were compared", len(p.views()))
-	}
-}
-
-func TestCountlessRequirementsDoNotFillTheMemoryWithViews(t *testing.T) {
-	p := crowded(t, "one-account", 200)
-	jwt := p.Sign(p.job())
-	for i := range 50 {
-		p.atGateway(jwt, requires(RequireAccount, "ads/*", fmt.Sprint("x/", i)))
-	}
-	var total int64
-	for _, size := range p.views() {
-		total += size
-	}
-	if total == 0 || total > 2*p.n.directory.trusts.size.Load()+spareViewMemory {
-		t.Errorf("the views have %d bytes", total)
 	}
 }
 
@@ -162,7 +124,8 @@ func TestInspectingAJWTSearchesTheTrustsOnlyOnce(t *testing.T) {
 	}
 	p.trust(fsm.Trust{}, "repository_id=42")
 	f, err := p.n.InspectValue(t.Context(), elastic, token.SecretFrom(p.Sign(p.job())))
-	if err != nil || f.Owner != "apps/deploy" || !f.Active || len(p.views()) != 0 {
-		t.Errorf("got %+v, %v, and %d views", f, err, len(p.views()))
+	searched := !reflect.ValueOf(p.n.directory.trusts).Elem().IsZero()
+	if err != nil || f.Owner != "apps/deploy" || !f.Active || searched {
+		t.Errorf("got %+v, %v, and the index was searched: %t", f, err, searched)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
+	"jeton/security/internal/trustindex"
 	"jeton/security/rolefile"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -83,7 +84,7 @@ func New(c Config) (*Service, error) {
 	s := &Service{
 		audit:         &auditTrail{c.Auditor, c.Now},
 		replica:       replica.New(c.Log, c.State, c.AuthTimeout, reportRead),
-		directory:     &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, now: c.Now},
+		directory:     &directory{files: c.Files, fileUsers: c.FileUsers, fileRoles: c.FileRoles, trusts: new(trustindex.Index), now: c.Now},
 		verifier:      slowhash.NewVerifier(source),
 		peers:         c.Peers,
 		state:         c.State,

@@ -112,6 +112,10 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/freshness", "security/internal/replica", "security/internal/slowhash", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/trustindex",
+		ours: []string{"fsm", "internal/wildcard", "security/trust", "security/workload"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,4 +1,4 @@
-package security
+package trustindex
 
 import (
 	"maps"
@@ -14,7 +14,7 @@ import (
 // the caller's state, at a cost that follows the number of changes.
 type trustIndex struct {
 	// only limits the index to the trusts that may meet these conditions; see trustViews.
-	only []GatewayCondition
+	only []Condition
 	size atomic.Int64 // the sum of the trusts' weights
 
 	mu       sync.RWMutex
@@ -54,7 +54,7 @@ func (x *trustIndex) similar(state *fsm.State, issuer, account string, claims wo
 		trusts := state.TrustList(account)
 		for i := range min(trusts.Len(), maxCompared) {
 			if t := trusts.At(i); t.Issuer == issuer {
-				similar[t] = conditionsOf(t)
+				similar[t] = ConditionsOf(t)
 			}
 		}
 	}
@@ -64,7 +64,7 @@ func (x *trustIndex) similar(state *fsm.State, issuer, account string, claims wo
 // search calls look with the issuer's trusts in that state, if it has any.
 func (x *trustIndex) search(state *fsm.State, issuer string, look func(*workload.Index[*fsm.Trust])) {
 	version := trustIndexVersion{trusts: state.TrustsVersion()}
-	if slices.ContainsFunc(x.only, func(c GatewayCondition) bool { return c.Kind == RequireRole }) {
+	if slices.ContainsFunc(x.only, func(c Condition) bool { return c.Kind == kindRole }) {
 		version.accounts = state.AccountsVersion()
 	}
 	x.mu.RLock()
@@ -87,10 +87,10 @@ func (x *trustIndex) moveTo(state *fsm.State, version trustIndexVersion) {
 		x.size.Store(0)
 	}
 	removed, added := version.trusts.ChangesSince(x.version.trusts)
-	outside := func(t *fsm.Trust) bool { return !mayMeet(state, t, x.only) }
+	outside := func(t *fsm.Trust) bool { return !MayMeet(state, t, x.only) }
 	for _, t := range slices.DeleteFunc(removed, outside) {
 		index := x.byIssuer[t.Issuer]
-		if index.Remove(t, conditionsOf(t)); index.Empty() {
+		if index.Remove(t, ConditionsOf(t)); index.Empty() {
 			delete(x.byIssuer, t.Issuer)
 		}
 		x.size.Add(-weightOf(t))
@@ -99,7 +99,7 @@ func (x *trustIndex) moveTo(state *fsm.State, version trustIndexVersion) {
 		if x.byIssuer[t.Issuer] == nil {
 			x.byIssuer[t.Issuer] = new(workload.Index[*fsm.Trust])
 		}
-		x.byIssuer[t.Issuer].Add(t, conditionsOf(t))
+		x.byIssuer[t.Issuer].Add(t, ConditionsOf(t))
 		x.size.Add(weightOf(t))
 	}
 	x.version = version
@@ -107,8 +107,8 @@ func (x *trustIndex) moveTo(state *fsm.State, version trustIndexVersion) {
 
 // dependsOn reports whether the account has a role to which the index is limited.
 func (x *trustIndex) dependsOn(a *fsm.ServiceAccount) bool {
-	return slices.ContainsFunc(x.only, func(c GatewayCondition) bool {
-		return c.Kind == RequireRole && slices.ContainsFunc(c.Values, func(role string) bool { return slices.Contains(a.Roles, role) })
+	return slices.ContainsFunc(x.only, func(c Condition) bool {
+		return c.Kind == kindRole && slices.ContainsFunc(c.Values, func(role string) bool { return slices.Contains(a.Roles, role) })
 	})
 }
 
@@ -122,8 +122,8 @@ func weightOf(t *fsm.Trust) int64 {
 	return int64(weight)
 }
 
-// conditionsOf returns nil, which no token matches, for claims that this release cannot read.
-func conditionsOf(t *fsm.Trust) workload.Conditions {
+// ConditionsOf returns nil, which no token matches, for claims that this release cannot read.
+func ConditionsOf(t *fsm.Trust) workload.Conditions {
 	conditions, _ := workload.Compile(t.Claims)
 	return conditions
 }

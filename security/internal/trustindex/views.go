@@ -1,4 +1,4 @@
-package security
+package trustindex
 
 import (
 	"encoding/binary"
@@ -44,12 +44,12 @@ const (
 )
 
 // matching returns the matching trusts that may meet the conditions, or nil if those have no view.
-func (v *trustViews) matching(d *directory, state *fsm.State, conditions []GatewayCondition, issuers []string, claims workload.Claims) []*fsm.Trust {
+func (v *trustViews) matching(all *trustIndex, now time.Time, state *fsm.State, conditions []Condition, issuers []string, claims workload.Claims) []*fsm.Trust {
 	set := v.current.Load()
 	if set == nil {
 		return nil
 	}
-	if d.now().After(set.expires) {
+	if now.After(set.expires) {
 		v.current.CompareAndSwap(set, nil)
 		return nil
 	}
@@ -62,7 +62,7 @@ func (v *trustViews) matching(d *directory, state *fsm.State, conditions []Gatew
 	found, _ := view.matching(state, issuers, claims)
 	if size := view.size.Load() + int64(viewOverhead+2*len(key)); size != view.counted.Load() {
 		total := set.size.Add(size - view.counted.Swap(size))
-		if total > 2*d.trusts.size.Load()+spareViewMemory && set.views.CompareAndDelete(key, view) {
+		if total > 2*all.size.Load()+spareViewMemory && set.views.CompareAndDelete(key, view) {
 			set.size.Add(-size)
 		}
 	}
@@ -71,8 +71,8 @@ func (v *trustViews) matching(d *directory, state *fsm.State, conditions []Gatew
 
 // pay counts the work of a search among all trusts. It reports whether that has paid for a new view
 // of the conditions. The caller must then call matching, which fills the view and counts its memory.
-func (v *trustViews) pay(state *fsm.State, conditions []GatewayCondition, work int, now time.Time) bool {
-	if work <= ordinaryWork || !slices.ContainsFunc(conditions, func(c GatewayCondition) bool { return c.Kind != RequirePrivilege }) {
+func (v *trustViews) pay(state *fsm.State, conditions []Condition, work int, now time.Time) bool {
+	if work <= ordinaryWork || !slices.ContainsFunc(conditions, func(c Condition) bool { return c.Kind != kindPrivilege }) {
 		return false
 	}
 	if v.wasted.Add(int64(work-ordinaryWork)) < int64(buildingWork*state.TrustList("").Len()) {
@@ -86,7 +86,7 @@ func (v *trustViews) pay(state *fsm.State, conditions []GatewayCondition, work i
 	}
 	view := &trustView{}
 	for _, c := range conditions { // copied, so that the view keeps no request in memory
-		own := GatewayCondition{Kind: GatewayConditionKind(strings.Clone(string(c.Kind)))}
+		own := Condition{Kind: strings.Clone(c.Kind)}
 		for _, value := range c.Values {
 			own.Values = append(own.Values, strings.Clone(value))
 		}
@@ -97,7 +97,7 @@ func (v *trustViews) pay(state *fsm.State, conditions []GatewayCondition, work i
 }
 
 // viewKey differs for any two lists of conditions, whatever characters their values have.
-func viewKey(conditions []GatewayCondition) string {
+func viewKey(conditions []Condition) string {
 	key := make([]byte, 0, 128)
 	for _, c := range conditions {
 		key = binary.AppendUvarint(append(append(key, c.Kind...), '='), uint64(len(c.Values)))
