@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/safetext"
 	"jeton/security/account"
+	"jeton/security/internal/lastuse"
 	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/keyfile"
@@ -162,13 +163,10 @@ func (s *Service) WhoAmI(ctx context.Context, who Identity) (Identity, error) {
 
 // authenticator checks passwords and service tokens, and decides who may run as another user.
 type authenticator struct {
-	replica    *replica.Replica
-	directory  *directory
-	verifier   *slowhash.Verifier
-	uses       *uses
-	trustUses  *trustUses
-	oldKeyUses uses // of imported keys in their grace period
-	oldValues  uses // of other previous secrets
+	replica   *replica.Replica
+	directory *directory
+	verifier  *slowhash.Verifier
+	uses      *lastuse.Recorder
 	// unknownUser is a hash of a random password. It is verified for users that do not
 	// exist, so that the response takes as long as for those that do.
 	unknownUser token.Hash

@@ -63,7 +63,7 @@ func (a *authenticator) accept(ctx context.Context, c credential) (who Identity,
 		return Identity{}, err
 	}
 	if who.Workload != nil {
-		a.trustUses.note(who.Workload.record, a.now())
+		a.uses.NoteTrust(who.Workload.record, a.now())
 	}
 	return who, nil
 }

@@ -116,6 +116,6 @@ func (s *Service) byImportedKey(ctx context.Context, v value, _ jwtUse) (Identit
 	if err != nil {
 		return Identity{}, err
 	}
-	a.noteUse(who)
+	a.uses.NoteToken(who.serviceToken, *who.secret, a.now())
 	return who, nil
 }

@@ -74,7 +74,7 @@ func (a *authenticator) byServiceToken(ctx context.Context, b token.Bearer) (Ide
 	who, err := a.accept(ctx, indexed)
 	switch {
 	case err == nil:
-		a.noteUse(who)
+		a.uses.NoteToken(who.serviceToken, *who.secret, a.now())
 		return who, nil
 	case !errors.Is(err, errMiss):
 		return Identity{}, err

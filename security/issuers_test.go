@@ -202,7 +202,7 @@ func TestUnusedTrustsAndIssuersAreListed(t *testing.T) {
 
 	here.world.Later(2 * day)
 	busy, _ := there.State.Current().Trust(worker, "busy")
-	there.trustUses.note(busy, here.world.Now)
+	there.uses.NoteTrust(busy, here.world.Now)
 	expectPermitted(t, there.NoteUses(t.Context()))
 	here.expectTrusts(elastic, TrustFilter{UnusedFor: day}, "apps/worker/idle")
 	if unused, err := here.Issuers(t.Context(), elastic, IssuerFilter{UnusedFor: day}); err != nil || len(unused) != 1 || unused[0].Name != "idle" {

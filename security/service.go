@@ -10,6 +10,7 @@ import (
 	"jeton/security/audit"
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
+	"jeton/security/internal/lastuse"
 	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/internal/trustindex"
@@ -69,8 +70,7 @@ type Service struct {
 	files         *tokenfile.Store
 	hashing       token.Algorithm // of new passwords
 	requireTLS    bool
-	uses          *uses
-	trustUses     *trustUses
+	uses          *lastuse.Recorder
 	defaultIssuer string
 	now           func() time.Time
 }
@@ -91,14 +91,13 @@ func New(c Config) (*Service, error) {
 		files:         c.Files,
 		hashing:       c.PasswordHashing,
 		requireTLS:    c.RequireTLS,
-		uses:          &uses{many: make(chan struct{}, 1)},
-		trustUses:     &trustUses{},
+		uses:          lastuse.New(),
 		defaultIssuer: c.DefaultIssuer,
 		now:           c.Now,
 	}
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
-	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, s.trustUses, uses{}, uses{}, unknown, c.Now}
+	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
 	s.jwts = jwtverify.New(s.replica, &s.directory.issuers, slowhash.NewVerifier(source), s.keys.UnknownKey, c.Now)
 	s.oauth = &oauthServer{
 		settings:      c.Tokens,

@@ -82,11 +82,3 @@ func trustInfo(state *fsm.State, t *fsm.Trust) trust.Info {
 func trustTouched(t *fsm.Trust) int64 {
 	return lastTouched(&fsm.ServiceToken{Created: t.Created, LastUsed: t.LastUsed})
 }
-
-// trustUses has the trusts that were used on this node in an hour that the state does not have yet.
-type trustUses struct{ uses }
-
-// note records a use. It is as fast as that of a token.
-func (u *trustUses) note(t *fsm.Trust, now time.Time) {
-	u.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, t.ID, t.LastUsed, now)
-}

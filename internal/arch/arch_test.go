@@ -116,6 +116,10 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/wildcard", "security/trust", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/lastuse",
+		ours: []string{"fsm"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,0 +1,88 @@
+// Package lastuse records when tokens and trusts were last used, to the hour and with few entries in
+// the log.
+package lastuse
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"jeton/fsm"
+)
+
+// Recorder has the uses on this node that the state does not have yet.
+type Recorder struct {
+	tokens, trusts uses
+	oldKeyUses     uses // of imported keys in their grace period
+	oldValues      uses // of other previous secrets
+}
+
+// New returns a Recorder without any uses.
+func New() *Recorder { return &Recorder{tokens: uses{many: make(chan struct{}, 1)}} }
+
+// Many receives a value when Record should be called before its time.
+func (r *Recorder) Many() <-chan struct{} { return r.tokens.many }
+
+// NoteToken notes that a caller has authenticated with a service token or an imported key, and
+// whether it presented the old value of a rotation.
+func (r *Recorder) NoteToken(t *fsm.ServiceToken, presented fsm.Sensitive, now time.Time) {
+	r.tokens.note(t, now)
+	if t.Previous == nil || presented != t.Previous.Hash || t.Previous.LastUsed >= now.Truncate(time.Hour).UnixMilli() {
+		return
+	}
+	pending, id := &r.oldKeyUses, t.ID // a cluster of level 3 can record these
+	if _, imported := t.ImportedSum(); !imported {
+		pending, id = &r.oldValues, t.OldValueID()
+	}
+	// The first use decides whether anybody is warned, and a grace period may be short.
+	if pending.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, id, t.Previous.LastUsed, now) && t.Previous.LastUsed == 0 {
+		r.tokens.hurry()
+	}
+}
+
+// NoteTrust records a use. It is as fast as that of a token.
+func (r *Recorder) NoteTrust(t *fsm.Trust, now time.Time) {
+	r.trusts.noteAt(fsm.TokenKey{Account: t.Account, Name: t.Name}, t.ID, t.LastUsed, now)
+}
+
+// Record proposes the pending uses, and then drops them. Those of old values stay pending until the
+// cluster has reached the level that can record them.
+func (r *Recorder) Record(ctx context.Context, state *fsm.Machine, propose func(context.Context, fsm.Command) (fsm.Code, error)) error {
+	ofToken := func(isNews func(*fsm.ServiceToken, fsm.TokenUse) bool) func(fsm.TokenUse) bool {
+		return func(use fsm.TokenUse) bool {
+			t, ok := state.Current().ServiceToken(use.Account, use.Name)
+			return ok && isNews(t, use)
+		}
+	}
+	tokens := r.tokens.unrecorded(ofToken(func(t *fsm.ServiceToken, use fsm.TokenUse) bool { return t.ID == use.ID && t.LastUsed < use.At }))
+	oldKeys := r.oldKeyUses.unrecorded(ofToken((*fsm.ServiceToken).OldKeyUsedAt))
+	oldValues := r.oldValues.unrecorded(ofToken((*fsm.ServiceToken).OldValueUsedAt))
+	if state.Current().Level() < fsm.OldValuesLevel {
+		oldValues = nil
+	}
+	trusts := r.trusts.unrecorded(func(use fsm.TokenUse) bool {
+		t, ok := state.Current().Trust(use.Account, use.Name)
+		return ok && t.ID == use.ID && t.LastUsed < use.At
+	})
+	for _, kind := range []struct {
+		pending *uses
+		news    []fsm.TokenUse
+		command func([]fsm.TokenUse) *fsm.NoteTokenUses
+	}{
+		{&r.tokens, tokens, func(some []fsm.TokenUse) *fsm.NoteTokenUses { return &fsm.NoteTokenUses{Uses: some} }},
+		{&r.oldKeyUses, oldKeys, func(some []fsm.TokenUse) *fsm.NoteTokenUses { return &fsm.NoteTokenUses{OldKeys: some} }},
+		{&r.trusts, trusts, func(some []fsm.TokenUse) *fsm.NoteTokenUses { return &fsm.NoteTokenUses{Trusts: some} }},
+		{&r.oldValues, oldValues, func(some []fsm.TokenUse) *fsm.NoteTokenUses { return &fsm.NoteTokenUses{OldValues: some} }},
+	} {
+		for some := range slices.Chunk(kind.news, maxNotedUses) {
+			if _, err := propose(ctx, kind.command(some)); err != nil {
+				return err
+			}
+			for _, use := range some {
+				kind.pending.drop(use)
+			}
+			clear(some) // their texts keep the replaced records in memory
+		}
+	}
+	return nil
+}
