@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/security/internal/bulk"
 )
 
 // A grant is a pair of tokens and all pairs that descend from it by refreshes. Its id is that of the
@@ -118,8 +119,8 @@ func (o *oauthServer) revokeGrant(ctx context.Context, t *fsm.OAuthToken) error 
 			}
 		}
 		errs := make([]error, len(commands))
-		concurrently(len(commands), func(i int) { errs[i] = o.revoke(ctx, commands[i]) })
-		if err := bulkError(errs); err != nil {
+		bulk.Concurrently(len(commands), func(i int) { errs[i] = o.revoke(ctx, commands[i]) })
+		if err := bulk.Error(errs); err != nil {
 			if round > 0 && !errors.Is(err, ErrOutcomeUnknown) {
 				return fmt.Errorf("%w: only a part of the grant was revoked", ErrOutcomeUnknown)
 			}

@@ -10,6 +10,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/bulk"
 )
 
 // BuiltinPrivileges are the names of all privileges, sorted.
@@ -95,14 +96,14 @@ func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []
 		return nil, err
 	}
 	created, errs := make([]bool, len(records)), make([]error, len(records))
-	concurrently(len(records), func(i int) {
+	bulk.Concurrently(len(records), func(i int) {
 		code, again, err := s.Propose(ctx, &fsm.PutApplicationPrivilege{Privilege: records[i]})
 		if err == nil && again && code != fsm.OK {
 			err = ErrOutcomeUnknown // an earlier attempt may have created it
 		}
 		created[i], errs[i] = code == fsm.OK, err
 	})
-	if err := bulkError(errs); err != nil {
+	if err := bulk.Error(errs); err != nil {
 		return nil, err
 	}
 	return created, nil
@@ -207,10 +208,10 @@ func (s *Service) DeletePrivileges(ctx context.Context, who Identity, applicatio
 	}
 	once := unique(names)
 	was, errs := make([]bool, len(once)), make([]error, len(once))
-	concurrently(len(once), func(i int) {
+	bulk.Concurrently(len(once), func(i int) {
 		was[i], errs[i] = deleted(s.Propose(ctx, &fsm.DeleteApplicationPrivilege{Application: application, Name: once[i]}))
 	})
-	if err := bulkError(errs); err != nil {
+	if err := bulk.Error(errs); err != nil {
 		return nil, err
 	}
 	for _, name := range names {

@@ -11,6 +11,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/servicetest"
 	"jeton/security/account"
+	"jeton/security/internal/bulk"
 )
 
 // asked is a request about cluster privileges, and one application's.
@@ -206,7 +207,7 @@ func TestAPartlyAppliedRequestIsUnknown(t *testing.T) {
 		{[]error{nil, ErrTooLarge}, ErrOutcomeUnknown},
 		{[]error{ErrNoLeader, ErrOutcomeUnknown}, ErrOutcomeUnknown},
 	} {
-		if got := bulkError(c.errs); !errors.Is(got, c.want) || errors.Is(got, ErrNoLeader) != (c.want == ErrNoLeader) {
+		if got := bulk.Error(c.errs); !errors.Is(got, c.want) || errors.Is(got, ErrNoLeader) != (c.want == ErrNoLeader) {
 			t.Errorf("%v together are %v, want %v", c.errs, got, c.want)
 		}
 	}

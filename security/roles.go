@@ -3,13 +3,12 @@ package security
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/bulk"
 	"jeton/security/query"
 )
 
@@ -194,8 +193,6 @@ type BulkFailure struct {
 const (
 	// maxBulk bounds the records of one request.
 	maxBulk = 1000
-	// bulkWidth limits the concurrent changes of one request.
-	bulkWidth = 16
 )
 
 func checkBulk(n int) error {
@@ -203,20 +200,6 @@ func checkBulk(n int) error {
 		return invalid(fmt.Sprintf("one request may name at most [%d], found [%d]: split the request", maxBulk, n))
 	}
 	return nil
-}
-
-// concurrently calls do with 0 to n-1 and waits for all calls.
-func concurrently(n int, do func(i int)) {
-	width := make(chan struct{}, bulkWidth)
-	var all sync.WaitGroup
-	for i := range n {
-		width <- struct{}{}
-		all.Go(func() {
-			defer func() { <-width }()
-			do(i)
-		})
-	}
-	all.Wait()
 }
 
 // PutRoles puts several roles independently of each other. It returns an error only if
@@ -236,7 +219,7 @@ func (s *Service) PutRoles(ctx context.Context, who Identity, roles []Role) (Bul
 		return BulkResult{}, invalid("one request may name each role only once")
 	}
 	codes, errs := make([]fsm.Code, len(roles)), make([]error, len(roles))
-	concurrently(len(roles), func(i int) { codes[i], errs[i] = s.putRole(ctx, roles[i]) })
+	bulk.Concurrently(len(roles), func(i int) { codes[i], errs[i] = s.putRole(ctx, roles[i]) })
 	var result BulkResult
 	for i, name := range names {
 		result.put(name, codes[i], errs[i])
@@ -269,7 +252,7 @@ func (s *Service) DeleteRoles(ctx context.Context, who Identity, names []string)
 	}
 	names = unique(names)
 	found, errs := make([]bool, len(names)), make([]error, len(names))
-	concurrently(len(names), func(i int) { found[i], errs[i] = s.deleteRole(ctx, names[i]) })
+	bulk.Concurrently(len(names), func(i int) { found[i], errs[i] = s.deleteRole(ctx, names[i]) })
 	var result BulkResult
 	for i, name := range names {
 		switch {
@@ -282,28 +265,6 @@ func (s *Service) DeleteRoles(ctx context.Context, who Identity, names []string)
 		}
 	}
 	return result, nil
-}
-
-// bulkError returns one error for several independent changes. If only some of them
-// failed, it is ErrOutcomeUnknown.
-func bulkError(errs []error) error {
-	failed := 0
-	for _, err := range errs {
-		if errors.Is(err, ErrOutcomeUnknown) {
-			return err
-		}
-		if err != nil {
-			failed++
-		}
-	}
-	switch failed {
-	case 0:
-		return nil
-	case len(errs):
-		return errs[0]
-	default:
-		return fmt.Errorf("%w: %d of %d changes failed", ErrOutcomeUnknown, failed, len(errs))
-	}
 }
 
 // roleNames returns the names of all roles in the state and all reserved roles, sorted.

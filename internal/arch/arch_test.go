@@ -120,6 +120,10 @@ var rules = []rule{
 		ours: []string{"fsm"},
 	},
 	{
+		pkg:  "security/internal/bulk",
+		ours: []string{"cluster/peer"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},
