@@ -14,6 +14,7 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/jwtverify"
+	"jeton/security/internal/oauthledger"
 	"jeton/security/internal/trustindex"
 	"jeton/security/keyfile"
 	"jeton/security/token"
@@ -188,7 +189,7 @@ func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
 	usable := t.AccessInvalidatedBy == ""
 	if named.Kind == token.RefreshToken {
 		f.Kind, f.Expires, f.LastUsed = token.KindRefresh, t.Until, t.Refreshed
-		usable = t.RefreshInvalidatedBy == "" && (t.Refreshed == 0 || s.now().Add(-refreshWindow).UnixMilli() < t.Refreshed)
+		usable = t.RefreshInvalidatedBy == "" && (t.Refreshed == 0 || s.now().Add(-oauthledger.RefreshWindow).UnixMilli() < t.Refreshed)
 	} else if isSession(t) {
 		f.Kind = token.KindSession
 	}
@@ -207,9 +208,9 @@ func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
 		case err != nil:
 			return err
 		case named.Kind == token.RefreshToken:
-			return s.oauth.revokeGrant(ctx, t)
+			return s.oauth.ledger.RevokeGrant(ctx, t)
 		}
-		return s.oauth.revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+		return s.oauth.ledger.Revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
 	}
 	return f
 }

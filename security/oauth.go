@@ -12,6 +12,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/oauthledger"
 	"jeton/security/internal/replica"
 	"jeton/security/token"
 )
@@ -50,11 +51,6 @@ func (t IssuedToken) LogValue() slog.Value {
 }
 
 const (
-	// refreshLife is the lifetime of a refresh token.
-	refreshLife = 24 * time.Hour
-	// refreshWindow is how long after a refresh the same refresh token still returns the
-	// replacement pair.
-	refreshWindow = 30 * time.Second
 	// maxTokensOfOwner limits the tokens of one owner. Refreshed and invalidated ones
 	// count until they expire.
 	maxTokensOfOwner = 50_000
@@ -89,6 +85,7 @@ type oauthServer struct {
 	authenticator *authenticator                                         // checks access tokens, and the password of a grant
 	recognize     func(context.Context, *presentation) (Identity, error) // checks the service token of a grant
 	proposer      *proposer
+	ledger        *oauthledger.Ledger
 	audit         *auditTrail
 	now           func() time.Time
 }
@@ -192,8 +189,11 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	if err := o.checkOwner(ctx, kept); err != nil {
 		return IssuedToken{}, err
 	}
-	pair := token.NewPair(o.now())
-	record := o.recordOf(pair, kept, client)
+	pair, life := token.NewPair(o.now()), o.settings.Timeout
+	if client.Realm == realmConsole {
+		life = sessionLife
+	}
+	record := o.ledger.RecordOf(pair, kept, client, life)
 	record.Roles, record.Audiences = owner.limit, owner.Audiences
 	if owner.Expires != 0 {
 		record.Expires = min(record.Expires, owner.Expires)
@@ -227,24 +227,6 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	return issued(pair, owner, time.Duration(end-record.Created)*time.Millisecond), nil
 }
 
-// recordOf returns the record of a new pair.
-func (o *oauthServer) recordOf(pair token.Pair, owner fsm.Owner, client fsm.Client) fsm.OAuthToken {
-	now, life := o.now(), o.settings.Timeout
-	if client.Realm == realmConsole {
-		life = sessionLife
-	}
-	return fsm.OAuthToken{
-		ID:      pair.ID,
-		Access:  fsm.Sensitive(token.HashOAuth(pair.Access)),
-		Refresh: fsm.Sensitive(token.HashOAuth(pair.Refresh)),
-		Created: now.UnixMilli(),
-		Expires: now.Add(life).UnixMilli(),
-		Until:   now.Add(refreshLife).UnixMilli(),
-		Owner:   owner,
-		Client:  client,
-	}
-}
-
 func clientOf(who Identity) fsm.Client {
 	return fsm.Client{Username: who.Username, Realm: who.Realm.Name}
 }
@@ -272,7 +254,7 @@ func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
 		func() string {
 			return fmt.Sprintf("user [%s] of realm [%s] already has %d tokens, the limit; "+
 				"reuse them, or retry once some have expired: a token that can be refreshed counts for %s",
-				owner.Username, owner.Realm, o.limit, refreshLife)
+				owner.Username, owner.Realm, o.limit, oauthledger.RefreshLife)
 		})
 }
 

@@ -3,10 +3,8 @@ package security
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"strings"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -87,17 +85,7 @@ func blank(text string) bool { return strings.TrimSpace(text) == "" }
 
 // invalidateOne invalidates an access token or a refresh token, even if it has expired.
 func (o *oauthServer) invalidateOne(ctx context.Context, secret token.Secret, kind token.OAuthKind) (Invalidated, error) {
-	named, _ := token.ParseOAuth(secret)
-	if _, ok := o.state.Current().OAuthToken(named.ID); !ok {
-		return o.unknownToken() // without a log entry
-	}
-	c := &fsm.InvalidateOAuthToken{ID: named.ID, By: rand.Text()}
-	if hash := fsm.Sensitive(token.HashOAuth(secret)); kind == token.AccessToken {
-		c.Access = hash
-	} else {
-		c.Refresh = hash
-	}
-	code, _, err := o.proposer.propose(ctx, peer.AnyTerm, c)
+	code, err := o.ledger.InvalidateOne(ctx, secret, kind)
 	switch {
 	case err != nil:
 		return Invalidated{}, err
@@ -126,18 +114,6 @@ func (o *oauthServer) invalidateAll(ctx context.Context, username, realm string)
 	if blank(realm) {
 		realm = ""
 	}
-	c := &fsm.InvalidateOAuthTokens{Username: username, Realm: realm, By: rand.Text(), Now: o.now().UnixMilli()}
-	if _, _, err := o.proposer.propose(ctx, peer.AnyTerm, c); err != nil {
-		return Invalidated{}, err
-	}
-	var done Invalidated
-	for t := range o.state.Current().OAuthTokens() {
-		if t.AccessInvalidatedBy == c.By {
-			done.Now++
-		}
-		if t.RefreshInvalidatedBy == c.By {
-			done.Now++
-		}
-	}
-	return done, nil
+	n, err := o.ledger.InvalidateAll(ctx, username, realm)
+	return Invalidated{Now: n}, err
 }

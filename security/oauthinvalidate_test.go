@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/internal/servicetest"
+	"jeton/security/internal/oauthledger"
 	"jeton/security/token"
 )
 
@@ -149,7 +150,7 @@ func TestOnlyValidTokensAreInvalidatedByUser(t *testing.T) {
 	n.world.Later(accessLife)
 	n.expectInvalidated(Invalidation{Username: owner}, Invalidated{Now: 1})
 	n.grant(client, passwordGrant(owner))
-	n.world.Later(refreshLife)
+	n.world.Later(oauthledger.RefreshLife)
 	n.expectInvalidated(Invalidation{Username: owner}, Invalidated{})
 }
 

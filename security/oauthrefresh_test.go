@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security/internal/oauthledger"
 	"jeton/security/token"
 )
 
@@ -100,7 +101,7 @@ func TestWithinTheWindowARefreshReturnsTheSamePair(t *testing.T) {
 	nodes := tokenNodes(t, 3)
 	first := nodes[0].grant(nodes[0].native(asker), passwordGrant(owner))
 	second := nodes[0].grant(nodes[0].native(asker), refreshGrant(first.RefreshToken))
-	for i, ago := range []time.Duration{0, time.Second, refreshWindow, -refreshWindow} { // the clocks of nodes differ
+	for i, ago := range []time.Duration{0, time.Second, oauthledger.RefreshWindow, -oauthledger.RefreshWindow} { // the clocks of nodes differ
 		n := nodes[i%len(nodes)]
 		client := n.native(asker)
 		n.world.Later(ago)

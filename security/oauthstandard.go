@@ -133,7 +133,7 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 		}
 	}
 	if v.oauth.Kind == token.RefreshToken {
-		return s.oauth.revokeGrant(ctx, t)
+		return s.oauth.ledger.RevokeGrant(ctx, t)
 	}
-	return s.oauth.revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+	return s.oauth.ledger.Revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
 }

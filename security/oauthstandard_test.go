@@ -129,7 +129,7 @@ func TestAnAccountRevokesItsOwnTokensOnly(t *testing.T) {
 		t.Error(err)
 	}
 	n.expectRefused(accessOf(others), expired)
-	expectNoGrant(n, n.native(asker), refreshGrant(others.RefreshToken), refused(refreshInvalidated))
+	expectNoGrant(n, n.native(asker), refreshGrant(others.RefreshToken), refused("token has been invalidated"))
 }
 
 // A service that reads only the name would take the user for the account.

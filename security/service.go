@@ -11,6 +11,7 @@ import (
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/lastuse"
+	"jeton/security/internal/oauthledger"
 	"jeton/security/internal/replica"
 	"jeton/security/internal/slowhash"
 	"jeton/security/internal/trustindex"
@@ -108,6 +109,7 @@ func New(c Config) (*Service, error) {
 		authenticator: s.authenticator,
 		recognize:     s.recognize,
 		proposer:      s.proposer,
+		ledger:        &oauthledger.Ledger{State: c.State, Propose: s.proposer.outcomeOf, Timeout: c.Tokens.Timeout, Now: c.Now},
 		audit:         s.audit,
 		now:           c.Now,
 	}

@@ -8,6 +8,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/security/internal/oauthledger"
 )
 
 // ManyUses receives a value when NoteUses should be called before its time. Pending uses keep
@@ -26,8 +27,8 @@ const (
 	// keptExpired is how long an expired service token is kept, so that listings show it.
 	keptExpired = 7 * 24 * time.Hour
 	// replacementMargin allows for nodes whose clocks differ: on one of them
-	// refreshWindow may not have ended yet.
-	replacementMargin = refreshWindow
+	// oauthledger.RefreshWindow may not have ended yet.
+	replacementMargin = oauthledger.RefreshWindow
 	// usedJWTMargin allows for such nodes, and for an exchange that is still on its way into the
 	// log: if the record were dropped first, the JWT could be used again.
 	usedJWTMargin = 10 * time.Minute
@@ -52,7 +53,7 @@ func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 func overdue(state *fsm.State, now time.Time) *fsm.PurgeExpired {
 	c := &fsm.PurgeExpired{
 		Now:                    now.UnixMilli(),
-		ReplacementPairsBefore: now.Add(-refreshWindow - replacementMargin).UnixMilli(),
+		ReplacementPairsBefore: now.Add(-oauthledger.RefreshWindow - replacementMargin).UnixMilli(),
 		ServiceTokensBefore:    now.Add(-keptExpired).UnixMilli(),
 	}
 	room := maxPurged

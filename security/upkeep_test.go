@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security/internal/oauthledger"
 )
 
 // maxNotedUses is the documented limit of one entry.
@@ -215,7 +216,7 @@ func TestNothingIsPurgedBeforeItExpires(t *testing.T) {
 	n.create("for-ever")
 	n.Log.ExpectTrips(4, 0)
 
-	n.world.Now = n.world.Now.Add(refreshWindow + replacementMargin)
+	n.world.Now = n.world.Now.Add(oauthledger.RefreshWindow + replacementMargin)
 	if n.purgeStep() {
 		t.Error("there is more to purge")
 	}

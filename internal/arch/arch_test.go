@@ -124,6 +124,10 @@ var rules = []rule{
 		ours: []string{"cluster/peer"},
 	},
 	{
+		pkg:  "security/internal/oauthledger",
+		ours: []string{"cluster/peer", "fsm", "security/internal/bulk", "security/token"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},

@@ -1,4 +1,4 @@
-package security
+package oauthledger
 
 import (
 	"context"
@@ -94,21 +94,21 @@ func unrecordedRefreshes(grants map[string][]*fsm.OAuthToken) map[string][]strin
 	return links
 }
 
-// revokeGrant invalidates the refresh token of t and everything else that is valid in its grant.
+// RevokeGrant invalidates the refresh token of t and everything else that is valid in its grant.
 //
-// A concurrent refresh may add a pair before its refresh token is invalidated, so revokeGrant
+// A concurrent refresh may add a pair before its refresh token is invalidated, so RevokeGrant
 // repeats until it finds no new pair. Each round invalidates t's refresh token again: the barrier
 // of that command also covers what other requests have invalidated, and may not have confirmed yet.
-func (o *oauthServer) revokeGrant(ctx context.Context, t *fsm.OAuthToken) error {
+func (l *Ledger) RevokeGrant(ctx context.Context, t *fsm.OAuthToken) error {
 	seen := map[string]bool{}
 	for round := 0; ; round++ {
-		pairs := slices.DeleteFunc(pairsOfGrant(o.state.Current(), t), func(p *fsm.OAuthToken) bool { return seen[p.ID] })
+		pairs := slices.DeleteFunc(pairsOfGrant(l.State.Current(), t), func(p *fsm.OAuthToken) bool { return seen[p.ID] })
 		if len(pairs) == 0 && round > 0 {
 			return nil
 		}
 		commands := []fsm.InvalidateOAuthToken{{ID: t.ID, Refresh: t.Refresh}}
 		// A node whose clock is behind may still accept a token that has just expired here.
-		expired := o.now().Add(-refreshWindow).UnixMilli()
+		expired := l.Now().Add(-RefreshWindow).UnixMilli()
 		for _, p := range pairs {
 			seen[p.ID] = true
 			if p.ID != t.ID && p.Refreshed == 0 && p.RefreshInvalidatedBy == "" {
@@ -119,20 +119,20 @@ func (o *oauthServer) revokeGrant(ctx context.Context, t *fsm.OAuthToken) error 
 			}
 		}
 		errs := make([]error, len(commands))
-		bulk.Concurrently(len(commands), func(i int) { errs[i] = o.revoke(ctx, commands[i]) })
+		bulk.Concurrently(len(commands), func(i int) { errs[i] = l.Revoke(ctx, commands[i]) })
 		if err := bulk.Error(errs); err != nil {
-			if round > 0 && !errors.Is(err, ErrOutcomeUnknown) {
-				return fmt.Errorf("%w: only a part of the grant was revoked", ErrOutcomeUnknown)
+			if round > 0 && !errors.Is(err, peer.ErrOutcomeUnknown) {
+				return fmt.Errorf("%w: only a part of the grant was revoked", peer.ErrOutcomeUnknown)
 			}
 			return err
 		}
 	}
 }
 
-// revoke proposes the invalidation even if the token is already invalid: the request that
+// Revoke proposes the invalidation even if the token is already invalid: the request that
 // invalidated it may not have reached every node.
-func (o *oauthServer) revoke(ctx context.Context, c fsm.InvalidateOAuthToken) error {
+func (l *Ledger) Revoke(ctx context.Context, c fsm.InvalidateOAuthToken) error {
 	c.By = rand.Text()
-	_, _, err := o.proposer.propose(ctx, peer.AnyTerm, &c)
+	_, err := l.Propose(ctx, &c)
 	return err
 }

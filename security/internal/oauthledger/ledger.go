@@ -1,0 +1,75 @@
+// Package oauthledger keeps the records of OAuth 2.0 tokens: which pair has replaced which, and what a
+// revocation covers. Its callers have decided who may ask for that.
+package oauthledger
+
+import (
+	"context"
+	"crypto/rand"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/token"
+)
+
+const (
+	// RefreshLife is the lifetime of a refresh token.
+	RefreshLife = 24 * time.Hour
+	// RefreshWindow is how long after a refresh the same refresh token still returns the
+	// replacement pair.
+	RefreshWindow = 30 * time.Second
+)
+
+// Ledger changes the records of OAuth tokens.
+type Ledger struct {
+	State   *fsm.Machine
+	Propose func(context.Context, fsm.Command) (fsm.Code, error)
+	Timeout time.Duration // the lifetime of an access token
+	Now     func() time.Time
+}
+
+// RecordOf returns the record of a new pair.
+func (l *Ledger) RecordOf(pair token.Pair, owner fsm.Owner, client fsm.Client, life time.Duration) fsm.OAuthToken {
+	now := l.Now()
+	return fsm.OAuthToken{
+		ID:      pair.ID,
+		Access:  fsm.Sensitive(token.HashOAuth(pair.Access)),
+		Refresh: fsm.Sensitive(token.HashOAuth(pair.Refresh)),
+		Created: now.UnixMilli(),
+		Expires: now.Add(life).UnixMilli(),
+		Until:   now.Add(RefreshLife).UnixMilli(),
+		Owner:   owner,
+		Client:  client,
+	}
+}
+
+// InvalidateOne invalidates an access token or a refresh token, even if it has expired.
+func (l *Ledger) InvalidateOne(ctx context.Context, secret token.Secret, kind token.OAuthKind) (fsm.Code, error) {
+	named, _ := token.ParseOAuth(secret)
+	if _, ok := l.State.Current().OAuthToken(named.ID); !ok {
+		return fsm.NotFound, nil // without a log entry
+	}
+	c := &fsm.InvalidateOAuthToken{ID: named.ID, By: rand.Text()}
+	if hash := fsm.Sensitive(token.HashOAuth(secret)); kind == token.AccessToken {
+		c.Access = hash
+	} else {
+		c.Refresh = hash
+	}
+	return l.Propose(ctx, c)
+}
+
+// InvalidateAll invalidates all valid tokens, and counts them. An empty name means all names.
+func (l *Ledger) InvalidateAll(ctx context.Context, username, realm string) (done int, err error) {
+	c := &fsm.InvalidateOAuthTokens{Username: username, Realm: realm, By: rand.Text(), Now: l.Now().UnixMilli()}
+	if _, err := l.Propose(ctx, c); err != nil {
+		return 0, err
+	}
+	for t := range l.State.Current().OAuthTokens() {
+		if t.AccessInvalidatedBy == c.By {
+			done++
+		}
+		if t.RefreshInvalidatedBy == c.By {
+			done++
+		}
+	}
+	return done, nil
+}
