@@ -8,6 +8,7 @@ import (
 )
 
 func TestAUsedJWTIsRememberedWellBeyondItsExpiration(t *testing.T) {
+	const usedJWTMargin = 10 * time.Minute
 	n := oneNode(t)
 	until := n.world.Now.Add(time.Minute)
 	n.propose(&fsm.CreateOAuthToken{Token: fsm.OAuthToken{ID: "1"}, SingleUse: &fsm.UsedJWT{Digest: "jwt", Until: until.UnixMilli()}})

@@ -216,7 +216,7 @@ func TestNothingIsPurgedBeforeItExpires(t *testing.T) {
 	n.create("for-ever")
 	n.Log.ExpectTrips(4, 0)
 
-	n.world.Now = n.world.Now.Add(oauthledger.RefreshWindow + replacementMargin)
+	n.world.Now = n.world.Now.Add(2 * oauthledger.RefreshWindow)
 	if n.purgeStep() {
 		t.Error("there is more to purge")
 	}
@@ -269,6 +269,7 @@ func TestAnExpiredServiceTokenIsListedForAWeek(t *testing.T) {
 }
 
 func TestAPurgeGoesInBoundedSteps(t *testing.T) {
+	const maxPurged = 500
 	n := oneNode(t)
 	for i := range maxPurged + 10 {
 		n.oauthToken(fmt.Sprintf("%04d", i), time.Hour)

@@ -128,6 +128,10 @@ var rules = []rule{
 		ours: []string{"cluster/peer", "fsm", "security/internal/bulk", "security/token"},
 	},
 	{
+		pkg:  "security/internal/purge",
+		ours: []string{"fsm", "security/internal/oauthledger"},
+	},
+	{
 		pkg:     "admin/backup",
 		ours:    []string{"fsm", "internal/localfile"},
 		foreign: []string{"golang.org/x/crypto"},
