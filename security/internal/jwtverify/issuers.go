@@ -27,7 +27,7 @@ type ParsedIssuer struct {
 // WithURLs returns the state's issuers that have one of the URLs. The result must not be modified.
 func (x *IssuerIndex) WithURLs(state *fsm.State, urls []string) (issuers []ParsedIssuer) {
 	if state.IssuersVersion() == (fsm.IssuersVersion{}) {
-		return nil // replica.EmptyState must not displace the cached version
+		return nil // an empty state must not displace the cached version
 	}
 	set := x.latest.Load()
 	if set == nil || set.version != state.IssuersVersion() {
