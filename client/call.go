@@ -18,8 +18,14 @@ import (
 // maxValue bounds a response, or one element of a list, in bytes.
 const maxValue = 16 << 20
 
+// An option changes a request before it is sent.
+type option func(*http.Request)
+
+// repeatable marks a POST that changes nothing, so that another node may be asked.
+func repeatable(req *http.Request) { req.Header["Idempotency-Key"] = nil }
+
 // open sends body, unless it is nil, as JSON.
-func (c *Client) open(ctx context.Context, method, path string, body any) (*response, error) {
+func (c *Client) open(ctx context.Context, method, path string, body any, options ...option) (*response, error) {
 	var data []byte
 	if body != nil {
 		var err error
@@ -35,6 +41,9 @@ func (c *Client) open(ctx context.Context, method, path string, body any) (*resp
 	if body != nil {
 		req.Header.Set("Content-Type", "application/json")
 	}
+	for _, apply := range options {
+		apply(req)
+	}
 	resp, err := c.Do(req)
 	if err != nil {
 		return nil, err
@@ -47,12 +56,39 @@ func (c *Client) open(ctx context.Context, method, path string, body any) (*resp
 type result interface{ complete() bool }
 
 // call sends a request and decodes the response.
-func (c *Client) call(ctx context.Context, method, path string, body any, into result) error {
-	r, err := c.open(ctx, method, path, body)
+func (c *Client) call(ctx context.Context, method, path string, body any, into result, options ...option) error {
+	r, err := c.open(ctx, method, path, body, options...)
 	if err != nil {
 		return err
 	}
 	return r.whole(into)
+}
+
+// fetch is call for a response that is complete if it has the form of T.
+func fetch[T any](ctx context.Context, c *Client, method, path string, body any, options ...option) (v T, err error) {
+	r, err := c.open(ctx, method, path, body, options...)
+	if err != nil {
+		return v, err
+	}
+	defer r.close()
+	err = r.value(&v)
+	return v, err
+}
+
+// change sends a request that any JSON object confirms.
+func (c *Client) change(ctx context.Context, method, path string, body any) error {
+	_, err := fetch[struct{}](ctx, c, method, path, body)
+	return err
+}
+
+// probe sends a GET of which only the status counts.
+func (c *Client) probe(ctx context.Context, path string) (*http.Response, error) {
+	r, err := c.open(ctx, http.MethodGet, path, nil)
+	if err != nil {
+		return nil, err
+	}
+	r.close()
+	return r.Response, nil
 }
 
 // putResponse is the response to a PUT.
@@ -92,7 +128,7 @@ func (r *response) Read(p []byte) (int, error) {
 	if r.left <= 0 {
 		return 0, io.EOF
 	}
-	n, err := r.Body.Read(p)
+	n, err := r.Body.Read(p[:min(len(p), r.left)])
 	if r.left -= n; err != nil && err != io.EOF {
 		r.broken = err
 	}
@@ -110,6 +146,9 @@ func (r *response) unreadable() error {
 	}
 	e := newError(r.Response)
 	e.Reason = "the response is not the expected JSON: is " + r.node + " a Jeton node?"
+	if r.left <= 0 {
+		e.Type, e.Reason = "response_too_large", fmt.Sprintf("the response of %s is larger than %d bytes", r.node, maxValue)
+	}
 	if r.change {
 		e.kind = ErrOutcomeUnknown
 	}
@@ -163,10 +202,14 @@ func (r *response) each(read func(key string) error) error {
 	return nil
 }
 
-// eachIn is each for one member of the object that begins here. It skips the others.
-func (r *response) eachIn(member string, read func(key string) error) error {
+// eachIn is each for one member of the object that begins here. It decodes those that
+// others has a target for, and skips the rest.
+func (r *response) eachIn(member string, others members, read func(key string) error) error {
 	seen := false
 	err := r.each(func(key string) error {
+		if target, ok := others[key]; ok {
+			return r.value(target)
+		}
 		if key != member {
 			return r.value(new(json.RawMessage))
 		}
@@ -184,9 +227,14 @@ var errStopped = errors.New("the caller stopped the iteration")
 // list iterates over the response of a GET, or over one of its members if member is not empty.
 // convert receives each value in its wire form W, with its key.
 func list[W, T any](ctx context.Context, c *Client, path, member string, convert func(W, string) T) iter.Seq2[T, error] {
+	return listWith(ctx, c, path, member, nil, convert)
+}
+
+// listWith is like list, and also decodes other members of the response.
+func listWith[W, T any](ctx context.Context, c *Client, path, member string, others members, convert func(W, string) T, options ...option) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		var zero T
-		r, err := c.open(ctx, http.MethodGet, path, nil)
+		r, err := c.open(ctx, http.MethodGet, path, nil, options...)
 		if err != nil {
 			yield(zero, err)
 			return
@@ -205,13 +253,16 @@ func list[W, T any](ctx context.Context, c *Client, path, member string, convert
 		if member == "" {
 			err = r.each(read)
 		} else {
-			err = r.eachIn(member, read)
+			err = r.eachIn(member, others, read)
 		}
 		if err != nil && !errors.Is(err, errStopped) {
 			yield(zero, err)
 		}
 	}
 }
+
+// itself converts the values of a list that have no other form.
+func itself[T any](v T, _ string) T { return v }
 
 // failed returns a list that has only an error.
 func failed[T any](err error) iter.Seq2[T, error] {
@@ -241,6 +292,17 @@ func segment(name string) string {
 		return fmt.Sprintf("%%%X", name[0]) + escaped[1:]
 	}
 	return escaped
+}
+
+// nonEmpty returns a query with those parameters that have a value.
+func nonEmpty(parameters map[string]string) url.Values {
+	query := url.Values{}
+	for name, value := range parameters {
+		if value != "" {
+			query.Set(name, value)
+		}
+	}
+	return query
 }
 
 // timeValue formats a duration as the API reads it, in the largest unit that is exact.

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -50,28 +49,13 @@ func (c *Client) Record(ctx context.Context, kind Kind, name string) (Record, er
 
 // configuration reads one record at a time, so that only the size of each is bounded.
 func (c *Client) configuration(ctx context.Context, path string) (all Configuration, err error) {
-	r, err := c.open(ctx, http.MethodGet, path, nil)
-	if err != nil {
-		return all, err
-	}
-	defer r.close()
-	err = r.each(func(key string) error {
-		switch key {
-		case "account":
-			return r.value(&all.Account)
-		case "records":
-			all.Records = []Record{}
-			return r.each(func(string) error {
-				all.Records = append(all.Records, Record{})
-				return r.value(&all.Records[len(all.Records)-1])
-			})
+	for r, err := range listWith(ctx, c, path, "records", members{"account": &all.Account}, itself[Record]) {
+		if err != nil {
+			return all, err
 		}
-		return r.value(new(json.RawMessage))
-	})
-	if err == nil && all.Records == nil {
-		err = r.unreadable()
+		all.Records = append(all.Records, r)
 	}
-	return all, err
+	return all, nil
 }
 
 // A CheckedChange says what would happen to one change.
@@ -91,20 +75,7 @@ func (r *checkedChanges) complete() bool { return r.Changes != nil }
 // CheckChanges says what would happen to up to 1,000 changes, made in this order, and changes
 // nothing. A Record without a Body is a deletion.
 func (c *Client) CheckChanges(ctx context.Context, changes []Record) ([]CheckedChange, error) {
-	body, err := json.Marshal(map[string][]Record{"changes": changes})
-	if err != nil {
-		return nil, invalidf("%v", err)
-	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, configurationPath+"/_check", bytes.NewReader(body))
-	if err != nil {
-		return nil, err
-	}
-	req.Header = http.Header{"Accept": {"application/json"}, "Content-Type": {"application/json"}, "Idempotency-Key": nil}
-	resp, err := c.Do(req)
-	if err != nil {
-		return nil, err
-	}
 	var checked checkedChanges
-	err = c.newResponse(req, resp).whole(&checked)
+	err := c.call(ctx, http.MethodPost, configurationPath+"/_check", map[string][]Record{"changes": changes}, &checked, repeatable)
 	return checked.Changes, err
 }

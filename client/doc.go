@@ -44,7 +44,8 @@
 //	fmt.Println(token.Value.Reveal())
 //
 // Lists are iterators that read the response as it arrives, so they can have any length.
-// [Client.Do] sends any other request of the API.
+// Other calls, such as [Client.PutUser], [Client.Health] and [Client.SaveBackup], manage users and
+// the cluster itself. [Client.Do] sends any other request of the API.
 //
 // # Handle errors
 //

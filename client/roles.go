@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"net/http"
 )
@@ -119,4 +120,35 @@ func (c *Client) DeleteRole(ctx context.Context, name string) error {
 		return err
 	}
 	return c.delete(ctx, path, "role "+name)
+}
+
+// RoleNames returns the names of all roles. A caller who only manages some accounts gets those that
+// it may grant.
+func (c *Client) RoleNames(ctx context.Context) ([]string, error) {
+	r, err := fetch[struct{ Roles []string }](ctx, c, http.MethodGet, "/_jeton/role", nil)
+	return r.Roles, err
+}
+
+// RoleHolders are the accounts and users that have a role.
+type RoleHolders struct {
+	Accounts  []string `json:"service_accounts"`
+	Users     []string `json:"users"`
+	FileUsers []string `json:"file_users"`
+}
+
+// RoleHolders returns who has a role, which need not exist.
+func (c *Client) RoleHolders(ctx context.Context, name string) (RoleHolders, error) {
+	return fetch[RoleHolders](ctx, c, http.MethodGet, "/_jeton/role/"+segment(name)+"/holders", nil)
+}
+
+// A Privilege is the definition of an application's privilege.
+type Privilege struct{ Actions []string }
+
+// Privileges returns the definitions by application, and then by name.
+func (c *Client) Privileges(ctx context.Context) (map[string]map[string]Privilege, error) {
+	all, err := fetch[map[string]map[string]Privilege](ctx, c, http.MethodGet, "/_security/privilege", nil)
+	if errors.Is(err, ErrNotFound) { // there is none
+		return nil, nil
+	}
+	return all, err
 }

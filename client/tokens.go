@@ -191,11 +191,7 @@ func (c *Client) RevokeToken(ctx context.Context, account, name string) error {
 // Tokens lists the tokens of an account, without those in the nodes' files. An account that does
 // not exist has none. An error ends the list.
 func (c *Client) Tokens(ctx context.Context, account string) iter.Seq2[Token, error] {
-	path, err := accountPath(account)
-	if err != nil {
-		return failed[Token](err)
-	}
-	return list(ctx, c, path+"/credential?detail=true", "tokens", func(w wireToken, name string) Token { return w.token(account, name) })
+	return c.tokens(ctx, account, "?detail=true", nil)
 }
 
 // AllTokens is like [Client.Tokens] for all accounts. If unusedFor is positive, it lists only
@@ -210,4 +206,38 @@ func unusedQuery(unusedFor time.Duration) string {
 		return ""
 	}
 	return "?unused_for=" + timeValue(unusedFor)
+}
+
+// A TokenReport has what a list of tokens says besides them. It is complete when the list ends.
+type TokenReport struct {
+	Node            string // the name of the node that responded
+	Files           FileTokens
+	UsesMissingFrom []string // the nodes that did not report their uses of the last minute
+}
+
+// FileTokens are the tokens of an account in the nodes' files.
+type FileTokens struct {
+	ByName map[string]struct{ Nodes []string } `json:"file_tokens"`
+	Asked  struct{ Total, Failed int }         `json:"_nodes"` // numbers of nodes
+}
+
+// ClusterTokens is like [Client.Tokens], and also asks every node for the report's Files.
+func (c *Client) ClusterTokens(ctx context.Context, account string, report *TokenReport) iter.Seq2[Token, error] {
+	return c.tokens(ctx, account, "?detail=true", members{"nodes_credentials": &report.Files}, func(req *http.Request) {
+		req.Header.Set("Accept", "application/vnd.elasticsearch+json;compatible-with=9")
+	})
+}
+
+// NodeTokens lists only the names of an account's tokens, as one node has them. The report has that
+// Node, and its own Files.
+func (c *Client) NodeTokens(ctx context.Context, account string, report *TokenReport) iter.Seq2[Token, error] {
+	return c.tokens(ctx, account, "", members{"node_name": &report.Node, "file_tokens": &report.Files.ByName})
+}
+
+func (c *Client) tokens(ctx context.Context, account, query string, others members, options ...option) iter.Seq2[Token, error] {
+	path, err := accountPath(account)
+	if err != nil {
+		return failed[Token](err)
+	}
+	return listWith(ctx, c, path+"/credential"+query, "tokens", others, func(w wireToken, name string) Token { return w.token(account, name) }, options...)
 }

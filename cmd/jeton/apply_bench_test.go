@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"jeton/client"
 	"jeton/internal/cli"
 	"jeton/node/nodetest"
 )
@@ -48,8 +49,8 @@ func BenchmarkApply(b *testing.B) {
 			all.SetLimit(width)
 			for i := range accounts {
 				all.Go(func() error {
-					c, body := *c, map[string][]string{"roles": {"viewer"}}
-					return c.Do(b.Context(), cli.Request{Method: http.MethodPut, Path: cli.AccountURL(fmt.Sprint(namespace, "/s", i)), Body: body}, nil)
+					_, err := c.API.PutAccount(b.Context(), client.Account{Name: fmt.Sprint(namespace, "/s", i), Roles: []string{"viewer"}})
+					return err
 				})
 			}
 			return all.Wait()

@@ -4,7 +4,9 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -124,4 +126,19 @@ func TestAnImportNamesWhatItIgnores(t *testing.T) {
 
 	o.run("token", "import", savedAs(t, "account;name;value\n"+row)).expect(t, exitOK, "0 imported, 1 unchanged, 0 skipped\n", "warning: row 2: the key keeps the fewer roles")
 	o.run("token", "import", savedAs(t, "account;name;value;expires\n"+row+"2030-01-01")).expect(t, exitFailed, "", "row 2: the key is already imported, but expires later")
+}
+
+// An earlier release refuses unknown fields, and the wording of its error does not matter.
+func TestANodeThatCannotImportRolesIsNamed(t *testing.T) {
+	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"roles"`) {
+			w.WriteHeader(http.StatusBadRequest)
+		}
+		_, _ = io.WriteString(w, "{}")
+	}))
+	defer older.Close()
+	file := savedAs(t, "account,name,value,roles\nshop/api,old,kq3Zr8Lm2Xw9Tb5Nc7Vd1Hf6,viewer\n")
+	jeton(t, nil, "", "token", "import", file, "--url", older.URL).expect(t, exitFailed, "", "cannot import the column roles")
+	refusing := newAPI(t, map[string]string{"POST /_security/service/_import": `400 {"error":{"reason":"another cause"}}`})
+	refusing.run(t, "token", "import", file).expect(t, exitFailed, "", "another cause (HTTP 400)")
 }

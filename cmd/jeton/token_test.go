@@ -34,6 +34,7 @@ func TestACreatedTokenIsAloneOnStdout(t *testing.T) {
 func TestATimeOfZeroDoesNotTurnIntoTheDefault(t *testing.T) {
 	a := newAPI(t, map[string]string{"POST " + credentialURL + "/token/t/_rotate": `{"rotated":true,"token":{"name":"t","value":"v"}}`})
 	a.run(t, "token", "create", "elastic/fleet-server", "--expires", "0").expect(t, exitFailed, "", "must be greater than zero")
+	a.run(t, "node", "join-token", "--ttl", "0").expect(t, exitFailed, "", "must be greater than zero")
 	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "-1").expect(t, exitFailed, "", "must not be negative")
 	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "0").expect(t, exitOK, "v\n", "rotated")
 	if want := "POST " + credentialURL + `/token/t/_rotate {"grace_period":"0"}`; len(a.requests) != 1 || a.lastRequest() != want {
@@ -158,7 +159,7 @@ func TestInspectOfOneNodeThatRefusesFails(t *testing.T) {
 // A script may revoke what this command lists.
 func TestUnusedForNoTimeDoesNotListEveryToken(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET /_security/service/_credentials": `{"credentials":[{"service_account":"apps/ci","name":"busy"}]}`})
-	for _, args := range [][]string{{"--unused", "0"}, {"apps/ci", "--unused", "0d"}} {
+	for _, args := range [][]string{{"--unused", "0"}, {"apps/ci", "--unused", "0d"}, {"--imported", "--unused", "0"}} {
 		a.run(t, append([]string{"token", "list"}, args...)...).expect(t, exitFailed, "", "must be at least 1h")
 	}
 }

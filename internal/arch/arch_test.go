@@ -37,7 +37,7 @@ var rules = []rule{
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	commands("access", "internal/cli/record", "security/account"),
-	commands("apply", "internal/apply", "internal/cli/record"),
+	commands("apply", "internal/apply", "internal/resource"),
 	commands("audit", "internal/timevalue", "security/token"),
 	commands("backup", "admin/backup"),
 	commands("cluster", "node", "node/settings"),

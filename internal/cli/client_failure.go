@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -16,30 +17,44 @@ import (
 
 const outcomeUnknown = "the outcome is unknown: check whether the change was made before you repeat it"
 
-// proxy returns the address of the proxy for the node, without its credentials, or "".
-func (c *Client) proxy() string {
-	transport, ok := c.HTTP.Transport.(*http.Transport)
-	if !ok || transport.Proxy == nil {
-		return ""
-	}
-	proxy, err := transport.Proxy(&http.Request{URL: c.Base})
-	if err != nil || proxy == nil {
-		return ""
-	}
-	return proxy.Scheme + "://" + proxy.Host
+// ErrNotExpected means that a response is not JSON, or has the wrong form.
+var ErrNotExpected = errors.New("is not the expected JSON: is it a Jeton node?")
+
+// Place is a node, and the way to it.
+type Place struct {
+	node  *url.URL
+	proxy string // without its credentials; "" for none
 }
 
-// Where names the node, and the proxy if there is one.
-func (c *Client) Where() string {
-	if proxy := c.proxy(); proxy != "" {
-		return fmt.Sprintf("%s through the proxy %s (%s_proxy)", c.Base.Redacted(), proxy, c.Base.Scheme)
+func (at Place) String() string {
+	if at.proxy != "" {
+		return fmt.Sprintf("%s through the proxy %s (%s_proxy)", at.node.Redacted(), at.proxy, at.node.Scheme)
 	}
-	return c.Base.Redacted()
+	return at.node.Redacted()
 }
 
-// Explained rewords an error of c.API for the command line. It also notes which node was asked
-// last, so every result passes through it, including nil.
+// Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
+func (c *Client) Where(err error) Place {
+	at := Place{node: c.Base()}
+	if failed, ok := errors.AsType[*url.Error](err); ok {
+		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
+			at.node = c.Nodes[i]
+		}
+	}
+	if transport, ok := c.HTTP.Transport.(*http.Transport); ok && transport.Proxy != nil {
+		if proxy, err := transport.Proxy(&http.Request{URL: at.node}); err == nil && proxy != nil {
+			at.proxy = proxy.Scheme + "://" + proxy.Host
+		}
+	}
+	return at
+}
+
+// Explained rewords an error of c.API for the command line. A status other than 2xx stays a
+// *jetonclient.Error for errors.As.
 func (c *Client) Explained(err error) error {
+	if _, done := errors.AsType[*explainedError](err); done || err == nil {
+		return err
+	}
 	var each interface{ Unwrap() []error }
 	var failures []error
 	if errors.Is(err, jetonclient.ErrUnavailable) && errors.As(err, &each) {
@@ -48,103 +63,67 @@ func (c *Client) Explained(err error) error {
 	}
 	refused, responded := errors.AsType[*jetonclient.Error](err)
 	failed, unreachable := errors.AsType[*url.Error](err)
+	at := c.Where(err)
 	switch {
 	case responded:
-		c.moveTo(c.API.URL())
-		return c.refusal(refused)
-	case err == nil:
-		c.moveTo(c.API.URL())
-		return nil
-	case !unreachable:
-		return unprefixedError{err}
+		return at.refusal(refused)
+	case !unreachable: // report adds the prefix to every error
+		return &explainedError{strings.TrimPrefix(err.Error(), "jeton: "), err}
+	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
+		return &explainedError{fmt.Sprintf("the request was sent to %s, but no response arrived (%v); %s", at, failed.Err, outcomeUnknown), err}
+	case len(failures) > 1:
+		return fmt.Errorf("none of the %d nodes can answer; the last one: %w", len(failures), at.explain(failed))
 	}
-	c.moveTo(failed.URL)
-	err = c.noResponse(errors.Is(err, jetonclient.ErrOutcomeUnknown), failed)
-	if len(failures) > 1 {
-		return fmt.Errorf("none of the %d nodes can answer; the last one: %w", len(failures), err)
-	}
-	return err
+	return at.explain(failed)
 }
 
-// unprefixedError leaves out the "jeton: " of package client, which report adds to every error.
-type unprefixedError struct{ error }
-
-func (e unprefixedError) Error() string { return strings.TrimPrefix(e.error.Error(), "jeton: ") }
-
-func (e unprefixedError) Unwrap() error { return e.error }
-
-func (c *Client) moveTo(node string) {
-	if u, err := url.Parse(node); err == nil && *u != *c.Base {
-		c.Base = u
+// ExplainedStream is Explained for a list or a download, of which a part has arrived if begun is true.
+func (c *Client) ExplainedStream(err error, begun bool) error {
+	if lost, ok := errors.AsType[*url.Error](err); ok && begun {
+		return fmt.Errorf("the response of %s was cut off: %w", c.Where(err), lost.Err)
 	}
+	return c.Explained(err)
 }
 
-// ServerError is a response with a status other than 2xx.
-type ServerError struct {
-	Status int
-	Reason string
-	Body   []byte
-	cause  error
+// explainedError is an error of package client in the words of the command line.
+type explainedError struct {
+	message string
+	cause   error
 }
 
-func (e *ServerError) Error() string { return fmt.Sprintf("%s (HTTP %d)", e.Reason, e.Status) }
+func (e *explainedError) Error() string { return e.message }
 
-func (e *ServerError) Unwrap() error { return e.cause }
+func (e *explainedError) Unwrap() error { return e.cause }
 
 // refusal is the error for a response, which may come from a proxy.
-func (c *Client) refusal(cause *jetonclient.Error) error {
-	e := &ServerError{Status: cause.Status, Reason: Visible(cause.Reason), Body: cause.Body, cause: cause}
-	location := cause.Response.Header.Get("Location")
-	invalid, isInvalid := strings.CutPrefix(e.Reason, "Validation Failed: 1: ")
+func (at Place) refusal(e *jetonclient.Error) error {
+	reason, location := Visible(e.Reason), e.Response.Header.Get("Location")
+	invalid, isInvalid := strings.CutPrefix(reason, "Validation Failed: 1: ")
 	switch {
+	case e.Type == "response_too_large":
+		return errors.New(reason)
 	case e.Status/100 == 2:
-		return fmt.Errorf("the response of %s %w", c.Where(), ErrNotExpected)
+		return fmt.Errorf("the response of %s %w", at, ErrNotExpected)
 	case isInvalid && !strings.Contains(invalid, ";2: "): // the only error needs no number
-		e.Reason = strings.TrimSuffix(invalid, ";")
+		reason = strings.TrimSuffix(invalid, ";")
 	case e.Status/100 == 3 && location != "":
-		e.Reason = fmt.Sprintf("the server redirects to %q, which this command does not follow: give the right address with --url", location)
+		reason = fmt.Sprintf("the server redirects to %q, which this command does not follow: give the right address with --url", location)
 	case e.Status == http.StatusBadRequest && strings.Contains(string(e.Body), "HTTP request to an HTTPS server"):
-		e.Reason = "the server speaks TLS: use https:// in --url"
+		reason = "the server speaks TLS: use https:// in --url"
 	}
-	if cause.Response.Header.Get("X-Elastic-Product") != "" {
-		return e
+	if e.Response.Header.Get("X-Elastic-Product") == "" {
+		if at.proxy != "" {
+			reason = "no response from " + at.String() + ": " + reason
+		}
+		if errors.Is(e, jetonclient.ErrOutcomeUnknown) && e.Status != http.StatusInternalServerError {
+			reason += "; " + outcomeUnknown
+		}
 	}
-	if c.proxy() != "" {
-		e.Reason = "no response from " + c.Where() + ": " + e.Reason
-	}
-	if errors.Is(cause, jetonclient.ErrOutcomeUnknown) && e.Status != http.StatusInternalServerError {
-		e.Reason += "; " + outcomeUnknown
-	}
-	return e
+	return &explainedError{fmt.Sprintf("%s (HTTP %d)", reason, e.Status), e}
 }
-
-// noResponse is the error for a request whose response did not arrive. changeSent means that it
-// may have changed something.
-func (c *Client) noResponse(changeSent bool, err error) error {
-	if !changeSent {
-		return c.explain(err)
-	}
-	return &lostResponseError{c.Where(), withoutURL(err)}
-}
-
-func (c *Client) cutOff(err error) error {
-	return fmt.Errorf("the response of %s was cut off: %w", c.Where(), err)
-}
-
-// lostResponseError means that a change was sent, and its response did not arrive.
-type lostResponseError struct {
-	at    string
-	cause error
-}
-
-func (e *lostResponseError) Error() string {
-	return fmt.Sprintf("the request was sent to %s, but no response arrived (%v); %s", e.at, e.cause, outcomeUnknown)
-}
-
-func (e *lostResponseError) Unwrap() []error { return []error{e.cause, jetonclient.ErrOutcomeUnknown} }
 
 // UntrustedError means that no trusted CA signed the certificate of the server.
-type UntrustedError struct{ at string }
+type UntrustedError struct{ at Place }
 
 func (e *UntrustedError) Error() string {
 	return fmt.Sprintf("the certificate of %s is signed by an unknown authority: give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT", e.at)
@@ -158,14 +137,13 @@ func (e *NoCAError) Error() string {
 }
 
 // explain turns a failure to reach a node into a message that says what to do.
-func (c *Client) explain(err error) error {
+func (at Place) explain(err *url.Error) error {
 	var unknownAuthority x509.UnknownAuthorityError
 	var wrongName x509.HostnameError
 	var network *net.OpError
-	at := c.Where()
 	switch {
 	case errors.As(err, &network) && network.Op == "proxyconnect":
-		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, c.Base.Hostname())
+		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL", at)
 	case errors.As(err, &unknownAuthority):
@@ -174,21 +152,8 @@ func (c *Client) explain(err error) error {
 		return fmt.Errorf("the certificate of %s is for another address: %w", at, wrongName)
 	case errors.Is(err, http.ErrSchemeMismatch):
 		return fmt.Errorf("%s speaks plain HTTP: use http:// in --url", at)
-	case errors.Is(err, context.DeadlineExceeded) || isTimeout(err):
+	case errors.Is(err, context.DeadlineExceeded) || err.Timeout():
 		return fmt.Errorf("%s did not answer in time", at)
 	}
-	return fmt.Errorf("cannot reach %s: %w", at, withoutURL(err))
-}
-
-// withoutURL removes the method and the address that net/http adds to an error.
-func withoutURL(err error) error {
-	if failed, ok := errors.AsType[*url.Error](err); ok {
-		return failed.Err
-	}
-	return err
-}
-
-func isTimeout(err error) bool {
-	var t interface{ Timeout() bool }
-	return errors.As(err, &t) && t.Timeout()
+	return fmt.Errorf("cannot reach %s: %w", at, err.Err)
 }

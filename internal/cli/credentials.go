@@ -72,7 +72,7 @@ func (p *Program) NewClient(f ClientFlags) (*Client, error) {
 	return c, err
 }
 
-// AnonymousClient is like client, but ignores all credentials.
+// AnonymousClient is like NewClient, but ignores all credentials.
 func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	var nodes []*url.URL
 	for address := range strings.SplitSeq(cmp.Or(f.url, p.Getenv("JETON_URL"), defaultURL), ",") {
@@ -104,7 +104,7 @@ func (p *Program) WithClient(f *ClientFlags, run func(ctx context.Context, c *Cl
 			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints", err)
 		}
 		p.warnRefusedPassword(c.Authorization)
-		return fmt.Errorf("%w; check the credentials for %s in your flags, or in JETON_USER, JETON_PASSWORD and JETON_TOKEN", err, c.Base)
+		return fmt.Errorf("%w; check the credentials for %s in your flags, or in JETON_USER, JETON_PASSWORD and JETON_TOKEN", err, c.Base())
 	}
 }
 
@@ -234,23 +234,24 @@ func (p *Program) userPassword(user, file string) (string, error) {
 	return password, err
 }
 
-// AddTrustedCAs makes the client trust the cluster's CAs too, if it was given CAs to trust.
+// AddTrustedCAs returns a client that trusts the cluster's CAs too, if c was given CAs to trust.
 // During a rotation, the nodes switch to certificates from the new CA.
-func (c *Client) AddTrustedCAs(cas string) {
+func (c *Client) AddTrustedCAs(cas string) *Client {
 	transport, ok := c.HTTP.Transport.(*http.Transport)
 	if !ok || transport.TLSClientConfig.RootCAs == nil {
-		return
+		return c
 	}
 	roots := transport.TLSClientConfig.RootCAs.Clone()
 	if !roots.AppendCertsFromPEM([]byte(cas)) || roots.Equal(transport.TLSClientConfig.RootCAs) {
-		return
+		return c
 	}
 	next := transport.Clone()
 	next.TLSClientConfig.RootCAs = roots
 	next.DialTLSContext = dialTLS(next.TLSClientConfig)
-	h := *c.HTTP // a request to a slow node may still be using it
-	h.Transport = next
-	c.HTTP = &h
+	h, other := *c.HTTP, *c // a request to a slow node may still be using c
+	h.Transport, other.HTTP = next, &h
+	c, _ = other.to(c.Nodes...) // these addresses were accepted before
+	return c
 }
 
 // ClientCommand is the work of a command that has a client.

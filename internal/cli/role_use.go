@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"net/http"
 	"slices"
 	"sync"
 
@@ -11,9 +10,8 @@ import (
 
 // RoleNames returns the roles that exist; for a delegate, those that it may grant.
 func (c *Client) RoleNames(ctx context.Context) ([]string, error) {
-	var answer struct{ Roles []string }
-	err := c.Do(ctx, Request{Method: http.MethodGet, Path: "/_jeton/role"}, &answer)
-	return answer.Roles, err
+	names, err := c.API.RoleNames(ctx)
+	return names, c.Explained(err)
 }
 
 // WarnMissingRoles names roles that do not exist. They may be created later.

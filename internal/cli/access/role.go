@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"net/http"
 	"slices"
 	"strings"
@@ -106,12 +107,18 @@ For all other privileges, such as those in the cluster itself, write the role as
 		if err != nil {
 			return err
 		}
+		var created bool
 		if file != "" {
-			result, err = record.Put(ctx, c, cli.RoleURL(args[0]), descriptor, result)
+			var put jetonclient.PutResult
+			put, err = c.API.PutRecord(ctx, jetonclient.RoleKind, args[0], descriptor, jetonclient.Condition{})
+			created = put.Created
 		} else {
-			result, err = putRole(ctx, c, role, result)
+			created, err = c.API.PutRole(ctx, role)
 		}
 		if err != nil {
+			return c.Explained(err)
+		}
+		if result, err = record.PutResult(created, result); err != nil {
 			return err
 		}
 		return p.Changed(output, args[0], result)
@@ -126,15 +133,6 @@ For all other privileges, such as those in the cluster itself, write the role as
 		return put(ctx, c, args)
 	})
 	return cmd
-}
-
-// putRole returns what PutResult does.
-func putRole(ctx context.Context, c *cli.Client, role jetonclient.Role, expected string) (result string, err error) {
-	created, err := c.API.PutRole(ctx, role)
-	if err != nil {
-		return "", c.Explained(err)
-	}
-	return record.PutResult(created, expected)
 }
 
 func roleOfFlags(name string, applications []string, delegation account.Delegation) (jetonclient.Role, error) {
@@ -184,9 +182,12 @@ func roleListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		list := cli.NewListing(p.Stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
-		err := list.Finish(cli.ReadByName(ctx, c, cli.RolesURL, func(name string, descriptor json.RawMessage) error {
-			role := roleInfo{Name: name, Descriptor: descriptor}
-			if err := json.Unmarshal(descriptor, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
+		roles := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
+			return c.API.DescribeRecords(ctx, jetonclient.RoleKind, jetonclient.Filter{})
+		}
+		err := list.Finish(cli.EachSorted(ctx, c, roles, func(d jetonclient.Description) string { return d.Name }, func(d jetonclient.Description) error {
+			role := roleInfo{Name: d.Name, Descriptor: d.JSON}
+			if err := json.Unmarshal(d.JSON, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
 				return err
 			}
 			return list.Add(role)
@@ -246,13 +247,9 @@ func roleDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 
 // noteHolders says who still has a role that was deleted.
 func noteHolders(ctx context.Context, p *cli.Program, c *cli.Client, role string) {
-	var h struct {
-		Accounts  []string `json:"service_accounts"`
-		Users     []string `json:"users"`
-		FileUsers []string `json:"file_users"`
-	}
-	if err := c.Do(ctx, cli.Request{Method: http.MethodGet, Path: "/_jeton/role/" + cli.Segment(role) + "/holders"}, &h); err != nil {
-		p.Notef("warning: cannot tell who had the role: %v", err)
+	h, err := c.API.RoleHolders(ctx, role)
+	if err != nil {
+		p.Notef("warning: cannot tell who had the role: %v", c.Explained(err))
 		return
 	}
 	var groups []string

@@ -10,9 +10,11 @@ import (
 	"jeton/internal/cli"
 )
 
+const maxRoleFile = 16 << 20
+
 // readRoleFile reads the JSON object of --file. The node checks what is in it.
 func readRoleFile(p *cli.Program, path string) (json.RawMessage, error) {
-	text, err := p.ReadText(path, cli.MaxAnswer)
+	text, err := p.ReadText(path, maxRoleFile)
 	if err != nil {
 		return nil, fmt.Errorf("--file: %w", err)
 	}

@@ -2,27 +2,16 @@ package access
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/cli/record"
 	"jeton/internal/shell"
 )
-
-// userInfo is a user in the output of -o json, in the API's form.
-type userInfo struct {
-	Username string          `json:"username"`
-	Roles    []string        `json:"roles"`
-	FullName *string         `json:"full_name"`
-	Email    *string         `json:"email"`
-	Metadata json.RawMessage `json:"metadata,omitempty"`
-	Enabled  bool            `json:"enabled"`
-}
 
 func UserCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
@@ -35,21 +24,30 @@ machines and programs use service accounts: 'jeton account'.`,
 		userCreateCommand(p, &f),
 		userListCommand(p, &f),
 		userPasswordCommand(p, &f),
-		userChangeCommand(p, &f, "enable", "Enable a user", http.MethodPut, "/_enable"),
-		userChangeCommand(p, &f, "disable", "Disable a user: no node accepts the password until the user is enabled", http.MethodPut, "/_disable"),
-		userChangeCommand(p, &f, "delete", "Delete a user", http.MethodDelete, ""),
+		userChangeCommand(p, &f, "enable", "Enable a user", (*jetonclient.Client).EnableUser),
+		userChangeCommand(p, &f, "disable", "Disable a user: no node accepts the password until the user is enabled", (*jetonclient.Client).DisableUser),
+		userChangeCommand(p, &f, "delete", "Delete a user", (*jetonclient.Client).DeleteUser),
 	)
 	f.Register(cmd.PersistentFlags())
 	return cmd
 }
 
-const usersURL = "/_security/user"
-
-func userURL(name string) string { return usersURL + "/" + cli.Segment(name) }
-
 // getUser returns a user. The error is a *MissingError if it does not exist.
-func getUser(ctx context.Context, c *cli.Client, name string) (userInfo, error) {
-	return cli.FindByName[userInfo](ctx, c, "user", usersURL, name)
+func getUser(ctx context.Context, c *cli.Client, name string) (jetonclient.User, error) {
+	u, err := c.API.User(ctx, name)
+	if cli.IsNotFound(err) {
+		return u, c.Missing("user", name)
+	}
+	return u, c.Explained(err)
+}
+
+// changed prints the result of a request that changes a user.
+func changed(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, name, result string, err error) error {
+	if err != nil {
+		lookup := func(ctx context.Context, name string) (jetonclient.User, error) { return getUser(ctx, c, name) }
+		return cli.MissingOr(ctx, c.Explained(err), lookup, name)
+	}
+	return p.Changed(output, name, result)
 }
 
 const newPasswordHelp = `The command asks for the new password twice. Without a terminal, stdin contains it.
@@ -100,17 +98,14 @@ func userCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		change := struct {
-			userInfo
-			Password string `json:"password,omitempty"` // none: it stays
-		}{userInfo: u}
-		change.Username = args[0]
+		var password string // none: it stays
+		u.Username = args[0]
 		if result == "created" || cmd.Flags().Changed("role") {
-			change.Roles = roles
+			u.Roles = roles
 		}
 		if result == "created" {
-			change.Enabled = true
-			if change.Password, err = newPassword(p, args[0], file); err != nil {
+			u.Enabled = true
+			if password, err = newPassword(p, args[0], file); err != nil {
 				return err
 			}
 			// Somebody may have created the user while this command waited for the password.
@@ -119,7 +114,11 @@ func userCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 				return err
 			}
 		}
-		if result, err = record.Put(ctx, c, userURL(args[0]), change, result); err != nil {
+		created, err := c.API.PutUser(ctx, u, jetonclient.Secret(password))
+		if err != nil {
+			return c.Explained(err)
+		}
+		if result, err = record.PutResult(created, result); err != nil {
 			return err
 		}
 		p.WarnMissingRoles(ctx, c, roles)
@@ -136,10 +135,10 @@ func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	}
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES"}, func(u userInfo) []string {
+		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES"}, func(u jetonclient.User) []string {
 			return []string{u.Username, cli.YesNo(u.Enabled), cli.RoleList(u.Roles)}
 		})
-		return list.Finish(cli.ReadByName(ctx, c, usersURL, func(_ string, u userInfo) error { return list.Add(u) }))
+		return list.Finish(cli.EachSorted(ctx, c, c.API.Users, func(u jetonclient.User) string { return u.Username }, list.Add))
 	})
 	return cmd
 }
@@ -161,23 +160,16 @@ If you do not know any password, use 'jeton reset-password' on a node's machine.
 		if err != nil {
 			return err
 		}
-		r := cli.Request{Method: http.MethodPut, Path: userURL(args[0]) + "/_password", Body: map[string]string{"password": password}}
-		if err := c.Do(ctx, r, nil); err != nil {
-			return cli.MissingOr(ctx, err, func(ctx context.Context, name string) (userInfo, error) { return getUser(ctx, c, name) }, args[0])
-		}
-		return p.Changed(output, args[0], "updated")
+		return changed(ctx, p, c, output, args[0], "updated", c.API.SetPassword(ctx, args[0], jetonclient.Secret(password)))
 	})
 	return cmd
 }
 
-func userChangeCommand(p *cli.Program, f *cli.ClientFlags, verb, short, method, path string) *cobra.Command {
+func userChangeCommand(p *cli.Program, f *cli.ClientFlags, verb, short string, change func(*jetonclient.Client, context.Context, string) error) *cobra.Command {
 	cmd := &cobra.Command{Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1)}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		if err := c.Do(ctx, cli.Request{Method: method, Path: userURL(args[0]) + path}, nil); err != nil {
-			return cli.MissingOr(ctx, err, func(ctx context.Context, name string) (userInfo, error) { return getUser(ctx, c, name) }, args[0])
-		}
-		return p.Changed(output, args[0], verb+"d")
+		return changed(ctx, p, c, output, args[0], verb+"d", change(c.API, ctx, args[0]))
 	})
 	return cmd
 }

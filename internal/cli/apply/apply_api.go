@@ -5,13 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 
 	jetonclient "jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/apply"
 	"jeton/internal/cli"
-	"jeton/internal/cli/record"
+	"jeton/internal/resource"
 )
 
 // configAPI is the cluster as package apply needs it.
@@ -26,13 +25,12 @@ func newConfigAPI(c *cli.Client) configAPI {
 
 // Config implements apply.Cluster.
 func (a configAPI) Config(ctx context.Context) (config response.Config, err error) {
-	get := cli.Request{Method: http.MethodGet, Path: cli.ConfigURL}
-	err = a.client.ReadList(ctx, get, "records", map[string]any{"account": &config.Account}, func(r *cli.JSONReader) error {
-		return cli.ReadElements(r, func(record response.Record) error {
-			config.Records = append(config.Records, record)
-			return nil
-		})
-	})
+	all, err := a.client.API.Configuration(cli.Streaming(ctx))
+	err = a.client.ExplainedStream(err, len(all.Records) > 0)
+	config.Account = all.Account
+	for _, r := range all.Records {
+		config.Records = append(config.Records, response.Record{Kind: apply.Kind(r.Kind), Name: r.Name, ETag: r.ETag, Body: r.Body})
+	}
 	if cli.IsStatus(err, http.StatusBadRequest) {
 		err = fmt.Errorf("%w; if the node runs an earlier release, upgrade it", err)
 	}
@@ -41,25 +39,21 @@ func (a configAPI) Config(ctx context.Context) (config response.Config, err erro
 
 // Check implements apply.Cluster.
 func (a configAPI) Check(ctx context.Context, changes []response.Record) ([]response.CheckedChange, error) {
-	var checked response.CheckedChanges
-	body := map[string][]response.Record{"changes": changes}
-	err := a.client.Do(ctx, cli.Request{Method: http.MethodPost, Path: cli.ConfigURL + "/_check", Body: body, Reads: true}, &checked)
-	return checked.Changes, markBusy(err)
+	records := make([]jetonclient.Record, len(changes))
+	for i, r := range changes {
+		records[i] = jetonclient.Record{Kind: string(r.Kind), Name: r.Name, ETag: r.ETag, Body: r.Body}
+	}
+	results, err := a.client.API.CheckChanges(ctx, records)
+	checked := make([]response.CheckedChange, len(results))
+	for i, result := range results {
+		checked[i] = response.CheckedChange(result)
+	}
+	return checked, markBusy(a.client.Explained(err))
 }
 
 // Do implements apply.Cluster.
 func (a configAPI) Do(ctx context.Context, s apply.Step) error {
-	r := cli.Request{Method: http.MethodPut, Path: recordURL(s.ID), Body: s.Body}
-	if s.Action == apply.Delete {
-		r.Method, r.Body = http.MethodDelete, nil
-	}
-	if s.Action == apply.Create {
-		r.Path += "?if_none_match=*"
-	} else if s.Kind != apply.Token {
-		r.Path += "?if_match=" + url.QueryEscape(s.ETag)
-	}
-	c := *a.client // a client remembers which node responds, so goroutines cannot share one
-	switch err := c.Do(ctx, r, nil); {
+	switch err := a.client.Explained(send(ctx, a.client.API, s)); {
 	case s.Kind == apply.Token && cli.IsNotFound(err):
 		return nil
 	case cli.IsStatus(err, http.StatusPreconditionFailed):
@@ -81,24 +75,28 @@ func markBusy(err error) error {
 
 // mayHaveHappened reports whether a change may have been made in spite of its error.
 func mayHaveHappened(err error) bool {
-	if refused, ok := errors.AsType[*cli.ServerError](err); ok {
-		return refused.Status >= http.StatusInternalServerError && refused.Status != http.StatusServiceUnavailable
+	if status := cli.Status(err); status != 0 {
+		return status >= http.StatusInternalServerError && status != http.StatusServiceUnavailable
 	}
 	return errors.Is(err, cli.ErrNotExpected) || errors.Is(err, jetonclient.ErrOutcomeUnknown)
 }
 
-func recordURL(id apply.ID) string {
-	account, name := id.Split()
-	switch id.Kind {
-	case apply.Role:
-		return cli.RoleURL(name)
-	case apply.Issuer:
-		return record.IssuerURL(name)
-	case apply.Trust:
-		return record.TrustURL(account, name)
-	case apply.Token:
-		return cli.TokenPath(account, name)
-	default:
-		return cli.AccountURL(account)
+func send(ctx context.Context, api *jetonclient.Client, s apply.Step) error {
+	if s.Kind == apply.Token {
+		account, name := s.Split()
+		return api.RevokeToken(ctx, account, name)
 	}
+	kind := jetonclient.RoleKind
+	if row := resource.Find(string(s.Kind)); row != nil {
+		kind = jetonclient.Kind{Name: row.Name, Path: row.Path}
+	}
+	condition := jetonclient.Condition{IfMatch: s.ETag}
+	if s.Action == apply.Create {
+		condition = jetonclient.Condition{IfAbsent: true}
+	}
+	if s.Action == apply.Delete {
+		return api.DeleteRecord(ctx, kind, s.Name, jetonclient.DeleteOptions{Condition: condition})
+	}
+	_, err := api.PutRecord(ctx, kind, s.Name, s.Body, condition)
+	return err
 }

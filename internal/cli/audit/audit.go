@@ -3,46 +3,18 @@ package audit
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/timevalue"
 	"jeton/security/token"
 )
-
-// auditResult is the response of GET /_jeton/audit, and the output of -o json.
-type auditResult struct {
-	Nodes    []auditNode `json:"nodes"`
-	Complete *bool       `json:"complete,omitempty"` // nil from an older release
-	More     bool        `json:"more"`
-	Events   []struct {
-		Time     int64           `json:"time"` // Unix milliseconds
-		Node     string          `json:"node"`
-		Action   string          `json:"action"`
-		Outcome  string          `json:"outcome"`
-		User     string          `json:"user,omitempty"`
-		Address  string          `json:"address,omitempty"`
-		Claimed  string          `json:"claimed_address,omitempty"`
-		Sentence string          `json:"sentence"`
-		Event    json.RawMessage `json:"event"`
-	} `json:"events"`
-}
-
-type auditNode struct {
-	Name          string `json:"name"`
-	Status        string `json:"status"`
-	Problem       string `json:"problem,omitempty"`
-	CompleteSince int64  `json:"complete_since,omitempty"` // Unix milliseconds
-}
 
 func AuditCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
@@ -84,25 +56,19 @@ each node that may lack events, and says before which time.
 		return nil
 	}
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		query := url.Values{"limit": {strconv.Itoa(limit)}}
-		for name, value := range map[string]string{
-			"account": account, "token_name": tokenName, "action": action, "only": only.Value, "since": string(since), "until": string(until),
-		} {
-			if value != "" {
-				query.Set(name, value)
-			}
-		}
-		var result auditResult
-		if err := c.Do(ctx, cli.Request{Method: http.MethodGet, Path: "/_jeton/audit?" + query.Encode()}, &result); err != nil {
-			return err
+		result, err := c.API.SearchAudit(ctx, jetonclient.AuditQuery{
+			Account: account, TokenName: tokenName, Action: action, Only: only.Value, Since: string(since), Until: string(until), Limit: limit,
+		})
+		if err != nil {
+			return c.Explained(err)
 		}
 		return printAudit(p, output, result)
 	})
 	return cmd
 }
 
-func printAudit(p *cli.Program, output *cli.Choice, result auditResult) error {
-	searched := slices.ContainsFunc(result.Nodes, func(n auditNode) bool { return n.Status == "searched" || n.Status == "partial" })
+func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResult) error {
+	searched := slices.ContainsFunc(result.Nodes, func(n jetonclient.AuditNode) bool { return n.Status == "searched" || n.Status == "partial" })
 	t := cli.Table{Header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT"}}
 	for _, e := range result.Events {
 		from := e.Address

@@ -9,7 +9,6 @@ import (
 	"io"
 	"io/fs"
 	"iter"
-	"net/http"
 	"os"
 	"strconv"
 	"strings"
@@ -18,11 +17,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/admin/backup"
+	jetonclient "jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/cli"
 )
-
-const backupPath = "/_jeton/backup"
 
 func BackupCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
@@ -93,9 +91,12 @@ damaged backup is not kept.`,
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error { return cli.CheckParentDir(args[0]) }
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		r, err := saveRequest(p, passphraseFile)
-		if err != nil {
-			return err
+		var passphrase string
+		if passphraseFile != "" {
+			var err error
+			if passphrase, err = p.ReadPassphrase(passphraseFile); err != nil {
+				return err
+			}
 		}
 		if args[0] != "-" {
 			var stop func()
@@ -103,10 +104,8 @@ damaged backup is not kept.`,
 			defer stop()
 		}
 		download := func(to io.Writer) error {
-			return c.Download(ctx, r, func(from io.Reader) error {
-				_, err := io.Copy(to, from)
-				return err
-			})
+			written, err := c.API.SaveBackup(cli.Streaming(ctx), to, jetonclient.Secret(passphrase))
+			return c.ExplainedStream(err, written > 0)
 		}
 		if args[0] == "-" {
 			return saveToStdout(p, download)
@@ -114,16 +113,6 @@ damaged backup is not kept.`,
 		return saveToFile(p, args[0], force, download)
 	})
 	return cmd
-}
-
-func saveRequest(p *cli.Program, passphraseFile string) (cli.Request, error) {
-	r := cli.Request{Method: http.MethodGet, Path: backupPath}
-	if passphraseFile == "" {
-		return r, nil
-	}
-	passphrase, err := p.ReadPassphrase(passphraseFile)
-	r.Method, r.Reads, r.Body = http.MethodPost, true, map[string]string{"passphrase": passphrase}
-	return r, err
 }
 
 func saveToFile(p *cli.Program, path string, force bool, download func(io.Writer) error) error {

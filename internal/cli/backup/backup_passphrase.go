@@ -3,44 +3,34 @@ package backup
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"unicode/utf8"
 
 	"jeton/admin/backup"
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/localfile"
 )
 
-// passphraseLine returns the line that precedes the backup in a restore.
+// restorePassphrase reads the passphrase of a backup.
 //
 // A key may have been sealed with bytes that differ from the text of the passphrase file: a
 // scheduled backup keeps bytes that JSON would replace, and the first two releases did not
-// convert UTF-16. For such a file, the line has whichever form opens the key.
-func passphraseLine(p *cli.Program, path string, of *bufio.Reader) ([]byte, error) {
+// convert UTF-16. For such a file, it returns whichever form opens the key.
+func restorePassphrase(p *cli.Program, path string, of *bufio.Reader) (jetonclient.Secret, error) {
 	var raw string
 	passphrase, err := p.ReadWith(func(data []byte) (string, error) {
 		raw = localfile.Text(string(data))
 		return localfile.Secret(data)
 	}, path, cli.MaxSecretFile)
 	if err != nil {
-		return nil, fmt.Errorf("--passphrase-file: %w", err)
+		return "", fmt.Errorf("--passphrase-file: %w", err)
 	}
 	p.Warn(cli.DoubtsAbout("the passphrase of --passphrase-file", passphrase))
-	var line struct {
-		Text  string `json:"passphrase,omitempty"`
-		Bytes []byte `json:"passphrase_base64,omitempty"`
+	if raw == passphrase && utf8.ValidString(raw) || !opens(raw, of) {
+		return jetonclient.Secret([]rune(passphrase)), nil // replaces what is not UTF-8, as backup save does
 	}
-	switch {
-	case raw == passphrase && utf8.ValidString(raw), !opens(raw, of):
-		line.Text = passphrase
-	case utf8.ValidString(raw):
-		line.Text = raw
-	default:
-		line.Bytes = []byte(raw)
-	}
-	data, err := json.Marshal(line)
-	return append(data, '\n'), err
+	return jetonclient.Secret(raw), nil
 }
 
 // opens reports whether the passphrase decrypts the CA's key. It consumes nothing of the backup.

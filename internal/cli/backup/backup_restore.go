@@ -2,26 +2,23 @@ package backup
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"jeton/admin/backup"
-	"jeton/httpapi/response"
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/shell"
 )
 
 type restoreFlags struct {
-	passphraseFile    string
-	id                string
-	bringBack, dryRun bool
+	jetonclient.RestoreOptions
+	passphraseFile string
 }
 
 func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
@@ -37,9 +34,9 @@ unless you give the backup's passphrase. Try it with --dry-run first.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
-	cmd.Flags().StringVar(&r.id, "id", "", "name of the restore; use the same name to repeat it safely (default a random one)")
-	cmd.Flags().BoolVar(&r.bringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
-	cmd.Flags().BoolVar(&r.dryRun, "dry-run", false, "show what the restore would do, and change nothing")
+	cmd.Flags().StringVar(&r.ID, "id", "", "name of the restore; use the same name to repeat it safely (default a random one)")
+	cmd.Flags().BoolVar(&r.BringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
+	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what the restore would do, and change nothing")
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if args[0] == "-" && (r.passphraseFile == "-" || f.PasswordFile == "-" || f.TokenFile == "-") {
@@ -48,14 +45,14 @@ unless you give the backup's passphrase. Try it with --dry-run first.`,
 		return nil
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		body, err := restoreBody(p, args[0], r.passphraseFile)
+		body, err := restoreBody(p, args[0], &r)
 		if err != nil {
 			return err
 		}
 		defer body.Close()
-		var answer response.Restore
-		if err := c.Upload(ctx, r.path(), body, &answer); err != nil {
-			return err
+		answer, err := c.API.RestoreBackup(cli.Streaming(ctx), body, r.RestoreOptions)
+		if err != nil {
+			return c.Explained(err)
 		}
 		err = p.Print(output, answer, func(w io.Writer) error {
 			explainRestore(p.Stderr, answer)
@@ -72,26 +69,8 @@ unless you give the backup's passphrase. Try it with --dry-run first.`,
 	return cmd
 }
 
-func (r restoreFlags) path() string {
-	query := url.Values{}
-	if r.id != "" {
-		query.Set("id", r.id)
-	}
-	if r.bringBack {
-		query.Set("bring_back", "true")
-	}
-	if r.dryRun {
-		query.Set("dry_run", "true")
-	}
-	path := backupPath + "/_restore"
-	if len(query) > 0 {
-		path += "?" + query.Encode()
-	}
-	return path
-}
-
-// restoreBody is the backup, after a line with the passphrase if there is one.
-func restoreBody(p *cli.Program, path, passphraseFile string) (io.ReadCloser, error) {
+// restoreBody opens the backup, and reads its passphrase into r if there is one.
+func restoreBody(p *cli.Program, path string, r *restoreFlags) (io.ReadCloser, error) {
 	f, err := openBackup(p, path)
 	if err != nil {
 		return nil, err
@@ -107,16 +86,15 @@ func restoreBody(p *cli.Program, path, passphraseFile string) (io.ReadCloser, er
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s: %w; nothing was changed", path, err), f.Close())
 	}
-	var head []byte
-	if passphraseFile != "" {
-		if head, err = passphraseLine(p, passphraseFile, text); err != nil {
+	if r.passphraseFile != "" {
+		if r.Passphrase, err = restorePassphrase(p, r.passphraseFile, text); err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
 	}
 	return struct {
 		io.Reader
 		io.Closer
-	}{io.MultiReader(bytes.NewReader(head), text), f}, nil
+	}{text, f}, nil
 }
 
 // checkBackup reads the file to its end, and seeks back to its start. It leaves the records to
@@ -129,7 +107,7 @@ func checkBackup(file io.ReadSeeker) error {
 	return err
 }
 
-// outcomeText has the texts for response.RestoredRecords.What.
+// outcomeText has the texts for jetonclient.RestoredRecords.What.
 var outcomeText = map[string]string{
 	"stays_revoked": "stays revoked",
 	"stays_as_is":   "keeps its later change",
@@ -140,7 +118,7 @@ var outcomeText = map[string]string{
 
 const maxShown = 20 // names in a row of the table; -o json has them all
 
-func restoreTable(r response.Restore) cli.Table {
+func restoreTable(r jetonclient.Restore) cli.Table {
 	t := cli.Table{Header: []string{"KIND", "OUTCOME", "TOTAL", "NAMES"}}
 	for _, l := range r.Records {
 		what, known := outcomeText[l.What]
@@ -157,7 +135,7 @@ func restoreTable(r response.Restore) cli.Table {
 }
 
 // explainRestore prints what is not in the table.
-func explainRestore(w io.Writer, r response.Restore) {
+func explainRestore(w io.Writer, r jetonclient.Restore) {
 	done := "restored"
 	if r.DryRun {
 		done = "nothing was changed; this would restore"

@@ -10,7 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"jeton/httpapi/response"
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 )
 
@@ -24,10 +24,9 @@ func CACommand(p *cli.Program) *cobra.Command {
 	return cmd
 }
 
-func getCA(ctx context.Context, c *cli.Client) (response.CA, error) {
-	var ca response.CA
-	err := c.Do(ctx, cli.Request{Method: http.MethodGet, Path: "/_jeton/ca"}, &ca)
-	return ca, err
+func getCA(ctx context.Context, c *cli.Client) (jetonclient.CA, error) {
+	ca, err := c.API.CA(ctx)
+	return ca, c.Explained(err)
 }
 
 func caStatusCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
@@ -50,7 +49,7 @@ func caStatusCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 // shortFingerprint is long enough to tell two CAs apart.
 func shortFingerprint(hex string) string { return hex[:min(len(hex), 16)] }
 
-func writeCA(w io.Writer, view response.CA) error {
+func writeCA(w io.Writer, view jetonclient.CA) error {
 	cas := cli.Table{Header: []string{"CA", "FINGERPRINT", "EXPIRES"}}
 	for _, ca := range view.CAs {
 		cas.Rows = append(cas.Rows, []string{ca.Role, ca.Fingerprint, day(ca.Expires)})
@@ -110,7 +109,7 @@ type caWaiter struct {
 	*cli.Program
 	client  *cli.Client
 	output  *cli.Choice
-	before  response.CA
+	before  jetonclient.CA
 	prepare bool
 	printed string // the latest progress
 }
@@ -122,12 +121,12 @@ func (w *caWaiter) rotate(ctx context.Context, timeout time.Duration) (err error
 	if w.prepare && w.before.Stage != "idle" && w.before.Stage != "prepared" {
 		return errors.New("another rotation is in progress: `jeton ca status` shows what it waits for")
 	}
-	r := cli.Request{Method: http.MethodPost, Path: "/_jeton/ca/_rotate"}
+	start := w.client.API.RotateCA
 	if w.prepare {
-		r.Body = map[string]bool{"prepare": true}
+		start = w.client.API.PrepareCA
 	}
-	if err := w.client.Do(ctx, r, nil); err != nil {
-		return err
+	if err := start(ctx); err != nil {
+		return w.client.Explained(err)
 	}
 	for {
 		done, err := w.poll(ctx)
@@ -144,8 +143,7 @@ func (w *caWaiter) rotate(ctx context.Context, timeout time.Duration) (err error
 // not answer: the node may be restarting.
 func (w *caWaiter) poll(ctx context.Context) (done bool, err error) {
 	view, err := getCA(ctx, w.client)
-	var refused *cli.ServerError
-	if errors.As(err, &refused) && refused.Status < http.StatusInternalServerError {
+	if status := cli.Status(err); status != 0 && status < http.StatusInternalServerError {
 		return false, err
 	}
 	if err != nil {
@@ -154,7 +152,7 @@ func (w *caWaiter) poll(ctx context.Context) (done bool, err error) {
 		}
 		return false, nil
 	}
-	w.client.AddTrustedCAs(view.Certificates)
+	w.client = w.client.AddTrustedCAs(view.Certificates)
 	waits := false
 	for _, n := range view.Nodes {
 		waits = waits || n.Waits != ""
@@ -171,7 +169,7 @@ func (w *caWaiter) poll(ctx context.Context) (done bool, err error) {
 
 // replaced reports whether the rotation is done. The stage alone does not tell: the node
 // that answers may not know yet that the rotation has started.
-func (w *caWaiter) replaced(view response.CA) bool {
+func (w *caWaiter) replaced(view jetonclient.CA) bool {
 	if view.Stage != "idle" {
 		return false
 	}
@@ -182,7 +180,7 @@ func (w *caWaiter) replaced(view response.CA) bool {
 }
 
 // currentCA is the fingerprint of the CA that signs certificates.
-func currentCA(view response.CA) string {
+func currentCA(view jetonclient.CA) string {
 	for _, ca := range view.CAs {
 		if ca.Role == "current" {
 			return ca.Fingerprint
@@ -197,7 +195,7 @@ var caProgress = map[string]string{
 	"renewing": "waiting until every node has a certificate from the new CA",
 }
 
-func (w *caWaiter) progress(view response.CA) {
+func (w *caWaiter) progress(view jetonclient.CA) {
 	stage, known := caProgress[view.Stage]
 	if !known {
 		return

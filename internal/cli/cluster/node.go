@@ -4,7 +4,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/cli"
 	"jeton/internal/safetext"
@@ -36,9 +36,6 @@ func NodeCommand(p *cli.Program) *cobra.Command {
 	cmd.AddCommand(nodeRecoverCommand(p)) // without client flags: it works on the disk of a stopped node
 	return cmd
 }
-
-// nodePath is the path of the member with this name.
-func nodePath(name string) string { return "/_jeton/nodes/" + cli.Segment(name) }
 
 func nodeListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
@@ -71,9 +68,9 @@ expires.`,
 	}
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		list, err := c.Members(ctx)
+		list, err := c.API.Members(ctx)
 		if err != nil {
-			return err
+			return c.Explained(err)
 		}
 		return p.Print(output, list, memberTable(list.Nodes).Write)
 	})
@@ -82,16 +79,16 @@ expires.`,
 
 // member returns the member with this name. It is the zero Member if it cannot be found:
 // the user may be allowed to change members, but not to list them.
-func member(ctx context.Context, c *cli.Client, name string) response.Member {
-	list, _ := c.Members(ctx)
-	i := slices.IndexFunc(list.Nodes, func(m response.Member) bool { return m.Name == name })
+func member(ctx context.Context, c *cli.Client, name string) jetonclient.Member {
+	list, _ := c.API.Members(ctx)
+	i := slices.IndexFunc(list.Nodes, func(m jetonclient.Member) bool { return m.Name == name })
 	if i < 0 {
-		return response.Member{}
+		return jetonclient.Member{}
 	}
 	return list.Nodes[i]
 }
 
-func memberTable(members []response.Member) cli.Table {
+func memberTable(members []jetonclient.Member) cli.Table {
 	t := cli.Table{Header: []string{"NAME", "ROLE", "STATE", "LAG", "CONTACT", "VERSION", "TRANSPORT", "HTTP", "CERTIFICATE", "ID"}}
 	for _, m := range members {
 		lag, contact, certificate := "", "", "" // unknown
@@ -132,14 +129,14 @@ to stdout:
 	cmd.Flags().Var(&ttl, "ttl", "how long the token is valid, such as 30m (default 24h)")
 	output := cli.OutputFlag(cmd.Flags(), "value", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		r := cli.Request{Method: http.MethodPost, Path: "/_jeton/join_token"}
-		if ttl != "" {
-			r.Body = map[string]cli.APITime{"ttl": ttl}
+		if ttl != "" && ttl.Duration() == 0 { // to the client, 0 means the default
+			return fmt.Errorf("--ttl must be greater than zero, but was %s", ttl)
 		}
-		var answer response.JoinToken
-		if err := c.Do(ctx, r, &answer); err != nil {
-			return err
+		token, expires, err := c.API.CreateJoinToken(ctx, ttl.Duration())
+		if err != nil {
+			return c.Explained(err)
 		}
+		answer := response.JoinToken{Value: token.Reveal(), Expires: expires}
 		fmt.Fprintf(p.Stderr, "valid for one node, until %s\n", answer.Expires.Local().Format(time.RFC3339))
 		if here := node.LocalOnlyAddresses(answer.Value); len(here) > 0 {
 			fmt.Fprintf(p.Stderr, "warning: other machines cannot connect to %s. To let them join, start that node with an address of its machine, such as -E network.host=_site_, and create another token\n", strings.Join(here, ", "))
@@ -168,8 +165,8 @@ only with an empty data directory and a new token.
 	}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		if err := c.Do(ctx, cli.Request{Method: http.MethodDelete, Path: nodePath(args[0])}, nil); err != nil {
-			return err
+		if err := c.API.RemoveNode(ctx, args[0]); err != nil {
+			return c.Explained(err)
 		}
 		if err := p.ChangedTo(output, args[0], "removed", args[0]+" was removed from the cluster"); err != nil {
 			return err
@@ -191,20 +188,20 @@ longer control the machine afterwards, replace cluster.join_secret on the other 
 	}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		if c.Nodes > 1 {
+		if len(c.Nodes) > 1 {
 			return cli.UsageErrorf("give the address of one node, the one to remove, with --url")
 		}
-		if err := c.Do(ctx, cli.Request{Method: http.MethodPost, Path: "/_jeton/nodes/_local/_leave"}, nil); err != nil {
-			return err
+		if err := c.API.Leave(ctx); err != nil {
+			return c.Explained(err)
 		}
-		at := c.Base.String()
+		at := c.API.URL()
 		return p.ChangedTo(output, at, "leaving", "the node at "+at+" is leaving the cluster and will stop")
 	})
 	return cmd
 }
 
 func nodePromoteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	return nodeVoteCommand(p, f, "promote", "voter", " will be a voter as soon as it has caught up", &cobra.Command{
+	return nodeVoteCommand(p, f, "promote", "voter", " will be a voter as soon as it has caught up", (*jetonclient.Client).PromoteNode, &cobra.Command{
 		Use:   "promote NAME",
 		Short: "Make a read replica a voter again",
 		Long:  "Make a read replica a voter again, as soon as it has caught up. Other members stay as they are.",
@@ -212,7 +209,7 @@ func nodePromoteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 }
 
 func nodeDemoteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	return nodeVoteCommand(p, f, "demote", "replica", " is now a read replica", &cobra.Command{
+	return nodeVoteCommand(p, f, "demote", "replica", " is now a read replica", (*jetonclient.Client).DemoteNode, &cobra.Command{
 		Use:   "demote NAME",
 		Short: "Make a member a read replica, which does not vote",
 		Long: `Make a member a read replica. It answers every request as before, but it does not
@@ -221,7 +218,7 @@ voter. The command fails while too few of the other voters answer.`,
 	})
 }
 
-func nodeVoteCommand(p *cli.Program, f *cli.ClientFlags, verb, role, done string, cmd *cobra.Command) *cobra.Command {
+func nodeVoteCommand(p *cli.Program, f *cli.ClientFlags, verb, role, done string, change func(*jetonclient.Client, context.Context, string) error, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.ExactArgs(1)
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
@@ -229,8 +226,8 @@ func nodeVoteCommand(p *cli.Program, f *cli.ClientFlags, verb, role, done string
 		if member(ctx, c, args[0]).Role == role {
 			result, done = "unchanged", " is already a "+role
 		}
-		if err := c.Do(ctx, cli.Request{Method: http.MethodPost, Path: nodePath(args[0]) + "/_" + verb}, nil); err != nil {
-			return err
+		if err := change(c.API, ctx, args[0]); err != nil {
+			return c.Explained(err)
 		}
 		return p.ChangedTo(output, args[0], result, args[0]+done)
 	})
@@ -245,16 +242,12 @@ func nodeTransferLeadershipCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Co
 	}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		r := cli.Request{Method: http.MethodPost, Path: "/_jeton/leadership/_transfer"}
 		name, result, done := strings.Join(args, ""), "transferred", "leadership was transferred"
-		if name != "" {
-			r.Body = map[string]string{"node": name}
-			if member(ctx, c, name).Leader {
-				result, done = "unchanged", name+" is already the leader"
-			}
+		if name != "" && member(ctx, c, name).Leader {
+			result, done = "unchanged", name+" is already the leader"
 		}
-		if err := c.Do(ctx, r, nil); err != nil {
-			return err
+		if err := c.API.TransferLeadership(ctx, name); err != nil {
+			return c.Explained(err)
 		}
 		return p.ChangedTo(output, name, result, done)
 	})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -27,9 +26,9 @@ func settingsListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the settings of the cluster", Args: cobra.NoArgs}
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		var all cli.ClusterSettings
-		if err := c.Do(ctx, cli.Request{Method: http.MethodGet, Path: cli.SettingsPath + "&include_defaults=true"}, &all); err != nil {
-			return err
+		all, err := c.API.Settings(ctx)
+		if err != nil {
+			return c.Explained(err)
 		}
 		t := cli.Table{Header: []string{"NAME", "VALUE", "SOURCE"}}
 		t.Rows = slices.Concat(settingRows(all.Persistent, "set"), settingRows(all.Defaults, "default"))
@@ -62,25 +61,21 @@ The settings of one node are in its jeton.yml instead.`,
 		Args: cobra.MinimumNArgs(1),
 	}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	values := map[string]*string{}
+	values := map[string]string{}
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		for i, arg := range args {
 			name, value, ok := strings.Cut(arg, "=")
 			if _, twice := values[name]; !ok || name == "" || twice {
 				return cli.UsageErrorf("argument %d must have the form NAME=VALUE, with a name that no other has", i+1)
 			}
-			values[name] = nil
-			if value != "" {
-				values[name] = &value
-			}
+			values[name] = value
 		}
 		return nil
 	}
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		var set cli.ClusterSettings
-		body := map[string]map[string]*string{"persistent": values}
-		if err := c.Do(ctx, cli.Request{Method: http.MethodPut, Path: cli.SettingsPath, Body: body}, &set); err != nil {
-			return err
+		set, err := c.API.ChangeSettings(ctx, values)
+		if err != nil {
+			return c.Explained(err)
 		}
 		return p.Print(output, set, cli.Text("set "+cli.Visible(strings.Join(slices.Sorted(maps.Keys(values)), ", "))+"\n"))
 	})

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"path/filepath"
 	"strings"
 	"time"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/localfile"
 	"jeton/internal/shell"
@@ -94,21 +94,15 @@ func (h *resetHelper) remove() error {
 
 // setPassword waits until the node has loaded the helper, then changes the password.
 func (h *resetHelper) setPassword(ctx context.Context, c *cli.Client, o resetOptions, password token.Secret) error {
-	as := *c
-	as.Authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(h.name+":"+h.password.Reveal()))
-	if err := h.waitAccepted(ctx, &as, o.timeout); err != nil {
+	c.Authorization = "Basic " + base64.StdEncoding.EncodeToString([]byte(h.name+":"+h.password.Reveal()))
+	if err := h.waitAccepted(ctx, c, o.timeout); err != nil {
 		return err
 	}
-	err := as.Do(ctx, cli.Request{
-		Method: http.MethodPost,
-		Path:   "/_security/user/" + url.PathEscape(o.user) + "/_password",
-		Body:   map[string]string{"password": password.Reveal()},
-	}, nil)
-	var refused *cli.ServerError
-	switch {
+	err := c.Explained(c.API.SetPassword(ctx, o.user, jetonclient.Secret(password.Reveal())))
+	switch status := cli.Status(err); {
 	case err == nil:
 		return nil
-	case errors.As(err, &refused) && (refused.Status < 500 || refused.Status == http.StatusServiceUnavailable):
+	case status != 0 && (status < 500 || status == http.StatusServiceUnavailable):
 		return fmt.Errorf("the password of [%s] was not changed: %w", cli.Visible(o.user), err)
 	}
 	return fmt.Errorf("the password of [%s] may have been changed or not; run this command again: %w", cli.Visible(o.user), err)
@@ -118,22 +112,21 @@ func (h *resetHelper) setPassword(ctx context.Context, c *cli.Client, o resetOpt
 func (h *resetHelper) waitAccepted(ctx context.Context, as *cli.Client, timeout time.Duration) error {
 	deadline := time.Now().Add(timeout)
 	for {
-		err := as.Do(ctx, cli.Request{Method: http.MethodGet, Path: "/_security/_authenticate"}, nil)
-		var refused *cli.ServerError
+		err := as.Explained(as.API.Authenticate(ctx))
 		late := time.Now().After(deadline)
 		switch {
 		case err == nil:
 			return nil
 		case ctx.Err() != nil:
 			return errors.New("interrupted; nothing was changed")
-		case !errors.As(err, &refused):
+		case cli.Status(err) == 0:
 			return err
-		case late && refused.Status != http.StatusUnauthorized:
-			return fmt.Errorf("the node at %s cannot change a password now: %w", as.Base, err)
+		case late && cli.Status(err) != http.StatusUnauthorized:
+			return fmt.Errorf("the node at %s cannot change a password now: %w", as.Base(), err)
 		case late && h.inData:
-			return fmt.Errorf("the node at %s does not accept the temporary user that this command added to %s: is that its path.data, and does the node run this release? %w", as.Base, h.dir, err)
+			return fmt.Errorf("the node at %s does not accept the temporary user that this command added to %s: is that its path.data, and does the node run this release? %w", as.Base(), h.dir, err)
 		case late:
-			return fmt.Errorf("the node at %s does not accept the temporary user that this command added to the users file in %s: is --config the directory of that node? %w", as.Base, h.dir, err)
+			return fmt.Errorf("the node at %s does not accept the temporary user that this command added to the users file in %s: is --config the directory of that node? %w", as.Base(), h.dir, err)
 		}
 		cli.Pause(ctx, 100*time.Millisecond)
 	}

@@ -109,7 +109,7 @@ func resetAsHelper(ctx context.Context, p *cli.Program, c *cli.Client, o resetOp
 		return err
 	}
 	if o.verbose {
-		fmt.Fprintf(p.Stderr, "The node is %s, and the temporary user is in [%s]\n", c.Base, cli.Visible(helper.dir))
+		fmt.Fprintf(p.Stderr, "The node is %s, and the temporary user is in [%s]\n", c.Base(), cli.Visible(helper.dir))
 	}
 	err = helper.setPassword(ctx, c, o, password)
 	removed := helper.remove()

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -121,28 +120,24 @@ func printGateway(p *cli.Program, name string, o gateway.Options) error {
 // nodeURLs returns the addresses that the members publish for clients, including those of
 // members that are down: the configuration outlives an outage.
 func nodeURLs(ctx context.Context, c *cli.Client) ([]string, error) {
-	list, err := c.Members(ctx)
+	list, err := c.API.Members(ctx)
 	var urls []string
 	for _, m := range list.Nodes {
 		if m.HTTPAddress != "" && m.State != "leaving" {
-			urls = append(urls, c.Base.Scheme+"://"+m.HTTPAddress)
+			urls = append(urls, c.Base().Scheme+"://"+m.HTTPAddress)
 		}
 	}
-	return urls, err
+	return urls, c.Explained(err)
 }
 
 // checkNodeName fails if a gateway that expects this name would refuse the node's certificate.
 func checkNodeName(ctx context.Context, c *cli.Client, name string) error {
-	resp, err := c.Ask(ctx, c.HTTP, cli.Request{Method: http.MethodGet, Path: "/livez"})
-	if err != nil {
-		return err
+	connection, err := c.API.TLS(ctx)
+	if err != nil || connection == nil {
+		return c.Explained(err)
 	}
-	_ = resp.Body.Close()
-	if resp.TLS == nil {
-		return nil
-	}
-	if err := resp.TLS.PeerCertificates[0].VerifyHostname(name); err != nil {
-		return fmt.Errorf("a gateway could not verify %s: %w; give --node-name a name that is in the certificates of all nodes", c.Base.Redacted(), err)
+	if err := connection.PeerCertificates[0].VerifyHostname(name); err != nil {
+		return fmt.Errorf("a gateway could not verify %s: %w; give --node-name a name that is in the certificates of all nodes", c.Base().Redacted(), err)
 	}
 	return nil
 }

@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"encoding/json"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -74,9 +73,9 @@ func privilegeNames(ctx context.Context, c *cli.Client) (names []string, err err
 			}
 		}
 	}
-	defined, err := cli.Find[map[string]struct{ Actions []string }](ctx, c, "/_security/privilege")
+	defined, err := c.API.Privileges(ctx)
 	if err != nil {
-		return nil, err
+		return nil, c.Explained(err)
 	}
 	for application, privileges := range defined {
 		for name, privilege := range privileges {
@@ -94,10 +93,9 @@ func privilegeNames(ctx context.Context, c *cli.Client) (names []string, err err
 }
 
 func audiences(ctx context.Context, c *cli.Client) (names []string, err error) {
-	var settings cli.ClusterSettings
-	err = c.Do(ctx, cli.Request{Method: http.MethodGet, Path: cli.SettingsPath}, &settings)
+	settings, err := c.API.Settings(ctx)
 	if list, isSet := settings.Persistent["oauth.audiences"]; err == nil && isSet {
 		err = json.Unmarshal(list, &names)
 	}
-	return names, err
+	return names, c.Explained(err)
 }

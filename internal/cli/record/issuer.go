@@ -3,16 +3,19 @@ package record
 import (
 	"cmp"
 	"context"
+	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/security/trust"
 )
@@ -59,21 +62,26 @@ func issuerListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		list := cli.NewListing(p.Stdout, output, "issuers", []string{"NAME", "URL", "KEYS", "TRUSTS", "LAST USED"}, func(i trust.IssuerInfo) []string {
 			return []string{i.Name, i.URL, string(i.Keys.State), strconv.Itoa(i.Trusts), cli.UsedHour(i.LastUsed)}
 		})
-		return list.Finish(listed(ctx, c, issuersURL, "issuers", map[string]string{"unused_for": string(unused)}, list.Add))
+		return list.Finish(listed(ctx, c, jetonclient.IssuerKind, jetonclient.Filter{}, unused, list.Add))
 	})
 	return cmd
 }
 
-// listed yields the elements of the array key in the response. Empty parameters are left out.
-func listed[T any](ctx context.Context, c *cli.Client, path, key string, params map[string]string, yield func(T) error) error {
-	query := url.Values{}
-	for name, value := range params {
-		if value != "" {
-			query.Set(name, value)
-		}
+// listed yields the records of a kind. If unused is a time, it yields only those that nobody has used for it.
+func listed[T any](ctx context.Context, c *cli.Client, kind jetonclient.Kind, filter jetonclient.Filter, unused cli.APITime, yield func(T) error) error {
+	if filter.UnusedFor = unused.Duration(); unused != "" && filter.UnusedFor == 0 { // to the client, 0 means all records
+		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
 	}
-	get := cli.Request{Method: http.MethodGet, Path: strings.TrimSuffix(path+"?"+query.Encode(), "?")}
-	return c.ReadList(ctx, get, key, nil, func(r *cli.JSONReader) error { return cli.ReadElements(r, yield) })
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
+		return c.API.DescribeRecords(ctx, kind, filter)
+	}
+	return cli.Each(ctx, c, list, func(d jetonclient.Description) error {
+		var v T
+		if err := json.Unmarshal(d.JSON, &v); err != nil {
+			return err
+		}
+		return yield(v)
+	})
 }
 
 func issuerShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {

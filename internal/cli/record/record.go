@@ -2,10 +2,8 @@
 package record
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"net/http"
 
 	"jeton/internal/cli"
 )
@@ -20,19 +18,6 @@ func CreatedOrReplaced(kind, name string, replace bool, lookup error) (result st
 		return "", fmt.Errorf("%s %s already exists; add --replace to change it, or choose another name", kind, cli.Visible(name))
 	}
 	return "replaced", lookup
-}
-
-// Put creates or replaces a role or a user from its JSON. It returns what PutResult does.
-func Put(ctx context.Context, c *cli.Client, path string, body any, expected string) (result string, err error) {
-	type outcome struct{ Created bool }
-	var answer struct {
-		outcome
-		Role outcome
-	}
-	if err := c.Do(ctx, cli.Request{Method: http.MethodPut, Path: path, Body: body}, &answer); err != nil {
-		return "", err
-	}
-	return PutResult(answer.Created || answer.Role.Created, expected)
 }
 
 // PutResult says what a PUT really did. expected is the result of CreatedOrReplaced: another

@@ -37,15 +37,9 @@ issuer, and the claims that a JWT of that issuer must have.`,
 
 var trustArgs = cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg)
 
-// trustsURL is the API path of an account's trusts, or of all trusts if account is "".
-func trustsURL(account string) string {
-	if account == "" {
-		return "/_security/service/_trusts"
-	}
-	return cli.CredentialPath(account) + "/trust"
+func TrustURL(account, name string) string {
+	return cli.CredentialPath(account) + "/trust/" + cli.Segment(name)
 }
-
-func TrustURL(account, name string) string { return trustsURL(account) + "/" + cli.Segment(name) }
 
 // getTrust returns one trust. The error is a *MissingError if it does not exist.
 func getTrust(ctx context.Context, c *cli.Client, account, name string) (t trust.Info, err error) {
@@ -176,7 +170,7 @@ Uses are recorded by the hour, and shown after about a minute.`,
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		account := strings.Join(args, "")
 		list := cli.NewListing(p.Stdout, output, "trusts", trustHeader, trustRow)
-		err := listed(ctx, c, trustsURL(account), "trusts", map[string]string{"issuer": *issuer, "unused_for": string(unused)}, list.Add)
+		err := listed(ctx, c, jetonclient.TrustKind, jetonclient.Filter{Parent: account, Issuer: *issuer}, unused, list.Add)
 		if err == nil && list.Count == 0 && account != "" {
 			err = c.MissingAccount(ctx, account)
 		}
@@ -245,7 +239,7 @@ func trustDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 // trustsOf returns an account's trusts. There are none for a user who may not see them, and on a
 // node whose release has no trusts.
 func trustsOf(ctx context.Context, c *cli.Client, account string) (trusts []trust.Info, err error) {
-	err = listed(ctx, c, trustsURL(account), "trusts", nil, func(t trust.Info) error {
+	err = listed(ctx, c, jetonclient.TrustKind, jetonclient.Filter{Parent: account}, "", func(t trust.Info) error {
 		trusts = append(trusts, t)
 		return nil
 	})
@@ -266,7 +260,7 @@ func unlessUnavailable(err error) error {
 // TrustStatus returns what needs attention among the issuers and trusts.
 func TrustStatus(ctx context.Context, c *cli.Client) (attention []string) {
 	issuers, unused := 0, 0
-	err := listed(ctx, c, issuersURL, "issuers", nil, func(i trust.IssuerInfo) error {
+	err := listed(ctx, c, jetonclient.IssuerKind, jetonclient.Filter{}, "", func(i trust.IssuerInfo) error {
 		issuers++
 		switch show := c.Command("jeton issuer show", "", i.Name); i.Keys.State {
 		case trust.Failing:
@@ -279,7 +273,7 @@ func TrustStatus(ctx context.Context, c *cli.Client) (attention []string) {
 	})
 	days := fmt.Sprint(cli.UnusedDays, "d")
 	if err == nil && issuers > 0 {
-		err = listed(ctx, c, trustsURL(""), "trusts", map[string]string{"unused_for": days}, func(trust.Info) error { unused++; return nil })
+		err = listed(ctx, c, jetonclient.TrustKind, jetonclient.Filter{}, cli.APITime(days), func(trust.Info) error { unused++; return nil })
 	}
 	if unused > 0 {
 		attention = append(attention, fmt.Sprintf("trusts that were not used for %s: %d; list them with: %s", days, unused, c.Command("jeton trust list", "--unused "+days)))

@@ -2,7 +2,6 @@ package record
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -46,7 +45,7 @@ func Updating(kind response.RecordKind, run cli.ClientCommand) cli.ClientCommand
 func conditionFor(ctx context.Context, c *cli.Client, kind response.RecordKind, name string) (string, error) {
 	var config response.Config
 	err := c.Do(ctx, cli.Request{Method: http.MethodGet, Path: cli.ConfigURL + "?name=" + url.QueryEscape(name)}, &config)
-	if refused, ok := errors.AsType[*cli.ServerError](err); ok && refused.Status != http.StatusUnauthorized && refused.Status <= http.StatusInternalServerError {
+	if status := cli.Status(err); status != 0 && status != http.StatusUnauthorized && status <= http.StatusInternalServerError {
 		return "", nil
 	}
 	for _, record := range config.Records {

@@ -3,18 +3,16 @@ package status
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/url"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 )
 
@@ -39,7 +37,7 @@ find its address.`,
 			if err != nil {
 				return err
 			}
-			return notReady(c, c.Do(cmd.Context(), cli.Request{Method: http.MethodGet, Path: "/readyz?verbose"}, nil))
+			return notReady(c, c.Explained(c.API.Ready(cmd.Context())))
 		},
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 3*time.Second, "how long to wait for the response")
@@ -49,41 +47,14 @@ find its address.`,
 
 // notReady explains why the node is not ready. It returns nil for nil.
 func notReady(c *cli.Client, err error) error {
-	var refused *cli.ServerError
 	var untrusted *cli.UntrustedError
 	switch {
-	case errors.As(err, &refused):
-		if failed := failedChecks(refused.Body); failed != "" {
-			refused.Reason = failed
-		}
-		return fmt.Errorf("the node at %s is not ready: %w", c.Base, err)
+	case cli.Status(err) != 0:
+		return fmt.Errorf("the node at %s is not ready: %w", c.Base(), err)
 	case errors.As(err, &untrusted) && c.NoCA:
-		return fmt.Errorf("the node at %s has not joined a cluster yet: its path.data has no ca.crt (if another node listens there, give its CA with --cacert or JETON_CACERT): %w", c.Base, err)
+		return fmt.Errorf("the node at %s has not joined a cluster yet: its path.data has no ca.crt (if another node listens there, give its CA with --cacert or JETON_CACERT): %w", c.Base(), err)
 	}
 	return err
-}
-
-// failedChecks finds the failed checks in the response of /readyz?verbose.
-func failedChecks(body []byte) string {
-	var failed []string
-	for line := range strings.Lines(string(body)) {
-		if why, ok := strings.CutPrefix(strings.TrimSpace(line), "[-]"); ok {
-			failed = append(failed, cli.Visible(why))
-		}
-	}
-	return strings.Join(failed, "; ")
-}
-
-// clusterHealth is the output of -o json: a part of the response of GET /_cluster/health.
-type clusterHealth struct {
-	ClusterName      string `json:"cluster_name"`
-	Status           string `json:"status"` // green, yellow or red
-	Nodes            int    `json:"number_of_nodes"`
-	FailureTolerance int    `json:"failure_tolerance"` // how many voters can fail
-	TimedOut         bool   `json:"timed_out"`
-	Jeton            struct {
-		Reason string `json:"reason,omitempty"` // why the status is not green
-	} `json:"jeton,omitzero"`
 }
 
 // waitFor is the health to wait for. An empty field accepts any.
@@ -143,11 +114,12 @@ three:
 
 // waitHealth returns the last known health, also with an error. Its status is "" if there
 // is none.
-func waitHealth(ctx context.Context, c *cli.Client, want waitFor, timeout time.Duration) (last clusterHealth, err error) {
+func waitHealth(ctx context.Context, c *cli.Client, want waitFor, timeout time.Duration) (last jetonclient.Health, err error) {
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	for deadline := time.Now().Add(timeout); ; {
-		h, err := health(ctx, c, want, min(healthRound, time.Until(deadline)))
+		h, err := c.API.Health(ctx, jetonclient.HealthOptions{Status: want.status, Nodes: want.nodes, Timeout: min(healthRound, time.Until(deadline))})
+		err = c.Explained(err)
 		if h.Status != "" {
 			last = h
 		}
@@ -162,38 +134,16 @@ func waitHealth(ctx context.Context, c *cli.Client, want waitFor, timeout time.D
 	}
 }
 
-// health sends one request. If the node waited in vain, TimedOut is set, and err is nil.
-func health(ctx context.Context, c *cli.Client, want waitFor, wait time.Duration) (h clusterHealth, err error) {
-	path := "/_cluster/health"
-	if want != (waitFor{}) {
-		query := url.Values{"timeout": {strconv.FormatInt(max(wait.Milliseconds(), 1), 10) + "ms"}}
-		if want.status != "" {
-			query.Set("wait_for_status", want.status)
-		}
-		if want.nodes != "" {
-			query.Set("wait_for_nodes", want.nodes)
-		}
-		path += "?" + query.Encode()
-	}
-	err = c.Do(ctx, cli.Request{Method: http.MethodGet, Path: path}, &h)
-	var refused *cli.ServerError
-	if errors.As(err, &refused) && refused.Status == http.StatusRequestTimeout && json.Unmarshal(refused.Body, &h) == nil && h.TimedOut {
-		return h, nil
-	}
-	return h, err
-}
-
 // isTemporary reports whether a later request may succeed.
 func isTemporary(err error) bool {
-	var refused *cli.ServerError
 	var untrusted *cli.UntrustedError
-	if errors.As(err, &refused) {
-		return refused.Status >= 500 || refused.Status == http.StatusRequestTimeout || refused.Status == http.StatusTooManyRequests
+	if status := cli.Status(err); status != 0 {
+		return status >= 500 || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 	}
 	return !errors.As(err, &untrusted)
 }
 
-func healthTimeoutError(want waitFor, timeout time.Duration, last clusterHealth, err error) error {
+func healthTimeoutError(want waitFor, timeout time.Duration, last jetonclient.Health, err error) error {
 	if last.Status == "" {
 		return fmt.Errorf("the cluster is not %s after %s: %w", want, timeout, err)
 	}
@@ -207,7 +157,7 @@ func healthTimeoutError(want waitFor, timeout time.Duration, last clusterHealth,
 	return fmt.Errorf("the cluster is not %s after %s, but %s: 'jeton node list' shows what is missing", want, timeout, is)
 }
 
-func printHealth(p *cli.Program, output *cli.Choice, h clusterHealth) error {
+func printHealth(p *cli.Program, output *cli.Choice, h jetonclient.Health) error {
 	return p.Print(output, h, func(w io.Writer) error {
 		t := cli.Table{Header: []string{"CLUSTER", "STATUS", "NODES", "FAILURE TOLERANCE"}}
 		t.Rows = [][]string{{h.ClusterName, h.Status, strconv.Itoa(h.Nodes), strconv.Itoa(h.FailureTolerance)}}

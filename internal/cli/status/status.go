@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"jeton/httpapi/response"
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/cli/record"
 	"jeton/internal/cli/tokens"
@@ -20,12 +20,12 @@ import (
 
 // clusterStatus is the output of status -o json.
 type clusterStatus struct {
-	ClusterName string             `json:"cluster_name"`
-	Status      string             `json:"status"`
-	Leader      string             `json:"leader"` // "" if there is none
-	Nodes       []response.Member  `json:"nodes"`
-	Attention   []string           `json:"attention"`       // what to look at
-	Expiring    []tokens.TokenInfo `json:"expiring_tokens"` // the next first, at most maxExpiring
+	ClusterName string               `json:"cluster_name"`
+	Status      string               `json:"status"`
+	Leader      string               `json:"leader"` // "" if there is none
+	Nodes       []jetonclient.Member `json:"nodes"`
+	Attention   []string             `json:"attention"`       // what to look at
+	Expiring    []tokens.TokenInfo   `json:"expiring_tokens"` // the next first, at most maxExpiring
 	// ExpiringTotal also counts the tokens that Expiring leaves out.
 	ExpiringTotal int `json:"expiring_tokens_total"`
 }
@@ -66,13 +66,13 @@ The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 // getStatus lists at most limit expiring tokens.
 func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, error) {
 	s := clusterStatus{Attention: []string{}, Expiring: []tokens.TokenInfo{}}
-	h, err := health(ctx, c, waitFor{}, 0)
+	h, err := c.API.Health(ctx, jetonclient.HealthOptions{})
 	if err != nil {
-		return s, err
+		return s, c.Explained(err)
 	}
-	list, err := c.Members(ctx)
+	list, err := c.API.Members(ctx)
 	if err != nil {
-		return s, err
+		return s, c.Explained(err)
 	}
 	s.ClusterName, s.Status, s.Nodes = h.ClusterName, h.Status, list.Nodes
 	for _, n := range list.Nodes {
@@ -158,7 +158,7 @@ func (s clusterStatus) write(w io.Writer) error {
 
 // noteAuditOff names the nodes that have no audit log. That may be intended, so it is not among
 // the things that need attention.
-func noteAuditOff(w io.Writer, nodes []response.Member) {
+func noteAuditOff(w io.Writer, nodes []jetonclient.Member) {
 	var off []string
 	for _, n := range nodes {
 		if n.AuditEnabled != nil && !*n.AuditEnabled {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"strings"
 
@@ -114,7 +113,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	err = c.Explained(err)
 	switch {
 	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
-		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use", c.Where())
+		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use", c.Where(err))
 	case errors.Is(err, jetonclient.ErrUnauthenticated) && l.JWT != nil:
 		return none, fmt.Errorf("cannot log in as %s: %w; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'", account, err)
 	case err != nil:
@@ -169,12 +168,12 @@ func howToGetJWT(p *cli.Program) string {
 
 // discoveredIssuer returns the cluster's name, which is the default audience of JWTs.
 func discoveredIssuer(ctx context.Context, c *cli.Client) (string, error) {
-	var metadata struct{ Issuer string }
-	if err := c.Do(ctx, cli.Request{Method: http.MethodGet, Path: "/.well-known/oauth-authorization-server"}, &metadata); err != nil {
-		return "", fmt.Errorf("cannot read the cluster's discovery document: %w", err)
+	issuer, err := c.API.OAuthIssuer(ctx)
+	if err != nil {
+		return "", fmt.Errorf("cannot read the cluster's discovery document: %w", c.Explained(err))
 	}
-	if u, err := url.Parse(metadata.Issuer); err != nil || u.Host == "" {
-		return "", fmt.Errorf("the discovery document of %s names no issuer: give the JWT's audience with --jwt-audience", c.Where())
+	if u, err := url.Parse(issuer); err != nil || u.Host == "" {
+		return "", fmt.Errorf("the discovery document of %s names no issuer: give the JWT's audience with --jwt-audience", c.Where(nil))
 	}
-	return metadata.Issuer, nil
+	return issuer, nil
 }

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/localfile"
 	"jeton/security/keyfile"
@@ -21,7 +21,7 @@ const (
 )
 
 func tokenImportCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	var how keyfile.Request
+	var how jetonclient.ImportRequest
 	cmd := &cobra.Command{
 		Use:   "import FILE",
 		Short: "Make tokens of the API keys of another system",
@@ -60,7 +60,7 @@ the keys that were imported before, even if they have been revoked or rotated si
 			return fmt.Errorf("%s has no keys below its header", args[0])
 		}
 		// A request has room for only some keys, so all are checked before the first is imported.
-		result, mistakes, err := importKeys(ctx, c, rows, keyfile.Request{DryRun: true, Revive: how.Revive})
+		result, mistakes, err := importKeys(ctx, c, rows, jetonclient.ImportRequest{DryRun: true, Revive: how.Revive})
 		if err != nil {
 			return err
 		}
@@ -148,25 +148,25 @@ func noteRows(p *cli.Program, prefix string, rest []keyfile.RowError) {
 
 // importKeys sends the rows in batches, and sums up the results, also of those before an error.
 // The index of a warning is one in rows.
-func importKeys(ctx context.Context, c *cli.Client, rows []keyfile.Row, r keyfile.Request) (sum keyfile.Result, mistakes []keyfile.RowError, err error) {
+func importKeys(ctx context.Context, c *cli.Client, rows []keyfile.Row, r jetonclient.ImportRequest) (sum jetonclient.ImportResult, mistakes []keyfile.RowError, err error) {
 	for start := 0; start < len(rows) && len(mistakes) < keyfile.MaxErrors; start += keyfile.MaxBatch {
 		batch := rows[start:min(start+keyfile.MaxBatch, len(rows))]
-		r.Keys = make([]keyfile.Key, len(batch))
+		r.Keys = make([]jetonclient.ImportKey, len(batch))
 		for i, row := range batch {
-			r.Keys[i] = row.Key
+			r.Keys[i] = jetonclient.ImportKey(row.Key)
 		}
-		var result keyfile.Result
-		if err := c.Do(ctx, cli.Request{Method: http.MethodPost, Path: "/_security/service/_import", Body: r, Reads: r.DryRun}, &result); err != nil {
-			if cli.IsStatus(err, http.StatusBadRequest) && strings.Contains(err.Error(), "optionally [expires]") { // it refuses unknown fields
-				err = fmt.Errorf("%s runs a release that cannot import the column roles: upgrade the cluster first", c.Where())
-			}
-			return sum, nil, err
+		result, err := c.API.ImportKeys(ctx, r)
+		if cli.IsStatus(err, http.StatusBadRequest) && refusesRoles(ctx, c, r.Keys) {
+			return sum, nil, fmt.Errorf("%s runs a release that cannot import the column roles: upgrade the cluster first", c.Where(nil))
 		}
-		if slices.ContainsFunc(slices.Concat(result.Problems, result.Warnings), func(p keyfile.Problem) bool { return p.Index < 0 || p.Index >= len(batch) }) {
-			return sum, nil, fmt.Errorf("the response of %s %w", c.Where(), cli.ErrNotExpected)
+		if err != nil {
+			return sum, nil, c.Explained(err)
+		}
+		if slices.ContainsFunc(slices.Concat(result.Problems, result.Warnings), func(p jetonclient.ImportProblem) bool { return p.Index < 0 || p.Index >= len(batch) }) {
+			return sum, nil, fmt.Errorf("the response of %s %w", c.Where(nil), cli.ErrNotExpected)
 		}
 		for _, warning := range result.Warnings {
-			sum.Warnings = append(sum.Warnings, keyfile.Problem{Index: start + warning.Index, Reason: warning.Reason})
+			sum.Warnings = append(sum.Warnings, jetonclient.ImportProblem{Index: start + warning.Index, Reason: warning.Reason})
 		}
 		for _, problem := range result.Problems {
 			mistakes = append(mistakes, keyfile.RowError{Line: batch[problem.Index].Line, Reason: problem.Reason})
@@ -176,4 +176,16 @@ func importKeys(ctx context.Context, c *cli.Client, rows []keyfile.Row, r keyfil
 		sum.Retired += result.Retired
 	}
 	return sum, mistakes, nil
+}
+
+// refusesRoles reports whether a node that has refused keys with roles accepts one of them without.
+func refusesRoles(ctx context.Context, c *cli.Client, keys []jetonclient.ImportKey) bool {
+	i := slices.IndexFunc(keys, func(k jetonclient.ImportKey) bool { return k.Roles != nil })
+	accepts := func(roles *[]string) bool {
+		key := keys[i]
+		key.Roles = roles
+		_, err := c.API.ImportKeys(ctx, jetonclient.ImportRequest{Keys: []jetonclient.ImportKey{key}, DryRun: true})
+		return err == nil
+	}
+	return i >= 0 && !accepts(&[]string{}) && accepts(nil)
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 )
 
@@ -47,7 +48,7 @@ With an account, show its tokens as each node reports them, side by side.`,
 		if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return n.answers }) {
 			return errors.New("no node answered at its publish address; leave out --all-nodes to ask only the node at --url")
 		}
-		if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return n.next != "" || len(n.fileTokens) > 0 }) {
+		if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return n.next != "" || len(n.report.Files.ByName) > 0 }) {
 			if err := c.MissingAccount(ctx, args[0]); err != nil {
 				return err
 			}
@@ -68,9 +69,9 @@ const inspectTimeout = 10 * time.Second
 type nodeView struct {
 	name, address string
 	answers       bool
-	next          string              // the index token at the cursor; "" at the end
-	fileTokens    map[string]struct{} // known at the end
-	err           error               // known at the end
+	next          string                  // the index token at the cursor; "" at the end
+	report        jetonclient.TokenReport // known at the end, but its Node at the first token
+	err           error                   // known at the end
 
 	pull func() (string, bool)
 	stop func()
@@ -80,7 +81,7 @@ type nodeView struct {
 func viewOne(ctx context.Context, c *cli.Client, account string) ([]*nodeView, error) {
 	v := &nodeView{}
 	v.open(ctx, c, account)
-	v.address = c.Base.Host
+	v.address = c.Base().Host
 	v.name = cmp.Or(v.name, v.address)
 	return []*nodeView{v}, v.err
 }
@@ -88,15 +89,18 @@ func viewOne(ctx context.Context, c *cli.Client, account string) ([]*nodeView, e
 // viewAll asks every member of the cluster at its publish address. It is no error if one
 // does not answer.
 func viewAll(ctx context.Context, c *cli.Client, account string) ([]*nodeView, error) {
-	list, err := c.Members(ctx)
+	list, err := c.API.Members(ctx)
 	if err != nil {
-		return nil, err
+		return nil, c.Explained(err)
 	}
 	views := make([]*nodeView, len(list.Nodes))
 	var wg sync.WaitGroup
 	for i, m := range list.Nodes {
-		views[i] = &nodeView{name: m.Name, address: m.HTTPAddress}
-		wg.Go(func() { views[i].open(ctx, c.At(m.HTTPAddress), account) })
+		node, err := c.At(m.HTTPAddress)
+		views[i] = &nodeView{name: m.Name, address: m.HTTPAddress, err: err, stop: func() {}}
+		if err == nil {
+			wg.Go(func() { views[i].open(ctx, node, account) })
+		}
 	}
 	wg.Wait()
 	return views, nil
@@ -109,10 +113,10 @@ func (v *nodeView) open(ctx context.Context, c *cli.Client, account string) {
 	defer timeout.Stop()
 	v.pull, v.stop = iter.Pull(func(yield func(string) bool) {
 		defer cancel(nil)
-		v.err = c.TokenNames(ctx, account, map[string]any{"node_name": &v.name, "file_tokens": &v.fileTokens}, yield)
+		v.err = c.TokenNames(ctx, account, &v.report, yield)
 	})
 	v.next, _ = v.pull()
-	v.answers = v.err == nil
+	v.name, v.answers = cmp.Or(v.report.Node, v.name), v.err == nil
 }
 
 // advance moves the cursor. It fails if the response ends early, because the tokens that
@@ -156,12 +160,12 @@ func writeViews(w io.Writer, nodes []*nodeView) error {
 			return err
 		}
 	}
-	files := map[string]struct{}{}
+	files := map[string]struct{ Nodes []string }{}
 	for _, n := range nodes {
-		maps.Copy(files, n.fileTokens)
+		maps.Copy(files, n.report.Files.ByName)
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if err := add(name, "file", func(n *nodeView) bool { _, has := n.fileTokens[name]; return has }); err != nil {
+		if err := add(name, "file", func(n *nodeView) bool { _, has := n.report.Files.ByName[name]; return has }); err != nil {
 			return err
 		}
 	}
@@ -209,5 +213,5 @@ func (v *nodeView) writeJSON(j *cli.JSONWriter) error {
 		return err
 	}
 	j.Close()
-	return j.Value("file_tokens", append([]string{}, slices.Sorted(maps.Keys(v.fileTokens))...)) // [] and not null
+	return j.Value("file_tokens", append([]string{}, slices.Sorted(maps.Keys(v.report.Files.ByName))...)) // [] and not null
 }

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"iter"
 	"maps"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -17,9 +15,6 @@ import (
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
 )
-
-// acceptNodes asks for the response with the file tokens of all nodes.
-const acceptNodes = "application/vnd.elasticsearch+json;compatible-with=9"
 
 // TokenInfo is a token in the output of -o json.
 type TokenInfo struct {
@@ -50,9 +45,11 @@ type tokenTimes struct {
 	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
 }
 
-func indexToken(account, name string, t tokenRecord) TokenInfo {
-	expired := t.Expires != 0 && t.Expires <= time.Now().UnixMilli()
-	return TokenInfo{account, name, "index", []string{}, expired, t}
+func indexToken(t jetonclient.Token) TokenInfo {
+	times := tokenTimes{cli.UnixMilli(t.Created), cli.UnixMilli(t.Expires), cli.UnixMilli(t.LastUsed), cli.UnixMilli(t.PreviousUntil)}
+	expired := times.Expires != 0 && times.Expires <= time.Now().UnixMilli()
+	return TokenInfo{t.Account, t.Name, "index", []string{}, expired,
+		tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse}}
 }
 
 func tokenListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
@@ -79,6 +76,8 @@ value of a rotation that is still in use.`,
 		switch {
 		case imported && expiring != "":
 			return cli.UsageErrorf("give either --imported or --expiring")
+		case unused != "" && unused.Duration() == 0: // to the client, 0 means all tokens
+			return errors.New("--unused must be at least 1h: uses are recorded by the hour")
 		case imported:
 			return listImported(ctx, p, c, output, strings.Join(args, ""), string(unused))
 		case expiring != "":
@@ -147,30 +146,21 @@ func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
 
 // listImported lists the tokens with an imported key: those of the account, or all for "".
 func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) error {
-	type credential struct {
-		Account string `json:"service_account"`
-		Name    string `json:"name"`
-		tokenRecord
+	var report jetonclient.TokenReport
+	imported := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.ImportedTokens(ctx, cli.APITime(unused).Duration(), &report)
 	}
-	query := url.Values{"imported": {"true"}}
-	if unused != "" {
-		query.Set("unused_for", unused)
-	}
-	var silent []string
 	list := newTokenListing(p, c, output, importedHeader, TokenInfo.importedRow)
-	get := cli.Request{Method: http.MethodGet, Path: "/_security/service/_credentials?" + query.Encode()}
-	err := c.ReadList(ctx, get, "credentials", map[string]any{"uses_missing_from": &silent}, func(r *cli.JSONReader) error {
-		return cli.ReadElements(r, func(t credential) error {
-			if account != "" && t.Account != account {
-				return nil
-			}
-			return list.add(indexToken(t.Account, t.Name, t.tokenRecord))
-		})
+	err := cli.Each(ctx, c, imported, func(t jetonclient.Token) error {
+		if account != "" && t.Account != account {
+			return nil
+		}
+		return list.add(indexToken(t))
 	})
 	if err == nil && list.Count == 0 && account != "" {
 		err = c.MissingAccount(ctx, account)
 	}
-	noteMissingUses(p, silent)
+	noteMissingUses(p, report.UsesMissingFrom)
 	return list.finish(err)
 }
 
@@ -186,35 +176,26 @@ type nodesAsked struct{ Total, Failed int }
 // tokensOf yields the tokens of an account: the index tokens, then the file tokens, each sorted
 // by name.
 func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(TokenInfo) error) (nodesAsked, error) {
-	var files struct {
-		Asked  nodesAsked                          `json:"_nodes"`
-		Tokens map[string]struct{ Nodes []string } `json:"file_tokens"`
+	var report jetonclient.TokenReport
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.ClusterTokens(ctx, account, &report)
 	}
-	get := cli.Request{Method: http.MethodGet, Path: cli.CredentialPath(account) + "?detail=true", Accept: acceptNodes}
-	err := c.ReadList(ctx, get, "tokens", map[string]any{"nodes_credentials": &files}, func(r *cli.JSONReader) error {
-		return cli.ReadMembers(r, func(name string, t tokenRecord) error { return yield(indexToken(account, name, t)) })
-	})
-	for _, name := range slices.Sorted(maps.Keys(files.Tokens)) {
+	err := cli.EachSorted(ctx, c, list, func(t jetonclient.Token) string { return t.Name }, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+	for _, name := range slices.Sorted(maps.Keys(report.Files.ByName)) {
 		if err == nil {
-			err = yield(TokenInfo{ServiceAccount: account, Name: name, Type: "file", Nodes: files.Tokens[name].Nodes})
+			err = yield(TokenInfo{ServiceAccount: account, Name: name, Type: "file", Nodes: report.Files.ByName[name].Nodes})
 		}
 	}
-	return files.Asked, err
+	return report.Files.Asked, err
 }
 
 // IndexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
 // yields only those that nobody has used for it.
 func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
-	if unused != "" && cli.APITime(unused).Duration() == 0 { // to the client, 0 means all tokens
-		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
-	}
 	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
 		return c.API.AllTokens(ctx, cli.APITime(unused).Duration())
 	}
-	return cli.Each(ctx, c, list, func(t jetonclient.Token) error {
-		times := tokenTimes{cli.UnixMilli(t.Created), cli.UnixMilli(t.Expires), cli.UnixMilli(t.LastUsed), cli.UnixMilli(t.PreviousUntil)}
-		return yield(indexToken(t.Account, t.Name, tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse}))
-	})
+	return cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
 }
 
 var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "ONLY ROLES" + cli.OptionalColumn}

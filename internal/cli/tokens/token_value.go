@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/security/keyfile"
 	"jeton/security/token"
@@ -57,10 +57,13 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	if strings.Contains(strings.TrimSpace(value), "\n") {
 		return errors.New("--value-file has several lines: give one token, on one line")
 	}
-	var f token.Finding
-	r := cli.Request{Method: http.MethodPost, Path: "/_jeton/token/_" + verb, Body: map[string]string{"value": value}, Reads: verb == "inspect"}
-	if err := c.Do(ctx, r, &f); err != nil {
-		return err
+	ask := c.API.RevokeValue
+	if verb == "inspect" {
+		ask = c.API.InspectToken
+	}
+	f, err := ask(ctx, jetonclient.Secret(value))
+	if err != nil {
+		return c.Explained(err)
 	}
 	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
 		return err
@@ -80,7 +83,7 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 }
 
 // findingText describes a finding. With gathered, the nodes were asked for their latest uses.
-func findingText(f token.Finding, gathered bool) string {
+func findingText(f jetonclient.Finding, gathered bool) string {
 	if !f.Found {
 		return ""
 	}
@@ -100,9 +103,9 @@ func findingText(f token.Finding, gathered bool) string {
 	if f.Previous {
 		kind += ", the value before the last rotation"
 	}
-	if f.Kind == token.KindService || f.Kind == token.KindImported || f.Kind == token.KindJWT {
+	if k := token.Kind(f.Kind); k == token.KindService || k == token.KindImported || k == token.KindJWT {
 		unused := "never"
-		if f.Kind == token.KindJWT {
+		if k == token.KindJWT {
 			unused = "not since the trust was created or changed"
 		}
 		used = cmp.Or(cli.UsedHour(f.LastUsed), unused)

@@ -1,0 +1,56 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strconv"
+)
+
+// An AuditQuery selects events. An empty field selects all.
+type AuditQuery struct {
+	Account      string // events by or about this account or user; it may have * and ?
+	TokenName    string // events by or about the service token with this name
+	Action       string // events whose action contains this text
+	Only         string // changes, refusals or unknown
+	Since, Until string // an age such as 2h, or a time in RFC 3339
+	Limit        int    // zero leaves it to the node
+}
+
+// AuditResult has the events that the nodes found, the newest first.
+type AuditResult struct {
+	Nodes    []AuditNode  `json:"nodes"`
+	Complete *bool        `json:"complete,omitempty"` // nil from an older release
+	More     bool         `json:"more"`               // older events match too
+	Events   []AuditEvent `json:"events"`
+}
+
+// An AuditEvent is one line of a node's audit log.
+type AuditEvent struct {
+	Time     int64           `json:"time"` // Unix milliseconds
+	Node     string          `json:"node"`
+	Action   string          `json:"action"`
+	Outcome  string          `json:"outcome"`
+	User     string          `json:"user,omitempty"`
+	Address  string          `json:"address,omitempty"`
+	Claimed  string          `json:"claimed_address,omitempty"`
+	Sentence string          `json:"sentence"`
+	Event    json.RawMessage `json:"event"`
+}
+
+// An AuditNode says whether a node's log was searched, and what it may lack.
+type AuditNode struct {
+	Name          string `json:"name"`
+	Status        string `json:"status"`
+	Problem       string `json:"problem,omitempty"`
+	CompleteSince int64  `json:"complete_since,omitempty"` // Unix milliseconds
+}
+
+// SearchAudit searches the audit logs of all nodes.
+func (c *Client) SearchAudit(ctx context.Context, q AuditQuery) (AuditResult, error) {
+	query := nonEmpty(map[string]string{"account": q.Account, "token_name": q.TokenName, "action": q.Action, "only": q.Only, "since": q.Since, "until": q.Until})
+	if q.Limit != 0 {
+		query.Set("limit", strconv.Itoa(q.Limit))
+	}
+	return fetch[AuditResult](ctx, c, http.MethodGet, withQuery("/_jeton/audit", query), nil)
+}

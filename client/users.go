@@ -1,0 +1,78 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"net/http"
+	"strings"
+)
+
+// A User is a person with a password, whom every node accepts.
+type User struct {
+	Username string          `json:"username"`
+	Roles    []string        `json:"roles"`
+	FullName *string         `json:"full_name"`
+	Email    *string         `json:"email"`
+	Metadata json.RawMessage `json:"metadata,omitempty"`
+	Enabled  bool            `json:"enabled"` // no node accepts the password unless it is true
+}
+
+const usersPath = "/_security/user"
+
+func userPath(name string) string { return usersPath + "/" + segment(name) }
+
+// User returns one user, or [ErrNotFound].
+func (c *Client) User(ctx context.Context, name string) (User, error) {
+	path := userPath(name)
+	if strings.Contains(name, ",") {
+		path = usersPath // nodes of earlier releases read such a name only as a list of names
+	}
+	return only(list(ctx, c, path, "", itself[User]), "user "+name, func(u User) bool { return u.Username == name })
+}
+
+// Users lists the users, without those in the nodes' files. An error ends the list.
+func (c *Client) Users(ctx context.Context) iter.Seq2[User, error] {
+	return list(ctx, c, usersPath, "", itself[User])
+}
+
+// PutUser creates or replaces a user, and reports whether it is new. With an empty password, a user
+// keeps the current one.
+func (c *Client) PutUser(ctx context.Context, u User, password Secret) (created bool, err error) {
+	u.Roles = append([]string{}, u.Roles...) // a node refuses null
+	body := struct {
+		User
+		Password string `json:"password,omitempty"`
+	}{u, password.Reveal()}
+	var r putResponse
+	if err := c.call(ctx, http.MethodPut, userPath(u.Username), body, &r); err != nil {
+		return false, err
+	}
+	return *r.Created, nil
+}
+
+// SetPassword changes the password of a user.
+func (c *Client) SetPassword(ctx context.Context, name string, password Secret) error {
+	return c.change(ctx, http.MethodPost, userPath(name)+"/_password", map[string]string{"password": password.Reveal()})
+}
+
+// EnableUser enables a user.
+func (c *Client) EnableUser(ctx context.Context, name string) error {
+	return c.change(ctx, http.MethodPut, userPath(name)+"/_enable", nil)
+}
+
+// DisableUser disables a user. When it returns nil, no node accepts the password.
+func (c *Client) DisableUser(ctx context.Context, name string) error {
+	return c.change(ctx, http.MethodPut, userPath(name)+"/_disable", nil)
+}
+
+// DeleteUser deletes a user, or returns [ErrNotFound].
+func (c *Client) DeleteUser(ctx context.Context, name string) error {
+	return c.call(ctx, http.MethodDelete, userPath(name), nil, &found{})
+}
+
+// Authenticate returns nil if a node accepts the Client's credentials.
+func (c *Client) Authenticate(ctx context.Context) error {
+	_, err := c.probe(ctx, "/_security/_authenticate")
+	return err
+}

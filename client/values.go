@@ -1,0 +1,38 @@
+package client
+
+import (
+	"context"
+	"iter"
+	"net/http"
+	"time"
+)
+
+// InspectToken says whose a value is, and whether it is valid. The value may be a token of any kind.
+func (c *Client) InspectToken(ctx context.Context, value Secret) (Finding, error) {
+	return fetch[Finding](ctx, c, http.MethodPost, "/_jeton/token/_inspect", map[string]string{"value": value.Reveal()}, repeatable)
+}
+
+// RevokeValue revokes a token of any kind by its value. Check [Finding.Revoked]: the value may be
+// unknown, or in a node's file.
+func (c *Client) RevokeValue(ctx context.Context, value Secret) (Finding, error) {
+	return fetch[Finding](ctx, c, http.MethodPost, "/_jeton/token/_revoke", map[string]string{"value": value.Reveal()})
+}
+
+// ImportKeys makes tokens of the API keys of another system. Importing a key again is safe.
+func (c *Client) ImportKeys(ctx context.Context, r ImportRequest) (ImportResult, error) {
+	var options []option
+	if r.DryRun {
+		options = append(options, repeatable)
+	}
+	return fetch[ImportResult](ctx, c, http.MethodPost, accountsPath+"/_import", r, options...)
+}
+
+// ImportedTokens is like [Client.AllTokens] for the tokens with an imported key. It asks every node
+// for its latest uses, and the report has UsesMissingFrom.
+func (c *Client) ImportedTokens(ctx context.Context, unusedFor time.Duration, report *TokenReport) iter.Seq2[Token, error] {
+	path := accountsPath + "/_credentials?imported=true"
+	if unusedFor != 0 {
+		path += "&unused_for=" + timeValue(unusedFor)
+	}
+	return listWith(ctx, c, path, "credentials", members{"uses_missing_from": &report.UsesMissingFrom}, func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
+}
