@@ -2,11 +2,10 @@ package client
 
 import (
 	"cmp"
-	"context"
-	"iter"
+	"encoding/json"
+	"net/url"
 	"slices"
 	"strings"
-	"time"
 )
 
 // A Kind is a kind of record, such as [AccountKind]. A kind that is newer than this package works
@@ -19,19 +18,22 @@ type Kind struct {
 // RoleKind is the kind of a [Role].
 var RoleKind = Kind{"role", rolesPath + "/:name"}
 
+// Settings returns the role as [Client.PutRecord] and [Client.UpdateRecord] take it.
+func (r Role) Settings() json.Marshaler { return (*wireRole)(&r) }
+
 // route has what is special about the routes of a kind.
 type route struct {
 	path  func(name string) (string, error)
-	list  string // the route of all records
-	query string // of every GET
-	keyed bool   // as in Elasticsearch, a GET returns an object with the records by their names
+	list  string     // the route of all records
+	query url.Values // of every GET
+	keyed bool       // as in Elasticsearch, a GET returns an object with the records by their names
 }
 
 const accountsPath = "/_security/service"
 
 var specialRoutes = map[string]route{
 	"role":    {path: rolePath, keyed: true},
-	"account": {path: accountPath, keyed: true, query: "?type=built_in,user_managed"},
+	"account": {path: accountPath, keyed: true, query: url.Values{"type": {"built_in,user_managed"}}},
 	"trust":   {path: trustPath, list: accountsPath + "/_trusts"},
 }
 
@@ -86,9 +88,4 @@ func (k Kind) fill(pattern, name string) (string, error) {
 func (k Kind) cut(name string) (parent, last string) {
 	parts := strings.SplitN(name, "/", strings.Count(k.Path, "/:")+1)
 	return strings.Join(parts[:len(parts)-1], "/"), parts[len(parts)-1]
-}
-
-// AllTrusts is like [Client.AllTokens], for trusts.
-func (c *Client) AllTrusts(ctx context.Context, unusedFor time.Duration) iter.Seq2[Trust, error] {
-	return typedList[Trust](c.DescribeRecords(ctx, TrustKind, Filter{UnusedFor: unusedFor}))
 }

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 )
 
 // Fields has the JSON of a record's fields, by their keys.
@@ -54,18 +54,18 @@ func (c *Client) DescribeRecord(ctx context.Context, kind Kind, name string) (De
 		if kind == RoleKind && strings.Contains(name, ",") {
 			path = rolesPath // nodes of earlier releases read such a name only as a list of names
 		}
-		return only(list(ctx, c, path+special.query, "", keyed), kind.Name+" "+name, func(d Description) bool { return d.Name == name })
+		return only(list(ctx, c, withQuery(path, special.query), "", keyed), kind.Name+" "+name, func(d Description) bool { return d.Name == name })
 	}
 	var d described
 	err = c.call(ctx, http.MethodGet, path, nil, &d)
 	return d.Description, err
 }
 
-// A Filter narrows a list. A node refuses a field that the kind does not support.
+// A Filter narrows a list.
 type Filter struct {
-	Parent    string        // only the records that belong to this one, such as an account's trusts
-	Issuer    string        // only the trusts of this issuer
-	UnusedFor time.Duration // only the issuers or trusts that were neither used nor created for so long
+	Parent string // only the records that belong to this one, such as an account's trusts
+	// Parameters are those of the kind's route, such as unused_for. Empty ones are left out.
+	Parameters map[string]string
 }
 
 // DescribeRecords lists the records of a kind. An error ends the list.
@@ -75,13 +75,8 @@ func (c *Client) DescribeRecords(ctx context.Context, kind Kind, filter Filter) 
 		return failed[Description](err)
 	}
 	special := specialRoutes[kind.Name]
-	query, _ := url.ParseQuery(strings.TrimPrefix(special.query, "?")) // it is a constant
-	if filter.Issuer != "" {
-		query.Set("issuer", filter.Issuer)
-	}
-	if filter.UnusedFor != 0 {
-		query.Set("unused_for", timeValue(filter.UnusedFor))
-	}
+	query := nonEmpty(filter.Parameters)
+	maps.Copy(query, special.query)
 	if path = withQuery(path, query); special.keyed {
 		return list(ctx, c, path, "", keyed)
 	}

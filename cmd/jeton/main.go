@@ -81,13 +81,7 @@ they copy.`,
 		status.ReadyCommand(p),
 		audit.AuditCommand(p),
 	)
-	addGroup(root, "Manage credentials",
-		record.AccountCommand(p),
-		tokens.TokenCommand(p),
-		record.IssuerCommand(p),
-		record.TrustCommand(p),
-		tokens.LoginCommand(p),
-	)
+	addGroup(root, "Manage credentials", append(record.Commands(p), tokens.TokenCommand(p), tokens.LoginCommand(p))...)
 	addGroup(root, "Manage access",
 		access.RoleCommand(p),
 		access.UserCommand(p),

@@ -2,6 +2,9 @@ package main
 
 import (
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"sync"
 )
@@ -51,20 +54,21 @@ func commandsLoseNoUpdate(a applying) {
 	a.has(replacing, exitOK, "racing was created")
 }
 
-// The node of the story supports conditions, so a proxy refuses them as earlier releases do.
+// The node of the story supports conditions, so a proxy responds as earlier releases do: a node
+// without the configuration, and one whose cluster has such a member.
 func commandsWorkWithoutConditions(a applying) {
 	a.must("account", "create", "older/ci")
-	for status, reason := range map[int]string{
-		http.StatusBadRequest: "request contains unrecognized parameter: [if_match]",
-		http.StatusConflict:   "not all members of the cluster support this change",
-	} {
-		older := a.through(func(w http.ResponseWriter, r *http.Request, node http.Handler) {
-			if r.URL.Query().Has("if_match") {
-				http.Error(w, `{"error":"`+reason+`"}`, status)
+	target, _ := url.Parse(a.url)
+	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
+		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Query().Has("if_match") || status == http.StatusBadRequest && r.URL.Path == "/_jeton/config" {
+				http.Error(w, `{"error":"not supported"}`, status)
 			} else {
-				node.ServeHTTP(w, r)
+				httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
 			}
-		})
+		}))
+		a.Cleanup(proxy.Close)
+		older := applying{a.T, proxy.URL, a.token}
 		a.must("account", "enable", "older/ci")
 		older.must("account", "disable", "older/ci")
 		a.has(a.run("", "account", "show", "older/ci", "-o", "json"), exitOK, `"enabled": false`)

@@ -70,9 +70,6 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	if c.Authorization != "" {
 		req.Header.Set("Authorization", c.Authorization)
 	}
-	if condition, ok := req.Context().Value(ConditionKey{}).(string); ok && req.Method == http.MethodPut {
-		req.URL.RawQuery = condition
-	}
 	h := *c.HTTP
 	if req.Context().Value(streamingKey{}) != nil {
 		h.Timeout = streamTimeout

@@ -253,6 +253,3 @@ func (c *Client) AddTrustedCAs(cas string) *Client {
 	c, _ = other.to(c.Nodes...) // these addresses were accepted before
 	return c
 }
-
-// ClientCommand is the work of a command that has a client.
-type ClientCommand = func(ctx context.Context, c *Client, args []string) error

@@ -10,9 +10,11 @@ var Accounts = &Kind{
 	Level: 1,
 	New:   func() Settings { return new(account.Settings) },
 	Fields: []Field{
-		{Key: "description", Type: Prose, Help: "What the account is for.", Label: "Description"},
+		{Key: "description", Type: Prose, Help: "What the account is for.", Label: "Description",
+			Usage: "`text` that says what the account is for"},
 		{Key: "enabled", Type: Bool, Default: "true", Help: "While it is false, no node accepts the account's credentials."},
-		{Key: "roles", Type: Names, Required: true, Flag: "role", Help: "The account's roles, which need not exist yet."},
+		{Key: "roles", Type: Names, Required: true, Flag: "role", Help: "The account's roles, which need not exist yet.",
+			Usage: "`role` of the account; repeat it, or separate several by commas; a role that exists is never split, nor one in double quotes: '\"a,b\"'"},
 	},
 	Examples: [2]string{
 		`{"roles": ["read"], "enabled": true}`,

@@ -28,6 +28,8 @@ type Field struct {
 	Level int
 	// Flag is the field's flag on the command line, if that differs from the key with hyphens.
 	Flag string
+	// Usage is the help of the flag, if Help does not fit. A word in backquotes names its value.
+	Usage string
 	// Label and Hint name and explain the field in the console. Without a Label, it shows Key and Help.
 	Label, Hint string
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
-	"jeton/httpapi/response"
 	"jeton/internal/cli"
 	"jeton/internal/cli/record"
 	"jeton/security/account"
@@ -99,38 +98,20 @@ For all other privileges, such as those in the cluster itself, write the role as
 		return nil
 	}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	var role jetonclient.Role
-	var descriptor json.RawMessage // sent as it was written, so that the node finds its mistakes
-	put := record.Updating(response.RoleRecord, func(ctx context.Context, c *cli.Client, args []string) error {
-		_, err := c.Role(ctx, args[0])
-		result, err := record.CreatedOrReplaced("role", args[0], replace, err)
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		role, err := roleOfFlags(args[0], applications, delegation)
+		settings := role.Settings()
+		if err == nil && file != "" {
+			settings, err = readRoleFile(p, file) // sent as it was written, so that the node finds its mistakes
+		}
 		if err != nil {
 			return err
 		}
-		var created bool
-		if file != "" {
-			var put jetonclient.PutResult
-			put, err = c.API.PutRecord(ctx, jetonclient.RoleKind, args[0], descriptor, jetonclient.Condition{})
-			created = put.Created
-		} else {
-			created, err = c.API.PutRole(ctx, role)
-		}
+		result, err := record.Create(ctx, p, c, jetonclient.RoleKind, args[0], replace, func(jetonclient.Fields) (json.Marshaler, error) { return settings, nil })
 		if err != nil {
-			return c.Explained(err)
-		}
-		if result, err = record.PutResult(created, result); err != nil {
 			return err
 		}
 		return p.Changed(output, args[0], result)
-	})
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) (err error) {
-		if role, err = roleOfFlags(args[0], applications, delegation); err == nil && file != "" {
-			descriptor, err = readRoleFile(p, file)
-		}
-		if err != nil {
-			return err
-		}
-		return put(ctx, c, args)
 	})
 	return cmd
 }

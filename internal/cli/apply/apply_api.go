@@ -93,6 +93,8 @@ func send(ctx context.Context, api *jetonclient.Client, s apply.Step) error {
 	condition := jetonclient.Condition{IfMatch: s.ETag}
 	if s.Action == apply.Create {
 		condition = jetonclient.Condition{IfAbsent: true}
+	} else if s.ETag == "" { // the change would have no condition
+		return fmt.Errorf("the node gave no ETag for %s", s.ID)
 	}
 	if s.Action == apply.Delete {
 		return api.DeleteRecord(ctx, kind, s.Name, jetonclient.DeleteOptions{Condition: condition})

@@ -1,7 +1,9 @@
 package record
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -12,18 +14,50 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
-	"jeton/httpapi/response"
 	"jeton/internal/cli"
+	"jeton/internal/resource"
+	"jeton/security/account"
 	"jeton/security/trust"
 )
 
+func accountCommand(g *group) *cobra.Command {
+	return g.command("Create, list, disable and delete service accounts", `Create, list, disable and delete service accounts. A service account is a machine or a
+program. It has roles, and proves who it is with its tokens:
+
+    jeton account create apps/ci --role inventory-read
+    jeton token create apps/ci build --expires 90d`,
+		described(accountCreateCommand(g), "Create a service account", `Create a service account. It has the privileges of its roles, and a gateway can ask for
+a role. Names that begin with elastic/ are reserved.`),
+		described(accountListCommand(g), "List the service accounts", ""),
+		accountShowCommand(g),
+		accountEnableCommand(g, "enable", "Enable a service account and its tokens", true),
+		accountEnableCommand(g, "disable", "Disable a service account: no node accepts its tokens until it is enabled", false),
+		described(g.delete("also revoke and delete its tokens and trusts", deleteAccount), "Delete a service account", ""),
+	)
+}
+
+func accountCreateCommand(g *group) *cobra.Command {
+	var had []string
+	return g.create(creation{
+		replaceUsage: "change an account that exists: its roles and its description, if you give them",
+		withoutFlag:  "enabled",
+		before: func(_ context.Context, _ *cli.Client, _ string, current resource.Body) error {
+			had = resource.Value[[]string](current, "roles")
+			return nil
+		},
+		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
+			// A team cannot see the roles that an administrator gave, so it would be told that they are missing.
+			added := slices.DeleteFunc(resource.Value[[]string](given, "roles"), func(role string) bool { return slices.Contains(had, role) })
+			g.p.WarnMissingRoles(ctx, c, added)
+		},
+	})
+}
+
 // accountInfo is a service account in the output of -o json.
 type accountInfo struct {
-	Name        string   `json:"name"`  // NAMESPACE/SERVICE
-	Type        string   `json:"type"`  // user_managed or built_in
-	Roles       []string `json:"roles"` // a built-in account has none, but fixed privileges
-	Enabled     bool     `json:"enabled"`
-	Description string   `json:"description,omitempty"`
+	Name string `json:"name"` // NAMESPACE/SERVICE
+	Type string `json:"type"` // user_managed or built_in
+	account.Settings
 	// A built-in account has none of these.
 	CreatedBy jetonclient.Author `json:"created_by,omitzero"`
 	CreatedAt int64              `json:"created_at,omitempty"` // Unix milliseconds
@@ -31,136 +65,66 @@ type accountInfo struct {
 	UpdatedAt int64              `json:"updated_at,omitempty"`
 }
 
-func infoOf(a jetonclient.Account) accountInfo {
-	kind := "user_managed"
-	if a.BuiltIn {
-		kind = "built_in"
+func infoOf(s shown[accountInfo]) accountInfo {
+	a := s.value
+	a.Name, a.Roles, a.Enabled = s.Name, append([]string{}, a.Roles...), a.Enabled || a.builtIn()
+	if a.Description != nil && *a.Description == "" {
+		a.Description = nil
 	}
-	return accountInfo{a.Name, kind, append([]string{}, a.Roles...), !a.Disabled, a.Description, a.CreatedBy, cli.UnixMilli(a.Created), a.UpdatedBy, cli.UnixMilli(a.Updated)}
+	return a
 }
 
-func AccountCommand(p *cli.Program) *cobra.Command {
-	var f cli.ClientFlags
-	cmd := p.Group(&cobra.Command{
-		Use:   "account",
-		Short: "Create, list, disable and delete service accounts",
-		Long: `Create, list, disable and delete service accounts. A service account is a machine or a
-program. It has roles, and proves who it is with its tokens:
+// builtIn reports whether the account has fixed privileges in place of settings.
+func (a accountInfo) builtIn() bool { return a.Type == "built_in" }
 
-    jeton account create apps/ci --role inventory-read
-    jeton token create apps/ci build --expires 90d`,
-	},
-		accountCreateCommand(p, &f),
-		accountListCommand(p, &f),
-		accountShowCommand(p, &f),
-		accountEnableCommand(p, &f, "enable", "Enable a service account and its tokens", true),
-		accountEnableCommand(p, &f, "disable", "Disable a service account: no node accepts its tokens until it is enabled", false),
-		accountDeleteCommand(p, &f),
-	)
-	f.Register(cmd.PersistentFlags())
-	return cmd
+var accountHeader = []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}
+
+func (a accountInfo) row() []string {
+	return []string{a.Name, cli.YesNo(a.Enabled), cli.RoleList(a.Roles), *cmp.Or(a.Description, new(string))}
 }
 
-// putAccount returns what PutResult does.
-func putAccount(ctx context.Context, c *cli.Client, a jetonclient.Account, expected string) (result string, err error) {
-	created, err := c.API.PutAccount(ctx, a)
-	if err != nil {
-		return "", c.Explained(err)
-	}
-	return PutResult(created, expected)
-}
-
-func accountCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	var description string
-	var replace bool
-	cmd := &cobra.Command{
-		Use:   "create NAMESPACE/SERVICE",
-		Short: "Create a service account",
-		Long: `Create a service account. It has the privileges of its roles, and a gateway can ask for
-a role. Names that begin with elastic/ are reserved.`,
-		Args: cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg),
-	}
-	roleValues := cli.RoleFlag(cmd.Flags(), "account")
-	cmd.Flags().StringVar(&description, "description", "", "`text` that says what the account is for")
-	cmd.Flags().BoolVar(&replace, "replace", false, "change an account that exists: its roles and its description, if you give them")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, Updating(response.AccountRecord, func(ctx context.Context, c *cli.Client, args []string) error {
-		a, err := c.Account(ctx, args[0])
-		result, err := CreatedOrReplaced("account", args[0], replace, err)
-		if err != nil {
-			return err
-		}
-		roles, err := p.Roles(ctx, c, *roleValues, a.Roles)
-		if err != nil {
-			return err
-		}
-		// A team cannot see the roles that an administrator gave, so it would be told that they are missing.
-		added := slices.DeleteFunc(slices.Clone(roles), func(role string) bool { return slices.Contains(a.Roles, role) })
-		if result == "created" || cmd.Flags().Changed("role") {
-			a.Roles = roles
-		}
-		if cmd.Flags().Changed("description") {
-			a.Description = description
-		}
-		if result, err = putAccount(ctx, c, a, result); err != nil {
-			return err
-		}
-		p.WarnMissingRoles(ctx, c, added)
-		return p.Changed(output, args[0], result)
-	}))
-	return cmd
-}
-
-func accountListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "list",
-		Short: "List the service accounts",
-		Args:  cobra.NoArgs,
-	}
-	all := cmd.Flags().Bool("all", false, "also list the built-in accounts, which are for Elasticsearch's own programs")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		list := cli.NewListing(p.Stdout, output, "accounts", accountHeader, accountInfo.row)
-		return list.Finish(cli.Each(ctx, c, c.API.Accounts, func(a jetonclient.Account) error {
-			if a.BuiltIn && !*all {
+func accountListCommand(g *group) *cobra.Command {
+	var all bool
+	cmd := listCommand(g, accountHeader, accountInfo.row, func(ctx context.Context, c *cli.Client, _ []string, add func(accountInfo) error) error {
+		return each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[accountInfo]) error {
+			if s.value.builtIn() && !all {
 				return nil
 			}
-			return list.Add(infoOf(a))
-		}))
+			return add(infoOf(s))
+		})
 	})
+	cmd.Flags().BoolVar(&all, "all", false, "also list the built-in accounts, which are for Elasticsearch's own programs")
 	return cmd
 }
 
-func accountShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "show NAMESPACE/SERVICE",
-		Short: "Show one service account",
-		Args:  cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg),
-	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		a, err := c.Account(ctx, args[0])
+func accountShowCommand(g *group) *cobra.Command {
+	var output *cli.Choice
+	cmd := g.onRecord("show", "Show one service account", func(ctx context.Context, c *cli.Client, name string) error {
+		s, err := describe[accountInfo](ctx, c, g.kind, name)
 		if err != nil {
 			return err
 		}
-		trusts, err := trustsOf(ctx, c, args[0])
+		trusts, err := trustsOf(ctx, c, name)
 		if err != nil {
 			return err
 		}
-		shown := accountWithTrusts{infoOf(a), trusts}
-		return p.Print(output, shown, shown.write)
+		a := accountWithTrusts{infoOf(s), trusts, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
+		return g.p.Print(output, a, a.write)
 	})
+	output = cli.OutputFlag(cmd.Flags(), "table", "json")
 	return cmd
 }
 
 // accountWithTrusts is the output of account show.
 type accountWithTrusts struct {
 	accountInfo
-	Trusts []trust.Info `json:"trusts,omitempty"`
+	Trusts []shown[trust.Info] `json:"trusts,omitempty"`
+	others details             // the fields without a column
 }
 
 func (a accountWithTrusts) write(w io.Writer) error {
-	if err := (cli.Table{Header: accountHeader, Rows: [][]string{a.row()}}).Write(w); err != nil || len(a.Trusts) == 0 {
+	err := cmp.Or(cli.Table{Header: accountHeader, Rows: [][]string{a.row()}}.Write(w), a.others.write(w))
+	if err != nil || len(a.Trusts) == 0 {
 		return err
 	}
 	fmt.Fprintln(w)
@@ -171,53 +135,25 @@ func (a accountWithTrusts) write(w io.Writer) error {
 	return trusts.Write(w)
 }
 
-var accountHeader = []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}
-
-func (a accountInfo) row() []string {
-	return []string{a.Name, cli.YesNo(a.Enabled), cli.RoleList(a.Roles), a.Description}
-}
-
-func accountEnableCommand(p *cli.Program, f *cli.ClientFlags, verb, short string, enabled bool) *cobra.Command {
-	cmd := &cobra.Command{Use: verb + " NAMESPACE/SERVICE", Short: short, Args: cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg)}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, Updating(response.AccountRecord, func(ctx context.Context, c *cli.Client, args []string) error {
-		a, err := c.Account(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		a.Disabled = !enabled
-		if _, err := putAccount(ctx, c, a, "replaced"); err != nil {
-			return err
-		}
-		return p.Changed(output, args[0], verb+"d")
-	}))
-	return cmd
-}
-
-func accountDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	var force bool
-	cmd := &cobra.Command{
-		Use:   "delete NAMESPACE/SERVICE",
-		Short: "Delete a service account",
-		Args:  cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg),
-	}
-	cmd.Flags().BoolVar(&force, "force", false, "also revoke and delete its tokens and trusts")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		remove := deleteAccount
-		if force {
-			remove = deleteAccountAndTokens
-		}
-		if err := remove(ctx, c, args[0]); err != nil {
-			return err
-		}
-		return p.Changed(output, args[0], "deleted")
+func accountEnableCommand(g *group, verb, short string, enabled bool) *cobra.Command {
+	return g.changing(verb, short, func(ctx context.Context, c *cli.Client, name string) (string, error) {
+		_, err := update(ctx, c, jetonclient.AccountKind, name, func(current jetonclient.Fields) (json.Marshaler, error) {
+			if current == nil {
+				return nil, c.Missing("account", name)
+			}
+			given := resource.Body{}
+			resource.Set(given, "enabled", enabled)
+			return changed(g.kind, resource.Body(current), given), nil
+		})
+		return verb + "d", err
 	})
-	return cmd
 }
 
-// deleteAccount deletes an account that has no tokens and no trusts.
-func deleteAccount(ctx context.Context, c *cli.Client, name string) error {
+// deleteAccount deletes an account. Without force, it must have no tokens and no trusts.
+func deleteAccount(ctx context.Context, c *cli.Client, name string, force bool) error {
+	if force {
+		return deleteAccountAndTokens(ctx, c, name)
+	}
 	err := c.Explained(c.API.DeleteAccount(ctx, name))
 	if errors.Is(err, jetonclient.ErrNotFound) {
 		return c.Missing("account", name)
@@ -249,7 +185,7 @@ func deleteAccount(ctx context.Context, c *cli.Client, name string) error {
 // deleteAccountAndTokens can be repeated after it was interrupted: no node accepts the tokens once
 // the account is deleted, but until they are deleted too, the account cannot be created again.
 func deleteAccountAndTokens(ctx context.Context, c *cli.Client, name string) error {
-	deleted := c.Do(ctx, cli.Request{Method: http.MethodDelete, Path: cli.AccountURL(name) + "?force=true"}, nil)
+	deleted := c.Explained(c.API.DeleteRecord(ctx, jetonclient.AccountKind, name, jetonclient.DeleteOptions{Force: true}))
 	if deleted != nil && !cli.IsNotFound(deleted) {
 		return deleted
 	}

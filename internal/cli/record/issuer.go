@@ -3,11 +3,7 @@ package record
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"io"
-	"iter"
 	"net/http"
 	"strconv"
 	"strings"
@@ -17,96 +13,98 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/resource"
 	"jeton/security/trust"
 )
 
-func IssuerCommand(p *cli.Program) *cobra.Command {
-	var f cli.ClientFlags
-	cmd := p.Group(&cobra.Command{
-		Use:   "issuer",
-		Short: "Manage the platforms whose JWTs can stand in for a token",
-		Long: `Manage the platforms whose JWTs can stand in for a token. An issuer alone admits nobody:
+func issuerCommand(g *group) *cobra.Command {
+	show := showCommand(g, issuerDetails, "preset", "url", "audience", "jwks_url", "jwks", "ca", "bearer_token_file", "allow_private_addresses")
+	return g.command("Manage the platforms whose JWTs can stand in for a token", `Manage the platforms whose JWTs can stand in for a token. An issuer alone admits nobody:
 a trust says which of its workloads may act as which account.
 
     jeton issuer create github --preset github
     jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push`,
-	},
-		issuerCreateCommand(p, &f),
-		issuerListCommand(p, &f),
-		issuerShowCommand(p, &f),
-		issuerRefreshCommand(p, &f),
-		issuerDeleteCommand(p, &f),
+		issuerCreateCommand(g),
+		issuerListCommand(g),
+		described(show, "Show an issuer, its keys, and why they cannot be fetched", ""),
+		issuerRefreshCommand(g),
+		g.delete("also delete its trusts, and revoke what was obtained through them", deleteIssuer),
 	)
-	f.Register(cmd.PersistentFlags())
-	return cmd
 }
 
-const issuersURL = "/_jeton/issuer"
-
-func IssuerURL(name string) string { return issuersURL + "/" + cli.Segment(name) }
-
-// getIssuer returns one issuer. The error is a *MissingError if it does not exist.
-func getIssuer(ctx context.Context, c *cli.Client, name string) (i trust.IssuerInfo, err error) {
-	if err = c.Do(ctx, cli.Request{Method: http.MethodGet, Path: IssuerURL(name)}, &i); cli.IsStatus(err, http.StatusNotFound) {
-		err = c.Missing("issuer", name)
-	}
-	return i, err
+// getIssuer returns one issuer. The error is a *cli.MissingError if it does not exist.
+func getIssuer(ctx context.Context, c *cli.Client, name string) (trust.IssuerInfo, error) {
+	s, err := describe[trust.IssuerInfo](ctx, c, resource.Issuers, name)
+	return s.value, err
 }
 
-func issuerListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+func issuerCreateCommand(g *group) *cobra.Command {
+	var cmd *cobra.Command
+	var known trust.IssuerInfo
+	cmd = g.create(creation{
+		replaceUsage: "change an issuer that exists, in what you give; a new URL or audience revokes what was obtained through it",
+		before: func(ctx context.Context, c *cli.Client, name string, current resource.Body) (err error) {
+			if known = (trust.IssuerInfo{}); len(current) > 0 {
+				known, err = getIssuer(ctx, c, name)
+			}
+			if known.InCluster() {
+				delete(current, "allow_private_addresses") // the preset gave this consent, and only for the API server
+			}
+			// A new source of keys replaces the previous one.
+			if cmd.Flags().Changed("jwks-file") {
+				for _, key := range []string{"jwks_url", "ca", "bearer_token_file", "allow_private_addresses"} {
+					delete(current, key)
+				}
+			}
+			if cmd.Flags().Changed("jwks-url") {
+				delete(current, "jwks")
+			}
+			return err
+		},
+		after: func(ctx context.Context, c *cli.Client, name string, _, stored resource.Body) {
+			if stored["jwks"] != nil {
+				return
+			}
+			if err := awaitFetch(ctx, c, name, known.Keys, 3*time.Second); err != nil {
+				g.p.Notef("warning: %v", err)
+			}
+		},
+	})
+	cmd.Long = `Create an issuer. The leader finds its keys by OpenID Connect discovery, unless you give
+--jwks-url or --jwks-file. The issuer's address is --issuer-url; --url is that of Jeton.
+
+    jeton issuer create github --preset github
+    jeton issuer create gitlab --preset gitlab --issuer-url https://gitlab.example
+    jeton issuer create cluster --preset kubernetes      # the cluster in which Jeton runs
+    jeton issuer create openshift --preset kubernetes --issuer-url https://kubernetes.default.svc
+    jeton issuer create eks --preset kubernetes --issuer-url https://oidc.eks.REGION.amazonaws.com/id/ID
+    jeton issuer create spire --preset spiffe --issuer-url spiffe://example.org --jwks-url https://spire.example/keys`
+	cmd.MarkFlagsMutuallyExclusive("jwks-url", "jwks-file")
+	return preceded(cmd, func() error {
+		flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
+		given := trust.Issuer{Preset: flag("preset"), URL: flag("issuer-url")}
+		// Before any request: a mistaken --url would send the user's password to the issuer.
+		if mistaken := (trust.Issuer{URL: flag("url")}); given.URL == "" && mistaken.Platform() != "" {
+			return cli.UsageErrorf("--url is the address of Jeton; give the issuer's as --issuer-url")
+		}
+		if flag("replace") != "true" && given.WithDefaults().URL == "" {
+			return cli.UsageErrorf("give the issuer's address as --issuer-url, or a --preset that has one: github, gitlab, google, kubernetes")
+		}
+		return nil
+	})
+}
+
+func issuerListCommand(g *group) *cobra.Command {
 	var unused cli.APITime
-	cmd := &cobra.Command{Use: "list", Short: "List the issuers", Args: cobra.NoArgs}
+	row := func(s shown[trust.IssuerInfo]) []string {
+		i := s.value
+		return []string{i.Name, i.URL, string(i.Keys.State), strconv.Itoa(i.Trusts), cli.UsedHour(i.LastUsed)}
+	}
+	cmd := listCommand(g, []string{"NAME", "URL", "KEYS", "TRUSTS", "LAST USED"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(shown[trust.IssuerInfo]) error) error {
+		return each(ctx, c, g.kind, jetonclient.Filter{Parameters: map[string]string{"unused_for": string(unused)}}, add)
+	})
 	cmd.Flags().Var(&unused, "unused", "list only issuers through which nothing was used or created within this `time`, such as 90d; at least 1h")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		list := cli.NewListing(p.Stdout, output, "issuers", []string{"NAME", "URL", "KEYS", "TRUSTS", "LAST USED"}, func(i trust.IssuerInfo) []string {
-			return []string{i.Name, i.URL, string(i.Keys.State), strconv.Itoa(i.Trusts), cli.UsedHour(i.LastUsed)}
-		})
-		return list.Finish(listed(ctx, c, jetonclient.IssuerKind, jetonclient.Filter{}, unused, list.Add))
-	})
 	return cmd
-}
-
-// listed yields the records of a kind. If unused is a time, it yields only those that nobody has used for it.
-func listed[T any](ctx context.Context, c *cli.Client, kind jetonclient.Kind, filter jetonclient.Filter, unused cli.APITime, yield func(T) error) error {
-	if filter.UnusedFor = unused.Duration(); unused != "" && filter.UnusedFor == 0 { // to the client, 0 means all records
-		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
-	}
-	list := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
-		return c.API.DescribeRecords(ctx, kind, filter)
-	}
-	return cli.Each(ctx, c, list, func(d jetonclient.Description) error {
-		var v T
-		if err := json.Unmarshal(d.JSON, &v); err != nil {
-			return err
-		}
-		return yield(v)
-	})
-}
-
-func issuerShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{Use: "show NAME", Short: "Show an issuer, its keys, and why they cannot be fetched", Args: cobra.ExactArgs(1)}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		i, err := getIssuer(ctx, c, args[0])
-		if err != nil {
-			return err
-		}
-		return p.Print(output, i, issuerDetails(i).write)
-	})
-	return cmd
-}
-
-// details are the labels and values of one record. Those without a value are not written.
-type details [][2]string
-
-func (d details) write(w io.Writer) error {
-	for _, line := range d {
-		if line[1] != "" {
-			fmt.Fprintf(w, "%-12s %s\n", line[0], cli.Visible(line[1]))
-		}
-	}
-	return nil
 }
 
 func issuerDetails(i trust.IssuerInfo) details {
@@ -131,28 +129,19 @@ func issuerDetails(i trust.IssuerInfo) details {
 	}...)
 }
 
-func issuerRefreshCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "refresh NAME",
-		Short: "Fetch an issuer's keys now",
-		Long: `Fetch an issuer's keys now, and wait for the result. The leader also does that every five
-minutes, and when a JWT names an unknown key.`,
-		Args: cobra.ExactArgs(1),
-	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		before, err := getIssuer(ctx, c, args[0])
+func issuerRefreshCommand(g *group) *cobra.Command {
+	cmd := g.changing("refresh", "Fetch an issuer's keys now", func(ctx context.Context, c *cli.Client, name string) (string, error) {
+		before, err := getIssuer(ctx, c, name)
 		if err != nil {
-			return err
+			return "", err
 		}
-		if err := c.Do(ctx, cli.Request{Method: http.MethodPost, Path: IssuerURL(args[0]) + "/_refresh"}, nil); err != nil {
-			return err
+		if err := c.Explained(c.API.RefreshIssuer(ctx, name)); err != nil {
+			return "", err
 		}
-		if err := awaitFetch(ctx, c, args[0], before.Keys, 30*time.Second); err != nil {
-			return err
-		}
-		return p.Changed(output, args[0], "refreshed")
+		return "refreshed", awaitFetch(ctx, c, name, before.Keys, 30*time.Second)
 	})
+	cmd.Long = `Fetch an issuer's keys now, and wait for the result. The leader also does that every five
+minutes, and when a JWT names an unknown key.`
 	return cmd
 }
 
@@ -171,26 +160,13 @@ func awaitFetch(ctx context.Context, c *cli.Client, name string, before trust.Ke
 	return fmt.Errorf("the leader has not fetched the keys of %s yet; see the result with: %s", name, c.Command("jeton issuer show", "", name))
 }
 
-func issuerDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{Use: "delete NAME", Short: "Delete an issuer", Args: cobra.ExactArgs(1)}
-	force := cmd.Flags().Bool("force", false, "also delete its trusts, and revoke what was obtained through them")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		name := args[0]
-		err := c.Do(ctx, cli.Request{Method: http.MethodDelete, Path: IssuerURL(name) + "?force=" + strconv.FormatBool(*force)}, nil)
-		if cli.IsNotFound(err) {
-			return &cli.MissingError{Kind: "issuer", Name: name, Advice: "list those that do with: " + c.Command("jeton issuer list", "")}
+func deleteIssuer(ctx context.Context, c *cli.Client, name string, force bool) error {
+	err := deleteRecord(ctx, c, resource.Issuers, name, force)
+	if cli.IsStatus(err, http.StatusBadRequest) {
+		if i, e := getIssuer(ctx, c, name); e == nil && i.Trusts > 0 {
+			return fmt.Errorf("issuer %s has trusts; list them with: %s; to delete it with them: %s",
+				name, c.Command("jeton trust list", "--issuer "+name), c.Command("jeton issuer delete", "--force", name))
 		}
-		if cli.IsStatus(err, http.StatusBadRequest) {
-			if i, e := getIssuer(ctx, c, name); e == nil && i.Trusts > 0 {
-				return fmt.Errorf("issuer %s has trusts; list them with: %s; to delete it with them: %s",
-					name, c.Command("jeton trust list", "--issuer "+name), c.Command("jeton issuer delete", "--force", name))
-			}
-		}
-		if err != nil {
-			return err
-		}
-		return p.Changed(output, name, "deleted")
-	})
-	return cmd
+	}
+	return err
 }

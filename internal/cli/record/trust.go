@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,107 +11,33 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
-	"jeton/httpapi/response"
 	"jeton/internal/cli"
+	"jeton/internal/resource"
 	"jeton/security/trust"
 )
 
-func TrustCommand(p *cli.Program) *cobra.Command {
-	var f cli.ClientFlags
-	cmd := p.Group(&cobra.Command{
-		Use:   "trust",
-		Short: "Let CI jobs and pods act as a service account, without a stored secret",
-		Long: `Let CI jobs and pods act as a service account, without a stored secret. A trust names an
-issuer, and the claims that a JWT of that issuer must have.`,
-	},
-		trustCreateCommand(p, &f),
-		trustListCommand(p, &f),
-		trustShowCommand(p, &f),
-		trustDeleteCommand(p, &f),
-		trustExplainCommand(p, &f),
-	)
-	f.Register(cmd.PersistentFlags())
-	return cmd
-}
-
-var trustArgs = cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg)
-
-func TrustURL(account, name string) string {
-	return cli.CredentialPath(account) + "/trust/" + cli.Segment(name)
-}
-
-// getTrust returns one trust. The error is a *MissingError if it does not exist.
-func getTrust(ctx context.Context, c *cli.Client, account, name string) (t trust.Info, err error) {
-	if err = c.Do(ctx, cli.Request{Method: http.MethodGet, Path: TrustURL(account, name)}, &t); cli.IsStatus(err, http.StatusNotFound) {
-		err = missingTrust(c, account, name)
-	}
-	return t, err
-}
-
-func missingTrust(c *cli.Client, account, name string) error {
-	return &cli.MissingError{Kind: "trust", Name: account + "/" + name, Advice: "list those that do with: " + c.Command("jeton trust list", "", account)}
-}
-
-func trustCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	given := jetonclient.Trust{Claims: map[string]string{}}
-	cmd := &cobra.Command{
-		Use:   "create NAMESPACE/SERVICE NAME",
-		Short: "Create a trust",
-		Long: `Create a trust. A JWT matches if it has all of the claims. A * in a value matches any
+func trustCommand(g *group) *cobra.Command {
+	create := g.create(creation{
+		replaceUsage: "change a trust that exists, in what you give, and revoke what was obtained through it; --claim replaces all claims",
+		after: func(ctx context.Context, c *cli.Client, name string, given, _ resource.Body) {
+			warnForeignRoles(ctx, g.p, c, g.kind.Owner(g.kind.Split(name)), resource.Value[[]string](given, "roles"))
+		},
+	})
+	create.Long = `Create a trust. A JWT matches if it has all of the claims. A * in a value matches any
 text, and a name that begins with / is a JSON pointer to a nested claim.
 
     jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push
     jeton trust create apps/shop pods --issuer cluster --claim sub=system:serviceaccount:shop:web
 
-A trust that would admit strangers is refused.`,
-		Args: trustArgs,
-	}
-	flags := cmd.Flags()
-	flags.StringVar(&given.Issuer, "issuer", "", "`name` of the issuer")
-	flags.Var(claimsFlag(given.Claims), "claim", "a claim that the JWT must have; repeat it")
-	roleValues := flags.StringArray("role", nil, "limit the trust to this `role` of the account; repeat it, or separate several by commas (default all of its roles)")
-	flags.BoolVar(&given.SingleUse, "single-use", false, "accept each JWT only once, in exchange for an access token")
-	flags.StringVar(&given.Description, "description", "", "`text` that says what the trust is for")
-	replace := flags.Bool("replace", false, "change a trust that exists, in what you give, and revoke what was obtained through it; --claim replaces all claims")
-	output := cli.OutputFlag(flags, "text", "json")
-	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if !*replace && (given.Issuer == "" || len(given.Claims) == 0) {
-			return cli.UsageErrorf("a trust needs --issuer and at least one --claim")
-		}
-		return nil
-	}
-	cmd.RunE = p.WithClient(f, Updating(response.TrustRecord, func(ctx context.Context, c *cli.Client, args []string) error {
-		account, name := args[0], args[1]
-		t, err := c.API.Trust(ctx, account, name)
-		if err = c.Explained(err); cli.IsStatus(err, http.StatusNotFound) {
-			t, err = jetonclient.Trust{Account: account, Name: name}, missingTrust(c, account, name)
-		}
-		result, err := CreatedOrReplaced("trust", account+"/"+name, *replace, err)
-		if err != nil {
-			return err
-		}
-		if given.Roles, err = p.Roles(ctx, c, *roleValues, t.Roles); err != nil {
-			return err
-		}
-		change(flags, "issuer", &t.Issuer, given.Issuer)
-		change(flags, "claim", &t.Claims, given.Claims)
-		change(flags, "role", &t.Roles, given.Roles)
-		change(flags, "single-use", &t.SingleUse, given.SingleUse)
-		change(flags, "description", &t.Description, given.Description)
-		created, warnings, err := c.API.PutTrust(ctx, t)
-		if err != nil {
-			return cli.MissingOr(ctx, c.Explained(err), c.Account, account)
-		}
-		for _, warning := range warnings {
-			p.Notef("warning: %s", warning)
-		}
-		if result, err = PutResult(created, result); err != nil {
-			return err
-		}
-		warnForeignRoles(ctx, p, c, account, given.Roles)
-		return p.Changed(output, account+"/"+name, result)
-	}))
-	return cmd
+A trust that would admit strangers is refused.`
+	return g.command("Let CI jobs and pods act as a service account, without a stored secret", `Let CI jobs and pods act as a service account, without a stored secret. A trust names an
+issuer, and the claims that a JWT of that issuer must have.`,
+		create,
+		trustListCommand(g),
+		showCommand(g, trustDetails, "description", "issuer", "claims", "roles", "single_use"),
+		described(g.delete("", nil), "Delete a trust: no node accepts its JWTs, or what was obtained with them", ""),
+		trustExplainCommand(g.p, &g.flags),
+	)
 }
 
 // warnForeignRoles names the roles of a trust that its account does not have. It may get them later.
@@ -128,118 +53,55 @@ func warnForeignRoles(ctx context.Context, p *cli.Program, c *cli.Client, accoun
 	}
 }
 
-// claimsFlag is the value of --claim.
-type claimsFlag map[string]string
-
-func (claimsFlag) Type() string { return "NAME=VALUE" }
-
-func (c claimsFlag) String() string { return strings.Join(c.list(), " ") }
-
-func (c claimsFlag) list() (claims []string) {
-	for _, name := range slices.Sorted(maps.Keys(c)) {
-		claims = append(claims, name+"="+c[name])
-	}
-	return claims
-}
-
-func (c claimsFlag) Set(text string) error {
-	name, value, ok := strings.Cut(text, "=")
-	if !ok {
-		return fmt.Errorf("must have the form %s, such as repository_id=42", c.Type())
-	}
-	if _, twice := c[name]; twice {
-		return fmt.Errorf("%s is given twice; all claims must match, so create a trust for each alternative", cli.Visible(name))
-	}
-	c[name] = value
-	return nil
-}
-
-func trustListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+func trustListCommand(g *group) *cobra.Command {
+	var issuer string
 	var unused cli.APITime
-	cmd := &cobra.Command{
-		Use:   "list [NAMESPACE/SERVICE]",
-		Short: "List the trusts of a service account, or of all accounts",
-		Long: `List the trusts of a service account, or of all accounts.
-
-Uses are recorded by the hour, and shown after about a minute.`,
-		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg),
-	}
-	issuer := cmd.Flags().String("issuer", "", "list only the trusts of the issuer with this `name`")
-	cmd.Flags().Var(&unused, "unused", "list only trusts that were neither used nor created within this `time`, such as 90d; at least 1h")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		account := strings.Join(args, "")
-		list := cli.NewListing(p.Stdout, output, "trusts", trustHeader, trustRow)
-		err := listed(ctx, c, jetonclient.TrustKind, jetonclient.Filter{Parent: account, Issuer: *issuer}, unused, list.Add)
-		if err == nil && list.Count == 0 && account != "" {
-			err = c.MissingAccount(ctx, account)
+	cmd := listCommand(g, trustHeader, trustRow, func(ctx context.Context, c *cli.Client, args []string, add func(shown[trust.Info]) error) error {
+		account, empty := strings.Join(args, ""), true
+		filter := jetonclient.Filter{Parent: account, Parameters: map[string]string{"issuer": issuer, "unused_for": string(unused)}}
+		err := each(ctx, c, g.kind, filter, func(t shown[trust.Info]) error {
+			empty = false
+			return add(t)
+		})
+		if err == nil && empty && account != "" {
+			return c.MissingAccount(ctx, account)
 		}
-		return list.Finish(err)
+		return err
 	})
-	return cmd
+	cmd.Use, cmd.Args = "list [NAMESPACE/SERVICE]", cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg)
+	cmd.Flags().StringVar(&issuer, "issuer", "", "list only the trusts of the issuer with this `name`")
+	cmd.Flags().Var(&unused, "unused", "list only trusts that were neither used nor created within this `time`, such as 90d; at least 1h")
+	return described(cmd, "List the trusts of a service account, or of all accounts", `List the trusts of a service account, or of all accounts.
+
+Uses are recorded by the hour, and shown after about a minute.`)
 }
 
 var trustHeader = []string{"TRUST", "ISSUER", "ROLES", "LAST USED", "CLAIMS"}
 
-func trustRow(t trust.Info) []string {
-	return []string{t.Account + "/" + t.Name, t.Issuer, trustRoles(t), cli.UsedHour(t.LastUsed), claimsFlag(t.Claims).String()}
+func trustRow(s shown[trust.Info]) []string {
+	t := s.value
+	return []string{s.Name, t.Issuer, limitText(t.Roles), cli.UsedHour(t.LastUsed), claimsFlag(t.Claims).String()}
 }
 
-func trustRoles(t trust.Info) string {
-	if t.Roles == nil {
-		return "(all)"
+func trustDetails(t trust.Info) details {
+	d := details{{"account", t.Account}, {"name", t.Name}, {"description", t.Description}, {"issuer", t.Issuer}}
+	for _, claim := range claimsFlag(t.Claims).list() {
+		d = append(d, [2]string{"claim", claim})
 	}
-	return cmp.Or(cli.RoleList(t.Roles), "(none)")
-}
-
-func trustShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{Use: "show NAMESPACE/SERVICE NAME", Short: "Show one trust", Args: trustArgs}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		t, err := getTrust(ctx, c, args[0], args[1])
-		if err != nil {
-			return err
-		}
-		d := details{{"account", t.Account}, {"name", t.Name}, {"description", t.Description}, {"issuer", t.Issuer}}
-		for _, claim := range claimsFlag(t.Claims).list() {
-			d = append(d, [2]string{"claim", claim})
-		}
-		d = append(d, details{
-			{"roles", trustRoles(t)}, {"single use", cli.YesNo(t.SingleUse)},
-			{"created", cli.Minute(t.Created) + " by " + t.Creator.Principal}, {"last used", cmp.Or(cli.UsedHour(t.LastUsed), "not since it was created or changed")},
-		}...)
-		for _, warning := range t.Warnings {
-			d = append(d, [2]string{"warning", warning})
-		}
-		return p.Print(output, t, d.write)
-	})
-	return cmd
-}
-
-func trustDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "delete NAMESPACE/SERVICE NAME",
-		Short: "Delete a trust: no node accepts its JWTs, or what was obtained with them",
-		Args:  trustArgs,
+	d = append(d, details{
+		{"roles", limitText(t.Roles)}, {"single use", cli.YesNo(t.SingleUse)},
+		{"created", cli.Minute(t.Created) + " by " + t.Creator.Principal}, {"last used", cmp.Or(cli.UsedHour(t.LastUsed), "not since it was created or changed")},
+	}...)
+	for _, warning := range t.Warnings {
+		d = append(d, [2]string{"warning", warning})
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		err := c.Explained(c.API.DeleteTrust(ctx, args[0], args[1]))
-		if cli.IsNotFound(err) {
-			err = missingTrust(c, args[0], args[1])
-		}
-		if err != nil {
-			return err
-		}
-		return p.Changed(output, args[0]+"/"+args[1], "deleted")
-	})
-	return cmd
+	return d
 }
 
 // trustsOf returns an account's trusts. There are none for a user who may not see them, and on a
 // node whose release has no trusts.
-func trustsOf(ctx context.Context, c *cli.Client, account string) (trusts []trust.Info, err error) {
-	err = listed(ctx, c, jetonclient.TrustKind, jetonclient.Filter{Parent: account}, "", func(t trust.Info) error {
+func trustsOf(ctx context.Context, c *cli.Client, account string) (trusts []shown[trust.Info], err error) {
+	err = each(ctx, c, resource.Trusts, jetonclient.Filter{Parent: account}, func(t shown[trust.Info]) error {
 		trusts = append(trusts, t)
 		return nil
 	})
@@ -260,7 +122,8 @@ func unlessUnavailable(err error) error {
 // TrustStatus returns what needs attention among the issuers and trusts.
 func TrustStatus(ctx context.Context, c *cli.Client) (attention []string) {
 	issuers, unused := 0, 0
-	err := listed(ctx, c, jetonclient.IssuerKind, jetonclient.Filter{}, "", func(i trust.IssuerInfo) error {
+	err := each(ctx, c, resource.Issuers, jetonclient.Filter{}, func(s shown[trust.IssuerInfo]) error {
+		i := s.value
 		issuers++
 		switch show := c.Command("jeton issuer show", "", i.Name); i.Keys.State {
 		case trust.Failing:
@@ -273,7 +136,7 @@ func TrustStatus(ctx context.Context, c *cli.Client) (attention []string) {
 	})
 	days := fmt.Sprint(cli.UnusedDays, "d")
 	if err == nil && issuers > 0 {
-		err = listed(ctx, c, jetonclient.TrustKind, jetonclient.Filter{}, cli.APITime(days), func(trust.Info) error { unused++; return nil })
+		err = each(ctx, c, resource.Trusts, jetonclient.Filter{Parameters: map[string]string{"unused_for": days}}, func(shown[struct{}]) error { unused++; return nil })
 	}
 	if unused > 0 {
 		attention = append(attention, fmt.Sprintf("trusts that were not used for %s: %d; list them with: %s", days, unused, c.Command("jeton trust list", "--unused "+days)))

@@ -3,16 +3,17 @@ package record
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
-	"net/http"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/security/trust"
 )
@@ -45,10 +46,13 @@ The exit code is 1 if the JWT is refused both ways, or passes only as another ac
 		if err != nil {
 			return fmt.Errorf("--jwt-file: %w", err)
 		}
-		body := map[string]string{"jwt": jwt, "account": strings.Join(args, "")}
-		var e trust.Explanation
-		if err := c.Do(ctx, cli.Request{Method: http.MethodPost, Path: "/_jeton/trust/_explain", Body: body, Reads: true}, &e); err != nil {
+		explanation, err := c.API.ExplainJWT(ctx, jetonclient.Secret(jwt), strings.Join(args, ""))
+		if err := c.Explained(err); err != nil {
 			return err
+		}
+		var e trust.Explanation
+		if err := json.Unmarshal(explanation, &e); err != nil {
+			return fmt.Errorf("cannot read the explanation: %w", err)
 		}
 		if err := p.Print(output, e, cli.Text(explanationText(e))); err != nil {
 			return err

@@ -1,0 +1,34 @@
+package client
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"net/http"
+	"time"
+)
+
+// AllTrusts is like [Client.AllTokens], for trusts.
+func (c *Client) AllTrusts(ctx context.Context, unusedFor time.Duration) iter.Seq2[Trust, error] {
+	var filter Filter
+	if unusedFor != 0 {
+		filter.Parameters = map[string]string{"unused_for": timeValue(unusedFor)}
+	}
+	return typedList[Trust](c.DescribeRecords(ctx, TrustKind, filter))
+}
+
+// RefreshIssuer asks the leader to fetch an issuer's keys now. [Issuer.Keys] shows the result later.
+func (c *Client) RefreshIssuer(ctx context.Context, name string) error {
+	path, err := IssuerKind.path(name)
+	if err != nil {
+		return err
+	}
+	return c.change(ctx, http.MethodPost, path+"/_refresh", nil)
+}
+
+// ExplainJWT says why a JWT is accepted or refused, and does not use it up. It compares the trusts
+// of one account, or of all if account is empty. The result is the JSON of POST /_jeton/trust/_explain.
+func (c *Client) ExplainJWT(ctx context.Context, jwt Secret, account string) (json.RawMessage, error) {
+	body := map[string]string{"jwt": jwt.Reveal(), "account": account}
+	return fetch[json.RawMessage](ctx, c, http.MethodPost, "/_jeton/trust/_explain", body, repeatable)
+}
