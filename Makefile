@@ -35,7 +35,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check format vet lint api staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install test race check generate format vet lint api staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -50,6 +50,9 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 check: SHORT = -short
 check: PLATFORMS = windows/amd64
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
+
+generate: ## write the client's types and the generated documents again
+	$(GO) test ./internal/resource ./internal/openapi ./internal/gateway -update
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
