@@ -52,7 +52,7 @@ check: PLATFORMS = windows/amd64
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 generate: ## write the client's types and the generated documents again
-	$(GO) test ./internal/resource ./internal/openapi ./internal/gateway -update
+	$(GO) test ./internal/resource ./httpapi/response ./internal/openapi ./internal/gateway -update
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
