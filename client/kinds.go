@@ -15,6 +15,7 @@ var readOnly = map[string][]string{
 	"issuer":  {"name", "creation", "creator", "last_used", "expected_audience", "keys", "trusts"},
 	"account": {"name", "role_descriptor", "type", "created_at", "updated_at", "created_by", "updated_by"},
 	"trust":   {"name", "service_account", "creation", "creator", "last_used", "warnings"},
+	"service": {"name", "creation", "creator"},
 }
 
 // IssuerKind is the kind of [Issuer].
@@ -190,4 +191,56 @@ func (c *Client) DeleteTrust(ctx context.Context, account, name string) error {
 		return err
 	}
 	return c.DeleteRecord(ctx, TrustKind, account+"/"+name, DeleteOptions{})
+}
+
+// ServiceKind is the kind of [Service].
+var ServiceKind = Kind{"service", "/_jeton/service/:namespace/:name"}
+
+// A service is something that accounts call. Its rules say who may.
+type Service struct {
+	Name string // NAMESPACE/NAME
+
+	Description string          // What the service is for.
+	URL         string          // Where callers reach it. This is also its OAuth audience.
+	Upstream    string          // Where a gateway sends the requests that may pass.
+	Mode        string          // observe refuses nobody, and records whom enforce would refuse.
+	ForwardKeys bool            // Passes imported keys, and values that Jeton does not know, on to the service.
+	Public      []string        // Paths that need no credential.
+	Allow       json.RawMessage // The rules, by their names. A request passes if one of them admits it.
+
+	// Other has the fields of a newer release, so that putting the record back loses none.
+	Other Fields `json:",omitempty"`
+
+	// Jeton sets these fields.
+	Created   time.Time
+	CreatedBy Author
+}
+
+func (v *Service) layout(name string) (kind Kind, settings, status members, other *Fields) {
+	v.Name = name
+	settings = members{"description": &v.Description, "url": &v.URL, "upstream": &v.Upstream, "mode": &v.Mode, "forward_keys": &v.ForwardKeys, "public": &v.Public, "allow": &v.Allow}
+	status = members{"creation": (*timestamp)(&v.Created), "creator": (*creator)(&v.CreatedBy)}
+	return ServiceKind, settings, status, &v.Other
+}
+
+// Service returns one service, or [ErrNotFound].
+func (c *Client) Service(ctx context.Context, name string) (Service, error) {
+	return decoded[Service](c.DescribeRecord(ctx, ServiceKind, name))
+}
+
+// Services lists all services. An error ends the list.
+func (c *Client) Services(ctx context.Context) iter.Seq2[Service, error] {
+	return typedList[Service](c.DescribeRecords(ctx, ServiceKind, Filter{}))
+}
+
+// PutService creates the service, or replaces all of its settings, and reports whether it is new. Show
+// the warnings to a person.
+func (c *Client) PutService(ctx context.Context, v Service) (created bool, warnings []string, err error) {
+	result, err := putTyped(ctx, c, v.Name, &v)
+	return result.Created, result.Warnings, err
+}
+
+// DeleteService deletes one service.
+func (c *Client) DeleteService(ctx context.Context, name string) error {
+	return c.DeleteRecord(ctx, ServiceKind, name, DeleteOptions{})
 }

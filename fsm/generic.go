@@ -31,6 +31,8 @@ type Record struct {
 	Kind   string `json:"kind"`
 	Name   string `json:"name"`
 	Fields Fields `json:"fields"`
+	// Unique, unless it is empty, is a value that no other record of the kind may have.
+	Unique string `json:"unique,omitempty"`
 
 	Created int64   `json:"created"` // Unix milliseconds
 	Creator Creator `json:"creator"`
@@ -51,7 +53,17 @@ func (s *State) Record(kind, name string) (*Record, bool) {
 // Records yields the records of a kind in the order of their names.
 func (s *State) Records(kind string) iter.Seq[*Record] { return walk(s.records, recordKey(kind, "")) }
 
-// PutRecord adds or replaces a record.
+// RecordWith returns the record of that kind that has the Unique value. It reads all of the kind.
+func (s *State) RecordWith(kind, unique string) (*Record, bool) {
+	for r := range s.Records(kind) {
+		if r.Unique == unique && unique != "" {
+			return r, true
+		}
+	}
+	return nil, false
+}
+
+// PutRecord adds or replaces a record. Its outcome is Exists if another record has its Unique value.
 type PutRecord struct {
 	// Record has the caller and the time of this change. They are ignored if the record exists.
 	Record Record    `json:"record"`
@@ -68,6 +80,11 @@ func (c *PutRecord) apply(next *State) Code {
 		return Unchanged
 	case there:
 		record.Created, record.Creator = known.Created, known.Creator
+	}
+	if record.Unique != "" && (!there || known.Unique != record.Unique) {
+		if _, taken := next.RecordWith(record.Kind, record.Unique); taken {
+			return Exists
+		}
 	}
 	next.records = put(next.records, &record)
 	return created(there)

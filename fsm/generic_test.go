@@ -10,7 +10,7 @@ import (
 
 var (
 	goldenFields = Fields{Level: 4, JSON: json.RawMessage(`{"text":"\u003cgolden\u003e"}`)}
-	goldenRecord = Record{Kind: "note", Name: "apps/worker", Fields: goldenFields, Created: 1767225600000, Creator: Creator{"zoë", "native"}}
+	goldenRecord = Record{Kind: "note", Name: "apps/worker", Fields: goldenFields, Unique: "https://worker.example:443", Created: 1767225600000, Creator: Creator{"zoë", "native"}}
 )
 
 // goldenGenericRecords has a Record, and a record of each older kind with added fields.

@@ -37,13 +37,17 @@ var gatewayRoute = route{path: gatewayPath, reads: true}
 // asksForGateway reports whether a gateway sent the request. Any text may follow the path, not
 // only one that begins with a slash: a client of Envoy can send OPTIONS *.
 func asksForGateway(hr *http.Request) bool {
-	return strings.HasPrefix(hr.URL.EscapedPath(), gatewayPath)
+	_, checks := checkedTarget(hr)
+	return checks || strings.HasPrefix(hr.URL.EscapedPath(), gatewayPath)
 }
 
 // answerGateway responds with 200 and the headers about the caller if the request may pass.
 func (s *server) answerGateway(c echo.Context) error {
 	r, hr, h := requestOf(c), c.Request(), c.Response().Header()
 	r.route = &gatewayRoute
+	if _, checks := checkedTarget(hr); checks {
+		r.route = &checkRoute
+	}
 	if hr.ContentLength != 0 && hr.ProtoMajor == 1 {
 		// The server would wait for the body, which some gateways announce but do not send.
 		h.Set("Connection", "close")
@@ -52,15 +56,20 @@ func (s *server) answerGateway(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: gatewayClaims{hr, want.text}})
+	claims := gatewayClaims{hr, want}
+	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: claims})
 	defer cancel()
 	var who security.Identity
-	r.who, err = s.security.AuthenticateFor(ctx, want.GatewayRequirement, hr.Header["Authorization"]...)
-	if _, isPassword := errors.AsType[*security.PermissionError](err); isPassword && want.basicOnly {
-		err = &security.AuthenticationError{Kind: security.BadUser} // only a 401 makes git forget what it has stored, and ask again
+	if want.service != "" {
+		who, err = s.checkService(ctx, r, claims, h)
+	} else {
+		r.who, err = s.security.AuthenticateFor(ctx, want.GatewayRequirement, hr.Header["Authorization"]...)
+		if r.read = r.report.Read(); err == nil {
+			who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
+		}
 	}
-	if r.read = r.report.Read(); err == nil {
-		who, err = s.security.AuthorizeGateway(ctx, r.who, want.GatewayRequirement)
+	if _, isPassword := errors.AsType[*security.PermissionError](err); isPassword && want.basicOnly && r.who.Username == "" {
+		err = &security.AuthenticationError{Kind: security.BadUser} // only a 401 makes git forget what it has stored, and ask again
 	}
 	if e, ok := errors.AsType[*security.AuthenticationError](err); ok && e.Kind != security.NotTried {
 		h["WWW-Authenticate"] = want.challenges(e)
@@ -90,19 +99,23 @@ func (s *server) failGateway(err error, c echo.Context) {
 // gatewayClaims is a gateway's request, and the requirement that it states.
 type gatewayClaims struct {
 	*http.Request
-	requirement string
+	want statedRequirement
+}
+
+// address returns the caller's. Each proxy appends the address of its own client, so the last one is
+// the gateway's word.
+func (g gatewayClaims) address() string {
+	addresses := strings.Join(g.Header["X-Forwarded-For"], ",")
+	return strings.TrimSpace(addresses[strings.LastIndexByte(addresses, ',')+1:])
 }
 
 // Audited implements security.Request.Gateway. It leaves out the client's query, which may have
 // secrets.
 func (g gatewayClaims) Audited() audit.Gateway {
-	// Each proxy appends the address of its own client, so the last one is the gateway's word.
-	addresses := strings.Join(g.Header["X-Forwarded-For"], ",")
-	claimed := audit.Gateway{
-		Requirement: g.requirement,
-		Address:     strings.TrimSpace(addresses[strings.LastIndexByte(addresses, ',')+1:]),
-	}
+	claimed := audit.Gateway{Requirement: g.want.text, Address: g.address()}
 	switch original := g.Header.Get("X-Original-Url"); {
+	case strings.HasPrefix(g.RequestURI, checkPath):
+		claimed.Host, claimed.Method, claimed.Path = g.Host, g.want.request.Method, g.want.request.Target
 	case g.Header[forwardedURIHeader] != nil:
 		claimed.Host, claimed.Method = g.Header.Get("X-Forwarded-Host"), g.Header.Get("X-Forwarded-Method")
 		claimed.Path, _, _ = strings.Cut(g.Header.Get(forwardedURIHeader), "?")

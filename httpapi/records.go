@@ -110,19 +110,23 @@ func recordNotFound(_ *request, e *security.NotFoundError) *fault {
 // decodeRecord reads the body of a PUT.
 func decodeRecord(kind *resource.Kind, text []byte) (resource.Settings, error) {
 	p, body := newParser(kind.Operation("put")+"_request", text), resource.Body{}
-	err := p.document(func(key string) any {
-		if f, known := resource.Lookup(kind.Fields, key); known {
-			return reader(func() error { return p.recordField(f, body) })
-		}
-		return nil
-	})
-	if err != nil {
+	if err := p.document(p.recordFields(kind.Fields, body)); err != nil {
 		return nil, err
 	}
 	if key := specialAPIs[kind].required; key != "" && body[key] == nil {
 		return nil, illegalArgument("Required [%s]", key)
 	}
 	return kind.Decode(body)
+}
+
+// recordFields is the target of an object with these fields.
+func (p *parser) recordFields(fields []resource.Field, body resource.Body) func(key string) any {
+	return func(key string) any {
+		if f, known := resource.Lookup(fields, key); known {
+			return reader(func() error { return p.recordField(f, body) })
+		}
+		return nil
+	}
 }
 
 // recordField reads the value of a field into the body, in the one form that its Go type has.
@@ -149,6 +153,13 @@ func (p *parser) recordField(f resource.Field, body resource.Body) (err error) {
 		var set json.RawMessage
 		err = p.anyObject(&set)()
 		body[f.Key] = set
+	case resource.Rules:
+		rules := map[string]resource.Body{}
+		err = p.object(func(name string) any {
+			rules[name] = resource.Body{}
+			return reader(func() error { return p.object(p.recordFields(f.Fields, rules[name])) })
+		})
+		resource.Set(body, f.Key, rules)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 
 	"jeton/internal/requirement"
 	"jeton/security"
+	"jeton/security/service"
 )
 
 // statedRequirement is what a gateway requires of a caller, and how it wants callers to be challenged.
@@ -16,6 +17,9 @@ type statedRequirement struct {
 	// basicOnly is for clients that can send a token only as a password. nginx 1.22 passes on
 	// only the first challenge, and registry clients take the realm of Bearer for a URL.
 	basicOnly bool
+	// service, if not "", decides by its rules about the caller's request.
+	service string
+	request service.Request
 }
 
 const gatewayBasicChallenge = `Basic realm="security", charset="UTF-8"`
@@ -46,6 +50,9 @@ func (e *requirementError) Error() string { return e.why }
 
 // requirementOf returns what the gateway requires. It never returns what a client has written.
 func requirementOf(hr *http.Request) (statedRequirement, error) {
+	if rest, is := checkedTarget(hr); is {
+		return checkedService(hr.Method, rest), nil
+	}
 	const example = "?account=NAMESPACE/SERVICE, ?role=NAME or ?privilege=APPLICATION:PRIVILEGE"
 	text, todo := hr.URL.RawQuery, "in the gateway's configuration, add "+example+" to the address "+gatewayPath
 	if hr.URL.EscapedPath() == gatewayPath {
@@ -64,6 +71,11 @@ func requirementOf(hr *http.Request) (statedRequirement, error) {
 	want, err := parseRequirement(text)
 	if err != nil {
 		return statedRequirement{}, &requirementError{err.Error(), todo}
+	}
+	if hr.URL.EscapedPath() == gatewayPath {
+		want.request = forwardedRequest(hr.Header)
+	} else if target, sent := strings.CutPrefix(hr.RequestURI, gatewayPath); sent { // the headers are the caller's
+		want.request = service.Request{Method: hr.Method, Target: target}
 	}
 	return want, nil
 }
@@ -84,6 +96,8 @@ func parseRequirement(text string) (statedRequirement, error) {
 			want.Users = p.Value == "true"
 		case requirement.Challenge:
 			want.basicOnly = true
+		case requirement.Service:
+			want.service = p.Value
 		case requirement.Audience:
 			want.Audience = p.Value
 		default:

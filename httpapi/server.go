@@ -66,7 +66,7 @@ type Handler struct {
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) { h.router.ServeHTTP(w, r) }
 
-// IsGatewayCheck reports whether a request is for /_jeton/auth. The response to it has no body.
+// IsGatewayCheck reports whether a request is for /_jeton/auth or /_jeton/check. The response to it has no body.
 func IsGatewayCheck(r *http.Request) bool { return asksForGateway(r) }
 
 // AppendRepeated returns nil, which means that the request must be passed to ServeHTTP.

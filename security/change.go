@@ -1,10 +1,11 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"strings"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -83,13 +84,14 @@ func (c *change) claim(action string) claim {
 	return claim{action: action, accounts: []string{c.kind.Owner(c.name)}}
 }
 
-// put makes a reduction conditional, because it could give back what a concurrent change has taken
-// away.
+// put judges a team's change by the record that it replaces: a reduction is always allowed, and a field
+// for administrators must stay. Such a change is conditional, because it could otherwise give back
+// what a concurrent change has taken away.
 func (c *change) put(ctx context.Context) (created bool, err error) {
 	store, wants := storeOf(c.kind), c.claim(c.kind.Actions().Put)
 	wants.roles = store.roles(c.settings)
 	if c.who.May(wants.action) && c.who.limit == nil || !c.kind.Owned() || !c.who.MayOn(wants.action, wants.accounts[0]) {
-		return c.make(ctx, wants, store.put) // a reduction makes no difference for this caller
+		return c.make(ctx, wants, store.put) // the record makes no difference for this caller
 	}
 	for {
 		state, err := c.target.fresh(ctx)
@@ -97,13 +99,17 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 			return false, err
 		}
 		known, there := store.find(state, c.name)
-		if !there || !c.reduces(known.Settings) {
+		judged, asSeen := wants, cmp.Or(fsm.Condition(known.ETag), fsm.IfAbsent)
+		if there && c.reduces(known.Settings) {
+			judged = wants.reduced()
+		} else if !c.kind.HasAdminOnly() {
 			return c.make(ctx, wants, store.put)
 		}
-		if asked := conditionOf(ctx); !slices.Contains([]fsm.Condition{"", fsm.IfPresent, fsm.Condition(known.ETag)}, asked) {
+		judged.reserved = strings.Join(c.kind.AdminOnly(c.settings, known.Settings), ", ")
+		if asked := conditionOf(ctx); asked != "" && asked != asSeen && (asked != fsm.IfPresent || !there) {
 			return false, ErrPreconditionFailed
 		}
-		if created, err := c.make(IfMatch(ctx, known.ETag), wants.reduced(), store.put); !errors.Is(err, ErrPreconditionFailed) {
+		if created, err := c.make(withCondition(ctx, asSeen), judged, store.put); !errors.Is(err, ErrPreconditionFailed) {
 			return created, err
 		}
 	}

@@ -60,12 +60,13 @@ type claim struct {
 	accounts []string
 	roles    []string // that the action gives to the accounts, or narrows their new credential to
 	reduces  bool     // the change is a reduction, so it gives nothing
+	reserved string   // the fields that the change sets although no delegation covers them
 }
 
 func (c claim) reduced() claim { return claim{action: c.action, accounts: c.accounts, reduces: true} }
 
 func (c claim) equal(other claim) bool {
-	return c.action == other.action && c.reduces == other.reduces && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
+	return c.action == other.action && c.reduces == other.reduces && c.reserved == other.reserved && slices.Equal(c.accounts, other.accounts) && slices.Equal(c.roles, other.roles)
 }
 
 // rolesGiven returns the roles that somebody gets through the account if the claim is granted.
@@ -134,6 +135,9 @@ func (d *directory) judge(state *fsm.State, who Identity, c claim) error {
 	delegate := who.delegate(c.action)
 	if delegate == nil {
 		return denied(who, c.action)
+	}
+	if c.reserved != "" {
+		return &PermissionError{Action: c.action, Caller: who, Outside: "only an administrator may set or change [" + c.reserved + "]"}
 	}
 	for _, principal := range c.accounts {
 		if reason := d.outside(state, delegate, principal, c.rolesGiven(state, principal)); reason != "" {

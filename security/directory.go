@@ -24,6 +24,7 @@ type directory struct {
 	roles     rolecache.Cache
 	issuers   jwtverify.IssuerIndex
 	trusts    *trustindex.Index
+	policies  policyCache
 	now       func() time.Time
 }
 

@@ -87,9 +87,20 @@ func (g genericStore) put(_ context.Context, c *change) (fsm.Conditional, error)
 		return nil, err
 	}
 	fields, level := g.kind.Since(0, c.settings)
-	return &fsm.PutRecord{Record: fsm.Record{
-		Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator(),
-	}}, nil
+	record := fsm.Record{Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator()}
+	if f, has := g.uniqueField(); has {
+		record.Unique = f.Unique(resource.Value[string](fields, f.Key))
+	}
+	return &fsm.PutRecord{Record: record}, nil
+}
+
+func (g genericStore) uniqueField() (resource.Field, bool) {
+	for _, f := range g.kind.Fields {
+		if f.Unique != nil {
+			return f, true
+		}
+	}
+	return resource.Field{}, false
 }
 
 func (g genericStore) delete(_ context.Context, c *change) (fsm.Conditional, error) {
@@ -108,7 +119,12 @@ func (g genericStore) checkName(name resource.Name) (faults []string) {
 	return faults
 }
 
-func (genericStore) refusal(*change, fsm.Code) error { return nil }
+func (g genericStore) refusal(_ *change, code fsm.Code) error {
+	if f, has := g.uniqueField(); has && code == fsm.Exists {
+		return &ArgumentError{fmt.Sprintf("another %s has the same [%s]: change or delete that one first", g.kind.Name, f.Key)}
+	}
+	return nil
+}
 
 func (g genericStore) feature(*change) string { return g.kind.Plural() }
 

@@ -54,14 +54,11 @@ func sectionsBelow(parent *resource.Kind) (keys []string) {
 func kindIn(section string) Kind { return Kind(strings.TrimSuffix(section, "s")) }
 
 // keysOf returns the keys of a record, in the order in which they are exported.
-func keysOf(kind Kind) (keys []string) {
+func keysOf(kind Kind) []string {
 	if kind == Role {
 		return roleKeys["role"]
 	}
-	for _, f := range rowOf(kind).Fields {
-		keys = append(keys, f.Key)
-	}
-	return append(keys, sectionsBelow(rowOf(kind))...)
+	return append(resource.Keys(rowOf(kind).Fields), sectionsBelow(rowOf(kind))...)
 }
 
 // roleDefaults has, as JSON, the values that mean the same as a field that is left out.

@@ -196,6 +196,9 @@ func (r *reader) body(id ID, w *wanted) {
 	if id.Kind == Account {
 		w.blankTrusts, w.blankRoles = yamltext.IsNull(n), yamltext.IsNull(n)
 	}
+	if yamltext.IsNull(n) && slices.ContainsFunc(row.Fields, func(f resource.Field) bool { return f.Type == resource.Rules }) {
+		r.fail(n, "it has no value, which would delete its rules: write {} if that is intended")
+	}
 	for key, value := range r.members("the value", n) {
 		switch f, known := resource.Lookup(row.Fields, key.Value); {
 		case known:

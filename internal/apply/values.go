@@ -81,6 +81,8 @@ func (r *reader) field(f resource.Field, n *yaml.Node) any {
 		return r.claims(f.Key, n)
 	case resource.KeySet:
 		return r.keySet(f.Key, n)
+	case resource.Rules:
+		return r.rules(f, n)
 	}
 	r.fail(n, "%s has a type that files cannot hold", f.Key)
 	return nil
@@ -134,6 +136,27 @@ func (r *reader) narrowing(name string, n *yaml.Node) any {
 		r.fail(n, "%s has no value: write [] for no %[1]s, or remove the line for all %s", name, all)
 	}
 	return r.names(name, n)
+}
+
+// rules reads objects of lists by their names. A missing value may be a truncated line, so it neither
+// deletes rules nor widens one.
+func (r *reader) rules(f resource.Field, n *yaml.Node) map[string]object {
+	if yamltext.IsNull(n) {
+		r.fail(n, "%s has no value: write {} for no rules", f.Key)
+	}
+	rules := map[string]object{}
+	for name, value := range r.members(f.Key, n) {
+		rule := object{}
+		for key, list := range r.members("the rule "+quote(name.Value), value) {
+			if _, known := resource.Lookup(f.Fields, key.Value); known {
+				rule[key.Value] = r.names(key.Value, list) // the cluster refuses an empty list
+			} else {
+				r.unknown(key, resource.Keys(f.Fields))
+			}
+		}
+		rules[r.word("the name of a rule", name)] = rule
+	}
+	return rules
 }
 
 func (r *reader) claims(name string, n *yaml.Node) any {

@@ -58,7 +58,7 @@ func addKind(doc object, areas map[string]object, kind *resource.Kind) error {
 	for _, schema := range schemas {
 		if child(schema, "x-fields") == kind.Name {
 			delete(members(schema), "x-fields")
-			fillIn(members(schema), object{"properties": properties(kind, schemas)})
+			fillIn(members(schema), object{"properties": properties(kind.Fields, schemas)})
 		}
 	}
 	return nil
@@ -91,10 +91,13 @@ func fillIn(into, from object) {
 
 // properties returns the schemas of a kind's fields. A field's choices go into the area's schema
 // with the field's name, if there is one, because generated clients name a type after it.
-func properties(kind *resource.Kind, schemas object) object {
+func properties(fields []resource.Field, schemas object) object {
 	all := object{}
-	for _, f := range kind.Fields {
+	for _, f := range fields {
 		schema := schemaOf(f.Type)
+		if f.Type == resource.Rules {
+			schema["additionalProperties"] = object{"type": "object", "properties": properties(f.Fields, nil)}
+		}
 		if named := members(schemas[title(f.Key)]); f.Choices != nil && named != nil {
 			named["enum"], schema = f.Choices, object{"$ref": title(f.Key)}
 		} else if f.Choices != nil {
@@ -116,7 +119,7 @@ func schemaOf(t resource.Type) object {
 		return object{"$ref": "Strings"}
 	case resource.Claims:
 		return object{"type": "object", "additionalProperties": object{"type": "string"}}
-	case resource.KeySet:
+	case resource.KeySet, resource.Rules:
 		return object{"type": "object", "additionalProperties": true}
 	case resource.Word, resource.Prose, resource.Certificates:
 	}

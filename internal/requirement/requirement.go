@@ -10,11 +10,12 @@ import (
 	"unicode"
 )
 
-// The names of parameters. The first three are conditions, which say who may pass.
+// The names of parameters. The first four are conditions, which say who may pass.
 const (
 	Account   = "account"
 	Role      = "role"
 	Privilege = "privilege"
+	Service   = "service"   // its rules decide, so only Challenge may accompany it
 	Audience  = "audience"  // the service behind the gateway
 	Users     = "users"     // true also admits users
 	Challenge = "challenge" // basic makes a 401 offer only Basic
@@ -61,6 +62,9 @@ func Parse(query string) (Requirement, error) {
 	if !slices.ContainsFunc(r, Parameter.IsCondition) {
 		return nil, ErrNoCondition
 	}
+	if r.Has(Service) && slices.ContainsFunc(r, func(p Parameter) bool { return p.Name != Service && p.Name != Challenge }) {
+		return nil, &Error{Service, "names a service, whose rules decide alone: leave out the other conditions"}
+	}
 	return r, nil
 }
 
@@ -74,6 +78,10 @@ func (p Parameter) invalidAfter(earlier Requirement) string {
 			return p.wrongForm()
 		}
 		return ""
+	case Service:
+		if strings.Count(p.Value, "/") != 1 || strings.ContainsAny(p.Value, ",*") {
+			return "must have the form service=NAMESPACE/NAME, with one service"
+		}
 	case Audience:
 		if p.Value == "" {
 			return p.wrongForm()
@@ -87,7 +95,7 @@ func (p Parameter) invalidAfter(earlier Requirement) string {
 			return "must be challenge=basic"
 		}
 	default:
-		return "must begin with account=, role=, privilege=, audience=, users= or challenge="
+		return "must begin with service=, account=, role=, privilege=, audience=, users= or challenge="
 	}
 	if earlier.Has(p.Name) {
 		return "repeats " + p.Name
@@ -105,7 +113,7 @@ func (p Parameter) wrongForm() string {
 
 // IsCondition reports whether the parameter says who may pass.
 func (p Parameter) IsCondition() bool {
-	return p.Name == Account || p.Name == Role || p.Name == Privilege
+	return p.Name == Account || p.Name == Role || p.Name == Privilege || p.Name == Service
 }
 
 // Values splits a condition at its commas. A comma after a backslash is part of a name.

@@ -1,6 +1,7 @@
 package resource
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -19,13 +20,13 @@ func BodyOf(settings Settings) (body Body) {
 }
 
 // Value returns a field as its Go type, or the zero value if the body lacks it.
-func Value[T bool | string | []string | map[string]string](b Body, key string) (value T) {
+func Value[T bool | string | []string | map[string]string | map[string]Body](b Body, key string) (value T) {
 	_ = json.Unmarshal(b[key], &value) // a missing field leaves the zero value
 	return value
 }
 
 // Set replaces a field.
-func Set[T bool | string | []string | map[string]string](b Body, key string, value T) {
+func Set[T bool | string | []string | map[string]string | map[string]Body](b Body, key string, value T) {
 	b[key], _ = json.Marshal(value) // these types cannot fail
 }
 
@@ -65,12 +66,47 @@ func (k *Kind) Since(level int, settings Settings) (fields Body, needed int) {
 		if value, set := all[f.Key]; !set || f.IsDefault(string(value)) {
 			continue
 		}
-		fields[f.Key], needed = all[f.Key], max(needed, f.Level)
-		if f.Type == Names || f.Type == Limit { // equal sets must have equal ETags
-			set := Value[[]string](all, f.Key)
-			slices.Sort(set)
-			Set(fields, f.Key, slices.Compact(set))
-		}
+		fields[f.Key], needed = f.canonical(all[f.Key]), max(needed, f.Level)
 	}
 	return fields, needed
+}
+
+// canonical sorts the sets in a valid value, so that equal settings have equal ETags.
+func (f Field) canonical(value json.RawMessage) json.RawMessage {
+	switch f.Type {
+	case Names, Limit:
+		var set []string
+		_ = json.Unmarshal(value, &set)
+		slices.Sort(set)
+		value, _ = json.Marshal(slices.Compact(set))
+	case Rules:
+		var rules map[string]Body
+		_ = json.Unmarshal(value, &rules)
+		for _, rule := range rules {
+			for _, part := range f.Fields {
+				if rule[part.Key] != nil {
+					rule[part.Key] = part.canonical(rule[part.Key])
+				}
+			}
+		}
+		value, _ = json.Marshal(rules)
+	case Word, Prose, Bool, Claims, KeySet, Certificates:
+	}
+	return value
+}
+
+// AdminOnly returns the keys of the fields in which the settings differ although no team may change
+// them. previous is nil for a new record.
+func (k *Kind) AdminOnly(settings, previous Settings) (changed []string) {
+	after, _ := k.Since(0, settings)
+	var before Body
+	if previous != nil {
+		before, _ = k.Since(0, previous)
+	}
+	for _, f := range k.Fields {
+		if f.AdminOnly && !bytes.Equal(before[f.Key], after[f.Key]) {
+			changed = append(changed, f.Key)
+		}
+	}
+	return changed
 }

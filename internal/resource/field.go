@@ -21,6 +21,13 @@ type Field struct {
 	Choices []string
 	// Refers is the kind of the record that a Word names.
 	Refers *Kind
+	// Fields describes each of the Rules.
+	Fields []Field
+	// AdminOnly fields cannot be set or changed by a team.
+	AdminOnly bool
+	// Unique, if set, returns the normal form of a Word that no two records may share. A kind has at
+	// most one such field.
+	Unique func(value string) string
 	// Revokes names the credentials that stop working when the field changes. Plans show it.
 	Revokes string
 	// Level is the feature level that added the field to a kind that had been released. Leaving such
@@ -47,6 +54,7 @@ const (
 	Claims                   // map[string]string
 	KeySet                   // json.RawMessage: a JWK set
 	Certificates             // string: PEM
+	Rules                    // map[string]STRUCT: objects with the same Fields, by their names
 )
 
 // Lookup returns the field with this key.
@@ -55,6 +63,14 @@ func Lookup(fields []Field, key string) (Field, bool) {
 		return fields[i], true
 	}
 	return Field{}, false
+}
+
+// Keys returns the keys of the fields.
+func Keys(fields []Field) (keys []string) {
+	for _, f := range fields {
+		keys = append(keys, f.Key)
+	}
+	return keys
 }
 
 // FlagName returns the name of the field's flag.
@@ -66,4 +82,15 @@ func (f Field) IsDefault(value string) bool {
 }
 
 // zeros has the JSON of the zero values that are not null.
-var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]", Claims: "{}"}
+var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]", Claims: "{}", Rules: "{}"}
+
+// Describe returns one of the Rules on a line, such as "web: accounts=shop/web methods=GET,POST".
+func (f Field) Describe(name string, rule Body) string {
+	line := name + ":"
+	for _, part := range f.Fields {
+		if rule[part.Key] != nil {
+			line += " " + part.Key + "=" + strings.Join(Value[[]string](rule, part.Key), ",")
+		}
+	}
+	return line
+}

@@ -16,7 +16,7 @@ import (
 
 // Kinds has every kind. A kind comes after those that its records refer to, so this is the order
 // in which records are created.
-var Kinds = []*Kind{Issuers, Accounts, Trusts}
+var Kinds = []*Kind{Issuers, Accounts, Trusts, Services}
 
 // Kind describes a kind of record.
 type Kind struct {
@@ -119,4 +119,9 @@ func (k *Kind) Audited() (fields []Field) {
 		}
 	}
 	return fields
+}
+
+// HasAdminOnly reports whether the kind has fields that no team may change.
+func (k *Kind) HasAdminOnly() bool {
+	return slices.ContainsFunc(k.Fields, func(f Field) bool { return f.AdminOnly })
 }

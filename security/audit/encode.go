@@ -178,6 +178,11 @@ func (l *line) user(prefix string, u User) {
 
 func (l *line) gateway(g Gateway) {
 	l.string("gateway.requirement", g.Requirement)
+	l.string("gateway.service", g.Service)
+	l.string("gateway.rule", g.Rule)
+	if g.Observed {
+		l.string("gateway.mode", "observe")
+	}
 	l.string("gateway.claimed.address", g.Address)
 	l.string("gateway.claimed.host", g.Host)
 	l.string("gateway.claimed.method", g.Method)

@@ -60,6 +60,10 @@ type Origin struct {
 // Gateway is what a gateway has asked; zero for any other request.
 type Gateway struct {
 	Requirement string
+	// Service is the one that the requirement names, and Rule has admitted the request. If the service
+	// is Observed, a refusal has not stopped the request.
+	Service, Rule string
+	Observed      bool
 	// The request of the gateway's client, as the gateway claims it. Nothing proves these values:
 	// anybody who can reach the node can send them.
 	Address, Host, Method, Path string

@@ -31,6 +31,9 @@ type Record struct {
 		Method      string `json:"request.method"`
 		Path        string `json:"url.path"`
 		Requirement string `json:"gateway.requirement"`
+		Service     string `json:"gateway.service"`
+		Rule        string `json:"gateway.rule"`
+		Mode        string `json:"gateway.mode"`
 		Unmet       string `json:"gateway.unmet"`
 		Client      string `json:"gateway.claimed.address"`
 		Host        string `json:"gateway.claimed.host"`

@@ -9,6 +9,16 @@ import (
 // Sentence says in plain words what happened. It has no full stop, because it may end with a
 // name. It contains text from clients, which must be escaped wherever it is shown.
 func (r Record) Sentence() string {
+	switch f := &r.fields; {
+	case f.Rule != "":
+		return r.sentence() + ", by the rule " + word(f.Rule)
+	case f.Mode != "" && r.Outcome == Refused:
+		return r.sentence() + "; it passed, because the service is only observed"
+	}
+	return r.sentence()
+}
+
+func (r Record) sentence() string {
 	f := &r.fields
 	switch r.Action {
 	case "access_granted":
@@ -84,6 +94,8 @@ const (
 func (r Record) request() string {
 	f := &r.fields
 	switch {
+	case f.Service != "":
+		return strings.TrimSpace(f.ClientVerb+" "+cmp.Or(f.ClientPath, "a request")) + " at the service " + word(f.Service)
 	case f.ClientPath != "":
 		return strings.TrimSpace(f.ClientVerb+" "+f.Host+f.ClientPath) + " at a gateway"
 	case f.Path == "/_jeton/auth" || strings.HasPrefix(f.Path, "/_jeton/auth/") || f.Requirement != "":
@@ -139,6 +151,9 @@ var deeds = map[string]string{
 	"change_issuer_keys": "replaced the keys of the issuer {name}",
 	"put_trust":          "saved the trust {name} of {account}, for {claims} from the issuer {issuer}",
 	"delete_trust":       "deleted the trust {name} of {account}",
+
+	"put_service":    "saved the service {name} in mode {mode}",
+	"delete_service": "deleted the service {name}",
 
 	"create_token":      "obtained an access token for {name}",
 	"refresh_token":     "refreshed an access token of {name}",

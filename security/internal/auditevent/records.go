@@ -88,6 +88,12 @@ func auditedField(f resource.Field, body resource.Body) audit.Field {
 		return is("keys", thumbprints(stored.KeyRecords(keys)))
 	case resource.Certificates:
 		return is("has_"+f.Key, body[f.Key] != nil)
+	case resource.Rules:
+		lines, rules := []string{}, resource.Value[map[string]resource.Body](body, f.Key)
+		for _, name := range slices.Sorted(maps.Keys(rules)) {
+			lines = append(lines, f.Describe(name, rules[name]))
+		}
+		return is(f.Key, lines)
 	case resource.Word, resource.Prose:
 	}
 	return is(f.Key, resource.Value[string](body, f.Key))

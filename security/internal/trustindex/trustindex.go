@@ -4,6 +4,7 @@ package trustindex
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"jeton/fsm"
@@ -26,8 +27,10 @@ type Condition struct {
 // The kinds of conditions.
 const (
 	KindAccount   = "account"
-	kindRole      = "role"
 	kindPrivilege = "privilege"
+	kindRole      = "role"
+	// KindAny has values of both kinds, written as account=PATTERN and role=NAME.
+	KindAny = "any"
 )
 
 // Matching returns the issuers' trusts that the claims match. It may leave out those that cannot meet
@@ -48,7 +51,11 @@ func (x *Index) Matching(state *fsm.State, asked []Condition, issuers []string, 
 func MayMeet(state *fsm.State, t *fsm.Trust, conditions []Condition) bool {
 	for _, c := range conditions {
 		holds := func(value string) bool {
-			switch c.Kind {
+			kind := c.Kind
+			if kind == KindAny {
+				kind, value, _ = strings.Cut(value, "=")
+			}
+			switch kind {
 			case KindAccount:
 				return wildcard.MatchStars(value, t.Account)
 			case kindRole:

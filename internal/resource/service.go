@@ -1,0 +1,31 @@
+package resource
+
+import "jeton/security/service"
+
+// Services say who may call what.
+var Services = &Kind{
+	Name:  "service",
+	Help:  "A service is something that accounts call. Its rules say who may.",
+	Path:  "/_jeton/service/:namespace/:name",
+	Level: 4,
+	New:   func() Settings { return new(service.Service) },
+	Fields: []Field{
+		{Key: "description", Type: Prose, Help: "What the service is for."},
+		{Key: "url", Type: Word, AdminOnly: true, Unique: service.NormalURL, Help: "Where callers reach it. This is also its OAuth audience."},
+		{Key: "upstream", Type: Word, AdminOnly: true, Help: "Where a gateway sends the requests that may pass."},
+		{Key: "mode", Type: Word, Default: `"enforce"`, Choices: []string{service.Enforce, service.Observe}, Help: "`observe` refuses nobody, and records whom `enforce` would refuse."},
+		{Key: "forward_keys", Type: Bool, AdminOnly: true, Help: "Passes imported keys, and values that Jeton does not know, on to the service."},
+		{Key: "public", Type: Names, Help: "Paths that need no credential."},
+		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.", Fields: []Field{
+			{Key: "accounts", Type: Limit, Help: "The caller must be one of these accounts. `*` matches any text."},
+			{Key: "roles", Type: Limit, Help: "The caller must have one of these roles."},
+			{Key: "methods", Type: Limit, Help: "The request must have one of these methods. `GET` includes `HEAD`."},
+			{Key: "paths", Type: Limit, Help: "The request must be at or below one of these paths. `*` stands for one segment."},
+		}},
+	},
+	Examples: [2]string{
+		`{"allow": {"web": {"accounts": ["shop/web"]}}}`,
+		`{"description": "Takes orders", "mode": "observe", "public": ["/healthz"],
+		  "allow": {"reports": {"accounts": ["billing/*"], "methods": ["GET"], "paths": ["/orders/*/invoice"]}}}`,
+	},
+}

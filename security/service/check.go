@@ -1,0 +1,153 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"jeton/security/account"
+	"jeton/security/token"
+)
+
+// The limits of a Service. They bound what one check can cost a node.
+const (
+	MaxRules       = 1000
+	maxValues      = 5000 // in all lists together
+	maxValue       = 512  // bytes
+	maxStars       = 4    // in a pattern of accounts
+	maxDescription = 1000 // characters
+	maxFaults      = 20
+)
+
+// CheckForm returns what is wrong with the settings.
+func (s Service) CheckForm(string) (faults []string) {
+	values := len(s.Public)
+	for _, r := range s.Allow {
+		values += len(r.Accounts) + len(r.Roles) + len(r.Methods) + len(r.Paths)
+	}
+	if len(s.Allow) > MaxRules || values > maxValues {
+		return []string{fmt.Sprintf("a service may have at most %d rules, and %d values in all of its lists; use patterns or roles", MaxRules, maxValues)}
+	}
+	if utf8.RuneCountInString(s.Description) > maxDescription {
+		faults = append(faults, fmt.Sprintf("[description] must have at most %d characters", maxDescription))
+	}
+	if s.Mode != Enforce && s.Mode != Observe {
+		faults = append(faults, "[mode] must be "+Enforce+" or "+Observe)
+	}
+	if _, ok := parseURL(s.URL); s.URL != "" && !ok {
+		faults = append(faults, "[url] must be an http or https URL without a user or a query, such as https://orders.example")
+	}
+	if u, ok := parseURL(s.Upstream); s.Upstream != "" && (!ok || strings.TrimSuffix(u.Path, "/") != "") {
+		faults = append(faults, "[upstream] must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
+	}
+	faults = append(faults, checkValues("[public]", s.Public, checkPath)...)
+	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
+		faults = append(faults, s.Allow[name].check(name)...)
+	}
+	return faults[:min(len(faults), maxFaults)]
+}
+
+func (r Rule) check(name string) (faults []string) {
+	if !token.ValidName(name) {
+		return []string{"the name of a rule in [allow] must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore"}
+	}
+	if r.Accounts == nil && r.Roles == nil {
+		faults = append(faults, "the rule ["+name+"] must name [accounts] or [roles]; write */* for every account")
+	}
+	for _, list := range []struct {
+		key    string
+		values []string
+		check  func(string) string
+	}{{"accounts", r.Accounts, checkAccount}, {"roles", r.Roles, checkRole}, {"methods", r.Methods, checkMethod}, {"paths", r.Paths, checkPath}} {
+		where := "the rule [" + name + "]: [" + list.key + "]"
+		if list.values != nil && len(list.values) == 0 {
+			faults = append(faults, where+" is empty, so the rule would admit nobody; add a value, or remove the key or the rule")
+		}
+		faults = append(faults, checkValues(where, list.values, list.check)...)
+	}
+	return faults
+}
+
+// checkValues reports the first invalid value. check returns what a value must be, or "".
+func checkValues(where string, values []string, check func(string) string) []string {
+	for _, value := range values {
+		if len(value) > maxValue {
+			return []string{fmt.Sprintf("%s has a value of more than %d bytes", where, maxValue)}
+		}
+		if must := check(value); must != "" {
+			return []string{fmt.Sprintf("%s has [%.100s], but each value must %s", where, token.Redact(value), must)}
+		}
+	}
+	return nil
+}
+
+var (
+	accountPattern = regexp.MustCompile(`^[\w.@*-]+/[\w.@*-]+$`)
+	methodPattern  = regexp.MustCompile(`^[A-Z][A-Z-]*$`)
+)
+
+func checkAccount(pattern string) string {
+	if !accountPattern.MatchString(pattern) || strings.Count(pattern, "*") > maxStars {
+		return fmt.Sprintf("have the form NAMESPACE/SERVICE, such as shop/web or billing/*, with at most %d stars", maxStars)
+	}
+	return ""
+}
+
+func checkRole(name string) string {
+	if account.CheckName("role", name) != nil {
+		return "be the name of a role"
+	}
+	return ""
+}
+
+func checkMethod(method string) string {
+	if !methodPattern.MatchString(method) {
+		return "be an HTTP method in capitals, such as GET; leave the key out for all methods"
+	}
+	return ""
+}
+
+func checkPath(pattern string) string {
+	path, plain := ParsePath(pattern)
+	switch {
+	case !plain || strings.Contains(pattern, "?"):
+		return `begin with /, and have no query, space, dot segment, //, ; or \`
+	case slices.ContainsFunc(path, func(segment string) bool { return segment != "*" && strings.Contains(segment, "*") }):
+		return "use * only for a whole segment; a path already covers everything below it"
+	case slices.ContainsFunc(path, func(segment string) bool { return strings.HasPrefix(segment, "{") && strings.HasSuffix(segment, "}") }):
+		return "write * for a segment that varies, not a name in braces"
+	}
+	return ""
+}
+
+// addressPattern allows only characters that mean nothing in any gateway's configuration.
+var addressPattern = regexp.MustCompile(`^(?i:https?)://(\w[\w.-]*|\[[[:xdigit:]:.]+\])(:\d{1,5})?(/[\w.~/-]*)?$`)
+
+func parseURL(text string) (*url.URL, bool) {
+	u, err := url.Parse(text)
+	if len(text) > maxValue || err != nil || !addressPattern.MatchString(text) {
+		return nil, false
+	}
+	port, err := strconv.ParseUint(cmp.Or(u.Port(), "1"), 10, 16)
+	_, plain := ParsePath(cmp.Or(u.Path, "/"))
+	return u, err == nil && port > 0 && plain
+}
+
+// NormalURL returns the one spelling that all spellings of a service's URL share, or "" if the text
+// cannot be such a URL. The case of the host, a default port and a final slash make no difference.
+func NormalURL(text string) string {
+	u, ok := parseURL(text)
+	if !ok {
+		return ""
+	}
+	port := cmp.Or(strings.TrimLeft(u.Port(), "0"), map[string]string{"http": "80", "https": "443"}[u.Scheme])
+	host := strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
+	return u.Scheme + "://" + net.JoinHostPort(host, port) + strings.TrimSuffix(u.Path, "/")
+}

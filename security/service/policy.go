@@ -1,0 +1,131 @@
+package service
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+
+	"jeton/internal/wildcard"
+)
+
+// Policy is a valid service in the form that decides about requests. It never changes.
+type Policy struct {
+	Service
+	public []Path
+	rules  []namedRule // in the order of their names
+}
+
+type namedRule struct {
+	Rule
+	name  string
+	paths []Path
+}
+
+// Compile returns the policy of a service that CheckForm accepts.
+func Compile(s Service) *Policy {
+	p := &Policy{Service: s, public: patterns(s.Public)}
+	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
+		p.rules = append(p.rules, namedRule{s.Allow[name], name, patterns(s.Allow[name].Paths)})
+	}
+	return p
+}
+
+func patterns(texts []string) (paths []Path) {
+	for _, text := range texts {
+		if path, ok := ParsePath(text); ok {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// Caller is a service account, with the roles that its credential has and that exist.
+type Caller struct {
+	Account string
+	Roles   []string
+}
+
+// Request is what a gateway says about a request. Either field is empty if it does not say.
+type Request struct {
+	Method string
+	Target string // the path and the query, as the client sent them
+}
+
+// IsPublic reports whether the request needs no credential.
+func (p *Policy) IsPublic(r Request) bool { return (&lazyPath{target: r.Target}).coveredBy(p.public) }
+
+// Admits returns the first rule, in the order of their names, that admits the request.
+func (p *Policy) Admits(c Caller, r Request) (rule string, ok bool) {
+	target := lazyPath{target: r.Target}
+	for i := range p.rules {
+		if p.rules[i].unmet(c, r.Method, &target) == "" {
+			return p.rules[i].name, true
+		}
+	}
+	return "", false
+}
+
+// Comparison says why a rule does or does not admit a request.
+type Comparison struct {
+	Rule string `json:"rule"`
+	// Unmet is the first key of the rule that does not hold: accounts, roles, methods or paths. It is
+	// empty if the rule admits the request.
+	Unmet string `json:"unmet,omitempty"`
+}
+
+// Compare compares the request with every rule, in the order of their names.
+func (p *Policy) Compare(c Caller, r Request) []Comparison {
+	all, target := make([]Comparison, len(p.rules)), lazyPath{target: r.Target}
+	for i := range p.rules {
+		all[i] = Comparison{p.rules[i].name, p.rules[i].unmet(c, r.Method, &target)}
+	}
+	return all
+}
+
+// Naming returns the rules that admit some requests of the caller, by their names.
+func (p *Policy) Naming(c Caller) map[string]Rule {
+	rules := map[string]Rule{}
+	for _, rule := range p.rules {
+		if rule.unmetBy(c) == "" {
+			rules[rule.name] = rule.Rule
+		}
+	}
+	return rules
+}
+
+func (r *Rule) unmetBy(c Caller) string {
+	switch {
+	case r.Accounts != nil && !slices.ContainsFunc(r.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, c.Account) }):
+		return "accounts"
+	case r.Roles != nil && !slices.ContainsFunc(r.Roles, func(role string) bool { return slices.Contains(c.Roles, role) }):
+		return "roles"
+	}
+	return ""
+}
+
+func (r *namedRule) unmet(c Caller, method string, target *lazyPath) string {
+	switch key := r.unmetBy(c); {
+	case key != "":
+		return key
+	case r.Methods != nil && !slices.Contains(r.Methods, method) && (method != http.MethodHead || !slices.Contains(r.Methods, http.MethodGet)):
+		return "methods"
+	case r.Paths != nil && !target.coveredBy(r.paths):
+		return "paths"
+	}
+	return ""
+}
+
+// lazyPath parses a target at most once, and not at all if no pattern asks about it.
+type lazyPath struct {
+	target        string
+	path          Path
+	parsed, plain bool
+}
+
+func (l *lazyPath) coveredBy(patterns []Path) bool {
+	if !l.parsed && len(patterns) > 0 {
+		l.path, l.plain = ParsePath(l.target)
+		l.parsed = true
+	}
+	return l.plain && slices.ContainsFunc(patterns, func(pattern Path) bool { return pattern.Covers(l.path) })
+}

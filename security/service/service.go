@@ -1,0 +1,34 @@
+// Package service describes what is called, and by whom: the settings of a service, and the rules
+// that decide about its requests. It reads no state and no clock.
+package service
+
+// Service is what its owner and the administrators decide about a service.
+type Service struct {
+	Description string `json:"description,omitempty"`
+	// URL is where callers reach the service. It is also its OAuth audience.
+	URL string `json:"url,omitempty"`
+	// Upstream is where a gateway sends the requests that may pass.
+	Upstream string `json:"upstream,omitempty"`
+	Mode     string `json:"mode"` // Enforce or Observe
+	// ForwardKeys passes imported keys, and values that Jeton does not know, on to the service.
+	ForwardKeys bool `json:"forward_keys"`
+	// Public has the paths that need no credential.
+	Public []string `json:"public,omitempty"`
+	// Allow has the rules by their names. A request passes if one of them admits it.
+	Allow map[string]Rule `json:"allow,omitempty"`
+}
+
+// The modes of a service.
+const (
+	Enforce = "enforce"
+	// Observe refuses nobody, and records whom Enforce would refuse.
+	Observe = "observe"
+)
+
+// Rule admits a request if every list that is given has a value that matches.
+type Rule struct {
+	Accounts []string `json:"accounts,omitzero"` // NAMESPACE/SERVICE; * matches any text
+	Roles    []string `json:"roles,omitzero"`
+	Methods  []string `json:"methods,omitzero"` // GET includes HEAD
+	Paths    []string `json:"paths,omitzero"`   // each covers what is below it; * is one segment
+}

@@ -1,0 +1,207 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/security/audit"
+	"jeton/security/service"
+	"jeton/security/token"
+)
+
+// ServiceRequest is a request for a service, as a gateway describes it.
+type ServiceRequest struct {
+	Service string // NAMESPACE/NAME
+	service.Request
+	// Authorizations and Keys are the values of the headers Authorization and X-Api-Key. A key counts
+	// only without an Authorization.
+	Authorizations, Keys []string
+	// Address is the caller's, as the gateway claims it.
+	Address string
+}
+
+// Passage says how a request reaches its service.
+type Passage struct {
+	// Caller is zero for a public path, and for a request that only mode observe lets through.
+	Caller Identity
+	// Authorization and Key are the request's headers if the service may get them, or else empty.
+	Authorization, Key string
+}
+
+// serviceVerdict is what one state says about a request, as mode enforce would decide.
+type serviceVerdict struct {
+	state  *fsm.State
+	policy *policy  // nil: the service does not exist
+	caller Identity // zero if the credential is refused, or the path is public
+	public bool
+	rule   string // that admits the caller
+	// refusal is an *AuthenticationError or a *PermissionError; nil if the request is public or admitted.
+	refusal error
+}
+
+func (v *serviceVerdict) observed() bool { return v.policy != nil && v.policy.Mode == service.Observe }
+
+// CheckService decides whether a request may reach a service. The caller's credential, its roles and
+// the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway.
+func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, error) {
+	// This state may be outdated. It only chooses among the trusts of a JWT, and spares a public
+	// request the authentication.
+	known := s.directory.policies.named(s.state.Current(), r.Service)
+	var v serviceVerdict
+	s.audit.describe(ctx, r.Service, known, &v)
+	if known != nil && known.IsPublic(r.Request) {
+		if err := s.judgeRequest(ctx, r, Identity{}, errInvalid, &v); err != nil {
+			return Passage{}, err
+		}
+		if v.public {
+			return s.passage(r, &v), nil
+		}
+	}
+	who, refused := s.AuthenticateFor(ctx, known.requirement(), r.credentials()...)
+	if _, isPassword := errors.AsType[*PermissionError](refused); refused != nil && !isPassword && !isRefusal(refused) {
+		return Passage{}, refused
+	}
+	if err := s.judgeRequest(ctx, r, who, refused, &v); err != nil {
+		return Passage{}, err
+	}
+	switch {
+	case refused != nil || v.public:
+	case isRefusal(v.refusal):
+		v.refusal = s.audit.refusedFor(ctx, actionGateway, v.refusal)
+	default:
+		s.audit.access(ctx, v.caller, actionGateway, v.refusal)
+	}
+	if v.refusal != nil && !v.observed() {
+		return Passage{Caller: who}, v.refusal
+	}
+	return s.passage(r, &v), nil
+}
+
+// credentials returns the request's credential as values of the header Authorization.
+func (r ServiceRequest) credentials() []string {
+	if cmp.Or(r.Authorizations...) != "" {
+		return r.Authorizations
+	}
+	var bearers []string
+	for _, key := range r.Keys {
+		if key != "" {
+			bearers = append(bearers, "Bearer "+key)
+		}
+	}
+	return bearers
+}
+
+// judgeRequest sets the verdict. Like Authorize, it refuses only by an up-to-date state. refused is
+// the error of the authentication.
+func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identity, refused error, v *serviceVerdict) error {
+	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
+		*v = serviceVerdict{state: state, policy: s.directory.policies.named(state, r.Service), refusal: refused}
+		if v.policy != nil && v.policy.IsPublic(r.Request) {
+			v.public, v.refusal = true, nil
+		} else if refused == nil {
+			v.judgeCaller(who, r)
+		}
+		// Every change of a service is a revocation, so a state under a lease has all acknowledged ones.
+		// Only a caller's roles could be newer, and a refused credential has none.
+		return v.refusal == nil || refused != nil || v.observed(), nil
+	})
+	if errors.Is(err, errMiss) {
+		return nil
+	}
+	return err
+}
+
+func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
+	now, err := who.in(v.state)
+	if err != nil {
+		v.refusal = &AuthenticationError{Kind: TokenExpired, Principal: who.Username}
+		return
+	}
+	now.Roles = now.existingRoles()
+	v.caller = now
+	unmet, admitted := "", false
+	switch {
+	case v.policy == nil:
+		unmet = "a service that exists"
+	case !now.ServiceAccount:
+		unmet = UnmetServiceAccount
+	case len(now.Audiences) > 0 && !slices.ContainsFunc(now.Audiences, v.policy.hasURL):
+		unmet = "a token that is not bound to another service"
+	default:
+		if v.rule, admitted = v.policy.Admits(service.Caller{Account: now.Username, Roles: now.Roles}, r.Request); admitted {
+			return
+		}
+		unmet = "a rule of the service " + r.Service
+	}
+	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.missing, Unmet: unmet}
+}
+
+func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
+	if v.refusal == nil {
+		p.Caller = v.caller
+	}
+	if v.policy == nil || !v.policy.ForwardKeys {
+		return p
+	}
+	if len(r.Authorizations) == 1 && s.isForeign(v.state, r.Authorizations[0]) {
+		p.Authorization = r.Authorizations[0]
+	}
+	if len(r.Keys) == 1 && s.isForeign(v.state, r.Keys[0]) {
+		p.Key = r.Keys[0]
+	}
+	return p
+}
+
+// isForeign reports whether a header has only imported keys and values that Jeton does not know. With
+// anything else, the service could act as its caller at Jeton or at other services.
+func (s *Service) isForeign(state *fsm.State, header string) bool {
+	if len(header) > maxCredential {
+		return false
+	}
+	words := strings.FieldsFunc(header, func(r rune) bool { return strings.ContainsRune(" \t,;\"'", r) })
+	if p := inHeader(header, true); p.hasPassword {
+		if s.isUser(state, p.user) {
+			return false
+		}
+		words = []string{p.user, p.password.Reveal()}
+	}
+	return !slices.ContainsFunc(words, func(word string) bool {
+		v := valueOf(token.SecretFrom(word), "")
+		switch s.directory.kindOf(state, v).name {
+		case token.KindImported:
+			return false
+		case token.KindJWT:
+			return s.directory.isOfIssuer(state, v.text)
+		case "":
+			return peer.IsJoinToken(word)
+		default:
+			return true
+		}
+	})
+}
+
+// describe makes the audit events of a request name its service, and the rule that admits it.
+func (t *auditTrail) describe(ctx context.Context, name string, known *policy, v *serviceVerdict) {
+	if r := requestOf(ctx); t.auditor != nil && r != nil && r.Gateway != nil {
+		v.policy = known // until a state has decided
+		r.Gateway = auditedService{r.Gateway, name, v}
+	}
+}
+
+type auditedService struct {
+	gateway interface{ Audited() audit.Gateway }
+	name    string
+	verdict *serviceVerdict
+}
+
+// Audited implements Request.Gateway.
+func (a auditedService) Audited() audit.Gateway {
+	g := a.gateway.Audited()
+	g.Service, g.Rule, g.Observed = a.name, a.verdict.rule, a.verdict.observed()
+	return g
+}
