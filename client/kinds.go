@@ -206,7 +206,7 @@ type Service struct {
 	Mode        string          // observe refuses nobody, and records whom enforce would refuse.
 	ForwardKeys bool            // Passes imported keys, and values that Jeton does not know, on to the service.
 	Public      []string        // Paths that need no credential.
-	Allow       json.RawMessage // The rules, by their names. A request passes if one of them admits it.
+	Allow       map[string]Rule // The rules, by their names. A request passes if one of them admits it.
 
 	// Other has the fields of a newer release, so that putting the record back loses none.
 	Other Fields `json:",omitempty"`

@@ -99,6 +99,9 @@ var clientOverrides = map[*Kind]clientOverride{
 		Put:    "A real change revokes the access tokens that were obtained through it.",
 		Delete: "Then no node accepts a JWT because of it, or any access token that was obtained through it.",
 	},
+	Services: {
+		Settings: []clientField{{"allow", "Allow", "map[string]Rule", "", "The rules, by their names. A request passes if one of them admits it."}},
+	},
 }
 
 // clientKind is what the template knows about a kind.
