@@ -90,8 +90,15 @@ func (c *change) claim(action string) claim {
 func (c *change) put(ctx context.Context) (created bool, err error) {
 	store, wants := storeOf(c.kind), c.claim(c.kind.Actions().Put)
 	wants.roles = store.roles(c.settings)
-	if c.who.May(wants.action) && c.who.limit == nil || !c.kind.Owned() || !c.who.MayOn(wants.action, wants.accounts[0]) {
+	if c.who.May(wants.action) && c.who.limit == nil || !c.kind.Owned() {
 		return c.make(ctx, wants, store.put) // the record makes no difference for this caller
+	}
+	// An outsider must learn nothing about the record. But the caller may have become a delegate since
+	// it was authenticated, and is then judged like any other.
+	if !c.who.MayOn(wants.action, wants.accounts[0]) {
+		if _, err := c.target.authorize(ctx, c, wants); err != nil {
+			return false, err
+		}
 	}
 	for {
 		state, err := c.target.fresh(ctx)
