@@ -31,7 +31,7 @@ type ServiceAccount struct {
 }
 
 // AccountSettings are what the caller of PutServiceAccount decides.
-type AccountSettings = account.Settings
+type AccountSettings account.Settings
 
 // Author is who created or updated a service account.
 type Author struct {
@@ -44,7 +44,7 @@ type Author struct {
 // exist, and may grant more than the caller holds: a caller that may put accounts may put
 // roles too, and a delegate gives only those of its delegation.
 func (s *Service) PutServiceAccount(ctx context.Context, who Identity, namespace, service string, a AccountSettings) (created bool, err error) {
-	created, _, err = s.Put(ctx, who, resource.Accounts, resource.Name{namespace, service}, &a)
+	created, _, err = s.Put(ctx, who, resource.Accounts, resource.Name{namespace, service}, (*account.Settings)(&a))
 	return created, err
 }
 
@@ -129,7 +129,7 @@ func userManagedAccounts(state *fsm.State, namespace, service string) []*fsm.Ser
 func shownAccount(a *fsm.ServiceAccount) ServiceAccount {
 	return ServiceAccount{
 		Principal: a.Name, Type: UserManaged,
-		AccountSettings: *stored.AccountSettings(a),
+		AccountSettings: AccountSettings(*stored.AccountSettings(a)),
 		CreatedBy:       authorOf(&a.CreatedBy), CreatedAt: a.CreatedAt,
 		UpdatedBy: authorOf(a.UpdatedBy), UpdatedAt: a.UpdatedAt,
 	}

@@ -29,7 +29,9 @@ func (s *Service) Configuration(ctx context.Context, who Identity, only string) 
 	var records map[*resource.Kind][]Record
 	c.Roles, records, err = s.Configured(ctx, who, only)
 	c.Issuers = tagged[trust.Issuer](records[resource.Issuers])
-	c.Accounts = tagged[AccountSettings](records[resource.Accounts])
+	for _, a := range tagged[account.Settings](records[resource.Accounts]) {
+		c.Accounts = append(c.Accounts, Tagged[AccountSettings]{a.Name, a.ETag, AccountSettings(a.Value)})
+	}
 	c.Trusts = tagged[trust.Trust](records[resource.Trusts])
 	return c, err
 }

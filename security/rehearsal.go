@@ -173,7 +173,7 @@ func (r *Rehearsal) PutIssuer(name string, settings trust.Issuer) (Verdict, trus
 
 // PutServiceAccount is Put for an account.
 func (r *Rehearsal) PutServiceAccount(principal string, a AccountSettings) Verdict {
-	return r.Put(context.Background(), resource.Accounts, resource.Accounts.Split(principal), &a)
+	return r.Put(context.Background(), resource.Accounts, resource.Accounts.Split(principal), (*account.Settings)(&a))
 }
 
 // DeleteServiceAccount is Delete for an account.
