@@ -116,11 +116,15 @@ type response struct {
 	decoder      *json.Decoder
 	left         int   // bytes that the current value may still have
 	broken       error // of the connection
+
+	received bytes.Buffer // what decoder has read after the first passed bytes
+	passed   int64
+	last     []byte // the JSON of the latest value; valid until the next read
 }
 
 func (c *Client) newResponse(req *http.Request, resp *http.Response) *response {
 	r := &response{Response: resp, method: req.Method, node: c.URL(), change: isChange(req), left: maxValue}
-	r.decoder = json.NewDecoder(r)
+	r.decoder = json.NewDecoder(io.TeeReader(r, &r.received))
 	return r
 }
 
@@ -169,11 +173,28 @@ func (r *response) whole(into result) error {
 	return nil
 }
 
+// A selfReader reads its value from a response in its own way.
+type selfReader interface{ read(*response) error }
+
 func (r *response) value(into any) error {
-	if r.left = maxValue; r.decoder.Decode(into) != nil {
+	if own, ok := into.(selfReader); ok {
+		return own.read(r)
+	}
+	r.left = maxValue
+	r.decoded()
+	err := r.decoder.Decode(into)
+	r.last = bytes.TrimLeft(r.decoded(), ",: \t\r\n")
+	if err != nil {
 		return r.unreadable()
 	}
 	return nil
+}
+
+// decoded returns the text that the decoder has passed since the previous call.
+func (r *response) decoded() []byte {
+	from := r.passed
+	r.passed = r.decoder.InputOffset()
+	return r.received.Next(int(r.passed - from))
 }
 
 // each calls read for each member of the object or array that begins here. read must consume the
@@ -240,8 +261,9 @@ func listWith[W, T any](ctx context.Context, c *Client, path, member string, oth
 			return
 		}
 		defer r.close()
+		var wire, empty W // one allocation for the whole list
 		read := func(key string) error {
-			var wire W
+			wire = empty
 			if err := r.value(&wire); err != nil {
 				return err
 			}

@@ -108,7 +108,7 @@ func TestAChangeThatMayHaveHappenedIsNeverRepeated(t *testing.T) {
 func TestAChangeThatDidNotHappenGoesToTheNextNode(t *testing.T) {
 	busy := serve(t, respond(503, noLeader))
 	good := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		if body, _ := io.ReadAll(r.Body); string(body) == `{"roles":[],"enabled":true}` {
+		if body, _ := io.ReadAll(r.Body); string(body) == `{"enabled":true,"roles":[]}` {
 			_, _ = io.WriteString(w, `{"created":true}`)
 		}
 	})

@@ -83,9 +83,3 @@ func (k Kind) fill(pattern, name string) (string, error) {
 	}
 	return strings.Join(segments, "/"), nil
 }
-
-// cut splits the name of a record that belongs to one of this kind.
-func (k Kind) cut(name string) (parent, last string) {
-	parts := strings.SplitN(name, "/", strings.Count(k.Path, "/:")+1)
-	return strings.Join(parts[:len(parts)-1], "/"), parts[len(parts)-1]
-}

@@ -3,6 +3,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"iter"
@@ -46,27 +47,47 @@ type Issuer struct {
 	Trusts           int // How many trusts name it.
 }
 
-func (v *Issuer) layout(name string) (kind Kind, settings, status members, other *Fields) {
-	v.Name = name
-	settings = members{"preset": &v.Preset, "url": &v.URL, "audience": &v.Audience, "jwks_url": &v.JWKSURL, "jwks": &v.JWKS, "ca": &v.CA, "bearer_token_file": &v.BearerTokenFile, "allow_private_addresses": &v.AllowPrivate}
-	status = members{"creation": (*timestamp)(&v.Created), "creator": (*creator)(&v.CreatedBy), "last_used": (*timestamp)(&v.LastUsed), "expected_audience": &v.ExpectedAudience, "keys": &v.Keys, "trusts": &v.Trusts}
-	return IssuerKind, settings, status, &v.Other
+type wireIssuer struct {
+	names
+	Preset                string          `json:"preset,omitzero"`
+	Url                   string          `json:"url,omitzero"`
+	Audience              string          `json:"audience,omitzero"`
+	JwksUrl               string          `json:"jwks_url,omitzero"`
+	Jwks                  json.RawMessage `json:"jwks,omitzero"`
+	Ca                    string          `json:"ca,omitzero"`
+	BearerTokenFile       string          `json:"bearer_token_file,omitzero"`
+	AllowPrivateAddresses bool            `json:"allow_private_addresses,omitzero"`
+	Creation              millis          `json:"creation,omitzero"`
+	Creator               wireCreator     `json:"creator,omitzero"`
+	LastUsed              millis          `json:"last_used,omitzero"`
+	ExpectedAudience      string          `json:"expected_audience,omitzero"`
+	Keys                  IssuerKeys      `json:"keys,omitzero"`
+	Trusts                int             `json:"trusts,omitzero"`
+}
+
+func (w wireIssuer) record(key string, other Fields) Issuer {
+	return Issuer{
+		Name: cmp.Or(key, w.Name), Other: other,
+		Preset: w.Preset, URL: w.Url, Audience: w.Audience, JWKSURL: w.JwksUrl, JWKS: w.Jwks, CA: w.Ca, BearerTokenFile: w.BearerTokenFile, AllowPrivate: w.AllowPrivateAddresses,
+		Created: w.Creation.time(), CreatedBy: w.Creator.author(), LastUsed: w.LastUsed.time(), ExpectedAudience: w.ExpectedAudience, Keys: w.Keys, Trusts: w.Trusts,
+	}
 }
 
 // Issuer returns one issuer, or [ErrNotFound].
 func (c *Client) Issuer(ctx context.Context, name string) (Issuer, error) {
-	return decoded[Issuer](c.DescribeRecord(ctx, IssuerKind, name))
+	return getTyped[Issuer, wireIssuer](ctx, c, IssuerKind, name)
 }
 
 // Issuers lists all issuers. An error ends the list.
 func (c *Client) Issuers(ctx context.Context) iter.Seq2[Issuer, error] {
-	return typedList[Issuer](c.DescribeRecords(ctx, IssuerKind, Filter{}))
+	return listTyped[Issuer, wireIssuer](ctx, c, IssuerKind, Filter{})
 }
 
 // PutIssuer creates the issuer, or replaces all of its settings, and reports whether it is new. Show
 // the warnings to a person. A new URL or audience revokes what was obtained through it.
 func (c *Client) PutIssuer(ctx context.Context, v Issuer) (created bool, warnings []string, err error) {
-	result, err := putTyped(ctx, c, v.Name, &v)
+	settings := wireIssuer{Preset: v.Preset, Url: v.URL, Audience: v.Audience, JwksUrl: v.JWKSURL, Jwks: v.JWKS, Ca: v.CA, BearerTokenFile: v.BearerTokenFile, AllowPrivateAddresses: v.AllowPrivate}
+	result, err := putTyped(ctx, c, IssuerKind, v.Name, settings, v.Other)
 	return result.Created, result.Warnings, err
 }
 
@@ -98,26 +119,41 @@ type Account struct {
 	UpdatedBy Author
 }
 
-func (v *Account) layout(name string) (kind Kind, settings, status members, other *Fields) {
-	v.Name = name
-	settings = members{"description": &v.Description, "enabled": (*negated)(&v.Disabled), "roles": (*nameList)(&v.Roles)}
-	status = members{"type": (*builtIn)(&v.BuiltIn), "created_at": (*timestamp)(&v.Created), "updated_at": (*timestamp)(&v.Updated), "created_by": &v.CreatedBy, "updated_by": &v.UpdatedBy}
-	return AccountKind, settings, status, &v.Other
+type wireAccount struct {
+	names
+	Description    string          `json:"description,omitzero"`
+	Enabled        bool            `json:"enabled"`
+	Roles          []string        `json:"roles"`
+	Type           string          `json:"type,omitzero"`
+	CreatedAt      millis          `json:"created_at,omitzero"`
+	UpdatedAt      millis          `json:"updated_at,omitzero"`
+	CreatedBy      Author          `json:"created_by,omitzero"`
+	UpdatedBy      Author          `json:"updated_by,omitzero"`
+	RoleDescriptor json.RawMessage `json:"role_descriptor,omitzero"`
+}
+
+func (w wireAccount) record(key string, other Fields) Account {
+	return Account{
+		Name: cmp.Or(key, w.Name), Other: other,
+		Description: w.Description, Disabled: !w.Enabled && w.Type != "built_in", Roles: w.Roles,
+		BuiltIn: w.Type == "built_in", Created: w.CreatedAt.time(), Updated: w.UpdatedAt.time(), CreatedBy: w.CreatedBy, UpdatedBy: w.UpdatedBy,
+	}
 }
 
 // Account returns one account, or [ErrNotFound].
 func (c *Client) Account(ctx context.Context, name string) (Account, error) {
-	return decoded[Account](c.DescribeRecord(ctx, AccountKind, name))
+	return getTyped[Account, wireAccount](ctx, c, AccountKind, name)
 }
 
 // Accounts lists all accounts. An error ends the list. It includes the built-in ones.
 func (c *Client) Accounts(ctx context.Context) iter.Seq2[Account, error] {
-	return typedList[Account](c.DescribeRecords(ctx, AccountKind, Filter{}))
+	return listTyped[Account, wireAccount](ctx, c, AccountKind, Filter{})
 }
 
 // PutAccount creates the account, or replaces all of its settings, and reports whether it is new.
 func (c *Client) PutAccount(ctx context.Context, v Account) (created bool, err error) {
-	result, err := putTyped(ctx, c, v.Name, &v)
+	settings := wireAccount{Description: v.Description, Enabled: !v.Disabled, Roles: append([]string{}, v.Roles...)}
+	result, err := putTyped(ctx, c, AccountKind, v.Name, settings, v.Other)
 	return result.Created, err
 }
 
@@ -151,11 +187,26 @@ type Trust struct {
 	Warnings  []string  // Why it may admit more than was meant.
 }
 
-func (v *Trust) layout(name string) (kind Kind, settings, status members, other *Fields) {
-	v.Account, v.Name = AccountKind.cut(name)
-	settings = members{"description": &v.Description, "issuer": &v.Issuer, "claims": &v.Claims, "roles": &v.Roles, "single_use": &v.SingleUse}
-	status = members{"creation": (*timestamp)(&v.Created), "creator": (*creator)(&v.CreatedBy), "last_used": (*timestamp)(&v.LastUsed), "warnings": &v.Warnings}
-	return TrustKind, settings, status, &v.Other
+type wireTrust struct {
+	names
+	Description string            `json:"description,omitzero"`
+	Issuer      string            `json:"issuer,omitzero"`
+	Claims      map[string]string `json:"claims,omitzero"`
+	Roles       []string          `json:"roles,omitzero"`
+	SingleUse   bool              `json:"single_use,omitzero"`
+	Creation    millis            `json:"creation,omitzero"`
+	Creator     wireCreator       `json:"creator,omitzero"`
+	LastUsed    millis            `json:"last_used,omitzero"`
+	Warnings    []string          `json:"warnings,omitzero"`
+}
+
+func (w wireTrust) record(key string, other Fields) Trust {
+	parent, name := w.split()
+	return Trust{
+		Account: parent, Name: name, Other: other,
+		Description: w.Description, Issuer: w.Issuer, Claims: w.Claims, Roles: w.Roles, SingleUse: w.SingleUse,
+		Created: w.Creation.time(), CreatedBy: w.Creator.author(), LastUsed: w.LastUsed.time(), Warnings: w.Warnings,
+	}
 }
 
 // Trust returns one trust, or [ErrNotFound].
@@ -163,7 +214,7 @@ func (c *Client) Trust(ctx context.Context, account, name string) (Trust, error)
 	if _, err := AccountKind.path(account); err != nil {
 		return Trust{}, err
 	}
-	return decoded[Trust](c.DescribeRecord(ctx, TrustKind, account+"/"+name))
+	return getTyped[Trust, wireTrust](ctx, c, TrustKind, account+"/"+name)
 }
 
 // Trusts lists the trusts of one account. An error ends the list.
@@ -171,7 +222,7 @@ func (c *Client) Trusts(ctx context.Context, account string) iter.Seq2[Trust, er
 	if _, err := AccountKind.path(account); err != nil {
 		return failed[Trust](err)
 	}
-	return typedList[Trust](c.DescribeRecords(ctx, TrustKind, Filter{Parent: account}))
+	return listTyped[Trust, wireTrust](ctx, c, TrustKind, Filter{Parent: account})
 }
 
 // PutTrust creates the trust, or replaces all of its settings, and reports whether it is new. Show the
@@ -180,7 +231,8 @@ func (c *Client) PutTrust(ctx context.Context, v Trust) (created bool, warnings 
 	if _, err := AccountKind.path(v.Account); err != nil {
 		return false, nil, err
 	}
-	result, err := putTyped(ctx, c, v.Account+"/"+v.Name, &v)
+	settings := wireTrust{Description: v.Description, Issuer: v.Issuer, Claims: v.Claims, Roles: v.Roles, SingleUse: v.SingleUse}
+	result, err := putTyped(ctx, c, TrustKind, v.Account+"/"+v.Name, settings, v.Other)
 	return result.Created, result.Warnings, err
 }
 
@@ -216,27 +268,42 @@ type Service struct {
 	CreatedBy Author
 }
 
-func (v *Service) layout(name string) (kind Kind, settings, status members, other *Fields) {
-	v.Name = name
-	settings = members{"description": &v.Description, "url": &v.URL, "upstream": &v.Upstream, "mode": &v.Mode, "forward_keys": &v.ForwardKeys, "public": &v.Public, "allow": &v.Allow}
-	status = members{"creation": (*timestamp)(&v.Created), "creator": (*creator)(&v.CreatedBy)}
-	return ServiceKind, settings, status, &v.Other
+type wireService struct {
+	names
+	Description string          `json:"description,omitzero"`
+	Url         string          `json:"url,omitzero"`
+	Upstream    string          `json:"upstream,omitzero"`
+	Mode        string          `json:"mode,omitzero"`
+	ForwardKeys bool            `json:"forward_keys,omitzero"`
+	Public      []string        `json:"public,omitzero"`
+	Allow       map[string]Rule `json:"allow,omitzero"`
+	Creation    millis          `json:"creation,omitzero"`
+	Creator     wireCreator     `json:"creator,omitzero"`
+}
+
+func (w wireService) record(key string, other Fields) Service {
+	return Service{
+		Name: cmp.Or(key, w.Name), Other: other,
+		Description: w.Description, URL: w.Url, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, Public: w.Public, Allow: w.Allow,
+		Created: w.Creation.time(), CreatedBy: w.Creator.author(),
+	}
 }
 
 // Service returns one service, or [ErrNotFound].
 func (c *Client) Service(ctx context.Context, name string) (Service, error) {
-	return decoded[Service](c.DescribeRecord(ctx, ServiceKind, name))
+	return getTyped[Service, wireService](ctx, c, ServiceKind, name)
 }
 
 // Services lists all services. An error ends the list.
 func (c *Client) Services(ctx context.Context) iter.Seq2[Service, error] {
-	return typedList[Service](c.DescribeRecords(ctx, ServiceKind, Filter{}))
+	return listTyped[Service, wireService](ctx, c, ServiceKind, Filter{})
 }
 
 // PutService creates the service, or replaces all of its settings, and reports whether it is new. Show
 // the warnings to a person.
 func (c *Client) PutService(ctx context.Context, v Service) (created bool, warnings []string, err error) {
-	result, err := putTyped(ctx, c, v.Name, &v)
+	settings := wireService{Description: v.Description, Url: v.URL, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, Public: v.Public, Allow: v.Allow}
+	result, err := putTyped(ctx, c, ServiceKind, v.Name, settings, v.Other)
 	return result.Created, result.Warnings, err
 }
 

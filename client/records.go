@@ -1,6 +1,7 @@
 package client
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,21 +26,39 @@ type Description struct {
 	JSON json.RawMessage
 }
 
-func (d *Description) complete() bool { return d.Name != "" }
+// names are the members of a record's JSON that name it. A role and an account have none.
+type names struct {
+	Account string `json:"service_account,omitzero"`
+	Name    string `json:"name,omitzero"`
+}
 
-// described is a Description whose name is in its JSON.
-type described struct{ Description }
+// split returns the name of the record's parent, and the rest of its own.
+func (n names) split() (parent, last string) {
+	if i := strings.LastIndex(n.Name, "/"); n.Account == "" && i >= 0 {
+		return n.Name[:i], n.Name[i+1:]
+	}
+	return n.Account, n.Name
+}
 
-func (d *described) UnmarshalJSON(data []byte) error {
-	var names struct {
-		Account string `json:"service_account"`
-		Name    string
-	}
-	err := json.Unmarshal(data, &names)
-	if d.Name, d.JSON = names.Name, append(json.RawMessage{}, data...); names.Account != "" {
-		d.Name = names.Account + "/" + d.Name
-	}
+// described is a record whose name is in its JSON.
+type described struct {
+	names
+	json json.RawMessage
+}
+
+func (d *described) read(r *response) error {
+	err := r.value(&d.names)
+	d.json = bytes.Clone(r.last)
 	return err
+}
+
+func (d *described) complete() bool { return d.Name != "" }
+
+func (d described) description(string) Description {
+	if d.Account != "" {
+		return Description{d.Account + "/" + d.Name, d.json}
+	}
+	return Description{d.Name, d.json}
 }
 
 func keyed(value json.RawMessage, name string) Description { return Description{name, value} }
@@ -58,7 +77,7 @@ func (c *Client) DescribeRecord(ctx context.Context, kind Kind, name string) (De
 	}
 	var d described
 	err = c.call(ctx, http.MethodGet, path, nil, &d)
-	return d.Description, err
+	return d.description(""), err
 }
 
 // A Filter narrows a list.
@@ -70,17 +89,25 @@ type Filter struct {
 
 // DescribeRecords lists the records of a kind. An error ends the list.
 func (c *Client) DescribeRecords(ctx context.Context, kind Kind, filter Filter) iter.Seq2[Description, error] {
+	if specialRoutes[kind.Name].keyed {
+		return listRecords(ctx, c, kind, filter, keyed)
+	}
+	return listRecords(ctx, c, kind, filter, described.description)
+}
+
+// listRecords is list for the records of a kind.
+func listRecords[W, T any](ctx context.Context, c *Client, kind Kind, filter Filter, convert func(W, string) T) iter.Seq2[T, error] {
 	path, err := kind.listPath(filter.Parent)
 	if err != nil {
-		return failed[Description](err)
+		return failed[T](err)
 	}
-	special := specialRoutes[kind.Name]
+	special, member := specialRoutes[kind.Name], ""
+	if !special.keyed {
+		member = kind.Name + "s"
+	}
 	query := nonEmpty(filter.Parameters)
 	maps.Copy(query, special.query)
-	if path = withQuery(path, query); special.keyed {
-		return list(ctx, c, path, "", keyed)
-	}
-	return list(ctx, c, path, kind.Name+"s", func(d described, _ string) Description { return d.Description })
+	return list(ctx, c, withQuery(path, query), member, convert)
 }
 
 func withQuery(path string, query url.Values) string {

@@ -14,7 +14,7 @@ func (c *Client) AllTrusts(ctx context.Context, unusedFor time.Duration) iter.Se
 	if unusedFor != 0 {
 		filter.Parameters = map[string]string{"unused_for": timeValue(unusedFor)}
 	}
-	return typedList[Trust](c.DescribeRecords(ctx, TrustKind, filter))
+	return listTyped[Trust, wireTrust](ctx, c, TrustKind, filter)
 }
 
 // RefreshIssuer asks the leader to fetch an issuer's keys now. [Issuer.Keys] shows the result later.

@@ -1,77 +1,89 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
 	"iter"
+	"maps"
 	"reflect"
+	"strings"
 	"time"
 )
 
 // members has pointers to the fields of a struct, by their keys in JSON.
 type members map[string]any
 
-// typed is a pointer to the struct of a kind. The file kinds.go implements it.
-type typed[T any] interface {
-	*T
-	// layout sets the name. It returns the fields that a PUT takes, those that Jeton sets, and the
-	// map for the rest.
-	layout(name string) (kind Kind, settings, status members, other *Fields)
+// wire is the JSON of a record of type T. The file kinds.go has one for each kind.
+type wire[T any] interface {
+	// record converts it. key is the record's name, if the JSON has none.
+	record(key string, other Fields) T
 }
 
-// decoded converts the result of DescribeRecord.
-func decoded[T any, P typed[T]](d Description, err error) (v T, _ error) {
+// lossless is a struct W, and the members of its JSON that it has no field for.
+type lossless[W any] struct {
+	known W
+	other Fields
+}
+
+// read takes a single pass, unless the record is of a newer release. The speed of long lists
+// depends on that.
+func (l *lossless[W]) read(r *response) error {
+	r.decoder.DisallowUnknownFields()
+	if r.value(&l.known) != nil && l.decode(r.last) != nil {
+		return r.unreadable()
+	}
+	return nil
+}
+
+func (l *lossless[W]) decode(data []byte) error {
+	var all Fields
+	err := cmp.Or(json.Unmarshal(data, &l.known), json.Unmarshal(data, &all))
+	l.other = unknownTo[W](all)
+	return err
+}
+
+// unknownTo returns those fields that the struct W does not have, or nil.
+func unknownTo[W any](fields Fields) Fields {
+	other := maps.Clone(fields)
+	for _, f := range reflect.VisibleFields(reflect.TypeFor[W]()) {
+		key, _, _ := strings.Cut(f.Tag.Get("json"), ",")
+		delete(other, key)
+	}
+	if len(other) == 0 {
+		return nil
+	}
+	return other
+}
+
+func getTyped[T any, W wire[T]](ctx context.Context, c *Client, kind Kind, name string) (none T, _ error) {
+	d, err := c.DescribeRecord(ctx, kind, name)
 	if err != nil {
-		return v, err
+		return none, err
 	}
-	kind, settings, status, other := P(&v).layout(d.Name)
-	err = json.Unmarshal(d.JSON, other)
-	for _, known := range []members{settings, status} {
-		for key, field := range known {
-			if value, set := (*other)[key]; set && err == nil {
-				err = json.Unmarshal(value, field)
-			}
-			delete(*other, key)
-		}
+	var l lossless[W]
+	if err := l.decode(d.JSON); err != nil {
+		return none, fmt.Errorf("jeton: cannot read %s %s: %w", kind.Name, printable(name), err)
 	}
-	if dropReadOnly(kind, *other); len(*other) == 0 {
-		*other = nil
-	}
+	return l.known.record(d.Name, l.other), nil
+}
+
+func listTyped[T any, W wire[T]](ctx context.Context, c *Client, kind Kind, filter Filter) iter.Seq2[T, error] {
+	return listRecords(ctx, c, kind, filter, func(l lossless[W], key string) T { return l.known.record(key, l.other) })
+}
+
+func putTyped[W any](ctx context.Context, c *Client, kind Kind, name string, settings W, other Fields) (PutResult, error) {
+	data, err := json.Marshal(settings)
 	if err != nil {
-		return v, fmt.Errorf("jeton: cannot read %s %s: %w", kind.Name, printable(d.Name), err)
+		return PutResult{}, invalidf("%v", err)
 	}
-	return v, nil
-}
-
-// typedList converts the result of DescribeRecords.
-func typedList[T any, P typed[T]](all iter.Seq2[Description, error]) iter.Seq2[T, error] {
-	return func(yield func(T, error) bool) {
-		for d, err := range all {
-			if v, err := decoded[T, P](d, err); !yield(v, err) || err != nil {
-				return
-			}
-		}
+	if len(other) == 0 {
+		return c.PutRecord(ctx, kind, name, json.RawMessage(data), Condition{})
 	}
-}
-
-// putTyped leaves out zero values, so that a node of an earlier release accepts a record that does
-// not use a newer field.
-func putTyped[T any, P typed[T]](ctx context.Context, c *Client, name string, v P) (PutResult, error) {
-	kind, settings, _, other := v.layout(name)
-	body := Fields{}
-	for key, value := range *other {
-		if settings[key] == nil {
-			body[key] = value
-		}
-	}
-	for key, field := range settings {
-		if _, always := field.(*nameList); always || !reflect.ValueOf(field).Elem().IsZero() {
-			var err error
-			if body[key], err = json.Marshal(field); err != nil {
-				return PutResult{}, invalidf("%s: %v", key, err)
-			}
-		}
+	body := unknownTo[W](other)
+	if err := json.Unmarshal(data, &body); err != nil {
+		return PutResult{}, err
 	}
 	return c.PutRecord(ctx, kind, name, body, Condition{})
 }
@@ -106,42 +118,12 @@ type IssuerKeys struct {
 	Error string   // why the last fetch failed
 }
 
-// The types below adapt a field whose JSON differs from its Go value.
-
-type creator Author
-
-func (c *creator) UnmarshalJSON(data []byte) error {
-	return convert(data, (*Author)(c), wireCreator.author)
-}
-
+// timestamp decodes a time of the API.
 type timestamp time.Time
 
 func (t *timestamp) UnmarshalJSON(data []byte) error {
-	return convert(data, (*time.Time)(t), millis.time)
-}
-
-type builtIn bool
-
-func (b *builtIn) UnmarshalJSON(data []byte) error {
-	return convert(data, b, func(accountType string) builtIn { return accountType == "built_in" })
-}
-
-type negated bool
-
-func (n negated) MarshalJSON() ([]byte, error) { return json.Marshal(!bool(n)) }
-
-func (n *negated) UnmarshalJSON(data []byte) error {
-	return convert(data, n, func(on bool) negated { return negated(!on) })
-}
-
-// nameList is a required list, which is sent even if it is empty.
-type nameList []string
-
-func (l nameList) MarshalJSON() ([]byte, error) { return json.Marshal(append([]string{}, l...)) }
-
-func convert[W, T any](data []byte, into *T, from func(W) T) error {
-	var wire W
-	err := json.Unmarshal(data, &wire)
-	*into = from(wire)
+	var m millis
+	err := json.Unmarshal(data, &m)
+	*t = timestamp(m.time())
 	return err
 }

@@ -50,8 +50,45 @@ func TestANewKindGetsClientTypesFromItsRow(t *testing.T) {
 	}
 }
 
-// clientField is a field of a struct in the client. Adapter is a type of client/typed.go.
+// clientField is a field of a struct in the client. Adapter is a key of adapters.
 type clientField struct{ Key, Name, Type, Adapter, Help string }
+
+// adapters has the fields whose JSON differs from their Go value: the type of the JSON, and the
+// expressions that convert it. A field that has one for writing is sent even if it is zero.
+var adapters = map[string]struct{ wire, read, write string }{
+	"timestamp": {"millis", "%s.time()", ""},
+	"creator":   {"wireCreator", "%s.author()", ""},
+	"builtIn":   {"string", `%s == "built_in"`, ""},
+	"negated":   {"bool", `!%s && w.Type != "built_in"`, "!%s"},
+	"nameList":  {"[]string", "%s", "append([]string{}, %s...)"},
+}
+
+// WireField declares the field in the struct for JSON. Zero values are left out, so that a node of an
+// earlier release accepts a record that does not use a newer field.
+func (f clientField) WireField() string {
+	adapter, tag := adapters[f.Adapter], f.Key
+	if adapter.write == "" {
+		tag += ",omitzero"
+	}
+	return fmt.Sprintf("%s %s `json:%q`", wireName(f.Key), cmp.Or(adapter.wire, f.Type), tag)
+}
+
+// FromWire sets the field from w.
+func (f clientField) FromWire() string {
+	return f.Name + ": " + fmt.Sprintf(cmp.Or(adapters[f.Adapter].read, "%s"), "w."+wireName(f.Key))
+}
+
+// ToWire sets the field of the struct for JSON from v.
+func (f clientField) ToWire() string {
+	return wireName(f.Key) + ": " + fmt.Sprintf(cmp.Or(adapters[f.Adapter].write, "%s"), "v."+f.Name)
+}
+
+func wireName(key string) (name string) {
+	for word := range strings.SplitSeq(key, "_") {
+		name += title(word)
+	}
+	return name
+}
 
 // clientOverride has what is special about a kind in the client. A new kind needs none.
 type clientOverride struct {
@@ -164,14 +201,9 @@ func clientSource(t *testing.T, kinds []*Kind) []byte {
 	}
 	var text bytes.Buffer
 	err := template.Must(template.New("").Funcs(template.FuncMap{
-		"title": title,
-		"form":  func(k *Kind) string { return strings.ToUpper(strings.Join(k.Parameters(), "/")) },
-		"pointer": func(f clientField) string {
-			if f.Adapter == "" {
-				return fmt.Sprintf("%q: &v.%s", f.Key, f.Name)
-			}
-			return fmt.Sprintf("%q: (*%s)(&v.%s)", f.Key, f.Adapter, f.Name)
-		},
+		"title":    title,
+		"form":     func(k *Kind) string { return strings.ToUpper(strings.Join(k.Parameters(), "/")) },
+		"wireName": wireName,
 		"doc": func(sentences ...string) string {
 			text := strings.TrimSpace(strings.Join(sentences, ""))
 			return strings.TrimSuffix(regexp.MustCompile(`(.{1,100})(?: +|$)`).ReplaceAllString(text, "// $1\n"), "\n")
@@ -195,6 +227,7 @@ const clientTemplate = `// Code generated from internal/resource by "go test ./i
 package client
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"iter"
@@ -234,11 +267,23 @@ type {{.Type}} struct {
 	{{- template "fields" .Status}}
 }
 
-func (v *{{.Type}}) layout(name string) (kind Kind, settings, status members, other *Fields) {
-	{{if .Parent}}v.{{title .Parent.Name}}, v.Name = {{title .Parent.Name}}Kind.cut(name){{else}}v.Name = name{{end}}
-	settings = members{ {{range .Settings}}{{pointer .}}, {{end}} }
-	status = members{ {{range .Status}}{{pointer .}}, {{end}} }
-	return {{.Type}}Kind, settings, status, &v.Other
+type wire{{.Type}} struct {
+	names
+	{{range .Settings}}{{.WireField}}
+	{{end}}{{range .Status}}{{.WireField}}
+	{{end}}{{range .Hidden}}{{if ne . "service_account"}}{{wireName .}} json.RawMessage ` + "`json:\"{{.}},omitzero\"`" + `
+	{{end}}{{end -}}
+}
+
+func (w wire{{.Type}}) record(key string, other Fields) {{.Type}} {
+	{{- if .Parent}}
+	parent, name := w.split()
+	{{- end}}
+	return {{.Type}}{
+		{{with .Parent}}{{title .Name}}: parent, Name: name{{else}}Name: cmp.Or(key, w.Name){{end}}, Other: other,
+		{{range .Settings}}{{.FromWire}}, {{end}}
+		{{range .Status}}{{.FromWire}}, {{end}}
+	}
 }
 
 // {{.Type}} returns one {{.Name}}, or [ErrNotFound].
@@ -248,7 +293,7 @@ func (c *Client) {{.Type}}(ctx context.Context, {{$parent}}name string) ({{.Type
 		return {{.Type}}{}, err
 	}
 	{{- end}}
-	return decoded[{{.Type}}](c.DescribeRecord(ctx, {{.Type}}Kind, {{$name}}))
+	return getTyped[{{.Type}}, wire{{.Type}}](ctx, c, {{.Type}}Kind, {{$name}})
 }
 
 {{if .Parent}}{{doc (title .Plural) " lists the " .Plural " of one " .Parent.Name ". An error ends the list. " .List}}
@@ -259,7 +304,7 @@ func (c *Client) {{title .Plural}}(ctx context.Context, {{.Parent.Name}} string)
 {{- else}}{{doc (title .Plural) " lists all " .Plural ". An error ends the list. " .List}}
 func (c *Client) {{title .Plural}}(ctx context.Context) iter.Seq2[{{.Type}}, error] {
 {{- end}}
-	return typedList[{{.Type}}](c.DescribeRecords(ctx, {{.Type}}Kind, Filter{ {{with .Parent}}Parent: {{.Name}}{{end}} }))
+	return listTyped[{{.Type}}, wire{{.Type}}](ctx, c, {{.Type}}Kind, Filter{ {{with .Parent}}Parent: {{.Name}}{{end}} })
 }
 
 {{$warn := "Show the warnings to a person. "}}{{if .NoWarnings}}{{$warn = ""}}{{end -}}
@@ -270,7 +315,8 @@ func (c *Client) Put{{.Type}}(ctx context.Context, v {{.Type}}) (created bool, {
 		return false, nil, err
 	}
 	{{- end}}
-	result, err := putTyped(ctx, c, {{$own}}, &v)
+	settings := wire{{.Type}}{ {{range .Settings}}{{.ToWire}}, {{end}} }
+	result, err := putTyped(ctx, c, {{.Type}}Kind, {{$own}}, settings, v.Other)
 	return result.Created, {{if $warn}}result.Warnings, {{end}}err
 }
 

@@ -131,6 +131,10 @@ func TestRolesAndAccountsAreManaged(t *testing.T) {
 	if created := must(jeton.PutAccount(ctx, a)); created || !must(jeton.Account(ctx, a.Name)).Disabled {
 		t.Error("the account was not disabled")
 	}
+	a.Disabled = false
+	if must(jeton.PutAccount(ctx, a)); must(jeton.Account(ctx, a.Name)).Disabled {
+		t.Error("the account was not enabled again")
+	}
 	if all := collect(jeton.Accounts(ctx)); len(all) < 2 || all[0].Name != "apps/ci" || !all[1].BuiltIn || all[1].Disabled {
 		t.Errorf("%+v", all)
 	}
