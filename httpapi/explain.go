@@ -3,7 +3,9 @@ package httpapi
 import (
 	"context"
 
+	"jeton/internal/resource"
 	"jeton/security"
+	"jeton/security/service"
 	"jeton/security/token"
 )
 
@@ -23,5 +25,15 @@ func (s *server) explainJWT(ctx context.Context, r *request) (answer, error) {
 		return answer{}, err
 	}
 	explanation, err := s.security.ExplainJWT(ctx, r.who, security.Assertion{JWT: token.SecretFrom(jwt), Account: account})
+	return ok(explanation), err
+}
+
+func (s *server) explainService(ctx context.Context, r *request) (answer, error) {
+	var q service.Question
+	fields := map[string]any{"account": &q.Account, "roles": &texts{into: &q.Roles}, "method": &q.Method, "path": &q.Path}
+	if err := newParser("explain_service_request", r.body).document(func(key string) any { return fields[key] }); err != nil {
+		return answer{}, err
+	}
+	explanation, err := s.security.ExplainService(ctx, r.who, recordHandlers{resource.Services}.name(r).String(), q)
 	return ok(explanation), err
 }

@@ -14,7 +14,8 @@ type Endpoint struct {
 // Endpoints returns every endpoint.
 func Endpoints() []Endpoint {
 	all := []Endpoint{
-		{"GET", gatewayPath, []string{"account", "role", "privilege", "users"}},
+		{"GET", gatewayPath, []string{"account", "role", "privilege", "users", "service"}},
+		{"GET", checkRoute.path + "/:rest", nil},
 		{"GET", gatewayPath + "/:rest", nil},
 		{"GET", "/:unknown", nil},
 	}

@@ -103,9 +103,10 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 		}
 	}
 	take("GET "+gatewayPath, sortedSet([]string{
-		requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge,
+		requirement.Service, requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge,
 	}))
 	take("GET "+gatewayPath+"/:path", nil)
+	take("GET "+checkRoute.path+"/:path", nil)
 	for name := range described {
 		t.Errorf("%s is described, but is no route", name)
 	}
@@ -116,7 +117,7 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 func TestTheOpenAPIDocumentNamesThePrivilegesThatARouteNeeds(t *testing.T) {
 	segment := regexp.MustCompile(`:\w+`)
 	for name, o := range describedOperations(t) {
-		if strings.Contains(name, gatewayPath) {
+		if strings.Contains(name, gatewayPath) || strings.Contains(name, checkPath) {
 			continue
 		}
 		request := segment.ReplaceAllString(name, "mary")

@@ -115,6 +115,8 @@ var routes = []route{
 	{methods: "GET", path: trustsPath, handler: (*server).trusts, params: trustsParams},
 	{methods: "GET", path: trustPath, handler: (*server).trust},
 
+	{methods: "POST", path: "/_jeton/service/:namespace/:name/_explain", handler: (*server).explainService, body: requiredBody, reads: true},
+
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "POST", path: oldTokenPath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "DELETE", path: tokenServicePath, handler: (*server).invalidateOAuthTokens, body: requiredBody, action: account.ActionInvalidateToken, findOut: findInvalidated},

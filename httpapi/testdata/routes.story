@@ -116,3 +116,47 @@ Content-Type: application/json
 --- 200
 
 {"bearer":{"accepted":false,"reason":"…"},"exchange":{"accepted":false,"reason":"…"},"claims":{"/aud":["https://jeton.example"],"/exp":["1767222300"],"/iss":["https://token.actions.githubusercontent.com"],"/ref":["refs/heads/dev"],"/repository_id":["42"]},"issuers":[{"name":"github","problems":["…"]}],"trusts":[{"account":"apps/worker","name":"main","issuer":"github","single_use":false,"matches":false,"claims":[{"name":"ref","expected":"refs/heads/main","actual":["refs/heads/dev"],"matches":false},{"name":"repository_id","expected":"42","actual":["42"],"matches":true}]}],"count":1}
+
+=== a service whose requests are explained and checked
+PUT /_jeton/service/shop/invoices
+Content-Type: application/json
+
+{"forward_keys":true,"public":["/healthz"],"allow":{"workers":{"accounts":["apps/*"],"methods":["GET"],"paths":["/orders/*/invoice"]}}}
+--- 200
+
+{"created":true}
+
+=== the rule that admits a request
+POST /_jeton/service/shop/invoices/_explain
+Content-Type: application/json
+
+{"account":"apps/worker","method":"GET","path":"/orders/7/invoice"}
+--- 200
+
+{"outcome":"allowed","rule":"workers","observed":false,"reasons":["The rule [workers] admits this request."]}
+
+=== why no rule admits a request
+POST /_jeton/service/shop/invoices/_explain
+Content-Type: application/json
+
+{"account":"apps/worker","roles":[],"method":"DELETE","path":"/orders/7/invoice"}
+--- 200
+
+{"outcome":"refused","observed":false,"reasons":["The rule [workers] admits only the methods [GET]."]}
+
+=== a gateway names the service
+GET /_jeton/auth?service=shop/invoices
+Authorization: Bearer $worker
+X-Forwarded-Method: GET
+X-Forwarded-Uri: /orders/7/invoice?format=pdf
+--- 200
+Remote-User: apps/worker
+X-Api-Key: none
+
+=== a gateway states only a path
+GET /_jeton/check/shop/invoices/healthz
+Authorization: none
+X-Api-Key: a-key-of-the-old-system
+--- 200
+Remote-User: none
+X-Api-Key: a-key-of-the-old-system

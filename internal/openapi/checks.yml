@@ -5,10 +5,14 @@ paths:
       operationId: checkRequest
       summary: Decide whether a request may pass a gateway
       description: >-
-        Send the caller's `Authorization`, by any method. At least one of `account`, `role` and
-        `privilege` is required. Every parameter must hold; commas separate its alternatives.
+        Send the caller's `Authorization`, by any method. At least one of `service`, `account`, `role`
+        and `privilege` is required. Every parameter must hold; commas separate its alternatives.
         No response has a body.
       parameters:
+        - {name: service, in: query, description: "A service as NAMESPACE/NAME, whose rules decide. Only `challenge` may accompany it.", schema: {type: string}}
+        - {name: X-Forwarded-Method, in: header, description: "With `service`, the caller's method.", schema: {type: string}}
+        - {name: X-Forwarded-Uri, in: header, description: "With `service`, the caller's path and query, as it sent them.", schema: {type: string}}
+        - &key {name: X-Api-Key, in: header, description: "For a service, the credential of a request without `Authorization`.", schema: {type: string}}
         - {name: account, in: query, explode: false, description: "Patterns of accounts, such as `apps/*`.", schema: {$ref: Strings}}
         - {name: role, in: query, explode: false, description: Names of roles., schema: {$ref: Strings}}
         - {name: privilege, in: query, explode: false, description: "Application privileges, such as `inventory:read`.", schema: {$ref: Strings}}
@@ -24,13 +28,15 @@ paths:
             X-Jeton-Token: {description: The name of its service token or trust., schema: {type: string}}
             X-Jeton-Trust: {description: The trust that admitted its JWT. Empty for other callers., schema: {type: string}}
             X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded. Empty for other callers.", schema: {type: string}}
+            Authorization: {description: "For a service, the value that it may get in place of the caller's. It is empty without `forward_keys`.", schema: {type: string}}
+            X-Api-Key: {description: Like `Authorization`., schema: {type: string}}
         "401": {description: The credential is missing or invalid., headers: {WWW-Authenticate: {$ref: Challenge}}}
         "403": {description: "The caller does not meet the requirement, or the requirement is invalid."}
         default: {description: "A 503: this node cannot decide, so ask another one.", headers: {Retry-After: {$ref: RetryAfter}}}
   /_jeton/auth/{path}:
     x-common-parameters: []
     parameters:
-      - {name: path, in: path, required: true, description: "The caller's path, which may have slashes. Only the audit log uses it.", schema: {type: string}}
+      - &path {name: path, in: path, required: true, description: "The caller's path, which may have slashes.", schema: {type: string}}
     get:
       <<: *check
       operationId: checkRequestWithPath
@@ -38,6 +44,38 @@ paths:
       description: For Envoy. Any method works, and the query is ignored, because it is the caller's.
       parameters:
         - {name: X-Jeton-Require, in: header, required: true, description: "The requirement, written like the query of `/_jeton/auth`.", schema: {type: string}}
+  /_jeton/check/{namespace}/{name}/{path}:
+    x-common-parameters: []
+    parameters:
+      - &namespace {name: namespace, in: path, required: true, description: The part of the service's name before the slash., schema: {type: string}}
+      - $ref: Name
+      - *path
+    get:
+      <<: *check
+      operationId: checkService
+      summary: Decide by a service's rules, for a gateway that can state only a path
+      description: >-
+        The method and `path` are the caller's, and no header is believed. Without `path`, nothing is
+        public, and only rules without methods and paths match.
+      parameters: [*key]
+  /_jeton/service/{namespace}/{name}/_explain:
+    parameters: [*namespace, $ref: Name]
+    post:
+      operationId: explainService
+      summary: Explain which rule of a service admits a request, or why none does
+      description: A team may ask about its services, and about its accounts. It learns no more about those of others than a call would reveal.
+      x-privileges: [read_security]
+      requestBody:
+        required: true
+        schema:
+          type: object
+          properties:
+            account: {type: string, description: "The caller. Without it, the request has no credential."}
+            roles: {$ref: Strings, description: The roles to which its credential is narrowed.}
+            method: {type: string}
+            path: {type: string, description: As the caller would send it.}
+      responses:
+        "200": {description: What mode `enforce` would decide., schema: {$ref: ServiceExplanation}}
   /_security/_authenticate:
     get:
       operationId: authenticate
@@ -86,6 +124,14 @@ components:
         authentication_realm: {$ref: Realm}
         lookup_realm: {$ref: Realm, description: It differs if the caller runs as another user.}
         authentication_type: {type: string, enum: [realm, token]}
+    ServiceExplanation:
+      type: object
+      required: [outcome, observed, reasons]
+      properties:
+        outcome: {type: string, enum: [allowed, public, refused, unknown], description: "`unknown` depends on roles that you may not see."}
+        rule: {type: string, description: The rule that admits the request.}
+        observed: {type: boolean, description: "Even a refused request passes, without an identity."}
+        reasons: {$ref: Strings, description: Sentences for people.}
     CredentialType: {type: string, enum: [_service_account_index, _service_account_file, _service_account_trust]}
     Realm: {type: object, required: [name, type], properties: {name: {type: string}, type: {type: string}}}
     PrivilegesQuestion:

@@ -65,23 +65,6 @@ func (p *Policy) Admits(c Caller, r Request) (rule string, ok bool) {
 	return "", false
 }
 
-// Comparison says why a rule does or does not admit a request.
-type Comparison struct {
-	Rule string `json:"rule"`
-	// Unmet is the first key of the rule that does not hold: accounts, roles, methods or paths. It is
-	// empty if the rule admits the request.
-	Unmet string `json:"unmet,omitempty"`
-}
-
-// Compare compares the request with every rule, in the order of their names.
-func (p *Policy) Compare(c Caller, r Request) []Comparison {
-	all, target := make([]Comparison, len(p.rules)), lazyPath{target: r.Target}
-	for i := range p.rules {
-		all[i] = Comparison{p.rules[i].name, p.rules[i].unmet(c, r.Method, &target)}
-	}
-	return all
-}
-
 // Naming returns the rules that admit some requests of the caller, by their names.
 func (p *Policy) Naming(c Caller) map[string]Rule {
 	rules := map[string]Rule{}

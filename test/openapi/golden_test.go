@@ -136,5 +136,8 @@ func normalized(e exchange) exchange {
 			e.url = &url.URL{Path: "/_jeton/auth/path"}
 		}
 	}
+	if strings.HasPrefix(e.url.Path, "/_jeton/check/") {
+		e.method, e.url = http.MethodGet, &url.URL{Path: "/_jeton/check/namespace/name/path"}
+	}
 	return e
 }

@@ -1,0 +1,62 @@
+package security
+
+import (
+	"context"
+	"strings"
+
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/service"
+)
+
+// ExplainService says which rule of a service admits a request, or why none does. The caller must be
+// allowed to read the service or the account. About the other one, it learns only what a real call
+// would reveal: for example, it does not learn whether that one exists.
+func (s *Service) ExplainService(ctx context.Context, who Identity, name string, q service.Question) (service.Explanation, error) {
+	const readAccount = account.ActionGetServiceAccounts
+	readService := resource.Services.Actions().Get
+	action, about := readService, name
+	if !who.MayOn(action, name) && q.Account != "" && who.MayOn(readAccount, q.Account) {
+		action, about = readAccount, q.Account
+	}
+	ctx, err := s.authorizeAccounts(ctx, who, action, about)
+	if err != nil {
+		return service.Explanation{}, err
+	}
+	if namespace, local, _ := strings.Cut(q.Account, "/"); q.Account != "" && account.CheckServiceName(namespace, local) != nil && builtInAccount(q.Account) == nil {
+		return service.Explanation{}, &ArgumentError{"[account] must have the form NAMESPACE/SERVICE, such as shop/web"}
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return service.Explanation{}, err
+	}
+	who = who.reloadedIn(state)
+	sees := service.Sight{Rules: who.MayOn(readService, name), Roles: q.Account != "" && who.MayOn(readAccount, q.Account)}
+	rules := service.Compile(service.Service{}) // a service that does not exist admits nobody
+	if p := s.directory.policies.named(state, name); p != nil {
+		rules = p.Policy
+	} else if sees.Rules {
+		return service.Explanation{}, &NotFoundError{resource.Services.Name, name}
+	}
+
+	caller, note := service.Caller{Account: q.Account, Roles: q.Roles}, ""
+	switch known, usable := s.directory.serviceAccount(state, q.Account, builtInAccount(q.Account), TokenRef{}); {
+	case q.Account == "":
+		note = "The path is not public, so the request needs the credential of a service account."
+	case !sees.Roles:
+		note = "You may not read [" + q.Account + "], so this assumes that it exists, is enabled, and has any roles that you gave."
+		sees.Roles = q.Roles != nil
+	case !usable:
+		caller, note = service.Caller{}, "The account ["+q.Account+"] does not exist or is disabled."
+	default:
+		caller.Roles = s.directory.narrowed(state, known, q.Roles).existingRoles()
+	}
+	e := rules.Explain(caller, service.Request{Method: q.Method, Target: q.Path}, sees)
+	if note != "" && e.Outcome != service.OutcomePublic {
+		e.Reasons = append(e.Reasons, note)
+	}
+	if e.Observed && (e.Outcome == service.OutcomeRefused || e.Outcome == service.OutcomeUnknown) {
+		e.Reasons = append(e.Reasons, "The service is only observed, so a refused request still reaches it, without an identity.")
+	}
+	return e, nil
+}
