@@ -25,8 +25,8 @@ type Login struct {
 
 	// Roles, if not nil, limits the access token to these of the account's roles.
 	Roles []string
-	// Audience binds the access token to one of the services in the cluster setting
-	// oauth.audiences. Jeton ignores it while that setting is empty: see [AccessToken].Audiences.
+	// Audience binds the access token to a service, by its url or an entry of the cluster setting
+	// oauth.audiences. While that is empty, Jeton ignores other values: see [AccessToken].Audiences.
 	Audience string
 }
 

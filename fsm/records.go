@@ -153,7 +153,8 @@ type OAuthToken struct {
 	RefreshInvalidatedBy string `json:"refresh_invalidated_by,omitempty"`
 
 	Roles []string `json:"roles,omitzero"` // as in ServiceToken
-	// Audiences are the services to which the token is bound; without any it is not bound.
+	// Audiences are the services to which the token is bound; without any it is not bound. A first
+	// one that is empty makes it valid wherever no audience is stated.
 	Audiences []string `json:"audiences,omitempty"`
 }
 

@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -8,6 +9,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/security/service"
 )
 
 // BenchmarkCredentials lists 100,000 tokens of one account.
@@ -65,5 +67,50 @@ func BenchmarkGateway(b *testing.B) {
 				}
 			}
 		})
+	}
+}
+
+// BenchmarkServiceCheck compares service= with account=. Each service has 20 rules, of which the last
+// admits the request, and the requests go to all services in rotation.
+func BenchmarkServiceCheck(b *testing.B) {
+	rules := map[string]service.Rule{"the-last": {Accounts: []string{"apps/worker"}, Methods: []string{"GET"}, Paths: []string{"/orders/*/invoice"}}}
+	for i := range 19 {
+		rules[fmt.Sprint("rule-", i)] = service.Rule{Accounts: []string{fmt.Sprintf("team-%d/*", i)}, Methods: []string{"GET"}, Paths: []string{"/orders"}}
+	}
+	fields, err := json.Marshal(service.Service{Mode: service.Enforce, Public: []string{"/healthz"}, Allow: rules})
+	must(err)
+	for _, count := range []int{1000, 10_000} {
+		w := newWorld()
+		requirements := map[string][]string{}
+		for i := range count {
+			name := fmt.Sprintf("shop/api-%d", i*7919%count)
+			entry, err := fsm.Encode(fsm.Proposal{ID: name, Seen: w.log.state.Index(), Command: &fsm.PutRecord{
+				Record: fsm.Record{Kind: "service", Name: name, Fields: fsm.Fields{Level: fsm.GenericLevel, JSON: fields}},
+			}})
+			must(err)
+			must(w.log.state.Apply(w.log.state.Index()+1, entry))
+			requirements["service"] = append(requirements["service"], "service="+name)
+			requirements["account"] = append(requirements["account"], "account=apps/worker")
+		}
+		h, request := handlerOf(w), httptest.NewRequest(http.MethodGet, gatewayPath+"/", nil)
+		request.Header = http.Header{"Authorization": {known("Bearer $worker")}, "X-Forwarded-Method": {"GET"}, forwardedURIHeader: {"/orders/7/invoice?page=2"}}
+		for _, kind := range []string{"account", "service"} {
+			check := func(b *testing.B, i int) {
+				request.Header[requireHeader] = requirements[kind][i%count:][:1]
+				client := &discard{header: http.Header{}}
+				if h.ServeHTTP(client, request); client.header["Remote-User"] == nil {
+					b.Fatal("refused")
+				}
+			}
+			b.Run(fmt.Sprintf("%s/%d", kind, count), func(b *testing.B) {
+				for i := range count { // compiles the rules
+					check(b, i)
+				}
+				b.ReportAllocs()
+				for i := 0; b.Loop(); i++ {
+					check(b, i)
+				}
+			})
+		}
 	}
 }

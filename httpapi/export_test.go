@@ -15,7 +15,7 @@ type Endpoint struct {
 func Endpoints() []Endpoint {
 	all := []Endpoint{
 		{"GET", gatewayPath, []string{"account", "role", "privilege", "users", "service"}},
-		{"GET", checkRoute.path + "/:rest", nil},
+		{"GET", checkPath + ":namespace/:name/:rest", nil},
 		{"GET", gatewayPath + "/:rest", nil},
 		{"GET", "/:unknown", nil},
 	}

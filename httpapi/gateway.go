@@ -114,7 +114,7 @@ func (g gatewayClaims) address() string {
 func (g gatewayClaims) Audited() audit.Gateway {
 	claimed := audit.Gateway{Requirement: g.want.text, Address: g.address()}
 	switch original := g.Header.Get("X-Original-Url"); {
-	case strings.HasPrefix(g.RequestURI, checkPath):
+	case strings.HasPrefix(sentTarget(g.Request), checkPath):
 		claimed.Host, claimed.Method, claimed.Path = g.Host, g.want.request.Method, g.want.request.Target
 	case g.Header[forwardedURIHeader] != nil:
 		claimed.Host, claimed.Method = g.Header.Get("X-Forwarded-Host"), g.Header.Get("X-Forwarded-Method")

@@ -106,7 +106,7 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 		requirement.Service, requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge,
 	}))
 	take("GET "+gatewayPath+"/:path", nil)
-	take("GET "+checkRoute.path+"/:path", nil)
+	take("GET "+checkPath+":namespace/:name/:path", nil)
 	for name := range described {
 		t.Errorf("%s is described, but is no route", name)
 	}

@@ -72,10 +72,8 @@ func requirementOf(hr *http.Request) (statedRequirement, error) {
 	if err != nil {
 		return statedRequirement{}, &requirementError{err.Error(), todo}
 	}
-	if hr.URL.EscapedPath() == gatewayPath {
-		want.request = forwardedRequest(hr.Header)
-	} else if target, sent := strings.CutPrefix(hr.RequestURI, gatewayPath); sent { // the headers are the caller's
-		want.request = service.Request{Method: hr.Method, Target: target}
+	if want.service != "" {
+		want.request = forwardedRequest(hr)
 	}
 	return want, nil
 }

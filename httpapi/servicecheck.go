@@ -17,12 +17,21 @@ const checkPath = "/_jeton/check/"
 const keyHeader = "X-Api-Key"
 
 // checkRoute is not in the table of routes, like gatewayRoute.
-var checkRoute = route{path: checkPath + ":namespace/:name", reads: true}
+var checkRoute = route{path: strings.TrimSuffix(checkPath, "/"), reads: true}
 
 // checkedTarget returns what follows checkPath in a request's target. It reads the target as it was
 // sent: after decoding or cleaning, a caller's path could name a different service.
 func checkedTarget(hr *http.Request) (rest string, is bool) {
-	return strings.CutPrefix(hr.RequestURI, checkPath)
+	return strings.CutPrefix(sentTarget(hr), checkPath)
+}
+
+// sentTarget returns a request's path and query as they were sent, without a scheme and a host.
+func sentTarget(hr *http.Request) string {
+	if !hr.URL.IsAbs() {
+		return hr.RequestURI
+	}
+	_, rest, _ := strings.Cut(hr.RequestURI, "//")
+	return rest[max(0, strings.IndexAny(rest, "/?")):]
 }
 
 // checkedService returns the requirement of a request below checkPath. It believes no header.
@@ -39,14 +48,23 @@ func checkedService(method, rest string) statedRequirement {
 
 // forwardedRequest returns the caller's request as a gateway states it in headers. A repeated header
 // states nothing, because the caller may have sent one of its values.
-func forwardedRequest(h http.Header) service.Request {
+func forwardedRequest(hr *http.Request) service.Request {
 	only := func(name string) string {
-		if len(h[name]) != 1 {
+		if len(hr.Header[name]) != 1 {
 			return ""
 		}
-		return h[name][0]
+		return hr.Header[name][0]
 	}
-	return service.Request{Method: only("X-Forwarded-Method"), Target: only(forwardedURIHeader)}
+	stated := service.Request{Method: only("X-Forwarded-Method"), Target: only(forwardedURIHeader)}
+	if hr.URL.Path == gatewayPath || hr.URL.Path == gatewayPath+"/" {
+		return stated
+	}
+	// Envoy repeats the caller's request below gatewayPath. Headers that contradict it are the caller's.
+	repeated := strings.TrimPrefix(sentTarget(hr), gatewayPath)
+	if stated.Method != hr.Method || stated.Target != repeated && "/"+stated.Target != repeated {
+		return service.Request{}
+	}
+	return stated
 }
 
 // checkService returns the caller that the service is told about. It sets the two headers that replace

@@ -552,6 +552,7 @@ var withoutIdentity = map[string]string{
 	"AuthenticateAssertion": "creates the identity",
 	"AuthenticateClient":    "creates the identity",
 	"AuthenticateFor":       "creates the identity",
+	"CheckService":          "the request has the caller's credential",
 	"SessionOfToken":        "the token is the caller's credential",
 	"Spelling":              "a step of authentication, whose result no client sees",
 	"ExchangeJWT":           "the JWT is the caller's credential",

@@ -37,8 +37,8 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 	if who.Expires == 0 || who.Expires > record.Expires {
 		who.Expires = record.Expires
 	}
-	who.Issued, who.Audiences = record.Created, record.Audiences
-	return d.narrowed(state, who, record.Roles), nil
+	who.Issued = record.Created
+	return d.narrowed(state, who.boundTo(record.Audiences), record.Roles), nil
 }
 
 // byAccessToken returns the identity for an access token that accepts returns true for.

@@ -48,7 +48,7 @@ func (id Identity) MayOn(action, principal string) bool {
 
 // delegate returns nil unless the caller has a delegation, and the action can be delegated.
 func (id Identity) delegate(action string) *account.Delegate {
-	if id.Username == "" || id.deniedRunAs != "" || len(id.Audiences) > 0 || account.EffectOf(action) == account.NotDelegable {
+	if id.Username == "" || id.deniedRunAs != "" || id.confined() || account.EffectOf(action) == account.NotDelegable {
 		return nil
 	}
 	return id.privileges.Delegate()

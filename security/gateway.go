@@ -19,7 +19,8 @@ type GatewayRequirement struct {
 	// of an administrator never opens a service.
 	Users bool
 	// Audience names the service behind the gateway. An access token that is bound to services
-	// passes only if this is one of them. Other credentials pass whatever it is.
+	// passes only if this is one of them, or if this is empty and only services' URLs bind the token.
+	// Other credentials pass whatever it is.
 	Audience string
 }
 
@@ -108,7 +109,7 @@ func (r GatewayRequirement) refusesKind(who Identity) string {
 		return "a credential"
 	case len(r.Conditions) == 0:
 		return "a requirement"
-	case len(who.Audiences) > 0 && !slices.Contains(who.Audiences, r.Audience):
+	case !who.validFor(r.Audience):
 		return "a token that is not bound to another service: the gateway must state audience=" + strings.Join(who.Audiences, " or ")
 	case who.ServiceAccount:
 		return ""

@@ -75,6 +75,8 @@ type Identity struct {
 	missing    []string // assigned roles that do not exist
 	// limit has all roles that a narrow credential can ever have; nil: it is not narrow.
 	limit []string
+	// alsoUnnamed: a token with Audiences is also valid wherever no audience is stated.
+	alsoUnnamed bool
 	// deniedRunAs is the user that the caller wants to run as but may not.
 	deniedRunAs string
 	// credential is what the caller presented, and directory is where to judge it again.
@@ -113,7 +115,7 @@ func (id Identity) AuthenticationRealm() Realm {
 // May reports whether the caller's role descriptors grant the action, and the second one
 // that some actions need. Operations use Authorize, which does not rely on an outdated role.
 func (id Identity) May(action string) bool {
-	if id.Username == "" || id.deniedRunAs != "" || len(id.Audiences) > 0 {
+	if id.Username == "" || id.deniedRunAs != "" || id.confined() {
 		return false // not authenticated, not allowed to run as the requested user, or bound to a service
 	}
 	also := account.AlsoNeeds(action)

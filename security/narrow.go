@@ -133,7 +133,7 @@ func (d *directory) granted(state *fsm.State, owner Identity, r AccessRequest) (
 	if err := checkScope(owner, scope); err != nil {
 		return Identity{}, err
 	}
-	audiences, err := audiencesOf(state.TokenSettings(), r.Audiences)
+	audiences, err := audiencesOf(state, r.Audiences)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -141,7 +141,7 @@ func (d *directory) granted(state *fsm.State, owner Identity, r AccessRequest) (
 		owner = d.narrowed(state, owner, scope)
 	}
 	if audiences != nil {
-		owner.Audiences = audiences
+		owner = owner.boundTo(audiences)
 	}
 	return owner, nil
 }
@@ -164,23 +164,6 @@ func checkScope(owner Identity, scope []string) error {
 		}
 	}
 	return nil
-}
-
-// audiencesOf returns the services to which a token is bound, or nil. The cluster's own name binds
-// nothing unless it is listed: some clients must send an audience, and have no other.
-func audiencesOf(settings fsm.TokenSettings, requested []string) (bound []string, err error) {
-	if len(settings.Audiences) == 0 {
-		return nil, nil
-	}
-	for _, audience := range slices.Compact(slices.Sorted(slices.Values(requested))) {
-		switch {
-		case slices.Contains(settings.Audiences, audience):
-			bound = append(bound, audience)
-		case audience != "" && audience != settings.Issuer:
-			return nil, &GrantError{invalidTarget, "resource and audience must name services exactly as the cluster setting oauth.audiences lists them"}
-		}
-	}
-	return bound, nil
 }
 
 // narrowByText is narrow for the scope of Elasticsearch's grants. Elasticsearch ignores it, so its
@@ -207,7 +190,7 @@ func (o *oauthServer) narrowByText(ctx context.Context, owner Identity, scope *s
 // refuseBound refuses a bound token anywhere but at a gateway. A service that has received one could
 // otherwise use it here, or accept another service's by asking whose it is.
 func refuseBound(who Identity, err error) (Identity, error) {
-	if err != nil || len(who.Audiences) == 0 {
+	if err != nil || !who.confined() {
 		return who, err
 	}
 	return Identity{}, &AuthenticationError{Kind: TokenExpired, Principal: who.Username,

@@ -194,7 +194,7 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 		life = sessionLife
 	}
 	record := o.ledger.RecordOf(pair, kept, client, life)
-	record.Roles, record.Audiences = owner.limit, owner.Audiences
+	record.Roles, record.Audiences = owner.limit, owner.storedAudiences()
 	if owner.Expires != 0 {
 		record.Expires = min(record.Expires, owner.Expires)
 		if owner.Expires-record.Created < time.Second.Milliseconds() {

@@ -44,10 +44,8 @@ func (p *policy) requirement() GatewayRequirement {
 	return GatewayRequirement{Conditions: p.callers}
 }
 
-// hasURL reports whether an audience names the service.
-func (p *policy) hasURL(audience string) bool {
-	return p.URL != "" && (audience == p.URL || service.NormalURL(audience) == p.record.Unique)
-}
+// observes reports whether the service is in mode observe. p may be nil.
+func (p *policy) observes() bool { return p != nil && p.Mode == service.Observe }
 
 // policyCache caches policies by the address of their record. Records never change, so the cache is
 // never outdated.

@@ -4,10 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
-	"strings"
 
-	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/audit"
 	"jeton/security/service"
@@ -44,16 +41,17 @@ type serviceVerdict struct {
 	refusal error
 }
 
-func (v *serviceVerdict) observed() bool { return v.policy != nil && v.policy.Mode == service.Observe }
+func (v *serviceVerdict) observed() bool { return v.policy.observes() }
 
 // CheckService decides whether a request may reach a service. The caller's credential, its roles and
 // the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway.
 func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, error) {
 	// This state may be outdated. It only chooses among the trusts of a JWT, and spares a public
 	// request the authentication.
-	known := s.directory.policies.named(s.state.Current(), r.Service)
-	var v serviceVerdict
-	s.audit.describe(ctx, r.Service, known, &v)
+	v := serviceVerdict{state: s.state.Current()}
+	known := s.directory.policies.named(v.state, r.Service)
+	v.policy = known
+	s.audit.describe(ctx, r.Service, &v)
 	if known != nil && known.IsPublic(r.Request) {
 		if err := s.judgeRequest(ctx, r, Identity{}, errInvalid, &v); err != nil {
 			return Passage{}, err
@@ -62,7 +60,7 @@ func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, 
 			return s.passage(r, &v), nil
 		}
 	}
-	who, refused := s.AuthenticateFor(ctx, known.requirement(), r.credentials()...)
+	who, refused := s.authenticateCaller(ctx, r, known)
 	if _, isPassword := errors.AsType[*PermissionError](refused); refused != nil && !isPassword && !isRefusal(refused) {
 		return Passage{}, refused
 	}
@@ -80,6 +78,25 @@ func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, 
 		return Passage{Caller: who}, v.refusal
 	}
 	return s.passage(r, &v), nil
+}
+
+// authenticateCaller is AuthenticateFor, except for the old keys of an observed service. Refusing a
+// value takes a round with the leader, and many refusals are slowed down like guesses. But these are
+// the service's ordinary requests, and they pass anyway.
+func (s *Service) authenticateCaller(ctx context.Context, r ServiceRequest, known *policy) (Identity, error) {
+	credentials := r.credentials()
+	if known.observes() && len(credentials) == 1 {
+		v := inHeader(credentials[0], true).value
+		if s.replica.Accepts(func(state *fsm.State) (bool, error) {
+			k := s.directory.kindOf(state, v)
+			return k.name != token.KindImported && !s.directory.isOwn(state, k, v) && s.directory.policies.named(state, r.Service).observes(), nil
+		}) {
+			refused := &AuthenticationError{Kind: BadBearer}
+			s.audit.authentication(ctx, Identity{}, refused)
+			return Identity{}, refused
+		}
+	}
+	return s.AuthenticateFor(ctx, known.requirement(), credentials...)
 }
 
 // credentials returns the request's credential as values of the header Authorization.
@@ -100,7 +117,10 @@ func (r ServiceRequest) credentials() []string {
 // the error of the authentication.
 func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identity, refused error, v *serviceVerdict) error {
 	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
-		*v = serviceVerdict{state: state, policy: s.directory.policies.named(state, r.Service), refusal: refused}
+		if state != v.state {
+			v.policy = s.directory.policies.named(state, r.Service)
+		}
+		*v = serviceVerdict{state: state, policy: v.policy, refusal: refused}
 		if v.policy != nil && v.policy.IsPublic(r.Request) {
 			v.public, v.refusal = true, nil
 		} else if refused == nil {
@@ -127,10 +147,10 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
 	unmet, admitted := "", false
 	switch {
 	case v.policy == nil:
-		unmet = "a service that exists"
+		unmet = "a rule of the service " + r.Service + ", which does not exist"
 	case !now.ServiceAccount:
 		unmet = UnmetServiceAccount
-	case len(now.Audiences) > 0 && !slices.ContainsFunc(now.Audiences, v.policy.hasURL):
+	case len(now.Audiences) > 0 && !now.boundToURL(v.policy.URL):
 		unmet = "a token that is not bound to another service"
 	default:
 		if v.rule, admitted = v.policy.Admits(service.Caller{Account: now.Username, Roles: now.Roles}, r.Request); admitted {
@@ -148,47 +168,13 @@ func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 	if v.policy == nil || !v.policy.ForwardKeys {
 		return p
 	}
-	if len(r.Authorizations) == 1 && s.isForeign(v.state, r.Authorizations[0]) {
-		p.Authorization = r.Authorizations[0]
-	}
-	if len(r.Keys) == 1 && s.isForeign(v.state, r.Keys[0]) {
-		p.Key = r.Keys[0]
-	}
+	p.Authorization, p.Key = s.forwardable(v.state, r.Authorizations), s.forwardable(v.state, r.Keys)
 	return p
 }
 
-// isForeign reports whether a header has only imported keys and values that Jeton does not know. With
-// anything else, the service could act as its caller at Jeton or at other services.
-func (s *Service) isForeign(state *fsm.State, header string) bool {
-	if len(header) > maxCredential {
-		return false
-	}
-	words := strings.FieldsFunc(header, func(r rune) bool { return strings.ContainsRune(" \t,;\"'", r) })
-	if p := inHeader(header, true); p.hasPassword {
-		if s.isUser(state, p.user) {
-			return false
-		}
-		words = []string{p.user, p.password.Reveal()}
-	}
-	return !slices.ContainsFunc(words, func(word string) bool {
-		v := valueOf(token.SecretFrom(word), "")
-		switch s.directory.kindOf(state, v).name {
-		case token.KindImported:
-			return false
-		case token.KindJWT:
-			return s.directory.isOfIssuer(state, v.text)
-		case "":
-			return peer.IsJoinToken(word)
-		default:
-			return true
-		}
-	})
-}
-
 // describe makes the audit events of a request name its service, and the rule that admits it.
-func (t *auditTrail) describe(ctx context.Context, name string, known *policy, v *serviceVerdict) {
+func (t *auditTrail) describe(ctx context.Context, name string, v *serviceVerdict) {
 	if r := requestOf(ctx); t.auditor != nil && r != nil && r.Gateway != nil {
-		v.policy = known // until a state has decided
 		r.Gateway = auditedService{r.Gateway, name, v}
 	}
 }

@@ -211,8 +211,9 @@ var rules = []rule{
 		ours: []string{"security/account", "security/service", "security/trust"},
 	},
 	{
-		pkg:  "security/service",
-		ours: []string{"security/account", "security/token", "internal/wildcard"},
+		pkg:     "security/service",
+		ours:    []string{"security/account", "security/token", "internal/wildcard"},
+		foreign: []string{"golang.org/x/text/unicode/norm"},
 	},
 	{
 		pkg:     "internal/openapi",

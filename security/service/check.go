@@ -117,14 +117,22 @@ func checkMethod(method string) string {
 func checkPath(pattern string) string {
 	path, plain := ParsePath(pattern)
 	switch {
-	case !plain || strings.Contains(pattern, "?"):
-		return `begin with /, and have no query, space, dot segment, //, ; or \`
+	case !plain || slices.ContainsFunc(strings.Split(pattern, "/"), hasQuery):
+		return `begin with /, and have no space, dot segment, //, ?, #, ; or \`
+	case strings.Contains(strings.ToUpper(pattern), "%2A"):
+		return "have no encoded *"
 	case slices.ContainsFunc(path, func(segment string) bool { return segment != "*" && strings.Contains(segment, "*") }):
 		return "use * only for a whole segment; a path already covers everything below it"
 	case slices.ContainsFunc(path, func(segment string) bool { return strings.HasPrefix(segment, "{") && strings.HasSuffix(segment, "}") }):
 		return "write * for a segment that varies, not a name in braces"
 	}
 	return ""
+}
+
+func hasQuery(segment string) bool {
+	first, _ := url.PathUnescape(segment)
+	final, _ := fullyDecoded(first)
+	return strings.ContainsAny(final, "?#")
 }
 
 // addressPattern allows only characters that mean nothing in any gateway's configuration.

@@ -6,9 +6,12 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/unicode/norm"
 )
 
-// Path is a request's path as decoded segments, without a final empty one.
+// Path is a request's path as decoded segments, without a final empty one. It ends at an encoded ? or #.
 type Path []string
 
 // ParsePath reads the path of a request target as the client sent it, and ignores the query. It
@@ -23,48 +26,65 @@ func ParsePath(target string) (Path, bool) {
 		return Path{}, true
 	}
 	path := Path(strings.Split(strings.TrimSuffix(raw, "/"), "/"))
+	certain := len(path)
 	for i, segment := range path {
 		decoded, err := url.PathUnescape(segment)
-		if err != nil || !plainSegment(decoded, maxEncodings) {
+		final, plain := fullyDecoded(decoded)
+		if err != nil || !plain {
 			return nil, false
 		}
 		path[i] = decoded
+		// A service that parses the decoded path again takes the rest for a query or a fragment.
+		switch end := strings.IndexAny(final, "?#"); {
+		case end == 0:
+			certain = min(certain, i)
+		case end > 0 && onlyDots(final[:end]):
+			return nil, false
+		case end > 0:
+			certain = min(certain, i+1)
+		}
 	}
-	return path, true
+	return path[:certain], true
 }
 
-// maxEncodings is how many further layers of percent-encoding a segment may have.
+// maxEncodings is how many further layers of encoding a segment may have.
 const maxEncodings = 3
 
-var escape = regexp.MustCompile(`%([uU][[:xdigit:]]{4}|[[:xdigit:]]{2})`)
-
-// plainSegment reports whether a segment stays one ordinary segment, however often a service decodes it.
-func plainSegment(segment string, encodings int) bool {
-	if strings.TrimFunc(segment, isDot) == "" || strings.ContainsFunc(segment, isSeparator) || hasOverlongUTF8(segment) {
-		return false
-	}
-	if !strings.Contains(segment, "%") {
-		return true
-	}
-	decoded := escape.ReplaceAllStringFunc(segment, func(e string) string {
-		code, _ := strconv.ParseUint(strings.TrimLeft(e, "%uU"), 16, 16) // escape has checked it
-		if len(e) == len("%00") {
-			return string([]byte{byte(code)})
+// fullyDecoded decodes and normalizes a segment as often as that changes it. It reports whether the
+// result of each step is one ordinary segment.
+func fullyDecoded(segment string) (final string, plain bool) {
+	for range maxEncodings + 1 {
+		if onlyDots(segment) || strings.ContainsFunc(segment, isSeparator) || hasOverlongUTF8(segment) {
+			break
 		}
-		return string(rune(code))
-	})
-	return decoded == segment || encodings > 0 && plainSegment(decoded, encodings-1)
+		next := norm.NFKD.String(segment) // turns a fullwidth slash into a slash
+		if strings.Contains(next, "%") {
+			next = escape.ReplaceAllStringFunc(next, unescape)
+		}
+		if next == segment {
+			return segment, true
+		}
+		segment = next
+	}
+	return "", false
 }
 
-// isDot includes the space, which Windows drops, and what Unicode normalization turns into dots.
-func isDot(r rune) bool { return strings.ContainsRune(". \u2024\u2025\uFE52\uFF0E", r) }
+// escape includes %uXXXX, which IIS decodes.
+var escape = regexp.MustCompile(`%([uU][[:xdigit:]]{4}|[[:xdigit:]]{2})`)
 
-// isSeparator includes what Unicode normalization turns into a separator.
-func isSeparator(r rune) bool {
-	if r <= unicode.MaxASCII {
-		return r == '/' || r == '\\' || r == ';' || unicode.IsControl(r)
+func unescape(e string) string {
+	code, _ := strconv.ParseUint(strings.TrimLeft(e, "%uU"), 16, 16) // escape has checked it
+	if len(e) == len("%00") {
+		return string([]byte{byte(code)})
 	}
-	return strings.ContainsRune("\uFF0F\uFF3C\uFE68\uFF1B\uFE54\u037E", r)
+	return string(rune(code))
+}
+
+// onlyDots allows spaces among the dots, because Windows drops them.
+func onlyDots(segment string) bool { return strings.Trim(segment, ". ") == "" }
+
+func isSeparator(r rune) bool {
+	return r == '/' || r == '\\' || r == ';' || r < utf8.RuneSelf && unicode.IsControl(r)
 }
 
 // hasOverlongUTF8 finds the longer forms of characters, such as C0 AF for a slash. Lenient decoders
@@ -75,7 +95,7 @@ func hasOverlongUTF8(text string) bool {
 		case 0xC0, 0xC1:
 			return true
 		case 0xE0, 0xF0, 0xF8, 0xFC:
-			if text[i] == 0x80 {
+			if text[i] == 0x80 || text[i] == 0x81 {
 				return true
 			}
 		}

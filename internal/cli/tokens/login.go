@@ -75,7 +75,7 @@ names another.`,
 			return err
 		}
 		if o.audience != "" && len(token.Audiences) == 0 {
-			p.Notef("warning: the access token is not bound, because the cluster setting oauth.audiences does not list the service")
+			p.Notef("warning: the access token is not bound, because no service has that url, and the cluster setting oauth.audiences does not list it")
 		}
 		view := struct {
 			AccessToken string   `json:"access_token"`

@@ -140,7 +140,7 @@ func limits(roles, audiences []string) (fields []audit.Field) {
 	if roles != nil {
 		fields = append(fields, is("roles", roles))
 	}
-	if len(audiences) > 0 {
+	if audiences = slices.DeleteFunc(slices.Clone(audiences), func(a string) bool { return a == "" }); len(audiences) > 0 {
 		fields = append(fields, is("audiences", audiences))
 	}
 	return fields
@@ -161,7 +161,7 @@ func OutcomeOf(code fsm.Code, again bool, err error) (audit.Outcome, bool) {
 }
 
 // delegable are the objects that teams change. The first field of each begins with its namespace.
-var delegable = []string{"service_account", "service_token", "service_tokens", "trust"}
+var delegable = []string{"service_account", "service_token", "service_tokens", "trust", "service"}
 
 // NamespaceOf returns the namespace of a change that a team can make.
 func NamespaceOf(change audit.Change) (namespace string, ok bool) {
