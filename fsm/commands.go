@@ -75,6 +75,8 @@ var commands = []command{
 
 	{"put_record", GenericLevel, true, func() Command { return new(PutRecord) }},
 	{"delete_record", GenericLevel, true, func() Command { return new(DeleteRecord) }},
+	{"record_calls", 4, false, func() Command { return new(RecordCalls) }},
+	{"prune_calls", 4, false, func() Command { return new(PruneCalls) }},
 }
 
 var (

@@ -53,6 +53,9 @@ func (s *State) Record(kind, name string) (*Record, bool) {
 // Records yields the records of a kind in the order of their names.
 func (s *State) Records(kind string) iter.Seq[*Record] { return walk(s.records, recordKey(kind, "")) }
 
+// HasRecords reports whether there is a record of the kind.
+func (s *State) HasRecords(kind string) bool { return nonEmpty(s.Records(kind)) }
+
 // RecordWith returns the record of that kind that has the Unique value. It reads all of the kind.
 func (s *State) RecordWith(kind, unique string) (*Record, bool) {
 	for r := range s.Records(kind) {
@@ -106,6 +109,9 @@ func (c *DeleteRecord) apply(next *State) Code {
 		return NotFound
 	}
 	next.records = remove(next.records, known.key())
+	if c.Kind == ServiceKind {
+		next.removeCalls(c.Name)
+	}
 	return OK
 }
 
@@ -126,7 +132,7 @@ func (p *planner) records(after *State) {
 			}
 		},
 		gone:  func(r *Record) (*Record, string) { return goneCredential(p, r, 0) },
-		stays: func(r *Record) bool { return !nonEmpty(p.backup.Records(r.Kind)) },
+		stays: func(r *Record) bool { return !p.backup.HasRecords(r.Kind) },
 	})
 }
 

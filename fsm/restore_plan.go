@@ -42,6 +42,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	p.contents(&after)
 	p.workloads(&after)
 	p.records(&after)
+	p.calls(&after)
 	p.tokenSettings(&after)
 	after.restored = &Restored{
 		ID: c.ID, At: c.Now, By: c.By, Source: c.Source, Foreign: !known, BringBack: c.BringBack,

@@ -38,6 +38,10 @@ type line struct {
 	Autopilot  *AutopilotSettings `json:"autopilot,omitempty"`
 	CARotation *CARotation        `json:"ca_rotation,omitempty"`
 
+	Calls           *storedCalls     `json:"calls,omitempty"`
+	CallBatch       *CallBatch       `json:"call_batch,omitempty"`
+	RestoredService *restoredService `json:"restored_service,omitempty"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -80,6 +84,9 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.replicas, func(r *memberID) line { return line{Replica: r} })
 	out.line(line{Autopilot: state.autopilot})
 	out.line(line{CARotation: state.rotation})
+	writeAll(out, state.calls, func(r *CallRow) line { return line{Calls: r.stored()} })
+	writeAll(out, state.callBatches, func(r *CallBatch) line { return line{CallBatch: r} })
+	writeAll(out, state.restoredServices, func(r *restoredService) line { return line{RestoredService: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -188,6 +195,7 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 	}
 	digest.Write(header)
 	var tokens []PackedToken
+	var calls []*CallRow
 	for {
 		raw, err := readLine(in)
 		if err != nil {
@@ -201,13 +209,17 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 			}
 		}
 		if l.SHA256 != "" {
-			state.tokens = treeOf(tokens)
+			state.tokens, state.calls = treeOf(tokens), treeOf(calls)
 			return state, memory, checkEnd(in, raw, digest)
 		}
 		digest.Write(raw)
 		if l.ServiceToken != nil {
 			tokens = append(tokens, pack(l.ServiceToken))
 			state.indexImported(l.ServiceToken)
+			continue
+		}
+		if l.Calls != nil {
+			calls = append(calls, l.Calls.row(l.Calls.Service))
 			continue
 		}
 		if err := l.into(state, memory); err != nil {
@@ -283,6 +295,10 @@ func (l *line) into(s *State, m *memory) error {
 		s.autopilot = l.Autopilot
 	case l.CARotation != nil:
 		s.rotation = l.CARotation
+	case l.CallBatch != nil:
+		s.callBatches = put(s.callBatches, l.CallBatch)
+	case l.RestoredService != nil:
+		s.restoredServices = put(s.restoredServices, l.RestoredService)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

@@ -39,6 +39,10 @@ type State struct {
 
 	records *tree[*Record]
 
+	calls            *tree[*CallRow]
+	callBatches      *tree[*CallBatch] // the last of each node
+	restoredServices *tree[*restoredService]
+
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised
 

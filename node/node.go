@@ -409,6 +409,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	if n.cluster != nil {
 		n.recordUses(ctx, time.Second)
+		n.gatherCalls(ctx)
 		n.cluster.HandOver(ctx)
 		n.cluster.Snapshot(ctx)
 	}
@@ -422,6 +423,7 @@ func (n *Node) close(ctx context.Context) error {
 		errs = append(errs, n.client.close(ctx))
 	}
 	if n.cluster != nil {
+		n.recordCalls(ctx, time.Second) // those that were served during the stop
 		errs = append(errs, n.cluster.Close())
 	}
 	n.background.Wait()

@@ -29,6 +29,7 @@ func (n *Node) upkeep(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, upkeepTime)
 	defer cancel()
 	n.recordUses(ctx, upkeepTime)
+	n.recordCalls(ctx, upkeepTime)
 	n.adapter.expiring.Store(new(countExpiring(n.state.Current(), time.Now())))
 	if n.Leads() {
 		if err := n.admin.DropAbandonedRestore(ctx); err != nil {
@@ -50,6 +51,26 @@ func (n *Node) recordUses(ctx context.Context, within time.Duration) {
 	defer cancel()
 	if err := n.security.NoteUses(ctx); err != nil {
 		n.log.Debug("cannot record the latest uses of tokens", "error", err)
+	}
+}
+
+// recordCalls records the calls of services that this node has counted. Those that it cannot record in
+// time stay pending.
+func (n *Node) recordCalls(ctx context.Context, within time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, within)
+	defer cancel()
+	if err := n.security.NoteCalls(ctx); err != nil {
+		n.log.Debug("cannot record the latest calls of services", "error", err)
+	}
+}
+
+// gatherCalls makes all nodes record their calls before this one stops. If the whole cluster is being
+// stopped, the last nodes have no majority to record theirs.
+func (n *Node) gatherCalls(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if missing := n.security.GatherCalls(ctx, ""); missing != nil {
+		n.log.Debug("some nodes did not record their latest calls of services", "nodes", missing)
 	}
 }
 

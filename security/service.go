@@ -8,6 +8,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/freshness"
 	"jeton/security/audit"
+	"jeton/security/internal/calls"
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/lastuse"
@@ -72,6 +73,7 @@ type Service struct {
 	hashing       token.Algorithm // of new passwords
 	requireTLS    bool
 	uses          *lastuse.Recorder
+	calls         *calls.Counter
 	defaultIssuer string
 	now           func() time.Time
 }
@@ -93,6 +95,7 @@ func New(c Config) (*Service, error) {
 		hashing:       c.PasswordHashing,
 		requireTLS:    c.RequireTLS,
 		uses:          lastuse.New(),
+		calls:         calls.NewCounter(),
 		defaultIssuer: c.DefaultIssuer,
 		now:           c.Now,
 	}

@@ -67,6 +67,7 @@ func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, 
 	if err := s.judgeRequest(ctx, r, who, refused, &v); err != nil {
 		return Passage{}, err
 	}
+	s.countCall(r, &v)
 	switch {
 	case refused != nil || v.public:
 	case isRefusal(v.refusal):

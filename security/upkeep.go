@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"jeton/cluster/peer"
+	"jeton/security/internal/calls"
 	"jeton/security/internal/purge"
 )
 
@@ -22,13 +23,21 @@ func (s *Service) NoteUses(ctx context.Context) error {
 // others. It only frees memory: expired credentials are refused anyway. The leader calls
 // it.
 func (s *Service) Purge(ctx context.Context) (more bool, err error) {
+	if err := calls.Prune(ctx, s.state.Current(), s.now(), s.proposer.outcomeOf); err != nil {
+		return false, err
+	}
 	return purge.Step(ctx, s.state.Current(), s.now(), s.proposer.outcomeOf)
 }
 
 // gatherUses makes every node record the uses that it would keep for up to a minute, and returns the
 // nodes that did not. A token's use is recorded once an hour, however often this is called.
 func (s *Service) gatherUses(ctx context.Context) (missing []string) {
-	for _, failure := range ask(ctx, s.peers, topicNoteUses, nil, func(peer.Member, []byte) error { return nil }).Failures {
+	return s.gather(ctx, topicNoteUses, nil)
+}
+
+// gather sends a request to all nodes, and returns the names of those that did not carry it out.
+func (s *Service) gather(ctx context.Context, topic string, body []byte) (missing []string) {
+	for _, failure := range ask(ctx, s.peers, topic, body, func(peer.Member, []byte) error { return nil }).Failures {
 		missing = append(missing, failure.Name)
 	}
 	slices.Sort(missing)

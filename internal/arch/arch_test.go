@@ -92,6 +92,10 @@ var rules = []rule{
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
+		pkg:  "security/internal/calls",
+		ours: []string{"fsm", "security/keyfile", "security/service"},
+	},
+	{
 		pkg:  "security/internal/rolecache",
 		ours: []string{"fsm", "security/account"},
 	},

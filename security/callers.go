@@ -1,0 +1,133 @@
+package security
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/internal/calls"
+	"jeton/security/service"
+)
+
+// countCall counts a request as mode enforce would decide it. A user counts as an unknown caller,
+// because no rule can admit one.
+func (s *Service) countCall(r ServiceRequest, v *serviceVerdict) {
+	if v.policy == nil || v.public {
+		return
+	}
+	key := fsm.CallKey{Account: v.caller.Username, Rule: v.rule}
+	if v.refusal != nil {
+		key.Method, key.Path = calls.Method(r.Method), calls.FirstSegment(r.Target)
+		if len(key.Path) > 1 && r.presents(key.Path[1:]) {
+			key.Path = ""
+		}
+		switch {
+		case !v.caller.ServiceAccount:
+			key.Account, key.Address = "", calls.Address(r.Address)
+		case len(v.caller.Audiences) > 0 && !slices.ContainsFunc(v.caller.Audiences, v.policy.hasURL):
+			key.Token = service.BoundToken
+		case v.caller.limit != nil:
+			key.Token = service.NarrowToken
+		}
+	}
+	s.calls.Count(v.policy.record, key, s.now())
+}
+
+// presents reports whether the request has this credential. A service's old key can be a short word.
+func (r ServiceRequest) presents(value string) bool {
+	has := func(header string) bool { return header[strings.LastIndexByte(header, ' ')+1:] == value }
+	return slices.ContainsFunc(r.Authorizations, has) || slices.ContainsFunc(r.Keys, has)
+}
+
+// NoteCalls replicates the calls that this node has counted. After an error, the next call does.
+func (s *Service) NoteCalls(ctx context.Context) error {
+	return s.calls.Flush(ctx, s.peers.Self().ID, "", s.proposer.outcomeOf)
+}
+
+// noteCallsNow has a separate context for the same reason as noteUsesNow.
+func (s *Service) noteCallsNow(_ context.Context, name []byte) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), AskTimeout)
+	defer cancel()
+	return nil, s.calls.Flush(ctx, s.peers.Self().ID, string(name), s.proposer.outcomeOf)
+}
+
+// GatherCalls makes every node replicate the calls that it has counted, and returns the nodes that did
+// not. name selects one service or account; "" selects all.
+func (s *Service) GatherCalls(ctx context.Context, name string) (missing []string) {
+	// Without services there are no calls, and members may run a release that does not know the request.
+	if !s.state.Current().HasRecords(fsm.ServiceKind) {
+		return nil
+	}
+	return s.gather(ctx, topicNoteCalls, []byte(name))
+}
+
+// callReport returns counts that include what the nodes had pending about the name; see GatherCalls.
+func (s *Service) callReport(ctx context.Context, name string) (calls.Report, error) {
+	if err := s.CheckTLS(resource.Services.Plural()); err != nil {
+		return calls.Report{}, err
+	}
+	if _, err := s.Fresh(ctx); err != nil { // the first service may be new
+		return calls.Report{}, err
+	}
+	missing := s.GatherCalls(ctx, name)
+	state, err := s.Fresh(ctx)
+	return calls.Report{State: state, Now: s.now(), Missing: missing}, err
+}
+
+func (s *Service) policiesIn(state *fsm.State) calls.Policies {
+	return func(name string) *service.Policy { return s.directory.policies.named(state, name).Policy }
+}
+
+// Callers says who has called a service, NAMESPACE/NAME. Errors include *NotFoundError.
+func (s *Service) Callers(ctx context.Context, who Identity, name string) (service.Callers, error) {
+	ctx, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
+	if err != nil {
+		return service.Callers{}, err
+	}
+	report, err := s.callReport(ctx, name)
+	if err != nil {
+		return service.Callers{}, err
+	}
+	p := s.directory.policies.named(report.State, name)
+	if p == nil {
+		return service.Callers{}, &NotFoundError{resource.Services.Name, name}
+	}
+	return report.Callers(p.record, p.Service), nil
+}
+
+// AccountCalls says which services an account may call, and which it did call. An account that does not
+// exist may call none, but its calls are kept.
+func (s *Service) AccountCalls(ctx context.Context, who Identity, principal string) (service.AccountCalls, error) {
+	ctx, err := s.authorizeAccounts(ctx, who, account.ActionGetServiceAccounts, principal)
+	if err != nil {
+		return service.AccountCalls{}, err
+	}
+	report, err := s.callReport(ctx, principal)
+	if err != nil {
+		return service.AccountCalls{}, err
+	}
+	caller, enabled := s.callerIn(report.State, principal)
+	return report.Account(caller, enabled, s.policiesIn(report.State)), nil
+}
+
+// callerIn returns an account as rules see it, and whether it exists and is enabled.
+func (s *Service) callerIn(state *fsm.State, principal string) (service.Caller, bool) {
+	id, enabled := s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
+	return service.Caller{Account: principal, Roles: id.existingRoles()}, enabled
+}
+
+// CallSummary counts the last week's calls of each service that the caller may see.
+func (s *Service) CallSummary(ctx context.Context, who Identity) (service.Summary, error) {
+	visible, err := s.authorizeList(ctx, who, resource.Services.Actions().Get)
+	if err != nil {
+		return service.Summary{}, err
+	}
+	report, err := s.callReport(ctx, "")
+	if err != nil {
+		return service.Summary{}, err
+	}
+	return report.Summary(visible.has, s.policiesIn(report.State)), nil
+}

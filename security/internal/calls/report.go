@@ -1,0 +1,133 @@
+package calls
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/service"
+)
+
+const week = 7 // days, including today
+
+// oldest returns the time before which no call is reported, in Unix milliseconds.
+func oldest(now time.Time) int64 { return daysBack(now, fsm.CallDays) }
+
+// daysBack returns the beginning of a period of whole days that ends with today.
+func daysBack(now time.Time, days int64) int64 {
+	return (now.UnixMilli()/fsm.DayMillis - days + 1) * fsm.DayMillis
+}
+
+// Report reads the counts of one state.
+type Report struct {
+	State *fsm.State
+	Now   time.Time
+	// Missing names the nodes whose pending calls the state lacks.
+	Missing []string
+}
+
+func (r Report) coverage(since int64) service.Coverage {
+	return service.Coverage{Since: max(since, oldest(r.Now)), Complete: len(r.Missing) == 0, MissingNodes: r.Missing}
+}
+
+// firstCounted returns when the cluster began to count the calls of any service.
+func (r Report) firstCounted() int64 {
+	since := r.Now.UnixMilli()
+	for record := range r.State.Records(fsm.ServiceKind) {
+		since = min(since, r.State.CountedSince(record))
+	}
+	return since
+}
+
+func sum(days []int64) (total int64) {
+	for _, n := range days {
+		total += n
+	}
+	return total
+}
+
+// calls returns false for a row that is too old, but not pruned yet.
+func (r Report) calls(row *fsm.CallRow) (service.Calls, bool) {
+	var days [fsm.CallDays]int64
+	row.AddTo(days[:], r.Now.UnixMilli())
+	_, k := row.Key()
+	c := service.Calls{
+		Account: k.Account, Address: k.Address, Rule: k.Rule, Outcome: service.Allowed, Method: k.Method, Path: k.Path, Token: k.Token,
+		Count: sum(days[:]), LastSeen: row.Last(), Days: slices.Clone(days[:service.ChartDays]),
+	}
+	if slices.Reverse(c.Days); k.Rule == "" {
+		c.Outcome = service.Refused
+	}
+	return c, c.Count > 0
+}
+
+// Callers says who has called the service with this record and these settings.
+func (r Report) Callers(record *fsm.Record, settings service.Service) service.Callers {
+	all := service.Callers{Coverage: r.coverage(r.State.CountedSince(record)), Mode: settings.Mode, Callers: []service.Calls{}}
+	unused := maps.Clone(settings.Allow)
+	for row := range r.State.Callers(record.Name) {
+		if c, recent := r.calls(row); recent {
+			all.Callers = append(all.Callers, c)
+			delete(unused, c.Rule)
+		}
+	}
+	all.UnusedRules = slices.AppendSeq([]string{}, maps.Keys(unused))
+	slices.Sort(all.UnusedRules)
+	return all
+}
+
+// Policies returns the policy of a service that exists.
+type Policies func(name string) *service.Policy
+
+// Account says what an account did call and, if it is enabled, what it may call.
+func (r Report) Account(who service.Caller, enabled bool, policies Policies) service.AccountCalls {
+	all := service.AccountCalls{Coverage: r.coverage(r.firstCounted()), MayCall: []service.Grant{}, Calls: r.callsBy(who.Account)}
+	if !enabled {
+		return all
+	}
+	for record := range r.State.Records(fsm.ServiceKind) {
+		rules := policies(record.Name).Naming(who)
+		for _, name := range slices.Sorted(maps.Keys(rules)) {
+			all.MayCall = append(all.MayCall, service.Grant{Service: record.Name, Rule: name, Methods: rules[name].Methods, Paths: rules[name].Paths})
+		}
+	}
+	return all
+}
+
+func (r Report) callsBy(account string) []service.Calls {
+	all := []service.Calls{}
+	for record := range r.State.Records(fsm.ServiceKind) {
+		for _, row := range r.State.CallsBy(record.Name, account) {
+			if c, recent := r.calls(row); recent {
+				c.Service = record.Name
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+// Summary counts the last week's calls of the visible services.
+func (r Report) Summary(visible func(name string) bool, policies Policies) service.Summary {
+	all := service.Summary{Coverage: r.coverage(max(r.firstCounted(), daysBack(r.Now, week))), Services: []service.Traffic{}}
+	for record := range r.State.Records(fsm.ServiceKind) {
+		if !visible(record.Name) {
+			continue
+		}
+		var allowed, refused [week]int64
+		var last int64
+		for row := range r.State.Callers(record.Name) {
+			days := refused[:]
+			if _, k := row.Key(); k.Rule != "" {
+				days = allowed[:]
+			}
+			row.AddTo(days, r.Now.UnixMilli())
+			last = max(last, row.Last())
+		}
+		all.Services = append(all.Services, service.Traffic{
+			Service: record.Name, Mode: policies(record.Name).Mode, Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
+		})
+	}
+	return all
+}

@@ -1,0 +1,83 @@
+package service
+
+// Coverage says how much a response about calls knows.
+type Coverage struct {
+	// Since is when the counts begin, in Unix milliseconds.
+	Since int64 `json:"since"`
+	// Complete is false if MissingNodes did not report their latest calls.
+	Complete     bool     `json:"complete"`
+	MissingNodes []string `json:"missing_nodes,omitempty"`
+}
+
+// The outcomes of calls, as mode Enforce would decide.
+const (
+	Allowed = "allowed"
+	Refused = "refused"
+)
+
+// The reasons why a rule that names an account may not admit its token.
+const (
+	NarrowToken = "narrow" // it has only some of the account's roles
+	BoundToken  = "bound"  // it is bound to a different service
+)
+
+// ChartDays is the length of Calls.Days.
+const ChartDays = 30
+
+// Calls counts the calls of one caller that had the same outcome for the same reason.
+type Calls struct {
+	Service string `json:"service,omitempty"` // only in AccountCalls
+	// Account is empty for an unknown caller. Address is what the gateway claims about such a caller.
+	Account string `json:"account,omitempty"`
+	Address string `json:"address,omitempty"`
+	Rule    string `json:"rule,omitempty"`
+	Outcome string `json:"outcome"` // Allowed or Refused
+	// Method and Path describe refused calls. Path is only the first segment, such as /orders. Either is
+	// empty if the gateway did not state it, if it could hold a secret, or if the list is full.
+	Method string `json:"method,omitempty"`
+	Path   string `json:"path,omitempty"`
+	Token  string `json:"token,omitempty"` // of refused calls: NarrowToken, BoundToken or empty
+
+	Count    int64   `json:"count"`
+	LastSeen int64   `json:"last_seen"` // Unix milliseconds
+	Days     []int64 `json:"days"`      // the last is today, in UTC
+}
+
+// Callers says who has called a service.
+type Callers struct {
+	Coverage
+	Mode    string  `json:"mode"`
+	Callers []Calls `json:"callers"`
+	// UnusedRules have admitted none of these calls.
+	UnusedRules []string `json:"unused_rules"`
+}
+
+// AccountCalls says what an account may call, and what it did call.
+type AccountCalls struct {
+	Coverage
+	MayCall []Grant `json:"may_call"`
+	Calls   []Calls `json:"calls"`
+}
+
+// Grant is a rule as an account that it admits may see it: without the other callers.
+type Grant struct {
+	Service string   `json:"service"`
+	Rule    string   `json:"rule"`
+	Methods []string `json:"methods,omitempty"`
+	Paths   []string `json:"paths,omitempty"`
+}
+
+// Summary has the Traffic of services, in the order of their names.
+type Summary struct {
+	Coverage
+	Services []Traffic `json:"services"`
+}
+
+// Traffic counts a service's calls of today and the six days before.
+type Traffic struct {
+	Service  string `json:"service"`
+	Mode     string `json:"mode"`
+	Allowed  int64  `json:"allowed"`
+	Refused  int64  `json:"refused"`
+	LastSeen int64  `json:"last_seen,omitempty"` // the last call, even if it is older
+}
