@@ -178,6 +178,9 @@ var routes = []route{
 
 	{methods: "GET", path: "/_jeton/openapi.json", handler: (*server).openAPI},
 	{methods: "GET", path: "/_jeton/audit", handler: (*server).searchAudit, params: auditParams},
+	{methods: "GET", path: "/_jeton/service/:namespace/:name/_callers", handler: (*server).serviceCallers},
+	{methods: "GET", path: "/_jeton/calls", handler: (*server).callSummary},
+	{methods: "GET", path: "/_jeton/calls/:namespace/:service", handler: (*server).accountCalls},
 	{methods: "GET", path: "/_jeton/role", handler: (*server).roleNames},
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},
 

@@ -78,7 +78,12 @@ func (s *Service) callReport(ctx context.Context, name string) (calls.Report, er
 }
 
 func (s *Service) policiesIn(state *fsm.State) calls.Policies {
-	return func(name string) *service.Policy { return s.directory.policies.named(state, name).Policy }
+	return func(name string) *service.Policy {
+		if p := s.directory.policies.named(state, name); p != nil {
+			return p.Policy
+		}
+		return nil
+	}
 }
 
 // Callers says who has called a service, NAMESPACE/NAME. Errors include *NotFoundError.
@@ -109,14 +114,8 @@ func (s *Service) AccountCalls(ctx context.Context, who Identity, principal stri
 	if err != nil {
 		return service.AccountCalls{}, err
 	}
-	caller, enabled := s.callerIn(report.State, principal)
-	return report.Account(caller, enabled, s.policiesIn(report.State)), nil
-}
-
-// callerIn returns an account as rules see it, and whether it exists and is enabled.
-func (s *Service) callerIn(state *fsm.State, principal string) (service.Caller, bool) {
-	id, enabled := s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
-	return service.Caller{Account: principal, Roles: id.existingRoles()}, enabled
+	id, enabled := s.directory.serviceAccount(report.State, principal, builtInAccount(principal), TokenRef{})
+	return report.Account(service.Caller{Account: principal, Roles: id.existingRoles()}, enabled, s.policiesIn(report.State)), nil
 }
 
 // CallSummary counts the last week's calls of each service that the caller may see.

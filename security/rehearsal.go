@@ -8,6 +8,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/calls"
 	"jeton/security/trust"
 )
 
@@ -19,6 +20,7 @@ type Rehearsal struct {
 	state    *fsm.State
 	verdicts map[resource.Ref]Verdict // of the puts so far
 	denied   error                    // of the change in progress
+	calls    calls.Report             // see gatherCalls
 }
 
 // Verdict is what would happen to a change.
@@ -95,7 +97,11 @@ func (r *Rehearsal) propose(ctx context.Context, command fsm.Command) (code fsm.
 // Put rehearses Service.Put.
 func (r *Rehearsal) Put(ctx context.Context, kind *resource.Kind, name resource.Name, settings resource.Settings) Verdict {
 	c := &change{s: r.s, target: r, who: r.who, kind: kind, name: name, settings: settings}
+	before := r.state
 	_, err := c.put(ctx)
+	if err == nil {
+		err = r.warnOfCutOff(ctx, c, before)
+	}
 	v := Verdict{Denied: r.denied, Warnings: c.warnings, Completed: c.completed}
 	if err != nil {
 		v = Verdict{Err: err}
@@ -145,11 +151,15 @@ func (r *Rehearsal) withoutConsequences(c *change, v Verdict) Verdict {
 // the account with force.
 func (r *Rehearsal) Delete(ctx context.Context, kind *resource.Kind, name resource.Name) Verdict {
 	c := &change{s: r.s, target: r, who: r.who, kind: kind, name: name, force: kind == resource.Accounts}
+	before := r.state
 	found, err := c.delete(ctx)
+	if err == nil {
+		err = r.warnOfCutOff(ctx, c, before)
+	}
 	if err != nil {
 		return Verdict{Err: err}
 	}
-	v := Verdict{Denied: r.denied}
+	v := Verdict{Denied: r.denied, Warnings: c.warnings}
 	if !found || kind != resource.Accounts {
 		return v
 	}

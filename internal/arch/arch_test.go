@@ -93,7 +93,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/calls",
-		ours: []string{"fsm", "security/keyfile", "security/service"},
+		ours: []string{"fsm", "internal/wildcard", "security/keyfile", "security/service"},
 	},
 	{
 		pkg:  "security/internal/rolecache",

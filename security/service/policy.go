@@ -86,11 +86,16 @@ func (r *Rule) unmetBy(c Caller) string {
 	return ""
 }
 
+// HasMethod reports whether the rule's methods allow this one.
+func (r *Rule) HasMethod(method string) bool {
+	return r.Methods == nil || slices.Contains(r.Methods, method) || method == http.MethodHead && slices.Contains(r.Methods, http.MethodGet)
+}
+
 func (r *namedRule) unmet(c Caller, method string, target *lazyPath) string {
 	switch key := r.unmetBy(c); {
 	case key != "":
 		return key
-	case r.Methods != nil && !slices.Contains(r.Methods, method) && (method != http.MethodHead || !slices.Contains(r.Methods, http.MethodGet)):
+	case !r.HasMethod(method):
 		return "methods"
 	case r.Paths != nil && !target.coveredBy(r.paths):
 		return "paths"

@@ -77,7 +77,7 @@ func (r Report) Callers(record *fsm.Record, settings service.Service) service.Ca
 	return all
 }
 
-// Policies returns the policy of a service that exists.
+// Policies returns the policy of a service, or nil if it does not exist.
 type Policies func(name string) *service.Policy
 
 // Account says what an account did call and, if it is enabled, what it may call.

@@ -1,0 +1,52 @@
+package security
+
+import (
+	"context"
+
+	"jeton/fsm"
+	"jeton/internal/resource"
+	"jeton/security/account"
+	"jeton/security/internal/calls"
+	"jeton/security/service"
+)
+
+// warnOfCutOff adds to the warnings of a change that has just been rehearsed: the callers that have lost
+// access since the state before it.
+func (r *Rehearsal) warnOfCutOff(ctx context.Context, c *change, before *fsm.State) error {
+	name := c.name.String()
+	switch c.kind {
+	case resource.Services:
+		if err := r.gatherCalls(ctx); err != nil {
+			return err
+		}
+		accounts := func(principal string) calls.Account { return r.accountIn(r.state, principal) }
+		c.warnings = append(c.warnings, r.calls.ServiceChange(name, r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name), accounts)...)
+	case resource.Accounts:
+		was, is := r.accountIn(before, name), r.accountIn(r.state, name)
+		if was.Gone || !is.Gone && within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
+			return nil
+		}
+		if err := r.gatherCalls(ctx); err != nil {
+			return err
+		}
+		c.warnings = append(c.warnings, r.calls.AccountChange(was, is, r.s.policiesIn(r.state))...)
+	}
+	return nil
+}
+
+// gatherCalls asks the nodes once for all changes of the rehearsal.
+func (r *Rehearsal) gatherCalls(ctx context.Context) (err error) {
+	if r.calls.State == nil {
+		r.calls, err = r.s.callReport(ctx, "")
+	}
+	return err
+}
+
+// accountIn includes roles that do not exist, because the same plan may create them.
+func (r *Rehearsal) accountIn(state *fsm.State, principal string) calls.Account {
+	if principal == "" || !r.who.MayOn(account.ActionGetServiceAccounts, principal) {
+		return calls.Account{Caller: service.Caller{Account: principal}, Hidden: true}
+	}
+	id, enabled := r.s.directory.serviceAccount(state, principal, builtInAccount(principal), TokenRef{})
+	return calls.Account{Caller: service.Caller{Account: principal, Roles: id.Roles}, Gone: !enabled}
+}

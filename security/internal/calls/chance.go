@@ -1,0 +1,139 @@
+package calls
+
+import (
+	"slices"
+
+	"jeton/internal/wildcard"
+	"jeton/security/service"
+)
+
+// chance says whether rules admit calls of which only a part is known.
+type chance int
+
+const (
+	never chance = iota
+	maybe
+	always
+)
+
+// Account is an account as the reader of a plan may know it.
+type Account struct {
+	service.Caller
+	// Hidden accounts belong to other teams, so a plan must not depend on their roles or their existence.
+	Hidden bool
+	Gone   bool // deleted or disabled
+}
+
+// each combines the chances of several kinds of calls. Without any, the calls could be anything.
+func each[T any](kinds []T, of func(T) chance) chance {
+	switch {
+	case len(kinds) == 0:
+		return maybe
+	case !slices.ContainsFunc(kinds, func(kind T) bool { return of(kind) != always }):
+		return always
+	case !slices.ContainsFunc(kinds, func(kind T) bool { return of(kind) != never }):
+		return never
+	}
+	return maybe
+}
+
+func when(holds bool) chance {
+	if holds {
+		return always
+	}
+	return never
+}
+
+// admits says whether the settings would admit the calls. bounds is what is known about them: a rule that
+// they have all met.
+func admits(settings service.Service, who Account, c service.Calls, bounds service.Rule) chance {
+	best := coversPaths(settings.Public, c, bounds)
+	if best == maybe && c.Outcome == service.Allowed {
+		best = never // these calls were not public
+	}
+	if who.Account == "" || who.Gone || c.Token == service.BoundToken {
+		return best
+	}
+	for _, rule := range settings.Allow {
+		this := names(rule, who, bounds)
+		if rule.Roles != nil && c.Token == service.NarrowToken {
+			this = min(this, maybe)
+		}
+		if rule.Methods != nil && this != never {
+			this = min(this, each(bounds.Methods, func(method string) chance { return when(rule.HasMethod(method)) }))
+		}
+		if rule.Paths != nil && this != never {
+			this = min(this, coversPaths(rule.Paths, c, bounds))
+		}
+		best = max(best, this)
+	}
+	return best
+}
+
+func names(rule service.Rule, who Account, bounds service.Rule) chance {
+	inRule := func(role string) bool { return slices.Contains(rule.Roles, role) }
+	switch {
+	case rule.Accounts != nil && !slices.ContainsFunc(rule.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, who.Account) }):
+		return never
+	case rule.Roles == nil:
+		return always
+	case who.Hidden:
+		return max(maybe, each(bounds.Roles, func(role string) chance { return when(inRule(role)) }))
+	}
+	return when(slices.ContainsFunc(who.Roles, inRule))
+}
+
+func coversPaths(patterns []string, c service.Calls, bounds service.Rule) chance {
+	called := bounds.Paths
+	if called == nil {
+		called = []string{"/"}
+	}
+	return each(called, func(text string) (best chance) {
+		path, _ := service.ParsePath(text)
+		for _, text := range patterns {
+			switch pattern, _ := service.ParsePath(text); {
+			case pattern.Covers(path):
+				return always
+			case c.Path != "/" && overlap(pattern, path): // a first segment of / is the whole path
+				best = maybe
+			}
+		}
+		return best
+	})
+}
+
+// overlap reports whether both patterns cover some path.
+func overlap(a, b service.Path) bool {
+	for i := range min(len(a), len(b)) {
+		if a[i] != b[i] && a[i] != "*" && b[i] != "*" {
+			return false
+		}
+	}
+	return true
+}
+
+// boundsOf returns rules of which each of the calls has met one. It returns none if the service already
+// refuses them.
+func boundsOf(c service.Calls, settings service.Service, who Account) (bounds []service.Rule) {
+	var known service.Rule
+	if c.Method != "" {
+		known.Methods = []string{c.Method}
+	}
+	if c.Path != "" {
+		known.Paths = []string{c.Path}
+	}
+	if c.Outcome == service.Allowed {
+		if rule, exists := settings.Allow[c.Rule]; exists && names(rule, who, known) != never {
+			return []service.Rule{rule}
+		}
+		for _, rule := range settings.Allow { // the rule may have a new name
+			if names(rule, who, known) != never {
+				bounds = append(bounds, rule)
+			}
+		}
+	}
+	if bounds == nil && (settings.Mode == service.Observe || c.Outcome == service.Refused && admits(settings, who, c, known) == always) {
+		return []service.Rule{known}
+	}
+	return bounds
+}
