@@ -15,6 +15,18 @@ import (
 // members has pointers to the fields of a struct, by their keys in JSON.
 type members map[string]any
 
+// decode reads the members of an object into the fields, and ignores the others.
+func (m members) decode(data []byte) error {
+	var values Fields
+	err := json.Unmarshal(data, &values)
+	for key, field := range m {
+		if value, set := values[key]; set && err == nil {
+			err = json.Unmarshal(value, field)
+		}
+	}
+	return err
+}
+
 // wire is the JSON of a record of type T. The file kinds.go has one for each kind.
 type wire[T any] interface {
 	// record converts it. key is the record's name, if the JSON has none.

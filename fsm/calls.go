@@ -117,6 +117,9 @@ func (s *State) Callers(service string) iter.Seq[*CallRow] { return walk(s.calls
 
 // CallsBy returns the rows of a service that count an account's calls.
 func (s *State) CallsBy(service, account string) (rows []*CallRow) {
+	if strings.Contains(account, "\x00") {
+		return nil // it would select some rows of a different account
+	}
 	for _, group := range []string{allowedCalls, detailedCalls, otherCalls} {
 		rows = slices.AppendSeq(rows, walk(s.calls, callsPrefix(service, group)+account+"\x00"))
 	}

@@ -76,7 +76,8 @@ func TestEntriesAreWrittenByteForByte(t *testing.T) {
 var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1.txt":        goldenLevel2Snapshot,
 	"testdata/snapshot/v1-level3.txt": goldenLevel3Snapshot,
-	"testdata/snapshot/v1-level4.txt": goldenSnapshot,
+	"testdata/snapshot/v1-level4.txt": goldenLevel4Snapshot,
+	"testdata/snapshot/v1-calls.txt":  goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.
@@ -150,7 +151,10 @@ func keysOf(typ reflect.Type) (keys []string) {
 	}
 	for field := range typ.Fields() {
 		key, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		keys = append(append(keys, key), keysOf(field.Type)...)
+		if !field.Anonymous {
+			keys = append(keys, key)
+		}
+		keys = append(keys, keysOf(field.Type)...)
 	}
 	return keys
 }

@@ -217,6 +217,12 @@ var (
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenLevel4Snapshot()
+	addCalls(golden)
+	return golden
+}
+
+func goldenLevel4Snapshot() *snapshot {
 	golden := goldenLevel3Snapshot()
 	addLevel4(golden)
 	return golden

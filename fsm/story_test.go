@@ -108,6 +108,10 @@ type contents struct {
 	TokenSettings TokenSettings
 	Records       []Record
 
+	Calls            []CallRow
+	CallBatches      []CallBatch
+	RestoredServices []restoredService
+
 	Replicas   []string
 	Autopilot  AutopilotSettings
 	CARotation CARotation
@@ -139,6 +143,10 @@ func contentsOf(s *State) contents {
 		UsedJWTs:      values(s.usedJWTs),
 		TokenSettings: s.TokenSettings(),
 		Records:       values(s.records),
+
+		Calls:            values(s.calls),
+		CallBatches:      values(s.callBatches),
+		RestoredServices: values(s.restoredServices),
 
 		Replicas:   keys(s.replicas),
 		Autopilot:  s.Autopilot(),

@@ -103,6 +103,25 @@ var useCases = []struct {
 		},
 	},
 	{
+		"Callers", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.Callers(ctx, who, "_bad name"))
+		},
+	},
+	{
+		"CallSummary", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.CallSummary(ctx, who)) },
+	},
+	{
+		"AccountCalls", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.AccountCalls(ctx, who, "_bad name"))
+		},
+	},
+	{
 		"Rehearse", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -570,6 +589,8 @@ var withoutIdentity = map[string]string{
 	"CatchUp":               "the program that runs the node",
 	"Topics":                "other nodes ask, over mutual TLS",
 	"NoteUses":              "the node records the tokens that it has accepted",
+	"NoteCalls":             "the node records the calls that it has counted",
+	"GatherCalls":           "a node that stops makes the others do so",
 	"KeepKeys":              "the leader fetches the keys of issuers",
 	"FetchedKeys":           "the node's metrics, which need their own privilege",
 	"Purge":                 "the leader drops expired records",

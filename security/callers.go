@@ -103,8 +103,8 @@ func (s *Service) Callers(ctx context.Context, who Identity, name string) (servi
 	return report.Callers(p.record, p.Service), nil
 }
 
-// AccountCalls says which services an account may call, and which it did call. An account that does not
-// exist may call none, but its calls are kept.
+// AccountCalls says which services an account may call, and which it did call. The calls of a deleted
+// account are kept. Errors include *NotFoundError.
 func (s *Service) AccountCalls(ctx context.Context, who Identity, principal string) (service.AccountCalls, error) {
 	ctx, err := s.authorizeAccounts(ctx, who, account.ActionGetServiceAccounts, principal)
 	if err != nil {
@@ -115,7 +115,11 @@ func (s *Service) AccountCalls(ctx context.Context, who Identity, principal stri
 		return service.AccountCalls{}, err
 	}
 	id, enabled := s.directory.serviceAccount(report.State, principal, builtInAccount(principal), TokenRef{})
-	return report.Account(service.Caller{Account: principal, Roles: id.existingRoles()}, enabled, s.policiesIn(report.State)), nil
+	all := report.Account(service.Caller{Account: principal, Roles: id.existingRoles()}, enabled, s.policiesIn(report.State))
+	if _, exists := report.State.ServiceAccount(principal); !exists && !enabled && len(all.Calls) == 0 {
+		return service.AccountCalls{}, &NotFoundError{resource.Accounts.Name, principal}
+	}
+	return all, nil
 }
 
 // CallSummary counts the last week's calls of each service that the caller may see.

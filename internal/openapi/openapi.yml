@@ -28,6 +28,7 @@ tags:
   - {name: checks, x-displayName: Checking a caller, description: "Gateways and services ask who a caller is, and what it may do."}
   - {name: oauth, x-displayName: Access tokens, description: An access token is a short-lived credential of OAuth 2.0.}
   - {name: workloads, x-displayName: Issuers and trusts, description: A trust lets the JWTs of an issuer act as an account.}
+  - {name: calls, x-displayName: Callers of services, description: Nodes count who calls which service.}
   - {name: users, x-displayName: Users, description: A user logs in with a password.}
   - {name: roles, x-displayName: Roles and privileges, description: A role grants privileges on Jeton and on your applications.}
   - {name: config, x-displayName: Configuration and audit log, description: "These routes show how the cluster is configured, and who did what."}

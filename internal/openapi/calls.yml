@@ -1,0 +1,86 @@
+paths:
+  /_jeton/service/{namespace}/{name}/_callers:
+    parameters:
+      - {name: namespace, in: path, required: true, description: The part of the service's name before the slash., schema: {type: string}}
+      - {name: name, in: path, required: true, description: The part of the service's name after the slash., schema: {type: string}}
+    get:
+      operationId: getCallers
+      summary: Say who has called a service
+      description: A team may do this for its services.
+      x-privileges: [read_security]
+      responses:
+        "200": {description: "The calls of the last 90 days, from all nodes.", schema: {$ref: ServiceCallers}}
+  /_jeton/calls/{namespace}/{service}:
+    parameters: [$ref: Namespace, $ref: Service]
+    get:
+      operationId: getAccountCalls
+      summary: Say what an account may call, and what it did call
+      description: A team may do this for its accounts.
+      x-privileges: [read_security]
+      responses:
+        "200": {description: "The rules that admit the account, and its calls of the last 90 days.", schema: {$ref: AccountCalls}}
+  /_jeton/calls:
+    get:
+      operationId: getCallSummary
+      summary: Count the last week's calls of each service
+      description: A team sees the services that it manages.
+      x-privileges: [read_security]
+      responses:
+        "200": {description: The calls of today and the six days before., schema: {$ref: CallSummary}}
+
+components:
+  schemas:
+    ServiceCallers:
+      type: object
+      required: [since, complete, mode, callers, unused_rules]
+      properties:
+        <<: &coverage
+          since: {$ref: UnixMillis}
+          complete: {type: boolean, description: False if the `missing_nodes` did not report their latest calls.}
+          missing_nodes: {$ref: Strings}
+        mode: {type: string}
+        callers: {type: array, items: {$ref: Calls}}
+        unused_rules: {$ref: Strings}
+    AccountCalls:
+      type: object
+      required: [since, complete, may_call, calls]
+      properties:
+        <<: *coverage
+        may_call:
+          type: array
+          items:
+            type: object
+            required: [service, rule]
+            properties: {service: {type: string}, rule: {type: string}, methods: {$ref: Strings}, paths: {$ref: Strings}}
+        calls: {type: array, items: {$ref: Calls}}
+    CallSummary:
+      type: object
+      required: [since, complete, services]
+      properties:
+        <<: *coverage
+        services:
+          type: array
+          items:
+            type: object
+            required: [service, mode, allowed, refused]
+            properties:
+              service: {type: string}
+              mode: {type: string}
+              allowed: {type: integer, format: int64}
+              refused: {type: integer, format: int64}
+              last_seen: {$ref: UnixMillis}
+    Calls:
+      type: object
+      required: [outcome, count, last_seen, days]
+      properties:
+        service: {type: string, description: Only in an account's view.}
+        account: {type: string, description: Missing for an unknown caller.}
+        address: {type: string, description: What the gateway claims about an unknown caller.}
+        rule: {type: string, description: The rule that has admitted the calls.}
+        outcome: {type: string, description: "`allowed` or `refused`, as mode `enforce` would decide."}
+        method: {type: string, description: "Of refused calls, if it is known."}
+        path: {type: string, description: "The first segment of refused calls, such as `/orders`, if it is known."}
+        token: {type: string, description: "Of refused calls: `narrow`, or `bound` to a different service."}
+        count: {type: integer, format: int64}
+        last_seen: {$ref: UnixMillis}
+        days: {type: array, description: "30 daily counts. The last is today, in UTC.", items: {type: integer, format: int64}}
