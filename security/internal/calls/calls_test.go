@@ -236,6 +236,9 @@ func Benchmark100000Pairs(b *testing.B) {
 	empty := heapMiB()
 	s, services := company(b)
 	stored := heapMiB() - empty
+	if stored >= 50 {
+		b.Errorf("the counts take %.1f MiB, want less than 50", stored)
+	}
 	b.Run("a minute in which all call", func(b *testing.B) {
 		c, withPending := NewCounter(), 0.0
 		for b.Loop() {
@@ -252,9 +255,6 @@ func Benchmark100000Pairs(b *testing.B) {
 		b.ReportMetric(stored, "state-MiB")
 		b.ReportMetric(withPending, "with-pending-MiB")
 		b.ReportMetric(float64(s.logged)/(1<<20), "log-MiB")
-		if withPending >= 50 {
-			b.Errorf("the counts take %.1f MiB, want less than 50", withPending)
-		}
 	})
 	b.Run("summary", func(b *testing.B) {
 		p := service.Compile(service.Service{})

@@ -1,0 +1,207 @@
+package security
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/internal/resource"
+	"jeton/security/service"
+)
+
+func ordersWith(t *testing.T, text string) *service.Service {
+	t.Helper()
+	settings := &service.Service{Mode: service.Enforce}
+	expectPermitted(t, json.Unmarshal([]byte(text), settings))
+	return settings
+}
+
+var ordersName = resource.Name{"shop", "orders"}
+
+func (n *node) putOrders(t *testing.T, text string) {
+	t.Helper()
+	_, _, err := n.Put(t.Context(), elastic, resource.Services, ordersName, ordersWith(t, text))
+	expectPermitted(t, err)
+}
+
+// callOrders returns whether the request passes.
+func (n *node) callOrders(t *testing.T, authorization, target string) bool {
+	_, err := n.CheckService(t.Context(), ServiceRequest{
+		Service: "shop/orders", Request: service.Request{Method: "GET", Target: target}, Authorizations: []string{authorization}, Address: "192.0.2.7",
+	})
+	return err == nil
+}
+
+// workerWith creates apps/worker, and returns its header.
+func (n *node) workerWith(roles ...string) string {
+	n.account(true, roles...)
+	return "Bearer " + n.createOwn("t", TokenOptions{}).Encode()
+}
+
+func (n *node) expectCallers(t *testing.T, want ...string) service.Callers {
+	t.Helper()
+	all, err := n.Callers(t.Context(), elastic, "shop/orders")
+	expectPermitted(t, err)
+	var got []string
+	for _, c := range all.Callers {
+		got = append(got, strings.Join(strings.Fields(fmt.Sprintln(c.Account, c.Address, c.Outcome, c.Rule, c.Path, c.Token, c.Count)), " "))
+	}
+	expectLines(t, got, want...)
+	return all
+}
+
+func expectLines(t *testing.T, got []string, want ...string) {
+	t.Helper()
+	if !slices.Equal(got, want) {
+		t.Errorf("got  %q\nwant %q", got, want)
+	}
+}
+
+const admitsWorker = `{"allow": {"apps": {"accounts": ["apps/*"]}}}`
+
+func TestCallersComeFromAllNodesOrNameThoseThatAreMissing(t *testing.T) {
+	here, there, elsewhere := threeNodes(t)
+	worker := here.workerWith()
+	here.putOrders(t, admitsWorker)
+	entries := here.world.Entries()
+	for _, n := range []*node{here, there, elsewhere} {
+		n.callOrders(t, worker, "/orders")
+	}
+	if here.world.Entries() != entries {
+		t.Error("a check has written to the log")
+	}
+
+	elsewhere.Dead = true
+	partial := here.expectCallers(t, "apps/worker allowed apps 2")
+	if partial.Complete || !slices.Equal(partial.MissingNodes, []string{elsewhere.Member.Name}) {
+		t.Errorf("%+v", partial.Coverage)
+	}
+	if warnings := here.rehearse(elastic).DeleteServiceAccount("apps/worker").Warnings; len(warnings) != 2 || !strings.Contains(warnings[1], elsewhere.Member.Name) {
+		t.Errorf("%q", warnings)
+	}
+	elsewhere.Dead = false
+	if all := there.expectCallers(t, "apps/worker allowed apps 3"); !all.Complete {
+		t.Errorf("%+v", all.Coverage)
+	}
+}
+
+func TestCallsCountOnceIfABatchFailsOrItsResponseIsLost(t *testing.T) {
+	n := oneNode(t)
+	worker := n.workerWith()
+	n.putOrders(t, admitsWorker)
+	for _, fail := range []func(){func() { n.Log.AnswersGetLost = true }, func() { n.Log.Failure = ErrNoLeader }} {
+		n.callOrders(t, worker, "/")
+		fail()
+		if n.NoteCalls(t.Context()) == nil {
+			t.Error("the batch did not fail")
+		}
+		n.Log.AnswersGetLost, n.Log.Failure = false, nil
+	}
+	n.expectCallers(t, "apps/worker allowed apps 2")
+}
+
+func TestCallsReachBack90Days(t *testing.T) {
+	n := oneNode(t)
+	worker := n.workerWith()
+	n.putOrders(t, admitsWorker)
+	created := n.world.Now
+	n.callOrders(t, worker, "/")
+
+	n.world.Later(90 * 24 * time.Hour)
+	if all := n.expectCallers(t, "apps/worker allowed apps 1"); all.Since != created.UnixMilli() || len(all.UnusedRules) != 0 {
+		t.Errorf("%+v", all)
+	}
+	expectLines(t, n.rehearse(elastic).Delete(t.Context(), resource.Services, ordersName).Warnings, "apps/worker called this 90 days ago, 1 time in 90 days, and would be refused")
+
+	n.world.Later(24 * time.Hour)
+	if all := n.expectCallers(t); all.Since <= created.UnixMilli() || len(all.UnusedRules) != 1 {
+		t.Errorf("%+v", all)
+	}
+	expectPermitted(t, second(n.Purge(t.Context())))
+	if rows := slices.Collect(n.State.Current().Callers("shop/orders")); rows != nil {
+		t.Errorf("the state still has %v", rows)
+	}
+}
+
+func TestRefusalsKeepNoSecretAndNothingAboutMissingServices(t *testing.T) {
+	n := oneNode(t)
+	worker := n.workerWith()
+	n.callOrders(t, worker, "/before")
+	entries := n.world.Entries()
+	if expectPermitted(t, n.NoteCalls(t.Context())); n.world.Entries() != entries {
+		t.Error("a request for a missing service was recorded")
+	}
+	n.putOrders(t, `{}`)
+	n.callOrders(t, worker, "/"+strings.TrimPrefix(worker, "Bearer "))
+	n.callOrders(t, "Bearer opensesame", "/opensesame/orders")
+	n.callOrders(t, "Bearer "+n.createOwn("narrow", TokenOptions{Roles: []string{}}).Encode(), "/orders/7")
+	n.expectCallers(t, "192.0.2.7 refused 1", "apps/worker refused 1", "apps/worker refused /orders narrow 1")
+}
+
+func TestAPlanSaysWhomItWouldCutOff(t *testing.T) {
+	n := oneNode(t)
+	n.role("reader", "monitor")
+	worker := n.workerWith("reader")
+	n.putOrders(t, `{"allow": {"readers": {"roles": ["reader"]}, "old": {"accounts": ["shop/web"]}}}`)
+	since := n.world.Now.UTC().Format("2006-01-02 15:04")
+	for range 4120 {
+		n.callOrders(t, worker, "/orders")
+	}
+	n.world.Later(2 * time.Minute)
+	put := func(text string) []string {
+		return n.rehearse(elastic).Put(t.Context(), resource.Services, ordersName, ordersWith(t, text)).Warnings
+	}
+	putWorker := func(enabled bool, roles ...string) []string {
+		return n.rehearse(elastic).PutServiceAccount("apps/worker", AccountSettings{Enabled: enabled, Roles: roles}).Warnings
+	}
+
+	expectLines(t, put(`{"allow": {"old": {"accounts": ["shop/web"]}}}`),
+		"apps/worker called this 2 minutes ago, 4,120 times this week, and would be refused",
+		"these rules have admitted no call since "+since+" UTC: [old]")
+	expectLines(t, put(admitsWorker))
+	expectLines(t, put(`{"mode": "observe"}`), "this service is only observed, so it is not protected: every request passes")
+
+	const lost = "apps/worker called shop/orders 2 minutes ago, 4,120 times this week, and would be refused"
+	expectLines(t, n.rehearse(elastic).DeleteServiceAccount("apps/worker").Warnings, lost)
+	expectLines(t, putWorker(false, "reader"), lost)
+	expectLines(t, putWorker(true, "writer"), lost)
+	expectLines(t, putWorker(true, "reader", "writer"))
+}
+
+func TestTeamsSeeOnlyTheirOwnSideOfCalls(t *testing.T) {
+	n, ann := shop(t)
+	n.putRole("apps-admin", delegating(`"apps/*"`, ``))
+	bob, worker := n.user("bob", "apps-admin"), n.workerWith("billing-read")
+	n.putOrders(t, `{"allow": {"apps": {"accounts": ["apps/*", "secret/partner"]}, "web": {"accounts": ["shop/web"]}}}`)
+	n.callOrders(t, worker, "/")
+
+	// The caller's team sees the rule that names its account, without the other callers.
+	view, err := n.AccountCalls(t.Context(), bob, "apps/worker")
+	expectPermitted(t, err)
+	if text := fmt.Sprint(view.MayCall); text != "[{shop/orders apps [] []}]" || len(view.Calls) != 1 {
+		t.Errorf("%+v", view)
+	}
+	if summary, err := n.CallSummary(t.Context(), bob); err != nil || len(summary.Services) != 0 {
+		t.Errorf("%+v, %v", summary, err)
+	}
+	expectOutside(t, second(n.Callers(t.Context(), bob, "shop/orders")), "not delegated")
+	expectOutside(t, second(n.AccountCalls(t.Context(), ann, "apps/worker")), "not delegated")
+	if v := n.rehearse(bob).Delete(t.Context(), resource.Services, ordersName); v.Warnings != nil || !errors.As(v.Err, new(*PermissionError)) {
+		t.Errorf("%+v", v)
+	}
+
+	// The owner's plan tells nothing about the roles of the account, or whether it still exists.
+	probe := func(role string) {
+		t.Helper()
+		v := n.rehearse(ann).Put(t.Context(), resource.Services, ordersName, ordersWith(t, `{"allow": {"r": {"roles": ["`+role+`"]}}}`))
+		expectLines(t, v.Warnings, "apps/worker called this less than a minute ago, 1 time this week, and may be refused")
+	}
+	probe("billing-read")
+	probe("shop-read")
+	expectPermitted(t, second(n.DeleteServiceAccount(t.Context(), elastic, "apps", "worker", true)))
+	probe("billing-read")
+}
