@@ -8,23 +8,31 @@ Content-Type: application/json
 {"created":true}
 
 === a call that a rule admits
-GET /_jeton/check/shop/orders/orders/7
+GET /_jeton/auth?service=shop/orders
+X-Forwarded-Method: GET
+X-Forwarded-Uri: /orders/7
 Authorization: Bearer $worker
 --- 200
 
 === a call that no rule admits
-DELETE /_jeton/check/shop/orders/orders/7
+GET /_jeton/auth?service=shop/orders
+X-Forwarded-Method: DELETE
+X-Forwarded-Uri: /orders/7
 Authorization: Bearer $worker
 --- 200
 
 === a call without a credential
-GET /_jeton/check/shop/orders/export/all?key=1
+GET /_jeton/auth?service=shop/orders
+X-Forwarded-Method: GET
+X-Forwarded-Uri: /export/all?key=1
 Authorization: none
 X-Forwarded-For: 192.0.2.7
 --- 200
 
 === a call of a public path
-GET /_jeton/check/shop/orders/healthz
+GET /_jeton/auth?service=shop/orders
+X-Forwarded-Method: GET
+X-Forwarded-Uri: /healthz
 Authorization: none
 --- 200
 

@@ -22,7 +22,9 @@ func TestCallersSurviveARestartOfTheWholeCluster(t *testing.T) {
 	for _, n := range cluster.Nodes { // the last one has no majority
 		n.Stop()
 	}
-	cluster.StartAll(cluster.Nodes...)
+	for _, n := range cluster.Nodes {
+		n.RestartAtSameAddress()
+	}
 	cluster.WaitReady()
 
 	jeton := must(client.New(config(cluster)))
