@@ -27,7 +27,7 @@ func (s *Service) countCall(r ServiceRequest, v *serviceVerdict) {
 		switch {
 		case !v.caller.ServiceAccount:
 			key.Account, key.Address = "", calls.Address(r.Address)
-		case len(v.caller.Audiences) > 0 && !slices.ContainsFunc(v.caller.Audiences, v.policy.hasURL):
+		case len(v.caller.Audiences) > 0 && !v.caller.boundToURL(v.policy.URL):
 			key.Token = service.BoundToken
 		case v.caller.limit != nil:
 			key.Token = service.NarrowToken
