@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/issuerkeys"
@@ -70,6 +69,9 @@ func (s *Service) Issuers(ctx context.Context, who Identity, f IssuerFilter) ([]
 	if err != nil {
 		return nil, err
 	}
+	if err := s.CheckTLS(featureIssuers); err != nil {
+		return nil, err
+	}
 	state, unused, err := s.unusedIn(ctx, f.UnusedFor)
 	if err != nil {
 		return nil, err
@@ -95,18 +97,4 @@ func (s *Service) Issuers(ctx context.Context, who Identity, f IssuerFilter) ([]
 		}
 	}
 	return list, nil
-}
-
-// unusedIn returns an up-to-date state for a list, and a function that reports whether a record
-// that was last touched at a time belongs in the list.
-func (s *Service) unusedIn(ctx context.Context, unusedFor time.Duration) (*fsm.State, func(touched int64) bool, error) {
-	if err := s.CheckTLS(featureIssuers); err != nil {
-		return nil, nil, err
-	}
-	if unusedFor != 0 && unusedFor < minUnused {
-		return nil, nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
-	}
-	state, err := s.Fresh(ctx)
-	since := s.now().Add(-unusedFor).UnixMilli()
-	return state, func(touched int64) bool { return unusedFor == 0 || touched <= since }, err
 }

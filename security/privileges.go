@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"iter"
 	"slices"
 
 	"jeton/fsm"
@@ -156,7 +155,7 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 	if err != nil {
 		return nil, err
 	}
-	records := slices.Collect(privilegesNamed(state, application, names))
+	records := privilegesNamed(state, application, names)
 	list := make([]account.ApplicationPrivilege, 0, len(records))
 	for _, p := range records {
 		list = append(list, shownPrivilege(p))
@@ -164,26 +163,25 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 	return list, nil
 }
 
-// privilegesNamed yields the records that Privileges lists.
-func privilegesNamed(state *fsm.State, application string, names []string) iter.Seq[*fsm.ApplicationPrivilege] {
-	return func(yield func(*fsm.ApplicationPrivilege) bool) {
-		switch {
-		case application == "":
-			for p := range state.ApplicationPrivileges() {
-				if (names == nil || slices.Contains(names, p.Name)) && !yield(p) {
-					return
-				}
+// privilegesNamed returns the records that Privileges lists.
+func privilegesNamed(state *fsm.State, application string, names []string) (records []*fsm.ApplicationPrivilege) {
+	switch {
+	case application == "":
+		for p := range state.ApplicationPrivileges() {
+			if names == nil || slices.Contains(names, p.Name) {
+				records = append(records, p)
 			}
-		case names == nil:
-			state.ApplicationPrivilegesOf(application)(yield)
-		default:
-			for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-				if p, ok := state.ApplicationPrivilege(application, name); ok && !yield(p) {
-					return
-				}
+		}
+	case names == nil:
+		records = slices.Collect(state.ApplicationPrivilegesOf(application))
+	default:
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+			if p, ok := state.ApplicationPrivilege(application, name); ok {
+				records = append(records, p)
 			}
 		}
 	}
+	return records
 }
 
 func shownPrivilege(p *fsm.ApplicationPrivilege) account.ApplicationPrivilege {

@@ -172,11 +172,7 @@ func (e *UpgradeError) Is(target error) bool { return target == ErrUpgradeFirst 
 // CheckLevel refuses a command above the cluster's feature level. The leader would refuse
 // it too, but only this error names the members.
 func (s *Service) CheckLevel(ctx context.Context, c fsm.Command) error {
-	return s.proposer.checkLevel(ctx, c)
-}
-
-func (p *proposer) checkLevel(ctx context.Context, c fsm.Command) error {
-	return p.requireLevel(ctx, fsm.LevelOf(c))
+	return s.proposer.requireLevel(ctx, fsm.LevelOf(c))
 }
 
 func (p *proposer) requireLevel(ctx context.Context, needed int) error {

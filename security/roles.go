@@ -190,10 +190,8 @@ type BulkFailure struct {
 	Err  error
 }
 
-const (
-	// maxBulk bounds the records of one request.
-	maxBulk = 1000
-)
+// maxBulk bounds the records of one request.
+const maxBulk = 1000
 
 func checkBulk(n int) error {
 	if n > maxBulk {

@@ -135,11 +135,7 @@ func (s *Service) DeleteServiceToken(ctx context.Context, who Identity, namespac
 	if itself {
 		c.ID = who.serviceToken.ID // not a later token with the same name
 	}
-	code, again, err := s.Propose(ctx, c)
-	if err == nil && again && code == fsm.NotFound {
-		err = ErrOutcomeUnknown // an earlier attempt may have deleted it
-	}
-	return code == fsm.OK, err
+	return deleted(s.Propose(ctx, c))
 }
 
 // authenticatedWith reports whether the caller authenticated with this index-backed
@@ -284,6 +280,17 @@ func (s *Service) gatherFileTokens(ctx context.Context, principal string) ([]Fil
 // and this node may not know the latest ones of other nodes yet.
 const minUnused = time.Hour
 
+// unusedIn returns an up-to-date state for a list, and a function that reports whether a record
+// that was last touched at a time belongs in the list.
+func (s *Service) unusedIn(ctx context.Context, unusedFor time.Duration) (*fsm.State, func(touched int64) bool, error) {
+	if unusedFor != 0 && unusedFor < minUnused {
+		return nil, nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
+	}
+	state, err := s.Fresh(ctx)
+	since := s.now().Add(-unusedFor).UnixMilli()
+	return state, func(touched int64) bool { return unusedFor == 0 || touched <= since }, err
+}
+
 // checkAllCredentials returns the accounts whose tokens the caller may list.
 func (s *Service) checkAllCredentials(ctx context.Context, who Identity) (visible, error) {
 	v, err := s.authorizeList(ctx, who, account.ActionAllCredentials)
@@ -315,16 +322,12 @@ func (s *Service) AllCredentialsSeq(ctx context.Context, who Identity, unusedFor
 }
 
 func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFor time.Duration, wanted func(*fsm.ServiceToken) bool) (count int, tokens iter.Seq[TokenInfo], err error) {
-	if unusedFor != 0 && unusedFor < minUnused {
-		return 0, nil, &ArgumentError{"[unused_for] must be at least 1h: uses are recorded by the hour"}
-	}
-	state, err := s.Fresh(ctx)
+	state, unused, err := s.unusedIn(ctx, unusedFor)
 	if err != nil {
 		return 0, nil, err
 	}
 	now := s.now()
-	since := now.Add(-unusedFor).UnixMilli()
-	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && (unusedFor == 0 || lastTouched(t) <= since) }
+	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && unused(lastTouched(t)) }
 	var accounts []string
 	for t := range visible.tokens(state.AllServiceTokens()) {
 		if !listed(&t) {

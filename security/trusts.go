@@ -50,6 +50,9 @@ func (s *Service) Trusts(ctx context.Context, who Identity, f TrustFilter) ([]tr
 	if err != nil {
 		return nil, err
 	}
+	if err := s.CheckTLS(featureIssuers); err != nil {
+		return nil, err
+	}
 	state, unused, err := s.unusedIn(ctx, f.UnusedFor)
 	if err != nil {
 		return nil, err
