@@ -132,6 +132,10 @@ var rules = []rule{
 		ours: []string{"cluster/peer", "fsm", "security/internal/bulk", "security/token"},
 	},
 	{
+		pkg:  "security/internal/auditsearch",
+		ours: []string{"cluster/peer", "fsm", "security/audit"},
+	},
+	{
 		pkg:  "security/internal/purge",
 		ours: []string{"fsm", "security/internal/oauthledger"},
 	},

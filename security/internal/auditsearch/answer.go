@@ -1,0 +1,74 @@
+// Package auditsearch searches the audit logs of all nodes: each node answers for its own log, and the
+// node that asked merges the answers.
+package auditsearch
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"jeton/security/audit"
+)
+
+// The limits of a search.
+const (
+	DefaultLimit   = 100
+	maxAuditLimit  = 5000
+	maxAuditFilter = 1024            // bytes
+	SearchTime     = 3 * time.Second // at each node
+)
+
+// CheckQuery returns what is wrong with a query.
+func CheckQuery(q audit.Query) error {
+	switch {
+	case q.Limit < 1 || q.Limit > maxAuditLimit:
+		return fmt.Errorf("the limit must be from 1 to %d; to see more events, search again until the time of the oldest one", maxAuditLimit)
+	case max(len(q.Account), len(q.Token), len(q.Action)) > maxAuditFilter:
+		return fmt.Errorf("an account, a token or an action has at most %d bytes", maxAuditFilter)
+	case !slices.Contains([]audit.Class{"", audit.Changes, audit.Refusals, audit.UnknownOutcomes}, q.Only):
+		return errors.New("[only] must be one of [changes, refusals, unknown]")
+	case !q.Until.IsZero() && q.Until.Before(q.Since):
+		return errors.New("[since] is later than [until], so no event can match")
+	}
+	return nil
+}
+
+// auditAnswer is a node's response to a search.
+type auditAnswer struct {
+	Off        bool              `json:"off,omitempty"`
+	Lines      []json.RawMessage `json:"lines"`
+	More       bool              `json:"more,omitempty"`
+	Unsearched time.Time         `json:"unsearched,omitzero"`
+	Error      string            `json:"error,omitempty"`
+	Gaps       []audit.Gap       `json:"gaps,omitempty"` // an older release sends none
+}
+
+// Searcher is a node's audit log.
+type Searcher interface {
+	Search(ctx context.Context, q audit.Query) (audit.Found, error)
+}
+
+// Answer searches this node's log. searcher is nil if it has none.
+func Answer(ctx context.Context, searcher Searcher, body []byte) ([]byte, error) {
+	var q audit.Query
+	if json.Unmarshal(body, &q) != nil || CheckQuery(q) != nil {
+		return nil, errors.New("malformed search of the audit log")
+	}
+	if searcher == nil {
+		return json.Marshal(auditAnswer{Off: true})
+	}
+	ctx, cancel := context.WithTimeout(ctx, SearchTime)
+	defer cancel()
+	found, err := searcher.Search(ctx, q)
+	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Gaps: found.Gaps}
+	if err != nil {
+		answer.Error = err.Error()
+	}
+	for _, r := range found.Records {
+		answer.Lines = append(answer.Lines, r.Line)
+	}
+	return json.Marshal(answer)
+}

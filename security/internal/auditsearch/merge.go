@@ -1,0 +1,114 @@
+package auditsearch
+
+import (
+	"encoding/json"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/security/audit"
+)
+
+// AuditNode says what a node has contributed to a search; see security.AuditNode.
+type AuditNode struct {
+	Name, Status, Problem string
+	CompleteSince         int64
+}
+
+// The values of Status.
+const (
+	AuditSearched    = "searched"
+	AuditPartial     = "partial"
+	AuditOff         = "off"
+	AuditOlder       = "older_release"
+	AuditUnreachable = "unreachable"
+)
+
+// Merge returns the events in the answers to a query, and the nodes in the order of their names.
+func Merge(state *fsm.State, q audit.Query, answers []peer.Answer) (merged audit.Found, nodes []AuditNode) {
+	var all []audit.Found
+	for _, a := range answers {
+		found, node := readAuditAnswer(a)
+		all, nodes = append(all, found), append(nodes, node)
+	}
+	merged = audit.Merge(q.Limit, all...)
+	if n := len(merged.Records); merged.More && n > 0 {
+		q.Since = merged.Records[n-1].Time // the result claims nothing about earlier events
+	}
+	// Before a node existed, it can have missed only what a node that is gone has received.
+	replaced := len(state.RemovedMembers()) > 0 || state.Cluster() != nil && len(state.Cluster().Lineage) > 0
+	for i, found := range all {
+		nodes[i].noteGaps(found.Gaps, q.Since, replaced)
+	}
+	slices.SortFunc(nodes, func(a, b AuditNode) int { return strings.Compare(a.Name, b.Name) })
+	return merged, nodes
+}
+
+// noteGaps makes the node's result partial if it may lack events after since.
+func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
+	var reasons []string
+	events := map[string][]string{} // by reason
+	for _, g := range gaps {
+		reason := ", because " + string(g.Cause)
+		if g.Cause != audit.Excluded {
+			n.CompleteSince = max(n.CompleteSince, g.Before.UnixMilli())
+			if !g.Before.After(since) || g.Cause == audit.NewNode && !replaced {
+				continue
+			}
+			// Rounded up, so that a search from that time on is complete.
+			reason = " before " + g.Before.Add(time.Second).UTC().Format(time.RFC3339) + reason
+		}
+		if events[reason] == nil {
+			reasons = append(reasons, reason)
+		}
+		events[reason] = append(events[reason], g.Events)
+	}
+	var problems []string
+	if n.Problem != "" {
+		problems = append(problems, n.Problem)
+	}
+	for _, reason := range reasons {
+		n.Status = AuditPartial
+		problems = append(problems, n.Name+" may lack "+strings.Join(events[reason], ", ")+reason)
+	}
+	n.Problem = strings.Join(problems, "; ")
+}
+
+func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
+	is := func(status, problem string) AuditNode {
+		return AuditNode{Name: a.Name, Status: status, Problem: a.Name + " " + problem}
+	}
+	var answer auditAnswer
+	err := a.Err
+	if err == nil {
+		err = json.Unmarshal(a.Body, &answer)
+	}
+	switch refusal, refused := errors.AsType[*peer.Refusal](err); {
+	case refused && strings.HasPrefix(refusal.Reason, "unknown topic"):
+		return audit.Found{}, is(AuditOlder, "runs an older release, whose audit log cannot be searched from here: upgrade it, or read its files")
+	case err != nil:
+		cause := strings.TrimPrefix(err.Error(), peer.ErrUnreached.Error()+": ")
+		return audit.Found{}, is(AuditUnreachable, "did not answer, so its events are missing: "+cause)
+	case answer.Off:
+		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
+	}
+	found := audit.Found{More: answer.More, Gaps: answer.Gaps}
+	for _, line := range answer.Lines {
+		if r, ok := audit.ParseRecord(line); ok {
+			r.Node = a.Name // a node cannot speak for another
+			found.Records = append(found.Records, r)
+		}
+	}
+	switch {
+	case answer.Error != "":
+		return found, is(AuditPartial, "could not search everything: "+answer.Error)
+	case !answer.Unsearched.IsZero():
+		return found, is(AuditPartial, "ran out of time: to see its older events, search until "+answer.Unsearched.UTC().Format(time.RFC3339Nano))
+	case len(answer.Gaps) == 0:
+		return found, is(AuditPartial, "runs an older release, which does not say from when its audit log is complete")
+	}
+	return found, AuditNode{Name: a.Name, Status: AuditSearched}
+}
