@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/wildcard"
 	"jeton/security/account"
+	"jeton/security/internal/stored"
 )
 
 // GatewayRequirement is what a gateway requires of a caller. All conditions must hold;
@@ -64,7 +65,7 @@ func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want Gatew
 				return false, nil
 			}
 			work := account.NewWork(ctx)
-			if unmet = want.unmetBy(work, now, definitions(state)); unmet != "" {
+			if unmet = want.unmetBy(work, now, stored.Definitions(state)); unmet != "" {
 				missing = s.missingRoles(state, now, want)
 			}
 			return unmet == "", work.Err()

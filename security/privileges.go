@@ -1,15 +1,14 @@
 package security
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/bulk"
+	"jeton/security/internal/stored"
 )
 
 // BuiltinPrivileges are the names of all privileges, sorted.
@@ -41,23 +40,13 @@ func (s *Service) HasPrivileges(ctx context.Context, who Identity, username stri
 	var answer account.PrivilegesAnswer
 	work := account.NewWork(ctx)
 	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
-		answer = who.reloadedIn(state).privileges.Check(work, r, definitions(state))
+		answer = who.reloadedIn(state).privileges.Check(work, r, stored.Definitions(state))
 		return answer.HasAll, work.Err()
 	})
 	if err != nil && !errors.Is(err, errMiss) {
 		return account.PrivilegesAnswer{}, err
 	}
 	return answer, nil
-}
-
-// definitions returns the resolver of application privileges for a state.
-func definitions(state *fsm.State) account.Resolver {
-	return func(application, privilege string) []string {
-		if p, ok := state.ApplicationPrivilege(application, privilege); ok {
-			return p.Actions
-		}
-		return nil
-	}
 }
 
 // UserPrivileges lists the caller's privileges.
@@ -90,9 +79,18 @@ func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []
 	if err := s.Authorize(ctx, who, account.ActionPutPrivileges); err != nil {
 		return nil, err
 	}
-	records, err := privilegeRecords(privileges)
+	if len(privileges) == 0 {
+		return nil, invalid("At least one application privilege must be provided")
+	}
+	if err := checkBulk(len(privileges)); err != nil {
+		return nil, err
+	}
+	records, reasons, err := stored.PrivilegeRecords(privileges)
 	if err != nil {
 		return nil, err
+	}
+	if reasons != nil {
+		return nil, invalid(reasons...)
 	}
 	created, errs := make([]bool, len(records)), make([]error, len(records))
 	bulk.Concurrently(len(records), func(i int) {
@@ -108,43 +106,6 @@ func (s *Service) PutPrivileges(ctx context.Context, who Identity, privileges []
 	return created, nil
 }
 
-// privilegeRecords checks all privileges and returns their records.
-func privilegeRecords(privileges []account.ApplicationPrivilege) ([]fsm.ApplicationPrivilege, error) {
-	if len(privileges) == 0 {
-		return nil, invalid("At least one application privilege must be provided")
-	}
-	if err := checkBulk(len(privileges)); err != nil {
-		return nil, err
-	}
-	var records []fsm.ApplicationPrivilege
-	var reasons []string
-	seen := map[[2]string]bool{}
-	for _, p := range privileges {
-		if err := p.Check(); err != nil {
-			reasons = append(reasons, err.Error())
-			continue
-		}
-		key := [2]string{p.Application, p.Name}
-		if seen[key] {
-			reasons = append(reasons, "privilege ["+p.Name+"] of application ["+p.Application+"] is defined twice")
-		}
-		seen[key] = true
-		record := fsm.ApplicationPrivilege{Application: p.Application, Name: p.Name, Actions: p.Actions}
-		if len(p.Metadata) > 0 {
-			metadata, err := json.Marshal(p.Metadata)
-			if err != nil {
-				return nil, err
-			}
-			record.Metadata = metadata
-		}
-		records = append(records, record)
-	}
-	if reasons != nil {
-		return nil, invalid(reasons...)
-	}
-	return records, nil
-}
-
 // Privileges lists the privileges of an application ("" means all) with these names (nil
 // means all), sorted, without those that do not exist.
 func (s *Service) Privileges(ctx context.Context, who Identity, application string, names []string) ([]account.ApplicationPrivilege, error) {
@@ -155,43 +116,7 @@ func (s *Service) Privileges(ctx context.Context, who Identity, application stri
 	if err != nil {
 		return nil, err
 	}
-	records := privilegesNamed(state, application, names)
-	list := make([]account.ApplicationPrivilege, 0, len(records))
-	for _, p := range records {
-		list = append(list, shownPrivilege(p))
-	}
-	return list, nil
-}
-
-// privilegesNamed returns the records that Privileges lists.
-func privilegesNamed(state *fsm.State, application string, names []string) (records []*fsm.ApplicationPrivilege) {
-	switch {
-	case application == "":
-		for p := range state.ApplicationPrivileges() {
-			if names == nil || slices.Contains(names, p.Name) {
-				records = append(records, p)
-			}
-		}
-	case names == nil:
-		records = slices.Collect(state.ApplicationPrivilegesOf(application))
-	default:
-		for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-			if p, ok := state.ApplicationPrivilege(application, name); ok {
-				records = append(records, p)
-			}
-		}
-	}
-	return records
-}
-
-func shownPrivilege(p *fsm.ApplicationPrivilege) account.ApplicationPrivilege {
-	shown := account.ApplicationPrivilege{Application: p.Application, Name: p.Name, Actions: slices.Clone(p.Actions)}
-	metadata := json.NewDecoder(bytes.NewReader(p.Metadata))
-	metadata.UseNumber() // a float64 would lose digits
-	if metadata.Decode(&shown.Metadata) != nil || shown.Metadata == nil {
-		shown.Metadata = map[string]any{}
-	}
-	return shown
+	return stored.Privileges(state, application, names), nil
 }
 
 // DeletePrivileges removes privileges of an application. found has an entry for each

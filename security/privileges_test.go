@@ -1,14 +1,12 @@
 package security
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
 	"slices"
 	"testing"
 
-	"jeton/fsm"
 	"jeton/internal/servicetest"
 	"jeton/security/account"
 	"jeton/security/internal/bulk"
@@ -284,13 +282,5 @@ func TestTheCachesOfRolesAndPrivilegesAreAlwaysClear(t *testing.T) {
 		if err != nil || got.Nodes.Successful != 1 || got.Nodes.Failed != 1 || !reflect.DeepEqual(got.Names, map[string]string{"id-0": "node-0"}) {
 			t.Errorf("%+v, %v", got, err)
 		}
-	}
-}
-
-func TestTheMetadataOfAPrivilegeKeepsItsDigits(t *testing.T) {
-	const long = "12345678901234567890123"
-	shown := shownPrivilege(&fsm.ApplicationPrivilege{Metadata: []byte(`{"id":` + long + `}`)})
-	if id := shown.Metadata["id"]; id != json.Number(long) {
-		t.Errorf("got %v", id)
 	}
 }
