@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/listing"
 	"jeton/security/internal/stored"
 	"jeton/security/query"
 )
@@ -139,34 +140,16 @@ func authorOf(c *fsm.Creator) *Author {
 	if c == nil || *c == (fsm.Creator{}) { // the first release recorded no author
 		return nil
 	}
-	a := &Author{Username: c.Principal, Realm: c.Realm}
-	for _, r := range []Realm{realmReserved, realmFile, realmNative, realmServiceAccount} {
-		if r.Name == c.Realm {
-			a.RealmType = r.Type
-		}
-	}
-	return a
+	return &Author{Username: c.Principal, Realm: c.Realm, RealmType: realmType(c.Realm)}
 }
 
-// accountFields are the fields that a query for service accounts may use; username is the
-// principal. No account is made with an API key.
-var accountFields = query.Fields{
-	"username":                query.Keyword,
-	"roles":                   query.Keyword,
-	"enabled":                 query.Boolean,
-	"description":             query.Text,
-	"created_at":              query.Time,
-	"created_by.username":     query.Keyword,
-	"created_by.realm":        query.Keyword,
-	"created_by.realm_type":   query.Keyword,
-	"created_by.api_key.id":   query.Keyword,
-	"created_by.api_key.name": query.Keyword,
-	"updated_at":              query.Time,
-	"updated_by.username":     query.Keyword,
-	"updated_by.realm":        query.Keyword,
-	"updated_by.realm_type":   query.Keyword,
-	"updated_by.api_key.id":   query.Keyword,
-	"updated_by.api_key.name": query.Keyword,
+func realmType(name string) string {
+	for _, r := range []Realm{realmReserved, realmFile, realmNative, realmServiceAccount} {
+		if r.Name == name {
+			return r.Type
+		}
+	}
+	return ""
 }
 
 // QueryServiceAccounts searches the user-managed service accounts.
@@ -178,7 +161,7 @@ func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body [
 	if err := s.CheckTLS(featureServiceAccounts); err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	search, err := query.Parse(body, accountFields)
+	search, err := query.Parse(body, listing.AccountFields)
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
@@ -186,38 +169,20 @@ func (s *Service) QueryServiceAccounts(ctx context.Context, who Identity, body [
 	if err != nil {
 		return query.Page[ServiceAccount]{}, err
 	}
-	return accountIndex(state, visible).Run(ctx, search)
+	return listing.Run(ctx, accountIndex(state, visible), search, shownAccount)
 }
 
 // accountIndex returns the index of the visible user-managed accounts.
-func accountIndex(state *fsm.State, v visible) query.Index[ServiceAccount] {
+func accountIndex(state *fsm.State, v visible) query.Index[*fsm.ServiceAccount] {
 	all := state.ServiceAccountList()
 	count, at := all.Len(), all.At
 	if !v.all {
 		some := visibleAccounts(state, v)
 		count, at = len(some), func(i int) *fsm.ServiceAccount { return some[i] }
 	}
-	return query.Index[ServiceAccount]{
-		Field: "username", Len: count, Record: accountRecord,
-		Name:  func(i int) string { return at(i).Name },
-		Value: func(i int) ServiceAccount { return shownAccount(at(i)) },
+	return query.Index[*fsm.ServiceAccount]{
+		Field: "username", Len: count, Value: at,
+		Name:   func(i int) string { return at(i).Name },
+		Record: func(a *fsm.ServiceAccount) query.Record { return listing.AccountRecord(a, realmType) },
 	}
-}
-
-func accountRecord(a ServiceAccount) query.Record {
-	r := query.Record{
-		"_id": a.Principal, "username": a.Principal, "roles": a.Roles, "enabled": a.Enabled,
-	}
-	if by := a.CreatedBy; by != nil {
-		r["created_at"] = a.CreatedAt
-		r["created_by.username"], r["created_by.realm"], r["created_by.realm_type"] = by.Username, by.Realm, by.RealmType
-	}
-	if a.Description != nil {
-		r["description"] = *a.Description
-	}
-	if by := a.UpdatedBy; by != nil {
-		r["updated_at"] = a.UpdatedAt
-		r["updated_by.username"], r["updated_by.realm"], r["updated_by.realm_type"] = by.Username, by.Realm, by.RealmType
-	}
-	return r
 }

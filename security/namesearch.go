@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"jeton/security/account"
+	"jeton/security/internal/listing"
 	"jeton/security/query"
 )
 
@@ -39,7 +40,7 @@ func (s *Service) SearchUsers(ctx context.Context, who Identity, q NameSearch) (
 		u, _ := shownUser(state, r.Name)
 		reserved = append(reserved, u)
 	}
-	return pageOf(q, nativeUsers(state), indexOf(reserved, func(u User) string { return u.Username })), nil
+	return pageOf(q, listing.Shown(listing.NativeUsers(state), nativeUser), indexOf(reserved, func(u User) string { return u.Username })), nil
 }
 
 // SearchRoles returns a page of the native and reserved roles. A role that this release cannot
@@ -82,7 +83,7 @@ func (s *Service) SearchServiceAccounts(ctx context.Context, who Identity, q Nam
 		return Page[ServiceAccount]{}, err
 	}
 	builtIn := slices.DeleteFunc(builtInAccounts(), func(a ServiceAccount) bool { return !visible.has(a.Principal) })
-	return pageOf(q, accountIndex(state, visible), indexOf(builtIn, func(a ServiceAccount) string { return a.Principal })), nil
+	return pageOf(q, listing.Shown(accountIndex(state, visible), shownAccount), indexOf(builtIn, func(a ServiceAccount) string { return a.Principal })), nil
 }
 
 // indexOf sorts a short list by name, and returns its index.

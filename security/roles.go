@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/bulk"
+	"jeton/security/internal/listing"
 	"jeton/security/query"
 )
 
@@ -105,22 +106,12 @@ func (s *Service) deleteRole(ctx context.Context, name string) (found bool, err 
 	return deleted(s.Propose(ctx, &fsm.DeleteRole{Name: name}))
 }
 
-// roleFields are the fields that a query for roles may use.
-var roleFields = query.Fields{
-	"name":                     query.Keyword,
-	"description":              query.Text,
-	"metadata":                 query.Object,
-	"applications.application": query.Keyword,
-	"applications.privileges":  query.Keyword,
-	"applications.resources":   query.Keyword,
-}
-
 // QueryRoles searches the native roles.
 func (s *Service) QueryRoles(ctx context.Context, who Identity, body []byte) (query.Page[Role], error) {
 	if err := s.Authorize(ctx, who, account.ActionQueryRole); err != nil {
 		return query.Page[Role]{}, err
 	}
-	search, err := query.Parse(body, roleFields)
+	search, err := query.Parse(body, listing.RoleFields)
 	if err != nil {
 		return query.Page[Role]{}, err
 	}
@@ -155,23 +146,7 @@ func (s *Service) QueryRoles(ctx context.Context, who Identity, body []byte) (qu
 	return query.Run(ctx, search, readable, searchedRole)
 }
 
-func searchedRole(r Role) query.Record {
-	var applications, privileges, resources []string
-	for _, a := range r.Descriptor.Applications {
-		applications = append(applications, a.Application)
-		privileges = append(privileges, a.Privileges...)
-		resources = append(resources, a.Resources...)
-	}
-	return query.Record{
-		"_id":                      "role-" + r.Name,
-		"name":                     r.Name,
-		"description":              r.Descriptor.Description,
-		"metadata":                 r.Descriptor.Metadata,
-		"applications.application": applications,
-		"applications.privileges":  privileges,
-		"applications.resources":   resources,
-	}
-}
+func searchedRole(r Role) query.Record { return listing.RoleRecord(r.Name, &r.Descriptor) }
 
 // BulkResult has the outcome for each name in a bulk request. Each list is in the order
 // of the request.

@@ -12,6 +12,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/listing"
 	"jeton/security/query"
 )
 
@@ -202,21 +203,12 @@ func nativeUser(u *fsm.User) User {
 	}
 }
 
-// userFields are the fields that a query for users may use.
-var userFields = query.Fields{
-	"username":  query.Keyword,
-	"roles":     query.Keyword,
-	"full_name": query.Text,
-	"email":     query.Email,
-	"enabled":   query.Boolean,
-}
-
 // QueryUsers searches the native users.
 func (s *Service) QueryUsers(ctx context.Context, who Identity, body []byte) (query.Page[User], error) {
 	if err := s.Authorize(ctx, who, account.ActionQueryUser); err != nil {
 		return query.Page[User]{}, err
 	}
-	search, err := query.Parse(body, userFields)
+	search, err := query.Parse(body, listing.UserFields)
 	if err != nil {
 		return query.Page[User]{}, err
 	}
@@ -224,26 +216,7 @@ func (s *Service) QueryUsers(ctx context.Context, who Identity, body []byte) (qu
 	if err != nil {
 		return query.Page[User]{}, err
 	}
-	return nativeUsers(state).Run(ctx, search)
-}
-
-func searchedUser(u User) query.Record {
-	return query.Record{
-		"_id":       "user-" + u.Username,
-		"username":  u.Username,
-		"roles":     u.Roles,
-		"full_name": optional(u.FullName),
-		"email":     optional(u.Email),
-		"enabled":   u.Enabled,
-	}
-}
-
-// optional returns an untyped nil for a nil pointer.
-func optional(text *string) any {
-	if text == nil {
-		return nil
-	}
-	return *text
+	return listing.Run(ctx, listing.NativeUsers(state), search, nativeUser)
 }
 
 // metadataOf returns the metadata of a reserved user.

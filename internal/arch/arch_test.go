@@ -136,6 +136,10 @@ var rules = []rule{
 		ours: []string{"cluster/peer", "fsm", "security/audit"},
 	},
 	{
+		pkg:  "security/internal/listing",
+		ours: []string{"fsm", "security/account", "security/query"},
+	},
+	{
 		pkg:  "security/internal/purge",
 		ours: []string{"fsm", "security/internal/oauthledger"},
 	},
