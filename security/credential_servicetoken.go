@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/lifetime"
 	"jeton/security/token"
 )
 
@@ -32,7 +32,7 @@ func (c *serviceTokenCredential) identify(d *directory, state *fsm.State) (Ident
 // byTokenRecord is identify for a token whose record has been found.
 func (d *directory) byTokenRecord(state *fsm.State, record *fsm.ServiceToken, proves proof) (Identity, error) {
 	now := d.now()
-	if hasExpired(record, now) {
+	if lifetime.HasExpired(record, now) {
 		return Identity{}, errInvalid
 	}
 	secret, expires := &record.Hash, record.Expires
@@ -97,10 +97,6 @@ func builtInAccount(principal string) *account.Account {
 	namespace, service, _ := strings.Cut(principal, "/")
 	builtIn, _ := account.Lookup(namespace, service)
 	return builtIn
-}
-
-func hasExpired(t *fsm.ServiceToken, now time.Time) bool {
-	return t.Expires != 0 && t.Expires <= now.UnixMilli()
 }
 
 func badServiceToken(b token.Bearer) error {

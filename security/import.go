@@ -12,6 +12,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/lifetime"
 	"jeton/security/keyfile"
 )
 
@@ -79,7 +80,7 @@ func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity
 			case code == fsm.KeyTaken: // that token may be another team's, so it is not named
 				err = errors.New("the key cannot be imported under this name: if it already belongs to one of your tokens, `jeton token inspect --value-file` shows which")
 			default:
-				t.Expires, err = importedExpiry(state, t.Created, k.Expires)
+				t.Expires, err = lifetime.ImportedExpiry(state, t.Created, k.Expires)
 				c.Tokens, c.UserManaged = append(c.Tokens, t), append(c.UserManaged, t.Account)
 			}
 			names[t.Account+"/"+t.Name], sums[sum] = true, true
@@ -159,38 +160,10 @@ func compareLimits(state *fsm.State, wanted *fsm.ServiceToken, expires int64) (w
 	return "", nil
 }
 
-func importedExpiry(state *fsm.State, now, expires int64) (int64, error) {
-	switch {
-	case expires != 0 && expires <= now:
-		return 0, errors.New("the key has expired: remove it, or give it a later expiry")
-	case expires > now+maxExpiration.Milliseconds():
-		return 0, errors.New("the key expires in more than 3650 days: give it an earlier expiry, or none")
-	}
-	return limitExpiry(state, now, expires)
-}
-
 // importedKeyWorks reports whether the stored token with the name of t has an imported key in force.
 func importedKeyWorks(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
 	stored, ok := state.ServiceToken(t.Account, t.Name)
-	return ok && hasImportedKey(stored, now)
-}
-
-// hasImportedKey reports whether the token's secret is an imported key, or was one before a
-// rotation whose grace period has not ended.
-func hasImportedKey(t *fsm.ServiceToken, now time.Time) bool {
-	if _, ok := fsm.ImportedSum(t.Hash); ok {
-		return true
-	}
-	_, ok := t.ImportedSum()
-	return ok && t.Previous.Until > now.UnixMilli()
-}
-
-// keyLastUsed is the last use of the token's imported key.
-func keyLastUsed(t *fsm.ServiceToken) int64 {
-	if t.Previous != nil {
-		return t.Previous.LastUsed
-	}
-	return t.LastUsed
+	return ok && lifetime.HasImportedKey(stored, now)
 }
 
 // ImportedTokens are the tokens whose imported key is in force.
@@ -210,6 +183,6 @@ func (s *Service) ListImported(ctx context.Context, who Identity, unusedFor time
 	}
 	list.UsesMissingFrom = s.gatherUses(ctx)
 	now := s.now()
-	list.Count, list.Tokens, err = s.listCredentials(ctx, visible, unusedFor, func(t *fsm.ServiceToken) bool { return hasImportedKey(t, now) })
+	list.Count, list.Tokens, err = s.listCredentials(ctx, visible, unusedFor, func(t *fsm.ServiceToken) bool { return lifetime.HasImportedKey(t, now) })
 	return list, err
 }

@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/servicetest"
 	"jeton/security/account"
+	"jeton/security/internal/lifetime"
 	"jeton/security/token"
 )
 
@@ -286,8 +287,8 @@ func TestARotationIsCheckedFromTheNamespaceToTheToken(t *testing.T) {
 		{"elastic", "foo", "_bad", lasting(-1), &TokenNameError{"_bad"}},
 		{"elastic", "foo", "", lasting(-1), &TokenNameError{""}},
 		{"elastic", "foo", "token1", lasting(-1), &ArgumentError{tooLong}},
-		{"elastic", "foo", "token1", lasting(maxGrace + 1), &ArgumentError{tooLong}},
-		{"elastic", "foo", "token1", lasting(maxGrace), &UnknownAccountError{"elastic/foo"}},
+		{"elastic", "foo", "token1", lasting(lifetime.MaxGrace + 1), &ArgumentError{tooLong}},
+		{"elastic", "foo", "token1", lasting(lifetime.MaxGrace), &UnknownAccountError{"elastic/foo"}},
 		{"apps", "worker", "token1", nil, &UnknownAccountError{worker}},
 		{"elastic", "fleet-server", "token1", nil, &TokenUnknownError{fleet, "token1"}},
 	} {

@@ -15,6 +15,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/lifetime"
 	"jeton/security/token"
 )
 
@@ -80,8 +81,8 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 	if o.Expiration > 0 {
 		record.Expires = record.Created + o.Expiration.Milliseconds()
 	}
-	if record.Expires, err = limitExpiry(s.state.Current(), record.Created, record.Expires); err != nil {
-		return CreatedToken{}, err
+	if record.Expires, err = lifetime.LimitExpiry(s.state.Current(), record.Created, record.Expires); err != nil {
+		return CreatedToken{}, &ArgumentError{err.Error()}
 	}
 	if err := s.create(ctx, namespace, service, record); err != nil {
 		return CreatedToken{}, err
@@ -243,13 +244,13 @@ func tokenInfo(t *fsm.ServiceToken, now time.Time) TokenInfo {
 	info := TokenInfo{
 		Account: t.Account, Name: t.Name, Created: t.Created, Creator: t.Creator,
 		Expires: t.Expires, LastUsed: t.LastUsed, Metadata: shownMetadata(t.Metadata), Roles: t.Roles,
-		Imported: hasImportedKey(t, now),
+		Imported: lifetime.HasImportedKey(t, now),
 	}
 	if t.Previous != nil && t.Previous.Until > now.UnixMilli() {
 		info.PreviousUntil, info.PreviousLastUsed, info.PreviousInUse = t.Previous.Until, t.Previous.LastUsed, OldValueInUse(t, now)
 	}
 	if info.Imported {
-		info.KeyLastUsed = keyLastUsed(t)
+		info.KeyLastUsed = lifetime.KeyLastUsed(t)
 	}
 	return info
 }
@@ -327,7 +328,7 @@ func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFo
 		return 0, nil, err
 	}
 	now := s.now()
-	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && unused(lastTouched(t)) }
+	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && unused(lifetime.LastTouched(t)) }
 	var accounts []string
 	for t := range visible.tokens(state.AllServiceTokens()) {
 		if !listed(&t) {
@@ -347,12 +348,4 @@ func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFo
 			}
 		}
 	}, nil
-}
-
-// lastTouched is when the token may have been used last, or else when it was created.
-func lastTouched(t *fsm.ServiceToken) int64 {
-	if t.LastUsed == 0 {
-		return t.Created
-	}
-	return t.LastUsed + time.Hour.Milliseconds()
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security/internal/lifetime"
 )
 
 // TokenSearch selects index-backed tokens, and the part of the result to return.
@@ -123,13 +124,13 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 
 func (q TokenSearch) selects(t *fsm.ServiceToken, now time.Time) bool {
 	switch {
-	case q.Imported && !hasImportedKey(t, now):
+	case q.Imported && !lifetime.HasImportedKey(t, now):
 		return false
 	case q.OldValueInUse && !OldValueInUse(t, now):
 		return false
-	case (q.UnusedFor > 0 || q.ExpiresWithin > 0) && hasExpired(t, now):
+	case (q.UnusedFor > 0 || q.ExpiresWithin > 0) && lifetime.HasExpired(t, now):
 		return false
-	case q.UnusedFor > 0 && lastTouched(t) > now.Add(-q.UnusedFor).UnixMilli():
+	case q.UnusedFor > 0 && lifetime.LastTouched(t) > now.Add(-q.UnusedFor).UnixMilli():
 		return false
 	case q.ExpiresWithin > 0 && (t.Expires == 0 || t.Expires > now.Add(q.ExpiresWithin).UnixMilli()):
 		return false

@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/lifetime"
 	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
@@ -83,5 +84,5 @@ func trustInfo(state *fsm.State, t *fsm.Trust) trust.Info {
 
 // trustTouched is when the trust may have been used last, or else when it was created.
 func trustTouched(t *fsm.Trust) int64 {
-	return lastTouched(&fsm.ServiceToken{Created: t.Created, LastUsed: t.LastUsed})
+	return lifetime.LastTouched(&fsm.ServiceToken{Created: t.Created, LastUsed: t.LastUsed})
 }

@@ -140,6 +140,10 @@ var rules = []rule{
 		ours: []string{"fsm", "security/account", "security/query"},
 	},
 	{
+		pkg:  "security/internal/lifetime",
+		ours: []string{"fsm", "internal/timevalue"},
+	},
+	{
 		pkg:  "security/internal/purge",
 		ours: []string{"fsm", "security/internal/oauthledger"},
 	},
