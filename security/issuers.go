@@ -1,15 +1,13 @@
 package security
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"jeton/internal/resource"
 	"jeton/security/account"
-	"jeton/security/internal/issuerkeys"
-	"jeton/security/internal/stored"
+	"jeton/security/internal/listing"
 	"jeton/security/trust"
 )
 
@@ -76,25 +74,5 @@ func (s *Service) Issuers(ctx context.Context, who Identity, f IssuerFilter) ([]
 	if err != nil {
 		return nil, err
 	}
-	type usage struct {
-		trusts            int
-		lastUsed, touched int64
-	}
-	usages := map[string]usage{}
-	for t := range state.AllTrusts() {
-		if (f.Name == "" || t.Issuer == f.Name) && visible.has(t.Account) {
-			u := usages[t.Issuer]
-			usages[t.Issuer] = usage{u.trusts + 1, max(u.lastUsed, t.LastUsed), max(u.touched, trustTouched(t))}
-		}
-	}
-	list := []trust.IssuerInfo{}
-	for i := range state.Issuers() {
-		if u := usages[i.Name]; (f.Name == "" || i.Name == f.Name) && unused(max(i.Created, u.touched)) {
-			list = append(list, trust.IssuerInfo{
-				Name: i.Name, Issuer: stored.IssuerSettings(i), ExpectedAudience: cmp.Or(i.Audience, s.clusterName(state)),
-				Keys: issuerkeys.KeysStatus(i, s.now()), Trusts: u.trusts, Created: i.Created, Creator: trust.Creator(i.Creator), LastUsed: u.lastUsed,
-			})
-		}
-	}
-	return list, nil
+	return listing.Issuers(state, f.Name, visible.has, unused, s.clusterName(state), s.now()), nil
 }

@@ -3,14 +3,12 @@ package security
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
-	"jeton/security/internal/lifetime"
-	"jeton/security/internal/stored"
+	"jeton/security/internal/listing"
 	"jeton/security/trust"
 )
 
@@ -58,31 +56,7 @@ func (s *Service) Trusts(ctx context.Context, who Identity, f TrustFilter) ([]tr
 	if err != nil {
 		return nil, err
 	}
-	trusts := state.AllTrusts()
-	if f.Account != "" {
-		trusts = state.Trusts(f.Account)
-	}
-	list := []trust.Info{}
-	for t := range trusts {
-		if (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(trustTouched(t)) && visible.has(t.Account) {
-			list = append(list, trustInfo(state, t))
-		}
-	}
-	// The state has apps/ci-2/NAME before apps/ci/NAME.
-	slices.SortStableFunc(list, func(a, b trust.Info) int { return cmp.Compare(a.Account, b.Account) })
-	return list, nil
-}
-
-func trustInfo(state *fsm.State, t *fsm.Trust) trust.Info {
-	info := trust.Info{Account: t.Account, Name: t.Name, Trust: stored.TrustSettings(t), Created: t.Created, Creator: trust.Creator(t.Creator), LastUsed: t.LastUsed}
-	if issuer, ok := state.Issuer(t.Issuer); ok {
-		faults, warnings := info.Check(t.Name, stored.IssuerSource(issuer))
-		info.Warnings = append(faults, warnings...) // a later release may refuse what an earlier one stored
-	}
-	return info
-}
-
-// trustTouched is when the trust may have been used last, or else when it was created.
-func trustTouched(t *fsm.Trust) int64 {
-	return lifetime.LastTouched(&fsm.ServiceToken{Created: t.Created, LastUsed: t.LastUsed})
+	return listing.Trusts(state, f.Account, func(t *fsm.Trust) bool {
+		return (f.Name == "" || t.Name == f.Name) && (f.Issuer == "" || t.Issuer == f.Issuer) && unused(listing.TrustTouched(t)) && visible.has(t.Account)
+	}), nil
 }
