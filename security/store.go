@@ -109,7 +109,10 @@ func (g genericStore) delete(_ context.Context, c *change) (fsm.Conditional, err
 
 func (g genericStore) checkName(name resource.Name) (faults []string) {
 	if g.kind.Owned() {
-		faults, name = account.CheckServiceName(name[0], name[1]), name[2:]
+		for _, fault := range account.CheckServiceName(name[0], name[1]) {
+			faults = append(faults, "the "+g.kind.Name+" must be named like a service account: "+fault)
+		}
+		name = name[2:]
 	}
 	for _, part := range name {
 		if !token.ValidName(part) {

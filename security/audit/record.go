@@ -94,7 +94,7 @@ func (r Record) subjects() (all []subject) {
 		return []subject{{r.account(), r.text("name")}}
 	case "trust":
 		return []subject{{account: r.account()}}
-	case "service_account", "user":
+	case "service_account", "user", "service": // a service belongs to the owners of the account with its name
 		return []subject{{account: r.text("name")}}
 	case "service_tokens":
 		names, _ := r.object["names"].([]any)
