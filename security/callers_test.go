@@ -20,11 +20,11 @@ func ordersWith(t *testing.T, text string) *service.Service {
 	return settings
 }
 
-var ordersName = resource.Name{"shop", "orders"}
+var shopOrders = resource.Name{"shop", "orders"}
 
 func (n *node) putOrders(t *testing.T, text string) {
 	t.Helper()
-	_, _, err := n.Put(t.Context(), elastic, resource.Services, ordersName, ordersWith(t, text))
+	_, _, err := n.Put(t.Context(), elastic, resource.Services, shopOrders, ordersWith(t, text))
 	expectPermitted(t, err)
 }
 
@@ -115,7 +115,7 @@ func TestCallsReachBack90Days(t *testing.T) {
 	if all := n.expectCallers(t, "apps/worker allowed apps 1"); all.Since != created.UnixMilli() || len(all.UnusedRules) != 0 {
 		t.Errorf("%+v", all)
 	}
-	expectLines(t, n.rehearse(elastic).Delete(t.Context(), resource.Services, ordersName).Warnings, "apps/worker called this 90 days ago, 1 time in 90 days, and would be refused")
+	expectLines(t, n.rehearse(elastic).Delete(t.Context(), resource.Services, shopOrders).Warnings, "apps/worker called this 90 days ago, 1 time in 90 days, and would be refused")
 
 	n.world.Later(24 * time.Hour)
 	if all := n.expectCallers(t); all.Since <= created.UnixMilli() || len(all.UnusedRules) != 1 {
@@ -153,7 +153,7 @@ func TestAPlanSaysWhomItWouldCutOff(t *testing.T) {
 	}
 	n.world.Later(2 * time.Minute)
 	put := func(text string) []string {
-		return n.rehearse(elastic).Put(t.Context(), resource.Services, ordersName, ordersWith(t, text)).Warnings
+		return n.rehearse(elastic).Put(t.Context(), resource.Services, shopOrders, ordersWith(t, text)).Warnings
 	}
 	putWorker := func(enabled bool, roles ...string) []string {
 		return n.rehearse(elastic).PutServiceAccount("apps/worker", AccountSettings{Enabled: enabled, Roles: roles}).Warnings
@@ -190,14 +190,14 @@ func TestTeamsSeeOnlyTheirOwnSideOfCalls(t *testing.T) {
 	}
 	expectOutside(t, second(n.Callers(t.Context(), bob, "shop/orders")), "not delegated")
 	expectOutside(t, second(n.AccountCalls(t.Context(), ann, "apps/worker")), "not delegated")
-	if v := n.rehearse(bob).Delete(t.Context(), resource.Services, ordersName); v.Warnings != nil || !errors.As(v.Err, new(*PermissionError)) {
+	if v := n.rehearse(bob).Delete(t.Context(), resource.Services, shopOrders); v.Warnings != nil || !errors.As(v.Err, new(*PermissionError)) {
 		t.Errorf("%+v", v)
 	}
 
 	// The owner's plan tells nothing about the roles of the account, or whether it still exists.
 	probe := func(role string) {
 		t.Helper()
-		v := n.rehearse(ann).Put(t.Context(), resource.Services, ordersName, ordersWith(t, `{"allow": {"r": {"roles": ["`+role+`"]}}}`))
+		v := n.rehearse(ann).Put(t.Context(), resource.Services, shopOrders, ordersWith(t, `{"allow": {"r": {"roles": ["`+role+`"]}}}`))
 		expectLines(t, v.Warnings, "apps/worker called this less than a minute ago, 1 time this week, and may be refused")
 	}
 	probe("billing-read")
