@@ -29,6 +29,7 @@ type Reader struct {
 	settings      fsm.Settings
 	tokenSettings fsm.TokenSettings
 	seen          fsm.Counts
+	services      int
 	left          int // records that meta still promises
 }
 
@@ -90,6 +91,9 @@ func (r *Reader) Settings() fsm.Settings { return r.settings }
 // TokenSettings are those of the backup's cluster. They are among its records, so they are known
 // once those have been read.
 func (r *Reader) TokenSettings() fsm.TokenSettings { return r.tokenSettings }
+
+// Services is the number of services among the records that have been read.
+func (r *Reader) Services() int { return r.services }
 
 // Next returns the next record, and io.EOF after the last one if the backup is complete.
 // Errors: ErrDamaged, ErrVersion, ErrTooLarge, and those of reading.
@@ -186,7 +190,9 @@ func (r *Reader) end() error {
 func (r *Reader) count(record *fsm.Restorable) error {
 	switch {
 	case r.seen.Add(record):
-		r.left--
+		if r.left--; record.Record != nil && record.Record.Kind == fsm.ServiceKind {
+			r.services++
+		}
 	case record.TokenSettings != nil:
 		r.tokenSettings = *record.TokenSettings
 	case record.OAuthSince == 0:

@@ -59,6 +59,18 @@ func Export(actual response.Config, namespaces []string) ([]byte, error) {
 			add(file, section, list)
 		}
 	}
+	return encode(file)
+}
+
+// ExportRecord returns a file with one record of a kind without a parent, after the lines of a comment.
+func ExportRecord(row *resource.Kind, name string, body resource.Body, comment []string) ([]byte, error) {
+	data, _ := json.Marshal(body) // its values are JSON
+	file := add(mapping(), row.Plural(), add(mapping(), name, objectNode(decode(data), keysOf(Kind(row.Name)))))
+	file.HeadComment = strings.Join(comment, "\n")
+	return encode(file)
+}
+
+func encode(file *yaml.Node) ([]byte, error) {
 	var b bytes.Buffer
 	e := yaml.NewEncoder(&b)
 	e.SetIndent(2)

@@ -58,6 +58,11 @@ func (s Step) enables() bool {
 	return s.Action == Update && s.Kind == Account && accessOf(s.Before).disabled() && !accessOf(s.After).disabled()
 }
 
+// observes reports whether a record is a service in mode observe.
+func observes(kind Kind, body json.RawMessage) bool {
+	return rowOf(kind) == resource.Services && decode(body)["mode"] == "observe"
+}
+
 // takesAway reports whether an update disables an account, or removes one of its roles.
 func (s Step) takesAway() bool {
 	before, after := accessOf(s.Before), accessOf(s.After)
@@ -104,6 +109,8 @@ func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
 				p.warn(want.at, "%s loses all roles, because a value is missing; if that is intended, write `roles: []`", id)
 			}
 			p.Steps = append(p.Steps, s)
+		case observes(id.Kind, have.Body): // the cluster warns only about the steps
+			p.warn(want.at, "%s is only observed, so it is not protected", id)
 		}
 	}
 	for _, have := range actual.Records {

@@ -33,6 +33,9 @@ func (p *Plan) String() string {
 
 // consequence says which credentials stop working, or work again.
 func (s Step) consequence() string {
+	if observes(s.Kind, s.After) {
+		return " (only observed: NOT PROTECTED)"
+	}
 	if s.Action == Create {
 		return ""
 	}

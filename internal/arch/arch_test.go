@@ -43,7 +43,7 @@ var rules = []rule{
 	commands("cluster", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/wildcard"),
-	commands("record", "internal/resource", "security/account", "security/trust"),
+	commands("record", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("server", "node", "node/settings", "security/token"),
 	commands("status", "internal/cli/record", "internal/cli/tokens"),
 	commands("tokens", "security/keyfile", "security/token"),

@@ -79,7 +79,11 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // Command returns a command for copying that reaches the same cluster as this client.
 func (c *Client) Command(command, flags string, operands ...string) string {
-	return shell.CommandWithFlags(command, strings.TrimSpace(flags+" "+c.flags), operands...)
+	own := c.flags
+	if rest, ok := strings.CutPrefix(own, "--url "); ok && command == "jeton service create" {
+		own = "--node-url " + rest
+	}
+	return shell.CommandWithFlags(command, strings.TrimSpace(flags+" "+own), operands...)
 }
 
 // Each passes the elements of a list of c.API to yield, as they arrive.

@@ -43,6 +43,11 @@ func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
 }
 
+// RegisterNodeURL adds a second name for --url, for a command that has a --url of its own.
+func (f *ClientFlags) RegisterNodeURL(flags *pflag.FlagSet) {
+	flags.StringVar(&f.url, "node-url", "", "address of any node; 'service create' needs this name, because its --url is that of the service (JETON_URL)")
+}
+
 func (f *ClientFlags) Register(flags *pflag.FlagSet) {
 	f.RegisterAddress(flags)
 	flags.StringVar(&f.user, "user", "", "user name (JETON_USER; default elastic when there is a password)")
@@ -72,11 +77,19 @@ func (p *Program) NewClient(f ClientFlags) (*Client, error) {
 	return c, err
 }
 
+// Addresses returns the addresses of the nodes, unchecked.
+func (p *Program) Addresses(f ClientFlags) (all []string) {
+	for address := range strings.SplitSeq(cmp.Or(f.url, p.Getenv("JETON_URL"), defaultURL), ",") {
+		all = append(all, strings.TrimSpace(address))
+	}
+	return all
+}
+
 // AnonymousClient is like NewClient, but ignores all credentials.
 func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	var nodes []*url.URL
-	for address := range strings.SplitSeq(cmp.Or(f.url, p.Getenv("JETON_URL"), defaultURL), ",") {
-		u, err := parseURL(strings.TrimSpace(address))
+	for _, address := range p.Addresses(f) {
+		u, err := parseURL(address)
 		if err != nil {
 			return nil, err
 		}

@@ -34,8 +34,8 @@ func ApplyCommand(p *cli.Program) *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE|DIR",
-		Short: "Make roles, issuers, accounts and trusts match YAML files",
-		Long: `Make roles, issuers, accounts and trusts match YAML files, which hold no secret:
+		Short: "Make roles, issuers, accounts, trusts and services match YAML files",
+		Long: `Make roles, issuers, accounts, trusts and services match YAML files, which hold no secret:
 
     roles:
       shop-read: {}
@@ -66,8 +66,8 @@ deleted without --prune. Roles and issuers are never deleted.`,
 	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml, .yaml and .json files, or - for stdin; repeat it for several")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
 	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
-	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens")
-	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning")
+	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens; in those of the files' services, delete all other services")
+	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning, or before cutting off a recent caller")
 	o.output = cli.OutputFlag(flags, "text", "json")
 	f.Register(flags)
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error { return runApply(ctx, p, c, o) })
@@ -101,8 +101,8 @@ func runApply(ctx context.Context, p *cli.Program, c *cli.Client, o applyOptions
 	if _, err := io.WriteString(forPeople, plan.String()); err != nil {
 		return fmt.Errorf("cannot print the plan, and nothing was changed: %w", err)
 	}
-	if o.prune && !o.yes {
-		if err := confirmPruning(p, plan); err != nil {
+	if !o.yes {
+		if err := confirm(p, plan, o.prune); err != nil {
 			return err
 		}
 	}
@@ -142,11 +142,11 @@ func inputFiles(p *cli.Program, path string) (apply.Found, error) {
 	return apply.Found{Files: []apply.File{{Name: name, Data: data}}}, err
 }
 
-// confirmPruning returns nil if the plan deletes nothing, or if the answer is yes.
-func confirmPruning(p *cli.Program, plan *apply.Plan) error {
+// confirm asks one question if the plan prunes records or cuts off callers. It returns nil if the answer is yes.
+func confirm(p *cli.Program, plan *apply.Plan, prune bool) error {
 	deletions := plan.Deletions()
-	if deletions == "" {
-		return nil
+	if !prune || deletions == "" {
+		return p.ConfirmCutOff(plan.Warnings)
 	}
 	question := fmt.Sprintf("This deletes %s, and revokes tokens (%d) for good. Continue?", deletions, plan.Count(apply.Delete, apply.Token))
 	return p.Confirm(question, "in a pipeline, skip the question with --yes")
@@ -175,9 +175,10 @@ func ExportCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	cmd := &cobra.Command{
 		Use:   "export [NAMESPACE...]",
-		Short: "Print roles, issuers, accounts and trusts as a file for 'jeton apply'",
-		Long: `Print the roles, issuers, accounts and trusts that you may see, as a file that 'jeton apply'
-applies without a change. With namespaces, print only their accounts and trusts.
+		Short: "Print roles, issuers, accounts, trusts and services as a file for 'jeton apply'",
+		Long: `Print the roles, issuers, accounts, trusts and services that you may see, as a file that
+'jeton apply' applies without a change. With namespaces, print only their accounts, trusts
+and services.
 
 The file holds no token, password or user, so it is not a backup: see 'jeton backup save'.`,
 	}

@@ -37,18 +37,24 @@ const passphraseUsage = "`file` with the passphrase that encrypts the CA's key i
 
 // backupInfo is the output of backup inspect -o json.
 type backupInfo struct {
-	File        string          `json:"file"`
-	ClusterName string          `json:"cluster_name"`
-	ClusterUUID string          `json:"cluster_uuid"`
-	Former      []string        `json:"former_cluster_uuids"`
-	Index       uint64          `json:"index"`
-	Made        string          `json:"made"` // RFC 3339, UTC
-	Version     string          `json:"version"`
-	CAKey       bool            `json:"ca_key"` // whether the backup has it, encrypted
-	Settings    backupSettings  `json:"settings"`
-	Counts      response.Counts `json:"counts"`
+	File        string         `json:"file"`
+	ClusterName string         `json:"cluster_name"`
+	ClusterUUID string         `json:"cluster_uuid"`
+	Former      []string       `json:"former_cluster_uuids"`
+	Index       uint64         `json:"index"`
+	Made        string         `json:"made"` // RFC 3339, UTC
+	Version     string         `json:"version"`
+	CAKey       bool           `json:"ca_key"` // whether the backup has it, encrypted
+	Settings    backupSettings `json:"settings"`
+	Counts      backupCounts   `json:"counts"`
 
 	namedCounts iter.Seq2[string, int] // for the table
+}
+
+// backupCounts has the services beside the counts in the header, where they are among Records.
+type backupCounts struct {
+	response.Counts
+	Services int `json:"services,omitempty"`
 }
 
 // backupSettings are cluster settings; "" or 0 is the default.
@@ -68,7 +74,7 @@ func newBackupInfo(file string, r *backup.Reader) backupInfo {
 		File: file, ClusterName: meta.ClusterName, ClusterUUID: meta.ClusterUUID, Former: append([]string{}, meta.Lineage...),
 		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
 		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
-		Counts:   response.Counts(meta.Counts), namedCounts: meta.Counts.Named,
+		Counts:   backupCounts{response.Counts(meta.Counts), r.Services()}, namedCounts: meta.Counts.Named,
 	}
 }
 
@@ -79,7 +85,7 @@ func backupSaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "save FILE|-",
 		Short: "Save a backup of the cluster's state to a file, or to stdout",
 		Long: `Save a backup of the cluster's state: users, roles, service accounts, tokens, issuers,
-trusts and settings. Any node can make it, and asks the leader for the latest state
+trusts, services and settings. Any node can make it, and asks the leader for the latest state
 first.
 
 Only you can read the file: it contains hashes of passwords and tokens. It contains
@@ -195,6 +201,7 @@ func (i backupInfo) table() cli.Table {
 	for name, count := range i.namedCounts {
 		add(name, strconv.Itoa(count))
 	}
+	add("services", strconv.Itoa(i.Counts.Services))
 	return t
 }
 

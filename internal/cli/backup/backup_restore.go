@@ -26,8 +26,8 @@ func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE|-",
 		Short: "Restore a backup from a file or stdin",
-		Long: `Replace the cluster's users, roles, service accounts, tokens, issuers and trusts with
-those of a backup, on all nodes at once. What this cluster has revoked since the
+		Long: `Replace the cluster's users, roles, service accounts, tokens, issuers, trusts and
+services with those of a backup, on all nodes at once. What this cluster has revoked since the
 backup stays revoked. What was created since is deleted. The output lists both. The
 members and the cluster settings that are set stay as they are, and so does the CA
 unless you give the backup's passphrase. Try it with --dry-run first.`,

@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -26,13 +27,13 @@ program. It has roles, and proves who it is with its tokens:
 
     jeton account create apps/ci --role inventory-read
     jeton token create apps/ci build --expires 90d`,
-		described(accountCreateCommand(g), "Create a service account", `Create a service account. It has the privileges of its roles, and a gateway can ask for
+		described(g.asking(accountCreateCommand(g)), "Create a service account", `Create a service account. It has the privileges of its roles, and a gateway can ask for
 a role. Names that begin with elastic/ are reserved.`),
 		described(accountListCommand(g), "List the service accounts", ""),
 		accountShowCommand(g),
 		accountEnableCommand(g, "enable", "Enable a service account and its tokens", true),
 		accountEnableCommand(g, "disable", "Disable a service account: no node accepts its tokens until it is enabled", false),
-		described(g.delete("also revoke and delete its tokens and trusts", deleteAccount), "Delete a service account", ""),
+		described(g.asking(g.delete("also revoke and delete its tokens and trusts", g.deleteAccount)), "Delete a service account", ""),
 	)
 }
 
@@ -45,6 +46,7 @@ func accountCreateCommand(g *group) *cobra.Command {
 			had = resource.Value[[]string](current, "roles")
 			return nil
 		},
+		rehearse: func(current, given resource.Body) bool { return current != nil && given["roles"] != nil },
 		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
 			// A team cannot see the roles that an administrator gave, so it would be told that they are missing.
 			added := slices.DeleteFunc(resource.Value[[]string](given, "roles"), func(role string) bool { return slices.Contains(had, role) })
@@ -108,8 +110,12 @@ func accountShowCommand(g *group) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		a := accountWithTrusts{infoOf(s), trusts, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
-		return g.p.Print(output, a, a.write)
+		calls, err := callsOfAccount(ctx, c, name)
+		if err != nil {
+			g.p.Notef("warning: the services of this account are not shown: %v", err)
+		}
+		a := accountWithTrusts{infoOf(s), trusts, calls, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
+		return g.p.Print(output, a, func(w io.Writer) error { return cmp.Or(a.write(w), calls.write(w)) })
 	})
 	output = cli.OutputFlag(cmd.Flags(), "table", "json")
 	return cmd
@@ -118,8 +124,9 @@ func accountShowCommand(g *group) *cobra.Command {
 // accountWithTrusts is the output of account show.
 type accountWithTrusts struct {
 	accountInfo
-	Trusts []shown[trust.Info] `json:"trusts,omitempty"`
-	others details             // the fields without a column
+	Trusts   []shown[trust.Info] `json:"trusts,omitempty"`
+	Services *accountCalls       `json:"services,omitempty"`
+	others   details             // the fields without a column
 }
 
 func (a accountWithTrusts) write(w io.Writer) error {
@@ -135,6 +142,9 @@ func (a accountWithTrusts) write(w io.Writer) error {
 	return trusts.Write(w)
 }
 
+// disableDelay bounds the dry run before an account is disabled, which may be urgent.
+const disableDelay = 500 * time.Millisecond
+
 func accountEnableCommand(g *group, verb, short string, enabled bool) *cobra.Command {
 	return g.changing(verb, short, func(ctx context.Context, c *cli.Client, name string) (string, error) {
 		_, err := update(ctx, c, jetonclient.AccountKind, name, func(current jetonclient.Fields) (json.Marshaler, error) {
@@ -143,18 +153,32 @@ func accountEnableCommand(g *group, verb, short string, enabled bool) *cobra.Com
 			}
 			given := resource.Body{}
 			resource.Set(given, "enabled", enabled)
-			return changed(g.kind, resource.Body(current), given), nil
+			settings := changed(g.kind, resource.Body(current), given)
+			if !enabled {
+				brief, cancel := context.WithTimeout(ctx, disableDelay)
+				defer cancel()
+				checked, _ := g.dryRun(brief, c, name, settings) // nothing may prevent disabling
+				g.warn(checked.Warnings)
+			}
+			return settings, nil
 		})
 		return verb + "d", err
 	})
 }
 
 // deleteAccount deletes an account. Without force, it must have no tokens and no trusts.
-func deleteAccount(ctx context.Context, c *cli.Client, name string, force bool) error {
+func (g *group) deleteAccount(ctx context.Context, c *cli.Client, name string, force bool) error {
+	checked, err := g.dryRun(ctx, c, name, nil)
+	if err == nil && (force || checked.Tokens == nil) { // otherwise the node refuses
+		err = g.confirm(checked.Warnings)
+	}
+	if err != nil {
+		return err
+	}
 	if force {
 		return deleteAccountAndTokens(ctx, c, name)
 	}
-	err := c.Explained(c.API.DeleteAccount(ctx, name))
+	err = c.Explained(c.API.DeleteAccount(ctx, name))
 	if errors.Is(err, jetonclient.ErrNotFound) {
 		return c.Missing("account", name)
 	}

@@ -21,6 +21,8 @@ type creation struct {
 	withoutFlag  string // the key of a field that other commands set
 	// before may change the current settings before the flags do. They are empty for a new record.
 	before func(ctx context.Context, c *cli.Client, name string, current resource.Body) error
+	// rehearse reports whether the change needs confirmChange. current is empty for a new record.
+	rehearse func(current, given resource.Body) bool
 	// after may print warnings. given has the fields of the flags, and stored all that was put.
 	after func(ctx context.Context, c *cli.Client, name string, given, stored resource.Body)
 }
@@ -44,7 +46,11 @@ func (g *group) create(special creation) *cobra.Command {
 			if resolved, err = withRoles(ctx, g.p, c, given, stored); err != nil {
 				return nil, err
 			}
-			return changed(g.kind, stored, resolved), nil
+			settings := changed(g.kind, stored, resolved)
+			if special.rehearse != nil && special.rehearse(resource.Body(current), given) {
+				err = g.confirmChange(ctx, c, name, settings)
+			}
+			return settings, err
 		})
 		if g.kind.Parent == resource.Accounts {
 			err = cli.MissingOr(ctx, err, c.Account, g.kind.Owner(g.kind.Split(name)))

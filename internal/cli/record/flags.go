@@ -79,7 +79,11 @@ func (flags fieldFlags) read(p *cli.Program) (resource.Body, error) {
 		case f.Type == resource.Bool:
 			resource.Set(given, f.Key, text == "true")
 		case f.Type == resource.Names, f.Type == resource.Limit:
-			resource.Set(given, f.Key, flag.Value.(pflag.SliceValue).GetSlice())
+			values := flag.Value.(pflag.SliceValue).GetSlice()
+			if f.Type == resource.Names && f.Key != "roles" && slices.Equal(values, []string{""}) { // withRoles reads roles
+				values = []string{}
+			}
+			resource.Set(given, f.Key, values)
 		case f.Type == resource.Claims:
 			resource.Set(given, f.Key, map[string]string(flag.Value.(claimsFlag)))
 		case f.Type == resource.Word, f.Type == resource.Prose, text == "":

@@ -19,6 +19,7 @@ var special = map[*resource.Kind]func(*group) *cobra.Command{
 	resource.Accounts: accountCommand,
 	resource.Issuers:  issuerCommand,
 	resource.Trusts:   trustCommand,
+	resource.Services: serviceCommand,
 }
 
 // Commands returns a command for each kind.
@@ -45,6 +46,7 @@ type group struct {
 	p     *cli.Program
 	kind  *resource.Kind
 	flags cli.ClientFlags
+	yes   bool // see asking
 }
 
 func (g *group) command(short, long string, commands ...*cobra.Command) *cobra.Command {

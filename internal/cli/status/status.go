@@ -87,6 +87,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 		s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
 	}
 	s.Attention = append(s.Attention, record.TrustStatus(ctx, c)...)
+	s.Attention = append(s.Attention, record.ServiceStatus(ctx, c)...)
 	return s, nil
 }
 

@@ -1,0 +1,116 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/internal/cli"
+	"jeton/security/service"
+)
+
+func serviceCallersCommand(g *group) *cobra.Command {
+	var output *cli.Choice
+	cmd := g.onRecord("callers", "Show who called a service, who is refused, and which rules are unused", func(ctx context.Context, c *cli.Client, name string) error {
+		all, err := callersOf(ctx, c, name)
+		if err != nil {
+			return err
+		}
+		return g.p.Print(output, all, func(w io.Writer) error {
+			err := callsTable("CALLER", callerName, all.Callers).Write(w)
+			fmt.Fprintf(w, "\n%s\n", coverageText(all.Coverage))
+			if all.Mode == service.Observe {
+				fmt.Fprintln(w, "The service is only observed, so it is not protected: it also gets the calls that mode enforce would refuse.")
+			}
+			if len(all.UnusedRules) > 0 {
+				fmt.Fprintf(w, "Unused rules: %s\n", cli.Visible(strings.Join(all.UnusedRules, ", ")))
+			}
+			return err
+		})
+	})
+	output = cli.OutputFlag(cmd.Flags(), "table", "json")
+	return cmd
+}
+
+// callersOf returns the type of the API, so that -o json has the same fields.
+func callersOf(ctx context.Context, c *cli.Client, name string) (service.Callers, error) {
+	all, err := c.API.Callers(ctx, name)
+	return service.Callers{
+		Coverage: coverageOf(all.Coverage), Mode: all.Mode, Callers: callsOf(all.Callers), UnusedRules: append([]string{}, all.UnusedRules...),
+	}, serviceError(c, name, err)
+}
+
+func coverageOf(c jetonclient.Coverage) service.Coverage {
+	return service.Coverage{Since: cli.UnixMilli(c.Since), Complete: c.Complete, MissingNodes: c.MissingNodes}
+}
+
+func callsOf(all []jetonclient.Calls) []service.Calls {
+	calls := make([]service.Calls, len(all))
+	for i, c := range all {
+		calls[i] = service.Calls{
+			Service: c.Service, Account: c.Account, Address: c.Address, Rule: c.Rule, Outcome: c.Outcome,
+			Method: c.Method, Path: c.Path, Token: c.Token, Count: c.Count, LastSeen: cli.UnixMilli(c.LastSeen), Days: c.Days,
+		}
+	}
+	return calls
+}
+
+func coverageText(c service.Coverage) string {
+	text := "The counts begin at " + cli.Minute(c.Since)
+	if c.Complete {
+		return text + ", and are complete."
+	}
+	return text + ". They are INCOMPLETE: the latest calls at " + cli.Visible(cmp.Or(strings.Join(c.MissingNodes, ", "), "some nodes")) + " are missing."
+}
+
+func callerName(c service.Calls) string {
+	return cmp.Or(c.Account, "(unknown)") + strings.TrimSuffix(" "+c.Address, " ")
+}
+
+// callsTable has a first column with this heading and the names of the rows.
+func callsTable(heading string, name func(service.Calls) string, calls []service.Calls) cli.Table {
+	t := cli.Table{Header: []string{heading, "OUTCOME", "RULE", "CALLS", "LAST CALL", "REFUSED REQUEST"}}
+	for _, c := range calls {
+		request := c.Method + " " + c.Path
+		if c.Token != "" {
+			request += " (" + c.Token + " token)"
+		}
+		t.Rows = append(t.Rows, []string{name(c), c.Outcome, c.Rule, strconv.FormatInt(c.Count, 10), cli.Minute(c.LastSeen), strings.TrimSpace(request)})
+	}
+	return t
+}
+
+// accountCalls is the part of account show about services.
+type accountCalls service.AccountCalls
+
+// callsOfAccount returns nil if there is nothing to show, or if the node knows no services.
+func callsOfAccount(ctx context.Context, c *cli.Client, name string) (*accountCalls, error) {
+	all, err := c.API.AccountCalls(ctx, name)
+	if err != nil || all.Complete && len(all.MayCall)+len(all.Calls) == 0 {
+		return nil, unlessUnavailable(c.Explained(err))
+	}
+	a := &accountCalls{Coverage: coverageOf(all.Coverage), MayCall: []service.Grant{}, Calls: callsOf(all.Calls)}
+	for _, grant := range all.MayCall {
+		a.MayCall = append(a.MayCall, service.Grant(grant))
+	}
+	return a, nil
+}
+
+func (a *accountCalls) write(w io.Writer) error {
+	if a == nil {
+		return nil
+	}
+	may := cli.Table{Header: []string{"MAY CALL", "RULE", "METHODS", "PATHS"}}
+	for _, grant := range a.MayCall {
+		may.Rows = append(may.Rows, []string{grant.Service, grant.Rule, anyOr(grant.Methods), anyOr(grant.Paths)})
+	}
+	did := callsTable("DID CALL", func(c service.Calls) string { return c.Service }, a.Calls)
+	gap := cli.Text("\n")
+	return cmp.Or(gap(w), may.Write(w), gap(w), did.Write(w), cli.Text("\n"+coverageText(a.Coverage)+"\n")(w))
+}
