@@ -9,6 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/security/internal/stored"
 )
 
 // Put creates or replaces a record. Once it returns, no node decides by the previous one. IfMatch
@@ -105,7 +106,7 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		known, there := store.find(state, c.name)
+		known, there := stored.Find(state, c.kind, c.name)
 		judged, asSeen := wants, cmp.Or(fsm.Condition(known.ETag), fsm.IfAbsent)
 		if there && c.reduces(known.Settings) {
 			judged = wants.reduced()

@@ -6,6 +6,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/security/internal/stored"
 )
 
 // What a user interface needs to offer only what will work, and to save a form safely.
@@ -51,7 +52,7 @@ func (s *Service) IfAsNow(ctx context.Context, kind *resource.Kind, name string)
 		if role, exists := state.Role(name); exists {
 			return IfMatch(ctx, role.ETag()), nil
 		}
-	} else if record, exists := storeOf(kind).find(state, kind.Split(name)); exists {
+	} else if record, exists := stored.Find(state, kind, kind.Split(name)); exists {
 		return IfMatch(ctx, record.ETag), nil
 	}
 	return IfAbsent(ctx), nil

@@ -3,31 +3,19 @@ package security
 import (
 	"context"
 	"fmt"
-	"iter"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
 	"jeton/security/token"
-	"jeton/security/trust"
 )
 
 // Record is a record of a kind in package resource.
-type Record struct {
-	Name     string // the parts, joined with slashes
-	ETag     string // for IfMatch
-	Settings resource.Settings
-	Created  int64 // Unix milliseconds
-	Creator  trust.Creator
-}
+type Record = stored.Record
 
-// store connects a kind of record with the replicated state.
+// store turns the changes of a kind of record into commands. Package stored reads the records.
 type store interface {
-	find(state *fsm.State, name resource.Name) (Record, bool)
-	// all yields the records in the order of their names.
-	all(state *fsm.State) iter.Seq[Record]
-
 	// put and delete validate an authorized change, and return its command.
 	put(ctx context.Context, c *change) (fsm.Conditional, error)
 	delete(ctx context.Context, c *change) (fsm.Conditional, error)
@@ -65,21 +53,6 @@ func (givesNothing) reduces(_, _ resource.Settings) bool { return false }
 type genericStore struct {
 	givesNothing
 	kind *resource.Kind
-}
-
-func (g genericStore) record(r *fsm.Record) Record {
-	return Record{r.Name, r.ETag(), stored.Decoded(g.kind, g.kind.New(), r.Fields), r.Created, trust.Creator(r.Creator)}
-}
-
-func (g genericStore) find(state *fsm.State, name resource.Name) (Record, bool) {
-	if r, there := state.Record(g.kind.Name, name.String()); there {
-		return g.record(r), true
-	}
-	return Record{}, false
-}
-
-func (g genericStore) all(state *fsm.State) iter.Seq[Record] {
-	return records(state.Records(g.kind.Name), g.record)
 }
 
 func (g genericStore) put(_ context.Context, c *change) (fsm.Conditional, error) {
@@ -131,17 +104,6 @@ func (g genericStore) refusal(_ *change, code fsm.Code) error {
 
 func (g genericStore) feature(*change) string { return g.kind.Plural() }
 
-// records converts what the state holds.
-func records[T any](stored iter.Seq[T], convert func(T) Record) iter.Seq[Record] {
-	return func(yield func(Record) bool) {
-		for r := range stored {
-			if !yield(convert(r)) {
-				return
-			}
-		}
-	}
-}
-
 // Records returns the records of a kind that the caller may see, in the order of their names. Unless
 // name is nil, it returns only that one, or a *NotFoundError.
 func (s *Service) Records(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name) ([]Record, error) {
@@ -176,10 +138,10 @@ func (v visible) records(state *fsm.State, kind *resource.Kind, name resource.Na
 		}
 	}
 	if name == nil {
-		for r := range storeOf(kind).all(state) {
+		for r := range stored.All(state, kind) {
 			keep(r)
 		}
-	} else if r, there := storeOf(kind).find(state, name); there {
+	} else if r, there := stored.Find(state, kind, name); there {
 		keep(r)
 	}
 	return list

@@ -2,37 +2,16 @@ package security
 
 import (
 	"context"
-	"iter"
 	"slices"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
-	"jeton/security/trust"
 )
 
 // accountStore stores user-managed service accounts.
 type accountStore struct{}
-
-func (accountStore) record(a *fsm.ServiceAccount) Record {
-	settings := stored.AccountSettings(a)
-	if settings.Roles == nil {
-		settings.Roles = []string{} // a put requires the field
-	}
-	return Record{a.Name, a.ETag(), settings, a.CreatedAt, trust.Creator(a.CreatedBy)}
-}
-
-func (s accountStore) find(state *fsm.State, name resource.Name) (Record, bool) {
-	if a, there := state.ServiceAccount(name.String()); there {
-		return s.record(a), true
-	}
-	return Record{}, false
-}
-
-func (s accountStore) all(state *fsm.State) iter.Seq[Record] {
-	return records(state.ServiceAccounts(), s.record)
-}
 
 func (accountStore) put(_ context.Context, c *change) (fsm.Conditional, error) {
 	if err := c.checkForm(c.s.checkAccountName(c.name[0], c.name[1])...); err != nil {

@@ -4,11 +4,9 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"iter"
 	"strings"
 
 	"jeton/fsm"
-	"jeton/internal/resource"
 	"jeton/security/internal/stored"
 	"jeton/security/trust"
 	"jeton/security/workload"
@@ -18,21 +16,6 @@ import (
 type issuerStore struct{ givesNothing }
 
 var errTooManyIssuers = &ArgumentError{fmt.Sprintf("the cluster has %d issuers, the limit; delete one first", trust.MaxIssuers)}
-
-func (issuerStore) record(i *fsm.Issuer) Record {
-	return Record{i.Name, i.ETag(), new(stored.SortedSettings(*i)), i.Created, trust.Creator(i.Creator)}
-}
-
-func (s issuerStore) find(state *fsm.State, name resource.Name) (Record, bool) {
-	if i, there := state.Issuer(name.String()); there {
-		return s.record(i), true
-	}
-	return Record{}, false
-}
-
-func (s issuerStore) all(state *fsm.State) iter.Seq[Record] {
-	return records(state.Issuers(), s.record)
-}
 
 func (issuerStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	if err := c.checkForm(); err != nil {

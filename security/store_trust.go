@@ -3,7 +3,6 @@ package security
 import (
 	"context"
 	"crypto/rand"
-	"iter"
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
@@ -15,30 +14,6 @@ import (
 
 // trustStore stores trusts.
 type trustStore struct{}
-
-func (trustStore) record(t *fsm.Trust) Record {
-	return Record{t.Account + "/" + t.Name, t.ETag(), new(stored.TrustSettings(t)), t.Created, trust.Creator(t.Creator)}
-}
-
-func (s trustStore) find(state *fsm.State, name resource.Name) (Record, bool) {
-	if t, there := state.Trust(name[:2].String(), name.Last()); there {
-		return s.record(t), true
-	}
-	return Record{}, false
-}
-
-// all leaves out the trusts of built-in accounts, which files cannot describe.
-func (s trustStore) all(state *fsm.State) iter.Seq[Record] {
-	return func(yield func(Record) bool) {
-		for a := range state.ServiceAccounts() {
-			for t := range state.Trusts(a.Name) {
-				if !yield(s.record(t)) {
-					return
-				}
-			}
-		}
-	}
-}
 
 func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	t, principal := c.settings.(*trust.Trust), c.kind.Owner(c.name)
