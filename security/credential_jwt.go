@@ -4,16 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"jeton/fsm"
-	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/trustindex"
-	"jeton/security/workload"
 )
 
 // jwtCredential is a platform's JWT whose signature has been verified. Whether the key, the audience
@@ -105,7 +102,7 @@ func (c *jwtCredential) trust(d *directory, state *fsm.State, now time.Time) (*f
 		if !issuer.HasKeyOf(c.jwt) {
 			continue
 		}
-		if err := checkIssuer(state, issuer.Issuer, &c.jwt.Registered, now); err != nil {
+		if err := jwtverify.CheckIssuer(state, issuer.Issuer, &c.jwt.Registered, now); err != nil {
 			refusal = &jwtRefusal{reason: err.Error()}
 			continue
 		}
@@ -150,22 +147,6 @@ func (c *jwtCredential) candidates(d *directory, state *fsm.State, asked []trust
 	return d.trusts.Matching(state, asked, issuers, c.jwt.Claims, now, func(t *fsm.Trust) bool {
 		return (c.account == "" || t.Account == c.account) && (c.exchange || !t.SingleUse)
 	})
-}
-
-// checkIssuer refuses a token that the issuer has signed, but that it does not accept.
-func checkIssuer(state *fsm.State, issuer *fsm.Issuer, jwt *workload.Registered, now time.Time) error {
-	audience := cmp.Or(issuer.Audience, state.TokenSettings().Issuer)
-	if audience == "" {
-		return errors.New("no JWT is accepted, because no audience is configured: an administrator must set the cluster setting oauth.issuer")
-	}
-	if err := jwt.CheckAudience(audience); err != nil {
-		return err
-	}
-	if issuerkeys.KeysAreStale(issuer, now) {
-		return fmt.Errorf("the keys of the JWT's issuer could not be fetched since %s, so they are no longer trusted: an administrator can see why with `jeton issuer show`",
-			time.UnixMilli(issuer.Confirmed).UTC().Format(time.RFC3339))
-	}
-	return nil
 }
 
 // prefer orders the matching trusts of one account, so that every node picks the same: one that

@@ -35,24 +35,13 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 		return trust.Explanation{}, &UnknownAccountError{a.Account}
 	}
 
-	e := trust.Explanation{Claims: map[string][]string{}, Issuers: []trust.IssuerCheck{}}
+	e := trust.Explanation{Claims: map[string][]string{}}
 	claims, issuers := signed.Claims(), s.directory.issuers.WithURLs(state, signed.IssuerURLs())
 	for _, c := range claims {
 		e.Claims[c.Pointer] = append(e.Claims[c.Pointer], c.Value)
 	}
 	var verified *jwtverify.VerifiedJWT
-	for _, issuer := range issuers {
-		check := trust.IssuerCheck{Name: issuer.Name, Problems: []string{}}
-		if jwt := issuer.Verify(signed); jwt != nil {
-			verified = jwt
-		} else {
-			check.Problems = append(check.Problems, jwtverify.WhyUnverified(signed, []jwtverify.ParsedIssuer{issuer})+adviceOnKeys(issuer))
-		}
-		if err := checkIssuer(state, issuer.Issuer, &signed.Registered, s.now()); err != nil {
-			check.Problems = append(check.Problems, err.Error())
-		}
-		e.Issuers = append(e.Issuers, check)
-	}
+	e.Issuers, verified = jwtverify.Explain(state, signed, issuers, s.now())
 	if verified == nil {
 		e.Bearer.Reason = jwtverify.WhyUnverified(signed, issuers)
 		e.Exchange = e.Bearer
@@ -67,17 +56,6 @@ func (s *Service) ExplainJWT(ctx context.Context, who Identity, a Assertion) (tr
 		return visible.has(t.Account) && slices.ContainsFunc(issuers, func(i jwtverify.ParsedIssuer) bool { return i.Name == t.Issuer })
 	})
 	return e, nil
-}
-
-// adviceOnKeys tells an administrator why the issuer may lack the key of a genuine JWT.
-func adviceOnKeys(issuer jwtverify.ParsedIssuer) string {
-	switch {
-	case issuer.Pasted:
-		return "; its keys are pasted, so if it has rotated them, run `jeton issuer create " + issuer.Name + " --replace --jwks-file FILE`"
-	case issuer.FetchError != "":
-		return "; its keys cannot be fetched, and `jeton issuer show " + issuer.Name + "` says why"
-	}
-	return ""
 }
 
 func (s *Service) verdict(state *fsm.State, c *jwtCredential) trust.Verdict {

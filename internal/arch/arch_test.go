@@ -113,7 +113,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/jwtverify",
-		ours: []string{"fsm", "internal/freshness", "security/internal/replica", "security/internal/slowhash", "security/workload"},
+		ours: []string{"fsm", "internal/freshness", "security/internal/issuerkeys", "security/internal/replica", "security/internal/slowhash", "security/trust", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/trustindex",
