@@ -1,6 +1,7 @@
 package security
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -121,6 +122,12 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 			return created, err
 		}
 	}
+}
+
+// reduces reports whether the change is a reduction of the previous settings. A store judges only
+// the fields that it knows, so the others must stay as they are.
+func (c *change) reduces(previous resource.Settings) bool {
+	return storeOf(c.kind).reduces(c.settings, previous) && bytes.Equal(stored.Added(c.kind, c.settings).JSON, stored.Added(c.kind, previous).JSON)
 }
 
 func (c *change) delete(ctx context.Context) (found bool, err error) {

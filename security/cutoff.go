@@ -7,6 +7,7 @@ import (
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/calls"
+	"jeton/security/internal/reduction"
 	"jeton/security/service"
 )
 
@@ -23,7 +24,7 @@ func (r *Rehearsal) warnOfCutOff(ctx context.Context, c *change, before *fsm.Sta
 		c.warnings = append(c.warnings, r.calls.ServiceChange(name, r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name), accounts)...)
 	case resource.Accounts:
 		was, is := r.accountIn(before, name), r.accountIn(r.state, name)
-		if was.Gone || !is.Gone && within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
+		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
 			return nil
 		}
 		if err := r.gatherCalls(ctx); err != nil {

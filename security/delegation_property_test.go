@@ -11,6 +11,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/security/internal/reduction"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 	"jeton/security/trust"
@@ -269,7 +270,7 @@ func (g *teamGame) check() {
 		}
 	}
 	for a := range state.ServiceAccountsIn("shop") {
-		if g.outside(a.Roles) && !within(a.Roles, g.strong[a.Name]) {
+		if g.outside(a.Roles) && !reduction.Within(a.Roles, g.strong[a.Name]) {
 			g.Fatalf("the team has given %s the roles %v", a.Name, a.Roles)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"jeton/fsm"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
+	"jeton/security/internal/reduction"
 	"jeton/security/keyfile"
 )
 
@@ -150,9 +151,9 @@ func compareLimits(state *fsm.State, wanted *fsm.ServiceToken, expires int64) (w
 	switch {
 	case expires != 0 && (end == 0 || expires < end):
 		return "", errors.New("the key is already imported, but expires later or never" + advice)
-	case !withinLimit(stored.Roles, wanted.Roles):
+	case !reduction.WithinLimit(stored.Roles, wanted.Roles):
 		return "", errors.New("the key is already imported, but is not narrowed to these roles" + advice)
-	case !withinLimit(wanted.Roles, stored.Roles):
+	case !reduction.WithinLimit(wanted.Roles, stored.Roles):
 		return "the key keeps the fewer roles of its first import" + advice, nil
 	case current && expires != end && (expires != 0 || state.TokenSettings().MaxLifetime == 0):
 		return "the key still expires at " + time.UnixMilli(end).UTC().Format(time.RFC3339) + advice, nil

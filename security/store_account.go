@@ -7,6 +7,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
 )
 
@@ -54,5 +55,5 @@ func (accountStore) roles(settings resource.Settings) []string {
 // reduces recognises settings that disable an account or remove roles, and give nothing.
 func (accountStore) reduces(settings, previous resource.Settings) bool {
 	a, known := settings.(*account.Settings), previous.(*account.Settings)
-	return within(a.Roles, known.Roles) && (!a.Enabled || known.Enabled && !within(known.Roles, a.Roles))
+	return reduction.Within(a.Roles, known.Roles) && (!a.Enabled || known.Enabled && !reduction.Within(known.Roles, a.Roles))
 }

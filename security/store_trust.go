@@ -8,6 +8,7 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/resource"
 	"jeton/security/account"
+	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
 	"jeton/security/trust"
 )
@@ -82,6 +83,6 @@ func (trustStore) roles(settings resource.Settings) []string { return settings.(
 // reduces recognises settings that admit no other JWT than the trust does, to no other role.
 func (trustStore) reduces(settings, previous resource.Settings) bool {
 	t, known := settings.(*trust.Trust), previous.(*trust.Trust)
-	return t.Issuer == known.Issuer && (t.SingleUse || !known.SingleUse) && admitsNoMore(t.Claims, known.Claims) &&
-		withinLimit(t.Roles, known.Roles)
+	return t.Issuer == known.Issuer && (t.SingleUse || !known.SingleUse) && reduction.AdmitsNoMore(t.Claims, known.Claims) &&
+		reduction.WithinLimit(t.Roles, known.Roles)
 }

@@ -144,6 +144,10 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/timevalue"},
 	},
 	{
+		pkg:  "security/internal/reduction",
+		ours: []string{"internal/wildcard", "security/workload"},
+	},
+	{
 		pkg:  "security/internal/purge",
 		ours: []string{"fsm", "security/internal/oauthledger"},
 	},
