@@ -148,6 +148,10 @@ var rules = []rule{
 		ours: []string{"internal/wildcard", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/keyimport",
+		ours: []string{"fsm", "security/internal/lifetime", "security/internal/reduction", "security/keyfile"},
+	},
+	{
 		pkg:  "security/internal/purge",
 		ours: []string{"fsm", "security/internal/oauthledger"},
 	},
