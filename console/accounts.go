@@ -13,6 +13,7 @@ import (
 	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
+	"jeton/security/service"
 )
 
 // accountEditor leaves the roles and the switch to changeAccount. An account's page offers the form
@@ -156,6 +157,9 @@ func (c *console) changeAccount(r *request) (done, error) {
 	default:
 		return done{}, errForm
 	}
+	if d, err := accountEditor.askToSave(c, r, (*account.Settings)(&a.AccountSettings)); err != nil || d.template != "" {
+		return d, err
+	}
 	created, err := c.Security.PutServiceAccount(ctx, r.who, namespace, service, a.AccountSettings)
 	if created {
 		err = &refusal{http.StatusConflict, "somebody else deleted service account [" + a.Principal + "] at the same moment, and this form has created it again. Delete it if it is not needed"}
@@ -165,7 +169,11 @@ func (c *console) changeAccount(r *request) (done, error) {
 
 func (c *console) askDeleteAccount(r *request) (question, error) {
 	a, err := c.accountOf(r)
+	if err != nil {
+		return question{}, err
+	}
 	q := accountEditor.question(a.Principal)
+	q.Losses, err = c.cutOff(r, resource.Accounts, a.Principal, nil)
 	q.Text = "Delete service account " + a.Principal + "?"
 	return q, err
 }
@@ -242,6 +250,7 @@ type accountPage struct {
 	Record    record // only of a user-managed account
 	Tokens    tokenTable
 	Trusts    trustTable
+	Calls     service.AccountCalls
 	Lifetimes []lifetime
 	Files     []security.FileToken
 	Silent    []security.NodeFailure // nodes that did not list their tokens
@@ -261,6 +270,9 @@ func (c *console) account(r *request) (view, error) {
 	// The page's own parameters are for the tokens, so these links lead to the list of trusts.
 	first := pager{Path: root + "trusts", Page: 1, query: url.Values{"account": {a.Principal}}}
 	if data.Trusts, err = c.trustTable(r, first, security.TrustFilter{Account: a.Principal}); err != nil {
+		return view{}, err
+	}
+	if data.Calls, err = c.Security.AccountCalls(r.Context(), r.who, a.Principal); err != nil {
 		return view{}, err
 	}
 	if a.Type == security.BuiltIn { // files have tokens only of these

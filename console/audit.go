@@ -39,7 +39,7 @@ type auditData struct {
 
 func (c *console) audit(r *request) (view, error) {
 	data := auditData{Classes: auditClasses, pager: pagerOf(r, "audit", "about", "name", "action", "since", "until")}
-	data.Filter = form{true, r.Form}
+	data.Filter = form{Again: true, values: r.Form}
 	q, err := auditQuery(r)
 	if err != nil {
 		return view{}, err

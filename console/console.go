@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/resource"
 	"jeton/internal/safetext"
 	"jeton/security"
 	"jeton/security/account"
@@ -111,6 +112,7 @@ type done struct {
 type question struct {
 	Text, Detail string
 	Items        []string
+	Losses       []string // whom the change would cut off
 	Button       string
 	Cancel       string     // path
 	Form         url.Values // what the confirmation sends
@@ -119,6 +121,8 @@ type question struct {
 // routes has all but the plain pages and forms of records; see withPlainRoutes.
 var routes = []route{
 	{name: "{$}", title: "Overview", page: (*console).overview},
+	{name: "services", title: "Services", action: resource.Services.Actions().Get, page: (*console).services, search: true},
+	{name: "service", action: resource.Services.Actions().Get, page: (*console).service},
 	{name: "accounts", title: "Accounts", action: account.ActionGetServiceAccounts, page: (*console).accounts, search: true},
 	{name: "account", action: account.ActionGetServiceCredentials, page: (*console).account, search: true},
 	{name: "tokens", title: "Tokens", action: account.ActionAllCredentials, page: (*console).tokens, search: true},
@@ -131,6 +135,10 @@ var routes = []route{
 	{name: "roles", title: "Roles", action: account.ActionGetRole, page: (*console).roles, search: true},
 	{name: "role", action: account.ActionGetRole, page: (*console).role},
 	{name: "audit", title: "Audit", action: account.ActionGetAuditEvents, page: (*console).audit, search: true},
+
+	{name: "admit-to-service", action: resource.Services.Actions().Put, page: (*console).service, do: (*console).admit},
+	{name: "delete-rule-of-service", action: resource.Services.Actions().Put, page: (*console).service, do: (*console).deleteRule, ask: (*console).askDeleteRule},
+	{name: "explain-service", action: resource.Services.Actions().Get, page: (*console).service, do: (*console).explainRequest},
 
 	{name: "create-account", action: account.ActionPutServiceAccount, page: (*console).accounts, do: (*console).createAccount},
 	{name: "change-account", action: account.ActionPutServiceAccount, page: (*console).account, do: (*console).changeAccount},

@@ -28,7 +28,7 @@ type editor struct {
 }
 
 func editorOf(kind *resource.Kind) *editor {
-	for _, e := range []*editor{accountEditor, issuerEditor, trustEditor} {
+	for _, e := range []*editor{accountEditor, issuerEditor, trustEditor, serviceEditor} {
 		if e.Kind == kind {
 			return e
 		}
@@ -81,7 +81,9 @@ func (e *editor) entered(r *request, body resource.Body) (resource.Settings, err
 		return nil, err
 	}
 	for _, f := range e.Fields {
-		if slices.Contains(e.apart, f.Key) {
+		// Browsers do not send a locked field. If a team sends one anyway, Put refuses a change.
+		locked := f.AdminOnly && !r.who.May(e.Actions().Put) && !r.PostForm.Has(f.Key)
+		if locked || slices.Contains(e.apart, f.Key) {
 			continue
 		}
 		if err := (field{Field: f}).read(r, body); err != nil {
@@ -91,12 +93,8 @@ func (e *editor) entered(r *request, body resource.Body) (resource.Settings, err
 	return e.Decode(body)
 }
 
-// save puts the form over a body, under the condition that ctx has.
-func (e *editor) save(ctx context.Context, c *console, r *request, body resource.Body, result string) (done, error) {
-	settings, err := e.entered(r, body)
-	if err != nil {
-		return done{}, err
-	}
+// save stores the settings, under the condition that ctx has.
+func (e *editor) save(ctx context.Context, c *console, r *request, settings resource.Settings, result string) (done, error) {
 	name := e.nameIn(r)
 	_, warnings, err := c.Security.Put(ctx, r.who, e.Kind, name, settings)
 	notice := capital(e.Name) + " " + name.String() + " was " + result + "."
@@ -109,7 +107,11 @@ func (e *editor) save(ctx context.Context, c *console, r *request, body resource
 }
 
 func (e *editor) create(c *console, r *request) (done, error) {
-	d, err := e.save(security.IfAbsent(r.Context()), c, r, resource.Body{}, "created")
+	settings, err := e.entered(r, resource.Body{})
+	if err != nil {
+		return done{}, err
+	}
+	d, err := e.save(security.IfAbsent(r.Context()), c, r, settings, "created")
 	if errors.Is(err, security.ErrPreconditionFailed) {
 		err = exists(e.Name, e.nameIn(r).String())
 	}
@@ -122,7 +124,14 @@ func (e *editor) change(c *console, r *request) (done, error) {
 	if err = cmp.Or(err, r.checkShown("the "+e.Name, rec.ETag)); err != nil {
 		return done{}, err
 	}
-	return e.save(security.IfMatch(r.Context(), rec.ETag), c, r, resource.BodyOf(rec.Settings), "saved")
+	settings, err := e.entered(r, resource.BodyOf(rec.Settings))
+	if err != nil {
+		return done{}, err
+	}
+	if d, err := e.askToSave(c, r, settings); err != nil || d.template != "" {
+		return d, err
+	}
+	return e.save(security.IfMatch(r.Context(), rec.ETag), c, r, settings, "saved")
 }
 
 // question asks whether to delete a record.
@@ -135,7 +144,12 @@ func (e *editor) question(name string) question {
 
 func (e *editor) askDelete(c *console, r *request) (question, error) {
 	rec, err := e.stored(c, r)
-	return e.question(rec.Name), err
+	if err != nil {
+		return question{}, err
+	}
+	q := e.question(rec.Name)
+	q.Losses, err = c.cutOff(r, e.Kind, rec.Name, nil)
+	return q, err
 }
 
 func (e *editor) delete(c *console, r *request) (done, error) { return e.remove(c, r, false) }

@@ -31,8 +31,14 @@ func (f field) Switch() string { return cmp.Or(formNames["limit_"+f.Key], "limit
 // Title names the field for people.
 func (f field) Title() string { return cmp.Or(f.Label, capital(strings.ReplaceAll(f.Key, "_", " "))) }
 
+// Locked reports whether the form shows the field without letting it be changed.
+func (f field) Locked() bool { return f.AdminOnly && f.Form.ofTeam }
+
 // Note explains the field in a form.
 func (f field) Note() string {
+	if f.Locked() {
+		return "Only an administrator can change this"
+	}
 	if f.Label != "" {
 		return f.Hint
 	}
@@ -45,7 +51,7 @@ func capital(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
 func (f field) Control() string {
 	return map[resource.Type]string{
 		resource.Word: "word", resource.Prose: "prose", resource.Bool: "box", resource.Names: "names", resource.Limit: "limit",
-		resource.Claims: "claims", resource.KeySet: "pasted", resource.Certificates: "pasted",
+		resource.Claims: "claims", resource.KeySet: "pasted", resource.Certificates: "pasted", resource.Rules: "rules",
 	}[f.Type]
 }
 
@@ -69,6 +75,8 @@ func (f field) show(stored resource.Body, values url.Values) {
 	case resource.Limit:
 		names := resource.Value[[]string](stored, f.Key)
 		values[f.Name()], values[f.Switch()] = names, tick(names != nil)
+	case resource.Rules:
+		f.showRules(stored, values)
 	}
 }
 
@@ -107,6 +115,8 @@ func (f field) read(r *request, body resource.Body) error {
 		} else {
 			resource.Set(body, f.Key, r.rows(name))
 		}
+	case resource.Rules:
+		return f.readRules(r, body)
 	}
 	return nil
 }

@@ -17,14 +17,15 @@ import (
 type form struct {
 	Again  bool // it was refused
 	values url.Values
+	ofTeam bool // the caller may save it only through a delegation
 }
 
 // Form returns the named form, with the stored values if it edits a record.
 func (l layout) Form(name string, stored ...url.Values) form {
 	if l.Error != "" && l.route.name == name {
-		return form{true, l.r.PostForm}
+		return form{Again: true, values: l.r.PostForm}
 	}
-	return form{false, append(stored, nil)[0]}
+	return form{values: append(stored, nil)[0]}
 }
 
 // Text returns the value of a field.

@@ -14,6 +14,7 @@ import (
 func TestNoPageRepeatsAMisplacedToken(t *testing.T) {
 	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0]
 	n.Do("PUT", "/_security/service/apps/ci", `{"roles":[]}`)
+	mustPut(t, n, "/_jeton/service/apps/api", `{}`)
 	put(t, n, "/_security/user/kim", `{"password":"s3krit-password","roles":[]}`)
 	secret := put(t, n, "/_security/service/apps/ci/credential/token/build", "").JSON(t)["token"].(map[string]any)["value"].(string)
 	ann, nobody := signedIn(t, n, "elastic", nodetest.Password), stranger(t, n)
@@ -29,13 +30,13 @@ func TestNoPageRepeatsAMisplacedToken(t *testing.T) {
 			return nil
 		}
 	}
-	fields := strings.Fields("account user role roles shown token description cluster days hours enabled q action show page next username other sort about name since until issuer trust claims url audience jwks jwks_url ca preset application privileges resources manage grant jwt value sealed")
+	fields := strings.Fields("account user role roles shown token description cluster days hours enabled q action show page next username other sort about name since until issuer trust claims url audience jwks jwks_url ca preset application privileges resources manage grant jwt value sealed service rule method path methods paths allow allow_accounts")
 	for _, pattern := range console.Patterns() {
 		method, path, _ := strings.Cut(pattern, " ")
 		name := strings.NewReplacer("/_console/", "", "{$}", "", "{other...}", "x//"+secret).Replace(path)
 		for _, field := range fields {
 			// The first value of a field counts. The others make the rest of the form valid.
-			form := []string{field + "=" + secret, secret + "=", "account=apps/ci", "user=kim", "role=new"}
+			form := []string{field + "=" + secret, secret + "=", "account=apps/ci", "user=kim", "role=new", "service=apps/api"}
 			if name == "revoke-tokens" {
 				form = append(form, "token=apps/ci/build")
 			}

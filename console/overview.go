@@ -1,15 +1,19 @@
 package console
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/resource"
 	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
+	"jeton/security/service"
 	"jeton/security/trust"
 )
 
@@ -17,6 +21,7 @@ import (
 type overviewData struct {
 	Health      admin.Health
 	Nodes       []admin.Node
+	Services    serviceTable // the busiest ones
 	Attention   []attention
 	Rates       *rates
 	Totals      []total
@@ -59,6 +64,7 @@ func (c *console) overview(r *request) (view, error) {
 		what, action string
 		add          func(*request, *overviewData) error
 	}{
+		{"services", resource.Services.Actions().Get, c.aboutServices},
 		{"accounts", account.ActionGetServiceAccounts, c.aboutAccounts},
 		{"tokens", account.ActionAllCredentials, c.aboutTokens},
 		{"issuers", account.ActionGetIssuers, c.aboutIssuers},
@@ -101,6 +107,29 @@ func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []
 		list = append(list, attention{Text: "The cluster has one node only, and stops with it. Two more make it survive the loss of one. This makes a token with which a node can join:", Command: "jeton node join-token"})
 	}
 	return list
+}
+
+func (c *console) aboutServices(r *request, data *overviewData) error {
+	rows, coverage, err := c.serviceRows(r)
+	if err != nil {
+		return err
+	}
+	observed, refusing := 0, 0
+	for _, s := range rows {
+		if s.Mode == service.Observe {
+			observed++
+		}
+		if s.RefusesAccounts {
+			refusing++
+		}
+	}
+	data.review(observed, "service", "is only observed, so it is not protected", "are only observed, so they are not protected", "services?show=observed")
+	const refused = "called this week by an account without a rule for the call"
+	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
+	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})
+	slices.SortStableFunc(rows, func(a, b serviceRow) int { return cmp.Compare(b.Allowed+b.Refused, a.Allowed+a.Refused) })
+	data.Services = serviceTable{Rows: rows[:min(len(rows), 5)], Coverage: coverage}
+	return nil
 }
 
 func (c *console) aboutAccounts(r *request, data *overviewData) error {

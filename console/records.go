@@ -87,8 +87,12 @@ func (rec record) Fields(in form, keys ...string) (fields []field) {
 // Others returns the fields that the kind's own templates do not place. Every form ends with them.
 func (rec record) Others(in form) (fields []field) {
 	for _, f := range rec.Kind.Fields {
+		shown := field{f, in}
+		if shown.Locked() { // a form that was refused lacks its value
+			shown.Form.values = rec.values
+		}
 		if !slices.Contains(rec.editor.placed, f.Key) {
-			fields = append(fields, field{f, in})
+			fields = append(fields, shown)
 		}
 	}
 	return fields
@@ -98,7 +102,11 @@ func (rec record) Others(in form) (fields []field) {
 func (rec record) Facts() []field { return rec.Others(form{values: rec.values}) }
 
 // RecordForm returns the form that saves the record.
-func (l layout) RecordForm(rec record) form { return l.Form(rec.Action(), rec.values) }
+func (l layout) RecordForm(rec record) form {
+	f := l.Form(rec.Action(), rec.values)
+	f.ofTeam = !l.Who.May(rec.Kind.Actions().Put)
+	return f
+}
 
 // recordPage is the data of a plain page.
 type recordPage struct{ Record record }

@@ -55,6 +55,8 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		"join":         strings.Join,
 		"names":        formatNames,
 		"entered":      entered,
+		"escaped":      escaped,
+		"thousands":    thousands,
 		"capital":      capital,
 		"count":        count,
 		"claim":        claimName,

@@ -71,7 +71,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"admin", "security", "security/account", "security/audit", "security/token", "security/trust", "internal/resource", "internal/shell"},
+		ours: []string{"admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
 	},
 	{
 		pkg:  "admin",

@@ -80,4 +80,17 @@ type Traffic struct {
 	Allowed  int64  `json:"allowed"`
 	Refused  int64  `json:"refused"`
 	LastSeen int64  `json:"last_seen,omitempty"` // the last call, even if it is older
+	// RefusesAccounts is set if Policy.LacksRuleFor holds for some of these calls. Only the console shows it.
+	RefusesAccounts bool `json:"-"`
+}
+
+// LacksRuleFor reports whether these are refused calls of an account that a new rule would admit. It
+// ignores rules with roles, because a service's owner may not know the roles of its callers.
+func (p *Policy) LacksRuleFor(c Calls) bool {
+	if c.Account == "" || c.Rule != "" || c.Token == BoundToken {
+		return false
+	}
+	r := Request{Method: c.Method, Target: c.Path}
+	_, admitted := p.Admits(Caller{Account: c.Account}, r)
+	return !admitted && !p.IsPublic(r)
 }

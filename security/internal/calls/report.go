@@ -117,16 +117,20 @@ func (r Report) Summary(visible func(name string) bool, policies Policies) servi
 		}
 		var allowed, refused [week]int64
 		var last int64
+		policy, refusesAccounts := policies(record.Name), false
 		for row := range r.State.Callers(record.Name) {
 			days := refused[:]
 			if _, k := row.Key(); k.Rule != "" {
 				days = allowed[:]
+			} else if !refusesAccounts && row.Last() >= daysBack(r.Now, week) {
+				refusesAccounts = policy.LacksRuleFor(service.Calls{Account: k.Account, Method: k.Method, Path: k.Path, Token: k.Token})
 			}
 			row.AddTo(days, r.Now.UnixMilli())
 			last = max(last, row.Last())
 		}
 		all.Services = append(all.Services, service.Traffic{
-			Service: record.Name, Mode: policies(record.Name).Mode, Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
+			Service: record.Name, Mode: policy.Mode, Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
+			RefusesAccounts: refusesAccounts,
 		})
 	}
 	return all

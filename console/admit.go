@@ -1,0 +1,117 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"jeton/security"
+	"jeton/security/service"
+)
+
+// refusedAccount sums the calls of an account that no rule admits. Its Methods and Paths cover them all,
+// and are nil if one of them is not known.
+type refusedAccount struct {
+	Account         string
+	Methods, Paths  []string
+	Count, LastSeen int64
+}
+
+// refusedAccounts returns at most a page of accounts, in the order of the calls.
+func refusedAccounts(policy *service.Policy, calls []service.Calls) (accounts []refusedAccount) {
+	for _, c := range calls {
+		if !policy.LacksRuleFor(c) {
+			continue
+		}
+		i := slices.IndexFunc(accounts, func(a refusedAccount) bool { return a.Account == c.Account })
+		if i < 0 && len(accounts) == pageSize {
+			continue
+		} else if i < 0 {
+			i, accounts = len(accounts), append(accounts, refusedAccount{Account: c.Account, Methods: []string{}, Paths: []string{}})
+		}
+		a := &accounts[i]
+		a.Methods, a.Paths = widened(a.Methods, c.Method), widened(a.Paths, c.Path)
+		a.Count, a.LastSeen = a.Count+c.Count, max(a.LastSeen, c.LastSeen)
+	}
+	return accounts
+}
+
+// widened returns a list of a rule that also covers the value. nil covers everything.
+func widened(list []string, value string) []string {
+	if list == nil || value == "" {
+		return nil
+	}
+	return sorted(append(list, value))
+}
+
+// changeRules edits a service's rules, if the service is as its page has shown it. edit returns the notice.
+func (c *console) changeRules(r *request, edit func(rules map[string]service.Rule) (string, error)) (done, error) {
+	rec, err := serviceEditor.stored(c, r)
+	if err = cmp.Or(err, r.checkShown("the service", rec.ETag)); err != nil {
+		return done{}, err
+	}
+	settings := cloneRules(rec)
+	notice, err := edit(settings.Allow)
+	if err == nil {
+		_, _, err = c.Security.Put(security.IfMatch(r.Context(), rec.ETag), r.who, rec.Kind, rec.Kind.Split(rec.Name), settings)
+	}
+	return done{next: rec.Link(), notice: notice}, err
+}
+
+// cloneRules returns a service's settings, with rules that can be edited.
+func cloneRules(rec record) *service.Service {
+	settings := *rec.Settings.(*service.Service)
+	settings.Allow = maps.Collect(maps.All(settings.Allow))
+	return &settings
+}
+
+// admit adds a rule for one account, and names it after the account.
+func (c *console) admit(r *request) (done, error) {
+	return c.changeRules(r, func(rules map[string]service.Rule) (string, error) {
+		principal := r.text("account")
+		if strings.Contains(principal, "*") {
+			return "", invalid("only a single account can be admitted here. Nothing was changed. For a pattern, edit the service")
+		}
+		base := strings.TrimLeft(strings.NewReplacer("/", "-", ".", "-", "@", "-").Replace(principal), "_")
+		base = base[:min(len(base), 200)] // leaves room for a number
+		name := base
+		for n := 2; rules[name].Accounts != nil || rules[name].Roles != nil; n++ {
+			name = base + "-" + strconv.Itoa(n)
+		}
+		rules[name] = service.Rule{Accounts: []string{principal}, Methods: r.PostForm["methods"], Paths: r.PostForm["paths"]}
+		return "The new rule " + name + " admits " + principal + ".", r.refuseTokens("account", "methods", "paths")
+	})
+}
+
+func (c *console) askDeleteRule(r *request) (question, error) {
+	rec, err := serviceEditor.stored(c, r)
+	if err = cmp.Or(err, r.checkShown("the service", rec.ETag)); err != nil {
+		return question{}, err
+	}
+	settings, name := cloneRules(rec), r.text("rule")
+	if err := removeRule(settings.Allow, name); err != nil {
+		return question{}, err
+	}
+	losses, err := c.cutOff(r, rec.Kind, rec.Name, settings)
+	return question{
+		Text: "Delete rule " + name + " of " + rec.Name + "?", Detail: "It stops admitting requests at once, at every gateway.", Losses: losses,
+		Button: "Delete rule", Cancel: rec.Link(), Form: url.Values{"service": {rec.Name}, "rule": {name}, "shown": {rec.ETag}},
+	}, err
+}
+
+func (c *console) deleteRule(r *request) (done, error) {
+	return c.changeRules(r, func(rules map[string]service.Rule) (string, error) {
+		return "Rule " + r.text("rule") + " was deleted.", removeRule(rules, r.text("rule"))
+	})
+}
+
+func removeRule(rules map[string]service.Rule, name string) error {
+	if _, exists := rules[name]; !exists {
+		return absent("rule", name)
+	}
+	delete(rules, name)
+	return nil
+}

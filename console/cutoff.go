@@ -1,0 +1,64 @@
+package console
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"jeton/internal/resource"
+	"jeton/security"
+)
+
+// cutOff returns whom a change would cut off from a service, as sentences. nil settings delete the record.
+func (c *console) cutOff(r *request, kind *resource.Kind, name string, settings resource.Settings) (losses []string, err error) {
+	if kind != resource.Services && kind != resource.Accounts {
+		return nil, nil
+	}
+	rehearsal, err := c.Security.Rehearse(r.Context(), r.who)
+	if as[*security.UpgradeError](err) != nil { // such a cluster has no services
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	var v security.Verdict
+	if settings == nil {
+		v = rehearsal.Delete(r.Context(), kind, kind.Split(name))
+	} else {
+		v = rehearsal.Put(r.Context(), kind, kind.Split(name), settings)
+	}
+	if v.Denied != nil { // the real change is refused, and audited
+		return nil, nil
+	}
+	for _, warning := range v.Warnings {
+		switch first, _, _ := strings.Cut(warning, " "); {
+		case strings.HasPrefix(warning, "this service is only observed"), strings.HasPrefix(warning, "these rules have admitted no call"):
+			// These cut nobody off, and the service's page always shows them.
+		case strings.Contains(first, "/"): // an account's name keeps its spelling
+			losses = append(losses, warning+".")
+		default:
+			losses = append(losses, capital(warning)+".")
+		}
+	}
+	return losses, v.Err
+}
+
+// askToSave returns the page that confirms a form if the settings would cut somebody off, or else no page.
+func (e *editor) askToSave(c *console, r *request, settings resource.Settings) (done, error) {
+	if r.PostForm.Get("sure") != "" {
+		return done{}, nil
+	}
+	name := e.nameIn(r).String()
+	losses, err := c.cutOff(r, e.Kind, name, settings)
+	if err != nil || losses == nil {
+		return done{}, err
+	}
+	q := question{
+		Text: "Change " + e.Name + " " + name + "?", Detail: "Nothing was changed yet.", Losses: losses,
+		Button: "Change " + e.Name, Cancel: e.link(name), Form: without(r.PostForm, "csrf", "sure"),
+	}
+	// The fields that count were checked for tokens. Any others are not repeated.
+	maps.DeleteFunc(q.Form, func(field string, values []string) bool {
+		return hasToken(field) || slices.ContainsFunc(values, hasToken)
+	})
+	return done{view: view{"confirm", q.Text, q}}, nil
+}

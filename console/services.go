@@ -1,0 +1,117 @@
+package console
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"jeton/internal/resource"
+	"jeton/security/service"
+)
+
+var serviceEditor = &editor{Kind: resource.Services, deleting: "Every gateway refuses its requests at once."}
+
+// serviceRow is a service in a list.
+type serviceRow struct {
+	service.Traffic
+	Description string
+	Rules       int
+}
+
+// serviceRows returns the services that the caller may see, in the order of their names.
+func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage, _ error) {
+	records, err := c.Security.Records(r.Context(), r.who, resource.Services, nil)
+	if err != nil || len(records) == 0 {
+		return nil, service.Coverage{}, err
+	}
+	summary, err := c.Security.CallSummary(r.Context(), r.who)
+	traffic := map[string]service.Traffic{}
+	for _, t := range summary.Services {
+		traffic[t.Service] = t
+	}
+	for _, rec := range records {
+		if t, exists := traffic[rec.Name]; exists {
+			settings := rec.Settings.(*service.Service)
+			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow)})
+		}
+	}
+	return rows, summary.Coverage, err
+}
+
+// serviceTable is a page of the list of services.
+type serviceTable struct {
+	Rows     []serviceRow
+	Coverage service.Coverage
+	Record   record
+	Filters  []filter
+	pager
+}
+
+func (c *console) services(r *request) (view, error) {
+	rows, coverage, err := c.serviceRows(r)
+	data, show := serviceTable{Coverage: coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
+	rows = slices.DeleteFunc(rows, func(s serviceRow) bool {
+		return !strings.Contains(s.Service, data.Text) || show == "observed" && s.Mode != service.Observe || show == "refusing" && !s.RefusesAccounts
+	})
+	data.Rows = pageOf(&data.pager, rows, orders[serviceRow]{
+		"allowed": by(func(s serviceRow) int64 { return s.Allowed }),
+		"refused": by(func(s serviceRow) int64 { return s.Refused }),
+		"used":    by(func(s serviceRow) int64 { return s.LastSeen }),
+	})
+	data.Filters = []filter{data.filter("", "All"), data.filter("observed", "Not protected"), data.filter("refusing", "With refused accounts")}
+	return view{"services", "Services", data}, err
+}
+
+// servicePage is the data of a service's page.
+type servicePage struct {
+	Record   record
+	Settings *service.Service
+	Coverage service.Coverage
+	Unused   map[string]bool // rules
+	Charts   []chart
+	Refused  []refusedAccount
+	Rows     []service.Calls
+	pager
+
+	Question    form
+	Explanation *service.Explanation
+}
+
+func (c *console) service(r *request) (view, error) {
+	data, err := c.servicePage(r)
+	return view{"service", data.Record.Name, data}, err
+}
+
+func (c *console) servicePage(r *request) (servicePage, error) {
+	rec, err := serviceEditor.stored(c, r)
+	if err != nil {
+		return servicePage{}, err
+	}
+	found, err := c.Security.Callers(r.Context(), r.who, rec.Name)
+	data := servicePage{
+		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
+		Charts: chartsOf(found.Callers, c.Now()), pager: pagerOf(r, "service", "service"),
+	}
+	for _, rule := range found.UnusedRules {
+		data.Unused[rule] = true
+	}
+	// Accounts come first, so that strangers cannot push them off the page.
+	isStranger := func(c service.Calls) int { return 1 - min(1, len(c.Account)) }
+	slices.SortStableFunc(found.Callers, func(a, b service.Calls) int {
+		return cmp.Or(isStranger(a)-isStranger(b), cmp.Compare(b.Count, a.Count))
+	})
+	data.Refused = refusedAccounts(service.Compile(*data.Settings), found.Callers)
+	data.Rows = pageOf(&data.pager, found.Callers, nil)
+	return data, err
+}
+
+func (c *console) explainRequest(r *request) (done, error) {
+	data, err := c.servicePage(r)
+	if err = cmp.Or(err, r.refuseTokens("account")); err != nil {
+		return done{}, err
+	}
+	question := service.Question{Account: r.text("account"), Method: strings.ToUpper(r.text("method")), Path: r.text("path")}
+	e, err := c.Security.ExplainService(r.Context(), r.who, data.Record.Name, question)
+	data.Question, data.Explanation = form{Again: true, values: r.PostForm}, &e
+	return done{view: view{"service", data.Record.Name, data}}, err
+}
