@@ -78,6 +78,10 @@ func (s *stage) usesOf(h held) []attempt {
 	request("a gateway", http.MethodGet, h.gatewayPath(), "", h.authorization())
 	request("a gateway that repeats the client's request", http.MethodPost, "/_jeton/auth/orders?page=2", "",
 		h.authorization(), nodetest.Header("X-Jeton-Require", h.requirement()))
+	if h.isAccount() {
+		request("a service", http.MethodGet, "/_jeton/auth?service="+openService, "", h.authorization())
+		request("a service, as a key", http.MethodGet, "/_jeton/check/"+openService, "", anonymously, nodetest.Header("X-Api-Key", h.token))
+	}
 	if h.token != "" {
 		request("a gateway, as a password", http.MethodGet, h.gatewayPath(), "", as("anybody", h.token))
 		request("a gateway, as a user name", http.MethodGet, h.gatewayPath(), "", as(h.token, ""))

@@ -144,6 +144,7 @@ func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 	testkit.Long(t)
 	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{tokenServiceOn}})
 	leased(t, c)
+	must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
 	count := 0
 	for _, kind := range slices.Sorted(maps.Keys(endings)) {
 		for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
