@@ -14,11 +14,12 @@ func (c *Client) Members(ctx context.Context) (Members, error) {
 	return fetch[Members](ctx, c, http.MethodGet, nodesPath, nil)
 }
 
-// CreateJoinToken returns a token that lets one new node join. A lifetime of zero means 24 hours.
-func (c *Client) CreateJoinToken(ctx context.Context, lifetime time.Duration) (token Secret, expires time.Time, err error) {
+// CreateJoinToken returns a token that lets one new node join. lifetime is a time such as 30m, or
+// empty for 24 hours.
+func (c *Client) CreateJoinToken(ctx context.Context, lifetime string) (token Secret, expires time.Time, err error) {
 	var body any
-	if lifetime != 0 {
-		body = map[string]string{"ttl": timeValue(lifetime)}
+	if lifetime != "" {
+		body = map[string]string{"ttl": lifetime}
 	}
 	r, err := fetch[struct {
 		Value   Secret `json:"join_token"`

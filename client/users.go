@@ -53,7 +53,7 @@ func (c *Client) PutUser(ctx context.Context, u User, password Secret) (created 
 
 // SetPassword changes the password of a user.
 func (c *Client) SetPassword(ctx context.Context, name string, password Secret) error {
-	return c.change(ctx, http.MethodPost, userPath(name)+"/_password", map[string]string{"password": password.Reveal()})
+	return c.change(ctx, http.MethodPut, userPath(name)+"/_password", map[string]string{"password": password.Reveal()})
 }
 
 // EnableUser enables a user.

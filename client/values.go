@@ -4,7 +4,6 @@ import (
 	"context"
 	"iter"
 	"net/http"
-	"time"
 )
 
 // InspectToken says whose a value is, and whether it is valid. The value may be a token of any kind.
@@ -28,11 +27,8 @@ func (c *Client) ImportKeys(ctx context.Context, r ImportRequest) (ImportResult,
 }
 
 // ImportedTokens is like [Client.AllTokens] for the tokens with an imported key. It asks every node
-// for its latest uses, and the report has UsesMissingFrom.
-func (c *Client) ImportedTokens(ctx context.Context, unusedFor time.Duration, report *TokenReport) iter.Seq2[Token, error] {
-	path := accountsPath + "/_credentials?imported=true"
-	if unusedFor != 0 {
-		path += "&unused_for=" + timeValue(unusedFor)
-	}
+// for its latest uses, and the report has UsesMissingFrom. unusedFor is a time such as 90d, or empty.
+func (c *Client) ImportedTokens(ctx context.Context, unusedFor string, report *TokenReport) iter.Seq2[Token, error] {
+	path := withQuery(accountsPath+"/_credentials", nonEmpty(map[string]string{"imported": "true", "unused_for": unusedFor}))
 	return listWith(ctx, c, path, "credentials", members{"uses_missing_from": &report.UsesMissingFrom}, func(w wireToken, _ string) Token { return w.token(w.Account, w.Name) })
 }

@@ -238,3 +238,13 @@ func TestTheNextNodeIsAskedIfOneDoesNotAnswer(t *testing.T) {
 	}
 	jeton(t, nil, "", "node", "leave", "--url", good.URL+","+down).expect(t, exitUsage, "", "give the address of one node")
 }
+
+// A proxy in front of the nodes may allow only the methods that the command has always used.
+func TestUserPasswordIsAPut(t *testing.T) {
+	a := newAPI(t, map[string]string{"PUT /_security/user/ada/_password": "{}"})
+	file := filepath.Join(t.TempDir(), "password")
+	if err := os.WriteFile(file, []byte("another-long-password"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a.run(t, "user", "password", "ada", "--new-password-file", file).expect(t, exitOK, "ada was updated\n", "")
+}

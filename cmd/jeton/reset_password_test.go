@@ -30,7 +30,7 @@ func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer st
 	n := &resetNode{dir: t.TempDir()}
 	writeFile(t, filepath.Join(n.dir, "jeton.yml"), quickPasswords)
 	n.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method != http.MethodPost {
+		if r.Method != http.MethodPut {
 			return
 		}
 		n.helper, _, _ = r.BasicAuth()

@@ -30,11 +30,25 @@ func TestACreatedTokenIsAloneOnStdout(t *testing.T) {
 	}
 }
 
+func TestTheNodeDecidesAboutATimeOfZero(t *testing.T) {
+	const refused = `400 {"error":{"type":"illegal_argument_exception","reason":"too short"}}`
+	a := newAPI(t, map[string]string{"POST /_jeton/join_token": refused, "GET /_security/service/_credentials": refused})
+	for command, want := range map[string]string{
+		"node join-token --ttl 0":           `POST /_jeton/join_token {"ttl":"0"}`,
+		"token list --imported --unused 0h": "GET /_security/service/_credentials?imported=true&unused_for=0h",
+	} {
+		a.run(t, strings.Fields(command)...).expect(t, exitFailed, "", "too short (HTTP 400)")
+		if got := a.lastRequest(); got != want {
+			t.Errorf("%s asked %s", command, got)
+		}
+	}
+	a.run(t, "token", "list", "--expiring", "0", "--unused", "0").expect(t, exitUsage, "", "--expiring must be greater than zero")
+}
+
 // To the Go client, a zero duration means the default.
 func TestATimeOfZeroDoesNotTurnIntoTheDefault(t *testing.T) {
 	a := newAPI(t, map[string]string{"POST " + credentialURL + "/token/t/_rotate": `{"rotated":true,"token":{"name":"t","value":"v"}}`})
 	a.run(t, "token", "create", "elastic/fleet-server", "--expires", "0").expect(t, exitFailed, "", "must be greater than zero")
-	a.run(t, "node", "join-token", "--ttl", "0").expect(t, exitFailed, "", "must be greater than zero")
 	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "-1").expect(t, exitFailed, "", "must not be negative")
 	a.run(t, "token", "rotate", "elastic/fleet-server", "t", "--grace", "0").expect(t, exitOK, "v\n", "rotated")
 	if want := "POST " + credentialURL + `/token/t/_rotate {"grace_period":"0"}`; len(a.requests) != 1 || a.lastRequest() != want {
@@ -159,7 +173,7 @@ func TestInspectOfOneNodeThatRefusesFails(t *testing.T) {
 // A script may revoke what this command lists.
 func TestUnusedForNoTimeDoesNotListEveryToken(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET /_security/service/_credentials": `{"credentials":[{"service_account":"apps/ci","name":"busy"}]}`})
-	for _, args := range [][]string{{"--unused", "0"}, {"apps/ci", "--unused", "0d"}, {"--imported", "--unused", "0"}} {
+	for _, args := range [][]string{{"--unused", "0"}, {"apps/ci", "--unused", "0d"}} {
 		a.run(t, append([]string{"token", "list"}, args...)...).expect(t, exitFailed, "", "must be at least 1h")
 	}
 }

@@ -129,10 +129,7 @@ to stdout:
 	cmd.Flags().Var(&ttl, "ttl", "how long the token is valid, such as 30m (default 24h)")
 	output := cli.OutputFlag(cmd.Flags(), "value", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		if ttl != "" && ttl.Duration() == 0 { // to the client, 0 means the default
-			return fmt.Errorf("--ttl must be greater than zero, but was %s", ttl)
-		}
-		token, expires, err := c.API.CreateJoinToken(ctx, ttl.Duration())
+		token, expires, err := c.API.CreateJoinToken(ctx, string(ttl))
 		if err != nil {
 			return c.Explained(err)
 		}

@@ -76,8 +76,6 @@ value of a rotation that is still in use.`,
 		switch {
 		case imported && expiring != "":
 			return cli.UsageErrorf("give either --imported or --expiring")
-		case unused != "" && unused.Duration() == 0: // to the client, 0 means all tokens
-			return errors.New("--unused must be at least 1h: uses are recorded by the hour")
 		case imported:
 			return listImported(ctx, p, c, output, strings.Join(args, ""), string(unused))
 		case expiring != "":
@@ -148,7 +146,7 @@ func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
 func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) error {
 	var report jetonclient.TokenReport
 	imported := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
-		return c.API.ImportedTokens(ctx, cli.APITime(unused).Duration(), &report)
+		return c.API.ImportedTokens(ctx, unused, &report)
 	}
 	list := newTokenListing(p, c, output, importedHeader, TokenInfo.importedRow)
 	err := cli.Each(ctx, c, imported, func(t jetonclient.Token) error {
@@ -192,6 +190,9 @@ func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(Tok
 // IndexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
 // yields only those that nobody has used for it.
 func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
+	if unused != "" && cli.APITime(unused).Duration() == 0 { // to the client, 0 means all tokens
+		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
+	}
 	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
 		return c.API.AllTokens(ctx, cli.APITime(unused).Duration())
 	}
