@@ -136,6 +136,8 @@ func (c Condition) query() url.Values {
 type PutResult struct {
 	Created  bool
 	Warnings []string // show them to a person
+	// Unconditional is true if the put had no condition, and so may have overwritten another change.
+	Unconditional bool
 }
 
 // recordPut is the response to a PUT of any kind. That of a role is nested.
@@ -159,7 +161,7 @@ func (c *Client) PutRecord(ctx context.Context, kind Kind, name string, settings
 	if r.Created == nil {
 		r.putResponse = r.Role
 	}
-	return PutResult{*r.Created, r.Warnings}, nil
+	return PutResult{*r.Created, r.Warnings, condition == Condition{}}, nil
 }
 
 // DeleteOptions change what [Client.DeleteRecord] does.
@@ -189,7 +191,7 @@ func (c *Client) DeleteRecord(ctx context.Context, kind Kind, name string, o Del
 //
 // If another client changes the record in between, change is called again. After five attempts,
 // the error is [ErrConflict]. The put has no condition if the caller may not read accounts, or if a
-// node's release is too old for conditions.
+// node's release is too old for conditions. [PutResult.Unconditional] reports that.
 func (c *Client) UpdateRecord(ctx context.Context, kind Kind, name string, change func(current Fields) (json.Marshaler, error)) (PutResult, error) {
 	var previous Condition
 	for range 5 {
@@ -206,7 +208,7 @@ func (c *Client) UpdateRecord(ctx context.Context, kind Kind, name string, chang
 			return PutResult{}, err
 		}
 		result, err := c.PutRecord(ctx, kind, name, settings, condition)
-		if statusOf(err) == http.StatusConflict && condition != (Condition{}) { // another member runs an earlier release
+		if refusesConditions(err) && condition != (Condition{}) {
 			result, err = c.PutRecord(ctx, kind, name, settings, Condition{})
 		}
 		if !errors.Is(err, ErrConflict) {
@@ -214,6 +216,14 @@ func (c *Client) UpdateRecord(ctx context.Context, kind Kind, name string, chang
 		}
 	}
 	return PutResult{}, fmt.Errorf("%w: other clients keep changing %s %s", ErrConflict, kind.Name, printable(name))
+}
+
+// refusesConditions reports whether a conditional PUT may have been refused because the node, or
+// another member of its cluster, runs an earlier release. Behind a load balancer, that node need not
+// be the one that gave the ETag.
+func refusesConditions(err error) bool {
+	return statusOf(err) == http.StatusConflict ||
+		statusOf(err) == http.StatusBadRequest && strings.Contains(err.Error(), "unrecognized parameter: [if_")
 }
 
 // readForUpdate returns a record's settings, or nil, and the condition that they are still the same.

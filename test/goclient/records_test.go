@@ -52,7 +52,7 @@ func TestConditionalChangesOfEveryKind(t *testing.T) {
 
 	// Another client gets in between the first read and its put.
 	calls := 0
-	must(jeton.UpdateRecord(ctx, client.AccountKind, account.Name, func(current client.Fields) (json.Marshaler, error) {
+	result := must(jeton.UpdateRecord(ctx, client.AccountKind, account.Name, func(current client.Fields) (json.Marshaler, error) {
 		if calls++; calls == 1 {
 			account.Description = "theirs"
 			must(jeton.PutAccount(ctx, account))
@@ -60,7 +60,7 @@ func TestConditionalChangesOfEveryKind(t *testing.T) {
 		current["enabled"] = json.RawMessage("false")
 		return current, nil
 	}))
-	if a := must(jeton.Account(ctx, account.Name)); !a.Disabled || a.Description != "theirs" || calls != 2 {
+	if a := must(jeton.Account(ctx, account.Name)); !a.Disabled || a.Description != "theirs" || calls != 2 || result.Unconditional {
 		t.Errorf("after %d calls, the account is %+v", calls, a)
 	}
 	expectError(t, errorOf(jeton.UpdateRecord(ctx, client.AccountKind, account.Name, func(current client.Fields) (json.Marshaler, error) {
