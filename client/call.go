@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -95,9 +96,12 @@ func (c *Client) probe(ctx context.Context, path string) (*http.Response, error)
 type putResponse struct {
 	Created  *bool
 	Warnings []string
+	Role     struct{ Created *bool } // a role's response is nested
 }
 
-func (r *putResponse) complete() bool { return r.Created != nil }
+func (r *putResponse) complete() bool { return r.Created != nil || r.Role.Created != nil }
+
+func (r *putResponse) created() bool { return *cmp.Or(r.Created, r.Role.Created) }
 
 // found is the response to a DELETE.
 type found struct{ Found bool }

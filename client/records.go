@@ -140,28 +140,17 @@ type PutResult struct {
 	Unconditional bool
 }
 
-// recordPut is the response to a PUT of any kind. That of a role is nested.
-type recordPut struct {
-	putResponse
-	Role putResponse
-}
-
-func (r *recordPut) complete() bool { return r.Created != nil || r.Role.complete() }
-
 // PutRecord creates a record, or replaces all of its settings.
 func (c *Client) PutRecord(ctx context.Context, kind Kind, name string, settings json.Marshaler, condition Condition) (PutResult, error) {
 	path, err := kind.path(name)
 	if err != nil {
 		return PutResult{}, err
 	}
-	var r recordPut
+	var r putResponse
 	if err := c.call(ctx, http.MethodPut, withQuery(path, condition.query()), settings, &r); err != nil {
 		return PutResult{}, err
 	}
-	if r.Created == nil {
-		r.putResponse = r.Role
-	}
-	return PutResult{*r.Created, r.Warnings, condition == Condition{}}, nil
+	return PutResult{r.created(), r.Warnings, condition == Condition{}}, nil
 }
 
 // DeleteOptions change what [Client.DeleteRecord] does.

@@ -72,10 +72,6 @@ func namedRole(w wireRole, name string) Role {
 	return Role(w)
 }
 
-type createdRole struct{ Role putResponse }
-
-func (r *createdRole) complete() bool { return r.Role.complete() }
-
 const rolesPath = "/_security/role"
 
 func rolePath(name string) (string, error) {
@@ -102,24 +98,13 @@ func (c *Client) Roles(ctx context.Context) iter.Seq2[Role, error] {
 
 // PutRole creates or replaces a role, and reports whether it is new.
 func (c *Client) PutRole(ctx context.Context, role Role) (created bool, err error) {
-	path, err := rolePath(role.Name)
-	if err != nil {
-		return false, err
-	}
-	var r createdRole
-	if err := c.call(ctx, http.MethodPut, path, (*wireRole)(&role), &r); err != nil {
-		return false, err
-	}
-	return *r.Role.Created, nil
+	result, err := c.PutRecord(ctx, RoleKind, role.Name, role.Settings(), Condition{})
+	return result.Created, err
 }
 
 // DeleteRole deletes a role. Accounts and users that have it lose its privileges at once.
 func (c *Client) DeleteRole(ctx context.Context, name string) error {
-	path, err := rolePath(name)
-	if err != nil {
-		return err
-	}
-	return c.delete(ctx, path, "role "+name)
+	return c.DeleteRecord(ctx, RoleKind, name, DeleteOptions{})
 }
 
 // RoleNames returns the names of all roles. A caller who only manages some accounts gets those that

@@ -48,7 +48,7 @@ func (c *Client) PutUser(ctx context.Context, u User, password Secret) (created 
 	if err := c.call(ctx, http.MethodPut, userPath(u.Username), body, &r); err != nil {
 		return false, err
 	}
-	return *r.Created, nil
+	return r.created(), nil
 }
 
 // SetPassword changes the password of a user.
