@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/testkit"
 )
 
@@ -50,7 +50,7 @@ func TestReadingStopsAfterManyErrors(t *testing.T) {
 
 func TestAPlanDoesNotRepeatALongKey(t *testing.T) {
 	text := "roles: {r: {metadata: {" + strings.Repeat("k", 1000) + ": {" + numbered(1000, "k%d: 1, ") + "}}}}"
-	if plan := NewPlan(mustRead(t, text), response.Config{}, false).String(); len(plan) > 3*len(text) {
+	if plan := NewPlan(mustRead(t, text), client.Configuration{}, false).String(); len(plan) > 3*len(text) {
 		t.Errorf("the plan for %d bytes has %d", len(text), len(plan))
 	}
 }

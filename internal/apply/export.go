@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/resource"
 	"jeton/internal/safetext"
 )
@@ -20,15 +20,15 @@ import (
 // Export returns a file that applies to the cluster without a change. With namespaces, it has
 // only the records in them. It includes the fields that this release does not know, so that Read
 // refuses the file instead of creating records without them.
-func Export(actual response.Config, namespaces []string) ([]byte, error) {
+func Export(actual client.Configuration, namespaces []string) ([]byte, error) {
 	file, found := mapping(), map[string]bool{}
 	nodes := map[ID]*yaml.Node{}
 	// lists has the records of a kind, by their parent's name. A file without a section would be refused.
 	lists := map[ID]*yaml.Node{{Kind: Account}: mapping()}
-	parentsFirst := func(a, b response.Record) int { return cmp.Compare(a.Name, b.Name) }
+	parentsFirst := func(a, b client.Record) int { return cmp.Compare(a.Name, b.Name) }
 	for _, r := range slices.SortedFunc(slices.Values(actual.Records), parentsFirst) {
 		id := idOf(r)
-		if r.Kind != Role && resource.Find(string(r.Kind)) == nil {
+		if r.Kind != Role && resource.Find(r.Kind) == nil {
 			file.HeadComment = "This file lacks records of kinds that this release does not know: upgrade jeton to export them."
 			continue
 		}

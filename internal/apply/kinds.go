@@ -5,25 +5,25 @@ import (
 	"encoding/json"
 	"strings"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/resource"
 )
 
 // Kind is a kind of record: Role, Token, or the name of a row of resource.Kinds.
-type Kind = response.RecordKind
+type Kind = string
 
 // The kinds that have rules of their own. Files have no tokens: a plan only revokes those of an
 // account that it deletes.
 const (
-	Role         = response.RoleRecord
-	Issuer       = response.IssuerRecord
-	Account      = response.AccountRecord
-	Trust        = response.TrustRecord
-	Token   Kind = "token"
+	Role    = "role"
+	Issuer  = "issuer"
+	Account = "account"
+	Trust   = "trust"
+	Token   = "token"
 )
 
 // rowOf returns a kind's row. It is empty for roles, tokens and the kinds of later releases.
-func rowOf(kind Kind) *resource.Kind { return cmp.Or(resource.Find(string(kind)), &noRow) }
+func rowOf(kind Kind) *resource.Kind { return cmp.Or(resource.Find(kind), &noRow) }
 
 var noRow resource.Kind
 
@@ -31,7 +31,7 @@ var noRow resource.Kind
 func creationOrder() []Kind {
 	order := []Kind{Role}
 	for _, row := range resource.Kinds {
-		if order = append(order, Kind(row.Name)); row == resource.Accounts {
+		if order = append(order, row.Name); row == resource.Accounts {
 			order = append(order, Token)
 		}
 	}
@@ -51,7 +51,7 @@ func sectionsBelow(parent *resource.Kind) (keys []string) {
 	return keys
 }
 
-func kindIn(section string) Kind { return Kind(strings.TrimSuffix(section, "s")) }
+func kindIn(section string) Kind { return strings.TrimSuffix(section, "s") }
 
 // keysOf returns the keys of a record, in the order in which they are exported.
 func keysOf(kind Kind) []string {
@@ -85,9 +85,9 @@ type ID struct {
 	Name string `json:"name"`
 }
 
-func idOf(r response.Record) ID { return ID{r.Kind, r.Name} }
+func idOf(r client.Record) ID { return ID{r.Kind, r.Name} }
 
-func (id ID) String() string { return string(id.Kind) + " " + id.Name }
+func (id ID) String() string { return id.Kind + " " + id.Name }
 
 // Split returns the account that the record is or belongs to, if any, and the rest of its name.
 func (id ID) Split() (account, name string) {
@@ -120,7 +120,7 @@ func (id ID) parent() ID {
 		return ID{}
 	}
 	name := row.Split(id.Name)
-	return ID{Kind(row.Parent.Name), name[:len(name)-1].String()}
+	return ID{row.Parent.Name, name[:len(name)-1].String()}
 }
 
 // needs returns the records that must exist before this one is put.
@@ -131,7 +131,7 @@ func needs(id ID, body json.RawMessage) (needed []ID) {
 	for _, f := range rowOf(id.Kind).Fields {
 		if f.Refers != nil {
 			name, _ := decode(body)[f.Key].(string)
-			needed = append(needed, ID{Kind(f.Refers.Name), name})
+			needed = append(needed, ID{f.Refers.Name, name})
 		}
 	}
 	if parent := id.parent(); parent != (ID{}) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/resource"
 	"jeton/internal/testkit"
 )
@@ -98,7 +98,7 @@ func TestANewKindIsExportedAndItsMistakesAreNamed(t *testing.T) {
 }
 
 func TestWhatALaterReleaseHasAddedIsNotLostSilently(t *testing.T) {
-	actual := response.Config{Records: []response.Record{
+	actual := client.Configuration{Records: []client.Record{
 		{Kind: Account, Name: "shop/a", Body: json.RawMessage(`{"roles":[],"networks":["10.0.0.0/8"]}`)},
 		{Kind: "badge", Name: "shop/a", Body: json.RawMessage(`{}`)},
 	}}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/resource"
 )
 
@@ -88,7 +88,7 @@ type Plan struct {
 // An account that lists its trusts loses the others. With prune, a namespace loses the records that
 // are not wanted, but only of the kinds of which the files have a record there. Records without a
 // namespace, such as roles and issuers, are never deleted.
-func NewPlan(w *Wanted, actual response.Config, prune bool) *Plan {
+func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 	p := &Plan{Steps: []Step{}, caller: actual.Account, order: creationOrder()}
 	existing, managed := byID(actual), map[scope]bool{}
 	for _, id := range slices.SortedFunc(maps.Keys(w.records), byName) { // so that warnings have one order
@@ -142,7 +142,7 @@ func scopeOf(id ID) scope { return scope{cmp.Or(id.parent().Kind, id.Kind), id.n
 
 // keepUnknownFields copies the fields of a later release from the actual record to the wanted one,
 // and reports whether there are any. Files cannot have them, so an update would erase them.
-func (p *Plan) keepUnknownFields(want *wanted, have response.Record) bool {
+func (p *Plan) keepUnknownFields(want *wanted, have client.Record) bool {
 	unknown := decode(have.Body)
 	for _, key := range keysOf(have.Kind) {
 		delete(unknown, key)
@@ -177,8 +177,8 @@ func (p *Plan) postponeWidening() {
 	}
 }
 
-func byID(c response.Config) map[ID]response.Record {
-	records := make(map[ID]response.Record, len(c.Records))
+func byID(c client.Configuration) map[ID]client.Record {
+	records := make(map[ID]client.Record, len(c.Records))
 	for _, r := range c.Records {
 		records[idOf(r)] = r
 	}
@@ -223,7 +223,7 @@ func (p *Plan) Deletions() string {
 	var counts []string
 	total := 0
 	for _, row := range resource.Kinds {
-		n := p.Count(Delete, Kind(row.Name))
+		n := p.Count(Delete, row.Name)
 		if total += n; n > 0 || row == resource.Accounts || row == resource.Trusts {
 			counts = append(counts, fmt.Sprintf("%s (%d)", row.Plural(), n))
 		}

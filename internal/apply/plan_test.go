@@ -8,16 +8,16 @@ import (
 
 	"pgregory.net/rapid"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/safetext"
 	"jeton/security/account"
 )
 
 // clusterWith returns the records of a cluster to which the text was applied.
-func clusterWith(t *testing.T, text string) (c response.Config) {
+func clusterWith(t *testing.T, text string) (c client.Configuration) {
 	t.Helper()
 	for id, r := range mustRead(t, text).records {
-		c.Records = append(c.Records, response.Record{Kind: id.Kind, Name: id.Name, Body: r.body})
+		c.Records = append(c.Records, client.Record{Kind: id.Kind, Name: id.Name, Body: r.body})
 	}
 	return c
 }
@@ -85,9 +85,9 @@ func TestAnExportAppliesWithoutAChange(t *testing.T) {
 	numbers := rapid.SampledFrom([]json.Number{"1.0", "-0", "-0.0", "1e3", "1E-7", "1e20", "0.1", "9007199254740993", "18446744073709551615", "123456789012345678901234"})
 	rapid.Check(t, func(t *rapid.T) {
 		text := func() string { return texts.Draw(t, "text") }
-		var actual response.Config
+		var actual client.Configuration
 		add := func(kind Kind, name string, body any) {
-			actual.Records = append(actual.Records, response.Record{Kind: kind, Name: name, Body: json.RawMessage(compact(body))})
+			actual.Records = append(actual.Records, client.Record{Kind: kind, Name: name, Body: json.RawMessage(compact(body))})
 		}
 		add(Role, "042", account.Descriptor{Description: text(), Metadata: object{"k": object{text(): []any{text(), numbers.Draw(t, "number"), nil, true, object{}}}}})
 		add(Role, "null", account.Descriptor{Global: account.Delegation{Names: []string{"shop/*"}}.Global()})
@@ -130,7 +130,7 @@ func TestATrustThatIsWithdrawnNeverAdmitsToAStrongerAccount(t *testing.T) {
 	} {
 		var got []string
 		for _, s := range NewPlan(mustRead(t, "accounts: {shop/a: "+account+"}"), actual, false).Steps {
-			got = append(got, string(s.Action)+" "+string(s.Kind))
+			got = append(got, string(s.Action)+" "+s.Kind)
 		}
 		if !slices.Equal(got, want) {
 			t.Errorf("%s: %q", account, got)

@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"maps"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/security/trust"
 )
 
 // Cluster is the API of a cluster.
 type Cluster interface {
 	// Config returns the records that the caller may see.
-	Config(ctx context.Context) (response.Config, error)
+	Config(ctx context.Context) (client.Configuration, error)
 	// Check says what would happen to each change, and changes nothing.
-	Check(ctx context.Context, changes []response.Record) ([]response.CheckedChange, error)
+	Check(ctx context.Context, changes []client.Record) ([]client.CheckedChange, error)
 	// Do sends one step. It is called concurrently. The error is ErrConflict if the record is
 	// not the planned one, and an *UnknownError if the change may have been made. Like
 	// Check, it may return a *BusyError.
@@ -89,7 +89,7 @@ func Prepare(ctx context.Context, c Cluster, w *Wanted, o Options) (*Plan, error
 }
 
 // limitIssuers refuses the issuers above the cluster's limit. A node counts only those of one request.
-func limitIssuers(actual response.Config, steps []Step, checked map[ID]response.CheckedChange) {
+func limitIssuers(actual client.Configuration, steps []Step, checked map[ID]client.CheckedChange) {
 	issuers := 0
 	for _, r := range actual.Records {
 		if r.Kind == Issuer {
@@ -101,7 +101,7 @@ func limitIssuers(actual response.Config, steps []Step, checked map[ID]response.
 			continue
 		}
 		if issuers++; issuers > trust.MaxIssuers {
-			checked[s.ID] = response.CheckedChange{Error: fmt.Sprintf("the cluster would have %d issuers, and the limit is %d", issuers, trust.MaxIssuers)}
+			checked[s.ID] = client.CheckedChange{Error: fmt.Sprintf("the cluster would have %d issuers, and the limit is %d", issuers, trust.MaxIssuers)}
 		}
 	}
 }
@@ -120,7 +120,7 @@ func (ps Problems) Complete(ctx context.Context, c Cluster, w *Wanted, o Options
 
 // annotate adds the cluster's warnings and the tokens of deleted accounts to the plan, and returns
 // what prevents it.
-func (p *Plan) annotate(w *Wanted, checked map[ID]response.CheckedChange, o Options) Problems {
+func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Options) Problems {
 	var tokens []Step
 	problems, missingRoles := p.problems, 0
 	for _, s := range p.Steps {
@@ -170,16 +170,16 @@ const (
 
 // check asks the cluster about the steps. A record is checked against those that it needs as
 // they will be, so their steps precede it in the same request.
-func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.CheckedChange, error) {
+func check(ctx context.Context, c Cluster, steps []Step) (map[ID]client.CheckedChange, error) {
 	puts := map[ID]Step{}
 	for _, s := range steps {
 		if s.Action != Delete {
 			puts[s.ID] = s
 		}
 	}
-	checked := make(map[ID]response.CheckedChange, len(steps))
+	checked := make(map[ID]client.CheckedChange, len(steps))
 	for len(steps) > 0 {
-		var batch []response.Record
+		var batch []client.Record
 		size, added := 0, map[ID]bool{}
 		var add func(s Step)
 		add = func(s Step) {
@@ -188,13 +188,13 @@ func check(ctx context.Context, c Cluster, steps []Step) (map[ID]response.Checke
 					add(needed)
 				}
 			}
-			batch = append(batch, response.Record{Kind: s.Kind, Name: s.Name, Body: s.Body})
+			batch = append(batch, client.Record{Kind: s.Kind, Name: s.Name, Body: s.Body})
 			size, added[s.ID] = size+len(s.Name)+len(s.Body), true
 		}
 		for ; len(steps) > 0 && len(batch) < batchChanges && (size == 0 || size+len(steps[0].Body) < batchBytes); steps = steps[1:] {
 			add(steps[0])
 		}
-		var results []response.CheckedChange
+		var results []client.CheckedChange
 		err := untilAccepted(ctx, func() (err error) {
 			results, err = c.Check(ctx, batch)
 			return err

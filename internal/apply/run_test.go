@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"jeton/httpapi/response"
+	"jeton/client"
 	"jeton/internal/testkit"
 )
 
@@ -22,7 +22,7 @@ func (c interrupted) Do(ctx context.Context, _ Step) error {
 func TestAnInterruptedRunFinishesItsRequestsAndStartsNoMore(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
-	plan := NewPlan(mustRead(t, "roles: {r: {}}\naccounts: {shop/a: {}}"), response.Config{}, false)
+	plan := NewPlan(mustRead(t, "roles: {r: {}}\naccounts: {shop/a: {}}"), client.Configuration{}, false)
 	err := plan.Run(ctx, interrupted{interrupt: interrupt}, func(int) {})
 	testkit.WantError(t, err, "stopped after 1 of 2 changes: 0 failed, 0 unknown, 1 not tried\ndone: create role r\n")
 }
@@ -30,10 +30,10 @@ func TestAnInterruptedRunFinishesItsRequestsAndStartsNoMore(t *testing.T) {
 // changed is a cluster that has other records than when the plan was made.
 type changed struct {
 	Cluster
-	now response.Config
+	now client.Configuration
 }
 
-func (c changed) Config(context.Context) (response.Config, error) { return c.now, nil }
+func (c changed) Config(context.Context) (client.Configuration, error) { return c.now, nil }
 
 func (changed) Do(context.Context, Step) error { return nil }
 

@@ -227,7 +227,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/apply",
-		ours:    []string{"httpapi/response", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		ours:    []string{"client", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{

@@ -7,7 +7,6 @@ import (
 	"net/http"
 
 	jetonclient "jeton/client"
-	"jeton/httpapi/response"
 	"jeton/internal/apply"
 	"jeton/internal/cli"
 	"jeton/internal/resource"
@@ -24,13 +23,9 @@ func newConfigAPI(c *cli.Client) configAPI {
 }
 
 // Config implements apply.Cluster.
-func (a configAPI) Config(ctx context.Context) (config response.Config, err error) {
-	all, err := a.client.API.Configuration(cli.Streaming(ctx))
-	err = a.client.ExplainedStream(err, len(all.Records) > 0)
-	config.Account = all.Account
-	for _, r := range all.Records {
-		config.Records = append(config.Records, response.Record{Kind: apply.Kind(r.Kind), Name: r.Name, ETag: r.ETag, Body: r.Body})
-	}
+func (a configAPI) Config(ctx context.Context) (jetonclient.Configuration, error) {
+	config, err := a.client.API.Configuration(cli.Streaming(ctx))
+	err = a.client.ExplainedStream(err, len(config.Records) > 0)
 	if cli.IsStatus(err, http.StatusBadRequest) {
 		err = fmt.Errorf("%w; if the node runs an earlier release, upgrade it", err)
 	}
@@ -38,16 +33,8 @@ func (a configAPI) Config(ctx context.Context) (config response.Config, err erro
 }
 
 // Check implements apply.Cluster.
-func (a configAPI) Check(ctx context.Context, changes []response.Record) ([]response.CheckedChange, error) {
-	records := make([]jetonclient.Record, len(changes))
-	for i, r := range changes {
-		records[i] = jetonclient.Record{Kind: string(r.Kind), Name: r.Name, ETag: r.ETag, Body: r.Body}
-	}
-	results, err := a.client.API.CheckChanges(ctx, records)
-	checked := make([]response.CheckedChange, len(results))
-	for i, result := range results {
-		checked[i] = response.CheckedChange(result)
-	}
+func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]jetonclient.CheckedChange, error) {
+	checked, err := a.client.API.CheckChanges(ctx, changes)
 	return checked, markBusy(a.client.Explained(err))
 }
 
@@ -87,7 +74,7 @@ func send(ctx context.Context, api *jetonclient.Client, s apply.Step) error {
 		return api.RevokeToken(ctx, account, name)
 	}
 	kind := jetonclient.RoleKind
-	if row := resource.Find(string(s.Kind)); row != nil {
+	if row := resource.Find(s.Kind); row != nil {
 		kind = jetonclient.Kind{Name: row.Name, Path: row.Path}
 	}
 	condition := jetonclient.Condition{IfMatch: s.ETag}
