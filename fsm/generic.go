@@ -56,6 +56,12 @@ func (s *State) Records(kind string) iter.Seq[*Record] { return walk(s.records, 
 // HasRecords reports whether there is a record of the kind.
 func (s *State) HasRecords(kind string) bool { return nonEmpty(s.Records(kind)) }
 
+// RecordsVersion is equal for two states only if they have the same records.
+type RecordsVersion struct{ root *tree[*Record] }
+
+// RecordsVersion lets a cache of records outlive the changes of everything else.
+func (s *State) RecordsVersion() RecordsVersion { return RecordsVersion{s.records} }
+
 // RecordWith returns the record of that kind that has the Unique value. It reads all of the kind.
 func (s *State) RecordWith(kind, unique string) (*Record, bool) {
 	for r := range s.Records(kind) {

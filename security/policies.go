@@ -53,25 +53,42 @@ type policyCache struct {
 	mu    sync.RWMutex
 	known map[*fsm.Record]*policy
 	limit int // of len(known), at which the policies of replaced records are dropped
+
+	// byName spares a request the search in a state of that version, which costs more with more services.
+	byName  map[string]*policy
+	version fsm.RecordsVersion
 }
 
 // named returns the policy of a service, or nil if the state does not have it.
 func (c *policyCache) named(state *fsm.State, name string) *policy {
+	c.mu.RLock()
+	p, current := c.byName[name], c.version == state.RecordsVersion()
+	c.mu.RUnlock()
+	if p != nil && current {
+		return p
+	}
 	record, exists := state.Record(resource.Services.Name, name)
 	if !exists {
 		return nil
 	}
 	c.mu.RLock()
-	p := c.known[record]
+	p = c.known[record]
 	c.mu.RUnlock()
-	if p != nil {
-		return p
+	if p == nil {
+		p = newPolicy(record)
 	}
-	p = newPolicy(record)
+	c.add(state, p)
+	return p
+}
+
+func (c *policyCache) add(state *fsm.State, p *policy) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.known == nil {
 		c.known = map[*fsm.Record]*policy{}
+	}
+	if c.version != state.RecordsVersion() {
+		c.byName, c.version = map[string]*policy{}, state.RecordsVersion()
 	}
 	if len(c.known) >= c.limit {
 		maps.DeleteFunc(c.known, func(cached *fsm.Record, _ *policy) bool {
@@ -81,6 +98,5 @@ func (c *policyCache) named(state *fsm.State, name string) *policy {
 		const spare = 64
 		c.limit = len(c.known) + len(c.known)/8 + spare
 	}
-	c.known[record] = p
-	return p
+	c.known[p.record], c.byName[p.record.Name] = p, p
 }

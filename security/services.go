@@ -48,11 +48,10 @@ func (v *serviceVerdict) observed() bool { return v.policy.observes() }
 func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, error) {
 	// This state may be outdated. It only chooses among the trusts of a JWT, and spares a public
 	// request the authentication.
-	v := serviceVerdict{state: s.state.Current()}
-	known := s.directory.policies.named(v.state, r.Service)
-	v.policy = known
+	v := s.verdictIn(s.state.Current(), r)
+	known := v.policy
 	s.audit.describe(ctx, r.Service, &v)
-	if known != nil && known.IsPublic(r.Request) {
+	if v.public {
 		if err := s.judgeRequest(ctx, r, Identity{}, errInvalid, &v); err != nil {
 			return Passage{}, err
 		}
@@ -114,16 +113,21 @@ func (r ServiceRequest) credentials() []string {
 	return bearers
 }
 
+// verdictIn begins a verdict with what does not depend on the caller.
+func (s *Service) verdictIn(state *fsm.State, r ServiceRequest) serviceVerdict {
+	p := s.directory.policies.named(state, r.Service)
+	return serviceVerdict{state: state, policy: p, public: p != nil && p.IsPublic(r.Request)}
+}
+
 // judgeRequest sets the verdict. Like Authorize, it refuses only by an up-to-date state. refused is
 // the error of the authentication.
 func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identity, refused error, v *serviceVerdict) error {
 	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		if state != v.state {
-			v.policy = s.directory.policies.named(state, r.Service)
+			*v = s.verdictIn(state, r)
 		}
-		*v = serviceVerdict{state: state, policy: v.policy, refusal: refused}
-		if v.policy != nil && v.policy.IsPublic(r.Request) {
-			v.public, v.refusal = true, nil
+		if v.refusal = refused; v.public {
+			v.refusal = nil
 		} else if refused == nil {
 			v.judgeCaller(who, r)
 		}
@@ -140,7 +144,7 @@ func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identi
 func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
 	now, err := who.in(v.state)
 	if err != nil {
-		v.refusal = &AuthenticationError{Kind: TokenExpired, Principal: who.Username}
+		v.caller, v.refusal = Identity{}, &AuthenticationError{Kind: TokenExpired, Principal: who.Username}
 		return
 	}
 	now.Roles = now.existingRoles()
