@@ -53,7 +53,10 @@ func CallerFrom(ctx context.Context) (Caller, bool) {
 // Other requests get a 401 or 403. If no node decides within five seconds, they get a 503, and
 // the cause goes to the default logger of log/slog.
 //
-// As behind a gateway, next does not see the Authorization header, and finds the caller in the
+// The credential is in Authorization. A request without that header can have a bare token in
+// X-API-Key instead.
+//
+// As behind a gateway, next does not see the header with the credential, and finds the caller in the
 // headers Remote-User, Remote-Groups, X-Jeton-Token, X-Jeton-Trust and X-Jeton-Subject.
 // [CallerFrom] is more convenient.
 func (c *Client) Protect(next http.Handler, requirements ...string) http.Handler {
@@ -105,7 +108,8 @@ type guard struct {
 }
 
 func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	identity, err := g.check(r)
+	name, authorization := credentialOf(r.Header)
+	identity, err := g.check(r, authorization)
 	if err != nil {
 		g.refuse(w, r, err)
 		return
@@ -117,16 +121,30 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
 	r.Header = withIdentity(r.Header, identity)
+	delete(r.Header, name)
 	g.next.ServeHTTP(w, r)
 }
 
+// credentialOf returns the name of the header with a request's credential, and its values in the
+// form of Authorization.
+func credentialOf(h http.Header) (name string, authorization []string) {
+	const keyHeader = "X-Api-Key"
+	if strings.Join(h["Authorization"], "") != "" || h[keyHeader] == nil {
+		return "Authorization", h["Authorization"]
+	}
+	for _, key := range h[keyHeader] {
+		authorization = append(authorization, "Bearer "+key)
+	}
+	return keyHeader, authorization
+}
+
 // check returns the headers of Jeton's response if the request may pass.
-func (g *guard) check(r *http.Request) (http.Header, error) {
+func (g *guard) check(r *http.Request, authorization []string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), checkTimeout)
 	defer cancel()
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
 	req := &http.Request{Method: http.MethodGet, URL: g.url, Header: http.Header{
-		"Authorization": r.Header["Authorization"],
+		"Authorization": authorization,
 		// For the audit log. The query is left out, because it may contain secrets.
 		"X-Forwarded-For":    {address},
 		"X-Forwarded-Host":   {r.Host},
@@ -139,7 +157,7 @@ func (g *guard) check(r *http.Request) (http.Header, error) {
 	}
 	_ = resp.Body.Close()
 	switch {
-	case resp.Request != nil && !slices.Equal(resp.Request.Header["Authorization"], r.Header["Authorization"]):
+	case resp.Request != nil && !slices.Equal(resp.Request.Header["Authorization"], authorization):
 		// The decision is about this service, so every caller would pass under its name.
 		return nil, errors.New("jeton: Config.Transport has replaced the caller's credential: call Protect on a Client whose transport adds none")
 	case resp.Header.Get("Remote-User") == "": // a wrong address must not let everybody pass

@@ -96,3 +96,27 @@ func TestACallerCannotHideItsIdentityFromAServiceBehindAProxy(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestATokenCanBeInXAPIKey(t *testing.T) {
+	node := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Authorization") != "Bearer valid" {
+			w.WriteHeader(http.StatusUnauthorized)
+		}
+		w.Header().Set("Remote-User", "apps/ci")
+	})
+	handler := connect(t, node.url).Protect(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = fmt.Fprint(w, r.Header["Authorization"], r.Header["X-Api-Key"])
+	}), "account=apps/*")
+	for _, c := range []struct{ authorization, key, want string }{
+		{"", "valid", "[] []"},
+		{"", "wrong", "Unauthorized\n"},
+		{"Bearer valid", "the handler's own", "[] [the handler's own]"},
+		{"Bearer wrong", "valid", "Unauthorized\n"},
+	} {
+		req, w := httptest.NewRequest("GET", "/", nil), httptest.NewRecorder()
+		req.Header = http.Header{"Authorization": {c.authorization}, "X-Api-Key": {c.key}}
+		if handler.ServeHTTP(w, req); w.Body.String() != c.want {
+			t.Errorf("%+v: %q", c, w.Body)
+		}
+	}
+}
