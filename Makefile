@@ -138,10 +138,11 @@ openapi: ## the OpenAPI document against the golden exchanges, a real node and a
 # On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc
 # git python3-pip prometheus skopeo docker-registry. With -v, so that a skip is seen: it says which
 # program is missing.
-gateways: ## what jeton gateway prints, by the real gateways and clients, and by Envoy's types
+gateways: ## what jeton gateway prints, by the real gateways and clients, and by the types of Envoy and of Kubernetes' gateways
 	@command -v caddy >/dev/null || GOBIN="$(CURDIR)/bin" $(GO) install github.com/caddyserver/caddy/v2/cmd/caddy@$(CADDY) || echo "cannot build Caddy"
 	cd test && PATH="$$PATH:$(CURDIR)/bin" $(GO) test ./gateways -v -count 1 -timeout $(TIMEOUT)
 	cd test/gateways/envoy && $(GO) test -timeout $(TIMEOUT) .
+	cd test/gateways/kubernetes && $(GO) test -count 1 -timeout $(TIMEOUT) .
 
 # Never from the cache, which does not see files outside of the module. With -v, so that
 # a skip is seen: it says which program is missing.

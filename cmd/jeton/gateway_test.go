@@ -49,3 +49,39 @@ func TestGatewayReportsAWrongCommandLineBeforeItAsksTheCluster(t *testing.T) {
 	jeton(t, env, "", gatewayArgs("--lua")...).expect(t, exitUsage, "", "only for haproxy and apache")
 	jeton(t, env, "", gatewayArgs()...).expect(t, exitFailed, "", "name the nodes with --node")
 }
+
+func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
+	admin := newOperator(t)
+	for name, body := range map[string]string{
+		"shop/orders":    `{"url":"https://orders.example","upstream":"http://orders.shop.svc:8080"}`,
+		"shop/draft":     `{}`,
+		"billing/ledger": `{"url":"http://ledger.example","upstream":"http://127.0.0.1:8081"}`,
+	} {
+		if a := admin.node.Do(http.MethodPut, "/_jeton/service/"+name, body); a.Status != http.StatusOK {
+			t.Fatalf("%s: %s", name, a.Body)
+		}
+	}
+	for _, name := range []string{"nginx", "haproxy", "caddy", "apache", "traefik", "envoy", "gateway-api"} {
+		o := admin.run("gateway", name, "--services", "shop/*")
+		if o.code != exitOK || !strings.Contains(o.stdout, "shop/orders") || strings.Contains(o.stdout, "ledger") || !strings.Contains(o.stderr, "warning: skipped shop/draft: it needs both") {
+			t.Errorf("%s: %+v", name, o)
+		}
+	}
+	o := admin.run("gateway", "nginx", "--services", "shop/o*", "--services", "billing/*", "--node", "https://a.example:9200")
+	if !strings.Contains(o.stdout, "server a.example:9200;") || strings.Count(o.stdout, "X-Jeton-Require") != 2 {
+		t.Errorf("%+v", o)
+	}
+	admin.run("gateway", "nginx", "--services", "shpo/*").expect(t, exitFailed, "", "shpo/* matches 0")
+	if o := admin.run("gateway", "nginx", "--require", "service=shop/ordres", "--service", "http://127.0.0.1:8080"); !strings.Contains(o.stderr, "did you mean shop/orders?") {
+		t.Errorf("%+v", o)
+	}
+}
+
+func TestGatewayTakesSeveralHostsAndBothKindsOfCredentials(t *testing.T) {
+	o := jeton(t, nil, "", gatewayArgs("--node", "http://127.0.0.1:1", "--host", "a.example", "--host", "b.example", "--token-header", "X-API-Key,Authorization", "--idle-timeout", "10m", "--idle-connections", "64")...)
+	for _, want := range []string{"server_name a.example;", "server_name b.example;", `"" "Bearer $http_x_api_key";`, "proxy_read_timeout 600s;", "keepalive 64;"} {
+		if !strings.Contains(o.stdout, want) {
+			t.Errorf("want %s in %+v", want, o)
+		}
+	}
+}

@@ -9,10 +9,10 @@ import (
 	"crypto/sha256"
 	"embed"
 	"fmt"
-	"net/textproto"
 	"slices"
 	"strings"
 	"text/template"
+	"time"
 
 	"jeton/internal/requirement"
 )
@@ -20,24 +20,33 @@ import (
 //go:embed templates
 var files embed.FS
 
-// Options describe a service, who may reach it, and the cluster that decides.
+// Options describe what is behind a gateway, who may reach it, and the cluster that decides.
 type Options struct {
-	Nodes   []string // URLs, all http or all https
+	Nodes []string // URLs, all http or all https
+
+	// One upstream with a requirement:
 	Require []string // query strings, such as account=apps/ci; all must hold
 	Service string   // URL without a path
+	Hosts   []string // the names by which callers reach the gateway; the default is any
+	// Or services, and the pattern that chose them:
+	Pattern  string
+	Services []Service
 
-	Listen      string // [ADDRESS]:PORT; the default is :80, or :443 with a certificate
-	Host        string // the name by which callers reach the gateway; the default is any
-	Certificate string // the gateway's file with its certificate and key; the default is no TLS
+	Listen      string // [ADDRESS]:PORT; the default is a service's port, or else :80, or :443 with a certificate
+	Certificate string // the gateway's file with its certificate and key; the default is no TLS, unless a service's URL is https
 	CAFile      string // the gateway's file with the nodes' CA; the default is in its directory
 	LuaFile     string // the gateway's file with its Script; the default is in its directory
 	NodeName    string // a name in the certificates of all nodes; the default is SharedName
+	Parent      string // NAMESPACE/NAME of the Gateway in Kubernetes
 
-	GRPC        bool     // the service speaks gRPC
-	WebSocket   bool     // the service accepts WebSockets
-	Public      []string // paths that need no token, with everything below them
-	Preflight   bool     // CORS preflight requests need no token
-	TokenHeader string   // the header with the token, instead of Authorization
+	GRPC        bool          // the service speaks gRPC
+	WebSocket   bool          // the service accepts WebSockets
+	Timeout     time.Duration // how long a response may pause
+	Idle        uint16        // how many idle connections nginx keeps to each upstream; 0 for the default
+	Public      []string      // paths that need no token, with everything below them
+	Preflight   bool          // CORS preflight requests need no token
+	TokenHeader string        // the header with the token, instead of Authorization
+	Bearer      bool          // Authorization counts beside TokenHeader
 }
 
 // SharedName is in every certificate that the cluster's own CA issues to a node.
@@ -51,6 +60,7 @@ type Config struct {
 	Reload string   // the last step, after the CA is in place
 
 	Require requirement.Requirement
+	Skipped []string // a sentence for each service that was left out, also with ErrNoServices
 }
 
 // Names returns the names of the gateways.
@@ -81,10 +91,8 @@ func Generate(name string, o Options) (Config, error) {
 	if err != nil {
 		return Config{}, err
 	}
-	if k.refuse != nil {
-		if err := k.refuse(v); err != nil {
-			return Config{}, err
-		}
+	if len(v.Sites) == 0 {
+		return Config{Skipped: v.skipped}, ErrNoServices
 	}
 	t, err := template.New(name+".tmpl").Funcs(functions).ParseFS(files, "templates/"+name+".tmpl")
 	if err != nil {
@@ -94,21 +102,28 @@ func Generate(name string, o Options) (Config, error) {
 	if err := t.Execute(&text, v); err != nil {
 		return Config{}, err
 	}
-	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile, Require: v.Require}
+	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile, Require: v.Require, Skipped: v.skipped}
 	config.Reload = cmp.Or(k.whenToReload, "Until you reload the gateway, it keeps its previous requirement and CA") + ": " + k.reload
 	if Script(name) != "" {
 		config.Steps = append(config.Steps, "Save its script: jeton gateway "+name+" --lua > "+v.LuaFile)
 	}
-	if warning := k.warning(v); warning != "" {
-		config.Steps = append(config.Steps, warning)
+	if k.notes != nil {
+		config.Steps = append(config.Steps, k.notes(v)...)
+	}
+	if o.Certificate == "" && k.name != GatewayAPI && slices.ContainsFunc(v.Listeners, func(l listener) bool { return l.TLS }) {
+		config.Steps = append(config.Steps, "Some services have https URLs. Save a certificate for all their hosts, followed by its key, as "+v.Certificate+
+			", or name its file with --certificate. If TLS ends before this gateway, give --listen PORT instead.")
 	}
 	return config, nil
 }
 
 var functions = template.FuncMap{
-	"canonical":  textproto.CanonicalMIMEHeaderKey,
-	"digest":     func(s string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(s))) },
-	"kubernetes": inKubernetes,
+	"backward":   slices.Backward[[]site],
+	"digest":     digest,
+	"identifier": identifier,
+	"list":       func(items ...string) []string { return items },
 	"lower":      strings.ToLower,
 	"replace":    func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },
 }
+
+func digest(s string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(s))) }

@@ -10,11 +10,12 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"go.yaml.in/yaml/v3"
 )
 
-var update = flag.Bool("update", false, "write the configurations into docs/gateways.md")
+var update = flag.Bool("update", false, "write the configurations into docs/gateway-configurations.md")
 
 func documented() Options {
 	return Options{
@@ -34,7 +35,7 @@ func generate(t *testing.T, name string, o Options) string {
 }
 
 func TestTheManualShowsWhatTheCommandPrints(t *testing.T) {
-	const path = "../../docs/gateways.md"
+	const path = "../../docs/gateway-configurations.md"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -45,7 +46,12 @@ func TestTheManualShowsWhatTheCommandPrints(t *testing.T) {
 		if at == nil {
 			t.Fatalf("%s has no block for %s", path, name)
 		}
-		want := generate(t, name, documented())
+		o := documented()
+		if name == GatewayAPI {
+			o = withServices(Service{"shop/orders", "https://orders.example", "http://orders.shop.svc:8080"})
+			o.Nodes = []string{"https://jeton.jeton.svc:9200"}
+		}
+		want := generate(t, name, o)
 		if page[at[2]:at[3]] != want && !*update {
 			t.Errorf("%s differs for %s: run go test ./internal/gateway -update", path, name)
 		}
@@ -61,7 +67,7 @@ func TestTheManualShowsWhatTheCommandPrints(t *testing.T) {
 // The test finds the options by reflection, so that a new one cannot skip the checks.
 func TestNoOptionCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
 	valid := documented()
-	valid.Listen, valid.Host, valid.Certificate, valid.CAFile = "127.0.0.1:80", "api.example", "/api.pem", "/ca.crt"
+	valid.Listen, valid.Hosts, valid.Certificate, valid.CAFile = "127.0.0.1:80", []string{"api.example"}, "/api.pem", "/ca.crt"
 	valid.NodeName, valid.Public, valid.TokenHeader = "nodes.example", []string{"/docs"}, "X-API-Key"
 	valid.LuaFile = "/opt/ask.lua"
 	for _, name := range []string{"haproxy", "apache"} {
@@ -70,8 +76,8 @@ func TestNoOptionCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
 		}
 	}
 	for field := range reflect.TypeFor[Options]().Fields() {
-		if field.Type.Kind() == reflect.Bool {
-			continue
+		if field.Type != reflect.TypeFor[string]() && field.Type != reflect.TypeFor[[]string]() {
+			continue // Services has a test of its own
 		}
 		for _, c := range "\n\r\x00 \t\"'`;$#%{}[]()<>|\\!é\u2028" {
 			o := valid
@@ -111,7 +117,7 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 		{"squid", func(*Options) {}, "choose one of nginx, haproxy"},
 		{"nginx", require(), "say who may pass"},
 		{"nginx", require("users=true"), "say who may pass"},
-		{"nginx", require("apps/ci"), "must begin with account="},
+		{"nginx", require("apps/ci"), "must begin with"},
 		{"nginx", require("account=ci"), "account=NAMESPACE/SERVICE"},
 		{"nginx", require("account=apps/ci, apps/cron"), "without spaces"},
 		{"nginx", require("role=a,"), "role=NAME"},
@@ -135,6 +141,14 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 		{"nginx", func(o *Options) { o.TokenHeader = "remote-user" }, "another purpose"},
 		{"nginx", func(o *Options) { o.GRPC, o.WebSocket = true, true }, "exclude each other"},
 		{"nginx", func(o *Options) { o.LuaFile = "/ask.lua" }, "only for haproxy and apache"},
+		{"nginx", func(o *Options) { o.Timeout = time.Millisecond }, "whole seconds"},
+		{"nginx", func(o *Options) { o.Parent = "infra/edge" }, "only for gateway-api"},
+		{"nginx", func(o *Options) { o.Pattern = "*/*" }, "--services excludes"},
+		{"nginx", func(o *Options) { o.Require, o.Public = []string{"service=a/b"}, []string{"/docs"} }, "in the service's record"},
+		{"envoy", func(o *Options) { o.Require, o.TokenHeader = []string{"service=a/b"}, "Key" }, "must be X-API-Key"},
+		{"caddy", func(o *Options) { o.Idle = 64 }, "only for nginx"},
+		{"gateway-api", func(*Options) {}, "only the name of a service"},
+		{"ingress-nginx", func(o *Options) { *o = withServices() }, "retired"},
 		{"apache", func(o *Options) { o.GRPC = true }, "not available for apache"},
 		{"traefik", func(o *Options) { o.TokenHeader = "X-API-Key" }, "not available for traefik"},
 		{"ingress-nginx", func(o *Options) { o.Preflight = true }, "not available for ingress-nginx"},
@@ -151,11 +165,13 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 func TestYAMLConfigurationsAreYAML(t *testing.T) {
 	plain, ingress := documented(), documented()
 	plain.Nodes, plain.Require = []string{"http://[::1]:9200"}, []string{"account=*"}
-	ingress.Host, ingress.Service, ingress.TokenHeader, ingress.GRPC = "API.example", "http://shop.prod.svc.cluster.local", "X-API-Key", true
+	ingress.Hosts, ingress.Service, ingress.TokenHeader, ingress.GRPC = []string{"API.example"}, "http://shop.prod.svc.cluster.local", "X-API-Key", true
 	full := documented()
-	full.Host, full.Certificate, full.Public, full.Preflight, full.GRPC = "api.example", "/api.pem", []string{"/a.b", "/c:"}, true, true
-	for name, o := range map[string]Options{"traefik": full, "envoy": full, "ingress-nginx": ingress} {
-		for _, o := range []Options{plain, o} {
+	full.Hosts, full.Certificate, full.Public, full.Preflight, full.GRPC = []string{"api.example"}, "/api.pem", []string{"/a.b", "/c:"}, true, true
+	services := withServices(Service{"a/b", "https://a.example", "http://a"}, Service{"a/c", "https://a.example/c", "https://c"}, Service{"a/d", "http://d", "http://a"})
+	services.Preflight = true
+	for name, options := range map[string][]Options{"traefik": {full, services}, "envoy": {full, services}, "ingress-nginx": {ingress}} {
+		for _, o := range append(options, plain) {
 			for d := yaml.NewDecoder(strings.NewReader(generate(t, name, o))); ; {
 				var document map[string]any
 				if err := d.Decode(&document); errors.Is(err, io.EOF) {
@@ -200,7 +216,9 @@ func TestTheStepsAndTheManualSayHowEachGatewayLoadsAChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, k := range kinds {
-		config, err := Generate(k.name, documented())
+		o := documented()
+		o.Require = []string{"service=shop/orders"}
+		config, err := Generate(k.name, o)
 		if err != nil || k.reload == "" || !strings.HasSuffix(config.Reload, k.reload) || !strings.Contains(string(page), "`"+k.reload+"`") {
 			t.Errorf("%s: %v, %q", k.name, err, config.Reload)
 		}

@@ -1,18 +1,19 @@
 package gateway
 
 import (
-	"cmp"
 	"errors"
-	"net/netip"
-	"regexp"
+	"slices"
+	"strings"
 )
 
 // kind is a gateway. Its template is templates/NAME.tmpl, and its script, if it needs one,
 // templates/NAME.lua.
 type kind struct {
 	name  string
-	dir   string   // has the CA file and the script by default
+	dir   string   // has the CA file, the certificate and the script by default
 	steps []string // what the operator does with the configuration
+	// notes returns what else the operator must know about this configuration.
+	notes func(values) []string
 	// reload is the command that makes the gateway read its configuration and the CA again.
 	reload       string
 	whenToReload string // if the gateway notices some changes by itself
@@ -20,29 +21,43 @@ type kind struct {
 	refuse func(values) error
 }
 
+// GatewayAPI names the manifests for Kubernetes' Gateway API.
+const GatewayAPI = "gateway-api"
+
 var kinds = []kind{
-	{name: "nginx", dir: "/etc/nginx", reload: "nginx -s reload", steps: []string{
+	{name: "nginx", dir: "/etc/nginx", reload: "nginx -s reload", notes: resolvesOnce, steps: []string{
 		"Save this as /etc/nginx/conf.d/jeton.conf. If another site has the same port, give --host or remove that site.",
 	}},
-	{name: "haproxy", dir: "/etc/haproxy", reload: "systemctl reload haproxy", steps: []string{
+	{name: "haproxy", dir: "/etc/haproxy", reload: "systemctl reload haproxy", notes: resolvesOnce, steps: []string{
 		"Save this as /etc/haproxy/haproxy.cfg, and add your user, chroot and log lines to its global section.",
 	}},
-	{name: "caddy", dir: "/etc/caddy", reload: "caddy reload --force --config /etc/caddy/Caddyfile", steps: []string{
+	{name: "caddy", dir: "/etc/caddy", reload: "caddy reload --force --config /etc/caddy/Caddyfile", notes: neverCuts, steps: []string{
 		"Save this as /etc/caddy/Caddyfile.",
 	}},
 	{name: "apache", dir: "/etc/apache2", reload: "apachectl graceful", refuse: refuseForApache, steps: []string{
 		"Save this as /etc/apache2/sites-enabled/jeton.conf. If another site has the same port, give --host or remove that site.",
 		"Install what it needs: apt install lua-socket lua-sec && a2enmod lua proxy_http setenvif ssl",
 	}},
-	{name: "traefik", dir: "/etc/traefik", reload: "systemctl restart traefik", refuse: refuseForTraefik, steps: []string{
+	{name: "traefik", dir: "/etc/traefik", reload: "systemctl restart traefik", refuse: refuseForTraefik, notes: traefikNotes, steps: []string{
 		"Save this as /etc/traefik/traefik.yml. It is both the static and the dynamic configuration, for Traefik 3.7.",
 	}},
-	{name: "envoy", dir: "/etc/envoy", reload: "systemctl restart envoy", steps: []string{
+	{name: "envoy", dir: "/etc/envoy", reload: "systemctl restart envoy", refuse: refuseOtherKeyHeader, steps: []string{
 		"Save this as /etc/envoy/envoy.yaml.",
 	}},
-	{name: "ingress-nginx", dir: "/etc/jeton", refuse: refuseForIngress, steps: []string{
+	{name: "ingress-nginx", dir: "/etc/jeton", refuse: refuseForIngress, notes: warnOutsideKubernetes, steps: []string{
 		"Merge the first ConfigMap into the controller's own, and apply the rest with kubectl. The gateway's files are those in the controller's pods.",
 	}, reload: "kubectl -n ingress-nginx rollout restart deployment/ingress-nginx-controller", whenToReload: "The controller loads what you apply, but a changed CA needs a restart"},
+	{name: GatewayAPI, refuse: refuseForGatewayAPI, notes: routeNotes, steps: []string{
+		"Save this as routes.yaml. It needs the Gateway API's experimental channel, 1.4 or newer, and a gateway that supports the filter ExternalAuth.",
+	}, reload: "kubectl apply -f routes.yaml", whenToReload: "Apply it, and check that a request without a token gets a 401"},
+}
+
+// refuseSite returns why the gateway cannot serve the site, or nil.
+func (k kind) refuseSite(s site) error {
+	if k.name == GatewayAPI {
+		return refuseRoute(s)
+	}
+	return nil
 }
 
 func refuseForApache(v values) error {
@@ -53,43 +68,38 @@ func refuseForApache(v values) error {
 }
 
 func refuseForTraefik(v values) error {
-	if v.TokenHeader != "" {
-		return errors.New("--token-header is not available for traefik, which cannot move a header's value without a plugin")
+	if v.TokenHeader != "" && !v.Services {
+		return errors.New("--token-header is not available for traefik, which cannot move a header's value without a plugin; a service takes X-API-Key without it")
+	}
+	return refuseOtherKeyHeader(v)
+}
+
+// refuseOtherKeyHeader is for gateways that cannot rename a header of Jeton's response.
+func refuseOtherKeyHeader(v values) error {
+	if v.Services && !strings.EqualFold(v.TokenHeader, keyHeader) {
+		return errors.New("--token-header must be X-API-Key for a service behind this gateway: choose nginx, haproxy, caddy or apache for another header")
 	}
 	return nil
 }
 
-func refuseForIngress(v values) error {
-	switch {
-	case v.Public != "" || v.Preflight:
-		return errors.New("--public and --cors-preflight are not available for ingress-nginx, which would pass on a forged Remote-User where it checks no token")
-	case v.Listen != address{Port: 80}:
-		return errors.New("--listen and --certificate are not available for ingress-nginx: the controller has the ports, and the Ingress names its certificate under tls")
-	case v.Service.TLS:
-		return errors.New("--service must be http for ingress-nginx, which does not verify the service's certificate")
-	case len(v.ID) > 63:
-		return errors.New("--host is too long for the name of a Kubernetes object")
+func resolvesOnce(v values) []string {
+	isName := func(a address) bool { return !a.isIP() && !a.isLoopback() }
+	if slices.ContainsFunc(v.Nodes, isName) || slices.ContainsFunc(v.Upstreams, func(u upstream) bool { return isName(u.address) }) {
+		return []string{"The gateway resolves names only when it loads this file. Reload it when the address of a node or an upstream changes."}
 	}
 	return nil
 }
 
-// warning returns what will keep a valid configuration from working, or "".
-func (k kind) warning(v values) string {
-	ip, _ := netip.ParseAddr(v.Service.Host)
-	if k.name == "ingress-nginx" && (ip.IsLoopback() || v.Service.Host == "localhost") {
-		return "warning: the controller cannot reach a service on loopback; give --service http://NAME.NAMESPACE.svc:PORT"
+func neverCuts(v values) []string {
+	if v.Timeout != 0 {
+		return []string{"--idle-timeout has no effect, because this gateway waits for a quiet service without a limit."}
 	}
-	return ""
+	return nil
 }
 
-// kubernetesService has no name if the service is outside of Kubernetes.
-type kubernetesService struct{ Name, Namespace string }
-
-var serviceHost = regexp.MustCompile(`^([a-z][a-z0-9-]*)(?:\.([a-z0-9-]+)\.svc(?:\..*)?)?$`)
-
-func inKubernetes(a address) kubernetesService {
-	if m := serviceHost.FindStringSubmatch(a.Host); m != nil {
-		return kubernetesService{m[1], cmp.Or(m[2], "default")}
+func traefikNotes(v values) []string {
+	if v.Public != "" || v.Preflight {
+		return append(neverCuts(v), "warning: --public and --cors-preflight need Traefik 3.7.12 or newer, which can remove forged headers such as Remote_User")
 	}
-	return kubernetesService{Namespace: "default"}
+	return neverCuts(v)
 }

@@ -22,7 +22,7 @@ func parseRequirement(flags []string) (requirement.Requirement, error) {
 		pairs = append(pairs, strings.Split(literal.Replace(strings.TrimPrefix(query, "?")), "&")...)
 	}
 	if slices.Contains(pairs, "") { // an unset variable must not drop a condition
-		return nil, errors.New("--require has an empty parameter: each must begin with account=, role=, privilege=, audience=, users= or challenge=")
+		return nil, errors.New("--require has an empty parameter: each must begin with service=, account=, role=, privilege=, audience=, users= or challenge=")
 	}
 	r, err := requirement.Parse(strings.Join(pairs, "&"))
 	if err == nil {
@@ -33,7 +33,7 @@ func parseRequirement(flags []string) (requirement.Requirement, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, errors.New("say who may pass, with --require account=NAMESPACE/SERVICE, role=NAME or privilege=APPLICATION:PRIVILEGE")
+		return nil, errors.New("say who may pass, with --services PATTERN, or with --require account=NAMESPACE/SERVICE, role=NAME or privilege=APPLICATION:PRIVILEGE")
 	case len(r.String()) > maxRequirement:
 		return nil, fmt.Errorf("--require is longer than %d bytes: give the accounts a role, and require that", maxRequirement)
 	}

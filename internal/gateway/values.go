@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"jeton/internal/requirement"
 )
@@ -17,19 +18,58 @@ import (
 // values are checked options, as templates see them.
 type values struct {
 	// ID sets this configuration's names apart from those of another one in the same gateway.
-	ID      string
-	Nodes   []address
-	Require requirement.Requirement
-	Service address
-	Listen  address
+	ID    string
+	Nodes []address
+	// Listeners has the same sites as Sites, by their addresses and hosts.
+	Listeners []listener
+	Sites     []site
+	Upstreams []upstream
+	skipped   []string
 
-	Host, Certificate, TokenHeader string
-	CAFile, NodeName               string // empty if the nodes do not use TLS
-	LuaFile                        string
-	GRPC, WebSocket, Preflight     bool
+	Require requirement.Requirement // of --require; nil with --services
+	Listen  address                 // of --listen, or its default
+	// Services is true if the sites are services. Jeton then reads both kinds of credentials, and
+	// says which of them the upstream gets.
+	Services bool
+	// Callers send their token in TokenHeader if it is set, and in Authorization if Bearer is true.
+	TokenHeader string
+	Bearer      bool
+
+	Certificate, LuaFile       string
+	CAFile, NodeName           string // empty if the nodes do not use TLS
+	GRPC, WebSocket, Preflight bool
+	Timeout                    int // in seconds, of --idle-timeout
+	idle                       int // of --idle-connections
 	// Public is a regular expression, without anchors, for public paths as the client wrote them.
 	Public string
+	Parent object
 }
+
+// keyHeader is where a node looks for a service's credential if Authorization is empty.
+const keyHeader = "X-Api-Key"
+
+// Credentials returns the headers that may have the caller's token.
+func (v values) Credentials() (names []string) {
+	if v.Bearer {
+		names = append(names, "Authorization")
+	}
+	if v.TokenHeader != "" {
+		names = append(names, v.TokenHeader)
+	}
+	return names
+}
+
+// Quiet is how many seconds a response may pause, or 0 for the gateway's default.
+func (v values) Quiet() int {
+	if v.Timeout == 0 && (v.GRPC || v.WebSocket) {
+		return 3600
+	}
+	return v.Timeout
+}
+
+// IdlePerUpstream is how many idle connections nginx keeps to each upstream. They count against
+// its default limit of 768, as do 128 to the nodes, and 40 configurations must leave room for callers.
+func (v values) IdlePerUpstream() int { return cmp.Or(v.idle, min(8, 320/len(v.Upstreams))) }
 
 // address is where a server listens.
 type address struct {
@@ -57,6 +97,11 @@ func (a address) isIP() bool {
 	return err == nil && ip.Zone() == ""
 }
 
+func (a address) isLoopback() bool {
+	ip, _ := netip.ParseAddr(a.Host)
+	return ip.IsLoopback() || a.Host == "localhost"
+}
+
 var (
 	hostName   = regexp.MustCompile(`^\w[\w-]{0,62}(\.\w[\w-]{0,62})*\.?$`)
 	filePath   = regexp.MustCompile(`^(/[\w.@+-]+)+$`)
@@ -67,13 +112,12 @@ var (
 	notInID        = regexp.MustCompile(`[^a-z0-9]+`)
 )
 
+func identifier(text string) string { return notInID.ReplaceAllString(strings.ToLower(text), "_") }
+
 func (o Options) check(k kind) (v values, err error) {
-	v = values{Host: o.Host, Certificate: o.Certificate, TokenHeader: o.TokenHeader, GRPC: o.GRPC, WebSocket: o.WebSocket, Preflight: o.Preflight}
-	if v.Require, err = parseRequirement(o.Require); err != nil {
-		return v, err
-	}
-	if v.Service, err = parseURL("--service", o.Service); err != nil {
-		return v, err
+	v = values{
+		TokenHeader: o.TokenHeader, Bearer: o.Bearer || o.TokenHeader == "", Certificate: cmp.Or(o.Certificate, k.dir+"/jeton.pem"),
+		GRPC: o.GRPC, WebSocket: o.WebSocket, Preflight: o.Preflight, Timeout: int(o.Timeout / time.Second), idle: int(o.Idle),
 	}
 	if v.Nodes, err = parseNodes(o.Nodes); err != nil {
 		return v, err
@@ -94,7 +138,7 @@ func (o Options) check(k kind) (v values, err error) {
 		valid       *regexp.Regexp
 		want        string
 	}{
-		{"--host", o.Host, hostName, "a host name, such as api.example"},
+		{"--parent", o.Parent, objectName, "the NAMESPACE/NAME of a Gateway"},
 		{"--node-name", o.NodeName, hostName, "a host name"},
 		{"--ca-file", o.CAFile, filePath, file},
 		{"--lua-file", o.LuaFile, filePath, file},
@@ -105,22 +149,47 @@ func (o Options) check(k kind) (v values, err error) {
 			return v, fmt.Errorf("%s %q must be %s", c.flag, c.value, c.want)
 		}
 	}
-	switch {
-	case !v.Nodes[0].TLS && (o.CAFile != "" || o.NodeName != ""):
-		return v, errors.New("--ca-file and --node-name have no effect, because the nodes do not use TLS")
-	case o.LuaFile != "" && Script(k.name) == "":
-		return v, errors.New("--lua-file is only for haproxy and apache")
-	case v.Service.TLS && v.Service.isIP():
-		return v, errors.New("--service must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
-	case reservedHeader.MatchString(o.TokenHeader):
-		return v, fmt.Errorf("--token-header cannot be %s, which has another purpose: choose a name such as X-API-Key", o.TokenHeader)
-	case o.TokenHeader != "" && v.Require.Has(requirement.Challenge):
-		return v, errors.New("--token-header and the requirement challenge exclude each other: clients answer a challenge in Authorization")
-	case o.GRPC && o.WebSocket:
-		return v, errors.New("--grpc and --websocket exclude each other: give each protocol its own configuration and port")
+	v.Parent.Namespace, v.Parent.Name, _ = strings.Cut(cmp.Or(o.Parent, "default/gateway"), "/")
+	var sites []site
+	if o.Pattern != "" {
+		sites = v.serviceSites(k, o)
+	} else if sites, err = v.requiredSites(k, o); err != nil {
+		return v, err
 	}
-	v.ID = notInID.ReplaceAllString(strings.ToLower(fmt.Sprintf("jeton %s %s %d", v.Host, v.Listen.Host, v.Listen.Port)), "_")
-	return v, nil
+	v.arrange(sites)
+	if v.Services = o.Pattern != "" || v.Require.Has(requirement.Service); v.Services {
+		v.TokenHeader, v.Bearer = cmp.Or(o.TokenHeader, keyHeader), true
+	}
+	return v, v.conflict(k, o)
+}
+
+// conflict returns why options that are each valid do not work together, or nil.
+func (v values) conflict(k kind, o Options) error {
+	switch {
+	case o.Pattern != "" && (o.Require != nil || o.Service != "" || o.Hosts != nil):
+		return errors.New("--services excludes --require, --service and --host: each service has its own rules, upstream and url")
+	case v.Services && v.Public != "":
+		return errors.New("--public is not for services: list the paths under public in the service's record")
+	case o.Timeout < 0 || o.Timeout%time.Second != 0 || o.Timeout > 24*24*time.Hour:
+		return errors.New("--idle-timeout must be whole seconds and at most 24 days, such as 90s or 1h")
+	case o.Idle != 0 && k.name != "nginx":
+		return errors.New("--idle-connections is only for nginx")
+	case o.Parent != "" && k.name != GatewayAPI:
+		return errors.New("--parent is only for gateway-api")
+	case !v.Nodes[0].TLS && (o.CAFile != "" || o.NodeName != ""):
+		return errors.New("--ca-file and --node-name have no effect, because the nodes do not use TLS")
+	case o.LuaFile != "" && Script(k.name) == "":
+		return errors.New("--lua-file is only for haproxy and apache")
+	case reservedHeader.MatchString(o.TokenHeader):
+		return fmt.Errorf("--token-header cannot be %s, which has another purpose: choose a name such as X-API-Key", o.TokenHeader)
+	case !v.Bearer && v.Require.Has(requirement.Challenge):
+		return errors.New("--token-header and the requirement challenge exclude each other: clients answer a challenge in Authorization")
+	case o.GRPC && o.WebSocket:
+		return errors.New("--grpc and --websocket exclude each other: give each protocol its own configuration and port")
+	case k.refuse != nil:
+		return k.refuse(v)
+	}
+	return nil
 }
 
 // parseURL does not repeat the URL in its error, because it may have a password.

@@ -100,9 +100,8 @@ func (s *site) refusesHostileRequests(t *testing.T, g *gateway) {
 			t.Errorf("%s: the challenge is %q", c.name, challenge)
 		}
 	}
-	if g.ask("GET", "/_auth", "").status == http.StatusOK {
-		t.Error("the gateway's own location answers clients")
-	}
+	g.ask("GET", "/_auth", "").has(t, "the service's own /_auth without a token", 401)
+	g.ask("GET", "/_auth", "", bearer(s.ci)...).shows(t, "the service's own /_auth", asCI)
 	if g.ask("GET", "/", "", bearer("x", bearer(s.ci)...)...).status == http.StatusOK {
 		t.Error("two credentials pass")
 	}

@@ -2,13 +2,9 @@ package gateways
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"encoding/pem"
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -69,6 +65,19 @@ func TestATokenInAnotherHeaderLeavesAuthorizationToTheService(t *testing.T) {
 		g.ask("GET", "/", "", "X-API-Key", s.ci).shows(t, "only the token", asCI)
 		g.ask("GET", "/", "", "X-API-Key", s.cron).has(t, "another account", 403)
 		g.ask("GET", "/", "", bearer(s.ci)...).has(t, "the token in Authorization", 401)
+	})
+}
+
+func TestASiteTakesAKeyAndABearerToken(t *testing.T) {
+	slow(t)
+	s := newSite(t, 1, withTLS)
+	eachProgram(t, func(t *testing.T, p program) {
+		g := s.start(t, p, generator.Options{TokenHeader: "X-API-Key", Bearer: true})
+		g.ask("GET", "/", "", forged("X-API-Key", s.ci)...).shows(t, "a key", asCI)
+		g.ask("GET", "/", "", forged(bearer(s.ci)...)...).shows(t, "a bearer token", asCI)
+		g.ask("GET", "/", "", bearer(s.ci, "X-API-Key", "old")...).shows(t, "both", asCI)
+		g.ask("GET", "/", "", bearer(s.cron, "X-API-Key", s.ci)...).has(t, "Authorization decides", 403)
+		g.ask("GET", "/", "").has(t, "neither", 401)
 	})
 }
 
@@ -144,21 +153,10 @@ func TestAWebSocketIsCheckedOnlyWhenItOpens(t *testing.T) {
 func TestTLSForCallers(t *testing.T) {
 	slow(t)
 	s := newSite(t, 1, withTLS)
-	service := httptest.NewTLSServer(nil) // only for its certificate, which is for example.com
-	service.Close()
-	key, err := x509.MarshalPKCS8PrivateKey(service.TLS.Certificates[0].PrivateKey)
-	if err != nil {
-		t.Fatal(err)
-	}
-	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: service.Certificate().Raw}))
-	roots := x509.NewCertPool()
-	roots.AddCert(service.Certificate())
+	certificate := newCertificate(t, "api.example")
 	eachProgram(t, func(t *testing.T, p program) {
-		file := write(t, t.TempDir(), "api.pem", certificate+string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
-		g := s.start(t, p, generator.Options{Certificate: file, Host: "example.com"})
-		transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DialContext: dialTo(strings.TrimPrefix(g.url, "http://"))}
-		g.url, g.client.Transport = "https://example.com", transport
-		g.ask("GET", "/", "", forged(bearer(s.ci)...)...).shows(t, "with TLS", asCI)
+		g := s.start(t, p, generator.Options{Certificate: certificate.file, Hosts: []string{"api.example"}})
+		g.atTLS("api.example", certificate).ask("GET", "/", "", forged(bearer(s.ci)...)...).shows(t, "with TLS", asCI)
 	})
 }
 
@@ -176,7 +174,7 @@ func TestAServiceWithTLSIsVerified(t *testing.T) {
 		switch p.name {
 		case "haproxy":
 			edits[0] = "@system-ca"
-		case "caddy":
+		case "caddy", "traefik":
 			edits = nil
 			t.Setenv("SSL_CERT_FILE", ca)
 		}

@@ -3,9 +3,11 @@ package gateways
 import (
 	"cmp"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -26,7 +28,7 @@ type program struct {
 }
 
 var nginx = program{name: "nginx", binary: "nginx", write: func(t *testing.T, dir, config string) []string {
-	around := "user root; daemon off; pid " + dir + "/pid; error_log stderr; events {}\nhttp { access_log off; client_max_body_size 10m;\n"
+	around := "user root; daemon off; pid " + dir + "/pid; error_log stderr; events { worker_connections 768; }\nhttp { access_log off; client_max_body_size 10m;\n"
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		around += kind + "_temp_path " + dir + "/" + kind + ";\n"
 	}
@@ -55,6 +57,20 @@ var programs = []program{
 		}
 		return []string{"-D", "FOREGROUND", "-f", write(t, dir, "apache2.conf", around+config)}
 	}},
+	{name: "traefik", binary: "traefik", write: func(t *testing.T, dir, config string) []string {
+		config = strings.ReplaceAll(config, "127.0.0.1:9199", testkit.FreeAddress(t))
+		return []string{"--configFile", write(t, dir, "traefik.yml", config)}
+	}},
+}
+
+// awaitTraefik waits for its routers, which it loads after it has begun to listen.
+func awaitTraefik(t *testing.T, g *gateway) {
+	t.Helper()
+	check := regexp.MustCompile(`http://\S+/_jeton/auth/`).FindString(readFile(t, filepath.Join(g.dir, "traefik.yml")))
+	testkit.Eventually(t, nodetest.Patience, "Traefik's routers", func() bool {
+		status := read(g.client.Get(check)).status
+		return status != 0 && status != http.StatusNotFound
+	})
 }
 
 const apacheModules = "/usr/lib/apache2/modules/"
@@ -110,21 +126,31 @@ func write(t *testing.T, dir, name, text string) (path string) {
 	return path
 }
 
+// generate skips the test if the command refuses an option for this gateway.
+func (p program) generate(t *testing.T, o generator.Options) string {
+	t.Helper()
+	config, err := generator.Generate(p.name, o)
+	if err != nil && strings.Contains(err.Error(), "not available for "+p.name) {
+		t.Skip(err)
+	}
+	if err != nil || config.Skipped != nil {
+		t.Fatal(err, config.Skipped)
+	}
+	return config.Text
+}
+
 // start runs the gateway with the generated configuration, after the operator's edits: pairs of
 // old and new strings.
 func (p program) start(t *testing.T, ca []byte, o generator.Options, edits ...string) *gateway {
 	t.Helper()
 	o.Listen = cmp.Or(o.Listen, testkit.FreeAddress(t))
-	config, err := generator.Generate(p.name, o)
-	if err != nil {
-		t.Fatal(err)
-	}
+	config := p.generate(t, o)
 	for i := 0; i < len(edits); i += 2 {
-		if !strings.Contains(config.Text, edits[i]) {
+		if !strings.Contains(config, edits[i]) {
 			t.Fatalf("the configuration has no %q", edits[i])
 		}
 	}
-	return p.run(t, o.Listen, strings.NewReplacer(edits...).Replace(config.Text), generator.Script(p.name), ca)
+	return p.run(t, o.Listen, strings.NewReplacer(edits...).Replace(config), generator.Script(p.name), ca)
 }
 
 // run runs the gateway, with a temporary directory in place of its own below /etc.
@@ -135,7 +161,11 @@ func (p program) run(t *testing.T, address, config, script string, ca []byte) *g
 	write(t, dir, "jeton.lua", script)
 	cmd := exec.Command(p.binary, p.write(t, dir, strings.ReplaceAll(config, "/etc/"+p.binary, dir))...)
 	cmd.Env = append(os.Environ(), "HOME="+dir, "XDG_DATA_HOME="+dir, "XDG_CONFIG_HOME="+dir)
-	return &gateway{name: p.name, url: "http://" + address, log: serve(t, cmd, address), dir: dir, client: newClient(t)}
+	g := &gateway{name: p.name, url: "http://" + address, log: serve(t, cmd, address), dir: dir, client: newClient(t)}
+	if p.name == "traefik" {
+		awaitTraefik(t, g)
+	}
+	return g
 }
 
 // serve runs a server until the test ends, and returns when it listens.

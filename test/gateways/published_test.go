@@ -24,6 +24,9 @@ func TestPublishedConfigurationsKeepWorking(t *testing.T) {
 	s := newSite(t, 3, withTLS)
 	own := s.create(t, "gateways/apache")
 	eachProgram(t, func(t *testing.T, p program) {
+		if p.name == "traefik" {
+			t.Skip("testdata/published has no configuration for it")
+		}
 		address := testkit.FreeAddress(t)
 		config, want, refused := readFile(t, "testdata/published/"+p.name), asCI, 403
 		if p.name == "apache" { // it introspects tokens

@@ -62,7 +62,7 @@ func TestNginxGivesEachProgramItsOwnRights(t *testing.T) {
 		{"report", "GET", "/orders-secret", "403"},
 		{"report", "GET", "/stock?/orders/", "403"},
 		{"report", "GET", "/stock%3f/orders/", "403"},
-		{"report", "GET", "/_auth", "404"},
+		{"report", "GET", "/_auth", "403"},
 		{"report", "GET /orders/ ", "/stock", "400"},
 		{"report", "get", "/orders", "400"},
 		// A service that compares prefixes would take this for a path below /stock.

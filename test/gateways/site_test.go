@@ -53,6 +53,9 @@ func (s *site) complete(o generator.Options) generator.Options {
 	for _, n := range s.Nodes {
 		o.Nodes = append(o.Nodes, n.URL())
 	}
+	if o.Pattern != "" {
+		return o
+	}
 	if o.Require == nil {
 		o.Require = []string{"account=apps/ci"}
 	}
@@ -141,6 +144,21 @@ func newClient(t *testing.T) *http.Client {
 	c := &http.Client{Transport: &http.Transport{}, Timeout: nodetest.Patience}
 	t.Cleanup(c.CloseIdleConnections)
 	return c
+}
+
+// at returns the gateway as callers reach it by a name.
+func (g *gateway) at(host string) *gateway {
+	named := *g
+	named.url = "http://" + host
+	named.client = &http.Client{Transport: &http.Transport{DialContext: dialTo(strings.TrimPrefix(g.url, "http://")), DisableKeepAlives: true}, Timeout: nodetest.Patience}
+	return &named
+}
+
+// on returns the gateway at another of its addresses.
+func (g *gateway) on(address string) *gateway {
+	other := *g
+	other.url = "http://" + address
+	return &other
 }
 
 // response has the status 0, and the error as its body, if the request failed.

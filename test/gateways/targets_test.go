@@ -1,6 +1,7 @@
 package gateways
 
 import (
+	"fmt"
 	"net"
 	"net/http"
 	"strings"
@@ -10,7 +11,7 @@ import (
 	"jeton/internal/testkit"
 )
 
-// newLenientService answers 200 to anything, also to what Go's server would refuse.
+// newLenientService answers 200 and the target to any request, also to what Go's server would refuse.
 func newLenientService(t *testing.T) (url string) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -23,8 +24,11 @@ func newLenientService(t *testing.T) (url string) {
 			if err != nil {
 				return
 			}
-			_, _ = conn.Read(make([]byte, 4096))
-			_, _ = conn.Write([]byte("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n"))
+			head := make([]byte, 4096)
+			_, _ = conn.Read(head)
+			_, target, _ := strings.Cut(string(head), " ")
+			target, _, _ = strings.Cut(target, " HTTP/")
+			_, _ = fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", len(target), target)
 			_ = conn.Close()
 		}
 	}()

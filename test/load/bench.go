@@ -117,6 +117,7 @@ func (b *bench) startGateway(p *processes, name string, asked authorizer) (strin
 	address := freeAddress()
 	config, err := gateway.Generate(name, gateway.Options{
 		Nodes: asked.urls, CAFile: asked.caFile, Require: []string{requirement}, Service: b.service, Listen: address,
+		Idle: map[string]uint16{"nginx": 128}[name], // as the manual advises for a busy service
 	})
 	if err != nil {
 		return "", err

@@ -16,7 +16,7 @@ import (
 func warnUnknownNames(ctx context.Context, p *cli.Program, c *cli.Client, r requirement.Requirement) {
 	lists := map[string]func(context.Context, *cli.Client) ([]string, error){
 		requirement.Account: accountNames, requirement.Role: func(ctx context.Context, c *cli.Client) ([]string, error) { return c.RoleNames(ctx) },
-		requirement.Privilege: privilegeNames, requirement.Audience: audiences,
+		requirement.Privilege: privilegeNames, requirement.Audience: audiences, requirement.Service: serviceNames,
 	}
 	for _, parameter := range r {
 		list, hasNames := lists[parameter.Name]

@@ -66,8 +66,12 @@ end
 function check(r)
     local env, given = r.subprocess_env, r.headers_in
     if r.method == "CONNECT" then return 405 end -- a tunnel would carry unchecked requests
-    local credentials = given[env.JETON_HEADER or "Authorization"] or ""
-    given[env.JETON_HEADER or "Authorization"] = nil
+    if env.JETON_REFUSE then return tonumber(env.JETON_REFUSE) end
+    if not env.JETON_REQUIRE then return 404 end
+    local bearer, key = "", ""
+    if env.JETON_BEARER or not env.JETON_HEADER then bearer, given.Authorization = given.Authorization or "", nil end
+    if env.JETON_HEADER then key, given[env.JETON_HEADER] = given[env.JETON_HEADER] or "", nil end
+    if bearer == "" and env.JETON_HEADER and not env.JETON_SERVICES then bearer = "Bearer " .. key end
     for name in pairs(r:headers_in_table()) do
         if name:lower():match("^remote%W") or name:lower():match("^x%Wjeton%W") then given[name] = nil end
     end
@@ -80,12 +84,13 @@ function check(r)
     local status, headers = decide(r, table.concat({
         "GET /_jeton/auth/ HTTP/1.1",
         "Host: jeton",
-        "Authorization: " .. (env.JETON_HEADER and "Bearer " or "") .. credentials,
+        "Authorization: " .. bearer,
+        "X-Api-Key: " .. (env.JETON_SERVICES and key or ""),
         "X-Jeton-Require: " .. env.JETON_REQUIRE,
         "X-Forwarded-For: " .. r.useragent_ip,
         "X-Forwarded-Host: " .. (given.Host or ""),
         "X-Forwarded-Method: " .. r.method,
-        "X-Forwarded-Uri: " .. r.unparsed_uri,
+        "X-Forwarded-Uri: " .. r.unparsed_uri:gsub("^https?://[%w.:%[%]-]+/", "/"),
         "\r\n",
     }, "\r\n"))
     if status ~= 200 then
@@ -94,6 +99,12 @@ function check(r)
     end
     for _, name in ipairs {"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"} do
         given[name] = headers[name:lower()]
+    end
+    if env.JETON_SERVICES then
+        for name, from in pairs {Authorization = "authorization", [env.JETON_HEADER] = "x-api-key"} do
+            if headers[from] ~= "" then given[name] = headers[from] end
+        end
+        if given["Remote-User"] == "" then given["Remote-User"], given["Remote-Groups"], given["X-Jeton-Token"] = nil, nil, nil end
     end
     return apache2.DECLINED -- other access rules still apply
 end

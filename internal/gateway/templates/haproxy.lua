@@ -1,4 +1,7 @@
-local idle = {} -- open connections to the proxy that chooses a node
+if jeton_loaded then return end -- each configuration loads this script
+jeton_loaded = true
+
+local pools = {} -- idle connections, by the proxy that chooses a node
 
 local function ask(socket, request)
     local line = socket:send(request) and socket:receive("*l")
@@ -14,6 +17,8 @@ end
 
 core.register_action("jeton", {"http-req"}, function(txn, proxy)
     local request = txn:get_var("txn.jeton_request")
+    local idle = pools[proxy] or {}
+    pools[proxy] = idle
     repeat -- an idle connection may have been closed
         local reused = table.remove(idle)
         local socket = reused or core.tcp()
@@ -33,6 +38,8 @@ core.register_action("jeton", {"http-req"}, function(txn, proxy)
             txn:set_var("txn.jeton_token", headers["x-jeton-token"] or "")
             txn:set_var("txn.jeton_trust", headers["x-jeton-trust"] or "")
             txn:set_var("txn.jeton_subject", headers["x-jeton-subject"] or "")
+            txn:set_var("txn.jeton_authorization", headers["authorization"] or "")
+            txn:set_var("txn.jeton_key", headers["x-api-key"] or "")
             txn:set_var("txn.jeton_challenge", headers["www-authenticate"] or "")
             return txn:set_var("txn.jeton", status)
         end

@@ -24,12 +24,23 @@ import (
 
 func TestEnvoyAcceptsTheConfiguration(t *testing.T) {
 	for name, o := range map[string]gateway.Options{
-		"plain":     {Service: "http://127.0.0.1:8080"},
-		"gRPC":      {Service: "https://shop.example", GRPC: true, Listen: "[::]:8443", Host: "api.example", Certificate: "/etc/envoy/api.pem"},
+		"plain":        {Service: "http://127.0.0.1:8080"},
+		"gRPC":         {Service: "https://shop.example", GRPC: true, Listen: "[::]:8443", Hosts: []string{"api.example", "www.example"}, Certificate: "/etc/envoy/api.pem"},
+		"both headers": {Service: "http://127.0.0.1:8080", TokenHeader: "X-API-Key", Bearer: true},
+		"services": {Pattern: "*/*", Preflight: true, Services: []gateway.Service{
+			{Name: "shop/web", URL: "https://shop.example", Upstream: "http://127.0.0.1:8080"},
+			{Name: "shop/orders", URL: "https://shop.example/orders", Upstream: "https://orders.internal"},
+			{Name: "shop/stock", URL: "http://stock.example", Upstream: "http://127.0.0.1:8080"},
+		}},
 		"WebSocket": {Service: "http://[::1]:8080", WebSocket: true, Public: []string{"/docs", "/robots.txt"}, Preflight: true, TokenHeader: "X-API-Key"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			o.Nodes, o.Require = []string{"https://node0.example:9200", "https://node1.example:9200"}, []string{`role=a "b"`}
+			o.Nodes = []string{"https://node0.example:9200", "https://node1.example:9200"}
+			requirement := "%ROUTE_NAME%"
+			if o.Pattern == "" {
+				// Envoy reads a single percent sign as the start of a variable.
+				o.Require, requirement = []string{`role=a "b"`}, "role=a%%20%%22b%%22"
+			}
 			var check *authz.ExtAuthz
 			var toNodes *tls.UpstreamTlsContext
 			// Range also visits what is packed into typed_config, which ValidateAll does not.
@@ -60,8 +71,7 @@ func TestEnvoyAcceptsTheConfiguration(t *testing.T) {
 			if retry := check.GetHttpService().GetRetryPolicy(); retry.GetRetryOn() != "5xx" || retry.GetNumRetries().GetValue() < 2 {
 				t.Errorf("the retry policy is %v", retry)
 			}
-			// Envoy reads a single percent sign as the start of a variable.
-			if got := check.GetHttpService().GetAuthorizationRequest().GetHeadersToAdd()[0].GetValue(); got != "role=a%%20%%22b%%22" {
+			if got := check.GetHttpService().GetAuthorizationRequest().GetHeadersToAdd()[0].GetValue(); got != requirement {
 				t.Errorf("the requirement is %s", got)
 			}
 			trust := toNodes.GetCommonTlsContext().GetValidationContext()

@@ -1,0 +1,44 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	jetonclient "jeton/client"
+	"jeton/internal/cli"
+	"jeton/internal/gateway"
+	"jeton/internal/resource"
+	"jeton/internal/wildcard"
+)
+
+// matchingServices returns the services that the caller may see, and whose names match one of the
+// patterns, which commas separate.
+func matchingServices(ctx context.Context, c *cli.Client, patterns string) (services []gateway.Service, err error) {
+	kind := jetonclient.Kind{Name: resource.Services.Name, Path: resource.Services.Path}
+	for record, err := range c.API.DescribeRecords(ctx, kind, jetonclient.Filter{}) {
+		var service gateway.Service
+		if err == nil {
+			err = json.Unmarshal(record.JSON, &service)
+		}
+		if err != nil {
+			return nil, c.Explained(err)
+		}
+		service.Name = record.Name
+		for pattern := range strings.SplitSeq(patterns, ",") {
+			if wildcard.MatchStars(strings.TrimSpace(pattern), service.Name) {
+				services = append(services, service)
+				break
+			}
+		}
+	}
+	return services, nil
+}
+
+func serviceNames(ctx context.Context, c *cli.Client) (names []string, err error) {
+	services, err := matchingServices(ctx, c, "*")
+	for _, service := range services {
+		names = append(names, service.Name)
+	}
+	return names, err
+}

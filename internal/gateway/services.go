@@ -1,0 +1,96 @@
+package gateway
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+
+	"jeton/internal/requirement"
+)
+
+// Service is what a gateway needs of a service's record.
+type Service struct{ Name, URL, Upstream string }
+
+// ErrNoServices means that Options.Services has none that the gateway can serve.
+var ErrNoServices = errors.New("there is no service to put behind the gateway")
+
+var (
+	serviceName = regexp.MustCompile(`^[\w.@-]+/[\w.@-]+$`)
+	serviceURL  = regexp.MustCompile(`^([^/]+//[^/]+)((?:/\.*[\w~-][\w.~-]*)*)/?$`)
+)
+
+// serviceSites returns the sites of --services. It leaves out a service that would make the
+// gateway refuse the configuration, and says why in v.skipped.
+func (v *values) serviceSites(k kind, o Options) (sites []site) {
+	v.ID = "jeton_" + digest(o.Pattern+" "+o.Listen)
+	skip := func(name string, why error) {
+		v.skipped = append(v.skipped, fmt.Sprintf("skipped %s: %v", name, why))
+	}
+	type candidate struct {
+		site
+		name string
+		rank int
+	}
+	var candidates []candidate
+	for _, service := range o.Services {
+		s, err := v.serviceSite(service)
+		rank := v.rank(s.Listen)
+		if o.Listen != "" {
+			s.Listen = v.Listen
+		}
+		if err == nil {
+			err = k.refuseSite(s)
+		}
+		if err != nil {
+			skip(service.Name, err)
+			continue
+		}
+		candidates = append(candidates, candidate{s, service.Name, rank})
+	}
+	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.name, b.name)) })
+	ports, owners := map[int]address{}, map[string]string{}
+	for _, c := range candidates {
+		switch port, used := ports[c.Listen.Port]; {
+		case used && port != c.Listen:
+			skip(c.name, fmt.Errorf("other services use port %d for %s; change its url", port.Port, port.Scheme()))
+		case owners[c.ID()] != "":
+			skip(c.name, fmt.Errorf("%s has the same host and path on port %d; give it a gateway or a port of its own", owners[c.ID()], port.Port))
+		case c.Listen.Host == "" && c.Upstream.isLoopback() && c.Upstream.Port == c.Listen.Port:
+			skip(c.name, fmt.Errorf("the gateway and its upstream would both listen on port %d; change one, or give --listen", c.Listen.Port))
+		default:
+			ports[c.Listen.Port], owners[c.ID()] = c.Listen, c.name
+			sites = append(sites, c.site)
+		}
+	}
+	slices.Sort(v.skipped)
+	return sites
+}
+
+// rank orders services that compete for a port, so that an unusual url displaces no usual one.
+func (v *values) rank(url address) int {
+	preferred := []bool{url.Port == v.Listen.Port && url.TLS == v.Listen.TLS, url == address{Port: 443, TLS: true}, url == address{Port: 80}, url.TLS, true}
+	return slices.Index(preferred, true)
+}
+
+// serviceSite checks the record again, because a template must not depend on what a node accepts.
+func (v *values) serviceSite(service Service) (site, error) {
+	parts := serviceURL.FindStringSubmatch(service.URL)
+	switch {
+	case service.URL == "" || service.Upstream == "":
+		return site{}, errors.New("it needs both a url and an upstream, which an administrator sets")
+	case !serviceName.MatchString(service.Name) || parts == nil:
+		return site{}, errors.New("its name or its url has characters that a gateway cannot take")
+	}
+	url, err := parseURL("its url", parts[1])
+	if err != nil || !hostName.MatchString(url.Host) || len(url.Host) > 253 {
+		return site{}, errors.New("its url must have a host name or an IPv4 address")
+	}
+	to, err := parseUpstream("its upstream", service.Upstream)
+	return site{
+		Listen: address{Port: url.Port, TLS: url.TLS}, Host: normalHost(url.Host), Path: parts[2],
+		Require:  requirement.Requirement{{Name: requirement.Service, Value: service.Name}},
+		Upstream: upstream{to, v.ID + "_" + digest(to.URL())},
+	}, err
+}

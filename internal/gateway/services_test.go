@@ -1,0 +1,92 @@
+package gateway
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func withServices(services ...Service) Options {
+	return Options{Nodes: documented().Nodes, Pattern: "*/*", Services: services}
+}
+
+var orders = Service{"shop/orders", "https://orders.example", "http://127.0.0.1:8080"}
+
+func TestAServiceThatCannotBeServedChangesNoOtherEntry(t *testing.T) {
+	const upstream = "http://127.0.0.1:8081"
+	for _, c := range []struct {
+		service     Service
+		listen, why string
+	}{
+		{Service{"a/a", "", upstream}, "", "needs both a url and an upstream"},
+		{Service{"a/a", "https://a.example", ""}, "", "needs both a url and an upstream"},
+		{Service{"a/a", "http://a.example:443", upstream}, "", "other services use port 443 for https"},
+		{Service{"a/a", "http://a.example:8081", upstream}, "", "would both listen on port 8081"},
+		{Service{"a/a", "https://[::1]", upstream}, "", "a host name or an IPv4 address"},
+		{Service{"a/a", "https://a..example", upstream}, "", "a host name or an IPv4 address"},
+		{Service{"a/a", "https://a.example", "https://10.0.0.1"}, "", "IP address"},
+		{Service{"a/a", "https://ORDERS.example.:8443/", upstream}, "8000", "shop/orders has the same host and path"},
+	} {
+		for _, name := range []string{"nginx", "haproxy", "caddy", "apache", "traefik", "envoy"} {
+			alone, both := withServices(orders), withServices(c.service, orders)
+			alone.Listen, both.Listen = c.listen, c.listen
+			config, err := Generate(name, both)
+			if err != nil || config.Text != generate(t, name, alone) || len(config.Skipped) != 1 || !strings.Contains(config.Skipped[0], c.why) {
+				t.Errorf("%s, %v: %v, %q", name, c.service, err, config.Skipped)
+			}
+		}
+	}
+}
+
+func TestNoServiceCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
+	for _, c := range "\n\r\x00 \t\"'`;$#%{}[]()<>|\\!&,=*é\u2028" {
+		odd := "a" + string(c) + "zz"
+		config, err := Generate("nginx", withServices(
+			Service{orders.Name + odd, orders.URL, orders.Upstream},
+			Service{orders.Name, orders.URL + odd, orders.Upstream},
+			Service{orders.Name, orders.URL + "/" + odd, orders.Upstream},
+			Service{orders.Name, orders.URL, "http://" + odd},
+		))
+		if !errors.Is(err, ErrNoServices) || len(config.Skipped) != 4 {
+			t.Errorf("%q: %v, %q", odd, err, config.Skipped)
+		}
+	}
+}
+
+func TestTheStepsSayWhatAConfigurationNeeds(t *testing.T) {
+	public, behindBalancer := documented(), withServices(orders)
+	public.Public, behindBalancer.Listen = []string{"/docs"}, "8000"
+	for _, c := range []struct {
+		gateway string
+		options Options
+		step    string
+		want    bool
+	}{
+		{"traefik", public, "Traefik 3.7.12", true},
+		{"traefik", documented(), "Traefik 3.7.12", false},
+		{"nginx", documented(), "resolves names only when it loads", true},
+		{"haproxy", documented(), "resolves names only when it loads", true},
+		{"nginx", withServices(orders), "/etc/nginx/jeton.pem", true},
+		{"nginx", behindBalancer, "jeton.pem", false},
+		{"gateway-api", withServices(orders), "cannot reach a service on loopback", true},
+	} {
+		config, err := Generate(c.gateway, c.options)
+		if err != nil || slices.ContainsFunc(config.Steps, func(step string) bool { return strings.Contains(step, c.step) }) != c.want {
+			t.Errorf("%s, %q: %v, %q", c.gateway, c.step, err, config.Steps)
+		}
+	}
+}
+
+func BenchmarkGenerateForAThousandServices(b *testing.B) {
+	o := withServices()
+	for i := range 1000 {
+		o.Services = append(o.Services, Service{fmt.Sprint("shop/s", i), fmt.Sprintf("https://s%d.example", i), fmt.Sprintf("http://s%d.internal", i)})
+	}
+	for b.Loop() {
+		if _, err := Generate("nginx", o); err != nil {
+			b.Fatal(err)
+		}
+	}
+}

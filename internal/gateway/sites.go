@@ -1,0 +1,128 @@
+package gateway
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"jeton/internal/requirement"
+)
+
+// listener is an address of the gateway.
+type listener struct {
+	address
+	Hosts []host
+}
+
+// host has the sites that callers reach by one name. A site overrides the earlier ones, which
+// have shorter paths.
+type host struct {
+	Name  string // empty for any
+	Sites []site
+}
+
+// HasPaths reports whether the path of a request chooses the site.
+func (h host) HasPaths() bool { return h.Sites[len(h.Sites)-1].Path != "" }
+
+// site is a way to reach an upstream, with its requirement.
+type site struct {
+	Listen     address
+	Host, Path string // Path has no final slash
+	Require    requirement.Requirement
+	Upstream   upstream
+}
+
+// ID is unique in a gateway, also among the sites of other configurations.
+func (s site) ID() string { return "jeton_" + digest(s.Listen.String()+" "+s.Host+s.Path) }
+
+// ServiceName is NAMESPACE/NAME if the requirement is only that of a service.
+func (s site) ServiceName() string { return s.Require[0].Value }
+
+// Pattern is a regular expression for the site's path and what is below it.
+func (s site) Pattern() string { return "^" + regexp.QuoteMeta(s.Path) + "(/|$)" }
+
+// upstream is where the requests that may pass go. Sites with the same one share its connections.
+type upstream struct {
+	address
+	ID string
+}
+
+// Ambiguous matches, in either case, a part of a path that a gateway and an upstream could read
+// differently. Where the path chooses the site, it could lead past another site's requirement.
+func (values) Ambiguous() string {
+	const needlessEscape = `2[de]|3[0-9]|[46][1-9a-f]|[57][0-9a]|5f|7e`
+	return `(?://|/\.\.?(?:[/?\s]|$)|[;\x5c\x23]|%(?:[01]|2f|3b|5c|25[0-9a-f]|` + needlessEscape + `))`
+}
+
+// arrange groups the sites by their addresses and hosts.
+func (v *values) arrange(sites []site) {
+	slices.SortStableFunc(sites, func(a, b site) int {
+		return cmp.Or(cmp.Compare(a.Listen.Port, b.Listen.Port), cmp.Compare(a.Host, b.Host), cmp.Compare(a.Path, b.Path))
+	})
+	upstreams := map[string]upstream{}
+	for i, s := range sites {
+		if i == 0 || s.Listen != sites[i-1].Listen {
+			v.Listeners = append(v.Listeners, listener{address: s.Listen})
+		}
+		l := &v.Listeners[len(v.Listeners)-1]
+		if len(l.Hosts) == 0 || s.Host != sites[i-1].Host {
+			l.Hosts = append(l.Hosts, host{Name: s.Host})
+		}
+		h := &l.Hosts[len(l.Hosts)-1]
+		h.Sites = append(h.Sites, s)
+		upstreams[s.Upstream.ID] = s.Upstream
+	}
+	v.Sites = sites
+	for _, id := range slices.Sorted(maps.Keys(upstreams)) {
+		v.Upstreams = append(v.Upstreams, upstreams[id])
+	}
+}
+
+// requiredSites returns the sites of --require: one for each host.
+func (v *values) requiredSites(k kind, o Options) (sites []site, err error) {
+	if v.Require, err = parseRequirement(o.Require); err != nil {
+		return nil, err
+	}
+	service, err := parseUpstream("--service", o.Service)
+	if err != nil {
+		return nil, err
+	}
+	var names []string
+	for _, name := range o.Hosts {
+		if name != "" && !hostName.MatchString(name) {
+			return nil, fmt.Errorf("--host %q must be a host name, such as api.example", name)
+		}
+		if name = normalHost(name); name != "" && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if names == nil {
+		names = []string{""}
+	}
+	v.ID = identifier(fmt.Sprintf("jeton %s %s %d", names[0], v.Listen.Host, v.Listen.Port))
+	if strings.ContainsAny(names[0], "-_") || (address{Host: names[0]}).isIP() { // another host could have the same identifier
+		v.ID += "_" + digest(names[0])[:8]
+	}
+	for _, name := range names {
+		s := site{Listen: v.Listen, Host: name, Require: v.Require, Upstream: upstream{service, v.ID + "_service"}}
+		if err := k.refuseSite(s); err != nil {
+			return nil, err
+		}
+		sites = append(sites, s)
+	}
+	return sites, nil
+}
+
+func normalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
+
+func parseUpstream(what, url string) (address, error) {
+	a, err := parseURL(what, url)
+	if err == nil && a.TLS && a.isIP() {
+		err = errors.New(what + " must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
+	}
+	return a, err
+}
