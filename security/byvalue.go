@@ -204,13 +204,10 @@ func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
 		} else {
 			err = s.Authorize(ctx, who, account.ActionInvalidateToken)
 		}
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case named.Kind == token.RefreshToken:
-			return s.oauth.ledger.RevokeGrant(ctx, t)
 		}
-		return s.oauth.ledger.Revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+		return s.oauth.ledger.RevokePresented(ctx, t, named.Kind)
 	}
 	return f
 }

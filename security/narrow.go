@@ -9,6 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
+	"jeton/security/internal/reduction"
 )
 
 // A narrow credential has only some of its owner's roles, and a bound one is valid only for some
@@ -64,12 +65,7 @@ func checkRoleLimit(principal string, roles []string) (faults []string) {
 	case len(roles) > account.MaxRoles:
 		return []string{fmt.Sprintf("a credential may not name more than %d roles, but [%d] were given", account.MaxRoles, len(roles))}
 	}
-	for _, name := range roles {
-		if err := account.CheckName("role", name); err != nil {
-			return []string{err.Error()}
-		}
-	}
-	return nil
+	return wrongRoleNames(roles)
 }
 
 // checkNotWider keeps a narrow credential from getting a wider one of its own account. Every
@@ -84,8 +80,7 @@ func (s *Service) checkNotWider(ctx context.Context, who Identity, action, princ
 
 // widening is checkNotWider without the audit event.
 func widening(who Identity, action, principal string, roles []string) error {
-	if who.limit == nil || !who.ServiceAccount || who.Username != principal ||
-		roles != nil && len(intersection(roles, who.limit)) == len(roles) {
+	if who.limit == nil || !who.ServiceAccount || who.Username != principal || reduction.WithinLimit(roles, who.limit) {
 		return nil
 	}
 	return &PermissionError{Action: action, Caller: who, Outside: fmt.Sprintf(

@@ -132,8 +132,5 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 			return err
 		}
 	}
-	if v.oauth.Kind == token.RefreshToken {
-		return s.oauth.ledger.RevokeGrant(ctx, t)
-	}
-	return s.oauth.ledger.Revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+	return s.oauth.ledger.RevokePresented(ctx, t, v.oauth.Kind)
 }

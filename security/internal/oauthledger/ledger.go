@@ -57,6 +57,14 @@ func (l *Ledger) InvalidateOne(ctx context.Context, secret token.Secret, kind to
 	return l.Propose(ctx, c)
 }
 
+// RevokePresented revokes an access token alone, and a refresh token with all tokens of its grant.
+func (l *Ledger) RevokePresented(ctx context.Context, t *fsm.OAuthToken, kind token.OAuthKind) error {
+	if kind == token.RefreshToken {
+		return l.RevokeGrant(ctx, t)
+	}
+	return l.Revoke(ctx, fsm.InvalidateOAuthToken{ID: t.ID, Access: t.Access})
+}
+
 // InvalidateAll invalidates all valid tokens, and counts them. An empty name means all names.
 func (l *Ledger) InvalidateAll(ctx context.Context, username, realm string) (done int, err error) {
 	c := &fsm.InvalidateOAuthTokens{Username: username, Realm: realm, By: rand.Text(), Now: l.Now().UnixMilli()}
