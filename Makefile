@@ -53,6 +53,7 @@ check: format vet lint api vuln cross clients openapi test race monitoring compo
 
 generate: ## write the client's types and the generated documents again
 	$(GO) test ./internal/resource ./httpapi/response ./internal/openapi ./internal/gateway -update
+	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }

@@ -35,9 +35,11 @@ func TestLinksAndAnchorsExist(t *testing.T) {
 	}
 }
 
+// A generated page is for looking things up, and may have any length.
 func TestNoPageIsTooLong(t *testing.T) {
 	for _, page := range pages(t, repository) {
-		if words := len(strings.Fields(read(t, repository, page))); words > maxWords {
+		text := read(t, repository, page)
+		if words := len(strings.Fields(text)); words > maxWords && !strings.HasPrefix(text, "<!-- Generated ") {
 			t.Errorf("%s has %d words, more than %d; split it by topic", page, words, maxWords)
 		}
 	}
