@@ -18,6 +18,9 @@ import (
 	"jeton/internal/testissuer"
 )
 
+// idleConnections is what the manual advises for nginx in front of a busy service.
+const idleConnections = 128
+
 // authorizer is what a gateway asks about each request.
 type authorizer struct {
 	processes
@@ -117,7 +120,7 @@ func (b *bench) startGateway(p *processes, name string, asked authorizer) (strin
 	address := freeAddress()
 	config, err := gateway.Generate(name, gateway.Options{
 		Nodes: asked.urls, CAFile: asked.caFile, Require: []string{requirement}, Service: b.service, Listen: address,
-		Idle: map[string]uint16{"nginx": 128}[name], // as the manual advises for a busy service
+		Idle: map[string]uint16{"nginx": idleConnections}[name],
 	})
 	if err != nil {
 		return "", err

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first two and the last on one cluster.
-var parts = []string{"gateway", "workload", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first three and the last on one cluster.
+var parts = []string{"gateway", "workload", "services", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -72,7 +72,12 @@ func measure(dir string) error {
 			return fmt.Errorf("workload: %w", err)
 		}
 	}
-	if slices.ContainsFunc(parts[2:], wanted) {
+	if wanted("services") {
+		if err := measureServices(dir); err != nil {
+			return fmt.Errorf("services: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[3:], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}
