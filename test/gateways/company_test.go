@@ -200,12 +200,17 @@ type team struct {
 	gateway        *gateway
 }
 
-func (c *company) newTeam(t *testing.T, name string) *team {
+// logIn returns a team that has only its token.
+func (c *company) logIn(t *testing.T, name string) *team {
 	as := *c.admin
 	as.env = slices.DeleteFunc(slices.Clone(as.env), func(v string) bool { return strings.HasPrefix(v, "JETON_PASSWORD=") })
 	token := strings.TrimSpace(c.admin.jeton(t, "token", "create", "teams/"+name, "pipeline"))
 	as.env = append(as.env, "JETON_TOKEN="+token)
-	team := &team{processes: &as, token: token, node: c.nodes[0], dir: t.TempDir()}
+	return &team{processes: &as, token: token, node: c.nodes[0], dir: t.TempDir()}
+}
+
+func (c *company) newTeam(t *testing.T, name string) *team {
+	team := c.logIn(t, name)
 
 	// The keys come from a spreadsheet, which has some values, and only the hashes of others.
 	accounts, keys := "accounts:\n", "\ufeffaccount;name;value;sha256\r\n"
