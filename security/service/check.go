@@ -123,10 +123,17 @@ func checkPath(pattern string) string {
 		return "have no encoded *"
 	case slices.ContainsFunc(path, func(segment string) bool { return segment != "*" && strings.Contains(segment, "*") }):
 		return "use * only for a whole segment; a path already covers everything below it"
-	case slices.ContainsFunc(path, func(segment string) bool { return strings.HasPrefix(segment, "{") && strings.HasSuffix(segment, "}") }):
-		return "write * for a segment that varies, not a name in braces"
+	case slices.ContainsFunc(path, isPlaceholder):
+		return "write * for a segment that varies, not a name in braces or after a colon"
+	case strings.Contains(pattern, ",/"):
+		return "be one path: give each path as its own value"
 	}
 	return ""
+}
+
+// isPlaceholder recognizes the variables of web frameworks, which would match only themselves.
+func isPlaceholder(segment string) bool {
+	return strings.HasPrefix(segment, ":") || strings.HasPrefix(segment, "{") && strings.HasSuffix(segment, "}")
 }
 
 func hasQuery(segment string) bool {
