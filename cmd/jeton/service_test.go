@@ -227,8 +227,10 @@ services:
 		"{allow: {web: {accounts: }}}":   "[accounts] is empty",
 		"{allow: {web: {account: a/b}}}": `did you mean "accounts"`,
 		"{allow: {web: {accounts: a/b, paths: []}}}": "[paths] is empty",
-		"{mode: }": "mode has no value",
-		"{url: }":  "url has no value",
+		"{allow: {web: {accounts: [*/*]}}}":          "begins with '*': put it in quotes",
+		"\n    public:\n      - */healthz":           "4: the line has a value that begins with '*'",
+		"{mode: }":                                   "mode has no value",
+		"{url: }":                                    "url has no value",
 	} {
 		w.prints(w.apply("services:\n  shop/orders: "+value), exitFailed, "nothing was changed", reason)
 	}

@@ -90,8 +90,11 @@ var (
 	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
 	markdownFence     = regexp.MustCompile("(?m)^```")
 	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
+	leadingStar       = regexp.MustCompile(`(?m)^[^#\n]*([\[,] *|[:-] +)\*([^\w-]|$)`)
 	libraryError      = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(.*)`)
 )
+
+const unquotedStar = "has a value that begins with '*': put it in quotes"
 
 // explain turns an error of the library into a SyntaxError.
 func explain(text string, err error) *SyntaxError {
@@ -107,7 +110,7 @@ func explain(text string, err error) *SyntaxError {
 		return &SyntaxError{max(line, 1), "is nested too deeply"}
 	case isAlias:
 		name, _, _ := strings.Cut(anchor, "'")
-		return &SyntaxError{lineAt(max(strings.Index(text, "*"+name), 0)), "has a value that begins with '*': put it in quotes"}
+		return &SyntaxError{lineAt(max(strings.Index(text, "*"+name), 0)), unquotedStar}
 	}
 	// The library's line is often that of the enclosing value, so look from there on.
 	from := 0
@@ -121,6 +124,7 @@ func explain(text string, err error) *SyntaxError {
 	}{
 		{tabIndent, []string{"cannot start any token", "tab character"}, "is indented with a tab, which YAML does not allow: use spaces"},
 		{markdownFence, []string{"cannot start any token"}, "is a Markdown code fence, which is not part of the YAML: remove it"},
+		{leadingStar, []string{"expected alphabetic or numeric"}, unquotedStar},
 		{flowPlaceholder, []string{"expected ','"}, `has a placeholder between [ and ]: put it in quotes, as in ["${NAME}"]`},
 	} {
 		for _, symptom := range cause.symptoms {
