@@ -72,6 +72,9 @@ func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
 		t.Errorf("%+v", o)
 	}
 	admin.run("gateway", "nginx", "--services", "shpo/*").expect(t, exitFailed, "", "shpo/* matches 0")
+	if o := admin.run("gateway", "nginx", "--services", "shop/*", "--services", "biling/*"); o.code != exitOK || !strings.Contains(o.stderr, "warning: --services biling/* matches no service") {
+		t.Errorf("%+v", o)
+	}
 	if o := admin.run("gateway", "nginx", "--require", "service=shop/ordres", "--service", "http://127.0.0.1:8080"); !strings.Contains(o.stderr, "did you mean shop/orders?") {
 		t.Errorf("%+v", o)
 	}

@@ -113,6 +113,7 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 			if err := printGateway(p, args[0], o); err != nil {
 				return err
 			}
+			warnUnmatched(p, o)
 			warnUnknownNames(ctx, p, c, draft.Require)
 			return nil
 		})(cmd, args)

@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	jetonclient "jeton/client"
@@ -33,6 +34,16 @@ func matchingServices(ctx context.Context, c *cli.Client, patterns string) (serv
 		}
 	}
 	return services, nil
+}
+
+// warnUnmatched names misspelt patterns, whose services the configuration would silently lack.
+func warnUnmatched(p *cli.Program, o gateway.Options) {
+	for pattern := range strings.SplitSeq(o.Pattern, ",") {
+		pattern = strings.TrimSpace(pattern)
+		if pattern != "" && !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
+			p.Notef("warning: --services %s matches no service that you may see; jeton service list shows them", cli.Visible(pattern))
+		}
+	}
 }
 
 func serviceNames(ctx context.Context, c *cli.Client) (names []string, err error) {
