@@ -205,7 +205,7 @@ func TestAPartlyAppliedRequestIsUnknown(t *testing.T) {
 		{[]error{nil, ErrTooLarge}, ErrOutcomeUnknown},
 		{[]error{ErrNoLeader, ErrOutcomeUnknown}, ErrOutcomeUnknown},
 	} {
-		if got := bulk.Error(c.errs); !errors.Is(got, c.want) || errors.Is(got, ErrNoLeader) != (c.want == ErrNoLeader) {
+		if got := bulk.Error(c.errs); !errors.Is(got, c.want) || errors.Is(got, ErrNoLeader) != errors.Is(c.want, ErrNoLeader) {
 			t.Errorf("%v together are %v, want %v", c.errs, got, c.want)
 		}
 	}

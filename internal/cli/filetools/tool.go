@@ -91,7 +91,7 @@ func (t *localTool) prepare(cmd *cobra.Command, noDir int) (dir string, s settin
 
 func (t *localTool) warn(warnings []string) {
 	if !t.silent {
-		t.Program.Warn(warnings)
+		t.Warn(warnings)
 	}
 }
 

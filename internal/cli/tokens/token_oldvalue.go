@@ -50,12 +50,12 @@ func newTokenListing(p *cli.Program, c *cli.Client, output *cli.Choice, header [
 
 func (l *tokenListing) add(t TokenInfo) error {
 	l.old.Add(t)
-	return l.Listing.Add(t)
+	return l.Add(t)
 }
 
 func (l *tokenListing) finish(err error) error {
 	defer l.warn(&l.old)
-	return l.Listing.Finish(err)
+	return l.Finish(err)
 }
 
 // confirmRotation asks before a rotation revokes an old value that is in use. Without a terminal
