@@ -29,15 +29,11 @@ func (c *console) cutOff(r *request, kind *resource.Kind, name string, settings 
 	if v.Denied != nil { // the real change is refused, and audited
 		return nil, nil
 	}
-	for _, warning := range v.Warnings {
-		switch first, _, _ := strings.Cut(warning, " "); {
-		case strings.HasPrefix(warning, "this service is only observed"), strings.HasPrefix(warning, "these rules have admitted no call"):
-			// These cut nobody off, and the service's page always shows them.
-		case strings.Contains(first, "/"): // an account's name keeps its spelling
-			losses = append(losses, warning+".")
-		default:
-			losses = append(losses, capital(warning)+".")
+	for _, warning := range v.Losses {
+		if first, _, _ := strings.Cut(warning, " "); !strings.Contains(first, "/") { // an account's name keeps its spelling
+			warning = capital(warning)
 		}
+		losses = append(losses, warning+".")
 	}
 	return losses, v.Err
 }

@@ -109,7 +109,10 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		if err := ctx.Err(); err != nil {
 			return answer{}, err
 		}
-		checked := response.CheckedChange{Error: reason(v.Err), Denied: reason(v.Denied), Warnings: v.Warnings, MissingRoles: v.MissingRoles, Tokens: v.Tokens}
+		checked := response.CheckedChange{
+			Error: reason(v.Err), Denied: reason(v.Denied), Warnings: v.Warnings,
+			MissingRoles: v.MissingRoles, Tokens: v.Tokens, CutsOffRecentCaller: v.CutsOffRecentCaller,
+		}
 		if v.Completed != nil {
 			checked.Body = rawJSON(v.Completed)
 		}

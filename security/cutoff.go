@@ -11,28 +11,39 @@ import (
 	"jeton/security/service"
 )
 
-// warnOfCutOff adds to the warnings of a change that has just been rehearsed: the callers that have lost
-// access since the state before it.
-func (r *Rehearsal) warnOfCutOff(ctx context.Context, c *change, before *fsm.State) error {
+// verdictOn returns the verdict on a change that has just been rehearsed. It names the callers that have
+// lost access since the state before it.
+func (r *Rehearsal) verdictOn(ctx context.Context, c *change, before *fsm.State) Verdict {
+	impact, err := r.impactOf(ctx, c, before)
+	if err != nil {
+		return Verdict{Err: err}
+	}
+	return Verdict{
+		Denied: r.denied, Completed: c.completed,
+		Warnings: append(c.warnings, impact.Warnings...), Losses: impact.Losses, CutsOffRecentCaller: impact.Recent,
+	}
+}
+
+func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) (calls.Impact, error) {
 	name := c.name.String()
 	switch c.kind {
 	case resource.Services:
 		if err := r.gatherCalls(ctx); err != nil {
-			return err
+			return calls.Impact{}, err
 		}
 		accounts := func(principal string) calls.Account { return r.accountIn(r.state, principal) }
-		c.warnings = append(c.warnings, r.calls.ServiceChange(name, r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name), accounts)...)
+		return r.calls.ServiceChange(name, r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name), accounts), nil
 	case resource.Accounts:
 		was, is := r.accountIn(before, name), r.accountIn(r.state, name)
 		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
-			return nil
+			return calls.Impact{}, nil
 		}
 		if err := r.gatherCalls(ctx); err != nil {
-			return err
+			return calls.Impact{}, err
 		}
-		c.warnings = append(c.warnings, r.calls.AccountChange(was, is, r.s.policiesIn(r.state))...)
+		return r.calls.AccountChange(was, is, r.s.policiesIn(r.state)), nil
 	}
-	return nil
+	return calls.Impact{}, nil
 }
 
 // gatherCalls asks the nodes once for all changes of the rehearsal.

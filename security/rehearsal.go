@@ -33,6 +33,10 @@ type Verdict struct {
 	Tokens       []string // of an account that would be deleted
 	// Completed has the settings with what the cluster would add, if it adds anything to their kind.
 	Completed resource.Settings
+	// Losses are the Warnings that say who would or may lose access to a service.
+	Losses []string
+	// CutsOffRecentCaller is set if one of those has called in the last 7 days.
+	CutsOffRecentCaller bool
 }
 
 // Rehearse needs only the privilege to read, so that a caller who may change nothing can still
@@ -99,13 +103,11 @@ func (r *Rehearsal) Put(ctx context.Context, kind *resource.Kind, name resource.
 	c := &change{s: r.s, target: r, who: r.who, kind: kind, name: name, settings: settings}
 	before := r.state
 	_, err := c.put(ctx)
+	v := Verdict{Err: err}
 	if err == nil {
-		err = r.warnOfCutOff(ctx, c, before)
+		v = r.verdictOn(ctx, c, before)
 	}
-	v := Verdict{Denied: r.denied, Warnings: c.warnings, Completed: c.completed}
-	if err != nil {
-		v = Verdict{Err: err}
-	} else if kind == resource.Accounts && r.mayGive(c) { // a delegate must not learn about the roles of others
+	if v.Err == nil && kind == resource.Accounts && r.mayGive(c) { // a delegate must not learn about the roles of others
 		v.MissingRoles = r.missingRoles(storeOf(kind).roles(settings))
 	}
 	r.verdicts[resource.Ref{Kind: kind, Name: name.String()}] = v
@@ -153,14 +155,11 @@ func (r *Rehearsal) Delete(ctx context.Context, kind *resource.Kind, name resour
 	c := &change{s: r.s, target: r, who: r.who, kind: kind, name: name, force: kind == resource.Accounts}
 	before := r.state
 	found, err := c.delete(ctx)
-	if err == nil {
-		err = r.warnOfCutOff(ctx, c, before)
-	}
 	if err != nil {
 		return Verdict{Err: err}
 	}
-	v := Verdict{Denied: r.denied, Warnings: c.warnings}
-	if !found || kind != resource.Accounts {
+	v := r.verdictOn(ctx, c, before)
+	if v.Err != nil || !found || kind != resource.Accounts {
 		return v
 	}
 	for t := range r.state.ServiceTokens(name.String()) {

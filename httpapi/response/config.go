@@ -49,4 +49,6 @@ type CheckedChange struct {
 	MissingRoles []string `json:"missing_roles,omitempty"`
 	// Tokens are the names of the service tokens of an account that would be deleted.
 	Tokens []string `json:"tokens,omitempty"`
+	// CutsOffRecentCaller is set if a service would or may refuse a caller of the last 7 days.
+	CutsOffRecentCaller bool `json:"cuts_off_recent_caller,omitempty"`
 }

@@ -61,7 +61,7 @@ Content-Type: application/json
 {"changes":[{"kind":"service","name":"shop/orders"}]}
 --- 200
 
-{"changes":[{"warnings":["apps/worker called this less than a minute ago, 2 times this week, and would be refused","an unknown caller at 192.0.2.7 called this less than a minute ago, 1 time this week, and would be refused","the path [/healthz] would no longer be public; calls of public paths are not counted, so it may have callers","the nodes [node3] did not report their latest calls, so this may cut off further callers"]}]}
+{"changes":[{"warnings":["apps/worker called this less than a minute ago, 2 times this week, and would be refused","an unknown caller at 192.0.2.7 called this less than a minute ago, 1 time this week, and would be refused","the path [/healthz] would no longer be public; calls of public paths are not counted, so it may have callers","the nodes [node3] did not report their latest calls, so this may cut off further callers"],"cuts_off_recent_caller":true}]}
 
 === the callers of a service that does not exist
 GET /_jeton/service/shop/carts/_callers

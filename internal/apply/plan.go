@@ -77,6 +77,8 @@ type Plan struct {
 	Steps []Step `json:"steps"`
 	// Warnings are about what is allowed, but probably not meant.
 	Warnings []string `json:"warnings,omitempty"`
+	// CutsOffRecentCaller is set if a service would or may refuse a caller of the last 7 days.
+	CutsOffRecentCaller bool `json:"cuts_off_recent_caller,omitempty"`
 
 	caller   string   // the service account that runs the plan, if it is one
 	order    []Kind   // see creationOrder

@@ -136,6 +136,7 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Option
 		case s.Action == Delete && s.ID == ID{Account, p.caller} && !o.CompareOnly:
 			problems = append(problems, Problem{Text: fmt.Sprintf("--prune would delete %s, which you are signed in as: add it to the files", s.ID)})
 		}
+		p.CutsOffRecentCaller = p.CutsOffRecentCaller || result.CutsOffRecentCaller
 		for _, warning := range result.Warnings {
 			p.warn(want.about(warning), "%s: %s", s.ID, warning)
 		}

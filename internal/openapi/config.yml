@@ -115,6 +115,7 @@ components:
         warnings: {$ref: Strings}
         missing_roles: {$ref: Strings, description: The roles that it names and that do not exist.}
         tokens: {$ref: Strings, description: The tokens of an account that would be deleted.}
+        cuts_off_recent_caller: {type: boolean, description: A service would or may refuse a caller of the last 7 days.}
     AuditEvents:
       type: object
       required: [nodes, more, events]

@@ -146,7 +146,7 @@ func inputFiles(p *cli.Program, path string) (apply.Found, error) {
 func confirm(p *cli.Program, plan *apply.Plan, prune bool) error {
 	deletions := plan.Deletions()
 	if !prune || deletions == "" {
-		return p.ConfirmCutOff(plan.Warnings)
+		return p.ConfirmCutOff(plan.CutsOffRecentCaller)
 	}
 	question := fmt.Sprintf("This deletes %s, and revokes tokens (%d) for good. Continue?", deletions, plan.Count(apply.Delete, apply.Token))
 	return p.Confirm(question, "in a pipeline, skip the question with --yes")

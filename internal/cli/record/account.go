@@ -170,7 +170,7 @@ func accountEnableCommand(g *group, verb, short string, enabled bool) *cobra.Com
 func (g *group) deleteAccount(ctx context.Context, c *cli.Client, name string, force bool) error {
 	checked, err := g.dryRun(ctx, c, name, nil)
 	if err == nil && (force || checked.Tokens == nil) { // otherwise the node refuses
-		err = g.confirm(checked.Warnings)
+		err = g.confirm(checked)
 	}
 	if err != nil {
 		return err

@@ -42,14 +42,14 @@ func (g *group) confirmChange(ctx context.Context, c *cli.Client, name string, s
 	if err != nil {
 		return err
 	}
-	return g.confirm(checked.Warnings)
+	return g.confirm(checked)
 }
 
-func (g *group) confirm(warnings []string) error {
-	if g.warn(warnings); g.yes {
+func (g *group) confirm(checked jetonclient.CheckedChange) error {
+	if g.warn(checked.Warnings); g.yes {
 		return nil
 	}
-	return g.p.ConfirmCutOff(warnings)
+	return g.p.ConfirmCutOff(checked.CutsOffRecentCaller)
 }
 
 func (g *group) warn(warnings []string) {

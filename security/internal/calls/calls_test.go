@@ -178,7 +178,7 @@ func TestAPlanSaysWouldOnlyIfItKnows(t *testing.T) {
 			s.flush(counter)
 			warnings := s.report().ServiceChange("shop/orders", policy(t, c.before), policy(t, c.after), func(name string) Account {
 				return Account{Caller: service.Caller{Account: name, Roles: []string{"reader"}}, Hidden: c.hidden}
-			})
+			}).Warnings
 			got := ""
 			for _, warning := range warnings {
 				if _, fate, is := strings.Cut(warning, "this week, and "); is {
@@ -191,6 +191,27 @@ func TestAPlanSaysWouldOnlyIfItKnows(t *testing.T) {
 		})
 	}
 }
+
+func TestARecentCallerCountsEvenIfThePlanHasNoRoomToNameIt(t *testing.T) {
+	s, counter := newState(t), NewCounter()
+	orders := s.service("shop/orders")
+	deletion := func() Impact {
+		s.flush(counter)
+		return s.report().ServiceChange("shop/orders", policy(t, `{"allow": {"a": {"accounts": ["*/*"]}}}`), nil, hidden)
+	}
+	for i := range 2 * maxCutOff {
+		counter.Count(orders, fsm.CallKey{Account: fmt.Sprint("old/a", i/2), Rule: "a"}, noon.AddDate(0, 0, -week))
+	}
+	if deletion().Recent {
+		t.Error("nobody has called this week")
+	}
+	counter.Count(orders, fsm.CallKey{Account: "new/a", Rule: "a"}, noon)
+	if impact := deletion(); !impact.Recent || strings.Contains(fmt.Sprint(impact.Losses), "new/a") {
+		t.Errorf("%+v", impact)
+	}
+}
+
+func hidden(name string) Account { return Account{Caller: service.Caller{Account: name}, Hidden: true} }
 
 func policy(t *testing.T, text string) *service.Policy {
 	settings := service.Service{Mode: service.Enforce}

@@ -16,16 +16,29 @@ import (
 // maxCutOff limits the callers that the plan of one change names.
 const maxCutOff = 50
 
-// ServiceChange returns the warnings about a change of a service. before is nil for a new service, and
+// Impact is what a change would do to the callers of services.
+type Impact struct {
+	Warnings []string
+	// Losses are the Warnings that say who would or may lose access.
+	Losses []string
+	// Recent is set if a caller of this week would or may lose access, even if Losses has no room for it.
+	Recent bool
+}
+
+func (i *Impact) addLoss(warning string) {
+	i.Warnings, i.Losses = append(i.Warnings, warning), append(i.Losses, warning)
+}
+
+// ServiceChange returns the impact of a change of a service. before is nil for a new service, and
 // after is nil for a deletion.
-func (r Report) ServiceChange(name string, before, after *service.Policy, accounts func(name string) Account) (warnings []string) {
+func (r Report) ServiceChange(name string, before, after *service.Policy, accounts func(name string) Account) (impact Impact) {
 	next := cmp.Or(after, &service.Policy{}).Service
 	if next.Mode == service.Observe {
-		warnings = append(warnings, "this service is only observed, so it is not protected: every request passes")
+		impact.Warnings = append(impact.Warnings, "this service is only observed, so it is not protected: every request passes")
 	}
 	record, exists := r.State.Record(fsm.ServiceKind, name)
 	if before == nil || !exists {
-		return warnings
+		return impact
 	}
 	callers := r.Callers(record, before.Service)
 	if next.Mode != service.Observe {
@@ -36,27 +49,23 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 				lost.judge(c, boundsOf(c, before.Service, who), next, who)
 			}
 		}
-		warnings = append(lost.warnings(r), lostPublic(before.Service, next)...)
+		impact = lost.impact(r)
+		for _, path := range before.Public {
+			if coversPaths(next.Public, service.Calls{}, service.Rule{Paths: []string{path}}) != always {
+				impact.addLoss("the path [" + path + "] would no longer be public; calls of public paths are not counted, so it may have callers")
+			}
+		}
 	}
 	unused := slices.DeleteFunc(callers.UnusedRules, func(rule string) bool { _, stays := next.Allow[rule]; return !stays })
 	if len(unused) > 0 {
 		since := time.UnixMilli(callers.Since).UTC().Format("2006-01-02 15:04 MST")
-		warnings = append(warnings, fmt.Sprintf("these rules have admitted no call since %s: [%s]", since, strings.Join(unused, ", ")))
+		impact.Warnings = append(impact.Warnings, fmt.Sprintf("these rules have admitted no call since %s: [%s]", since, strings.Join(unused, ", ")))
 	}
-	return append(warnings, r.incomplete()...)
+	return r.withMissingNodes(impact)
 }
 
-func lostPublic(before, after service.Service) (warnings []string) {
-	for _, path := range before.Public {
-		if coversPaths(after.Public, service.Calls{}, service.Rule{Paths: []string{path}}) != always {
-			warnings = append(warnings, "the path ["+path+"] would no longer be public; calls of public paths are not counted, so it may have callers")
-		}
-	}
-	return warnings
-}
-
-// AccountChange returns the warnings about a change or the deletion of an account.
-func (r Report) AccountChange(before, after Account, policies Policies) []string {
+// AccountChange returns the impact of a change or the deletion of an account.
+func (r Report) AccountChange(before, after Account, policies Policies) Impact {
 	lost := cutOffs{}
 	for _, c := range r.callsBy(before.Account) {
 		if p := policies(c.Service); p != nil && c.Outcome == service.Allowed {
@@ -65,14 +74,14 @@ func (r Report) AccountChange(before, after Account, policies Policies) []string
 			lost.judge(c, boundsOf(c, enforced, before), p.Service, after)
 		}
 	}
-	return append(lost.warnings(r), r.incomplete()...)
+	return r.withMissingNodes(lost.impact(r))
 }
 
-func (r Report) incomplete() []string {
-	if r.Missing == nil {
-		return nil
+func (r Report) withMissingNodes(impact Impact) Impact {
+	if r.Missing != nil {
+		impact.addLoss("the nodes [" + strings.Join(r.Missing, ", ") + "] did not report their latest calls, so this may cut off further callers")
 	}
-	return []string{"the nodes [" + strings.Join(r.Missing, ", ") + "] did not report their latest calls, so this may cut off further callers"}
+	return impact
 }
 
 // cutOffs sums the calls that a change would refuse, by the sentence that reports them.
@@ -103,24 +112,25 @@ func (lost cutOffs) judge(c service.Calls, bounds []service.Rule, after service.
 	lost[key] = usage{max(u.last, c.LastSeen), u.thisWeek + sum(c.Days[len(c.Days)-week:]), u.all + c.Count}
 }
 
-// warnings names accounts before unknown callers, so that strangers cannot push them off the list.
-func (lost cutOffs) warnings(r Report) (warnings []string) {
+// impact names accounts before unknown callers, so that strangers cannot push them off the list.
+func (lost cutOffs) impact(r Report) (impact Impact) {
 	isAccount := func(c cutOff) int { return strings.Count(c.caller, "/") }
 	keys := slices.SortedFunc(maps.Keys(lost), func(a, b cutOff) int {
 		return cmp.Or(isAccount(b)-isAccount(a), cmp.Compare(lost[b].all, lost[a].all), cmp.Compare(a.caller+a.service+a.fate, b.caller+b.service+b.fate))
 	})
+	impact.Recent = slices.ContainsFunc(keys, func(key cutOff) bool { return lost[key].thisWeek > 0 })
 	for _, key := range keys[:min(len(keys), maxCutOff)] {
 		u := lost[key]
 		often := counted(u.thisWeek, "time") + " this week"
 		if u.thisWeek == 0 {
 			often = counted(u.all, "time") + " in 90 days"
 		}
-		warnings = append(warnings, fmt.Sprintf("%s called %s %s, %s, and %s", key.caller, key.service, ago(r.Now.Sub(time.UnixMilli(u.last))), often, key.fate))
+		impact.addLoss(fmt.Sprintf("%s called %s %s, %s, and %s", key.caller, key.service, ago(r.Now.Sub(time.UnixMilli(u.last))), often, key.fate))
 	}
 	if more := len(keys) - maxCutOff; more > 0 {
-		warnings = append(warnings, "this list leaves out "+counted(int64(more), "more warning")+" about less frequent or unknown callers")
+		impact.addLoss("this list leaves out " + counted(int64(more), "more warning") + " about less frequent or unknown callers")
 	}
-	return warnings
+	return impact
 }
 
 func ago(d time.Duration) string {
