@@ -311,3 +311,28 @@ func BenchmarkCount(b *testing.B) {
 		}
 	})
 }
+
+// A team can ask for this plan. Without a limit, it takes hours.
+func TestAPlanForTheLargestServiceSaysMayInsteadOfComparingEverything(t *testing.T) {
+	const callers = 40
+	s, counter := newState(t), NewCounter()
+	orders := s.service("shop/orders")
+	for i := range callers {
+		counter.Count(orders, fsm.CallKey{Account: fmt.Sprint("shop/a", i), Rule: "a"}, noon)
+	}
+	s.flush(counter)
+	below := func(first string) *service.Policy {
+		rule := service.Rule{Accounts: []string{"*/*"}}
+		for i := range 2400 {
+			rule.Paths = append(rule.Paths, fmt.Sprint(first, strings.Repeat("/x", 100), i))
+		}
+		return service.Compile(service.Service{Mode: service.Enforce, Public: rule.Paths, Allow: map[string]service.Rule{"a": rule}})
+	}
+	if losses := s.report().ServiceChange("shop/orders", below("/a"), below("/a"), hidden).Losses; losses != nil {
+		t.Errorf("without a change: %.200q", losses[0])
+	}
+	losses := s.report().ServiceChange("shop/orders", below("/a"), below("/b"), hidden).Losses
+	if n := strings.Count(fmt.Sprint(losses), "may be refused"); n != callers {
+		t.Errorf("%d callers may be refused", n)
+	}
+}

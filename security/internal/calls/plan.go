@@ -42,16 +42,16 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 	}
 	callers := r.Callers(record, before.Service)
 	if next.Mode != service.Observe {
-		lost := cutOffs{}
+		lost, m := cutOffs{}, new(comparison)
 		for _, c := range callers.Callers {
 			who := accounts(c.Account)
 			if !who.Gone || before.Mode == service.Observe {
-				lost.judge(c, boundsOf(c, before.Service, who), next, who)
+				lost.judge(m, c, m.boundsOf(c, before.Service, who), next, who)
 			}
 		}
 		impact = lost.impact(r)
 		for _, path := range before.Public {
-			if coversPaths(next.Public, service.Calls{}, service.Rule{Paths: []string{path}}) != always {
+			if !slices.Contains(next.Public, path) && m.coversPaths(next.Public, service.Calls{}, service.Rule{Paths: []string{path}}) != always {
 				impact.addLoss("the path [" + path + "] would no longer be public; calls of public paths are not counted, so it may have callers")
 			}
 		}
@@ -66,12 +66,12 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 
 // AccountChange returns the impact of a change or the deletion of an account.
 func (r Report) AccountChange(before, after Account, policies Policies) Impact {
-	lost := cutOffs{}
+	lost, m := cutOffs{}, new(comparison)
 	for _, c := range r.callsBy(before.Account) {
 		if p := policies(c.Service); p != nil && c.Outcome == service.Allowed {
 			enforced := p.Service
 			enforced.Mode = service.Enforce // in mode observe, only the calls that have an identity can lose it
-			lost.judge(c, boundsOf(c, enforced, before), p.Service, after)
+			lost.judge(m, c, m.boundsOf(c, enforced, before), p.Service, after)
 		}
 	}
 	return r.withMissingNodes(lost.impact(r))
@@ -91,8 +91,8 @@ type cutOff struct{ caller, service, fate string }
 
 type usage struct{ last, thisWeek, all int64 }
 
-func (lost cutOffs) judge(c service.Calls, bounds []service.Rule, after service.Service, who Account) {
-	admitted := each(bounds, func(b service.Rule) chance { return admits(after, who, c, b) })
+func (lost cutOffs) judge(m *comparison, c service.Calls, bounds []service.Rule, after service.Service, who Account) {
+	admitted := each(bounds, func(b service.Rule) chance { return m.admits(after, who, c, b) })
 	if bounds == nil || admitted == always {
 		return
 	}
