@@ -11,6 +11,7 @@ import (
 	"jeton/security/account"
 	"jeton/security/audit"
 	"jeton/security/keyfile"
+	"jeton/security/service"
 	"jeton/security/token"
 	"jeton/security/trust"
 )
@@ -107,6 +108,13 @@ var useCases = []struct {
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			return second(s.Callers(ctx, who, "_bad name"))
+		},
+	},
+	{
+		"ExplainService", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.ExplainService(ctx, who, "_bad name", service.Question{}))
 		},
 	},
 	{
