@@ -34,6 +34,8 @@ func (v *values) serviceSites(k kind, o Options) (sites []site) {
 		rank int
 	}
 	var candidates []candidate
+	// A local port is either the gateway's or an upstream's. The use that more services have wins.
+	asURL, asUpstream := map[int]int{}, map[int]int{}
 	for _, service := range o.Services {
 		s, err := v.serviceSite(service)
 		rank := v.rank(s.Listen)
@@ -48,6 +50,10 @@ func (v *values) serviceSites(k kind, o Options) (sites []site) {
 			continue
 		}
 		candidates = append(candidates, candidate{s, service.Name, rank})
+		asURL[s.Listen.Port]++
+		if s.Upstream.isLoopback() {
+			asUpstream[s.Upstream.Port]++
+		}
 	}
 	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.name, b.name)) })
 	ports, owners := map[int]address{}, map[string]string{}
@@ -57,8 +63,10 @@ func (v *values) serviceSites(k kind, o Options) (sites []site) {
 			skip(c.name, fmt.Errorf("other services use port %d for %s; change its url", port.Port, port.Scheme()))
 		case owners[c.ID()] != "":
 			skip(c.name, fmt.Errorf("%s has the same host and path on port %d; give it a gateway or a port of its own", owners[c.ID()], port.Port))
-		case c.Listen.Host == "" && c.Upstream.isLoopback() && c.Upstream.Port == c.Listen.Port:
-			skip(c.name, fmt.Errorf("the gateway and its upstream would both listen on port %d; change one, or give --listen", c.Listen.Port))
+		case c.Listen.Host == "" && asUpstream[c.Listen.Port] >= asURL[c.Listen.Port]:
+			skip(c.name, portClash(c.Listen.Port))
+		case c.Listen.Host == "" && c.Upstream.isLoopback() && asURL[c.Upstream.Port] > asUpstream[c.Upstream.Port]:
+			skip(c.name, portClash(c.Upstream.Port))
 		default:
 			ports[c.Listen.Port], owners[c.ID()] = c.Listen, c.name
 			sites = append(sites, c.site)
@@ -66,6 +74,10 @@ func (v *values) serviceSites(k kind, o Options) (sites []site) {
 	}
 	slices.Sort(v.skipped)
 	return sites
+}
+
+func portClash(port int) error {
+	return fmt.Errorf("the gateway and an upstream would both listen on port %d; change one, or give --listen", port)
 }
 
 // rank orders services that compete for a port, so that an unusual url displaces no usual one.

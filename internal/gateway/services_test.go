@@ -24,6 +24,8 @@ func TestAServiceThatCannotBeServedChangesNoOtherEntry(t *testing.T) {
 		{Service{"a/a", "https://a.example", ""}, "", "needs both a url and an upstream"},
 		{Service{"a/a", "http://a.example:443", upstream}, "", "other services use port 443 for https"},
 		{Service{"a/a", "http://a.example:8081", upstream}, "", "would both listen on port 8081"},
+		{Service{"a/a", "http://a.example:8080", upstream}, "", "would both listen on port 8080"},
+		{Service{"a/a", "https://a.example", "http://127.0.0.1:443"}, "", "would both listen on port 443"},
 		{Service{"a/a", "https://[::1]", upstream}, "", "a host name or an IPv4 address"},
 		{Service{"a/a", "https://a..example", upstream}, "", "a host name or an IPv4 address"},
 		{Service{"a/a", "https://a.example", "https://10.0.0.1"}, "", "IP address"},
@@ -75,6 +77,22 @@ func TestTheStepsSayWhatAConfigurationNeeds(t *testing.T) {
 		config, err := Generate(c.gateway, c.options)
 		if err != nil || slices.ContainsFunc(config.Steps, func(step string) bool { return strings.Contains(step, c.step) }) != c.want {
 			t.Errorf("%s, %q: %v, %q", c.gateway, c.step, err, config.Steps)
+		}
+	}
+}
+
+func TestNginxKeepsMoreIdleConnectionsIfNoOtherOutputNeedsRoom(t *testing.T) {
+	for _, c := range []struct {
+		pattern         string
+		upstreams, idle int
+	}{{"*/*", 1, 128}, {"*", 4, 80}, {"*/*", 40, 8}, {"*/*", 80, 4}, {"shop/*", 4, 8}, {"shop/*", 80, 4}} {
+		o := withServices()
+		o.Pattern = c.pattern
+		for i := range c.upstreams {
+			o.Services = append(o.Services, Service{fmt.Sprint("shop/s", i), fmt.Sprintf("http://s%d.example", i), fmt.Sprintf("http://s%d.internal", i)})
+		}
+		if n := strings.Count(generate(t, "nginx", o), fmt.Sprintf(".internal:80;\n    keepalive %d;", c.idle)); n != c.upstreams {
+			t.Errorf("%+v: %d upstreams keep that many", c, n)
 		}
 	}
 }

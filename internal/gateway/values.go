@@ -39,7 +39,7 @@ type values struct {
 	CAFile, NodeName           string // empty if the nodes do not use TLS
 	GRPC, WebSocket, Preflight bool
 	Timeout                    int // in seconds, of --idle-timeout
-	idle                       int // of --idle-connections
+	IdlePerUpstream            int // connections that nginx keeps
 	// Public is a regular expression, without anchors, for public paths as the client wrote them.
 	Public string
 	Parent object
@@ -67,9 +67,16 @@ func (v values) Quiet() int {
 	return v.Timeout
 }
 
-// IdlePerUpstream is how many idle connections nginx keeps to each upstream. They count against
-// its default limit of 768, as do 128 to the nodes, and 40 configurations must leave room for callers.
-func (v values) IdlePerUpstream() int { return cmp.Or(v.idle, min(8, 320/len(v.Upstreams))) }
+// idlePerUpstream returns how many idle connections nginx keeps to each upstream by default. They count
+// against its default limit of 768, as do 128 to the nodes, and callers need the rest.
+func idlePerUpstream(pattern string, upstreams int) int {
+	const forAll, forBusyService, sites = 320, 128, 40
+	share := forAll / max(1, upstreams)
+	if pattern == "*/*" || pattern == "*" {
+		return min(share, forBusyService)
+	}
+	return min(share, forAll/sites) // other configurations may be in the same gateway
+}
 
 // address is where a server listens.
 type address struct {
@@ -117,7 +124,7 @@ func identifier(text string) string { return notInID.ReplaceAllString(strings.To
 func (o Options) check(k kind) (v values, err error) {
 	v = values{
 		TokenHeader: o.TokenHeader, Bearer: o.Bearer || o.TokenHeader == "", Certificate: cmp.Or(o.Certificate, k.dir+"/jeton.pem"),
-		GRPC: o.GRPC, WebSocket: o.WebSocket, Preflight: o.Preflight, Timeout: int(o.Timeout / time.Second), idle: int(o.Idle),
+		GRPC: o.GRPC, WebSocket: o.WebSocket, Preflight: o.Preflight, Timeout: int(o.Timeout / time.Second),
 	}
 	if v.Nodes, err = parseNodes(o.Nodes); err != nil {
 		return v, err
@@ -157,6 +164,7 @@ func (o Options) check(k kind) (v values, err error) {
 		return v, err
 	}
 	v.arrange(sites)
+	v.IdlePerUpstream = cmp.Or(int(o.Idle), idlePerUpstream(o.Pattern, len(v.Upstreams)))
 	if v.Services = o.Pattern != "" || v.Require.Has(requirement.Service); v.Services {
 		v.TokenHeader, v.Bearer = cmp.Or(o.TokenHeader, keyHeader), true
 	}

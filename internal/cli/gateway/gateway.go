@@ -61,7 +61,7 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 	flags.BoolVar(&o.GRPC, "grpc", false, "the service speaks gRPC")
 	flags.BoolVar(&o.WebSocket, "websocket", false, "the service accepts WebSockets")
 	flags.DurationVar(&o.Timeout, "idle-timeout", 0, "how long a response, such as a stream of events, may pause (default: the gateway's, or 1h with --grpc or --websocket)")
-	flags.Uint16Var(&o.Idle, "idle-connections", 0, "`number` of idle connections that nginx keeps to each upstream; raise it for a busy service (default 8, or fewer for over 40 upstreams)")
+	flags.Uint16Var(&o.Idle, "idle-connections", 0, "`number` of idle connections that nginx keeps to each upstream; raise it for a busy service (default 8; with --services '*/*', its share of 320, at most 128)")
 	flags.StringSliceVar(&o.Public, "public", nil, "`paths` that need no token, with everything below them, such as /healthz")
 	flags.BoolVar(&o.Preflight, "cors-preflight", false, "let CORS preflight requests reach the service without a token")
 	flags.StringSliceVar(&headers, "token-header", nil, "`header` with the bare token, such as X-API-Key; write X-API-Key,Authorization to take bearer tokens too")
