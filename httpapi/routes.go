@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"jeton/internal/resource"
 	"jeton/security/account"
 )
 
@@ -115,7 +116,7 @@ var routes = []route{
 	{methods: "GET", path: trustsPath, handler: (*server).trusts, params: trustsParams},
 	{methods: "GET", path: trustPath, handler: (*server).trust},
 
-	{methods: "POST", path: "/_jeton/service/:namespace/:name/_explain", handler: (*server).explainService, body: requiredBody, reads: true},
+	{methods: "POST", path: "/_jeton/service/:namespace/:name/_explain", handler: (*server).explainService, body: requiredBody, action: resource.Services.Actions().Get, reads: true},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "POST", path: oldTokenPath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
