@@ -127,7 +127,11 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 		ordinary = newSubject("service tokens, no fast path", limit, plain.pids(), checks(address, path, plain.bearers))
 		all = append(all, ordinary)
 	}
-	fmt.Printf("\nthrough %s:", name)
+	if name == "nginx" {
+		fmt.Printf("\nthrough nginx with --idle-connections %d:", idleConnections)
+	} else {
+		fmt.Printf("\nthrough %s:", name)
+	}
 	if err := compareAt(*connections, all...); err != nil {
 		return err
 	}

@@ -67,7 +67,7 @@ func measureServices(dir string) error {
 	small := newSubject(fmt.Sprintf("%d services", fewServices), limit, few.pids(), few.callers(toFew.Listen))
 	large := newSubject(fmt.Sprintf("%d services", manyServices), limit, many.pids(), many.callers(toMany.Listen))
 	n := (*connections)[0]
-	fmt.Printf("\nthrough nginx, %d tokens call services with %d rules each:", *fill, rulesPerService)
+	fmt.Printf("\nthrough nginx with --idle-connections %d, %d tokens call services with %d rules each:", idleConnections, *fill, rulesPerService)
 	if err := compareAt([]int{n}, limit, account, small, large); err != nil {
 		return err
 	}
