@@ -11,7 +11,8 @@ const callsPath = "/_jeton/calls"
 // Coverage says how much a response about calls knows.
 type Coverage struct {
 	Since time.Time // when the counts begin
-	// Complete is false if MissingNodes did not report their latest calls.
+	// Complete is false if MissingNodes did not report their latest calls. It does not show that a
+	// node has lost the calls of its last minute in a crash.
 	Complete     bool
 	MissingNodes []string
 }

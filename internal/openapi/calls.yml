@@ -36,7 +36,7 @@ components:
       properties:
         <<: &coverage
           since: {$ref: UnixMillis}
-          complete: {type: boolean, description: False if the `missing_nodes` did not report their latest calls.}
+          complete: {type: boolean, description: False if the `missing_nodes` did not report their latest calls. It does not show that a node has lost its last minute in a crash.}
           missing_nodes: {$ref: Strings}
         mode: {type: string}
         callers: {type: array, items: {$ref: Calls}}

@@ -4,7 +4,8 @@ package service
 type Coverage struct {
 	// Since is when the counts begin, in Unix milliseconds.
 	Since int64 `json:"since"`
-	// Complete is false if MissingNodes did not report their latest calls.
+	// Complete is false if MissingNodes did not report their latest calls. It does not show that a
+	// node has lost the calls of its last minute in a crash.
 	Complete     bool     `json:"complete"`
 	MissingNodes []string `json:"missing_nodes,omitempty"`
 }

@@ -30,7 +30,8 @@ func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 services with those of a backup, on all nodes at once. What this cluster has revoked since the
 backup stays revoked. What was created since is deleted. The output lists both. The
 members and the cluster settings that are set stay as they are, and so does the CA
-unless you give the backup's passphrase. Try it with --dry-run first.`,
+unless you give the backup's passphrase. Existing trusts and services keep their settings
+unless you give --bring-back. Try it with --dry-run first.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)

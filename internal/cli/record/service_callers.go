@@ -64,7 +64,7 @@ func callsOf(all []jetonclient.Calls) []service.Calls {
 func coverageText(c service.Coverage) string {
 	text := "The counts begin at " + cli.Minute(c.Since)
 	if c.Complete {
-		return text + ", and are complete."
+		return text + ", and are complete, except for the last minute of a node that has crashed."
 	}
 	return text + ". They are INCOMPLETE: the latest calls at " + cli.Visible(cmp.Or(strings.Join(c.MissingNodes, ", "), "some nodes")) + " are missing."
 }
