@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"jeton/security"
@@ -75,12 +74,7 @@ func (c *console) admit(r *request) (done, error) {
 		if strings.Contains(principal, "*") {
 			return "", invalid("only a single account can be admitted here. Nothing was changed. For a pattern, edit the service")
 		}
-		base := strings.TrimLeft(strings.NewReplacer("/", "-", ".", "-", "@", "-").Replace(principal), "_")
-		base = base[:min(len(base), 200)] // leaves room for a number
-		name := base
-		for n := 2; rules[name].Accounts != nil || rules[name].Roles != nil; n++ {
-			name = base + "-" + strconv.Itoa(n)
-		}
+		name := service.NewRuleName(principal, rules)
 		rules[name] = service.Rule{Accounts: []string{principal}, Methods: r.PostForm["methods"], Paths: r.PostForm["paths"]}
 		return "The new rule " + name + " admits " + principal + ".", r.refuseTokens("account", "methods", "paths")
 	})

@@ -75,6 +75,18 @@ func (r Rule) check(name string) (faults []string) {
 	return faults
 }
 
+var notInRuleName = regexp.MustCompile(`[^\w-]`)
+
+// NewRuleName returns a name for an account's rule that is not taken, such as shop-web.
+func NewRuleName[R any](account string, taken map[string]R) string {
+	base := fmt.Sprintf("%.200s", strings.TrimLeft(notInRuleName.ReplaceAllString(account, "-"), "_")) // leaves room for a number
+	for name, n := base, 2; ; name, n = base+"-"+strconv.Itoa(n), n+1 {
+		if _, exists := taken[name]; !exists {
+			return name
+		}
+	}
+}
+
 // checkValues reports the first invalid value. check returns what a value must be, or "".
 func checkValues(where string, values []string, check func(string) string) []string {
 	for _, value := range values {

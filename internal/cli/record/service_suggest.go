@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -78,7 +76,7 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 	for _, account := range sortedSet(added) {
 		rule := resource.Body{}
 		resource.Set(rule, "accounts", []string{account})
-		rules[newRuleName(account, rules)] = rule
+		rules[service.NewRuleName(account, rules)] = rule
 	}
 
 	notes = []string{coverageText(callers.Coverage)}
@@ -115,18 +113,6 @@ func admittingRule(policy *service.Policy, c service.Calls) (name string, admitt
 		return "", false
 	}
 	return policy.Admits(service.Caller{Account: c.Account}, request)
-}
-
-var notInRuleName = regexp.MustCompile(`^_|[^\w-]`)
-
-// newRuleName returns a name such as shop-web that is not taken.
-func newRuleName(account string, taken map[string]resource.Body) string {
-	base := fmt.Sprintf("%.200s", notInRuleName.ReplaceAllString(account, "-"))
-	for name, n := base, 2; ; name, n = base+"-"+strconv.Itoa(n), n+1 {
-		if _, exists := taken[name]; !exists {
-			return name
-		}
-	}
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
