@@ -25,9 +25,12 @@ func serviceCommand(g *group) *cobra.Command {
 observe it first:
 
     jeton service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe
+    jeton gateway nginx --services '*/*' > /etc/nginx/conf.d/jeton.conf
     jeton service callers shop/orders
     jeton service suggest shop/orders > orders.yml
-    jeton apply -f orders.yml`,
+    jeton apply -f orders.yml
+
+If the service checks its callers' keys itself, add --forward-keys to the first command.`,
 		g.asking(serviceCreateCommand(g)),
 		serviceListCommand(g),
 		serviceShowCommand(g),
