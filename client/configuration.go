@@ -66,6 +66,8 @@ type CheckedChange struct {
 	Warnings     []string
 	MissingRoles []string `json:"missing_roles"` // roles that the record names and that do not exist
 	Tokens       []string // the tokens of an account that would be deleted
+	// MissingAccounts are the accounts that a service's rules name and that do not exist.
+	MissingAccounts []string `json:"missing_accounts"`
 	// CutsOffRecentCaller is set if a service would or may refuse a caller of the last 7 days.
 	CutsOffRecentCaller bool `json:"cuts_off_recent_caller"`
 }

@@ -111,7 +111,7 @@ func (s *server) checkChanges(ctx context.Context, r *request) (answer, error) {
 		}
 		checked := response.CheckedChange{
 			Error: reason(v.Err), Denied: reason(v.Denied), Warnings: v.Warnings,
-			MissingRoles: v.MissingRoles, Tokens: v.Tokens, CutsOffRecentCaller: v.CutsOffRecentCaller,
+			MissingRoles: v.MissingRoles, MissingAccounts: v.MissingAccounts, Tokens: v.Tokens, CutsOffRecentCaller: v.CutsOffRecentCaller,
 		}
 		if v.Completed != nil {
 			checked.Body = rawJSON(v.Completed)

@@ -32,7 +32,11 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 			return calls.Impact{}, err
 		}
 		accounts := func(principal string) calls.Account { return r.accountIn(r.state, principal) }
-		return r.calls.ServiceChange(name, r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name), accounts), nil
+		was, is := r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name)
+		if losesOldKeys(was, is) {
+			c.warnings = append(c.warnings, "the gateway will remove Authorization and X-Api-Key; if the service checks its callers' keys itself, it needs forward_keys (--forward-keys)")
+		}
+		return r.calls.ServiceChange(name, was, is, accounts), nil
 	case resource.Accounts:
 		was, is := r.accountIn(before, name), r.accountIn(r.state, name)
 		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
@@ -44,6 +48,18 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 		return r.calls.AccountChange(was, is, r.s.policiesIn(r.state)), nil
 	}
 	return calls.Impact{}, nil
+}
+
+// losesOldKeys reports whether a change stops keys from reaching a service. A new service that is observed
+// is probably live, and has received them so far.
+func losesOldKeys(was, is *service.Policy) bool {
+	if is == nil || is.ForwardKeys {
+		return false
+	}
+	if was == nil {
+		return is.Mode == service.Observe
+	}
+	return was.ForwardKeys
 }
 
 // gatherCalls asks the nodes once for all changes of the rehearsal.

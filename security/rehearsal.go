@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
+	"strings"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/calls"
+	"jeton/security/service"
 	"jeton/security/trust"
 )
 
@@ -31,6 +34,8 @@ type Verdict struct {
 	Warnings     []string
 	MissingRoles []string
 	Tokens       []string // of an account that would be deleted
+	// MissingAccounts are named by a service's rules, and do not exist.
+	MissingAccounts []string
 	// Completed has the settings with what the cluster would add, if it adds anything to their kind.
 	Completed resource.Settings
 	// Losses are the Warnings that say who would or may lose access to a service.
@@ -110,6 +115,9 @@ func (r *Rehearsal) Put(ctx context.Context, kind *resource.Kind, name resource.
 	if v.Err == nil && kind == resource.Accounts && r.mayGive(c) { // a delegate must not learn about the roles of others
 		v.MissingRoles = r.missingRoles(storeOf(kind).roles(settings))
 	}
+	if s, isService := settings.(*service.Service); isService && v.Err == nil {
+		v.MissingAccounts, v.MissingRoles = r.missingInRules(s.Allow)
+	}
 	r.verdicts[resource.Ref{Kind: kind, Name: name.String()}] = v
 	return r.withoutConsequences(c, v)
 }
@@ -127,6 +135,27 @@ func (r *Rehearsal) missingRoles(names []string) (missing []string) {
 		}
 	}
 	return missing
+}
+
+// missingInRules returns the names that are probably misspelt. It leaves out those that the caller may
+// not look up.
+func (r *Rehearsal) missingInRules(rules map[string]service.Rule) (accounts, roles []string) {
+	for _, rule := range rules {
+		for _, name := range rule.Accounts {
+			if strings.Contains(name, "*") || !r.who.MayOn(account.ActionGetServiceAccounts, name) {
+				continue
+			}
+			if _, exists := r.state.ServiceAccount(name); !exists && builtInAccount(name) == nil {
+				accounts = append(accounts, name)
+			}
+		}
+		if r.who.May(account.ActionGetRole) {
+			roles = append(roles, r.missingRoles(rule.Roles)...)
+		}
+	}
+	slices.Sort(accounts)
+	slices.Sort(roles)
+	return slices.Compact(accounts), slices.Compact(roles)
 }
 
 // withoutConsequences leaves out the objections to a record that only follow from those to a record

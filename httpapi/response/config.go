@@ -47,6 +47,8 @@ type CheckedChange struct {
 	Warnings []string        `json:"warnings,omitempty"`
 	// MissingRoles are the roles that the record names and that do not exist.
 	MissingRoles []string `json:"missing_roles,omitempty"`
+	// MissingAccounts are the accounts that a service's rules name and that do not exist.
+	MissingAccounts []string `json:"missing_accounts,omitempty"`
 	// Tokens are the names of the service tokens of an account that would be deleted.
 	Tokens []string `json:"tokens,omitempty"`
 	// CutsOffRecentCaller is set if a service would or may refuse a caller of the last 7 days.

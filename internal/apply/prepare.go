@@ -122,7 +122,7 @@ func (ps Problems) Complete(ctx context.Context, c Cluster, w *Wanted, o Options
 // what prevents it.
 func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Options) Problems {
 	var tokens []Step
-	problems, missingRoles := p.problems, 0
+	problems, missing := p.problems, 0
 	for _, s := range p.Steps {
 		result, want := checked[s.ID], w.records[s.ID]
 		if !o.CompareOnly {
@@ -141,9 +141,15 @@ func (p *Plan) annotate(w *Wanted, checked map[ID]client.CheckedChange, o Option
 			p.warn(want.about(warning), "%s: %s", s.ID, warning)
 		}
 		for _, role := range result.MissingRoles {
-			if _, wanted := w.records[ID{Role, role}]; !wanted && missingRoles < maxProblems {
-				missingRoles++
+			if _, wanted := w.records[ID{Role, role}]; !wanted && missing < maxProblems {
+				missing++
 				p.warn(want.about("["+role+"]"), "%s: role %s does not exist%s", s.ID, role, o.suggestRole(role))
+			}
+		}
+		for _, account := range result.MissingAccounts {
+			if _, wanted := w.records[ID{Account, account}]; !wanted && missing < maxProblems {
+				missing++
+				p.warn(want.about("["+account+"]"), "%s: account %s does not exist", s.ID, account)
 			}
 		}
 		for _, token := range result.Tokens {

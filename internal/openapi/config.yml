@@ -114,6 +114,7 @@ components:
         body: {$ref: IssuerSettings, description: An issuer with the defaults of its preset.}
         warnings: {$ref: Strings}
         missing_roles: {$ref: Strings, description: The roles that it names and that do not exist.}
+        missing_accounts: {$ref: Strings, description: The accounts that a service's rules name and that do not exist.}
         tokens: {$ref: Strings, description: The tokens of an account that would be deleted.}
         cuts_off_recent_caller: {type: boolean, description: A service would or may refuse a caller of the last 7 days.}
     AuditEvents:

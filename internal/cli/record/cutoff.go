@@ -9,6 +9,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/resource"
 )
 
 // asking adds --yes to a command that calls confirmChange.
@@ -41,6 +42,12 @@ func (g *group) confirmChange(ctx context.Context, c *cli.Client, name string, s
 	checked, err := g.dryRun(ctx, c, name, settings)
 	if err != nil {
 		return err
+	}
+	if g.kind == resource.Services { // the command for accounts warns about their roles itself
+		for _, account := range checked.MissingAccounts {
+			g.p.Notef("warning: %v", c.Missing("account", account))
+		}
+		g.p.WarnMissingRoles(ctx, c, checked.MissingRoles)
 	}
 	return g.confirm(checked)
 }
