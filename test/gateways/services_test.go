@@ -115,6 +115,8 @@ func TestServicesShareHostsAndPorts(t *testing.T) {
 			put("orders", "http://api.example"+port+"/orders/", allowCI),
 			put("admin", "http://api.example"+port+"/orders/admin", `"allow":{"cron":{"accounts":["apps/cron"]}}`),
 			put("stock", "http://stock.example"+port+"/v1.0", allowCI),
+			// An upstream with TLS must not change the Host that its neighbours get.
+			s.putService(t, "shop/remote", "http://api.example"+port+"/remote", "https://localhost:1", allowCI),
 			put("secure", "https://api.example"+securePort, allowCI),
 		)
 		o.Certificate = c.file
