@@ -171,10 +171,11 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 # nginx, HAProxy and Caddy come from the system's packages.
 load: build ## three nodes behind real gateways, beside their limits and peers: rates, memory, restarts, failover
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
+	CGO_ENABLED=0 $(GO) build -trimpath -tags norawconn -o bin/jeton-norawconn ./cmd/jeton
 	cd test && $(GO) build -o ../bin/load ./load
 	@[ -z "$(ETCD)" ] || { mkdir -p bin/etcd-src && cd bin/etcd-src && { [ -f go.mod ] || $(GO) mod init etcd; } && \
 		$(GO) get go.etcd.io/etcd/server/v3@$(ETCD) && $(GO) build -o ../etcd go.etcd.io/etcd/server/v3; }
-	bin/load -program bin/jeton -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
+	bin/load -program bin/jeton -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 fuzz: ## every fuzz test for FUZZTIME each
 	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \

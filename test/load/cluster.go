@@ -23,6 +23,7 @@ const password = "correct-horse-battery"
 
 // cluster is a cluster of processes on this machine.
 type cluster struct {
+	program    string
 	nodes      []*process
 	client     *http.Client
 	peakMemory int // that watch has seen at a node, in MiB
@@ -38,7 +39,7 @@ type process struct {
 }
 
 func newCluster(dir string, n int) *cluster {
-	c := &cluster{client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000, TLSClientConfig: ownServers}}}
+	c := &cluster{program: *program, client: &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1000, TLSClientConfig: ownServers}}}
 	var names, hosts []string
 	for i := range n {
 		names, hosts = append(names, fmt.Sprintf("node%d", i)), append(hosts, freeAddress())
@@ -93,7 +94,7 @@ func (c *cluster) launch() error {
 		if err != nil {
 			return err
 		}
-		p.cmd = exec.Command(*program, p.args...)
+		p.cmd = exec.Command(c.program, p.args...)
 		p.cmd.Env = append(os.Environ(), "ELASTIC_PASSWORD="+password)
 		p.cmd.Stdout, p.cmd.Stderr = log, log
 		p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}

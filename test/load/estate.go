@@ -34,8 +34,9 @@ type estate struct {
 }
 
 // startEstate returns a cluster that must be stopped, also with an error.
-func startEstate(dir string, settings ...string) (*estate, error) {
+func startEstate(program, dir string, settings ...string) (*estate, error) {
 	e := &estate{cluster: newCluster(dir, *nodes)}
+	e.program = program
 	for _, p := range e.nodes {
 		p.url = strings.Replace(p.url, "http:", "https:", 1)
 		for _, setting := range append(settings, "xpack.security.http.ssl.enabled=true", "path.logs="+p.data+"-logs") {

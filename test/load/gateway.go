@@ -20,7 +20,7 @@ const requirement = "account=apps/*&role=reader"
 // measureGateways measures the path that users take: a gateway with the generated configuration
 // asks three nodes over TLS.
 func measureGateways(dir string) error {
-	audited, err := startEstate(filepath.Join(dir, "audited"),
+	audited, err := startEstate(*program, filepath.Join(dir, "audited"),
 		"xpack.security.audit.enabled=true", "xpack.security.audit.logfile.events.include=_all")
 	defer audited.stop(syscall.SIGKILL)
 	if err != nil {
@@ -30,7 +30,7 @@ func measureGateways(dir string) error {
 	if err := audited.useAll(audited.bearers, 0); err != nil {
 		return err
 	}
-	plain, err := startEstate(filepath.Join(dir, "plain"))
+	plain, err := startEstate(*program, filepath.Join(dir, "plain"))
 	defer plain.stop(syscall.SIGKILL)
 	if err != nil {
 		return err

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first three and the last on one cluster.
-var parts = []string{"gateway", "workload", "services", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first four and the last on one cluster.
+var parts = []string{"gateway", "workload", "services", "rawconn", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -42,6 +42,8 @@ var (
 	connections = numbersFlag("connections", []int{16, 64}, "how many clients a gateway has, in turn")
 	inUse       = flag.Duration("in-use", 70*time.Second, "for how long to watch the memory while all tokens are used; nodes record uses once a minute")
 	oauth2Proxy = flag.String("oauth2-proxy", "", "measure this `program` too, behind nginx")
+
+	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
 )
 
 func main() {
@@ -77,7 +79,12 @@ func measure(dir string) error {
 			return fmt.Errorf("services: %w", err)
 		}
 	}
-	if slices.ContainsFunc(parts[3:], wanted) {
+	if wanted("rawconn") && *withoutRawConn != "" {
+		if err := measureRawConn(dir); err != nil {
+			return fmt.Errorf("rawconn: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[4:], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}

@@ -55,8 +55,10 @@ func measureServices(dir string) error {
 	defer running.stop()
 	byAccount := gateway.Options{Require: []string{"account=apps/*"}, Service: b.service}
 	toEmpty, toAccount := b.empty.askedBy(byAccount), few.authorizer().askedBy(byAccount)
+	toDefault := few.authorizer().askedBy(byAccount)
+	toDefault.Idle = 0
 	toFew, toMany := few.site(), many.site()
-	if err := b.startNginx(&running, toEmpty, toAccount, toFew); err != nil {
+	if err := b.startNginx(&running, toEmpty, toAccount, toDefault, toFew); err != nil {
 		return err
 	}
 	if err := b.startNginx(&running, toMany); err != nil {
@@ -64,11 +66,12 @@ func measureServices(dir string) error {
 	}
 	limit := newSubject("limit: an empty TLS server", nil, b.empty.pids, few.callers(toEmpty.Listen))
 	account := newSubject("account=", limit, few.pids(), few.callers(toAccount.Listen))
+	fewIdle := newSubject("account=, default idle connections", limit, few.pids(), few.callers(toDefault.Listen))
 	small := newSubject(fmt.Sprintf("%d services", fewServices), limit, few.pids(), few.callers(toFew.Listen))
 	large := newSubject(fmt.Sprintf("%d services", manyServices), limit, many.pids(), many.callers(toMany.Listen))
 	n := (*connections)[0]
 	fmt.Printf("\nthrough nginx with --idle-connections %d, %d tokens call services with %d rules each:", idleConnections, *fill, rulesPerService)
-	if err := compareAt([]int{n}, limit, account, small, large); err != nil {
+	if err := compareAt([]int{n}, limit, account, fewIdle, small, large); err != nil {
 		return err
 	}
 	atLeast(0.9, small.ratio(account, n), "nginx, %d connections: %d services / account=", n, fewServices)
@@ -78,7 +81,7 @@ func measureServices(dir string) error {
 
 // startFleet returns a cluster that must be stopped, also with an error.
 func startFleet(dir string, services int, upstream string) (*fleet, error) {
-	e, err := startEstate(dir)
+	e, err := startEstate(*program, dir)
 	f := &fleet{estate: e}
 	if err != nil {
 		return f, err
