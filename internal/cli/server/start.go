@@ -83,7 +83,9 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 // never provides it.
 func tuneGC() (untouched []byte) {
 	debug.SetGCPercent(50)
-	return make([]byte, 32<<20)
+	untouched = make([]byte, 32<<20)
+	release(untouched)
+	return untouched
 }
 
 func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {

@@ -71,7 +71,7 @@ func (r *Replica) Trusted(ctx context.Context) *fsm.State {
 }
 
 // EmptyState is a state without any records.
-var EmptyState = fsm.New().Current()
+var EmptyState = new(fsm.State)
 
 // localOnly is a replica that never asks the leader.
 type localOnly struct{ *Replica }
