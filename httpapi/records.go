@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"regexp"
 
 	"jeton/internal/resource"
 	"jeton/security"
@@ -25,8 +24,6 @@ var specialAPIs = map[*resource.Kind]recordAPI{
 	resource.Trusts:   {ownReads: true},
 }
 
-var pathParameter = regexp.MustCompile(`:(\w+)`)
-
 // recordRoutes returns the routes that follow from the kinds of records.
 func recordRoutes() (all []route) {
 	for _, kind := range resource.Kinds {
@@ -34,7 +31,7 @@ func recordRoutes() (all []route) {
 		if kind.HasDependents() {
 			deleteParams = forceParams
 		}
-		findOut := cmp.Or(special.findOut, "look at GET "+pathParameter.ReplaceAllString(kind.Path, "{$1}")+"; sending the same request again is safe")
+		findOut := cmp.Or(special.findOut, "look at GET "+kind.Template()+"; sending the same request again is safe")
 		all = append(all,
 			route{methods: "PUT", path: kind.Path, handler: conditional(h.put), params: withConditions(writeParams), body: requiredBody, action: kind.Actions().Put, findOut: findOut},
 			route{methods: "DELETE", path: kind.Path, handler: conditional(h.delete), params: withConditions(deleteParams), findOut: findOut})

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"regexp"
 	"strings"
 	"text/template"
 
@@ -18,11 +17,6 @@ type record struct {
 	*resource.Kind
 	Reads bool // its GET routes are the generic ones
 }
-
-var pathParameter = regexp.MustCompile(`:(\w+)`)
-
-// Template returns the kind's path as OpenAPI writes it.
-func (r record) Template() string { return pathParameter.ReplaceAllString(r.Path, "{$1}") }
 
 // Required returns the keys that a PUT cannot leave out.
 func (r record) Required() (keys []string) {

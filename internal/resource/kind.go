@@ -8,6 +8,7 @@ package resource
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -81,6 +82,11 @@ func (k *Kind) WithArticle() string {
 
 // Owned reports whether the names of records begin with NAMESPACE/NAME, which a delegation can cover.
 func (k *Kind) Owned() bool { return strings.Contains(k.Path, "/:namespace/") }
+
+var pathParameter = regexp.MustCompile(`:(\w+)`)
+
+// Template returns Path as documents and messages write it, such as /_jeton/issuer/{name}.
+func (k *Kind) Template() string { return pathParameter.ReplaceAllString(k.Path, "{$1}") }
 
 // ListPath is the route that lists all records.
 func (k *Kind) ListPath() string {
