@@ -26,7 +26,7 @@ func (f Fields) etag(others ...any) string {
 	return etag(others...)
 }
 
-// Record is a record of any kind that has no commands of its own.
+// Record is a record of any kind that has no dedicated commands.
 type Record struct {
 	Kind   string `json:"kind"`
 	Name   string `json:"name"`

@@ -102,8 +102,8 @@ type gatewayClaims struct {
 	want statedRequirement
 }
 
-// address returns the caller's. Each proxy appends the address of its own client, so the last one is
-// the gateway's word.
+// address returns the caller's address. Each proxy appends that of its client, so the gateway has
+// written the last one.
 func (g gatewayClaims) address() string {
 	addresses := strings.Join(g.Header["X-Forwarded-For"], ",")
 	return strings.TrimSpace(addresses[strings.LastIndexByte(addresses, ',')+1:])

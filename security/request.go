@@ -77,7 +77,7 @@ func (r *Request) mayBeDelegated() bool {
 var errNotAuthorized = errors.New("an operation has proposed a change without authorizing its caller")
 
 // allowed returns what allow has recorded. It fails for every request that nothing has authorized,
-// whoever sent it. Without a request, this node acts by itself, which needs no privilege.
+// from a client or from a member. Without a request, this node acts by itself, which needs no privilege.
 func (r *Request) allowed() (who Identity, actions []string, claims []claim, err error) {
 	if r == nil {
 		return Identity{}, nil, nil, nil

@@ -109,7 +109,7 @@ func AlsoNeeds(action string) string {
 	return ""
 }
 
-// The actions on the kinds of records that have no names of their own begin with these prefixes.
+// The actions on the kinds of records that have no constants above begin with these prefixes.
 const (
 	recordActions     = "cluster:admin/xpack/security/record/"
 	teamRecordActions = "cluster:admin/xpack/security/team_record/"

@@ -57,7 +57,7 @@ func KeyRecords(keys []workload.Key) (records []fsm.IssuerKey) {
 	return records
 }
 
-// Added returns the settings for which the record of an older kind has no fields of its own.
+// Added returns the settings for which the record of an older kind has no dedicated fields.
 func Added(kind *resource.Kind, settings resource.Settings) fsm.Fields {
 	if fields, level := kind.Since(fsm.GenericLevel, settings); len(fields) > 0 {
 		return Encoded(fields, level)
