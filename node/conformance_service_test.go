@@ -80,6 +80,7 @@ func TestEveryChangeOfAServiceEndsAccessAtEveryNode(t *testing.T) {
 						}
 					}
 					c.Heal()
+					c.WaitReady()
 				}
 				s.expect(uses, false)
 			})

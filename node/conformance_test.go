@@ -201,7 +201,19 @@ func (s *stage) node() *nodetest.Node {
 
 func (s *stage) change(method, path, body string, o ...nodetest.Option) nodetest.Answer {
 	s.t.Helper()
-	return must(s.t, s.node(), method, path, body, o...)
+	a := onceDecided(s.node(), method, path, body, o...)
+	wantStatus(s.t, http.StatusOK, a, method+" "+path)
+	return a
+}
+
+// onceDecided repeats a request while the node has no leader, which a healed partition or a busy
+// machine can cause. A 503 means that nothing happened.
+func onceDecided(n *nodetest.Node, method, path, body string, o ...nodetest.Option) nodetest.Answer {
+	for deadline := time.Now().Add(nodetest.Patience); ; {
+		if a := n.Do(method, path, body, o...); a.Status != http.StatusServiceUnavailable || time.Now().After(deadline) {
+			return a
+		}
+	}
 }
 
 func (s *stage) revoke(value string) {

@@ -18,7 +18,7 @@ import (
 // numbers are the metrics of a node, by name and labels.
 func numbers(t *testing.T, n *nodetest.Node, options ...nodetest.Option) map[string]float64 {
 	t.Helper()
-	a := n.Do(http.MethodGet, "/metrics", "", options...)
+	a := onceDecided(n, http.MethodGet, "/metrics", "", options...)
 	if kind := a.Header.Get("Content-Type"); a.Status != http.StatusOK || !strings.HasPrefix(kind, "text/plain; version=0.0.4") {
 		t.Fatalf("metrics of %s: %d %q %s", n.Name, a.Status, kind, a.Body)
 	}
