@@ -82,6 +82,9 @@ func (m *model) confirm(s *state, t, i int) {
 		if !asked || has(b.confirmed, v) || srv.nextEpoch != srv.epoch && m.wrong != confirmInRestore {
 			continue
 		}
+		if !m.recalled(s, v) {
+			continue
+		}
 		next := *s
 		next.terms[t-1].barriers[i].confirmed |= bit(v)
 		switch {

@@ -15,6 +15,9 @@ func (m *model) tick(s *state) {
 			m.emit(m.ticked(*s, slow, fast), action{what: didTick, a: slow, b: fast})
 		}
 	}
+	if m.slowGuard && !s.guard.slipped && (!m.barriersDone(s) || m.noShortcuts) {
+		m.emit(m.ticked(*s, theGuard, -1), action{what: didTick, a: theGuard, b: -1})
+	}
 }
 
 func (m *model) maySlip(s *state, who byte, v int) bool {
@@ -33,12 +36,21 @@ func (m *model) ticked(s state, slow, fast int) state {
 		}
 		srv := &s.srv[v]
 		srv.lease.left = countDown(srv.lease.left, by[v])
+		srv.quiet = countDown(srv.quiet, by[v])
 		if srv.q.stage != idle {
 			srv.q.age = min(srv.q.age+by[v], m.lease-m.margin)
 		}
 	}
 	for t := range s.began {
 		s.terms[t].elapse(by[s.terms[t].leader-1])
+	}
+	if g := &s.guard; g.lender != 0 {
+		own := byte(1)
+		if slow == theGuard {
+			own, g.slipped = 0, true
+		}
+		g.elapse(own, by[g.lender-1], m.guardLease)
+		s.session.elapse(by[g.lender-1])
 	}
 	return s
 }

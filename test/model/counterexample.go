@@ -33,9 +33,22 @@ const (
 	didTest
 	didLookFirst
 	didMiss
+	didOpen
+	didPoll
+	didRenew
+	didBorrow
+	didLend
+	didLag
+	didCache
+	didSweep
+	didRestart
+	didAdmit
 	brokeRevocation
 	brokeCreation
 )
+
+// actionSet is a set of kinds of actions.
+type actionSet [brokeCreation + 1]bool
 
 // action is one step of the model, with what its description needs.
 type action struct {
@@ -72,6 +85,8 @@ func (a action) String() string {
 		return a.barrier()
 	case didArrive, didTest, didLookFirst, didMiss, brokeRevocation, brokeCreation:
 		return a.request()
+	case didOpen, didPoll, didRenew, didBorrow, didLend, didLag, didCache, didSweep, didRestart, didAdmit:
+		return a.guard()
 	}
 	return a.round()
 }
@@ -147,6 +162,31 @@ func (a action) request() string {
 		return fmt.Sprintf("%s accepts the token, which was deleted before the request began.", who)
 	}
 	return fmt.Sprintf("%s answers 401 although the token was created before the request began.", who)
+}
+
+func (a action) guard() string {
+	who := name(a.a)
+	switch a.what {
+	case didOpen:
+		return fmt.Sprintf("G opens a session at %s, with an empty cache and no lease.", who)
+	case didPoll:
+		return fmt.Sprintf("G asks for a lease and confirms %d recalls.", a.n)
+	case didRenew:
+		return fmt.Sprintf("%s sweeps and responds to G with %d recalls and a lease of %d ticks.", who, a.b, a.n)
+	case didBorrow:
+		return fmt.Sprintf("G processes the response. Its lease is valid for %d more ticks.", a.n)
+	case didLend:
+		return fmt.Sprintf("%s sweeps and lends G a yes with the stamp %d.", who, a.n)
+	case didLag:
+		return who + " has not applied the delete and sends G a yes."
+	case didCache:
+		return "G caches the yes."
+	case didSweep:
+		return who + " sweeps and recalls the loans that no longer hold."
+	case didRestart:
+		return who + " restarts."
+	}
+	return "G admits a request from its cache."
 }
 
 func (k kind) String() string {

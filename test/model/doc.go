@@ -11,4 +11,7 @@
 // that begins after a delete was answered is accepted. The creation guarantee is broken if a
 // request gets 401 although it began after the create was answered and nobody has begun to
 // delete the token.
+//
+// Some scenarios add a guard, which caches the token under a lease that it borrows from a
+// server. In these, the revocation guarantee is checked for requests at the guard.
 package model

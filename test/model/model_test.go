@@ -47,7 +47,7 @@ func noCounterexample(t *testing.T, f fault) {
 
 func TestEachWrongVariantBreaksAGuarantee(t *testing.T) {
 	t.Parallel()
-	for _, f := range faults() {
+	for _, f := range append(faults(), guardFaults()...) {
 		t.Run(string(f.wrong), func(t *testing.T) {
 			t.Parallel()
 			r := searchAll(t, f)
@@ -78,10 +78,11 @@ func TestSomeRulesAreCoveredByOthers(t *testing.T) {
 // A search that finds nothing proves nothing if the model cannot move.
 func TestTheModelTakesEveryAction(t *testing.T) {
 	t.Parallel()
-	onlyInVariants := map[actionKind]bool{didGrant: true, didSeeIndex: true, didLookFirst: true, brokeRevocation: true, brokeCreation: true}
-	var did [brokeCreation + 1]bool
+	onlyInVariants := map[actionKind]bool{didGrant: true, didSeeIndex: true, didLookFirst: true, didLag: true, brokeRevocation: true, brokeCreation: true}
+	var did actionSet
 	for _, sc := range []scenario{
 		small("", twoVoters, refusing, shortest), small("", restoring, counting, oneTerm, shortest), small("", restoring, oneTerm, shortest),
+		guarded("", restarting),
 	} {
 		m := newModel(sc, "")
 		m.explore(1_000_000)

@@ -27,6 +27,12 @@ type scenario struct {
 	// counter: the epoch in a question comes from a counter that grows when a restore begins.
 	// Otherwise it is that of the state.
 	counter bool
+
+	guardLease  byte // ticks; 0: there is no guard. Any holder may lend to it.
+	guardMargin byte
+	slowGuard   bool // the guard's clock may miss one tick
+	restarts    int  // of the lender
+
 	// noShortcuts disables the shortcuts of the search, which then takes ten times as long.
 	noShortcuts bool
 }
@@ -79,6 +85,19 @@ const (
 	deposedForgets       variant = "a replaced leader assumes that there are no leases"
 	configIgnored        variant = "a round counts although the configuration changed"
 	confirmInRestore     variant = "a member confirms during a restore"
+
+	confirmsBeforeGuard variant = "a lender confirms before its guard has"
+	outlastsLender      variant = "a guard's lease outlasts the lender's"
+	restartForgets      variant = "a restarted lender forgets that it lent"
+	stampIgnored        variant = "a guard caches a yes that a recall has overtaken"
+	cachesAnyYes        variant = "a guard caches a yes from a lagging second node"
+	lendsUnverified     variant = "a yes is lent without a check against the swept state"
+	sweepsOlderState    variant = "a lender sweeps with an older state after a restore"
+	untilShrinks        variant = "a renewal without a lease shortens the lender's record"
+	lateRecallDropped   variant = "a recall is not sent after its deadline"
+	guardStartsAtReply  variant = "a guard's lease begins when the response arrives"
+	noGuardMargin       variant = "no margin for the guard's clock"
+	retiredKeepsSession variant = "a retired lender confirms and keeps its sessions"
 )
 
 // model is a scenario with the right protocol or with one wrong variant.
@@ -87,7 +106,7 @@ type model struct {
 	wrong variant
 	base  byte // entries in the log at the start
 	out   []successor
-	did   [brokeCreation + 1]bool // the kinds of actions that were taken
+	did   actionSet // the kinds of actions that were taken
 }
 
 // successor is an action and the state after it.
@@ -99,6 +118,9 @@ type successor struct {
 func newModel(sc scenario, wrong variant) *model {
 	if wrong == noMargin {
 		sc.margin = 0
+	}
+	if wrong == noGuardMargin {
+		sc.guardMargin = 0
 	}
 	return &model{scenario: sc, wrong: wrong}
 }
@@ -164,6 +186,12 @@ func (m *model) normalize(s *state) {
 			srv.lease = lease{}
 		}
 		srv.refuses = srv.refuses && srv.token()
+		if done {
+			srv.quiet = 0
+		}
+	}
+	if done {
+		s.guard.slipped, s.session.until, s.session.deadline = false, 0, 0
 	}
 }
 

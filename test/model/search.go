@@ -9,8 +9,9 @@ import (
 // result is the result of a search.
 type result struct {
 	states         int
-	counterexample []action // the shortest path to a broken guarantee; nil: there is none
-	cut            bool     // the search stopped at the limit
+	counterexample []action  // the shortest path to a broken guarantee; nil: there is none
+	cut            bool      // the search stopped at the limit
+	did            actionSet // the kinds of actions in a complete search
 }
 
 // search visits every state, breadth first. It identifies states by a 64-bit hash: among ten
@@ -41,7 +42,7 @@ func (m *model) explore(limit int) result {
 		}
 		level = next
 	}
-	return result{states: len(x.visits)}
+	return result{states: len(x.visits), did: m.did}
 }
 
 // nextLevel takes every action from the states of one level. A counterexample ends the search.
@@ -86,6 +87,9 @@ func (x *search) hash(s *state) uint64 {
 func (m *model) actions(s *state) {
 	m.tick(s)
 	m.elect(s)
+	if m.guardLease > 0 {
+		m.guardActions(s)
+	}
 	for t := 1; t <= int(s.began); t++ {
 		m.barrierActions(s, t)
 		if l := int(s.terms[t-1].leader) - 1; s.leads(l, t) {
@@ -142,7 +146,9 @@ func (m *model) holderActions(s *state, v int) {
 	m.ask(s, v)
 	m.installLease(s, v)
 	m.restore(s, v)
-	m.request(s, v)
+	if m.guardLease == 0 {
+		m.request(s, v)
+	}
 }
 
 // counterexample repeats the path from the start to a visited state, and appends last.

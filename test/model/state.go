@@ -37,7 +37,7 @@ type state struct {
 	ncom  byte
 	began byte // terms that have had a leader
 
-	creates, deletes, restores byte // number so far
+	creates, deletes, restores, restarts byte // number so far
 
 	created        bool // the create was answered
 	deleting       bool // a delete was proposed
@@ -45,6 +45,9 @@ type state struct {
 	retirementDone bool // the retirement was answered
 
 	req request
+
+	guard   guard
+	session session
 }
 
 // server is a member, or will become one.
@@ -59,6 +62,7 @@ type server struct {
 
 	q     question
 	lease lease
+	quiet byte // ticks for which it confirms nothing after a restart
 
 	retired bool // takes no more leases
 	refuses bool // refuses the token before it has applied the delete
