@@ -41,6 +41,7 @@ const (
 	didLag
 	didCache
 	didSweep
+	didEnd
 	didRestart
 	didAdmit
 	brokeRevocation
@@ -85,7 +86,7 @@ func (a action) String() string {
 		return a.barrier()
 	case didArrive, didTest, didLookFirst, didMiss, brokeRevocation, brokeCreation:
 		return a.request()
-	case didOpen, didPoll, didRenew, didBorrow, didLend, didLag, didCache, didSweep, didRestart, didAdmit:
+	case didOpen, didPoll, didRenew, didBorrow, didLend, didLag, didCache, didSweep, didEnd, didRestart, didAdmit:
 		return a.guard()
 	}
 	return a.round()
@@ -183,6 +184,8 @@ func (a action) guard() string {
 		return "G caches the yes."
 	case didSweep:
 		return who + " sweeps and recalls the loans that no longer hold."
+	case didEnd:
+		return who + " ends the session."
 	case didRestart:
 		return who + " restarts."
 	}

@@ -12,9 +12,13 @@ func borrowing(lease, margin byte) func(*scenario) {
 	return func(sc *scenario) { sc.guardLease, sc.guardMargin = lease, margin }
 }
 
+func oneVoter(sc *scenario) { sc.servers, sc.voters = 2, set(serverA) }
+
 func twoTerms(sc *scenario) { sc.terms = 2 }
 
 func restarting(sc *scenario) { sc.restarts = 1 }
+
+func ending(sc *scenario) { sc.endsSessions = true }
 
 func slowGuard(sc *scenario) { sc.lease, sc.guardLease, sc.guardMargin, sc.slowGuard = 2, 2, 1, true }
 
@@ -22,20 +26,21 @@ func guardScenarios() []scenario {
 	return []scenario{
 		guarded("at a follower", length(2, 0), borrowing(2, 0)),
 		guarded("at the leader", atLeader, length(2, 0), borrowing(2, 0)),
-		guarded("a shorter lease than the lender's", length(2, 0), restarting),
+		guarded("restart, with a shorter lease than the lender's", length(2, 0), restarting),
 		guarded("leader change", twoVoters, twoTerms),
 		guarded("leader change, at the leader", twoTerms, atLeader),
 		guarded("the guard's clock drifts", slowGuard),
 		guarded("restart of the leader", atLeader, restarting),
 		guarded("restore", restoring),
-		guarded("removal of the lender", twoVoters, leaving),
-		guarded("two deletes", times(2, 0, 1)),
+		guarded("removal of the lender", oneVoter, leaving),
+		guarded("the lender ends the session", ending, restarting),
 	}
 }
 
 func largeGuardScenarios() []scenario {
 	return []scenario{
 		guarded("two lenders", twoHolders),
+		guarded("two deletes", times(2, 0, 1), ending),
 		guarded("leader change, three voters", twoTerms),
 		guarded("all clocks drift", slowGuard, clocks, length(3, 1)),
 		guarded("a slow guard and a fast lender", slowGuard, length(3, 0), borrowing(3, 2), func(sc *scenario) { sc.fast = sc.holders }),
@@ -59,7 +64,7 @@ func guardFaults() []fault {
 		{lateRecallDropped, guarded("")},
 		{guardStartsAtReply, guarded("")},
 		{noGuardMargin, guarded("", slowGuard)},
-		{retiredKeepsSession, guarded("", twoVoters, leaving)},
+		{retiredKeepsSession, guarded("", oneVoter, leaving)},
 	}
 }
 

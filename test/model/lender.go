@@ -22,6 +22,10 @@ func (m *model) lenderActions(s *state, v int) {
 		m.renew(swept, v)
 		m.lend(swept, v)
 	}
+	if swept.session.open && m.endsSessions {
+		swept.session.end()
+		m.emit(swept, action{what: didEnd, a: v})
+	}
 	if m.wrong == cachesAnyYes && s.session.revoked {
 		m.laggingYes(s)
 	}
@@ -34,7 +38,8 @@ func (m *model) swept(s *state, v int) session {
 		return se
 	}
 	if srv.retired && m.wrong != retiredKeepsSession {
-		return session{deadline: se.until}
+		se.end()
+		return se
 	}
 	se.revoked = !srv.token() || se.revoked && m.wrong != sweepsOlderState
 	if se.revoked && se.lent {
@@ -121,6 +126,9 @@ func (m *model) recalled(s *state, v int) bool {
 	}
 	return s.srv[v].quiet == 0
 }
+
+// end recalls everything. The guard gets no further lease or loan, and confirms by leaving.
+func (se *session) end() { *se = session{deadline: se.until} }
 
 func (se *session) elapse(n byte) {
 	se.until, se.deadline = countDown(se.until, n), countDown(se.deadline, n)

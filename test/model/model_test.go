@@ -82,7 +82,7 @@ func TestTheModelTakesEveryAction(t *testing.T) {
 	var did actionSet
 	for _, sc := range []scenario{
 		small("", twoVoters, refusing, shortest), small("", restoring, counting, oneTerm, shortest), small("", restoring, oneTerm, shortest),
-		guarded("", restarting),
+		guarded("", restarting, ending),
 	} {
 		m := newModel(sc, "")
 		m.explore(1_000_000)

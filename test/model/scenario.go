@@ -28,10 +28,11 @@ type scenario struct {
 	// Otherwise it is that of the state.
 	counter bool
 
-	guardLease  byte // ticks; 0: there is no guard. Any holder may lend to it.
-	guardMargin byte
-	slowGuard   bool // the guard's clock may miss one tick
-	restarts    int  // of the lender
+	guardLease   byte // ticks; 0: there is no guard. Any holder may lend to it.
+	guardMargin  byte
+	slowGuard    bool // the guard's clock may miss one tick
+	restarts     int  // of the lender
+	endsSessions bool // at any time, as after an overdue recall or a change of the service
 
 	// noShortcuts disables the shortcuts of the search, which then takes ten times as long.
 	noShortcuts bool
