@@ -150,6 +150,15 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 	if req.URL.Host != "" || !strings.HasPrefix(req.URL.Path, "/") {
 		return nil, invalidf("the URL of a request must be a path, such as /_cluster/health")
 	}
+	req, err := c.authenticated(req)
+	if err != nil {
+		return nil, err
+	}
+	return c.send(req)
+}
+
+// authenticated returns a copy of the request with the Client's credentials, unless it has others.
+func (c *Client) authenticated(req *http.Request) (*http.Request, error) {
 	req = req.Clone(req.Context())
 	if req.Header == nil {
 		req.Header = http.Header{}
@@ -165,5 +174,5 @@ func (c *Client) Do(req *http.Request) (*http.Response, error) {
 		}
 		req.Header.Set("Authorization", "Bearer "+token.Reveal())
 	}
-	return c.send(req)
+	return req, nil
 }

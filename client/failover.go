@@ -21,8 +21,11 @@ const (
 
 // isRead reports whether a request may be at several nodes at the same time.
 func isRead(req *http.Request) bool {
-	return (req.Method == http.MethodGet || req.Method == http.MethodHead) && !isStream(req)
+	return (req.Method == http.MethodGet || req.Method == http.MethodHead || req.Context().Value(readKey{}) != nil) && !isStream(req)
 }
+
+// readKey, in the context of a POST, makes it a read.
+type readKey struct{}
 
 // isStream reports whether the request's body can be read only once.
 func isStream(req *http.Request) bool {

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,7 +18,7 @@ import (
 // checkTimeout bounds how long a request waits for the cluster's decision.
 const checkTimeout = 5 * time.Second
 
-// A Caller is who sent a request that [Client.Protect] has passed on.
+// A Caller is who sent a request that [Client.Protect] or a [Guard] has passed on.
 type Caller struct {
 	Name  string   // NAMESPACE/SERVICE, or the name of a user
 	Roles []string // without those that have a comma in their name
@@ -30,10 +31,29 @@ type Caller struct {
 
 type callerKey struct{}
 
-// CallerFrom returns the caller in the context of a request that [Client.Protect] has passed on.
+// CallerFrom returns the caller in the context of a request that [Client.Protect] or a [Guard] has
+// passed on. A request for a public path has none, nor one that only mode observe lets through.
 func CallerFrom(ctx context.Context) (Caller, bool) {
-	caller, ok := ctx.Value(callerKey{}).(Caller)
-	return caller, ok
+	values, _ := ctx.Value(callerKey{}).(*identityValues)
+	if values == nil || values[0] == "" {
+		return Caller{}, false
+	}
+	caller := Caller{Name: values[0], Token: values[2], Trust: values[3]}
+	caller.Subject, _ = url.PathUnescape(values[4]) // Jeton has escaped it
+	if roles := values[1]; roles != "" {
+		caller.Roles = strings.Split(roles, ",")
+	}
+	return caller, true
+}
+
+// identityValues has the value of each of identityHeaders.
+type identityValues [5]string
+
+func (v *identityValues) read(h http.Header) *identityValues {
+	for i, name := range identityHeaders {
+		v[i] = h.Get(name)
+	}
+	return v
 }
 
 // Protect returns a handler that asks Jeton about each request, and calls next only if the
@@ -104,6 +124,7 @@ type guard struct {
 	client *Client
 	next   http.Handler
 	url    *url.URL
+	log    *slog.Logger // nil: the default one
 	logged atomic.Int64 // the Unix second of the last log line
 }
 
@@ -114,21 +135,17 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.refuse(w, r, err)
 		return
 	}
-	caller := Caller{Name: identity.Get("Remote-User"), Token: identity.Get("X-Jeton-Token"), Trust: identity.Get("X-Jeton-Trust")}
-	caller.Subject, _ = url.PathUnescape(identity.Get("X-Jeton-Subject")) // Jeton has escaped it
-	if roles := identity.Get("Remote-Groups"); roles != "" {
-		caller.Roles = strings.Split(roles, ",")
-	}
-	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, caller))
+	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, new(identityValues).read(identity)))
 	r.Header = withIdentity(r.Header, identity)
 	delete(r.Header, name)
 	g.next.ServeHTTP(w, r)
 }
 
+const keyHeader = "X-Api-Key"
+
 // credentialOf returns the name of the header with a request's credential, and its values in the
 // form of Authorization.
 func credentialOf(h http.Header) (name string, authorization []string) {
-	const keyHeader = "X-Api-Key"
 	if strings.Join(h["Authorization"], "") != "" || h[keyHeader] == nil {
 		return "Authorization", h["Authorization"]
 	}
@@ -142,42 +159,64 @@ func credentialOf(h http.Header) (name string, authorization []string) {
 func (g *guard) check(r *http.Request, authorization []string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), checkTimeout)
 	defer cancel()
+	identity, err := g.ask(ctx, forwarded(r, authorization, r.URL.EscapedPath()))
+	if err == nil && identity.Get("Remote-User") == "" { // a wrong address must not let everybody pass
+		return nil, g.noCaller()
+	}
+	return identity, err
+}
+
+// forwarded returns the headers that describe a request to Jeton. The query is left out, because it
+// may contain secrets.
+func forwarded(r *http.Request, authorization []string, path string) http.Header {
 	address, _, _ := net.SplitHostPort(r.RemoteAddr)
-	req := &http.Request{Method: http.MethodGet, URL: g.url, Header: http.Header{
-		"Authorization": authorization,
-		// For the audit log. The query is left out, because it may contain secrets.
+	return http.Header{
+		"Authorization":      authorization,
 		"X-Forwarded-For":    {address},
 		"X-Forwarded-Host":   {r.Host},
 		"X-Forwarded-Method": {r.Method},
-		"X-Forwarded-Uri":    {r.URL.EscapedPath()},
-	}}
+		"X-Forwarded-Uri":    {path},
+	}
+}
+
+// ask returns the headers of a response with the status 2xx.
+func (g *guard) ask(ctx context.Context, header http.Header) (http.Header, error) {
+	authorization := header["Authorization"]
+	req := &http.Request{Method: http.MethodGet, URL: g.url, Header: header}
 	resp, err := g.client.send(req.WithContext(ctx))
 	if err != nil {
 		return nil, err
 	}
 	_ = resp.Body.Close()
-	switch {
-	case resp.Request != nil && !slices.Equal(resp.Request.Header["Authorization"], authorization):
+	if resp.Request != nil && !slices.Equal(resp.Request.Header["Authorization"], authorization) {
 		// The decision is about this service, so every caller would pass under its name.
-		return nil, errors.New("jeton: Config.Transport has replaced the caller's credential: call Protect on a Client whose transport adds none")
-	case resp.Header.Get("Remote-User") == "": // a wrong address must not let everybody pass
-		return nil, fmt.Errorf("jeton: the response names no caller: is %s a Jeton node?", g.client.URL())
+		return nil, errors.New("jeton: Config.Transport has replaced the caller's credential: call Protect or Guard on a Client whose transport adds none")
 	}
 	return resp.Header, nil
+}
+
+func (g *guard) noCaller() error {
+	return fmt.Errorf("jeton: the response names no caller: is %s a Jeton node?", g.client.URL())
 }
 
 func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	status := http.StatusServiceUnavailable
 	var e *Error
-	if errors.As(err, &e) && (errors.Is(e, ErrUnauthenticated) || errors.Is(e, ErrForbidden) || e.Status == http.StatusRequestHeaderFieldsTooLarge) {
+	if errors.As(err, &e) && isRefusal(e) {
 		status = e.Status
 		for _, challenge := range e.Response.Header.Values("WWW-Authenticate") {
 			w.Header().Add("WWW-Authenticate", challenge)
 		}
 	} else if now := time.Now().Unix(); r.Context().Err() == nil && g.logged.Swap(now) != now {
-		slog.ErrorContext(r.Context(), "cannot check a request's credential, responding with 503", "error", err)
+		cmp.Or(g.log, slog.Default()).ErrorContext(r.Context(), "cannot check a request's credential, responding with 503", "error", err)
 	}
 	http.Error(w, http.StatusText(status), status)
+}
+
+// isRefusal reports whether a check's error is Jeton's decision about the request.
+func isRefusal(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && (errors.Is(e, ErrUnauthenticated) || errors.Is(e, ErrForbidden) || e.Status == http.StatusRequestHeaderFieldsTooLarge)
 }
 
 // withIdentity returns the headers of a request with Jeton's statements about the caller, in place

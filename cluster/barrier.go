@@ -96,6 +96,9 @@ const (
 func (b *barriers) awaitMember(ctx context.Context, id string, index uint64, until time.Duration) ending {
 	if id == b.c.cfg.Self.ID {
 		b.c.leases.dropIfRetired()
+		if b.c.cfg.Guards.Recall(ctx) < index {
+			return unconfirmed
+		}
 		return confirmed
 	}
 	for wait := retryMin; ; wait = min(2*wait, retryMax) {
@@ -157,7 +160,7 @@ func (b *barriers) askHolds(ctx context.Context, id string) (uint64, error) {
 }
 
 // holds answers askHolds. A member that learns here that it was retired drops its lease
-// before it answers: no leader will wait for it again.
+// before it answers: no leader will wait for it again. It holds only what its guards hold too.
 func (b *barriers) holds(ctx context.Context, leader string, body []byte) (any, error) {
 	q, err := peer.Decode[logPosition](body)
 	if err != nil {
@@ -171,5 +174,5 @@ func (b *barriers) holds(ctx context.Context, leader string, body []byte) (any, 
 	_ = b.c.cfg.Machine.Wait(waiting, q.Index)
 	index := b.c.index() // first, so that dropIfRetired sees a retirement up to it
 	b.c.leases.dropIfRetired()
-	return logPosition{Index: index}, nil
+	return logPosition{Index: min(index, b.c.cfg.Guards.Recall(waiting))}, nil
 }

@@ -115,6 +115,9 @@ func newCluster(cfg Config) *Cluster {
 	if c.cfg.Dial == nil {
 		c.cfg.Dial = new(net.Dialer).DialContext
 	}
+	if c.cfg.Guards == nil {
+		c.cfg.Guards = noGuards{}
+	}
 	if c.cfg.Pause == nil {
 		c.cfg.Pause = func(string) {}
 	}

@@ -89,8 +89,9 @@ func (ls *leases) drop(l *lease) bool {
 	return true
 }
 
-// retire drops the lease and refuses all later ones.
+// retire drops the lease and refuses all later ones, also those of guards.
 func (ls *leases) retire() {
+	ls.cfg.Guards.Dismiss()
 	ls.mu.Lock()
 	defer ls.mu.Unlock()
 	ls.retired = true

@@ -19,6 +19,51 @@ func (v AccountsVersion) ChangesSince(other AccountsVersion) (removed, added []*
 	return difference(other.accounts, v.accounts)
 }
 
+// Workloads stands for all issuers and trusts in the result of ChangedSince.
+const Workloads = "\x00workloads"
+
+// ChangedSince returns the names of the records that can decide about a service account's request, and
+// differ from an earlier state. A token is named ACCOUNT/NAME, and an OAuth token by its id; new ones are
+// left out. Instead of names, it reports all if anything differs that it does not look into.
+func (s *State) ChangedSince(before *State) (names []string, all bool) {
+	if s.unexamined() != before.unexamined() {
+		return nil, true
+	}
+	tokens, _ := difference(before.tokens, s.tokens)
+	oauthTokens, _ := difference(before.oauthTokens, s.oauthTokens)
+	accounts, _ := difference(before.serviceAccounts, s.serviceAccounts)
+	oldRoles, newRoles := difference(before.roles, s.roles)
+	names = slices.Concat(recordKeys(tokens), recordKeys(oauthTokens), recordKeys(accounts), recordKeys(oldRoles), recordKeys(newRoles))
+	records, _ := difference(before.records, s.records)
+	for _, r := range records {
+		names = append(names, r.Name)
+	}
+	if s.trustsVersion != before.trustsVersion || s.issuers != before.issuers {
+		names = append(names, Workloads)
+	}
+	return names, false
+}
+
+// unexamined returns the state without the fields that ChangedSince compares or knows to be irrelevant. A
+// new field therefore counts as relevant.
+func (s *State) unexamined() State {
+	rest := *s
+	rest.tokens, rest.imported, rest.oauthTokens, rest.serviceAccounts, rest.roles, rest.records = nil, nil, nil, nil, nil, nil
+	rest.issuers, rest.trusts, rest.trustsVersion = nil, nil, TrustsVersion{}
+
+	rest.index, rest.users, rest.privileges, rest.members, rest.joinTokens = 0, nil, nil, nil, nil
+	rest.byOwner, rest.replacementPairs, rest.usedJWTs, rest.calls, rest.callBatches, rest.stage = nil, nil, nil, nil, nil, nil
+	return rest
+}
+
+func recordKeys[T keyed](records []T) []string {
+	keys := make([]string, len(records))
+	for i, record := range records {
+		keys[i] = record.key()
+	}
+	return keys
+}
+
 // difference returns the records that are only in a, and those that are only in b. It does not look
 // into the nodes that both trees share, so its cost follows the size of the change.
 func difference[T comparableKeyed](a, b *tree[T]) (onlyA, onlyB []T) {

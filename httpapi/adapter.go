@@ -80,6 +80,8 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		switch {
 		case r.assertion != nil:
 			err = s.identifyByAssertion(ctx, r)
+		case rt.guard:
+			r.who, err = s.security.AuthenticateGuard(ctx, guardedService(r), r.authorization)
 		case !rt.open:
 			err = s.identify(ctx, r, hr.Header.Get(canonicalRunAs))
 		}

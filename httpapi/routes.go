@@ -22,6 +22,7 @@ type route struct {
 	action  string // the caller must be allowed to do this before the body is read
 
 	open    bool          // needs no credentials
+	guard   bool          // only for a guard of the service in the path
 	timeout time.Duration // default deadline; 0 means the server's
 
 	streams bool // the handler reads the body while it arrives
@@ -80,6 +81,7 @@ const (
 	findJoinTokens = "nothing needs to be undone: an unused join token expires by itself. Create another one"
 
 	configPath = "/_jeton/config"
+	findLease  = "nothing needs to be undone: open a new session"
 
 	backupPath  = "/_jeton/backup"
 	restorePath = backupPath + "/_restore"
@@ -117,6 +119,8 @@ var routes = []route{
 	{methods: "GET", path: trustPath, handler: (*server).trust},
 
 	{methods: "POST", path: "/_jeton/service/:namespace/:name/_explain", handler: (*server).explainService, body: requiredBody, action: resource.Services.Actions().Get, reads: true},
+	{methods: "POST", path: "/_jeton/service/:namespace/:name/_lease", handler: (*server).renewGuard, body: requiredBody, guard: true, findOut: findLease},
+	{methods: "POST", path: "/_jeton/service/:namespace/:name/_recheck", handler: (*server).recheck, body: requiredBody, guard: true, reads: true},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
 	{methods: "POST", path: oldTokenPath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},

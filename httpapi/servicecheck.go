@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
 	"strings"
 
@@ -73,11 +74,15 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 	h := claims.Header
 	passage, err := s.security.CheckService(ctx, security.ServiceRequest{
 		Service: claims.want.service, Request: claims.want.request,
-		Authorizations: h["Authorization"], Keys: h[keyHeader], Address: claims.address(),
+		Authorizations: h["Authorization"], Keys: h[keyHeader], Address: claims.address(), Guard: h.Get(guardHeader),
 	})
 	if r.who, r.read = passage.Caller, r.report.Read(); err == nil {
 		values := []string{passage.Authorization, passage.Key}
 		response["Authorization"], response[keyHeader] = values[:1:1], values[1:]
+	}
+	if passage.Yes != nil {
+		yes, _ := json.Marshal(passage.Yes) // numbers and ASCII
+		response.Set(yesHeader, string(yes))
 	}
 	return passage.Caller, err
 }

@@ -238,6 +238,7 @@ func (n *Node) openServices() error {
 		AuthTimeout:     s.AuthTimeout,
 		DefaultIssuer:   n.opts.DefaultIssuer,
 		Auditor:         auditor,
+		Lending:         n.lending(),
 		Now:             time.Now,
 	})
 	if err != nil {
@@ -295,6 +296,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Timing:      timing,
 		Proposed:    n.adapter.proposed,
 		WrongSecret: n.security.AuditWrongSecret,
+		Guards:      n.security.Lender(),
 		Pause:       pause,
 		Removed:     n.wasRemoved,
 		Fatal:       n.stopped,
@@ -397,8 +399,8 @@ func (n *Node) Err() error {
 	return n.err
 }
 
-// Stop stops the node: it reports that it is not ready, transfers leadership, writes a
-// snapshot, finishes open requests for as long as ctx allows, and closes its stores.
+// Stop stops the node: it reports that it is not ready, recalls the leases of guards, transfers
+// leadership, writes a snapshot, finishes open requests for as long as ctx allows, and closes its stores.
 // The node stays a member of its cluster.
 //
 // Leadership is transferred while clients are still served: pending writes finish with
@@ -408,6 +410,10 @@ func (n *Node) Stop(ctx context.Context) error {
 		n.client.announce()
 	}
 	if n.cluster != nil {
+		// First, because the guards report their last uses as they leave.
+		if err := n.security.Lender().Close(ctx); err != nil {
+			n.log.Warn("cannot record that no guard holds a lease, so revocations will wait two seconds after the next start", "error", err)
+		}
 		n.recordUses(ctx, time.Second)
 		n.gatherCalls(ctx)
 		n.cluster.HandOver(ctx)

@@ -96,7 +96,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
 		"d.judge":                    {"checkClaims", "Permits"},
 		"denied":                     {"checkAction", "checkClaims", "judge"},
-		"&PermissionError":           {"denied", "judge", "widening", "AuthorizeGateway", "judgeCaller"}, // CheckService audits the last
+		"&PermissionError":           {"denied", "judge", "widening", "AuthorizeGateway", "authorizeGuard", "judgeCaller"}, // CheckService audits the last
 		"widening":                   {"checkNotWider", "widening"},
 		"wants.widening":             {"authorize"},
 	}

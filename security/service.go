@@ -7,6 +7,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/freshness"
+	"jeton/internal/lending"
 	"jeton/security/audit"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/issuerkeys"
@@ -22,7 +23,7 @@ import (
 	"jeton/security/userfile"
 )
 
-// Config is what a Service needs; all fields but DefaultIssuer and Auditor are required.
+// Config is what a Service needs; all fields but DefaultIssuer, Auditor and Lending are required.
 type Config struct {
 	Log   Log
 	Peers Peers
@@ -45,6 +46,8 @@ type Config struct {
 	DefaultIssuer string
 	// Auditor records decisions; nil: they are not recorded.
 	Auditor Auditor
+	// Lending lets guards borrow from the node's lease.
+	Lending lending.Node
 	Now     func() time.Time
 }
 
@@ -74,6 +77,7 @@ type Service struct {
 	requireTLS    bool
 	uses          *lastuse.Recorder
 	calls         *calls.Counter
+	lender        *lending.Lender[guardState]
 	defaultIssuer string
 	now           func() time.Time
 }
@@ -99,6 +103,11 @@ func New(c Config) (*Service, error) {
 		defaultIssuer: c.DefaultIssuer,
 		now:           c.Now,
 	}
+	s.lender = lending.New(lending.Config[guardState]{
+		Node:    c.Lending,
+		State:   func() guardState { return guardState{c.State.Current(), c.FileRoles.Current()} },
+		Changes: guardChanges,
+	})
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}

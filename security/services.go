@@ -6,6 +6,7 @@ import (
 	"errors"
 
 	"jeton/fsm"
+	"jeton/internal/lending"
 	"jeton/security/audit"
 	"jeton/security/service"
 	"jeton/security/token"
@@ -20,6 +21,8 @@ type ServiceRequest struct {
 	Authorizations, Keys []string
 	// Address is the caller's, as the gateway claims it.
 	Address string
+	// Guard is set if a guard asks. If it is the session of a guard at this node, the guard may cache a yes.
+	Guard string
 }
 
 // Passage says how a request reaches its service.
@@ -28,6 +31,8 @@ type Passage struct {
 	Caller Identity
 	// Authorization and Key are the request's headers if the service may get them, or else empty.
 	Authorization, Key string
+	// Yes is set if a guard has asked.
+	Yes *lending.Yes
 }
 
 // serviceVerdict is what one state says about a request, as mode enforce would decide.
@@ -169,6 +174,9 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
 func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 	if v.refusal == nil {
 		p.Caller = v.caller
+	}
+	if r.Guard != "" {
+		p.Yes = s.yesFor(r.Guard, v, p.Caller)
 	}
 	if v.policy == nil || !v.policy.ForwardKeys {
 		return p

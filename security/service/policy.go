@@ -1,6 +1,7 @@
 package service
 
 import (
+	"iter"
 	"maps"
 	"net/http"
 	"slices"
@@ -74,6 +75,35 @@ func (p *Policy) Naming(c Caller) map[string]Rule {
 		}
 	}
 	return rules
+}
+
+// Rules yields the rules in the order in which Admits tries them.
+func (p *Policy) Rules() iter.Seq[Rule] {
+	return func(yield func(Rule) bool) {
+		for _, rule := range p.rules {
+			if !yield(rule.Rule) {
+				return
+			}
+		}
+	}
+}
+
+// Positions returns where Rules yields those that admit some requests of the caller.
+func (p *Policy) Positions(c Caller) (positions []int) {
+	for i := range p.rules {
+		if p.rules[i].unmetBy(c) == "" {
+			positions = append(positions, i)
+		}
+	}
+	return positions
+}
+
+// RuleAt returns the name of the rule at a position, if that is among the caller's Positions.
+func (p *Policy) RuleAt(position int, c Caller) (name string, ok bool) {
+	if position < 0 || position >= len(p.rules) || p.rules[position].unmetBy(c) != "" {
+		return "", false
+	}
+	return p.rules[position].name, true
 }
 
 func (r *Rule) unmetBy(c Caller) string {

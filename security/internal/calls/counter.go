@@ -54,12 +54,17 @@ func NewCounter() *Counter {
 
 // Count counts a call. It allocates only for the first call of its kind since the last Flush.
 func (c *Counter) Count(service *fsm.Record, key fsm.CallKey, now time.Time) {
+	c.CountMany(service, key, 1, now)
+}
+
+// CountMany counts several calls of one kind.
+func (c *Counter) CountMany(service *fsm.Record, key fsm.CallKey, count int64, now time.Time) {
 	at := now.UnixMilli()
 	s := &c.shards[(maphash.String(c.seed, service.Name)+maphash.String(c.seed, key.Account))%uint64(len(c.shards))]
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.tallyOf(kind{service, at / fsm.DayMillis, key})
-	t.count, t.last = t.count+1, max(t.last, at)
+	t.count, t.last = t.count+count, max(t.last, at)
 }
 
 // tallyOf finds or adds a tally. It keeps no more details about a caller than the state would.

@@ -1,0 +1,268 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// GuardOptions are the optional settings of a [Guard].
+type GuardOptions struct {
+	// Name tells the guards of one service apart in `jeton status`. The default is the host's name.
+	Name string
+	// Logger defaults to that of log/slog.
+	Logger *slog.Logger
+	// Clock measures leases. It must keep running while the machine sleeps, which Go's own clock does
+	// not. On Linux the default is CLOCK_BOOTTIME. Elsewhere there is no default, and without a clock the
+	// Guard asks a node about every request.
+	Clock func() time.Duration
+}
+
+// A Guard is an [http.Handler] that passes on only the requests that the rules of one service admit.
+//
+// It asks a node about a credential once, and then decides by itself. It holds a short lease from that node,
+// and a revocation is acknowledged only after the Guard has forgotten the credential or lost its lease. It
+// then aborts the caller's open requests and hijacked connections, even if their handler ignores its
+// context. It also aborts them if it reaches no node for as long as the cluster setting auth.lease.
+//
+// Other requests get a 401 or a 403, or a 503 if no node decides within five seconds. As behind
+// [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom].
+type Guard struct {
+	checker guard  // asks the nodes about requests, with a Client that prefers the lending node
+	path    string // of the service in the API
+	options GuardOptions
+	now     func() time.Duration // options.Clock, if there is one
+
+	asking     chan struct{} // limits the checks in progress
+	wake       chan struct{} // makes watch look at the open requests
+	stop       context.CancelFunc
+	background sync.WaitGroup
+
+	mu      sync.Mutex
+	session *session // nil between two sessions
+	terms   *terms   // of the latest session; nil before the first
+	open    map[*openRequest]struct{}
+	status  GuardStatus // without what Status computes
+}
+
+// GuardStatus is the condition of a [Guard].
+type GuardStatus struct {
+	// Err says why no node accepts the Guard, and is nil if it is ready. Until then it asks about each
+	// request, and cannot keep any open for long.
+	Err error
+	// Node is the address of the node at which it has a session, if any.
+	Node string
+	// Lease reports whether it can decide by itself.
+	Lease bool
+	// Upstream is that of the service's record, once a node has accepted the Guard.
+	Upstream string
+
+	Cached int // credentials that it knows
+	Open   int // requests in progress
+
+	// These count the requests since it started.
+	Local, Asked     uint64 // passed on, without and after asking a node
+	Refused, Failed  uint64 // answered with a 4xx, and with a 503
+	Revoked, Dropped uint64 // aborted after a revocation, and because no node confirmed them
+}
+
+// maxAsking is as many as a Client keeps idle connections. Strangers cannot make a Guard open more.
+const maxAsking = 256
+
+var errGuardClosed = errors.New("jeton: the guard is closed")
+
+// Guard returns middleware for the service NAMESPACE/NAME. [Config].Token must be a token of the account
+// with the same name, or the JWT of a workload that this account trusts:
+//
+//	jeton, err := client.New(client.FromEnv())
+//	guard, err := jeton.Guard("shop/orders", handler, client.GuardOptions{})
+//	defer guard.Close()
+//
+// It connects in the background; [Guard.Status] says when it is ready.
+func (c *Client) Guard(service string, next http.Handler, options GuardOptions) (*Guard, error) {
+	namespace, name, _ := strings.Cut(service, "/")
+	switch {
+	case namespace == "" || name == "" || strings.Contains(name, "/"):
+		return nil, invalidf("the name of a service must have the form NAMESPACE/NAME, such as shop/orders")
+	case c.token == nil:
+		return nil, invalidf("a guard logs in as the account %s: set Config.Token or JETON_TOKEN to one of its tokens", printable(service))
+	}
+	host, _ := os.Hostname()
+	options.Name, options.Logger = cmp.Or(options.Name, host), cmp.Or(options.Logger, slog.Default())
+	if options.Clock == nil {
+		options.Clock = bootClock()
+	}
+	own := &Client{nodes: c.nodes, transport: c.transport, token: c.token}
+	g := &Guard{
+		checker: guard{client: own, next: next, log: options.Logger, url: &url.URL{Path: "/_jeton/auth", RawQuery: url.Values{"service": {service}}.Encode()}},
+		path:    "/_jeton/service/" + segment(namespace) + "/" + segment(name),
+		options: options,
+		now:     options.Clock,
+		asking:  make(chan struct{}, maxAsking),
+		wake:    make(chan struct{}, 1),
+		open:    map[*openRequest]struct{}{},
+		status:  GuardStatus{Err: errors.New("jeton: the guard has not reached a node yet")},
+	}
+	if start := time.Now(); g.now == nil {
+		g.now = func() time.Duration { return time.Since(start) }
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	g.stop = stop
+	for _, task := range []func(context.Context){g.borrow, g.watch} {
+		g.background.Add(1)
+		go func() {
+			defer g.background.Done()
+			task(ctx)
+		}()
+	}
+	return g, nil
+}
+
+// Status returns the Guard's present condition.
+func (g *Guard) Status() GuardStatus {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	status := g.status
+	status.Open = len(g.open)
+	if s := g.session; s != nil {
+		status.Node, status.Lease, status.Cached = g.checker.client.nodes[s.node].String(), s.hasLease(g.now()), len(s.byCredential)
+	}
+	return status
+}
+
+// Close returns the lease, so that no revocation waits for this Guard. It aborts the requests that are still
+// open and refuses new ones, so call it after [http.Server.Shutdown].
+func (g *Guard) Close() {
+	g.stop()
+	g.background.Wait()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.status.Err = errGuardClosed
+	for o := range g.open {
+		g.abort(o)
+	}
+}
+
+// ServeHTTP implements [http.Handler].
+func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel}}
+	key, single := credentialKeyOf(r.Header)
+	y, session := g.admit(o, r.Header, key, single)
+	if y == nil {
+		var err error
+		if y, err = g.ask(o, r, session, key); err != nil {
+			g.refuse(w, r, err)
+			return
+		}
+	}
+	defer o.writer.finish(func() { g.forget(o) })
+	identity := y.identity // a copy, because the handler may change its headers
+	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
+	r.Header = y.headers(r.Header, &identity)
+	g.checker.next.ServeHTTP(&o.writer, r)
+	if o.writer.truncated() {
+		panic(http.ErrAbortHandler) // or else the client could take the response for a complete one
+	}
+}
+
+// admit decides from the cache, and registers the request in the same step, so that no recall can miss it.
+// If it cannot decide, it returns the session in which the node's answer should be cached, if any.
+func (g *Guard) admit(o *openRequest, h http.Header, key credentialKey, single bool) (*yes, *session) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s, now := g.session, g.now()
+	if s == nil || !s.hasLease(now) {
+		return nil, nil
+	}
+	y, cacheable := s.decide(o, h, key, single, now)
+	switch {
+	case y != nil:
+		o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, now, struct{}{}
+		g.status.Local++
+		return y, nil
+	case cacheable:
+		return nil, s
+	}
+	return nil, nil
+}
+
+// ask lets a node decide, and registers the request.
+func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialKey) (*yes, error) {
+	// The caller's disconnect must not lose a loan that the node has recorded.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), checkTimeout)
+	defer cancel()
+	select {
+	case g.asking <- struct{}{}:
+		defer func() { <-g.asking }()
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	case <-ctx.Done():
+		return nil, fmt.Errorf("jeton: %d other requests are waiting for a node", maxAsking)
+	}
+	header := forwarded(r, r.Header["Authorization"], o.path)
+	header[keyHeader], header["X-Jeton-Guard"] = r.Header[keyHeader], []string{s.idOrNone()}
+	asked := g.now()
+	response, err := g.checker.ask(ctx, header)
+	if err != nil {
+		return nil, err
+	}
+	if response["Remote-User"] == nil { // a node always sends it, if only empty
+		return nil, g.checker.noCaller()
+	}
+	y := &yes{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(keyHeader) != ""}
+	y.identity.read(response)
+	// A node of an older release names no basis, so no node can confirm the request later.
+	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y.yesMessage) != nil
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.status.Err == errGuardClosed {
+		return nil, errGuardClosed
+	}
+	if s != nil && s.keep(y, asked) {
+		s.cache(y, key)
+	}
+	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, asked, struct{}{}
+	g.status.Asked++
+	return y, nil
+}
+
+func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
+	g.mu.Lock()
+	if isRefusal(err) {
+		g.status.Refused++
+	} else {
+		g.status.Failed++
+	}
+	g.mu.Unlock()
+	g.checker.refuse(w, r, err)
+}
+
+// headers returns the headers for the service: those of the request, with Jeton's statements about the
+// caller in place of its credential and of what it claims about itself.
+func (y *yes) headers(request http.Header, identity *identityValues) http.Header {
+	header := withIdentity(request, nil)
+	for i, name := range identityHeaders {
+		if identity[i] != "" {
+			header[name] = slices.Clip(identity[i : i+1])
+		}
+	}
+	if y.forwardAuthorization {
+		header["Authorization"] = request["Authorization"]
+	}
+	if !y.forwardKey {
+		delete(header, keyHeader)
+	}
+	return header
+}

@@ -1,0 +1,222 @@
+package client
+
+import (
+	"crypto/sha256"
+	"math"
+	"net/http"
+	"slices"
+	"time"
+)
+
+const (
+	// maxLoans bounds the memory of a Guard. Beyond it, a new loan replaces a random one.
+	maxLoans = 30_000
+	// idleLoan is how long an unused loan is kept. Each one makes a revocation wait for this Guard.
+	idleLoan = 10 * time.Minute
+	// reportEvery is how often the uses of loans are reported. maxUses fit into one request.
+	reportEvery = 2 * time.Second
+	maxUses     = 20_000
+)
+
+// session is what a Guard has borrowed from one node. Guard.mu guards it.
+type session struct {
+	id    string
+	node  int
+	terms *terms
+
+	// The lease lasts until both clocks have reached its end. A machine that was frozen together with its
+	// boot clock notices that by the wall clock.
+	until     time.Duration
+	wallUntil time.Time
+	renewed   time.Duration // when the latest lease arrived
+	sequence  uint64        // of the latest recall
+
+	public       *yes // for public paths
+	byCredential map[credentialKey]*yes
+	byLoan       map[uint64]*yes
+
+	// What the node has not been told yet.
+	released []uint64
+	uses     map[use]uint64
+	owesUses bool          // some are of loans that the node is about to forget
+	reported time.Duration // when uses were last due
+}
+
+// use is a kind of request that a Guard has admitted by itself.
+type use struct {
+	loan uint64
+	rule int
+}
+
+// yes is a node's decision that a request may pass.
+type yes struct {
+	yesMessage
+	identity                         identityValues
+	forwardAuthorization, forwardKey bool
+
+	// session is set while the node would recall the loan. Guard.mu guards it and the following fields.
+	session       *session
+	key           credentialKey
+	expires, ends time.Duration
+	used          time.Duration
+}
+
+// credentialKey is the hash of a credential, so that no secret stays in memory.
+type credentialKey [sha256.Size]byte
+
+// credentialKeyOf reports false unless the request has exactly one credential that counts.
+func credentialKeyOf(h http.Header) (key credentialKey, single bool) {
+	kind, values := byte('A'), h["Authorization"]
+	if values == nil {
+		kind, values = 'K', h[keyHeader]
+	}
+	if len(values) != 1 || values[0] == "" {
+		return key, false
+	}
+	return sha256.Sum256(append(append(make([]byte, 0, 256), kind), values[0]...)), true
+}
+
+func newSession(id string, node int, t *terms) *session {
+	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*yes{}, byLoan: map[uint64]*yes{}, uses: map[use]uint64{}}
+	s.public = &yes{session: s, ends: math.MaxInt64}
+	return s
+}
+
+// idOrNone may be called on nil.
+func (s *session) idOrNone() string {
+	if s == nil {
+		return "none"
+	}
+	return s.id
+}
+
+func (s *session) hasLease(now time.Duration) bool {
+	return now < s.until && time.Now().Before(s.wallUntil)
+}
+
+// decide returns the yes that admits a request. Otherwise a node must decide, and cacheable reports whether
+// its yes would be new and would apply to other requests.
+func (s *session) decide(o *openRequest, h http.Header, key credentialKey, single bool, now time.Duration) (y *yes, cacheable bool) {
+	path := requestPath{text: o.path}
+	public := path.coveredBy(s.terms.Public)
+	if s.terms.ForwardKeys {
+		// Only a node knows whether the service may get a value that has not admitted the request.
+		hasAuthorization, hasKey := h["Authorization"] != nil, h[keyHeader] != nil
+		if hasAuthorization && hasKey || public == matches && (hasAuthorization || hasKey) {
+			return nil, false
+		}
+	}
+	y = s.byCredential[key]
+	switch {
+	case len(o.method)+len(o.path) > maxLocalTarget:
+		return nil, false
+	case public == matches:
+		return s.public, false
+	case !single:
+		return nil, false
+	case y == nil || now >= y.expires:
+		return nil, true
+	case public == undecided:
+		return nil, false
+	}
+	rule, admitted := s.terms.admit(y.Rules, o.method, &path)
+	if !admitted {
+		return nil, false
+	}
+	y.used = now
+	s.uses[use{y.Loan, rule}]++
+	return y, false
+}
+
+// keep takes the loan of a yes that was asked for at that time, and reports whether the Guard may rely on it.
+// Only this session's node lends, so the yes of a node that lags behind is never kept.
+func (s *session) keep(y *yes, asked time.Duration) bool {
+	if y.Loan == 0 {
+		return false
+	}
+	if y.Sequence < s.sequence { // its recall may have overtaken it
+		s.released = append(s.released, y.Loan)
+		return false
+	}
+	for _, other := range s.byLoan {
+		if len(s.byLoan) < maxLoans {
+			break
+		}
+		s.release(other)
+	}
+	y.session, y.used, y.expires, y.ends = s, asked, after(asked, y.Expires), after(asked, y.Ends)
+	s.byLoan[y.Loan] = y
+	return true
+}
+
+// after returns the time some milliseconds after another, where zero stands for never.
+func after(start time.Duration, milliseconds int64) time.Duration {
+	const century = 100 * 365 * 24 * time.Hour
+	if milliseconds == 0 || milliseconds > century.Milliseconds() {
+		return math.MaxInt64
+	}
+	return start + time.Duration(milliseconds)*time.Millisecond
+}
+
+// cache lets a yes that was kept admit later requests with the same credential.
+func (s *session) cache(y *yes, key credentialKey) {
+	if replaced := s.byCredential[key]; replaced != nil {
+		s.release(replaced)
+	}
+	y.key, s.byCredential[key] = key, y
+}
+
+// drop forgets a loan. The requests that it has admitted are checked again.
+func (s *session) drop(y *yes) {
+	y.session, s.owesUses = nil, true
+	delete(s.byLoan, y.Loan)
+	if s.byCredential[y.key] == y {
+		delete(s.byCredential, y.key)
+	}
+}
+
+func (s *session) release(y *yes) {
+	s.drop(y)
+	s.released = append(s.released, y.Loan)
+}
+
+// renew applies the response to a request that was sent at asked, by both clocks.
+func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Time, now time.Duration) {
+	for _, loan := range r.Recalled {
+		if y := s.byLoan[loan]; y != nil {
+			s.drop(y)
+		}
+	}
+	length := time.Duration(r.Lease) * time.Millisecond
+	s.sequence, s.until, s.wallUntil = r.Sequence, asked+length, wallAsked.Round(0).Add(length)
+	if length > 0 {
+		s.renewed = now
+	}
+}
+
+// report returns the next request for the node.
+func (s *session) report(now time.Duration) leaseRequest {
+	if now-s.reported >= reportEvery {
+		s.reported, s.owesUses = now, true
+		for _, y := range s.byLoan {
+			if now-y.used > idleLoan {
+				s.release(y)
+			}
+		}
+	}
+	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released}
+	s.released = nil
+	if !s.owesUses {
+		return r
+	}
+	r.Uses = slices.Grow(r.Uses, min(len(s.uses), maxUses))
+	for u, count := range s.uses {
+		if len(r.Uses) == maxUses {
+			return r
+		}
+		r.Uses = append(r.Uses, [3]uint64{u.loan, uint64(u.rule), count})
+		delete(s.uses, u)
+	}
+	s.owesUses = false
+	return r
+}

@@ -1,0 +1,93 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"net/http"
+)
+
+// The messages between a guard and a node. docs/guard-protocol.md explains them. Durations are in
+// milliseconds, and count from when the guard sent its request.
+
+type leaseRequest struct {
+	Session   string      `json:"session,omitempty"`
+	Name      string      `json:"name,omitempty"`
+	NoClock   bool        `json:"no_clock,omitempty"`
+	Confirmed uint64      `json:"confirmed,omitempty"`
+	Released  []uint64    `json:"released,omitempty"`
+	Uses      [][3]uint64 `json:"uses,omitempty"`
+	End       bool        `json:"end,omitempty"`
+}
+
+type leaseResponse struct {
+	Session  string
+	Terms    *terms
+	Ended    bool
+	Recalled []uint64
+	Sequence uint64
+	Lease    int64
+	Refusal  string
+}
+
+func (r *leaseResponse) complete() bool {
+	return r.Session != "" && r.Terms != nil || r.Ended || r.Lease > 0 || r.Refusal != ""
+}
+
+// terms are what a guard knows about its service.
+type terms struct {
+	URL, Upstream, Issuer string
+	ForwardKeys           bool `json:"forward_keys"`
+	Public                [][]string
+	Rules                 []struct {
+		Methods []string
+		Paths   [][]string
+	}
+	Grace int64
+}
+
+type yesMessage struct {
+	Loan, Sequence uint64
+	Basis          string
+	Rules          []int
+	Expires, Ends  int64
+}
+
+// question asks whether an open request may continue.
+type question struct {
+	Basis  string `json:"basis,omitempty"`
+	Method string `json:"method"`
+	Target string `json:"target"`
+}
+
+type recheckRequest struct {
+	Session  string     `json:"session"`
+	Requests []question `json:"requests"`
+}
+
+type recheckResponse struct {
+	Requests []*yesMessage // nil closes the request
+}
+
+func (r *recheckResponse) complete() bool { return r.Requests != nil }
+
+// exchange sends a message to one node only, because a session exists only there.
+func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
+	c := g.checker.client
+	body, _ := json.Marshal(message) // numbers and strings cannot fail
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
+	if err != nil {
+		return r, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	repeatable(req)
+	if req, err = c.authenticated(req); err != nil {
+		return r, err
+	}
+	a := c.try(ctx, node, req)
+	if a.err != nil {
+		return r, a.err
+	}
+	err = c.newResponse(req, a.resp).whole(&r)
+	return r, err
+}

@@ -1,0 +1,151 @@
+package client
+
+import (
+	"context"
+	"net/http"
+	"sync"
+	"time"
+)
+
+const (
+	// watchEvery is how often the open requests are looked at, and how long a node's answer about one lasts
+	// without a loan.
+	watchEvery = 250 * time.Millisecond
+	// defaultGrace is the default of auth.lease, for a Guard that has not learned the setting.
+	defaultGrace = 5 * time.Second
+	// maxQuestions bounds the text of the questions in one message, in bytes. JSON may make it six times
+	// as long.
+	maxQuestions = 96 << 10
+)
+
+// openRequest is a request that a Guard has passed on. Guard.mu guards yes and confirmed.
+type openRequest struct {
+	method, path string
+	basis        string
+	unverifiable bool
+	writer       abortableWriter
+
+	yes       *yes
+	confirmed time.Duration // when a node last vouched for it
+}
+
+func (g *Guard) wakeWatch() {
+	select {
+	case g.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (g *Guard) forget(o *openRequest) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	delete(g.open, o)
+}
+
+// abort ends a request, and reports whether it was still open. The caller holds g.mu.
+func (g *Guard) abort(o *openRequest) bool {
+	_, open := g.open[o]
+	if open {
+		delete(g.open, o)
+		go o.writer.abort()
+	}
+	return open
+}
+
+// watch asks any node about the open requests that no loan covers, and aborts those that may not continue.
+func (g *Guard) watch(ctx context.Context) {
+	ticker := time.NewTicker(watchEvery)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ticker.C:
+		case <-g.wake:
+		case <-ctx.Done():
+			return
+		}
+		due, s, timeout := g.review()
+		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, true), timeout)
+		var rechecks sync.WaitGroup
+		for _, questions := range inMessages(due) {
+			rechecks.Add(1)
+			go func() {
+				defer rechecks.Done()
+				g.recheck(asking, s, questions, due)
+			}()
+		}
+		rechecks.Wait()
+		cancel()
+	}
+}
+
+// review aborts the requests that no node has confirmed for too long. It returns those to ask about, and
+// how long that may take until the next one must be aborted.
+func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	now, grace := g.now(), defaultGrace
+	if g.terms != nil {
+		grace = time.Duration(g.terms.Grace) * time.Millisecond
+	}
+	due, s, timeout = map[question][]*openRequest{}, g.session, exchangeTimeout
+	lease := s != nil && s.hasLease(now)
+	for o := range g.open {
+		y := o.yes
+		if y.session != nil && now < y.ends {
+			o.confirmed = max(o.confirmed, y.session.renewed)
+		}
+		// A recall, or the end of a session, is a reason to ask at once.
+		withdrawn := y.Loan != 0 && y.session == nil || y.session != nil && y.session != s
+		switch age := now - o.confirmed; {
+		case lease && y.session == s && now < y.ends:
+			y.used = now
+		case age >= grace:
+			g.abort(o)
+			g.status.Dropped++
+		case !o.unverifiable && (age >= watchEvery || withdrawn):
+			q := question{o.basis, o.method, o.path}
+			due[q], timeout = append(due[q], o), min(timeout, grace-age)
+		}
+	}
+	return due, s, timeout
+}
+
+// inMessages divides questions among as few messages as a node accepts.
+func inMessages(due map[question][]*openRequest) (messages [][]question) {
+	room := 0
+	for q := range due {
+		size := len(`{"basis":"","method":"","target":""},`) + len(q.Basis) + len(q.Method) + len(q.Target)
+		if size > room {
+			messages, room = append(messages, nil), maxQuestions
+		}
+		room -= size
+		messages[len(messages)-1] = append(messages[len(messages)-1], q)
+	}
+	return messages
+}
+
+func (g *Guard) recheck(ctx context.Context, s *session, questions []question, due map[question][]*openRequest) {
+	var r recheckResponse
+	asked := g.now()
+	err := g.checker.client.call(ctx, http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), questions}, &r, repeatable)
+	if err != nil || len(r.Requests) != len(questions) {
+		return // borrow reports why
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	for i, message := range r.Requests {
+		var y *yes
+		if message != nil {
+			if y = (&yes{yesMessage: *message}); s != nil {
+				s.keep(y, asked)
+			}
+		}
+		for _, o := range due[questions[i]] {
+			if y != nil {
+				o.yes, o.confirmed = y, asked
+			} else if g.abort(o) {
+				g.status.Revoked++
+			}
+		}
+	}
+}

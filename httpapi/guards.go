@@ -1,0 +1,48 @@
+package httpapi
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"jeton/internal/lending"
+	"jeton/internal/resource"
+)
+
+const (
+	// guardHeader marks a guard's check of a request. It has the guard's session, or any other text.
+	guardHeader = "X-Jeton-Guard"
+	// yesHeader answers it with a lending.Yes.
+	yesHeader = "X-Jeton-Yes"
+)
+
+func guardedService(r *request) string { return recordHandlers{resource.Services}.name(r).String() }
+
+// decodeGuardMessage ignores unknown fields, which a guard of a newer release may send.
+func decodeGuardMessage[T lending.Request | lending.Recheck](r *request) (message T, err error) {
+	if json.Unmarshal(r.body, &message) != nil {
+		err = illegalArgument("the body is not a message of a guard")
+	}
+	return message, err
+}
+
+func (s *server) renewGuard(ctx context.Context, r *request) (answer, error) {
+	message, err := decodeGuardMessage[lending.Request](r)
+	if err != nil {
+		return answer{}, err
+	}
+	response, err := s.security.RenewGuard(ctx, r.who, guardedService(r), message)
+	if response.Terms != nil {
+		response.Terms.Issuer = cmp.Or(response.Terms.Issuer, s.url)
+	}
+	return ok(response), err
+}
+
+func (s *server) recheck(ctx context.Context, r *request) (answer, error) {
+	message, err := decodeGuardMessage[lending.Recheck](r)
+	if err != nil {
+		return answer{}, err
+	}
+	response, err := s.security.Recheck(ctx, r.who, guardedService(r), message)
+	return ok(response), err
+}

@@ -1,0 +1,87 @@
+package lending
+
+import (
+	"maps"
+	"time"
+)
+
+const (
+	// slowRecalls count as one that was not confirmed.
+	slowRecalls = 3
+	// suspendedServices of one namespace suspend all of it, or a team could create service after service.
+	suspendedServices = 3
+	// maxDoublings bounds a suspension: 43 minutes by default. An offence is forgotten after twice as long.
+	maxDoublings = 8
+)
+
+// penalties suspends the leases of guards that delay revocations.
+type penalties struct {
+	first time.Duration       // the length of the first suspension
+	of    map[string]*penalty // by service, or by namespace
+}
+
+type penalty struct {
+	slow, suspensions int
+	latest, until     time.Duration
+}
+
+// judge holds a settled recall against its guard if a revocation had to wait for it.
+func (l *Lender[S]) judge(r *recall[S]) {
+	now := l.cfg.Clock()
+	delay := min(now, r.deadline) - r.began
+	if delay < l.cfg.Length/4 {
+		return
+	}
+	l.delays++
+	if length := l.penalties.note(r.session.Service, now, now > r.deadline); length > 0 {
+		l.cfg.Log.Warn("a guard has delayed revocations, so this node suspends the leases of its service; its guards ask about every request meanwhile. Check whether the guard crashed, hangs or is cut off",
+			"service", r.session.Service, "guard", r.session.Name, "address", r.session.Address, "for", length)
+	}
+}
+
+// note records a slow or a missed confirmation. It returns the length of a suspension that begins now.
+func (p *penalties) note(service string, now time.Duration, missed bool) time.Duration {
+	if p.left(service, now) > 0 {
+		return 0 // the service's other guards, in the same incident
+	}
+	maps.DeleteFunc(p.of, func(_ string, old *penalty) bool { return now-old.latest > 2*p.first<<maxDoublings })
+	own := p.entry(service, now)
+	if own.slow++; !missed && own.slow < slowRecalls {
+		return 0
+	}
+	own.slow = 0
+	p.suspend(own, now)
+	namespace, offenders := namespaceOf(service), 0
+	for name, other := range p.of {
+		if name != namespace && namespaceOf(name) == namespace && other.suspensions > 0 {
+			offenders++
+		}
+	}
+	if offenders >= suspendedServices {
+		p.suspend(p.entry(namespace, now), now)
+	}
+	return p.left(service, now)
+}
+
+func (p *penalties) entry(name string, now time.Duration) *penalty {
+	if p.of[name] == nil {
+		p.of[name] = new(penalty)
+	}
+	p.of[name].latest = now
+	return p.of[name]
+}
+
+func (p *penalties) suspend(e *penalty, now time.Duration) {
+	e.until = now + p.first<<min(e.suspensions, maxDoublings)
+	e.suspensions++
+}
+
+// left returns for how much longer the service's guards get no lease.
+func (p *penalties) left(service string, now time.Duration) (left time.Duration) {
+	for _, name := range []string{service, namespaceOf(service)} {
+		if e := p.of[name]; e != nil {
+			left = max(left, e.until-now)
+		}
+	}
+	return left
+}

@@ -1,0 +1,202 @@
+package lending
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"math"
+	"strings"
+	"time"
+)
+
+// Guard says who has opened a session.
+type Guard struct {
+	Service string `json:"service"` // also the name of its account
+	Name    string `json:"name"`    // as the guard states it
+	Address string `json:"address"`
+}
+
+// session is the connection of one guard to this node, across many requests.
+type session[S State] struct {
+	Guard
+	id    string
+	since time.Time
+	usage *usage
+	loans map[uint64]*loan[S]
+	// until is when the guard's lease has certainly expired. It never decreases.
+	until    time.Duration
+	sequence uint64       // of the latest recall
+	recalls  []*recall[S] // unconfirmed, the oldest first
+	ended    bool         // the terms are recalled, so it gets no further lease or loan
+	wake     chan struct{}
+	idle     *time.Timer
+}
+
+// ErrRefused means that this node opens no session at the moment. Another one may.
+var ErrRefused = errors.New("this node takes no further guard at the moment")
+
+func namespaceOf(service string) string {
+	namespace, _, _ := strings.Cut(service, "/")
+	return namespace
+}
+
+// idleLimit is how long a session outlives its latest request.
+func (l *Lender[S]) idleLimit() time.Duration { return 5 * l.cfg.Length }
+
+// Open begins a session, which lasts while its terms hold, and returns its secret id. It grants no
+// lease yet, so a response that is lost delays nobody.
+func (l *Lender[S]) Open(g Guard, terms Fact[S]) (id string, err error) {
+	if err := l.record(true); err != nil {
+		return "", err
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	state, namespace := l.cfg.State(), namespaceOf(g.Service)
+	if l.sweep(state); len(l.sessions) > 0 {
+		state = l.swept
+	}
+	used := l.namespaces[namespace]
+	if used == nil {
+		used = new(usage)
+	}
+	if l.dismissed || used.sessions >= maxSessionsOfNamespace || !terms.Holds(state) {
+		return "", ErrRefused
+	}
+	s := &session[S]{Guard: g, id: rand.Text(), since: time.Now(), usage: used, loans: map[uint64]*loan[S]{}, wake: make(chan struct{}, 1)}
+	s.idle = time.AfterFunc(l.idleLimit(), func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if l.cfg.Clock() > s.until { // or else a request has just arrived
+			l.drop(s)
+		}
+	})
+	l.swept, l.sessions[s.id], l.namespaces[namespace] = state, s, used
+	used.sessions++
+	l.add(&loan[S]{terms, termsLoan, s})
+	return s.id, nil
+}
+
+// drop forgets a session whose guard has no lease.
+func (l *Lender[S]) drop(s *session[S]) {
+	if l.sessions[s.id] != s {
+		return
+	}
+	s.ended = true
+	s.idle.Stop()
+	l.settle(s, math.MaxUint64)
+	for id := range s.loans {
+		l.remove(s, id)
+	}
+	if s.usage.sessions--; s.usage.sessions == 0 {
+		delete(l.namespaces, namespaceOf(s.Service))
+	}
+	if delete(l.sessions, s.id); len(l.sessions) == 0 {
+		l.swept = *new(S) // it would keep replaced records in memory
+	}
+}
+
+// Renew answers a request of the service's guard. It waits until there is a recall, or the lease needs
+// renewing.
+func (l *Lender[S]) Renew(ctx context.Context, service string, r Request) Response {
+	arrived := l.cfg.Clock()
+	s, used, hold := l.receive(service, r, arrived)
+	for i, fact := range used {
+		if fact != nil {
+			fact.Used(int(r.Uses[i][1]), int64(min(r.Uses[i][2], math.MaxUint32)))
+		}
+	}
+	if s == nil {
+		return Response{Ended: true}
+	}
+	select {
+	case <-s.wake:
+	case <-time.After(hold):
+	case <-ctx.Done():
+	}
+	return l.respond(s, r, arrived)
+}
+
+// receive takes in what a request reports. It returns the session unless that has ended, the facts of
+// r.Uses, and for how long to hold the request.
+func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *session[S], used []Fact[S], hold time.Duration) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s = l.sessions[r.Session]; s == nil || s.Service != service {
+		return nil, nil, 0
+	}
+	used = make([]Fact[S], len(r.Uses))
+	for i, use := range r.Uses {
+		if lent := s.loans[use[0]]; lent != nil {
+			used[i] = lent.Fact
+		}
+	}
+	if r.End {
+		l.drop(s)
+	}
+	if s.ended {
+		return nil, used, 0
+	}
+	s.idle.Reset(l.idleLimit())
+	l.settle(s, r.Confirmed)
+	l.dropIfOverdue(s)
+	for _, id := range r.Released {
+		if id != termsLoan {
+			l.remove(s, id)
+		}
+	}
+	select {
+	case <-s.wake: // its recall may be confirmed already
+	default:
+	}
+	switch hold = l.cfg.Length / 4; {
+	case s.ended || len(s.recalls) > 0:
+		hold = 0
+	case now < s.until:
+		hold = min(hold, max((s.until-now)/3, hold/10))
+	default:
+		if _, refusal := l.offer(s, r, now); refusal == "" {
+			hold = 0
+		}
+	}
+	return s, used, hold
+}
+
+// offer returns until when the guard can have a lease, or else why it cannot. It sweeps the state that
+// goes with the node's lease.
+func (l *Lender[S]) offer(s *session[S], r Request, arrived time.Duration) (until time.Duration, refusal string) {
+	now := l.cfg.Clock()
+	left, epoch := l.cfg.Lease() // before the state, as for the node's own answers
+	state := l.cfg.State()
+	l.sweep(state)
+	switch {
+	case r.NoClock:
+		return 0, "the guard has no clock that runs while its machine sleeps"
+	case l.penalties.left(s.Service, now) > 0:
+		return 0, "a guard of this service or namespace has delayed a revocation, so its leases are suspended for a while"
+	case left < l.cfg.Length/8 || state.Epoch() != epoch:
+		return 0, "the node has no lease: auth.consistency is quorum, or the node cannot reach a leader"
+	}
+	return min(arrived+l.cfg.Length, now+left), ""
+}
+
+func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Response {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	until, refusal := l.offer(s, r, arrived)
+	if s.ended {
+		return Response{Ended: true}
+	}
+	s.until = max(s.until, until)
+	response := Response{Sequence: s.sequence, Refusal: refusal}
+	for _, recalled := range s.recalls {
+		response.Recalled = append(response.Recalled, recalled.loans...)
+	}
+	// The guard counts from when it asked, on a clock that may be slower.
+	length := until - arrived
+	response.Lease = max(0, Shortened(length)-l.cfg.Grain.Milliseconds())
+	return response
+}
+
+// Shortened returns the milliseconds that have certainly passed on a guard's clock when d has passed on the
+// node's. Each clock may be off by 1%.
+func Shortened(d time.Duration) int64 { return (d - d/50).Milliseconds() }

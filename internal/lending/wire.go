@@ -1,0 +1,89 @@
+package lending
+
+// These are the messages between a guard and a node. Package client has the guard's side of them, because
+// it imports nothing. Durations are in milliseconds, and count from when the guard sent its request.
+
+// Request opens a session, renews its lease or ends it.
+type Request struct {
+	Session string `json:"session"` // "" opens one
+	Name    string `json:"name"`    // of the guard, when it opens a session
+	NoClock bool   `json:"no_clock"`
+	// Confirmed is the Sequence of the latest response whose loans the guard has dropped.
+	Confirmed uint64 `json:"confirmed"`
+	// Released are other loans that the guard has dropped.
+	Released []uint64 `json:"released"`
+	// Uses count admitted requests. Each has a loan, the position of a rule in the terms, and a count.
+	Uses [][3]uint64 `json:"uses"`
+	// End says that the guard has given up its lease and all of its loans.
+	End bool `json:"end"`
+}
+
+// Response answers a Request.
+type Response struct {
+	// Session and Terms are set when a session is opened.
+	Session string `json:"session,omitempty"`
+	Terms   *Terms `json:"terms,omitempty"`
+	// Ended tells the guard to send End, and to open a new session.
+	Ended bool `json:"ended,omitempty"`
+	// The guard must drop the Recalled loans before it uses the Lease.
+	Recalled []uint64 `json:"recalled,omitempty"`
+	Sequence uint64   `json:"sequence,omitempty"`
+	Lease    int64    `json:"lease,omitempty"`
+	Refusal  string   `json:"refusal,omitempty"` // why there is no lease
+}
+
+// Terms are what a guard knows about its service. They hold for a whole session.
+type Terms struct {
+	URL         string     `json:"url,omitempty"`
+	Upstream    string     `json:"upstream,omitempty"`
+	Issuer      string     `json:"issuer,omitempty"`
+	ForwardKeys bool       `json:"forward_keys,omitempty"`
+	Public      [][]string `json:"public,omitempty"` // each path as its decoded segments
+	Rules       []Rule     `json:"rules,omitempty"`
+	// Grace is for how long an open request may continue while no node confirms it: auth.lease.
+	Grace int64 `json:"grace"`
+}
+
+// Rule is the part of a service's rule that depends on the request. A nil list allows everything.
+type Rule struct {
+	Methods []string   `json:"methods,omitzero"`
+	Paths   [][]string `json:"paths,omitzero"`
+}
+
+// Loan permits a guard to rely on a Yes, unless it has seen a response with a higher Sequence.
+type Loan struct {
+	ID       uint64 `json:"loan,omitempty"`
+	Sequence uint64 `json:"sequence,omitempty"`
+}
+
+// Yes is what a guard learns about a request that may pass.
+type Yes struct {
+	Loan
+	// Basis names what the caller's credential rests on, so that any node can check it again. It is
+	// empty without a caller.
+	Basis string `json:"basis,omitempty"`
+	// Rules are the positions of the rules that name the caller.
+	Rules []int `json:"rules,omitempty"`
+	// Expires is when the credential stops admitting new requests, and Ends when its open requests must be
+	// checked again. Zero is never.
+	Expires int64 `json:"expires,omitempty"`
+	Ends    int64 `json:"ends,omitempty"`
+}
+
+// Recheck asks whether requests that a guard has admitted may continue.
+type Recheck struct {
+	Session  string        `json:"session"` // if the guard has one
+	Requests []OpenRequest `json:"requests"`
+}
+
+// OpenRequest is a request in progress.
+type OpenRequest struct {
+	Basis  string `json:"basis"`
+	Method string `json:"method"`
+	Target string `json:"target"`
+}
+
+// Rechecked answers a Recheck, with nil for each request that must be closed.
+type Rechecked struct {
+	Requests []*Yes `json:"requests"`
+}

@@ -1,0 +1,37 @@
+package node
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"jeton/cluster"
+	"jeton/internal/lending"
+	"jeton/internal/localfile"
+)
+
+// lentFile is an empty file in the data directory. It exists while guards may hold leases from this node,
+// so that a node without guards need not wait for any after a crash.
+const lentFile = "lent"
+
+func (n *Node) lending() lending.Node {
+	_, err := os.Stat(n.id.path(lentFile))
+	return lending.Node{
+		Clock: cluster.SinceBoot,
+		Lease: func() (time.Duration, uint64) {
+			if c := n.adapter.cluster.Load(); c != nil {
+				return c.Lease()
+			}
+			return 0, 0
+		},
+		HasLent: !errors.Is(err, fs.ErrNotExist),
+		Record: func(lent bool) error {
+			if lent {
+				return localfile.Write(n.id.path(lentFile), nil)
+			}
+			return n.id.drop(lentFile)
+		},
+		Log: n.log,
+	}
+}

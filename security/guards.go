@@ -1,0 +1,161 @@
+package security
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/lending"
+	"jeton/internal/resource"
+	"jeton/security/service"
+)
+
+// actionGuard is the audit log's name for guarding a service. No privilege grants it: only the account
+// with the service's name may.
+const actionGuard = "cluster:admin/jeton/guard"
+
+// Guards is how the node waits for its guards; see cluster.Guards.
+type Guards interface {
+	Recall(ctx context.Context) uint64
+	Dismiss()
+	Close(ctx context.Context) error
+	Status() lending.Status
+}
+
+// Lender returns the guards that borrow from this node's lease. It is for the program that runs the node.
+func (s *Service) Lender() Guards { return s.lender }
+
+// AuthenticateGuard is Authenticate for a guard of the service. If a JWT matches the trusts of several
+// accounts, it chooses the service's, so another team's trust cannot lock the guard out.
+func (s *Service) AuthenticateGuard(ctx context.Context, name, authorization string) (Identity, error) {
+	who, err := s.AuthenticateFor(ctx, GatewayRequirement{Conditions: []GatewayCondition{{RequireAccount, []string{name}}}, Users: true}, authorization)
+	if err != nil {
+		return Identity{}, err
+	}
+	return who, s.authorizeGuard(ctx, who, name)
+}
+
+// authorizeGuard audits only refusals, because each guard sends several requests a second.
+func (s *Service) authorizeGuard(ctx context.Context, who Identity, name string) error {
+	if who.ServiceAccount && who.Username == name && len(who.Audiences) == 0 {
+		return nil
+	}
+	err := &PermissionError{Action: actionGuard, Caller: who, Outside: "a guard must log in as the service account [" + name + "], with a token that is not bound to a service"}
+	s.audit.access(ctx, who, actionGuard, err)
+	return err
+}
+
+// maxGuardName bounds the name that a guard states, in characters.
+const maxGuardName = 100
+
+// RenewGuard opens, renews or ends the session of a guard. Errors include *NotFoundError.
+func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
+	if err := s.authorizeGuard(ctx, who, name); err != nil {
+		return lending.Response{}, err
+	}
+	if r.Session != "" {
+		return s.lender.Renew(ctx, name, r), nil
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return lending.Response{}, err
+	}
+	p := s.directory.policies.named(state, name)
+	if p == nil {
+		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
+	}
+	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, r.Name), Address: source(ctx)}, termsIn(state, p.record)
+	session, err := s.lender.Open(guard, terms)
+	if errors.Is(err, lending.ErrRefused) {
+		err = &NotReadyError{Reason: err.Error() + "; use another node"}
+	}
+	if err != nil {
+		return lending.Response{}, err
+	}
+	s.audit.access(ctx, who, actionGuard, nil)
+	return lending.Response{Session: session, Terms: terms.describe(p)}, nil
+}
+
+// describe leaves out whom the rules name. A guard learns that only about the callers that it has seen.
+func (t guardTerms) describe(p *policy) *lending.Terms {
+	terms := &lending.Terms{
+		URL: p.URL, Upstream: p.Upstream, Issuer: t.issuer, ForwardKeys: p.ForwardKeys,
+		Public: segments(p.Public), Grace: t.grace.Milliseconds(),
+	}
+	for rule := range p.Rules() {
+		terms.Rules = append(terms.Rules, lending.Rule{Methods: rule.Methods, Paths: segments(rule.Paths)})
+	}
+	return terms
+}
+
+func segments(patterns []string) (paths [][]string) {
+	if patterns != nil {
+		paths = [][]string{} // a rule whose paths are all unreadable must not become one without paths
+	}
+	for _, pattern := range patterns {
+		if path, ok := service.ParsePath(pattern); ok {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
+
+// yesFor returns what a guard learns about a request that CheckService lets pass.
+func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *lending.Yes {
+	if caller.Username == "" {
+		return new(lending.Yes)
+	}
+	b := basisOf(v.state, caller)
+	yes := s.lend(session, v.state, v.policy, b, caller)
+	yes.Basis = b.encode()
+	return &yes
+}
+
+// Recheck says which of a guard's open requests may continue. Like CheckService, it refuses only by an
+// up-to-date state. It counts no call and writes no audit event, because the requests are not new.
+func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lending.Recheck) (lending.Rechecked, error) {
+	if err := s.authorizeGuard(ctx, who, name); err != nil {
+		return lending.Rechecked{}, err
+	}
+	bases, passes := make([]*basis, len(r.Requests)), make([]bool, len(r.Requests))
+	for i, open := range r.Requests {
+		if open.Basis != "" {
+			bases[i] = parseBasis(open.Basis)
+		}
+	}
+	var judgedIn *fsm.State
+	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
+		judgedIn = state
+		for i, open := range r.Requests {
+			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: service.Request{Method: open.Method, Target: open.Target}}, bases[i])
+		}
+		return !slices.Contains(passes, false), nil
+	})
+	if err != nil && !errors.Is(err, errMiss) {
+		return lending.Rechecked{}, err
+	}
+	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
+	for i := range result.Requests {
+		if passes[i] {
+			result.Requests[i] = new(s.lend(r.Session, judgedIn, s.directory.policies.named(judgedIn, name), bases[i], Identity{}))
+		}
+	}
+	return result, nil
+}
+
+// mayContinue judges an open request. Its service has acted on the caller's name and roles, so the request
+// ends when the caller loses one of them, even if the service is only observed.
+func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, b *basis) bool {
+	v := s.verdictIn(state, r)
+	if b == nil {
+		return v.public || v.observed()
+	}
+	who, err := s.directory.identify(b, state)
+	if err != nil {
+		return false
+	}
+	v.judgeCaller(who, r)
+	return (v.public || v.refusal == nil) && len(intersection(b.Roles, v.caller.Roles)) == len(b.Roles)
+}
