@@ -22,6 +22,7 @@ import (
 	"jeton/internal/cli/cluster"
 	"jeton/internal/cli/filetools"
 	"jeton/internal/cli/gateway"
+	"jeton/internal/cli/guard"
 	"jeton/internal/cli/record"
 	"jeton/internal/cli/server"
 	"jeton/internal/cli/status"
@@ -88,6 +89,7 @@ they copy.`,
 		apply.ApplyCommand(p),
 		apply.ExportCommand(p),
 		gateway.GatewayCommand(p),
+		guard.Command(p),
 	)
 	addGroup(root, "Edit a node's files",
 		filetools.ResetPasswordCommand(p),

@@ -43,6 +43,7 @@ var rules = []rule{
 	commands("cluster", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/wildcard"),
+	commands("guard", "internal/connlimit"),
 	commands("record", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("server", "node", "node/settings", "security/token"),
 	commands("status", "internal/cli/record", "internal/cli/tokens"),

@@ -1,0 +1,138 @@
+// Package guard is the command guard: a reverse proxy behind client.Guard, which makes every decision
+// about a caller.
+package guard
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"os"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/client"
+	"jeton/internal/cli"
+	"jeton/internal/shell"
+)
+
+type options struct {
+	service             string
+	nodes               cli.ClientFlags
+	caCert              string
+	token, tokenFile    string
+	listen, adminListen address
+	upstream            string
+	tlsCert, tlsKey     string
+	accessLog           string
+}
+
+// Command returns the command guard.
+func Command(p *cli.Program) *cobra.Command {
+	var o options
+	cmd := &cobra.Command{
+		Use:   "guard NAMESPACE/NAME --listen [ADDRESS:]PORT",
+		Short: "Protect one service with a reverse proxy that ends a revoked caller's open requests",
+		Long: `Run a reverse proxy that passes on only the requests that the rules of a service
+admit. It asks a node about each credential once. A revocation still takes effect
+before it is acknowledged, and also ends the caller's open requests.
+
+The guard logs in as the account with the service's name, and ignores JETON_USER
+and JETON_PASSWORD. It exits if the cluster refuses its first login. If no node
+can be reached, it answers 503 and keeps trying.
+
+After SIGINT or SIGTERM, open requests have ten seconds to finish.`,
+		Example: `  jeton token create shop/orders guard --output-file guard.token
+  jeton guard shop/orders --token-file guard.token --listen 8000 --upstream http://127.0.0.1:8080`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.service, o.caCert = args[0], cmp.Or(cmd.Flag("cacert").Value.String(), p.Getenv("JETON_CACERT"))
+			switch {
+			case o.listen == "":
+				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")
+			case (o.tlsCert == "") != (o.tlsKey == ""):
+				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
+			}
+			return run(cmd.Context(), p, o)
+		},
+	}
+	flags := cmd.Flags()
+	o.nodes.RegisterAddress(flags)
+	flags.StringVar(&o.token, "token", "", "a token of the service's account; others may see it in the list of processes (JETON_TOKEN)")
+	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
+	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
+	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
+	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service (default: the upstream of its record)")
+	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
+	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
+	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
+	return cmd
+}
+
+// address is a flag with a host and a port.
+type address string
+
+func (a *address) String() string { return string(*a) }
+func (a *address) Type() string   { return "[ADDRESS:]PORT" }
+
+func (a *address) Set(value string) error {
+	if !strings.Contains(value, ":") {
+		value = "127.0.0.1:" + value
+	}
+	_, port, _ := net.SplitHostPort(value)
+	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
+		return errors.New("write it like 8000 or 0.0.0.0:8000")
+	}
+	*a = address(value)
+	return nil
+}
+
+// parseUpstream does not repeat the URL in its error, because it may contain a password.
+func parseUpstream(text string) (*url.URL, error) {
+	u, err := url.Parse(strings.TrimSuffix(text, "/"))
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || *u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
+		return nil, cli.UsageErrorf("the upstream must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
+	}
+	return u, nil
+}
+
+// credential returns the guard's own credential.
+func (o options) credential(p *cli.Program) (client.Source, error) {
+	token := cmp.Or(o.token, p.Getenv("JETON_TOKEN"))
+	switch {
+	case o.token != "" && o.tokenFile != "":
+		return nil, cli.UsageErrorf("--token and --token-file exclude each other")
+	case o.tokenFile != "":
+		var err error
+		if token, err = p.ReadToken(o.tokenFile); err != nil {
+			return nil, fmt.Errorf("--token-file: %w", err)
+		}
+		// A pipe can be read only once.
+		if info, err := os.Stat(o.tokenFile); err == nil && info.Mode().IsRegular() {
+			return client.File(o.tokenFile), nil
+		}
+	case token == "":
+		return nil, cli.UsageErrorf("a guard logs in with a token of the account %s, never with a user's password; %s", o.service, o.tokenAdvice())
+	}
+	return client.Static(token), nil
+}
+
+func (o options) tokenAdvice() string {
+	return fmt.Sprintf("run '%s', and give --token-file guard.token", shell.CommandWithFlags("jeton token create", "--output-file guard.token", o.service, "guard"))
+}
+
+// refusal returns an error with advice if err is the cluster's refusal of the guard, and otherwise nil.
+func (o options) refusal(err error) error {
+	switch {
+	case errors.Is(err, client.ErrUnauthenticated):
+		return fmt.Errorf("the cluster does not accept the guard's credential; for a JWT, see 'jeton trust explain'; for a new token, %s", o.tokenAdvice())
+	case errors.Is(err, client.ErrForbidden):
+		return fmt.Errorf("the guard needs a credential of the account %s that is not bound to an audience, and not even an administrator's will do; %s", o.service, o.tokenAdvice())
+	case errors.Is(err, client.ErrNotFound):
+		return fmt.Errorf("the service %s does not exist; create it with 'jeton service create'", o.service)
+	}
+	return nil
+}

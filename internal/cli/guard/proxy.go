@@ -1,0 +1,148 @@
+package guard
+
+import (
+	"log/slog"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"regexp"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"jeton/client"
+)
+
+// proxy is the handler behind the Guard. It passes requests on to the upstream.
+type proxy struct {
+	upstream    atomic.Pointer[url.URL] // nil until it is known
+	plain, grpc *http.Transport
+	reverse     httputil.ReverseProxy
+	log         *slog.Logger
+	logged      atomic.Int64 // the Unix second of the last log line
+}
+
+func newProxy(log *slog.Logger) *proxy {
+	p := &proxy{log: log, plain: newTransport(), grpc: newTransport()}
+	p.plain.Protocols.SetHTTP1(true)
+	p.grpc.Protocols.SetUnencryptedHTTP2(true)
+	p.reverse = httputil.ReverseProxy{
+		Rewrite: p.rewrite, Transport: p, ErrorHandler: p.fail, BufferPool: new(buffers),
+		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug),
+	}
+	return p
+}
+
+// newTransport ignores the environment's proxy, which would see and could forge the caller's identity.
+func newTransport() *http.Transport {
+	protocols := new(http.Protocols)
+	protocols.SetHTTP2(true)
+	return &http.Transport{
+		Protocols:           protocols,
+		DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+		TLSHandshakeTimeout: 10 * time.Second,
+		MaxIdleConnsPerHost: 256,
+		IdleConnTimeout:     90 * time.Second,
+		DisableCompression:  true,
+	}
+}
+
+// setUpstream keeps the previous upstream if text is empty.
+func (p *proxy) setUpstream(text string) error {
+	if text == "" {
+		return nil
+	}
+	upstream, err := parseUpstream(text)
+	if err == nil {
+		p.upstream.Store(upstream)
+	}
+	return err
+}
+
+// ServeHTTP implements http.Handler.
+func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if caller, ok := client.CallerFrom(r.Context()); ok {
+		r.Context().Value(exchangeKey{}).(*exchange).admitted(caller.Name)
+	}
+	if p.upstream.Load() == nil {
+		http.Error(w, "the guard is starting", http.StatusServiceUnavailable)
+		return
+	}
+	w.Header()["Content-Type"] = nil // or else net/http guesses one if the upstream sends none
+
+	// An upstream may respond while it still reads, and net/http would then discard the rest of the body.
+	// It never does after "Expect: 100-continue".
+	duplex := r.ProtoMajor == 1 && r.ContentLength != 0 && r.Header["Expect"] == nil
+	if duplex {
+		_ = http.NewResponseController(w).EnableFullDuplex()
+	}
+	p.reverse.ServeHTTP(w, r)
+	if duplex {
+		_ = r.Body.Close() // an unread body would break the connection's next request
+	}
+}
+
+// canForward reports whether rewrite can pass the path on as it has arrived.
+func canForward(u *url.URL) bool {
+	raw := u.RawPath
+	return strings.HasPrefix(u.Path, "/") && !strings.Contains(raw, " ") && (!strings.HasPrefix(raw, "//") || raw == u.EscapedPath())
+}
+
+// forwardingHeader also matches names such as X_Forwarded_For, which some frameworks read as the same.
+var forwardingHeader = regexp.MustCompile(`(?i)^x[^a-z0-9](forwarded[^a-z0-9]|real[^a-z0-9]ip$)`)
+
+func (p *proxy) rewrite(r *httputil.ProxyRequest) {
+	in, out, upstream := r.In.URL, r.Out, p.upstream.Load()
+	*out.URL = url.URL{Scheme: upstream.Scheme, Host: upstream.Host, Path: in.Path, RawPath: in.RawPath, RawQuery: in.RawQuery, ForceQuery: in.ForceQuery}
+	if in.RawPath != "" && in.RawPath != in.EscapedPath() {
+		out.URL.Opaque = in.RawPath // net/http would encode it again, and turn %2F into a slash
+	}
+	for name := range out.Header {
+		if name[0] == 'X' && forwardingHeader.MatchString(name) {
+			delete(out.Header, name)
+		}
+	}
+	r.SetXForwarded()
+	out.Trailer = nil // some servers merge trailers into the headers
+	// After any other upgrade, such as to h2c, a client could send unchecked requests.
+	if !strings.EqualFold(out.Header.Get("Upgrade"), "websocket") {
+		delete(out.Header, "Upgrade")
+		delete(out.Header, "Connection")
+	}
+}
+
+// RoundTrip implements http.RoundTripper. gRPC needs HTTP/2, which only TLS can negotiate.
+func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
+	if kind := r.Header.Get("Content-Type"); r.ProtoMajor == 2 && strings.HasPrefix(kind, "application/grpc") && !strings.HasPrefix(kind, "application/grpc-web") {
+		return p.grpc.RoundTrip(r)
+	}
+	response, err := p.plain.RoundTrip(r)
+	if err == nil && response.StatusCode == http.StatusSwitchingProtocols { // is sent without WriteHeader
+		r.Context().Value(exchangeKey{}).(*exchange).status = response.StatusCode
+	}
+	return response, err
+}
+
+func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
+	if now := time.Now().Unix(); r.Context().Err() == nil && p.logged.Swap(now) != now {
+		p.log.Error("the upstream does not respond, responding with 502", "upstream", p.upstream.Load().String(), "error", err)
+	}
+	http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
+}
+
+// bufferSize is half of ReverseProxy's default, because each open stream keeps a buffer.
+const bufferSize = 16 << 10
+
+// buffers implements httputil.BufferPool.
+type buffers struct{ pool sync.Pool }
+
+func (b *buffers) Get() []byte {
+	if buffer, ok := b.pool.Get().(*[bufferSize]byte); ok {
+		return buffer[:]
+	}
+	return make([]byte, bufferSize)
+}
+
+func (b *buffers) Put(buffer []byte) { b.pool.Put((*[bufferSize]byte)(buffer)) }

@@ -1,0 +1,170 @@
+package guard
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"jeton/client"
+	"jeton/internal/cli"
+)
+
+const (
+	// drainTimeout is how long open requests may take after a signal. Streams rarely end by themselves.
+	drainTimeout = 10 * time.Second
+	pollEvery    = 50 * time.Millisecond
+)
+
+// process is a running guard.
+type process struct {
+	options
+	log   *slog.Logger
+	guard *client.Guard
+	proxy *proxy
+
+	started  atomic.Bool // a node has accepted the guard once, and the upstream is known
+	stopping atomic.Bool
+}
+
+func run(ctx context.Context, p *cli.Program, o options) (err error) {
+	ctx, restoreSignals := cli.UntilSignal(ctx)
+	defer restoreSignals()
+	g := &process{options: o, log: p.ServerLogger(slog.LevelInfo, "")}
+	g.proxy = newProxy(g.log)
+	if err := g.proxy.setUpstream(o.upstream); err != nil {
+		return err
+	}
+	if err := g.connect(p); err != nil {
+		return err
+	}
+	defer g.guard.Close()
+
+	accessLog, closeLog, err := openAccessLog(p, o.accessLog)
+	if err != nil {
+		return err
+	}
+	defer closeLog()
+	server, scheme := newServer(newEntrance(g.guard, accessLog), g.log), "http://"
+	if o.tlsCert != "" {
+		var stop func()
+		if server.TLSConfig, stop, err = followCertificate(o.tlsCert, o.tlsKey, g.log); err != nil {
+			return err
+		}
+		defer stop()
+		scheme = "https://"
+	}
+	listening, err := serve(server, o.listen)
+	if err != nil {
+		return fmt.Errorf("--listen: %w", err)
+	}
+	defer server.Close()
+	if o.adminListen != "" {
+		admin := newServer(g.adminHandler(), g.log)
+		if _, err := serve(admin, o.adminListen); err != nil {
+			return fmt.Errorf("--admin-listen: %w", err)
+		}
+		defer admin.Close()
+	}
+	if err := g.supervise(ctx, scheme+listening); err != nil {
+		return err
+	}
+	restoreSignals() // so that a second signal ends the process
+	g.drain(server)
+	return nil
+}
+
+// connect starts the Guard, which logs in in the background.
+func (g *process) connect(p *cli.Program) error {
+	credential, err := g.credential(p)
+	if err != nil {
+		return err
+	}
+	nodes, err := p.AnonymousClient(g.nodes) // checks the flags, and explains errors in their terms
+	if err != nil {
+		return err
+	}
+	jeton, err := client.New(client.Config{URL: strings.Join(p.Addresses(g.nodes), ","), CAFile: g.caCert, Token: credential})
+	if err != nil {
+		return nodes.Explained(err)
+	}
+	g.guard, err = jeton.Guard(g.service, g.proxy, client.GuardOptions{Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes})})
+	return nodes.Explained(err)
+}
+
+// supervise follows the Guard's status until ctx ends. It returns an error only for a mistake that shows at
+// the start. Later, open requests and an administrator's correction are worth waiting for.
+func (g *process) supervise(ctx context.Context, url string) error {
+	for ready := false; cli.Pause(ctx, pollEvery); {
+		status := g.guard.Status()
+		if refusal := g.refusal(status.Err); refusal != nil && !g.started.Load() {
+			return refusal
+		}
+		if status.Err != nil {
+			ready = false
+			continue
+		}
+		if err := g.proxy.setUpstream(cmp.Or(g.upstream, status.Upstream)); err != nil && !g.started.Load() {
+			return err
+		}
+		upstream := g.proxy.upstream.Load()
+		if upstream == nil {
+			return fmt.Errorf("the service %s has no upstream: give --upstream, such as http://127.0.0.1:8080", g.service)
+		}
+		if g.started.Store(true); !ready {
+			g.log.Info("ready", "service", g.service, "url", url, "upstream", upstream.String())
+		}
+		ready = true
+	}
+	return nil
+}
+
+// unready returns why the guard should get no requests, or nil.
+func (g *process) unready() error {
+	switch {
+	case g.stopping.Load():
+		return errors.New("the guard is stopping")
+	case !g.started.Load() || g.guard.Status().Err != nil:
+		return errors.New("no node accepts the guard; its log says why")
+	}
+	return nil
+}
+
+// drain waits for the open requests. The Guard keeps its lease meanwhile, so revocations still end them.
+func (g *process) drain(server *http.Server) {
+	g.stopping.Store(true)
+	g.log.Info("stopping", "open_requests", g.guard.Status().Open)
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
+	defer cancel()
+	_ = server.Shutdown(ctx) // does not wait for WebSockets
+	for g.guard.Status().Open > 0 && cli.Pause(ctx, pollEvery) {
+	}
+}
+
+// advisingHandler rewords the errors in the Guard's log in the terms of the command line.
+type advisingHandler struct {
+	slog.Handler
+	process *process
+	nodes   *cli.Client
+}
+
+// Handle implements slog.Handler.
+func (h advisingHandler) Handle(ctx context.Context, r slog.Record) error {
+	reworded := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
+	for attr := range r.Attrs {
+		if err, ok := attr.Value.Any().(error); ok {
+			refusal := h.process.refusal(err)
+			if refusal != nil && !h.process.started.Load() {
+				return nil // the command exits with this message
+			}
+			attr.Value = slog.AnyValue(cmp.Or(refusal, h.nodes.Explained(err)))
+		}
+		reworded.AddAttrs(attr)
+	}
+	return h.Handler.Handle(ctx, reworded)
+}
