@@ -15,8 +15,12 @@ import (
 )
 
 func askHandler(h http.Handler, method, uri, body string) *httptest.ResponseRecorder {
+	return askHandlerAs(h, asElastic, method, uri, body)
+}
+
+func askHandlerAs(h http.Handler, authorization, method, uri, body string) *httptest.ResponseRecorder {
 	request := httptest.NewRequest(method, uri, strings.NewReader(body))
-	request.Header.Set("Authorization", asElastic)
+	request.Header.Set("Authorization", authorization)
 	request.Header.Set("Content-Type", jsonType)
 	recorder := httptest.NewRecorder()
 	h.ServeHTTP(recorder, request)
@@ -225,7 +229,8 @@ func TestABodyThatMayHoldASecretIsNeverTakenFromTheURL(t *testing.T) {
 		if rt.body == noBody || strings.Contains(rt.path, "_has_privileges") || strings.HasPrefix(rt.path, queryPath) {
 			continue
 		}
-		a := askHandler(handler, method, rt.path+"?source=%7B%22password%22%3A%22hush%22%7D&source_content_type=application/json", "")
+		path, authorization := permittedCall(rt)
+		a := askHandlerAs(handler, authorization, method, path+"?source=%7B%22password%22%3A%22hush%22%7D&source_content_type=application/json", "")
 		want := "unrecognized parameters: [source]"
 		if rt.body == formBody { // OAuth 2.0 ignores unknown parameters
 			want = "is missing"

@@ -29,6 +29,7 @@ type operation struct {
 	RequestBody *struct{ Required bool }
 	Security    *[]json.RawMessage
 	Privileges  []string `json:"x-privileges"`
+	Caller      string   `json:"x-caller"`
 
 	query []string // the names of its query parameters, sorted
 }
@@ -101,6 +102,9 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 		if open := o.Security != nil && len(*o.Security) == 0; open != rt.open {
 			t.Errorf("%s: its security does not match the route", name)
 		}
+		if (o.Caller != "") != rt.guard {
+			t.Errorf("%s: its x-caller does not match the route", name)
+		}
 	}
 	take("GET "+gatewayPath, sortedSet([]string{
 		requirement.Service, requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge,
@@ -117,7 +121,7 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 func TestTheOpenAPIDocumentNamesThePrivilegesThatARouteNeeds(t *testing.T) {
 	segment := regexp.MustCompile(`:\w+`)
 	for name, o := range describedOperations(t) {
-		if strings.Contains(name, gatewayPath) || strings.Contains(name, checkPath) {
+		if strings.Contains(name, gatewayPath) || strings.Contains(name, checkPath) || o.Caller != "" {
 			continue
 		}
 		request := segment.ReplaceAllString(name, "mary")

@@ -32,6 +32,14 @@ func eachRoute(yield func(string, route) bool) {
 	}
 }
 
+// permittedCall returns a path of the route, and the Authorization of a caller who may use it.
+func permittedCall(rt route) (path, authorization string) {
+	if rt.guard {
+		return strings.Replace(rt.path, ":namespace/:name", "apps/worker", 1), known("Bearer $worker")
+	}
+	return rt.path, asElastic
+}
+
 func TestAnEmptyChunkedBodyIsNoBody(t *testing.T) {
 	a := send(t, serve(t, Config{}), "POST", createToken+"Transfer-Encoding: chunked\r\n\r\n0\r\n\r\n")
 	if a.status != http.StatusOK {
@@ -200,7 +208,8 @@ func TestAPageOfAnotherOriginChangesNothing(t *testing.T) {
 func TestEveryRouteRefusesUnknownParametersAndUnwantedBodies(t *testing.T) {
 	address := serve(t, Config{})
 	for method, rt := range eachRoute {
-		if a := exchange(t, address, method+" "+rt.path+"?nonsense"); a.status != http.StatusBadRequest {
+		path, authorization := permittedCall(rt)
+		if a := exchange(t, address, method+" "+path+"?nonsense\nAuthorization: "+authorization); a.status != http.StatusBadRequest {
 			t.Errorf("%s %s with an unknown parameter: %d", method, rt.path, a.status)
 		}
 		if rt.body != noBody {

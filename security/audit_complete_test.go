@@ -160,8 +160,12 @@ func TestEveryUseCaseAuditsItsAuthorization(t *testing.T) {
 				_ = o.Call(WithRequest(t.Context(), &Request{ID: "r1"}), c.who)
 				access := slices.DeleteFunc(n.Audited.Recorded(), func(s string) bool { return !strings.HasPrefix(s, "access_") })
 				everybodys := slices.Contains([]string{"WhoAmI", "HasPrivileges", "UserPrivileges", "ChangePassword", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession"}, o.Name)
-				if len(access) != 1 || !strings.HasPrefix(access[0], c.want) && !everybodys {
-					t.Errorf("%s recorded %q, want one %s", o.Name, access, c.want)
+				want := c.want
+				if o.Name == "RenewGuard" || o.Name == "Recheck" { // no privilege grants these
+					want = "access_denied"
+				}
+				if len(access) != 1 || !strings.HasPrefix(access[0], want) && !everybodys {
+					t.Errorf("%s recorded %q, want one %s", o.Name, access, want)
 				}
 			}
 		})

@@ -579,6 +579,7 @@ var withoutIdentity = map[string]string{
 	"AuthenticateAssertion": "creates the identity",
 	"AuthenticateClient":    "creates the identity",
 	"AuthenticateFor":       "creates the identity",
+	"AuthenticateGuard":     "creates the identity",
 	"CheckService":          "the request has the caller's credential",
 	"SessionOfToken":        "the token is the caller's credential",
 	"Spelling":              "a step of authentication, whose result no client sees",
@@ -595,6 +596,7 @@ var withoutIdentity = map[string]string{
 	"Sheds":                 "two counts",
 	"Ready":                 "/readyz is open, and the answer is only yes or no",
 	"CatchUp":               "the program that runs the node",
+	"Lender":                "the program that runs the node",
 	"Topics":                "other nodes ask, over mutual TLS",
 	"NoteUses":              "the node records the tokens that it has accepted",
 	"NoteCalls":             "the node records the calls that it has counted",
@@ -614,8 +616,8 @@ var withoutIdentity = map[string]string{
 	"CreatorMayInvite":      "a step of admitting a node, whose credential is the join token",
 }
 
-// Operations for which every caller has the privilege, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession"}
+// Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

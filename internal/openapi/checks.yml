@@ -13,6 +13,7 @@ paths:
         - {name: X-Forwarded-Method, in: header, description: "With `service`, the caller's method.", schema: {type: string}}
         - {name: X-Forwarded-Uri, in: header, description: "With `service`, the caller's path and query, as it sent them.", schema: {type: string}}
         - &key {name: X-Api-Key, in: header, description: "For a service, the credential of a request without `Authorization`.", schema: {type: string}}
+        - &guard {name: X-Jeton-Guard, in: header, description: "For a service, asks for `X-Jeton-Yes`. A guard sends its session, or any other text while it has none.", schema: {type: string}}
         - {name: account, in: query, explode: false, description: "Patterns of accounts, such as `apps/*`.", schema: {$ref: Strings}}
         - {name: role, in: query, explode: false, description: Names of roles., schema: {$ref: Strings}}
         - {name: privilege, in: query, explode: false, description: "Application privileges, such as `inventory:read`.", schema: {$ref: Strings}}
@@ -30,6 +31,7 @@ paths:
             X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded. Empty for other callers.", schema: {type: string}}
             Authorization: {description: "For a service, the value that it may get in place of the caller's. It is empty without `forward_keys`.", schema: {type: string}}
             X-Api-Key: {description: Like `Authorization`., schema: {type: string}}
+            X-Jeton-Yes: {description: "With `X-Jeton-Guard`, a `GuardYes` as JSON.", schema: {type: string}}
         "401": {description: The credential is missing or invalid., headers: {WWW-Authenticate: {$ref: Challenge}}}
         "403": {description: "The caller does not meet the requirement, or the requirement is invalid."}
         default: {description: "A 503: this node cannot decide, so ask another one.", headers: {Retry-After: {$ref: RetryAfter}}}
@@ -57,7 +59,7 @@ paths:
       description: >-
         The method and `path` are the caller's, and no header is believed. Without `path`, nothing is
         public, and only rules without methods and paths match.
-      parameters: [*key]
+      parameters: [*key, *guard]
   /_jeton/service/{namespace}/{name}/_explain:
     parameters: [*namespace, $ref: Name]
     post:

@@ -8,6 +8,7 @@
 //   - An operation gets the tag of its file, and Failure as its default response.
 //   - x-privileges lists the cluster privileges that an operation needs, and is repeated in its
 //     description.
+//   - x-caller says who may use an operation that no privilege grants.
 //   - A path gets the root's x-common-parameters, unless it sets that key itself.
 //   - The row of each kind in package resource adds record.yml.tmpl to the file that has the kind's
 //     path. What that file says wins. A new kind needs no file.

@@ -29,6 +29,7 @@ tags:
   - {name: oauth, x-displayName: Access tokens, description: An access token is a short-lived credential of OAuth 2.0.}
   - {name: workloads, x-displayName: Issuers and trusts, description: A trust lets the JWTs of an issuer act as an account.}
   - {name: calls, x-displayName: Callers of services, description: Nodes count who calls which service.}
+  - {name: guards, x-displayName: Guards, description: A guard decides the requests of one service under a lease from a node.}
   - {name: users, x-displayName: Users, description: A user logs in with a password.}
   - {name: roles, x-displayName: Roles and privileges, description: A role grants privileges on Jeton and on your applications.}
   - {name: config, x-displayName: Configuration and audit log, description: "These routes show how the cluster is configured, and who did what."}

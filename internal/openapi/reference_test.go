@@ -103,7 +103,8 @@ func needs(operation object) string {
 	if security, ok := operation["security"]; ok && len(list(security)) == 0 {
 		return "nothing"
 	}
-	return cmp.Or(code(list(operation["x-privileges"]), " and "), "a credential")
+	caller, _ := operation["x-caller"].(string)
+	return cmp.Or(code(list(operation["x-privileges"]), " and "), caller, "a credential")
 }
 
 // follow returns the component that a value refers to, or else the value.

@@ -1,0 +1,47 @@
+=== a service with the name of an account
+PUT /_jeton/service/apps/worker
+Content-Type: application/json
+
+{"public":["/healthz"],"allow":{"read":{"accounts":["apps/*"],"methods":["GET"],"paths":["/jobs/*"]}}}
+--- 200
+
+{"created":true}
+
+=== a guard opens a session
+POST /_jeton/service/apps/worker/_lease
+Authorization: Bearer $worker
+Content-Type: application/json
+
+{"name":"worker-1"}
+--- 200
+
+{"session":"…","terms":{"public":[["healthz"]],"rules":[{"methods":["GET"],"paths":[["jobs","*"]]}],"grace":1500}}
+
+=== the renewal of a session that this node does not have
+POST /_jeton/service/apps/worker/_lease
+Authorization: Bearer $worker
+Content-Type: application/json
+
+{"session":"unknown","confirmed":2,"released":[7],"uses":[[8,0,120]]}
+--- 200
+
+{"ended":true}
+
+=== a guard asks about a public request
+GET /_jeton/auth?service=apps/worker
+X-Forwarded-Method: GET
+X-Forwarded-Uri: /healthz
+X-Jeton-Guard: no session
+Authorization: none
+--- 200
+X-Jeton-Yes: {}
+
+=== of two open requests without a caller, only the public one may continue
+POST /_jeton/service/apps/worker/_recheck
+Authorization: Bearer $worker
+Content-Type: application/json
+
+{"requests":[{"method":"GET","target":"/healthz"},{"method":"GET","target":"/jobs/7"}]}
+--- 200
+
+{"requests":[{},null]}

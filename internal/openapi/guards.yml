@@ -1,0 +1,95 @@
+paths:
+  /_jeton/service/{namespace}/{name}/_lease:
+    parameters: &service
+      - {name: namespace, in: path, required: true, description: The part of the service's name before the slash., schema: {type: string}}
+      - $ref: Name
+    post:
+      operationId: renewGuardLease
+      summary: Open, renew or end a guard's session
+      description: >-
+        Only the account with the service's name may do this, with a credential that is not bound to a
+        service. The node holds a renewal for up to 500 ms, or until it recalls a loan.
+      x-caller: &guard the service's account
+      requestBody:
+        required: true
+        schema:
+          type: object
+          properties:
+            session: {type: string, description: "Without it, the request opens a session."}
+            name: {type: string, description: The guard's name in a new session. It is cut after 100 characters.}
+            no_clock: {type: boolean, description: "The guard has no clock that runs during suspend, so it gets no lease."}
+            confirmed: {type: integer, format: int64, description: The `sequence` of the latest response whose recalled loans the guard has dropped.}
+            released: {type: [array, "null"], description: Other loans that the guard has dropped., items: {type: integer, format: int64}}
+            uses:
+              type: [array, "null"]
+              description: "Requests that the guard has admitted. Each entry has a loan, the position of a rule in the terms, and a count."
+              items: {type: array, minItems: 3, maxItems: 3, items: {type: integer, format: int64}}
+            end: {type: boolean, description: The guard has given up its lease and all of its loans.}
+      responses:
+        "200": {description: "A new session, a lease, or the end of the session.", schema: {$ref: GuardLease}}
+  /_jeton/service/{namespace}/{name}/_recheck:
+    parameters: *service
+    post:
+      operationId: recheckOpenRequests
+      summary: Ask whether a guard's open requests may continue
+      description: Only the account with the service's name may do this. Any node responds.
+      x-caller: *guard
+      requestBody:
+        required: true
+        schema:
+          type: object
+          properties:
+            session: {type: string, description: "The guard's session, if it has one."}
+            requests:
+              type: array
+              items:
+                type: object
+                properties:
+                  basis: {type: string, description: From the request's `X-Jeton-Yes`.}
+                  method: {type: string}
+                  target: {type: string, description: "The path and query, as the caller sent them."}
+      responses:
+        "200":
+          description: A result for each request, in the same order.
+          schema:
+            type: object
+            required: [requests]
+            properties:
+              requests: {type: array, items: {$ref: GuardYes}}
+
+components:
+  schemas:
+    GuardLease:
+      type: object
+      properties:
+        session: {type: string, description: The secret id of a new session.}
+        terms: {$ref: GuardTerms}
+        ended: {type: boolean, description: "The guard must send `end`, and open a new session."}
+        recalled: {type: array, description: The loans that the guard must drop before it uses the lease., items: {type: integer, format: int64}}
+        sequence: {type: integer, format: int64, description: The number of the latest recall.}
+        lease: {type: integer, format: int64, description: Milliseconds from when the guard sent its request.}
+        refusal: {type: string, description: Why there is no lease.}
+    GuardTerms:
+      type: object
+      description: What a guard knows about its service. The terms hold for a whole session.
+      required: [grace]
+      properties:
+        url: {type: string}
+        upstream: {type: string}
+        issuer: {type: string}
+        forward_keys: {type: boolean}
+        public: &paths {type: array, description: Each pattern as its decoded segments., items: {$ref: Strings}}
+        rules:
+          type: array
+          items: {type: object, description: A missing list allows everything., properties: {methods: {$ref: Strings}, paths: *paths}}
+        grace: {type: integer, format: int64, description: For how many milliseconds an open request may continue while no node confirms it.}
+    GuardYes:
+      type: [object, "null"]
+      description: What a guard learns about a request that may pass. With `null`, it must close the request.
+      properties:
+        loan: {type: integer, format: int64, description: Permits the guard to cache the result. Only the node that has its session gives one.}
+        sequence: {type: integer, format: int64, description: The loan is void if the guard has seen a later recall.}
+        basis: {type: string, description: "Names what the caller's credential rests on, for `_recheck`."}
+        rules: {type: array, description: The positions of the rules that name the caller., items: {type: integer}}
+        expires: {type: integer, format: int64, description: Milliseconds until the credential stops admitting new requests.}
+        ends: {type: integer, format: int64, description: Milliseconds until its open requests must be checked again.}
