@@ -38,8 +38,9 @@ type GuardOptions struct {
 // Other requests get a 401 or a 403, or a 503 if no node decides within five seconds. As behind
 // [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom].
 type Guard struct {
-	checker guard  // asks the nodes about requests, with a Client that prefers the lending node
-	path    string // of the service in the API
+	checker guard   // asks the nodes about requests, with a Client that prefers the lending node
+	lender  *Client // for sessions, with a connection that checks cannot take
+	path    string  // of the service in the API
 	options GuardOptions
 	now     func() time.Duration // options.Clock, if there is one
 
@@ -104,6 +105,7 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 	}
 	own := &Client{nodes: c.nodes, transport: c.transport, token: c.token}
 	g := &Guard{
+		lender:  &Client{nodes: c.nodes, transport: separate(c.transport), token: c.token},
 		checker: guard{client: own, next: next, log: options.Logger, url: &url.URL{Path: "/_jeton/auth", RawQuery: url.Values{"service": {service}}.Encode()}},
 		path:    "/_jeton/service/" + segment(namespace) + "/" + segment(name),
 		options: options,

@@ -73,7 +73,7 @@ func (r *recheckResponse) complete() bool { return r.Requests != nil }
 
 // exchange sends a message to one node only, because a session exists only there.
 func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
-	c := g.checker.client
+	c := g.lender
 	body, _ := json.Marshal(message) // numbers and strings cannot fail
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
 	if err != nil {

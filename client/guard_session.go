@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"net/http"
 	"time"
 )
 
@@ -13,9 +14,19 @@ const (
 	retryPause = 500 * time.Millisecond
 )
 
+// separate returns a transport that shares no connection, if it can. A session then stays at its node
+// even behind a load balancer.
+func separate(transport http.RoundTripper) http.RoundTripper {
+	if t, ok := transport.(*http.Transport); ok {
+		return t.Clone()
+	}
+	return transport
+}
+
 // borrow keeps a session with some node until ctx ends.
 func (g *Guard) borrow(ctx context.Context) {
 	c := g.checker.client
+	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
 	var failures []error // since the last session
 	for node := 0; ctx.Err() == nil; {
 		s, err := g.openSession(ctx, node)
@@ -23,6 +34,9 @@ func (g *Guard) borrow(ctx context.Context) {
 			failures = nil
 			err = g.keepLease(ctx, s)
 			g.endSession(s, err == nil || ctx.Err() != nil)
+		}
+		if err == nil && s.renewed == 0 { // a proxy may send each request to a different node
+			pause(ctx)
 		}
 		if err == nil || ctx.Err() != nil {
 			continue // the service has changed, or the node is about to stop
@@ -32,11 +46,15 @@ func (g *Guard) borrow(ctx context.Context) {
 		if failures = append(failures, err); len(failures) >= len(c.nodes) {
 			g.setUnready(errors.Join(failures...))
 			failures = nil
-			select {
-			case <-time.After(retryPause):
-			case <-ctx.Done():
-			}
+			pause(ctx)
 		}
+	}
+}
+
+func pause(ctx context.Context) {
+	select {
+	case <-time.After(retryPause):
+	case <-ctx.Done():
 	}
 }
 

@@ -172,7 +172,11 @@ func (b *barriers) holds(ctx context.Context, leader string, body []byte) (any, 
 	waiting, cancel := context.WithTimeout(ctx, holdsLimit)
 	defer cancel()
 	_ = b.c.cfg.Machine.Wait(waiting, q.Index)
-	index := b.c.index() // first, so that dropIfRetired sees a retirement up to it
+	index, epoch := b.c.cfg.Machine.Position() // first, so that dropIfRetired sees a retirement up to it
 	b.c.leases.dropIfRetired()
-	return logPosition{Index: min(index, b.c.cfg.Guards.Recall(waiting))}, nil
+	index = min(index, b.c.cfg.Guards.Recall(waiting))
+	if _, now := b.c.cfg.Machine.Position(); now != epoch {
+		index = 0 // an older state may have hidden the retirement, and the guards' leases have no epoch
+	}
+	return logPosition{Index: index}, nil
 }

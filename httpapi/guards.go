@@ -4,17 +4,29 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"net/http"
 
 	"jeton/internal/lending"
 	"jeton/internal/resource"
 )
 
 const (
-	// guardHeader marks a guard's check of a request. It has the guard's session, or any other text.
+	// guardHeader marks a guard's check of a request. It has the guard's session, or noSession.
 	guardHeader = "X-Jeton-Guard"
+	noSession   = "none"
 	// yesHeader answers it with a lending.Yes.
 	yesHeader = "X-Jeton-Yes"
 )
+
+// answerGuard completes the response to a check that lets a request pass.
+func (s *server) answerGuard(session string, yes *lending.Yes, response http.Header) {
+	text, _ := json.Marshal(yes) // numbers and ASCII
+	response.Set(yesHeader, string(text))
+	if session != noSession && !s.security.Lender().Knows(session) {
+		// Behind a load balancer, the guard is left with connections to the node that lends to it.
+		response.Set("Connection", "close")
+	}
+}
 
 func guardedService(r *request) string { return recordHandlers{resource.Services}.name(r).String() }
 

@@ -2,7 +2,6 @@ package httpapi
 
 import (
 	"context"
-	"encoding/json"
 	"net/http"
 	"strings"
 
@@ -81,8 +80,7 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 		response["Authorization"], response[keyHeader] = values[:1:1], values[1:]
 	}
 	if passage.Yes != nil {
-		yes, _ := json.Marshal(passage.Yes) // numbers and ASCII
-		response.Set(yesHeader, string(yes))
+		s.answerGuard(h.Get(guardHeader), passage.Yes, response)
 	}
 	return passage.Caller, err
 }

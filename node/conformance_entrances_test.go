@@ -81,6 +81,7 @@ func (s *stage) usesOf(h held) []attempt {
 	if h.isAccount() {
 		request("a service", http.MethodGet, "/_jeton/auth?service="+openService, "", h.authorization())
 		request("a service, as a key", http.MethodGet, "/_jeton/check/"+openService, "", anonymously, nodetest.Header("X-Api-Key", h.token))
+		attempts = append(attempts, s.atGuards(h.authorization())...)
 	}
 	if h.token != "" {
 		request("a gateway, as a password", http.MethodGet, h.gatewayPath(), "", as("anybody", h.token))

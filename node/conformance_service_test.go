@@ -54,19 +54,23 @@ func TestEveryChangeOfAServiceEndsAccessAtEveryNode(t *testing.T) {
 	c := withGates(t, lease)
 	s := &stage{t: t, c: c, name: "caller"}
 	token := s.serviceToken("").authorization()
+	s.change(http.MethodPut, "/_jeton/service/"+name, `{}`)
+	s.guards = guardEachNode(t, c, name)
 	for how, e := range serviceEndings {
 		for _, cut := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/cut off %t", how, cut), func(t *testing.T) {
 				s.t = t
-				method, uses := http.MethodPut, requestsFor(name, token)
+				method, credential := http.MethodPut, token
 				if e.after == "" {
 					method = http.MethodDelete
 				}
 				if e.anonymous {
-					uses = requestsFor(name, anonymously)
+					credential = anonymously
 				}
 				s.change(http.MethodPut, "/_jeton/service/"+name, e.before)
 				leasedFor(t, c, lease)
+				uses := append(requestsFor(name, credential), s.atGuards(credential)...)
+				s.expect(uses, true)
 				s.expect(uses, true)
 				if !cut {
 					s.change(method, "/_jeton/service/"+name, e.after)
@@ -83,6 +87,7 @@ func TestEveryChangeOfAServiceEndsAccessAtEveryNode(t *testing.T) {
 					c.WaitReady()
 				}
 				s.expect(uses, false)
+				s.expectStreamsToEnd()
 			})
 		}
 	}

@@ -112,6 +112,8 @@ var endings = map[string]map[string]ending{
 			return held{user: h.user, token: second.access, derived: true}, func() { s.revoke(first.refresh) }
 		},
 	},
+	// It stands for the other kinds in a guard's open requests, so their endings cover it.
+	"basis": {},
 	// No node can create one. security/firstrelease_test.go stores and ends them.
 	"unboundCredential": {},
 	"fileTokenCredential": {
@@ -145,18 +147,19 @@ func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{tokenServiceOn}})
 	leased(t, c)
 	must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
-	count := 0
+	guards, count := guardEachNode(t, c, openService), 0
 	for _, kind := range slices.Sorted(maps.Keys(endings)) {
 		for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
 			count++
 			t.Run(kind+"/"+how, func(t *testing.T) {
-				s := &stage{t: t, c: c, name: fmt.Sprint("caller", count), turn: count}
+				s := &stage{t: t, c: c, guards: guards, name: fmt.Sprint("caller", count), turn: count}
 				h, end := endings[kind][how](s)
 				uses := s.usesOf(h)
 				s.expect(uses, true)
 				s.expect(uses, true)
 				end()
 				s.expect(uses, false)
+				s.expectStreamsToEnd()
 			})
 		}
 	}
@@ -191,6 +194,11 @@ type stage struct {
 	name    string    // of everything that the ending creates
 	turn    int       // selects the next node
 	expires time.Time // after it, a slow test no longer expects the credential to be valid
+
+	guards  map[*nodetest.Node]*guarded // each borrows from its node
+	streams []stream                    // open at the guards
+	// merelyExpires: the credential ends in a way that closes no stream.
+	merelyExpires bool
 }
 
 // node returns the nodes in rotation, so that no change is always made at the leader.

@@ -36,6 +36,7 @@ var jwtEndings = map[string]ending{
 		s.expires = time.Now().Add(2 * time.Second).Truncate(time.Second)
 		h := s.jwt(issuer, issuer.GitHub(clusterAudience).With("exp", s.expires.Unix()))
 		h.derived = true // its access tokens outlive it
+		s.merelyExpires = true
 		return h, func() { time.Sleep(time.Until(s.expires)) }
 	},
 	"dropped by a restore": func(s *stage) (held, func()) {

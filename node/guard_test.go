@@ -1,7 +1,6 @@
 package node_test
 
 import (
-	"bufio"
 	"fmt"
 	"io"
 	"log/slog"
@@ -18,23 +17,22 @@ import (
 
 const guardedName = "shop/orders"
 
-// guarded is a service behind a guard. Its path /stream responds with one line and then hangs, without
-// looking at its context. Other paths respond with the caller's name.
+// guarded is a service behind a guard. Its path /stream responds and then hangs, without looking at its
+// context. Each response has the caller's name, and the request's headers.
 type guarded struct {
 	*jeton.Guard
 	t   *testing.T
 	c   *nodetest.Cluster
 	url string
 	// cut has a bit for each node, in the guard's order, whose messages are lost.
-	cut atomic.Uint32
+	cut *atomic.Uint32
 }
 
 // accountToken creates an account, unless it exists, and returns a new token of it.
 func accountToken(t *testing.T, c *nodetest.Cluster, account, name string) string {
 	t.Helper()
-	must(t, c.Leader(), http.MethodPut, "/_security/service/"+account, `{"roles":[]}`)
-	created := must(t, c.Leader(), http.MethodPost, tokenPathOf(account, name), "").JSON(t)
-	return created["token"].(map[string]any)["value"].(string)
+	must(t, c.Leader(), http.MethodPut, "/_security/service/"+account, `{"roles":["superuser"]}`)
+	return bearerOf(t, must(t, c.Leader(), http.MethodPost, tokenPathOf(account, name), ""))
 }
 
 func tokenPathOf(account, name string) string {
@@ -46,14 +44,20 @@ var guardTokens atomic.Int32
 // startGuard returns once a guard of an existing service has a session at the first of the nodes.
 func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nodetest.Node) *guarded {
 	t.Helper()
-	g := &guarded{t: t, c: c}
-	var urls []string
+	transport := &lossyTransport{Transport: new(http.Transport)}
 	for _, n := range nodes {
-		urls = append(urls, n.URL())
+		transport.urls = append(transport.urls, n.URL())
 	}
-	transport := &lossyTransport{Transport: new(http.Transport), urls: urls, cut: &g.cut}
-	token := accountToken(t, c, service, fmt.Sprint("guard", guardTokens.Add(1)))
-	cluster, err := jeton.New(jeton.Config{URL: strings.Join(urls, ","), Token: jeton.Static(token), Transport: transport})
+	g := startGuardWith(t, c, service, jeton.Config{URL: strings.Join(transport.urls, ","), Transport: transport})
+	g.cut = &transport.cut
+	return g
+}
+
+func startGuardWith(t *testing.T, c *nodetest.Cluster, service string, config jeton.Config) *guarded {
+	t.Helper()
+	g := &guarded{t: t, c: c}
+	config.Token = jeton.Static(accountToken(t, c, service, fmt.Sprint("guard", guardTokens.Add(1))))
+	cluster, err := jeton.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,6 +65,7 @@ func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nod
 	g.Guard, err = cluster.Guard(service, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller, _ := jeton.CallerFrom(r.Context())
 		fmt.Fprintln(w, caller.Name)
+		_ = r.Header.Write(w)
 		if strings.HasSuffix(r.URL.Path, "/stream") {
 			w.(http.Flusher).Flush()
 			<-over
@@ -75,7 +80,6 @@ func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nod
 		close(over)
 		server.Close()
 		g.Close()
-		transport.CloseIdleConnections()
 	})
 	g.await("a session", func(s jeton.GuardStatus) bool { return s.Err == nil })
 	return g
@@ -85,7 +89,7 @@ func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nod
 type lossyTransport struct {
 	*http.Transport
 	urls []string
-	cut  *atomic.Uint32
+	cut  atomic.Uint32
 }
 
 func (l *lossyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -161,18 +165,28 @@ type stream chan error
 
 func (g *guarded) stream(method, below string, options ...nodetest.Option) stream {
 	g.t.Helper()
+	open, status := g.tryStream(method, below, options...)
+	if open == nil {
+		g.t.Fatalf("the stream begins with status %d", status)
+	}
+	return open
+}
+
+// tryStream returns nil if the request is refused.
+func (g *guarded) tryStream(method, below string, options ...nodetest.Option) (stream, int) {
+	g.t.Helper()
 	response := g.send(method, below+"/stream", options...)
-	body := bufio.NewReader(response.Body)
-	if _, err := body.ReadString('\n'); err != nil || response.StatusCode != http.StatusOK {
-		g.t.Fatalf("the stream begins with status %d and %v", response.StatusCode, err)
+	if response.StatusCode != http.StatusOK {
+		response.Body.Close()
+		return nil, response.StatusCode
 	}
 	ended := make(stream, 1)
 	go func() {
 		defer response.Body.Close()
-		_, err := io.Copy(io.Discard, body)
+		_, err := io.Copy(io.Discard, response.Body)
 		ended <- err
 	}()
-	return ended
+	return ended, http.StatusOK
 }
 
 func (s stream) isAborted(t *testing.T) {
@@ -187,36 +201,14 @@ func (s stream) isAborted(t *testing.T) {
 	}
 }
 
-// staysOpen gives the guard several chances to close the stream.
+// severalRechecks is time enough for a guard to close a stream by mistake.
+const severalRechecks = time.Second
+
 func (s stream) staysOpen(t *testing.T, d time.Duration) {
 	t.Helper()
 	select {
 	case err := <-s:
 		t.Errorf("the stream has ended with %v", err)
 	case <-time.After(d):
-	}
-}
-
-func TestAGuardDecidesByItselfUntilARevocation(t *testing.T) {
-	t.Parallel()
-	c := nodetest.Start(t, 3)
-	must(t, c.Leader(), http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
-	for i, lender := range []*nodetest.Node{c.Leader(), c.Follower()} {
-		name := fmt.Sprint("token", i)
-		revoked, kept := nodetest.Bearer(accountToken(t, c, "shop/web", name)), nodetest.Bearer(accountToken(t, c, "shop/web", name+"-kept"))
-		g := startGuard(t, c, guardedName, lender)
-		g.learn(http.MethodGet, "/", revoked)
-		g.learn(http.MethodGet, "/", kept)
-		ofRevoked, ofKept := g.stream(http.MethodGet, "", revoked), g.stream(http.MethodGet, "", kept)
-
-		must(t, c.Follower(), http.MethodDelete, tokenPathOf("shop/web", name), "")
-		if status := g.call(http.MethodGet, "/", revoked); status != http.StatusUnauthorized {
-			t.Errorf("the revoked token gets status %d", status)
-		}
-		ofRevoked.isAborted(t)
-		ofKept.staysOpen(t, time.Second)
-		if status := g.Status(); status.Revoked != 1 || status.Dropped != 0 || status.Refused != 1 {
-			t.Errorf("the guard has %+v", status)
-		}
 	}
 }

@@ -125,8 +125,9 @@ type guardYes struct {
 	policy  *policy
 	basis   *basis // nil: the request has no caller
 	restsOn []string
-	roles   []string
-	ends    int64
+	// assigned includes roles that do not exist. If it changed, restsOn would be outdated.
+	assigned, roles []string
+	ends            int64
 	// presented is an imported key or a JWT. Which account these belong to depends on more than the basis.
 	presented credential
 	expires   int64
@@ -153,7 +154,7 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 
 // describe completes the fact from the identities of its basis and of the presented credential.
 func (y *guardYes) describe(who, presented Identity) {
-	y.roles, y.ends, y.expires = who.existingRoles(), who.Expires, presented.Expires
+	y.assigned, y.roles, y.ends, y.expires = who.Roles, who.existingRoles(), who.Expires, presented.Expires
 	y.restsOn = append([]string{who.Username}, who.Roles...) // a missing role may be created
 	if y.basis.Access != "" {
 		y.restsOn = append(y.restsOn, y.basis.Access)
@@ -188,7 +189,7 @@ func (y *guardYes) Holds(state guardState) bool {
 	}
 	d := y.service.directory
 	who, err := y.basis.identify(d, state.State)
-	if err != nil || who.Expires != y.ends || !slices.Equal(who.existingRoles(), y.roles) {
+	if err != nil || who.Expires != y.ends || !slices.Equal(who.Roles, y.assigned) || !slices.Equal(who.existingRoles(), y.roles) {
 		return false
 	}
 	if y.presented == nil || y.expires != 0 && y.expires <= d.now().UnixMilli() {

@@ -21,6 +21,7 @@ type Guards interface {
 	Recall(ctx context.Context) uint64
 	Dismiss()
 	Close(ctx context.Context) error
+	Knows(session string) bool
 	Status() lending.Status
 }
 

@@ -140,6 +140,13 @@ func (l *Lender[S]) Lend(sessionID string, terms, yes Fact[S]) Loan {
 	return Loan{ID: l.lastLoan, Sequence: s.sequence}
 }
 
+// Knows reports whether a session is at this node.
+func (l *Lender[S]) Knows(sessionID string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.sessions[sessionID] != nil
+}
+
 func (l *Lender[S]) add(lent *loan[S]) {
 	lent.session.loans[lent.id] = lent
 	lent.session.usage.loans++

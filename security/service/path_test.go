@@ -9,41 +9,17 @@ import (
 	"testing"
 
 	"golang.org/x/text/unicode/norm"
+
+	"jeton/internal/testkit"
 )
 
 func covers(pattern, target string) bool {
 	return Compile(Service{Public: []string{pattern}}).IsPublic(Request{Target: target})
 }
 
-// targets has, by pattern, the request targets that it covers and those that it does not.
-var targets = map[string]struct{ covered, others []string }{
-	"/": {
-		[]string{"/", "/a", "/a/", "/?a=/../", "/a(b)/it's", "/caf%C3%A9", "/caf%E9", "/100%25", "/a.b/.c/d..", "/a%20b", "/a:b@c,d=e&f+g"},
-		[]string{
-			"", "a", "*", "?a", "http://host/", "//", "//a", "/a//", "/a//b", "/.", "/..", "/a/./b", "/a/../b", "/a/...", "/a;b", `/a\b`, "/a\x00", "/a b", "/a#b",
-			"/%2e", "/%2E%2e", "/.%2e", "/..%20", "/a%2Fb", "/a%5Cb", "/a%3Bb", "/a%00", "/a%0A", "/%", "/%zz", "/%u002e",
-			"/%252e%252e", "/a%25252Fb", "/%25%32%65", "/%25u002e", "/a%252525252F", "/a%252f%CC%87",
-			"/%C0%AE%C0%AE", "/a%C0%AFb", "/a%C1%9Cb", "/a%E0%80%AFb", "/a%E0%81%9Cb", "/a%F0%80%80%AFb",
-			"/\uFF0E\uFF0E", "/\u2025", "/\uFE30", "/a\uFF0Fb", "/a%EF%BC%BCb", "/\u2100", "/a\u037Eb", "/a\uFE14", "/a\uFF052Fb",
-			"/..%3F", "/..%23a", "/..%253F",
-		},
-	},
-	"/orders": {
-		[]string{"/orders", "/orders/", "/orders/1", "/orders?admin", "/%6Frders", "/orders/what%3F", "/orders/%23/a"},
-		[]string{"/", "/orders-admin", "/Orders", "/order", "/orders.json", "/orders%3F", "/a/orders", "/%256Frders", "/?/orders", "/orders/../admin", "/orders/%3F/.."},
-	},
-	"/orders/": {[]string{"/orders", "/orders/1"}, []string{"/orders2"}},
-	"/tags/*":  {[]string{"/tags/a", "/tags/*", "/tags/c%23", "/tags/a/b"}, []string{"/tags", "/tags/", "/tags/%3F"}},
-	"/orders/*/invoice": {
-		[]string{"/orders/7/invoice", "/orders/caf%C3%A9/invoice/2"},
-		[]string{"/orders/invoice", "/orders//invoice", "/orders/7/8/invoice", "/orders/7%2F8/invoice", "/orders/../invoice", "/orders/7%3F/invoice", "/orders/7?/invoice"},
-	},
-	"/café": {[]string{"/café", "/caf%c3%a9/menu"}, []string{"/cafe"}},
-}
-
 func TestAPatternCoversOnlyPlainPathsBelowIt(t *testing.T) {
-	for pattern, c := range targets {
-		for want, list := range map[bool][]string{true: c.covered, false: c.others} {
+	for pattern, c := range testkit.Targets {
+		for want, list := range map[bool][]string{true: c.Covered, false: c.Others} {
 			for _, target := range list {
 				if covers(pattern, target) != want {
 					t.Errorf("%s covers %q: %t", pattern, target, !want)
@@ -84,8 +60,8 @@ var readings = []func(string) string{
 
 // Whatever passes a pattern is still below it after any sequence of readings.
 func FuzzAPathStaysBelowItsPattern(f *testing.F) {
-	for _, c := range targets {
-		for _, target := range append(c.covered, c.others...) {
+	for _, c := range testkit.Targets {
+		for _, target := range append(c.Covered, c.Others...) {
 			f.Add(strings.TrimPrefix(target, "/"), []byte{0, 0, 1, 10, 8, 0, 2, 3, 4, 5, 6, 7})
 		}
 	}
