@@ -199,7 +199,7 @@ func (s *session) report(now time.Duration) leaseRequest {
 	if now-s.reported >= reportEvery {
 		s.reported, s.owesUses = now, true
 		for _, y := range s.byLoan {
-			if now-y.used > idleLoan {
+			if idle := now - y.used; idle > idleLoan || idle > reportEvery && now >= y.expires {
 				s.release(y)
 			}
 		}

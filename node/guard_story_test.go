@@ -3,6 +3,7 @@ package node_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -20,6 +21,7 @@ import (
 
 	jeton "jeton/client"
 	"jeton/internal/testkit"
+	"jeton/node"
 	"jeton/node/nodetest"
 	"jeton/security/service"
 )
@@ -27,9 +29,9 @@ import (
 const guardedPath = "/_jeton/service/" + guardedName
 
 // withService returns a cluster with the guarded service, and a token of the caller shop/web.
-func withService(t *testing.T, nodes int, record string, settings ...string) (*nodetest.Cluster, nodetest.Option) {
+func withService(t *testing.T, nodes int, record string) (*nodetest.Cluster, nodetest.Option) {
 	t.Helper()
-	c := nodetest.StartWith(t, nodes, nodetest.Options{Settings: settings})
+	c := nodetest.Start(t, nodes)
 	must(t, c.Leader(), http.MethodPut, guardedPath, record)
 	return c, nodetest.Bearer(accountToken(t, c, "shop/web", "t"))
 }
@@ -154,32 +156,52 @@ func TestANodeRemembersAcrossACrashThatItHasLent(t *testing.T) {
 	}
 }
 
-func TestTheExpiryOfAnAccessTokenClosesNoStreamButItsRevocationStillDoes(t *testing.T) {
+func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, web := withService(t, 1, admitsEveryAccount, tokenServiceOn, "xpack.security.authc.token.timeout=3s")
-	n := c.Nodes[0]
-	g := startGuard(t, c, guardedName, n)
-	var values []string
-	var streams []stream
-	for range 2 {
-		access := pairOf(t, must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, web)).access
-		values, streams = append(values, access), append(streams, g.stream(http.MethodGet, "", nodetest.Bearer(access)))
+	for _, mode := range []string{"lease", "quorum"} {
+		t.Run(mode, func(t *testing.T) {
+			t.Parallel()
+			c := nodetest.StartWith(t, 1, nodetest.Options{
+				Settings: []string{tokenServiceOn, "xpack.security.authc.token.timeout=4s"},
+				Tune:     func(_ string, o *node.Options) { o.UpkeepInterval = 100 * time.Millisecond },
+			})
+			n := c.Nodes[0]
+			must(t, n, http.MethodPut, clusterSettings, `{"persistent":{"auth.consistency":"`+mode+`"}}`)
+			must(t, n, http.MethodPut, guardedPath, admitsEveryAccount)
+			g := startGuard(t, c, guardedName, n)
+			login := func(account string) string {
+				secret := nodetest.Bearer(accountToken(t, c, account, "t"))
+				return pairOf(t, must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, secret)).access
+			}
+			revocations := []func(account, access string){
+				func(_, access string) { must(t, n, http.MethodDelete, oauth, `{"token":"`+access+`"}`) },
+				func(_, access string) { must(t, n, http.MethodPost, "/oauth2/revoke", tokenForm(access), asForm) },
+				func(_, access string) { must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`) },
+				func(account, _ string) { must(t, n, http.MethodDelete, oauth, `{"username":"`+account+`"}`) },
+				func(account, _ string) { must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
+			}
+			var values []string
+			var streams []stream
+			for i := range revocations {
+				values = append(values, login(fmt.Sprint("shop/caller", i)))
+				streams = append(streams, g.stream(http.MethodGet, "", nodetest.Bearer(values[i])))
+			}
+			unused := login("shop/unused")
+			c.Eventually("the purge of a token without a stream", func() error {
+				if a := n.Do(http.MethodPost, "/_jeton/token/_inspect", `{"value":"`+unused+`"}`); !strings.Contains(a.Body, `"found":false`) {
+					return errors.New(a.Body)
+				}
+				return nil
+			})
+			g.wantStatus(http.StatusUnauthorized, "/", nodetest.Bearer(values[0]))
+			for i, revoke := range revocations {
+				streams[i].staysOpen(t, severalRechecks/2)
+				revoke(fmt.Sprint("shop/caller", i), values[i])
+				streams[i].isAborted(t)
+			}
+		})
 	}
-	c.Eventually("the token's expiry", func() error {
-		if status := g.call(http.MethodGet, "/", nodetest.Bearer(values[1])); status != http.StatusUnauthorized {
-			return fmt.Errorf("status %d", status)
-		}
-		return nil
-	})
-	must(t, n, http.MethodPut, guardedPath, `{"description":"has a new session","allow":{"all":{"accounts":["*/*"]}}}`)
-	streams[0].staysOpen(t, severalRechecks)
-
-	must(t, n, http.MethodDelete, oauth, `{"token":"`+values[0]+`"}`)
-	streams[0].isAborted(t)
-	streams[1].staysOpen(t, severalRechecks)
-	revokeWeb(t, n)
-	streams[1].isAborted(t)
 }
 
 func TestAGuardFollowsACallersRoles(t *testing.T) {

@@ -29,6 +29,7 @@ const (
 	topicNoteUses    = "note_uses"
 	topicFetchKeys   = "fetch_keys"
 	topicNoteCalls   = "note_calls"
+	topicOpenTokens  = "open_tokens"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -49,6 +50,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicFileValue:   s.hasFileValue,
 		topicNoteUses:    s.noteUsesNow,
 		topicNoteCalls:   s.noteCallsNow,
+		topicOpenTokens:  s.listOpenTokens,
 		topicAudit:       s.searchLocalAudit,
 		topicFetchKeys:   s.keys.Receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },

@@ -139,6 +139,9 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	}
 	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
 	for i := range result.Requests {
+		if passes[i] && bases[i] != nil {
+			s.noteRecheck(judgedIn, bases[i])
+		}
 		if passes[i] {
 			result.Requests[i] = new(s.lend(r.Session, judgedIn, s.directory.policies.named(judgedIn, name), bases[i], Identity{}))
 		}

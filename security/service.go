@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"jeton/cluster/peer"
@@ -78,6 +79,7 @@ type Service struct {
 	uses          *lastuse.Recorder
 	calls         *calls.Counter
 	lender        *lending.Lender[guardState]
+	rechecked     sync.Map // id of an access token → time.Time; see noteRecheck
 	defaultIssuer string
 	now           func() time.Time
 }

@@ -147,6 +147,13 @@ func (l *Lender[S]) Knows(sessionID string) bool {
 	return l.sessions[sessionID] != nil
 }
 
+// RestsOn reports whether any loan rests on a name.
+func (l *Lender[S]) RestsOn(name string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.restingOn[name] != nil
+}
+
 func (l *Lender[S]) add(lent *loan[S]) {
 	lent.session.loans[lent.id] = lent
 	lent.session.usage.loans++

@@ -67,15 +67,16 @@ func (l *Ledger) RevokePresented(ctx context.Context, t *fsm.OAuthToken, kind to
 
 // InvalidateAll invalidates all valid tokens, and counts them. An empty name means all names.
 func (l *Ledger) InvalidateAll(ctx context.Context, username, realm string) (done int, err error) {
-	c := &fsm.InvalidateOAuthTokens{Username: username, Realm: realm, By: rand.Text(), Now: l.Now().UnixMilli()}
+	// Without a time, the command also marks expired tokens, which may still have open requests at a guard.
+	c, now := &fsm.InvalidateOAuthTokens{Username: username, Realm: realm, By: rand.Text()}, l.Now().UnixMilli()
 	if _, err := l.Propose(ctx, c); err != nil {
 		return 0, err
 	}
 	for t := range l.State.Current().OAuthTokens() {
-		if t.AccessInvalidatedBy == c.By {
+		if t.AccessInvalidatedBy == c.By && t.Expires > now {
 			done++
 		}
-		if t.RefreshInvalidatedBy == c.By {
+		if t.RefreshInvalidatedBy == c.By && t.Until > now {
 			done++
 		}
 	}
