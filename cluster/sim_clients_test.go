@@ -49,6 +49,7 @@ func simName(i int) string { return fmt.Sprint("name", i) }
 // askEverywhere authenticates by a name at several nodes, right after it was created or
 // deleted.
 func (w *simWorld) askEverywhere(name string, rng *rand.Rand) {
+	w.askGuards(name)
 	var asking sync.WaitGroup
 	for range 3 {
 		at, ok := w.anyNode(rng).enter()

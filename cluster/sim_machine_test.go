@@ -25,6 +25,7 @@ type simState struct {
 	epoch    uint64
 }
 
+func (s *simState) Index() uint64        { return s.Idx }
 func (s *simState) Epoch() uint64        { return s.epoch }
 func (s *simState) Mode() freshness.Mode { return freshness.Lease }
 

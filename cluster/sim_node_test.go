@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -13,6 +14,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
 	"jeton/internal/freshness"
+	"jeton/internal/lending"
 )
 
 // simNode is one node of a simulation. Its disk survives crashes.
@@ -25,6 +27,7 @@ type simNode struct {
 	heartbeat time.Duration
 	rate      float64 // of its clock
 	offset    time.Duration
+	hasLent   atomic.Bool // the file on its disk; see lending.Node
 
 	turning sync.Mutex // held while it starts or crashes
 	mu      sync.Mutex
@@ -41,6 +44,7 @@ type simLife struct {
 	wire    *simWire
 	cluster *Cluster
 	machine *simMachine
+	lender  *lending.Lender[*simState]
 	doing   sync.WaitGroup // requests at the node
 }
 
@@ -71,6 +75,7 @@ func (n *simNode) start() {
 	}
 	l := &simLife{node: n, wire: n.world.net.newWire(n.id)}
 	l.machine = newSimMachine(n.world.lease, l.delayApply, l.applied)
+	l.lender = l.newLender()
 	c := newCluster(Config{
 		Self:     peer.Node{ID: n.id, Name: n.id},
 		Machine:  l.machine,
@@ -83,6 +88,7 @@ func (n *simNode) start() {
 		},
 		Removed: l.removed,
 		Fatal:   func(err error) { n.world.fail("node %s stopped: %v", n.id, err) },
+		Guards:  l.lender,
 		Clock:   n.clock,
 		Pause:   l.pause,
 	})

@@ -31,13 +31,14 @@ func TestSimulation(t *testing.T) {
 		t.Fatalf("%d runs of profile %q: there is no such profile, or nothing to run", *simRuns, *simProfile)
 	}
 	var next, violations, operations atomic.Uint64
+	var tally guardTally
 	began := time.Now()
 	var workers sync.WaitGroup
 	for range runtime.GOMAXPROCS(0) {
 		workers.Go(func() {
 			for i := next.Add(1); i <= uint64(*simRuns) && !(*simFirst && t.Failed()); i = next.Add(1) {
 				seed := *simSeed + i - 1
-				failures, ops := simulate(t, seed, profileNamed(*simProfile, seed))
+				failures, ops := simulate(t, seed, profileNamed(*simProfile, seed), &tally)
 				operations.Add(uint64(ops))
 				for _, f := range failures {
 					violations.Add(1)
@@ -55,6 +56,9 @@ func TestSimulation(t *testing.T) {
 		t.Errorf("only %d operations: hardly anything was tested", operations.Load())
 	}
 	t.Logf("%d runs from seed %d, %d operations, %d violations, %s", *simRuns, *simSeed, operations.Load(), violations.Load(), time.Since(began).Round(time.Second))
+	if profileNamed(*simProfile, 0).guards {
+		t.Log(&tally)
+	}
 }
 
 func withoutRaceDetector(t *testing.T) {
@@ -64,10 +68,11 @@ func withoutRaceDetector(t *testing.T) {
 	}
 }
 
-// simulate is one run.
-func simulate(t *testing.T, seed uint64, p profile) (failures []string, operations int) {
+// simulate is one run. It adds to the tally.
+func simulate(t *testing.T, seed uint64, p profile, tally *guardTally) (failures []string, operations int) {
 	synctest.Test(t, func(t *testing.T) {
 		w := newSimWorld(seed, p)
+		w.tally = tally
 		failures = w.run()
 		operations = len(w.history.Ops())
 	})
@@ -94,6 +99,11 @@ type profile struct {
 	holds time.Duration
 	// pauses: Raft's goroutines pause often, and not only now and then.
 	pauses bool
+	// guards: callers also send requests to guards.
+	guards bool
+	// reachable: each guard always reaches a node that can decide, so open requests are judged during the
+	// faults, and not only after them.
+	reachable bool
 }
 
 // The seed chooses one of the profiles.
@@ -122,7 +132,7 @@ var apart = []profile{
 
 // profileNamed returns the profile with the name, or the seed's.
 func profileNamed(name string, seed uint64) profile {
-	for _, p := range slices.Concat(profiles, apart) {
+	for _, p := range slices.Concat(profiles, apart, guardProfiles) {
 		if p.name == name {
 			return p
 		}

@@ -27,11 +27,16 @@ type simWorld struct {
 	history *history.Recorder
 	profile profile
 	serial  atomic.Int64
-	closing sync.WaitGroup // crashed nodes
+	closing sync.WaitGroup // crashed nodes, and the requests of guards and their callers
 	quiet   atomic.Bool    // the clients wait
 	over    chan struct{}  // closed at the end of the faults and requests
 	// script replaces the random pauses of Raft's goroutines, unless it is nil.
 	script atomic.Pointer[func(l *simLife, point string)]
+
+	guards     []atomic.Pointer[simGuard] // empty unless the profile has guards
+	guardLease time.Duration
+	hangUp     chan struct{} // closed when callers end their open requests
+	tally      *guardTally
 
 	mu       sync.Mutex
 	lost     string // the node that has lost its disk; "": none yet
@@ -63,6 +68,7 @@ func newSimWorld(seed uint64, p profile) *simWorld {
 	if p.lease != 0 {
 		w.lease = p.lease
 	}
+	w.guardLease, w.hangUp, w.tally = time.Duration(2+seed%4)*100*time.Millisecond, make(chan struct{}), new(guardTally)
 	w.history = history.NewRecorder(w.elapsed)
 	var servers []raft.Server
 	for i := range simVoters + simNonVoters {
@@ -151,6 +157,7 @@ func (w *simWorld) stored(node string, previous *raft.Log, entries []*raft.Log) 
 
 // run lets clients work during faults, ends the faults, and checks the history.
 func (w *simWorld) run() []string {
+	finishGuards := w.startGuards()
 	var clients, faults sync.WaitGroup
 	for i := range simClients {
 		clients.Go(func() { w.client(rand.New(rand.NewPCG(w.seed, uint64(10+i)))) })
@@ -163,6 +170,7 @@ func (w *simWorld) run() []string {
 	faults.Wait()
 	clients.Wait()
 	w.recoverAll()
+	finishGuards()
 	for _, n := range w.nodes {
 		n.crash()
 	}

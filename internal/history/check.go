@@ -14,6 +14,8 @@ import (
 //   - creation: a key was refused although it had been created before the request began,
 //     and nobody began to revoke it before the request ended.
 //   - list: a list has a name that had been revoked, or lacks one that had been created.
+//   - closing: a request was still open CloseWithin after its key had been revoked. A request
+//     that was aborted while its key was valid breaks the rule creation.
 //
 // It takes O(n·log n), where n includes every name in every list.
 func Check(ops []Op) []Violation {
@@ -25,6 +27,7 @@ func Check(ops []Op) []Violation {
 		}
 	}
 	found = append(found, b.lists(ops)...)
+	found = append(found, b.openRequests(ops)...)
 	slices.SortStableFunc(found, func(x, y Violation) int { return cmp.Compare(x.Op.Start, y.Op.Start) })
 	return found
 }

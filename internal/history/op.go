@@ -19,6 +19,13 @@ const (
 	// turns them into creates and deletes.
 	Save    Kind = "save"
 	Restore Kind = "restore"
+
+	// Open lasts from when a guard admitted a request until the guard aborted it (Refused), or
+	// the caller ended it (OK).
+	Open Kind = "open"
+	// Outage is a time in which a guard may have been paused, or may have reached no node that
+	// could decide.
+	Outage Kind = "outage"
 )
 
 // Outcome is the answer to the client.
