@@ -33,16 +33,20 @@ func (l *Lender[S]) judge(r *recall[S]) {
 		return
 	}
 	l.delays++
-	if length := l.penalties.note(r.session.Service, now, now > r.deadline); length > 0 {
+	if length := l.penalties.note(r.session.Service, r.began, now, now > r.deadline); length > 0 {
 		l.cfg.Log.Warn("a guard has delayed revocations, so this node suspends the leases of its service; its guards ask about every request meanwhile. Check whether the guard crashed, hangs or is cut off",
 			"service", r.session.Service, "guard", r.session.Name, "address", r.session.Address, "for", length)
 	}
 }
 
-// note records a slow or a missed confirmation. It returns the length of a suspension that begins now.
-func (p *penalties) note(service string, now time.Duration, missed bool) time.Duration {
+// note records a slow or a missed confirmation of a recall. It returns the length of a suspension that
+// begins now.
+func (p *penalties) note(service string, began, now time.Duration, missed bool) time.Duration {
 	if p.left(service, now) > 0 {
 		return 0 // the service's other guards, in the same incident
+	}
+	if own := p.of[service]; own != nil && !missed && began < own.latest {
+		return 0 // one hiccup delays many recalls at once
 	}
 	maps.DeleteFunc(p.of, func(_ string, old *penalty) bool { return now-old.latest > 2*p.first<<maxDoublings })
 	own := p.entry(service, now)

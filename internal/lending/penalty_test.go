@@ -112,3 +112,20 @@ func TestGuardsThatMissTheSameRecallCountOnce(t *testing.T) {
 		s.isSuspended("shop/orders", 2*firstSuspension)
 	})
 }
+
+func TestOneSlowMomentCountsOnce(t *testing.T) {
+	tell(t, func(s *story) {
+		var guards []*guard
+		for range slowRecalls {
+			guards = append(guards, s.guard("shop/orders"))
+			guards[len(guards)-1].mustBorrow("alice")
+		}
+		waited := s.revoke("alice")
+		time.Sleep(600 * time.Millisecond)
+		for _, g := range guards {
+			g.send(Request{End: true})
+		}
+		<-waited
+		s.isSuspended("shop/orders", 0)
+	})
+}
