@@ -128,6 +128,54 @@ var variants = []variant{
 			return kept == secret, nil`},
 	}},
 
+	// Guards.
+	{"a follower confirms before its guards have", "recalls", []change{
+		{"cluster/barrier.go", "min(index, b.c.cfg.Guards.Recall(waiting))", "index"},
+	}},
+	{"a leader confirms before its own guards have", "recalls", []change{
+		{"cluster/barrier.go", "b.c.cfg.Guards.Recall(ctx) < index", "false"},
+	}},
+	{"a recall counts as confirmed once it is sent", "recalls", []change{
+		{"internal/lending/session.go", "length := until - arrived", "l.settle(s, s.sequence)\n length := until - arrived"},
+	}},
+	{"a guard's lease is longer than its node's", "lenders", []change{
+		{"internal/lending/session.go", "min(arrived+l.cfg.Length, now+left)", "arrived + l.cfg.Length"},
+	}},
+	{"a guard's lease begins when the response arrives", "recalls", []change{
+		{"client/guard_session.go", "s.renew(r, asked, wallAsked, g.now())", "asked, wallAsked = g.now(), time.Now()\n s.renew(r, asked, wallAsked, g.now())"},
+	}},
+	{"a restarted node forgets that it has lent", "lenders", []change{
+		{"internal/lending/lender.go", "if cfg.HasLent {", "if false {"},
+	}},
+	{"a node that stops does not wait for its guards", "lenders", []change{
+		{"internal/lending/recall.go", "if l.Recall(ctx); ctx.Err() != nil {", "if ctx.Err() != nil {"},
+	}},
+	{"a removed node keeps its guards", "dismissals", []change{
+		{"cluster/lease.go", "ls.cfg.Guards.Dismiss()", ""},
+	}},
+	{"a guard caches a yes that its recall has overtaken", "recalls", []change{
+		{"client/guard_cache.go", "y.Sequence < s.sequence", "false"},
+	}},
+	{"a guard caches the yes of a second node", "recalls", []change{
+		{"client/guard.go", "if s != nil && s.keep(y, asked) {",
+			`if s != nil && int(g.checker.client.current.Load()) != s.node && y.Loan == 0 {
+				y.Loan, y.Sequence = 1<<63, s.sequence
+			}
+			if s != nil && s.keep(y, asked) {`},
+	}},
+	{"a yes is lent without a look at the swept state", "setbacks", []change{
+		{"internal/lending/lender.go", "|| !yes.Holds(l.swept)", ""},
+	}},
+	{"a sweep goes backwards", "setbacks", []change{
+		{"internal/lending/recall.go", "|| state.Index() < before.Index()", ""},
+	}},
+	{"an open request outlives the recall of its loan", "streams", []change{
+		{"client/guard_cache.go", "y.session, s.owesUses = nil, true", "s.owesUses = true"},
+	}},
+	{"the end of a session closes its open requests", "streams", []change{
+		{"client/guard_watch.go", "case age >= grace:", "case age >= grace || withdrawn:"},
+	}},
+
 	// What hashicorp/raft does without our wrappers.
 	{"a follower commits entries that the message has not verified", "pauses", []change{
 		{"cluster/follower.go", "min(m.LeaderCommitIndex, endOf(m).Index)", "m.LeaderCommitIndex"},
