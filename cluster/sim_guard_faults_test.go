@@ -108,25 +108,34 @@ func replaceGuard(w *simWorld, rng *rand.Rand, _ time.Duration) {
 	old.stop()
 }
 
-// crashLender restarts a lender so quickly that the lease of its guard, which may notice nothing, is still valid.
+// crashLender restarts a lender so quickly that the lease of its guard is still valid.
 func crashLender(w *simWorld, rng *rand.Rand, span time.Duration) {
-	_, lender := w.anyLender(rng)
-	lender.crash()
-	sleepUntil(w.over, span/20)
-	lender.restart()
+	w.restartLender(rng, span, func(*simLife) {})
 }
 
 // stopLender restarts a lender in order, so that it need not wait for guards after its start.
 func stopLender(w *simWorld, rng *rand.Rand, span time.Duration) {
-	_, lender := w.anyLender(rng)
-	if l := lender.alive(); l != nil {
+	w.restartLender(rng, span, func(l *simLife) {
 		ctx, cancel := context.WithTimeout(context.Background(), span)
 		defer cancel()
 		_ = l.lender.Close(ctx) // it fails only if the node has crashed meanwhile
-		sleepUntil(w.over, span/20)
+	})
+}
+
+// restartLender sometimes hides the restart from a guard.
+func (w *simWorld) restartLender(rng *rand.Rand, span time.Duration, before func(*simLife)) {
+	g, lender := w.anyLender(rng)
+	if rng.IntN(2) == 0 {
+		w.net.sever([]string{lender.id}, []string{g.wire.id})
+	}
+	if l := lender.alive(); l != nil {
+		before(l)
 	}
 	lender.crash()
+	sleepUntil(w.over, span/20)
 	lender.restart()
+	sleepUntil(w.over, span/2)
+	w.net.heal()
 }
 
 // isolateLender cuts a lender off from the other nodes, but not from its guards.
