@@ -54,7 +54,16 @@ func newShop(t *testing.T) *shop {
 
 func (s *shop) jeton(args ...string) string {
 	s.t.Helper()
-	return mustClient(s.t, s.url, args...)
+	o := jeton(s.t, s.environment(), "", args...)
+	if o.code != exitOK {
+		s.t.Fatalf("jeton %s: %+v", strings.Join(args, " "), o)
+	}
+	return strings.TrimSpace(o.stdout)
+}
+
+// environment is that of an administrator's terminal.
+func (s *shop) environment(more ...string) []string {
+	return append(more, "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword)
 }
 
 // orders is the upstream. Below /echo it returns the body while it arrives, and else describes the request.
@@ -91,7 +100,7 @@ func (s *shop) startGuard(flags ...string) guardProcess {
 	s.t.Helper()
 	g := guardProcess{newProcess(s.t, "guard"), testkit.FreeAddress(s.t), "http://" + testkit.FreeAddress(s.t)}
 	cmd := command(s.t, slices.Concat([]string{"guard", "shop/orders", "--listen", g.address, "--admin-listen", strings.TrimPrefix(g.admin, "http://127.0.0.1:")}, flags)...)
-	cmd.Env = append(cmd.Env, "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword, "JETON_TOKEN="+s.guardToken)
+	cmd.Env = append(s.environment(cmd.Env...), "JETON_TOKEN="+s.guardToken)
 	g.run(cmd)
 	return g
 }
@@ -239,7 +248,8 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 	s := newShop(t)
 	s.jeton("account", "create", "shop/stock")
 	s.jeton("service", "create", "shop/stock")
-	stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("login")
+	s.jeton("account", "create", "ops/admin", "--role", "superuser")
+	stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("token", "create", "ops/admin", "a")
 	const advice = "run 'jeton token create --output-file guard.token shop/orders guard', and give --token-file guard.token"
 	for name, c := range map[string]struct {
 		args []string
@@ -258,7 +268,7 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 		"half of TLS":              {[]string{"shop/stock", "--tls-key", "key.pem"}, exitUsage, "both --tls-cert and --tls-key"},
 	} {
 		cmd := command(t, append([]string{"guard", "--listen", "0"}, c.args...)...)
-		cmd.Env, cmd.Stdin = append(cmd.Env, "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword), strings.NewReader(stock)
+		cmd.Env, cmd.Stdin = s.environment(cmd.Env...), strings.NewReader(stock)
 		if o := finish(t, cmd); o.code != c.code || !strings.HasPrefix(o.stderr, "jeton: ") || !strings.Contains(o.stderr, c.says) {
 			t.Errorf("%s: %+v", name, o)
 		}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -56,19 +57,17 @@ func install(t *testing.T, dir string) {
 	}
 }
 
-func TestTheREADMEProtectsAServiceWithNginx(t *testing.T) {
+// The test types the README's commands into one shell, and waits for what each is said to print.
+func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 	t.Parallel()
-	for _, program := range []string{"nginx", "curl"} {
+	for _, program := range []string{"bash", "curl", "go"} {
 		if _, err := exec.LookPath(program); err != nil {
 			t.Skipf("%s is not installed", program)
 		}
 	}
-	if os.Getuid() != 0 {
-		t.Skip("the packages of nginx expect root")
-	}
-	section := documented(t, "README.md", "Protect a service in five minutes")
 	dir := t.TempDir()
 	install(t, dir)
+	writeFile(t, filepath.Join(dir, ".curlrc"), "silent\nshow-error\nno-buffer\nnoproxy = *\n") // as on a terminal
 
 	dev := command(t, "dev", "--http-port", "0", "--transport-port", "0")
 	stdout, err := dev.StdoutPipe()
@@ -86,52 +85,49 @@ func TestTheREADMEProtectsAServiceWithNginx(t *testing.T) {
 	_, export, _ := strings.Cut(welcome, "export ")
 	export, _, _ = strings.Cut(export, "\n")
 
-	gateway := testkit.FreeAddress(t)
-	here := strings.NewReplacer("127.0.0.1:8080", testkit.FreeAddress(t), "127.0.0.1:8000", gateway)
-	run := func(script string) outcome {
-		shell := exec.Command("sh", "-ec", "exec 2>&1; export "+export+"\n"+here.Replace(script))
-		shell.Dir = dir
-		shell.Env = []string{runAsJeton + "=1", "PATH=" + filepath.Join(dir, "bin") + ":" + os.Getenv("PATH")}
-		return finish(t, shell)
+	var screen testkit.Log
+	shell := exec.Command("bash")
+	shell.Dir, shell.Stdout, shell.Stderr, shell.WaitDelay = filepath.Join("..", ".."), &screen, &screen, patience
+	shell.Env = append(os.Environ(), runAsJeton+"=1", "JETON_TOKEN=", "CURL_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
+	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // job control must not take the test's terminal
+	keyboard, err := shell.StdinPipe()
+	if err == nil {
+		err = shell.Start()
 	}
-	if o := run(lastBlock(section, "sh")); o.code != exitOK {
-		t.Fatalf("the README's commands write no configuration: %s", o.stdout)
-	}
-	file := filepath.Join(dir, "nginx.conf")
-	writeFile(t, file, "daemon off; pid "+dir+"/pid; events {}\nhttp { access_log off; include "+dir+"/jeton.conf; }\n")
-	nginx := exec.Command("nginx", "-e", "stderr", "-c", file)
-	nginx.Stderr = os.Stderr
-	if err := nginx.Start(); err != nil {
+	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() {
-		_ = nginx.Process.Signal(os.Interrupt)
-		_ = nginx.Wait()
+		fmt.Fprintln(keyboard, "kill %1 %2; exit")
+		if err := shell.Wait(); errors.Is(err, exec.ErrWaitDelay) || t.Failed() {
+			t.Errorf("the shell ended with %v, and shows:\n%s", err, screen.String())
+		}
 	}()
-	eventually(t, "nginx", func() error {
-		c, err := net.Dial("tcp", gateway)
-		if err == nil {
-			_ = c.Close()
-		}
-		return err
-	})
+	fmt.Fprintln(keyboard, "set -m; export "+export)
 
-	var script, want string
-	for i, block := range strings.Split(section, "```") {
-		lines, ok := strings.CutPrefix(block, "console\n")
-		if i%2 == 0 || !ok {
-			continue
-		}
-		for line := range strings.Lines(lines) {
-			if typed, ok := strings.CutPrefix(line, "$ "); ok {
-				script += typed
-			} else {
-				want += line
+	_, port, _ := net.SplitHostPort(testkit.FreeAddress(t))
+	section := documented(t, "README.md", "Protect a service in five minutes")
+	section = strings.NewReplacer("127.0.0.1:8080", testkit.FreeAddress(t), "8000", port).Replace(section)
+	enter := func(typed string, want ...string) {
+		t.Helper()
+		before := len(screen.String())
+		fmt.Fprintln(keyboard, typed)
+		testkit.Eventually(t, 3*patience, fmt.Sprintf("%q from %s", want, typed), func() bool {
+			return !slices.ContainsFunc(want, func(text string) bool { return !strings.Contains(screen.String()[before:], text) })
+		})
+	}
+	for _, block := range strings.Split(section, "```") {
+		if script, ok := strings.CutPrefix(block, "sh\n"); ok {
+			enter(script, "greeter is ready", `"msg":"ready"`)
+		} else if session, ok := strings.CutPrefix(block, "console\n$ "); ok {
+			for step := range strings.SplitSeq(strings.TrimSpace(session), "\n$ ") {
+				lines := strings.Split(step, "\n")
+				enter(lines[0], lines[1:]...)
 			}
 		}
 	}
-	if o := run(strings.ReplaceAll(script, "curl ", "curl -sS ")); o.stdout != want {
-		t.Errorf("the README's commands print\n%s\nnot\n%s", o.stdout, want)
+	if !strings.Contains(screen.String(), "curl: (56)") {
+		t.Error("no revocation has ended a running curl")
 	}
 }
 

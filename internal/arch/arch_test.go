@@ -330,6 +330,9 @@ var rules = []rule{
 		pkg: "internal/arch",
 	},
 	{
+		pkg: "examples/greeter",
+	},
+	{
 		pkg:  "examples/go-service",
 		ours: []string{"client"},
 	},
