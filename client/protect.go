@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+	"unicode"
 )
 
 // checkTimeout bounds how long a request waits for the cluster's decision.
@@ -241,9 +242,14 @@ func withIdentity(request, identity http.Header) http.Header {
 	return header
 }
 
-// isIdentityHeader also recognizes Remote_User, which some frameworks read as Remote-User.
+// isIdentityHeader also recognizes Remote_User and Remote.User, which some frameworks read as Remote-User.
 func isIdentityHeader(name string) bool {
-	name = strings.ReplaceAll(strings.TrimSpace(name), "_", "-")
+	name = strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsDigit(r) {
+			return r
+		}
+		return '-'
+	}, strings.TrimSpace(name))
 	return slices.ContainsFunc(identityHeaders, func(own string) bool { return strings.EqualFold(name, own) })
 }
 
