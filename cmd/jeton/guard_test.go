@@ -250,7 +250,7 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 	s.jeton("service", "create", "shop/stock")
 	s.jeton("account", "create", "ops/admin", "--role", "superuser")
 	stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("token", "create", "ops/admin", "a")
-	const advice = "run 'jeton token create --output-file guard.token shop/orders guard', and give --token-file guard.token"
+	const advice = "run 'jeton token create shop/orders guard --output-file guard.token', and give --token-file guard.token"
 	for name, c := range map[string]struct {
 		args []string
 		code int
