@@ -6,7 +6,7 @@ set -eu
 for program in docker nginx curl; do
 	command -v $program >/dev/null || { echo "No images were made: $program is not installed." >&2; exit 1; }
 done
-images="jeton-test:release jeton-test:current jeton-test:next jeton-test-tools:latest"
+images="jeton-test:release jeton-test:current jeton-test:next jeton-test:orders jeton-test-tools:latest"
 work=$(mktemp -d)
 # shellcheck disable=SC2064,SC2086 # expanded now, and split into words
 trap "rm -rf '$work'; docker image rm $images >/dev/null 2>&1 || true" EXIT
@@ -20,6 +20,11 @@ git archive "$1" | tar -x -C "$work/release"
 (cd "$work/release" && sh packaging/scripts/image.sh docker jeton-test:release release >/dev/null)
 rm -rf bin/kubernetes/release
 cp -r "$work/release/packaging/kubernetes" bin/kubernetes/release
+
+# The service behind a guard.
+mkdir "$work/orders"
+(cd test && CGO_ENABLED=0 "${GO:-go}" build -trimpath -o "$work/orders/orders" ./kubernetes/orders)
+tar -c -C "$work/orders" . | docker import --change 'ENTRYPOINT ["/orders"]' --change 'USER 65534' - jeton-test:orders >/dev/null
 
 # This machine's nginx and curl, with their libraries. The image is also each pod's sandbox.
 tools=$(for program in nginx curl sh cat sleep; do command -v $program; done)

@@ -25,9 +25,10 @@ accounts:
 `))
 	r.startOrders("account=shop/checkout")
 
-	first := r.startCaller(shop, "first")
+	orders := "http://orders." + r.name + ".svc:8000"
+	first := r.startCaller(shop, "first", orders)
 	first.awaitAnswer("200 shop/checkout")
-	if answer := r.startCaller(other, "stranger").call(); !strings.HasPrefix(answer, "401") {
+	if answer := r.startCaller(other, "stranger", orders).call(); !strings.HasPrefix(answer, "401") {
 		t.Errorf("a pod of another namespace got %q", answer)
 	}
 
@@ -37,7 +38,7 @@ accounts:
 	newKey := run(t, "", "openssl", "genrsa", "2048") + "\n"
 	must(t, errors.Join(err, os.WriteFile(signing, []byte(newKey), 0o600), os.WriteFile(verifying, append(oldKey, newKey...), 0o600)))
 	restart(t, "kube-apiserver")
-	second := r.startCaller(shop, "second")
+	second := r.startCaller(shop, "second", orders)
 	second.awaitAnswer("200 shop/checkout")
 	if first.tokenHeader() == second.tokenHeader() {
 		t.Error("both pods have tokens of the same key")
@@ -83,7 +84,7 @@ func (r release) startOrders(requirement string) {
 	eventually(r.t, "nginx demands a token", prints("401", "curl", "--silent", "--max-time", "5", "--write-out", "%{http_code}", "http://orders."+r.name+".svc:8000"))
 }
 
-// caller is a pod of the service account checkout. It calls orders five times a second with its
+// caller is a pod of the service account checkout. It calls a URL five times a second with its
 // projected token, and logs each status.
 type caller struct {
 	*namespace
@@ -91,9 +92,9 @@ type caller struct {
 	curl string
 }
 
-func (r release) startCaller(n *namespace, pod string) caller {
+func (r release) startCaller(n *namespace, pod, url string) caller {
 	n.t.Helper()
-	c := caller{n, pod, `curl --silent --max-time 10 --output /tmp/body.$$ --write-out '%{http_code}\n' --header "Authorization: Bearer $(cat /token/jwt)" http://orders.` + r.name + ".svc:8000"}
+	c := caller{n, pod, `curl --silent --max-time 10 --output /tmp/body.$$ --write-out '%{http_code}\n' --header "Authorization: Bearer $(cat /token/jwt)" ` + url}
 	n.apply(`{apiVersion: v1, kind: ServiceAccount, metadata: {name: checkout}}`)
 	n.apply(fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s}, spec: {serviceAccountName: checkout, terminationGracePeriodSeconds: 1,
 		containers: [{name: curl, image: jeton-test-tools, imagePullPolicy: Never, command: [sh, -c, %q], %s, volumeMounts: [{name: token, mountPath: /token}]}],

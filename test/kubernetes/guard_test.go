@@ -1,0 +1,167 @@
+package kubernetes
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"testing"
+)
+
+func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
+	r, shop, other := newRelease(t), newNamespace(t, "shop"), newNamespace(t, "other")
+	r.install("--set", "trustServiceAccounts.enabled=true")
+	r.followGuardManual(shop)
+	r.jeton("account", "create", "shop/checkout")
+	r.jeton("trust", "create", "shop/checkout", "pods", "--issuer", "kubernetes", "--claim", "sub=system:serviceaccount:"+shop.name+":checkout")
+	orders := "http://orders." + shop.name + ".svc:8000"
+	pod := shop.kubectl("get", "pods", "--selector", "app.kubernetes.io/name=orders", "--output", "jsonpath={.items[0].status.podIP}")
+
+	checkout, stranger := r.startCaller(shop, "checkout", orders), r.startCaller(other, "stranger", orders)
+	checkout.awaitAnswer("200 shop/checkout")
+	if answer := stranger.call(); !strings.HasPrefix(answer, "401") {
+		t.Errorf("a pod of another namespace got %q", answer)
+	}
+	around := stranger.kubectl("exec", stranger.pod, "--", "sh", "-c", "curl --silent --max-time 60 http://"+pod+":8080; echo $?")
+	if around != "7" { // curl cannot connect
+		t.Errorf("at the service's own port, a pod got %q", around)
+	}
+	stranger.kubectl("delete", "pod", stranger.pod)
+	awaitLocalDecisions(t, pod)
+
+	// Every pod of Jeton is deleted in turn, and so also the one that lends.
+	kept := openStream(t, orders, r.jeton("token", "create", "shop/checkout", "kept"))
+	revoked := openStream(t, orders, r.jeton("token", "create", "shop/checkout", "revoked"))
+	r.kubectl("rollout", "restart", "statefulset/jeton")
+	r.awaitNodes(3)
+	kept.awaitMore()
+	revoked.awaitMore()
+	awaitLocalDecisions(t, pod)
+
+	r.jeton("token", "revoke", "shop/checkout", "revoked")
+	if revoked.awaitEnd() == nil {
+		t.Error("the revoked stream ended like a complete response")
+	}
+	kept.awaitMore()
+
+	// The service finishes its stream after SIGTERM, and the guard must still be there to pass it on.
+	shop.kubectl("rollout", "restart", "deployment/orders")
+	if err := kept.awaitEnd(); err != nil {
+		t.Errorf("the old pod cut off its stream: %v", err)
+	}
+	checkout.awaitAnswer("200 shop/checkout")
+	if answers := checkout.answers(); !slices.Equal(answers, []string{"200"}) {
+		t.Errorf("while the pods were replaced, the caller got %s", answers)
+	}
+}
+
+// followGuardManual runs the blocks of docs/guards-kubernetes.md, with this story's namespaces and images.
+func (r release) followGuardManual(shop *namespace) {
+	r.t.Helper()
+	page, err := os.ReadFile("../../docs/guards-kubernetes.md")
+	must(r.t, err)
+	text := strings.NewReplacer(
+		"--namespace jeton", "--namespace "+r.name,
+		"jeton.svc", r.name+".svc",
+		"--namespace shop", "--namespace "+shop.name,
+		"serviceaccount:shop:", "serviceaccount:"+shop.name+":",
+		"registry.example/jeton:1.0.0", "jeton-test:current",
+		"registry.example/orders:1.0.0", "jeton-test:orders",
+	).Replace(string(page))
+
+	dir := r.t.TempDir()
+	prelude := fmt.Sprintf("cd '%s'\njeton() { %s; }\n", dir, strings.Join(r.inPod("jeton-1", `"$@"`), " "))
+	for _, block := range regexp.MustCompile("(?s)```(sh|yaml)\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		if block[1] == "yaml" {
+			must(r.t, os.WriteFile(filepath.Join(dir, "orders.yaml"), []byte(block[2]), 0o600))
+		} else {
+			run(r.t, "", "sh", "-ec", prelude+block[2])
+		}
+	}
+}
+
+// awaitLocalDecisions waits until the guard at this address has a lease, and admits more requests without
+// asking a node.
+func awaitLocalDecisions(t *testing.T, address string) {
+	t.Helper()
+	metric := func(name string) int {
+		_, rest, _ := strings.Cut(run(t, "", "curl", "--silent", "--fail", "http://"+address+":8001/metrics"), "\n"+name+" ")
+		line, _, _ := strings.Cut(rest, "\n")
+		value, err := strconv.Atoi(line)
+		must(t, err)
+		return value
+	}
+	const local = `jeton_guard_requests_total{result="local"}`
+	before := metric(local)
+	eventually(t, "the guard decides by itself", func() error {
+		if lease, decided := metric("jeton_guard_has_lease"), metric(local)-before; lease == 0 || decided < 10 {
+			return fmt.Errorf("it has %d leases, and has decided %d requests", lease, decided)
+		}
+		return nil
+	})
+}
+
+// stream is an open request for /stream of the program in the directory orders.
+type stream struct {
+	t     *testing.T
+	lines atomic.Int64
+	ended atomic.Bool
+	err   error // once ended; nil if the response was complete
+}
+
+func openStream(t *testing.T, url, token string) *stream {
+	t.Helper()
+	req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"/stream", nil)
+	must(t, err)
+	req.Header.Set("Authorization", "Bearer "+token)
+	resp, err := http.DefaultClient.Do(req)
+	must(t, err)
+	t.Cleanup(func() { _ = resp.Body.Close() })
+	if resp.StatusCode != http.StatusOK {
+		t.Fatalf("the stream got %s", resp.Status)
+	}
+	s := &stream{t: t}
+	go func() {
+		defer s.ended.Store(true)
+		lines := bufio.NewScanner(resp.Body)
+		for lines.Scan() {
+			s.lines.Add(1)
+		}
+		s.err = lines.Err()
+	}()
+	return s
+}
+
+// awaitMore fails the test unless the stream is still running.
+func (s *stream) awaitMore() {
+	s.t.Helper()
+	before := s.lines.Load()
+	eventually(s.t, "the stream continues", func() error {
+		if s.ended.Load() {
+			s.t.Fatalf("the stream has ended: %v", s.err)
+		}
+		if s.lines.Load() == before {
+			return errors.New("no line has arrived")
+		}
+		return nil
+	})
+}
+
+// awaitEnd returns an error if the stream was cut off.
+func (s *stream) awaitEnd() error {
+	s.t.Helper()
+	eventually(s.t, "the stream has ended", func() error {
+		if !s.ended.Load() {
+			return errors.New("it is still open")
+		}
+		return nil
+	})
+	return s.err
+}
