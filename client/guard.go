@@ -33,7 +33,8 @@ type GuardOptions struct {
 // It asks a node about a credential once, and then decides by itself. It holds a short lease from that node,
 // and a revocation is acknowledged only after the Guard has forgotten the credential or lost its lease. It
 // then aborts the caller's open requests and hijacked connections, even if their handler ignores its
-// context. It also aborts them if it reaches no node for as long as the cluster setting auth.lease.
+// context. It also aborts them if it reaches no node for as long as the cluster setting auth.lease. Give the
+// server [ConnContext], so that an abort takes effect at once.
 //
 // Other requests get a 401 or a 403, or a 503 if no node decides within five seconds. As behind
 // [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom].
@@ -159,7 +160,7 @@ func (g *Guard) Close() {
 func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel}}
+	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel, http1: r.ProtoMajor == 1}}
 	key, single := credentialKeyOf(r.Header)
 	y, session := g.admit(o, r.Header, key, single)
 	if y == nil {
@@ -169,14 +170,10 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
-	defer o.writer.finish(func() { g.forget(o) })
 	identity := y.identity // a copy, because the handler may change its headers
 	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
 	r.Header = y.headers(r.Header, &identity)
-	g.checker.next.ServeHTTP(&o.writer, r)
-	if o.writer.truncated() {
-		panic(http.ErrAbortHandler) // or else the client could take the response for a complete one
-	}
+	o.writer.serve(g.checker.next, r, func() { g.forget(o) })
 }
 
 // admit decides from the cache, and registers the request in the same step, so that no recall can miss it.

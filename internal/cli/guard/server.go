@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client"
 	"jeton/internal/connlimit"
 	"jeton/internal/localfile"
 )
@@ -38,7 +39,7 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 			if secure, ok := c.(*tls.Conn); ok {
 				c = secure.NetConn()
 			}
-			return context.WithValue(ctx, connKey{}, c)
+			return context.WithValue(client.ConnContext(ctx, c), connKey{}, c)
 		},
 	}
 }
