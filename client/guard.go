@@ -158,6 +158,9 @@ func (g *Guard) Close() {
 
 // ServeHTTP implements [http.Handler].
 func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if g.serveMetadata(w, r) {
+		return
+	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel, http1: r.ProtoMajor == 1}}
@@ -245,6 +248,7 @@ func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		g.status.Failed++
 	}
 	g.mu.Unlock()
+	g.nameMetadata(err)
 	g.checker.refuse(w, r, err)
 }
 

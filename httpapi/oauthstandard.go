@@ -166,6 +166,8 @@ func (s *server) serverMetadata(context.Context, *request) (answer, error) {
 		// The list is required, and validators refuse an empty one. There is no authorization
 		// endpoint, and "none" is the registered type that returns no credential.
 		{"response_types_supported", []string{"none"}},
+		// MCP clients refuse a server without this list, even for client credentials. No grant uses it.
+		{"code_challenge_methods_supported", []string{"S256"}},
 		{"revocation_endpoint", issuer + revokePath},
 		{"revocation_endpoint_auth_methods_supported", methods},
 		{"introspection_endpoint", issuer + introspectPath},

@@ -140,6 +140,7 @@ components:
         token_endpoint_auth_signing_alg_values_supported: {$ref: Strings}
         grant_types_supported: {$ref: Strings}
         response_types_supported: {$ref: Strings}
+        code_challenge_methods_supported: {$ref: Strings, description: MCP clients require it. There is no authorization code flow.}
         revocation_endpoint: {type: string}
         revocation_endpoint_auth_methods_supported: {$ref: Strings}
         introspection_endpoint: {type: string}
