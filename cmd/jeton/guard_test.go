@@ -84,7 +84,10 @@ func orders(w http.ResponseWriter, r *http.Request) {
 	default:
 		_, _ = io.Copy(io.Discard, r.Body)
 		var seen strings.Builder
-		_, _ = r.Header.Write(&seen), r.Trailer.Write(&seen)
+		_ = r.Header.Write(&seen)
+		for name := range r.Trailer {
+			fmt.Fprintln(&seen, "the trailer", name)
+		}
 		fmt.Fprintf(w, "%s %s\n%s", r.Host, r.RequestURI, strings.ReplaceAll(seen.String(), "\r", ""))
 	}
 }
