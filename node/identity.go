@@ -135,7 +135,7 @@ func (id *identity) erase() error {
 // replace makes the directory of a removed node that of a new one, which never bootstraps. The
 // old identity is overwritten last, so the next start repeats an interrupted replacement.
 func (id *identity) replace() error {
-	if err := errors.Join(id.erase(), id.drop(certFile), id.drop(caFile), id.drop(caLabelFile), id.drop(ballotFile)); err != nil {
+	if err := errors.Join(id.erase(), id.drop(certFile), id.drop(caFile), id.drop(caLabelFile), id.drop(ballotFile), id.drop(lentFile)); err != nil {
 		return err
 	}
 	id.ID = peer.NewID()

@@ -10,7 +10,7 @@ func TestAReplacedNodeKeepsNothingOfTheRemovedOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{keyFile, certFile, caFile, caLabelFile, ballotFile, raftDir, "backups"} {
+	for _, name := range []string{keyFile, certFile, caFile, caLabelFile, ballotFile, lentFile, raftDir, "backups"} {
 		if err := os.WriteFile(removed.path(name), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
