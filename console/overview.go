@@ -110,8 +110,10 @@ func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []
 }
 
 func (c *console) aboutServices(r *request, data *overviewData) error {
+	awaitGuards := c.askForGuards(r)
 	rows, coverage, err := c.serviceRows(r)
-	if err != nil {
+	guards, guardsErr := awaitGuards()
+	if err = cmp.Or(err, guardsErr); err != nil {
 		return err
 	}
 	observed, refusing := 0, 0
@@ -127,6 +129,9 @@ func (c *console) aboutServices(r *request, data *overviewData) error {
 	const refused = "called this week by an account without a rule for the call"
 	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
 	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})
+	if len(guards.Guards) > 0 {
+		data.Totals = append(data.Totals, total{"Guards", "services", len(guards.Guards)})
+	}
 	slices.SortStableFunc(rows, func(a, b serviceRow) int { return cmp.Compare(b.Allowed+b.Refused, a.Allowed+a.Refused) })
 	data.Services = serviceTable{Rows: rows[:min(len(rows), 5)], Coverage: coverage}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"sync"
 
 	"jeton/internal/resource"
 	"jeton/security/service"
@@ -70,6 +71,7 @@ type servicePage struct {
 	Unused   map[string]bool // rules
 	Charts   []chart
 	Refused  []refusedAccount
+	Guards   service.Guards
 	Rows     []service.Calls
 	pager
 
@@ -87,10 +89,13 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	if err != nil {
 		return servicePage{}, err
 	}
+	awaitGuards := c.askForGuards(r)
 	found, err := c.Security.Callers(r.Context(), r.who, rec.Name)
+	guards, guardsErr := awaitGuards()
+	guards.Guards = slices.DeleteFunc(guards.Guards, func(g service.Guard) bool { return g.Service != rec.Name })
 	data := servicePage{
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
-		Charts: chartsOf(found.Callers, c.Now()), pager: pagerOf(r, "service", "service"),
+		Charts: chartsOf(found.Callers, c.Now()), Guards: guards, pager: pagerOf(r, "service", "service"),
 	}
 	for _, rule := range found.UnusedRules {
 		data.Unused[rule] = true
@@ -102,7 +107,14 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	})
 	data.Refused = refusedAccounts(service.Compile(*data.Settings), found.Callers)
 	data.Rows = pageOf(&data.pager, found.Callers, nil)
-	return data, err
+	return data, cmp.Or(err, guardsErr)
+}
+
+// askForGuards lists the guards in the background, so that a page waits only once for a node that is down.
+func (c *console) askForGuards(r *request) (await func() (service.Guards, error)) {
+	await = sync.OnceValues(func() (service.Guards, error) { return c.Security.ListGuards(r.Context(), r.who) })
+	go func() { _, _ = await() }() // the page gets the result from its own call
+	return await
 }
 
 func (c *console) explainRequest(r *request) (done, error) {

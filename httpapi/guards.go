@@ -58,3 +58,8 @@ func (s *server) recheck(ctx context.Context, r *request) (answer, error) {
 	response, err := s.security.Recheck(ctx, r.who, guardedService(r), message)
 	return ok(response), err
 }
+
+func (s *server) listGuards(ctx context.Context, r *request) (answer, error) {
+	guards, err := s.security.ListGuards(ctx, r.who)
+	return ok(guards), err
+}

@@ -28,9 +28,14 @@ type Observation struct {
 	Route  string // as in the table of routes, or "none"
 	Status int
 	Took   time.Duration
-	// Authentication is nil if the request was answered before its caller was authenticated.
+	// Authentication is nil if the request was answered before its caller was authenticated, and
+	// for the accepted credential of a guard's own request.
 	Authentication *Authentication
 }
+
+// GuardLeaseRoute is the Route of a guard's renewals. The node holds them open on purpose, so Took is
+// not a latency.
+const GuardLeaseRoute = "/_jeton/service/:namespace/:name/_lease"
 
 // Authentication is the result of authenticating a request's caller.
 type Authentication struct {
@@ -80,6 +85,8 @@ func authenticationResult(c echo.Context, r *request) *Authentication {
 		return signInResult(status, r.report.Read())
 	case r.route.open:
 		return nil
+	case r.route.guard && r.who.Username != "":
+		return nil // an idle guard would look like two logins a second
 	case r.who.Username != "":
 		a.Realm, a.Type = r.who.AuthenticationRealm().Name, r.who.Type
 	case status == http.StatusUnauthorized || r.refusedJWT:

@@ -119,7 +119,7 @@ var routes = []route{
 	{methods: "GET", path: trustPath, handler: (*server).trust},
 
 	{methods: "POST", path: "/_jeton/service/:namespace/:name/_explain", handler: (*server).explainService, body: requiredBody, action: resource.Services.Actions().Get, reads: true},
-	{methods: "POST", path: "/_jeton/service/:namespace/:name/_lease", handler: (*server).renewGuard, body: requiredBody, guard: true, findOut: findLease},
+	{methods: "POST", path: GuardLeaseRoute, handler: (*server).renewGuard, body: requiredBody, guard: true, findOut: findLease},
 	{methods: "POST", path: "/_jeton/service/:namespace/:name/_recheck", handler: (*server).recheck, body: requiredBody, guard: true, reads: true},
 
 	{methods: "POST", path: tokenServicePath, handler: (*server).createOAuthToken, body: requiredBody, findOut: findGranted},
@@ -186,6 +186,7 @@ var routes = []route{
 	{methods: "GET", path: "/_jeton/service/:namespace/:name/_callers", handler: (*server).serviceCallers},
 	{methods: "GET", path: "/_jeton/calls", handler: (*server).callSummary},
 	{methods: "GET", path: "/_jeton/calls/:namespace/:service", handler: (*server).accountCalls},
+	{methods: "GET", path: "/_jeton/guards", handler: (*server).listGuards},
 	{methods: "GET", path: "/_jeton/role", handler: (*server).roleNames},
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},
 

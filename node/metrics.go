@@ -103,16 +103,18 @@ func (m *metrics) observe(o httpapi.Observation) {
 		s = m.find(l)
 	}
 	s.requests.Inc()
-	s.durations.Observe(o.Took.Seconds())
+	if s.durations != nil {
+		s.durations.Observe(o.Took.Seconds())
+	}
 	if l.authenticated {
 		s.authentications.Inc()
 	}
 }
 
 func (m *metrics) find(l labels) *series {
-	s := &series{
-		requests:  m.requests.WithLabelValues(l.method, l.route, statusClass(l.status)),
-		durations: m.durations.WithLabelValues(l.method, l.route),
+	s := &series{requests: m.requests.WithLabelValues(l.method, l.route, statusClass(l.status))}
+	if l.route != httpapi.GuardLeaseRoute {
+		s.durations = m.durations.WithLabelValues(l.method, l.route)
 	}
 	if a := l.authentication; l.authenticated {
 		s.authentications = m.authentications.WithLabelValues(a.Outcome, a.Realm, a.Type, a.Read)

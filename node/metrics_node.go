@@ -12,6 +12,7 @@ import (
 	"jeton/cluster"
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
+	"jeton/internal/lending"
 )
 
 // reading has the values for one scrape.
@@ -22,6 +23,7 @@ type reading struct {
 	backups  backupStats
 	clients  clientStats
 	expiring expiringTokens
+	guards   lending.Status
 	// Requests that were refused because too many secrets were waiting to be hashed.
 	shedSource, shedNode uint64
 	// open: this node is part of a cluster. Otherwise the fields below are not set.
@@ -44,11 +46,20 @@ func (r reading) unreachable() (n float64) {
 	return n
 }
 
+// guardLeases counts the guards that hold a lease from this node.
+func (r reading) guardLeases() (n float64) {
+	for _, s := range r.guards.Sessions {
+		n += oneIf(s.HasLease)
+	}
+	return n
+}
+
 // reading asks no other node.
 func (a *adapter) reading() reading {
 	state := a.state.Current()
 	r := reading{index: state.Index(), settings: clustersettings.AuthOf(state), level: state.Level()}
 	r.shedSource, r.shedNode = a.security.Sheds()
+	r.guards = a.security.Lender().Status()
 	if counted := a.expiring.Load(); counted != nil {
 		r.expiring = *counted
 	}
@@ -170,6 +181,10 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_barriers_total", help: "Revocations that waited on this node, as the leader, for all nodes or for the end of their leases.", kind: counter, of: func(r reading) float64 { return float64(r.stats.Barriers) }},
 		{name: "jeton_barrier_timeouts_total", help: "Waits of jeton_barriers_total that timed out; the outcome was reported as unknown.", kind: counter, of: func(r reading) float64 { return float64(r.stats.BarrierTimeouts) }},
 		{name: "jeton_barrier_seconds_total", help: "Time spent in the waits that jeton_barriers_total counts.", kind: counter, of: func(r reading) float64 { return r.stats.BarrierSeconds }},
+
+		{name: "jeton_guards", help: "Guards that have a session at this node.", kind: gauge, of: func(r reading) float64 { return float64(len(r.guards.Sessions)) }},
+		{name: "jeton_guard_leases", help: "Guards that hold a lease from this node. The others ask about every request.", kind: gauge, of: reading.guardLeases},
+		{name: "jeton_guard_delays_total", help: "Recalls that a guard of this node confirmed after 500 ms or more, or never. Revocations wait for recalls.", kind: counter, of: func(r reading) float64 { return float64(r.guards.Delays) }},
 	}
 }
 

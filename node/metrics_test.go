@@ -26,6 +26,7 @@ import (
 	"jeton/fsm"
 	"jeton/httpapi"
 	"jeton/internal/clustersettings"
+	"jeton/internal/lending"
 	"jeton/node/settings"
 	"jeton/security/audit"
 )
@@ -40,6 +41,7 @@ func measured() *metrics {
 			clients:  clientStats{connections: 119, requests: 120, evictedConnections: 121, evictedRequests: 122},
 			expiring: expiringTokens{day: 131, week: 132, month: 133, oldValues: struct{ day, week, month int }{141, 142, 143}},
 			settings: clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
+			guards:   lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
 			open:     true,
 			stats: cluster.Stats{
 				Leads: true, Term: 102, Lease: 1030 * time.Millisecond,

@@ -30,6 +30,7 @@ const (
 	topicFetchKeys   = "fetch_keys"
 	topicNoteCalls   = "note_calls"
 	topicOpenTokens  = "open_tokens"
+	topicGuards      = "guards"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -51,6 +52,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicNoteUses:    s.noteUsesNow,
 		topicNoteCalls:   s.noteCallsNow,
 		topicOpenTokens:  s.listOpenTokens,
+		topicGuards:      s.localGuards,
 		topicAudit:       s.searchLocalAudit,
 		topicFetchKeys:   s.keys.Receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },

@@ -123,6 +123,11 @@ var useCases = []struct {
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.CallSummary(ctx, who)) },
 	},
 	{
+		"ListGuards", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.ListGuards(ctx, who)) },
+	},
+	{
 		"AccountCalls", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

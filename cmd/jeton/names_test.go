@@ -20,8 +20,9 @@ type operator struct {
 	env  []string
 }
 
-func newOperator(t *testing.T) operator {
-	n := nodetest.Start(t, 1).Nodes[0]
+func newOperator(t *testing.T) operator { return operatorAt(t, nodetest.Start(t, 1).Nodes[0]) }
+
+func operatorAt(t *testing.T, n *nodetest.Node) operator {
 	ca := filepath.Join(n.Dir, "data", "ca.crt")
 	return operator{t, n, []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + ca, "JETON_PASSWORD=" + nodetest.Password}}
 }

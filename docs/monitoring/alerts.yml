@@ -131,7 +131,21 @@ groups:
           description: >-
             They wait for the lease of an unreachable member. "jeton node list"
             shows it: start it, fix its network, or remove it with "jeton node
-            remove".
+            remove". If all members are well, see JetonGuardDelaysRevocations.
+
+      - alert: JetonGuardDelaysRevocations
+        expr: increase(jeton_guard_delays_total[15m]) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A guard at {{ $labels.instance }} has delayed revocations"
+          description: >-
+            It confirmed late or never that it had dropped a credential, so the
+            revocation waited for up to two seconds. If it never confirmed, or
+            was late three times, the node's log names it and "jeton status"
+            shows the suspended leases. Check whether the guard crashed, lacks
+            CPU or is cut off.
 
       - alert: JetonSheds
         expr: rate(jeton_sheds_total[5m]) > 0
@@ -158,10 +172,11 @@ groups:
             time, or too many callers wait: see /readyz?verbose at the node and
             the alerts about leaders, leases and sheds.
 
+      # The renewals of many guards would hide the errors of other requests.
       - alert: JetonServerErrors
         expr: >-
-          sum by (job, instance) (rate(jeton_http_requests_total{code="5xx"}[5m]))
-          / sum by (job, instance) (rate(jeton_http_requests_total[5m])) > 0.05
+          sum by (job, instance) (rate(jeton_http_requests_total{code="5xx", route!~".*/_lease"}[5m]))
+          / sum by (job, instance) (rate(jeton_http_requests_total{route!~".*/_lease"}[5m])) > 0.05
         for: 10m
         labels:
           severity: warning

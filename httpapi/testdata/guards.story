@@ -17,6 +17,12 @@ Content-Type: application/json
 
 {"session":"…","terms":{"public":[["healthz"]],"rules":[{"methods":["GET"],"paths":[["jobs","*"]]}],"grace":1500}}
 
+=== the list of guards, in which every node that responds has the same
+GET /_jeton/guards
+--- 200
+
+{"complete":false,"missing_nodes":["node3"],"guards":[{"service":"apps/worker","name":"worker-1","node":"node0","address":"127.0.0.1","since":…,"has_lease":false,"cached_credentials":0},{"service":"apps/worker","name":"worker-1","node":"node1","address":"127.0.0.1","since":…,"has_lease":false,"cached_credentials":0},{"service":"apps/worker","name":"worker-1","node":"node2","address":"127.0.0.1","since":…,"has_lease":false,"cached_credentials":0}]}
+
 === the renewal of a session that this node does not have
 POST /_jeton/service/apps/worker/_lease
 Authorization: Bearer $worker

@@ -1,4 +1,12 @@
 paths:
+  /_jeton/guards:
+    get:
+      operationId: getGuards
+      summary: List the guards at all nodes
+      description: A team sees the guards of the services that it manages.
+      x-privileges: [read_security]
+      responses:
+        "200": {description: "The guards, in the order of their services and names.", schema: {$ref: Guards}}
   /_jeton/service/{namespace}/{name}/_lease:
     parameters: &service
       - {name: namespace, in: path, required: true, description: The part of the service's name before the slash., schema: {type: string}}
@@ -59,6 +67,26 @@ paths:
 
 components:
   schemas:
+    Guards:
+      type: object
+      required: [complete, guards]
+      properties:
+        complete: {type: boolean, description: False if the `missing_nodes` did not report their guards.}
+        missing_nodes: {$ref: Strings}
+        guards: {type: array, items: {$ref: GuardSession}}
+    GuardSession:
+      type: object
+      description: "A node lists a guard for ten seconds after its last request, unless the guard has ended its session."
+      required: [service, name, node, address, since, has_lease, cached_credentials]
+      properties:
+        service: {type: string}
+        name: {type: string, description: As the guard states it.}
+        node: {type: string}
+        address: {type: string, description: "The guard's IPv4 address, or the /64 network of its IPv6 address."}
+        since: {$ref: UnixMillis}
+        has_lease: {type: boolean, description: "Without a lease, the guard asks a node about every request."}
+        suspended_until: {$ref: UnixMillis, description: Set while the node gives the service no lease because a guard has delayed revocations.}
+        cached_credentials: {type: integer}
     GuardLease:
       type: object
       properties:

@@ -64,6 +64,9 @@ func stories() []story {
 		{"none waits long", "JetonTakeAwaysWait", []string{`jeton_barriers_total` + node0 + ` 0+9x30`, `jeton_barrier_seconds_total` + node0 + ` 0+0.1x30`}, 12 * m, nil},
 		{"there are none", "JetonTakeAwaysWait", []string{`jeton_barriers_total` + node0 + ` 7x30`, `jeton_barrier_seconds_total` + node0 + ` 35x30`}, 12 * m, nil},
 
+		{"a guard was late", "JetonGuardDelaysRevocations", []string{`jeton_guard_delays_total` + node0 + ` 0x5 1x30`, `jeton_guard_delays_total` + node1 + ` 0x30`}, 8 * m, []string{node0}},
+		{"it has been on time since", "JetonGuardDelaysRevocations", []string{`jeton_guard_delays_total` + node0 + ` 0x5 1x30`}, 25 * m, nil},
+
 		{"a flood from one address", "JetonSheds", []string{`jeton_sheds_total{instance="node0", job="jeton", limit="source"} 0+60x20`, `jeton_sheds_total{instance="node0", job="jeton", limit="node"} 0x20`}, 9 * m, []string{`{instance="node0", job="jeton", limit="source"}`}},
 		{"a burst", "JetonSheds", []string{`jeton_sheds_total{instance="node0", job="jeton", limit="source"} 0x3 9x20`}, 12 * m, nil},
 
@@ -72,6 +75,7 @@ func stories() []story {
 
 		{"a tenth are errors", "JetonServerErrors", []string{`jeton_http_requests_total{instance="node0", job="jeton", code="2xx"} 0+90x30`, `jeton_http_requests_total{instance="node0", job="jeton", code="5xx"} 0+10x30`}, 15 * m, []string{node0}},
 		{"a hundredth are errors", "JetonServerErrors", []string{`jeton_http_requests_total{instance="node0", job="jeton", code="2xx"} 0+99x30`, `jeton_http_requests_total{instance="node0", job="jeton", code="5xx"} 0+1x30`}, 15 * m, nil},
+		{"guards renew their leases meanwhile", "JetonServerErrors", []string{`jeton_http_requests_total{instance="node0", job="jeton", code="2xx", route="/_jeton/service/:namespace/:name/_lease"} 0+9000x30`, `jeton_http_requests_total{instance="node0", job="jeton", code="5xx"} 0+10x30`}, 15 * m, []string{node0}},
 		{"no requests", "JetonServerErrors", []string{`jeton_http_requests_total{instance="node0", job="jeton", code="5xx"} 10x30`}, 15 * m, nil},
 
 		{"the clocks went apart once", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 0x5 1x30`}, 20 * m, []string{node2}},

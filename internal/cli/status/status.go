@@ -28,6 +28,8 @@ type clusterStatus struct {
 	Expiring    []tokens.TokenInfo   `json:"expiring_tokens"` // the next first, at most maxExpiring
 	// ExpiringTotal also counts the tokens that Expiring leaves out.
 	ExpiringTotal int `json:"expiring_tokens_total"`
+	// Guards is nil if they are not known.
+	Guards *record.GuardCount `json:"guards,omitempty"`
 }
 
 const (
@@ -88,6 +90,8 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	}
 	s.Attention = append(s.Attention, record.TrustStatus(ctx, c)...)
 	s.Attention = append(s.Attention, record.ServiceStatus(ctx, c)...)
+	guards, aboutGuards := record.GuardStatus(ctx, c)
+	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)
 	return s, nil
 }
 
@@ -138,6 +142,9 @@ func (s clusterStatus) write(w io.Writer) error {
 	}
 	if err := t.Write(w); err != nil {
 		return err
+	}
+	if s.Guards != nil && s.Guards.Total > 0 {
+		fmt.Fprintf(w, "\n%s\n", s.Guards)
 	}
 	noteAuditOff(w, s.Nodes)
 	if len(s.Attention) > 0 {

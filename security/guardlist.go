@@ -1,0 +1,64 @@
+package security
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"jeton/cluster/peer"
+	"jeton/internal/resource"
+	"jeton/security/service"
+	"jeton/security/token"
+)
+
+// ListGuards returns the guards at all nodes whose services the caller may see.
+func (s *Service) ListGuards(ctx context.Context, who Identity) (service.Guards, error) {
+	visible, err := s.authorizeList(ctx, who, resource.Services.Actions().Get)
+	if err != nil {
+		return service.Guards{}, err
+	}
+	list := service.Guards{Complete: true, Guards: []service.Guard{}}
+	if !s.state.Current().HasRecords(resource.Services.Name) {
+		return list, nil // without waiting for nodes that are down
+	}
+	nodes := ask(ctx, s.peers, topicGuards, nil, func(node peer.Member, body []byte) error {
+		var guards []service.Guard
+		if err := json.Unmarshal(body, &guards); err != nil {
+			return err
+		}
+		for _, g := range guards {
+			if g.Node = node.Name; visible.has(g.Service) {
+				list.Guards = append(list.Guards, g)
+			}
+		}
+		return nil
+	})
+	for _, failure := range nodes.Failures {
+		if !strings.HasPrefix(failure.Reason, "unknown topic") { // an older release has no guards
+			list.Complete, list.MissingNodes = false, append(list.MissingNodes, failure.Name)
+		}
+	}
+	slices.Sort(list.MissingNodes)
+	slices.SortFunc(list.Guards, func(a, b service.Guard) int {
+		return cmp.Or(cmp.Compare(a.Service, b.Service), cmp.Compare(a.Name, b.Name), cmp.Compare(a.Node, b.Node), cmp.Compare(a.Since, b.Since))
+	})
+	return list, nil
+}
+
+// localGuards answers topicGuards.
+func (s *Service) localGuards(context.Context, []byte) ([]byte, error) {
+	var guards []service.Guard
+	for _, session := range s.lender.Status().Sessions {
+		g := service.Guard{
+			Service: session.Service, Name: token.Redact(session.Name), Address: session.Address,
+			Since: session.Since.UnixMilli(), HasLease: session.HasLease, CachedCredentials: session.Loans,
+		}
+		if session.Suspended > 0 {
+			g.SuspendedUntil = s.now().Add(session.Suspended).UnixMilli()
+		}
+		guards = append(guards, g)
+	}
+	return json.Marshal(guards)
+}
