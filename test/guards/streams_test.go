@@ -248,7 +248,13 @@ func TestAnUpgradeToH2CCarriesNoUncheckedRequest(t *testing.T) {
 		if !s.process {
 			t.Skip("a handler behind the middleware decides about its own upgrades")
 		}
-		service := h2c.NewHandler(http.NotFoundHandler(), new(http2.Server))
+		// Every proxy removes HTTP2-Settings, so this service upgrades without it.
+		strict := h2c.NewHandler(http.NotFoundHandler(), new(http2.Server))
+		service := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			r.Header.Set("Connection", "Upgrade, HTTP2-Settings")
+			r.Header.Set("HTTP2-Settings", "AAMAAABk")
+			strict.ServeHTTP(w, r)
+		})
 		s.serve("", service)
 		caller := s.account("caller")
 		upgrade := func(conn net.Conn, protocols string) (status int, next func(request string) int) {
