@@ -20,6 +20,11 @@
 // The handler learns who is calling from [CallerFrom]. Nothing is cached, so a revoked token
 // fails on its next request.
 //
+// [Client.Guard] decides by the rules of a service, and asks only once about each credential. A
+// revoked token still fails on its next request, and its open requests are aborted too:
+//
+//	guard, err := jeton.Guard("shop/orders", handler, client.GuardOptions{})
+//
 // # Call a protected service
 //
 // [Client.Transport] logs in as a service account, adds a short-lived access token to each
