@@ -67,35 +67,43 @@ func startBench(dir string) (*bench, error) {
 	return b, b.startPeer(pair)
 }
 
-// startPeer starts oauth2-proxy, which verifies the same JWTs as Jeton, and logs nothing.
+// startPeer starts oauth2-proxy for a gateway to ask.
 func (b *bench) startPeer(pair string) error {
-	issuer, public := platform().URL, filepath.Join(b.dir, "public.pem")
-	if err := os.WriteFile(public, platform().PublicKey(), 0o600); err != nil {
+	args, err := b.peerArgs()
+	if err != nil {
 		return err
 	}
 	address := freeAddress()
 	b.peer = &authorizer{caFile: pair, path: "/oauth2/auth"}
-	err := b.peer.run("https://"+address, filepath.Join(b.dir, "oauth2-proxy.log"), *oauth2Proxy,
+	err = b.peer.run("https://"+address, filepath.Join(b.dir, "oauth2-proxy.log"), *oauth2Proxy, append(args,
 		"--http-address=", "--https-address="+address, "--tls-cert-file="+pair, "--tls-key-file="+pair,
-		"--provider=oidc", "--client-id="+audience, "--client-secret=unused", "--cookie-secret="+strings.Repeat("x", 32),
-		"--skip-oidc-discovery", "--oidc-issuer-url="+issuer, "--login-url="+issuer, "--redeem-url="+issuer, "--oidc-public-key-file="+public,
-		"--skip-jwt-bearer-tokens", "--email-domain=*", "--set-xauthrequest", "--upstream=static://200",
-		"--request-logging=false", "--auth-logging=false")
+		"--set-xauthrequest", "--upstream=static://200")...)
 	if err != nil {
 		return err
 	}
 	return b.peer.listening()
 }
 
+// peerArgs make oauth2-proxy verify the same JWTs as Jeton, and log nothing.
+func (b *bench) peerArgs() ([]string, error) {
+	issuer, public := platform().URL, filepath.Join(b.dir, "public.pem")
+	return []string{
+		"--provider=oidc", "--client-id=" + audience, "--client-secret=unused", "--cookie-secret=" + strings.Repeat("x", 32),
+		"--skip-oidc-discovery", "--oidc-issuer-url=" + issuer, "--login-url=" + issuer, "--redeem-url=" + issuer, "--oidc-public-key-file=" + public,
+		"--skip-jwt-bearer-tokens", "--email-domain=*", "--request-logging=false", "--auth-logging=false",
+	}, os.WriteFile(public, platform().PublicKey(), 0o600)
+}
+
 // shortJWTs are the peer's best case, with which Jeton's own tokens are compared.
-func shortJWTs() []string {
-	jwts := make([]string, busyTokens)
-	for i := range jwts {
+func shortJWTs(n int) []string {
+	jwts := make([]string, n)
+	_ = inParallel(n, func(i int) error {
 		name := fmt.Sprint("service-", i)
 		jwts[i] = "Bearer " + platform().Sign(testissuer.Claims{
 			"iss": platform().URL, "aud": audience, "sub": name, "email": name + "@example.com", "exp": time.Now().Add(24 * time.Hour).Unix(),
 		})
-	}
+		return nil
+	})
 	return jwts
 }
 

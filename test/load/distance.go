@@ -3,19 +3,17 @@
 package main
 
 import (
-	"bytes"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"slices"
-	"sync/atomic"
+	"strings"
 	"syscall"
 	"time"
 )
 
 // measureDistance prints how long the changes of a lone client take if the nodes are far apart. It
-// starts another cluster, whose nodes reach each other through proxies.
+// starts another cluster, whose nodes reach each other through proxies, and then measures two regions.
 func measureDistance(dir string) error {
 	if *nodes < 3 {
 		return nil // no majority would be near
@@ -23,17 +21,20 @@ func measureDistance(dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	c, proxies := newCluster(dir, *nodes), map[*process]*proxy{}
+	c := newCluster(dir, *nodes)
 	defer c.stop(syscall.SIGKILL)
+	r := &regions{cluster: c, within: newLink(0), between: newLink(0)}
 	for _, p := range c.nodes {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := startProxy(p.transport, r.linkTo(p))
 		if err != nil {
 			return err
 		}
 		defer l.Close()
-		proxies[p] = &proxy{target: p.transport}
-		go proxies[p].serve(l)
 		p.args = append(p.args, "-E", "transport.publish_port="+port(l.Addr().String()))
+		for _, other := range c.nodes {
+			seeds := slices.IndexFunc(other.args, func(arg string) bool { return strings.HasPrefix(arg, "discovery.seed_hosts=") })
+			other.args[seeds] = strings.Replace(other.args[seeds], p.transport, l.Addr().String(), 1)
+		}
 	}
 	if err := c.start(); err != nil {
 		return err
@@ -49,15 +50,15 @@ func measureDistance(dir string) error {
 		return err
 	}
 	farthest := c.nodes[slices.IndexFunc(c.nodes, func(p *process) bool { return p != leader && p != follower })]
+	r.distantPID = farthest.cmd.Process.Pid
+	r.distant.Store(farthest)
 	const columns = "%-34v %12v %12v %18v %22v\n"
 	fmt.Printf("\n"+columns, "round trip; median ms of a lone", "create", "revocation", "create, follower", "revocation, follower")
 	for _, rtt := range []struct{ near, far time.Duration }{
-		{0, 0}, {10 * time.Millisecond, 10 * time.Millisecond}, {50 * time.Millisecond, 50 * time.Millisecond}, {0, 50 * time.Millisecond},
+		{0, 0}, {10 * time.Millisecond, 10 * time.Millisecond}, {50 * time.Millisecond, 50 * time.Millisecond}, {0, regionsApart},
 	} {
-		for _, proxy := range proxies {
-			proxy.rtt.Store(int64(rtt.near))
-		}
-		proxies[farthest].rtt.Store(int64(rtt.far))
+		r.within.rtt.Store(int64(rtt.near))
+		r.between.rtt.Store(int64(rtt.far))
 		line := []any{fmt.Sprintf("%v, but %v to one node", rtt.near, rtt.far)}
 		if rtt.near == rtt.far {
 			line[0] = rtt.near
@@ -71,7 +72,7 @@ func measureDistance(dir string) error {
 		}
 		fmt.Printf(columns, line...)
 	}
-	return nil
+	return r.measure(leader, follower)
 }
 
 // loneMedian returns the median time of a request, in milliseconds. It pauses before each, so that
@@ -92,49 +93,4 @@ func loneMedian(dial func() (client, error), pause time.Duration) (float64, erro
 		took[i] = time.Since(began)
 	}
 	return percentile(took, 50), nil
-}
-
-// proxy forwards TCP connections with a delay. Unlike netem, it needs no privileges.
-type proxy struct {
-	target string
-	rtt    atomic.Int64 // in nanoseconds; half of it for each direction
-}
-
-func (p *proxy) serve(l net.Listener) {
-	for {
-		in, err := l.Accept()
-		if err != nil {
-			return
-		}
-		out, err := net.Dial("tcp", p.target)
-		if err != nil {
-			_ = in.Close()
-			continue
-		}
-		go p.forward(in, out)
-		go p.forward(out, in)
-	}
-}
-
-func (p *proxy) forward(from, to net.Conn) {
-	type packet struct {
-		data []byte
-		due  time.Time
-	}
-	inFlight := make(chan packet, 1024)
-	defer close(inFlight)
-	go func() {
-		defer to.Close()
-		for next := range inFlight {
-			time.Sleep(time.Until(next.due))
-			_, _ = to.Write(next.data) // the other direction notices a broken connection
-		}
-	}()
-	for buffer := make([]byte, 32<<10); ; {
-		n, err := from.Read(buffer)
-		if err != nil {
-			return
-		}
-		inFlight <- packet{bytes.Clone(buffer[:n]), time.Now().Add(time.Duration(p.rtt.Load() / 2))}
-	}
 }

@@ -156,12 +156,19 @@ func (e *estate) sum(metric string) (sum float64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		var value float64
-		_, after, _ := strings.Cut(string(text), "\n"+metric+" ")
-		if _, err := fmt.Sscan(after, &value); err != nil {
-			return 0, fmt.Errorf("metric %s: %w", metric, err)
+		value, err := metricIn(text, metric)
+		if err != nil {
+			return 0, err
 		}
 		sum += value
 	}
 	return sum, nil
+}
+
+func metricIn(text []byte, metric string) (value float64, err error) {
+	_, after, _ := strings.Cut(string(text), "\n"+metric+" ")
+	if _, err := fmt.Sscan(after, &value); err != nil {
+		return 0, fmt.Errorf("metric %s: %w", metric, err)
+	}
+	return value, nil
 }

@@ -112,7 +112,7 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 		if err != nil {
 			return err
 		}
-		peer = newSubject("oauth2-proxy, the shortest JWTs", limit, b.peer.pids, checks(address, path, shortJWTs()))
+		peer = newSubject("oauth2-proxy, the shortest JWTs", limit, b.peer.pids, checks(address, path, shortJWTs(busyTokens)))
 		peerOfJWTs = newSubject("oauth2-proxy, the same JWTs", limit, b.peer.pids, checks(address, path, plain.jwts))
 		all = append(all, peer, peerOfJWTs)
 	}

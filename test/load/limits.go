@@ -46,6 +46,8 @@ func serveLimit(args []string) {
 		err = http.ListenAndServeTLS(args[1], args[2], args[2], http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	case len(args) > 3 && args[0] == bareRaft:
 		err = serveRaft(args[1], args[2], args[3:])
+	case len(args) > 2 && args[0] == serveHandler:
+		err = http.ListenAndServe(args[1], newHandler(args[2], args[3:]))
 	default:
 		return
 	}

@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first four and the last on one cluster.
-var parts = []string{"gateway", "workload", "services", "rawconn", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first five and the last on one cluster.
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -41,7 +41,10 @@ var (
 	gateways    = flag.String("gateways", "nginx,haproxy,caddy", "measure through these `programs`")
 	connections = numbersFlag("connections", []int{16, 64}, "how many clients a gateway has, in turn")
 	inUse       = flag.Duration("in-use", 70*time.Second, "for how long to watch the memory while all tokens are used; nodes record uses once a minute")
-	oauth2Proxy = flag.String("oauth2-proxy", "", "measure this `program` too, behind nginx")
+	oauth2Proxy = flag.String("oauth2-proxy", "", "measure this `program` too, behind nginx and as a proxy")
+
+	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
+	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
 )
@@ -52,6 +55,7 @@ func main() {
 	dir, err := os.MkdirTemp("", "jeton-load-")
 	if err == nil {
 		err = measure(dir)
+		printAims()
 	}
 	_ = os.RemoveAll(dir)
 	if err != nil {
@@ -84,12 +88,21 @@ func measure(dir string) error {
 			return fmt.Errorf("rawconn: %w", err)
 		}
 	}
-	if slices.ContainsFunc(parts[4:], wanted) {
+	if wanted("guards") {
+		if err := measureGuards(filepath.Join(dir, "guards")); err != nil {
+			return fmt.Errorf("guards: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[5:len(parts)-1], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}
 	}
-	printAims()
+	if wanted("distance") {
+		if err := measureDistance(filepath.Join(dir, "distance")); err != nil {
+			return fmt.Errorf("distance: %w", err)
+		}
+	}
 	return nil
 }
 
@@ -127,7 +140,6 @@ func measureCluster(dir string) error {
 		{"create", func() error { return measureWrites(c, other, dir) }},
 		{"snapshot", func() error { return measureSnapshots(c) }},
 		{"failover", func() error { return measureFailover(c, tokens[0]) }},
-		{"distance", func() error { return measureDistance(filepath.Join(dir, "distance")) }},
 	} {
 		if !wanted(part.name) {
 			continue
@@ -147,7 +159,7 @@ func checkFlags() error {
 			return fmt.Errorf("-only: there is no part %q; choose from %s", part, strings.Join(parts, ","))
 		}
 	}
-	if min(*nodes, *fill, *guesses, *kills, *turns) < 1 || min(*idle, *lasts) <= 0 {
+	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd) < 1 || min(*idle, *lasts) <= 0 {
 		return errors.New("numbers and times must be positive; use -only to leave parts out")
 	}
 	return nil

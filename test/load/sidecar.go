@@ -1,0 +1,200 @@
+//go:build linux
+
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"jeton/internal/gateway"
+)
+
+// measureProxies compares `jeton guard` with other proxies before the same upstream.
+func (s *shop) measureProxies() error {
+	bare, err := s.handler("limit: a bare ReverseProxy", nil, s.callers, bareProxy, s.bench.service)
+	if err != nil {
+		return err
+	}
+	sidecar, _, err := s.startSidecar(bare)
+	if err != nil {
+		return err
+	}
+	nginx, err1 := s.startNginx(bare)
+	peer, err2 := s.startPeer(bare)
+	if err := errors.Join(err1, err2, s.introduceTo(sidecar)); err != nil {
+		return err
+	}
+	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, nginx, peer}, func(s *subject) bool { return s == nil })
+	if err := s.compare("a proxy before the bare handler", []*guard{sidecar}, installed...); err != nil {
+		return err
+	}
+	atLeast(0.85, sidecar.ratio(bare, s.clients), "jeton guard / a bare ReverseProxy")
+	if nginx != nil {
+		atLeast(1, sidecar.ratio(nginx, s.clients), "  / nginx asking a node")
+	}
+	if peer != nil {
+		atLeast(2, sidecar.ratio(peer, s.clients), "  / oauth2-proxy")
+	}
+	return nil
+}
+
+func (s *shop) startSidecar(limit *subject) (g *guard, pid int, err error) {
+	address, admin := freeAddress(), freeAddress()
+	pid, err = s.start(address, *program, "guard", orders, "--listen", address, "--admin-listen", admin,
+		"--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile, "--token-file", s.tokenFile)
+	if err != nil {
+		return nil, 0, err
+	}
+	g = &guard{subject: s.subject("jeton guard", limit, address, s.callers, pid), url: address}
+	g.status = func() (guardStatus, error) {
+		text, err := s.do(http.MethodGet, "http://"+admin+"/metrics", "")
+		lease, err1 := metricIn(text, "jeton_guard_has_lease")
+		local, err2 := metricIn(text, `jeton_guard_requests_total{result="local"}`)
+		asked, err3 := metricIn(text, `jeton_guard_requests_total{result="asked"}`)
+		return guardStatus{Lease: lease == 1, Local: uint64(local), Asked: uint64(asked)}, errors.Join(err, err1, err2, err3)
+	}
+	return g, pid, g.waitForLease()
+}
+
+// startNginx returns nil if nginx is not installed.
+func (s *shop) startNginx(limit *subject) (*subject, error) {
+	if _, err := exec.LookPath("nginx"); err != nil {
+		fmt.Println("\nnginx is not installed, so it is left out")
+		return nil, nil
+	}
+	site := s.authorizer().askedBy(gateway.Options{Pattern: orders, Services: []gateway.Service{{Name: orders, URL: "http://" + ordersHost, Upstream: s.bench.service}}})
+	if err := s.bench.startNginx(&s.running, site); err != nil {
+		return nil, err
+	}
+	if err := introduce(site.Listen, s.callers); err != nil {
+		return nil, err
+	}
+	children, err := os.ReadFile(fmt.Sprintf("/proc/%d/task/%[1]d/children", s.running.pids[len(s.running.pids)-1]))
+	var workers []int
+	for child := range strings.FieldsSeq(string(children)) {
+		pid, _ := strconv.Atoi(child)
+		workers = append(workers, pid)
+	}
+	return s.subject("nginx asking a node", limit, site.Listen, s.callers, workers...), err
+}
+
+// startPeer returns nil without -oauth2-proxy.
+func (s *shop) startPeer(limit *subject) (*subject, error) {
+	if *oauth2Proxy == "" {
+		return nil, nil
+	}
+	args, err := s.bench.peerArgs()
+	if err != nil {
+		return nil, err
+	}
+	address := freeAddress()
+	pid, err := s.start(address, *oauth2Proxy, append(args, "--http-address="+address, "--upstream="+s.bench.service)...)
+	return s.subject("oauth2-proxy, the shortest JWTs", limit, address, s.jwts, pid), err
+}
+
+// strangers are connections without a valid credential.
+type strangers struct {
+	name        string
+	connections int
+	send        func(*connection) // returns when the connection fails or its deadline passes
+}
+
+const floodLasts = 3 * time.Second
+
+// measureSidecarMemory prints the peak memory of `jeton guard`, in use and during floods.
+func (s *shop) measureSidecarMemory() error {
+	guess := func(padding int) func(*connection) {
+		header := "\r\nX-Padding: " + strings.Repeat("x", padding)
+		return func(conn *connection) {
+			for err := error(nil); err == nil; {
+				_, _, err = conn.ask(order(0, "Bearer "+rand.Text()+header))
+			}
+		}
+	}
+	stall := func(sent []byte) func(*connection) {
+		return func(conn *connection) {
+			_, _ = conn.Write(sent)
+			_, _ = io.Copy(io.Discard, conn)
+		}
+	}
+	unfinished := bytes.TrimSpace(order(0, strings.Repeat("x", 15<<10)))
+	fmt.Printf("\n%-34s %9s   %s\n", "jeton guard", "seconds", "peak MiB of memory")
+	inUse, failed := s.sidecarPeak(fmt.Sprintf("%d credentials in use", len(s.callers)), func(g *guard) error { return g.turn(s.clients, floodLasts) })
+	var peaks []float64
+	for _, f := range []strangers{
+		{"send random tokens", 1000, guess(0)},
+		{"send headers of 15 KiB", 1000, guess(15 << 10)},
+		{"send headers of 2 MiB", 100, guess(2 << 20)},
+		{"stay idle", 8000, stall(nil)},
+		{"never end a header", 2000, stall(unfinished)},
+		{"never end a header", 8000, stall(unfinished)},
+	} {
+		peak, err := s.sidecarPeak(fmt.Sprint(f.connections, " ", f.name), f.flood)
+		peaks, failed = append(peaks, peak), errors.Join(failed, err)
+	}
+	atMost(50, inUse, "jeton guard, %d credentials in use: peak MiB of memory", len(s.callers))
+	atMost(50, slices.Max(peaks), "  during the worst flood of strangers")
+	atMost(1.2, peaks[len(peaks)-1]/peaks[len(peaks)-2], "  with 8000 / with 2000 strangers who never end a header")
+	return failed
+}
+
+// sidecarPeak starts another `jeton guard`, because a process keeps its memory for a while. When that has
+// cached all callers, it returns the peak memory during f, in MiB.
+func (s *shop) sidecarPeak(name string, f func(*guard) error) (float64, error) {
+	g, pid, err := s.startSidecar(nil)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = syscall.Kill(pid, syscall.SIGTERM) }()
+	if err := g.learn(s.callers); err != nil {
+		return 0, err
+	}
+	watched := &cluster{nodes: []*process{{cmd: &exec.Cmd{Process: &os.Process{Pid: pid}}}}}
+	if _, err = watched.watch(name, func() error { return f(g) }); err != nil {
+		err = fmt.Errorf("jeton guard, %s: a known caller failed: %w", name, err)
+	}
+	return float64(watched.peakMemory), err
+}
+
+// flood keeps the strangers connected for floodLasts, beside one known caller who connected earlier.
+// All requests of that caller must succeed.
+func (f strangers) flood(g *guard) error {
+	known, err := g.dial()
+	if err != nil {
+		return err
+	}
+	defer known.close()
+	err = known.do()
+	var flooding sync.WaitGroup
+	defer flooding.Wait()
+	dialer := net.Dialer{Deadline: time.Now().Add(floodLasts)}
+	for range f.connections {
+		flooding.Go(func() {
+			for ; time.Now().Before(dialer.Deadline); time.Sleep(100 * time.Millisecond) {
+				if conn, err := dialer.Dial("tcp", g.url); err == nil { // the guard may refuse strangers
+					_ = conn.SetDeadline(dialer.Deadline)
+					f.send(&connection{conn, bufio.NewReader(conn)})
+					_ = conn.Close()
+				}
+			}
+		})
+	}
+	for ; err == nil && time.Now().Before(dialer.Deadline); time.Sleep(10 * time.Millisecond) {
+		err = known.do()
+	}
+	return err
+}
