@@ -64,7 +64,7 @@ func (g *Guard) setUnready(err error) {
 	g.status.Err = err
 	g.mu.Unlock()
 	if before == nil || before.Error() != err.Error() {
-		g.options.Logger.Error("no node accepts this guard, so it asks about every request and closes those that stay open", "error", err)
+		g.options.Logger.Error("this guard has no session at any node, so it needs a node for every request, and closes those that stay open", "error", err)
 	}
 }
 

@@ -10,7 +10,6 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/resource"
 	"jeton/security/service"
-	"jeton/security/token"
 )
 
 // ListGuards returns the guards at all nodes whose services the caller may see.
@@ -52,7 +51,7 @@ func (s *Service) localGuards(context.Context, []byte) ([]byte, error) {
 	var guards []service.Guard
 	for _, session := range s.lender.Status().Sessions {
 		g := service.Guard{
-			Service: session.Service, Name: token.Redact(session.Name), Address: session.Address,
+			Service: session.Service, Name: session.Name, Address: session.Address,
 			Since: session.Since.UnixMilli(), HasLease: session.HasLease, CachedCredentials: session.Loans,
 		}
 		if session.Suspended > 0 {

@@ -10,6 +10,7 @@ import (
 	"jeton/internal/lending"
 	"jeton/internal/resource"
 	"jeton/security/service"
+	"jeton/security/token"
 )
 
 // actionGuard is the audit log's name for guarding a service. No privilege grants it: only the account
@@ -67,7 +68,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 	if p == nil {
 		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
 	}
-	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, r.Name), Address: source(ctx)}, termsIn(state, p.record)
+	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
 	session, err := s.lender.Open(guard, terms)
 	if errors.Is(err, lending.ErrRefused) {
 		err = &NotReadyError{Reason: err.Error() + "; use another node"}

@@ -33,25 +33,24 @@ func (l *Lender[S]) judge(r *recall[S]) {
 		return
 	}
 	l.delays++
-	if length := l.penalties.note(r.session.Service, r.began, now, now > r.deadline); length > 0 {
-		l.cfg.Log.Warn("a guard has delayed revocations, so this node suspends the leases of its service; its guards ask about every request meanwhile. Check whether the guard crashed, hangs or is cut off",
-			"service", r.session.Service, "guard", r.session.Name, "address", r.session.Address, "for", length)
+	if g := r.session.Guard; l.penalties.note(g.Service, r.began, now, now > r.deadline) {
+		l.cfg.Log.Warn("a guard has delayed revocations: check whether it crashed, hangs or is cut off. While the leases of a service are suspended, its guards ask about every request",
+			"service", g.Service, "guard", g.Name, "address", g.Address, "delay", delay, "suspended_for", l.penalties.left(g.Service, now))
 	}
 }
 
-// note records a slow or a missed confirmation of a recall. It returns the length of a suspension that
-// begins now.
-func (p *penalties) note(service string, began, now time.Duration, missed bool) time.Duration {
+// note records a slow or a missed confirmation of a recall. It reports whether that is a new incident.
+func (p *penalties) note(service string, began, now time.Duration, missed bool) bool {
 	if p.left(service, now) > 0 {
-		return 0 // the service's other guards, in the same incident
+		return false // the service's other guards, in the same incident
 	}
 	if own := p.of[service]; own != nil && !missed && began < own.latest {
-		return 0 // one hiccup delays many recalls at once
+		return false // one hiccup delays many recalls at once
 	}
 	maps.DeleteFunc(p.of, func(_ string, old *penalty) bool { return now-old.latest > 2*p.first<<maxDoublings })
 	own := p.entry(service, now)
 	if own.slow++; !missed && own.slow < slowRecalls {
-		return 0
+		return true
 	}
 	own.slow = 0
 	p.suspend(own, now)
@@ -64,7 +63,7 @@ func (p *penalties) note(service string, began, now time.Duration, missed bool) 
 	if offenders >= suspendedServices {
 		p.suspend(p.entry(namespace, now), now)
 	}
-	return p.left(service, now)
+	return true
 }
 
 func (p *penalties) entry(name string, now time.Duration) *penalty {
