@@ -15,7 +15,7 @@ var guardProfiles = []profile{
 	{name: "recalls", guards: true, faults: [][]fault{guardFaults, {slowGuard}, {transferLeadership, lagBehind}}, beat: 100 * time.Millisecond, holds: 5},
 	{name: "lenders", guards: true, faults: [][]fault{{crashLender, crashLender, stopLender, isolateLender}, {cutGuard, slowGuard, changeLease}}, beat: 100 * time.Millisecond},
 	{name: "dismissals", guards: true, faults: [][]fault{{removeLender}}, beat: 100 * time.Millisecond, lease: 600 * time.Millisecond},
-	{name: "setbacks", guards: true, faults: [][]fault{{setLenderBack}, {setLenderBack}}, beat: 100 * time.Millisecond, holds: 2},
+	{name: "setbacks", guards: true, faults: [][]fault{{setLenderBack}}, beat: 100 * time.Millisecond, lease: 600 * time.Millisecond, hashes: 1},
 	{name: "streams", guards: true, faults: [][]fault{{loseLender, stopLender, replaceGuard}}, beat: 100 * time.Millisecond, reachable: true},
 }
 
@@ -168,7 +168,7 @@ func setLenderBack(w *simWorld, rng *rand.Rand, span time.Duration) {
 	for range 6 {
 		_, lender := w.anyLender(rng)
 		lender.mu.Lock()
-		lender.travels = span / 5
+		lender.travels = span / 4
 		lender.mu.Unlock()
 		sleepUntil(w.over, span/8)
 	}

@@ -145,6 +145,9 @@ func (v *visit) check(ctx context.Context, response http.Header, r *http.Request
 	if err != nil {
 		return err
 	}
+	if w := v.node.world; w.net.chance(time.Duration(w.profile.hashes)) == 0 {
+		sleepUntil(w.over, w.net.chance(150*time.Millisecond)) // a slow hash
+	}
 	yes, err := json.Marshal(v.lend(r.Header.Get("X-Jeton-Guard"), state, c))
 	response.Set("Remote-User", c.name)
 	response.Set("X-Jeton-Yes", string(yes))
