@@ -101,8 +101,8 @@ type profile struct {
 	pauses bool
 	// guards: callers also send requests to guards.
 	guards bool
-	// reachable: each guard always reaches a node that can decide, so open requests are judged during the
-	// faults, and not only after them.
+	// reachable: at most one node at a time does not respond to a guard, so open requests are judged during
+	// the faults, and not only after them.
 	reachable bool
 }
 
