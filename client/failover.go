@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -24,7 +25,7 @@ func isRead(req *http.Request) bool {
 	return (req.Method == http.MethodGet || req.Method == http.MethodHead || req.Context().Value(readKey{}) != nil) && !isStream(req)
 }
 
-// readKey, in the context of a POST, makes it a read.
+// readKey, in the context of a POST, makes it a read. Its value replaces hedgeDelay.
 type readKey struct{}
 
 // isStream reports whether the request's body can be read only once.
@@ -114,7 +115,8 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 		if started++; started == len(c.nodes) || !isRead(req) {
 			return nil
 		}
-		return time.After(hedgeDelay)
+		delay, _ := req.Context().Value(readKey{}).(time.Duration)
+		return time.After(cmp.Or(delay, hedgeDelay))
 	}
 
 	hedge := start()

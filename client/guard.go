@@ -214,7 +214,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 		return nil, fmt.Errorf("jeton: %d other requests are waiting for a node", maxAsking)
 	}
 	header := forwarded(r, r.Header["Authorization"], o.path)
-	header[keyHeader], header["X-Jeton-Guard"] = r.Header[keyHeader], []string{s.idOrNone()}
+	header[keyHeader], header[guardHeader] = r.Header[keyHeader], []string{s.idOrNone()}
 	asked := g.now()
 	response, err := g.checker.ask(ctx, header)
 	if err != nil {

@@ -31,7 +31,7 @@ type session struct {
 	renewed   time.Duration // when the latest lease arrived
 	sequence  uint64        // of the latest recall
 
-	public       *yes // for public paths
+	public       *yes // for requests without a caller
 	byCredential map[credentialKey]*yes
 	byLoan       map[uint64]*yes
 
@@ -189,7 +189,7 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 	}
 	length := time.Duration(r.Lease) * time.Millisecond
 	s.sequence, s.until, s.wallUntil = r.Sequence, asked+length, wallAsked.Round(0).Add(length)
-	if length > 0 {
+	if now < s.until {
 		s.renewed = now
 	}
 }

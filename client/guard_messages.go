@@ -10,6 +10,8 @@ import (
 // The messages between a guard and a node. docs/guard-protocol.md explains them. Durations are in
 // milliseconds, and count from when the guard sent its request.
 
+const guardHeader = "X-Jeton-Guard"
+
 type leaseRequest struct {
 	Session   string      `json:"session,omitempty"`
 	Name      string      `json:"name,omitempty"`
@@ -38,6 +40,7 @@ func (r *leaseResponse) complete() bool {
 type terms struct {
 	URL, Upstream, Issuer string
 	ForwardKeys           bool `json:"forward_keys"`
+	Observed              bool
 	Public                [][]string
 	Rules                 []struct {
 		Methods []string
@@ -81,6 +84,9 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	}
 	req.Header.Set("Content-Type", "application/json")
 	repeatable(req)
+	if message.End {
+		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked
+	}
 	if req, err = c.authenticated(req); err != nil {
 		return r, err
 	}

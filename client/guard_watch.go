@@ -64,7 +64,7 @@ func (g *Guard) watch(ctx context.Context) {
 			return
 		}
 		due, s, timeout := g.review()
-		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, true), timeout)
+		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, watchEvery), timeout)
 		var rechecks sync.WaitGroup
 		for _, questions := range inMessages(due) {
 			rechecks.Add(1)
@@ -90,6 +90,9 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 	due, s, timeout = map[question][]*openRequest{}, g.session, exchangeTimeout
 	lease := s != nil && s.hasLease(now)
 	for o := range g.open {
+		if lease && o.basis == "" && !o.unverifiable && (s.terms.Observed || (&requestPath{text: o.path}).coveredBy(s.terms.Public) == matches) {
+			o.yes = s.public // the terms alone admit it
+		}
 		y := o.yes
 		if y.session != nil && now < y.ends {
 			o.confirmed = max(o.confirmed, y.session.renewed)
@@ -136,8 +139,8 @@ func (g *Guard) recheck(ctx context.Context, s *session, questions []question, d
 	for i, message := range r.Requests {
 		var y *yes
 		if message != nil {
-			if y = (&yes{yesMessage: *message}); s != nil {
-				s.keep(y, asked)
+			if y = (&yes{yesMessage: *message}); s != nil && s.keep(y, asked) {
+				y.expires = asked // it admits no new request, so it is released soon after the open ones
 			}
 		}
 		for _, o := range due[questions[i]] {

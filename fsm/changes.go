@@ -1,6 +1,9 @@
 package fsm
 
-import "slices"
+import (
+	"reflect"
+	"slices"
+)
 
 // ChangesSince returns the trusts that only the other version has, and those that only this one
 // has. A trust that was replaced is in both lists. Either version may be the newer one.
@@ -19,17 +22,22 @@ func (v AccountsVersion) ChangesSince(other AccountsVersion) (removed, added []*
 	return difference(other.accounts, v.accounts)
 }
 
-// Workloads stands for all issuers and trusts in the result of ChangedSince.
-const Workloads = "\x00workloads"
+// AnyIssuer stands for all issuers in the result of ChangedSince.
+const AnyIssuer = "\x00issuer"
 
 // ChangedSince returns the names of the records that can decide about a service account's request, and
-// differ from an earlier state. A token is named ACCOUNT/NAME, and an OAuth token by its id; new ones are
-// left out. Instead of names, it reports all if anything differs that it does not look into.
+// differ from an earlier state. A token is named ACCOUNT/NAME, an OAuth token by its id, and a trust by its
+// account. New tokens and recorded uses are left out. Instead of names, it reports all if anything differs
+// that it does not look into.
 func (s *State) ChangedSince(before *State) (names []string, all bool) {
 	if s.unexamined() != before.unexamined() {
 		return nil, true
 	}
 	tokens, _ := difference(before.tokens, s.tokens)
+	tokens = slices.DeleteFunc(tokens, func(old PackedToken) bool {
+		now, exists := get(s.tokens, old.key())
+		return exists && old.withoutUses() == now.withoutUses()
+	})
 	oauthTokens, _ := difference(before.oauthTokens, s.oauthTokens)
 	accounts, _ := difference(before.serviceAccounts, s.serviceAccounts)
 	oldRoles, newRoles := difference(before.roles, s.roles)
@@ -38,10 +46,28 @@ func (s *State) ChangedSince(before *State) (names []string, all bool) {
 	for _, r := range records {
 		names = append(names, r.Name)
 	}
-	if s.trustsVersion != before.trustsVersion || s.issuers != before.issuers {
-		names = append(names, Workloads)
+	for _, t := range slices.Concat(s.trustsVersion.ChangesSince(before.trustsVersion)) {
+		names = append(names, t.Account)
+	}
+	if removed, added := difference(before.issuers, s.issuers); !slices.EqualFunc(removed, added, onlyConfirmed) {
+		names = append(names, AnyIssuer)
 	}
 	return names, false
+}
+
+func (p PackedToken) withoutUses() PackedToken {
+	t := p.unpack()
+	if t.LastUsed = 0; t.Previous != nil {
+		t.Previous.LastUsed = 0
+	}
+	return pack(&t)
+}
+
+// onlyConfirmed reports whether nothing happened to an issuer but fetches that found the same keys.
+func onlyConfirmed(before, after *Issuer) bool {
+	same := *after
+	same.Version, same.Confirmed = before.Version, before.Confirmed
+	return reflect.DeepEqual(before, &same)
 }
 
 // unexamined returns the state without the fields that ChangedSince compares or knows to be irrelevant. A

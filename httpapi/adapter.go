@@ -80,6 +80,7 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		switch {
 		case r.assertion != nil:
 			err = s.identifyByAssertion(ctx, r)
+		case rt.guard && s.security.Lender().Knows(hr.Header.Get(guardHeader)): // may only end that session
 		case rt.guard:
 			r.who, err = s.security.AuthenticateGuard(ctx, guardedService(r), r.authorization)
 		case !rt.open:

@@ -11,7 +11,8 @@ import (
 )
 
 const (
-	// guardHeader marks a guard's check of a request. It has the guard's session, or noSession.
+	// guardHeader marks a guard's check of a request. It has the guard's session, or noSession. With it, a
+	// guard can also end its session without a credential.
 	guardHeader = "X-Jeton-Guard"
 	noSession   = "none"
 	// yesHeader answers it with a lending.Yes.

@@ -31,6 +31,15 @@ var jwtEndings = map[string]ending{
 		issuer := s.workload(false)
 		return s.jwt(issuer, issuer.GitHub(clusterAudience)), func() { s.putIssuer(issuer, "https://other.example") }
 	},
+	"oauth.issuer changed": func(s *stage) (held, func()) {
+		issuer := s.workload(false)
+		s.change(http.MethodPut, "/_jeton/issuer/"+s.name, fmt.Sprintf(`{"url":%q,"jwks":%s}`, issuer.URL, issuer.JWKS()))
+		h := s.jwt(issuer, issuer.GitHub(clusterAudience))
+		h.derived = true // its access tokens stay valid
+		return h, func() {
+			s.change(http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"https://other.example"}}`)
+		}
+	},
 	"expired": func(s *stage) (held, func()) {
 		issuer := s.workload(false)
 		s.expires = time.Now().Add(2 * time.Second).Truncate(time.Second)

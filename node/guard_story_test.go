@@ -170,9 +170,14 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 			must(t, n, http.MethodPut, clusterSettings, `{"persistent":{"auth.consistency":"`+mode+`"}}`)
 			must(t, n, http.MethodPut, guardedPath, admitsEveryAccount)
 			g := startGuard(t, c, guardedName, n)
+			secrets := map[string]string{}
+			for i := range 7 {
+				account := fmt.Sprint("shop/caller", i)
+				secrets[account] = accountToken(t, c, account, "t")
+			}
+			backup := savedBackup(t, n)
 			login := func(account string) string {
-				secret := nodetest.Bearer(accountToken(t, c, account, "t"))
-				return pairOf(t, must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, secret)).access
+				return pairOf(t, must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account]))).access
 			}
 			revocations := []func(account, access string){
 				func(_, access string) { must(t, n, http.MethodDelete, oauth, `{"token":"`+access+`"}`) },
@@ -180,6 +185,7 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 				func(_, access string) { must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`) },
 				func(account, _ string) { must(t, n, http.MethodDelete, oauth, `{"username":"`+account+`"}`) },
 				func(account, _ string) { must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
+				func(_, _ string) { must(t, n, http.MethodPost, restorePath, backup) },
 			}
 			var values []string
 			var streams []stream
@@ -187,7 +193,7 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 				values = append(values, login(fmt.Sprint("shop/caller", i)))
 				streams = append(streams, g.stream(http.MethodGet, "", nodetest.Bearer(values[i])))
 			}
-			unused := login("shop/unused")
+			unused := login("shop/caller6")
 			c.Eventually("the purge of a token without a stream", func() error {
 				if a := n.Do(http.MethodPost, "/_jeton/token/_inspect", `{"value":"`+unused+`"}`); !strings.Contains(a.Body, `"found":false`) {
 					return errors.New(a.Body)
@@ -202,6 +208,35 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 			}
 		})
 	}
+}
+
+func TestAGuardWhoseOwnTokenIsRevokedStillConfirms(t *testing.T) {
+	t.Parallel()
+	c, _ := withService(t, 1, admitsEveryAccount)
+	itself := nodetest.Bearer(accountToken(t, c, guardedName, "t"))
+	g := startGuard(t, c, guardedName, c.Nodes...)
+	g.learn(http.MethodGet, "/", itself)
+	must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":false}`)
+	g.wantStatus(http.StatusUnauthorized, "/", itself)
+
+	must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
+	g.await("a session", func(s jeton.GuardStatus) bool { return s.Err == nil })
+	if guards := must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
+		t.Errorf("the node has waited out the guard's lease: %s", guards)
+	}
+}
+
+func TestAnObservedServiceKeepsItsStreamsUntilItIsEnforced(t *testing.T) {
+	t.Parallel()
+	c, web := withService(t, 1, `{"mode":"observe","allow":{"web":{"accounts":["shop/web"]}}}`)
+	g := startGuard(t, c, guardedName, c.Nodes...)
+	known, anonymous := g.stream(http.MethodGet, "", web), g.stream(http.MethodGet, "")
+	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"mode":"observe"}`)
+	known.staysOpen(t, severalRechecks)
+	anonymous.staysOpen(t, severalRechecks)
+	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{}`)
+	known.isAborted(t)
+	anonymous.isAborted(t)
 }
 
 func TestAGuardFollowsACallersRoles(t *testing.T) {

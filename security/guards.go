@@ -54,6 +54,9 @@ const maxGuardName = 100
 
 // RenewGuard opens, renews or ends the session of a guard. Errors include *NotFoundError.
 func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
+	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
+		return s.lender.Renew(ctx, name, r), nil
+	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Response{}, err
 	}
@@ -83,7 +86,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 // describe leaves out whom the rules name. A guard learns that only about the callers that it has seen.
 func (t guardTerms) describe(p *policy) *lending.Terms {
 	terms := &lending.Terms{
-		URL: p.URL, Upstream: p.Upstream, Issuer: t.issuer, ForwardKeys: p.ForwardKeys,
+		URL: p.URL, Upstream: p.Upstream, Issuer: t.issuer, ForwardKeys: p.ForwardKeys, Observed: p.observes(),
 		Public: segments(p.Public), Grace: t.grace.Milliseconds(),
 	}
 	for rule := range p.Rules() {
@@ -109,9 +112,9 @@ func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *le
 	if caller.Username == "" {
 		return new(lending.Yes)
 	}
-	b := basisOf(v.state, caller)
-	yes := s.lend(session, v.state, v.policy, b, caller)
-	yes.Basis = b.encode()
+	admitted := admissionOf(v.state, caller)
+	yes := s.lend(session, v.state, v.policy, admitted.essence(), caller)
+	yes.Basis = admitted.encode()
 	return &yes
 }
 
@@ -121,17 +124,17 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Rechecked{}, err
 	}
-	bases, passes := make([]*basis, len(r.Requests)), make([]bool, len(r.Requests))
+	callers, passes := make([]*admission, len(r.Requests)), make([]bool, len(r.Requests))
 	for i, open := range r.Requests {
 		if open.Basis != "" {
-			bases[i] = parseBasis(open.Basis)
+			callers[i] = new(parseAdmission(open.Basis))
 		}
 	}
 	var judgedIn *fsm.State
 	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		judgedIn = state
 		for i, open := range r.Requests {
-			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: service.Request{Method: open.Method, Target: open.Target}}, bases[i])
+			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: service.Request{Method: open.Method, Target: open.Target}}, callers[i])
 		}
 		return !slices.Contains(passes, false), nil
 	})
@@ -139,12 +142,13 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		return lending.Rechecked{}, err
 	}
 	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
-	for i := range result.Requests {
-		if passes[i] && bases[i] != nil {
-			s.noteRecheck(judgedIn, bases[i])
-		}
-		if passes[i] {
-			result.Requests[i] = new(s.lend(r.Session, judgedIn, s.directory.policies.named(judgedIn, name), bases[i], Identity{}))
+	for i, caller := range callers {
+		switch {
+		case passes[i] && caller == nil:
+			result.Requests[i] = new(lending.Yes)
+		case passes[i]:
+			s.openTokens.noteRecheck(judgedIn, caller.Access, s.now())
+			result.Requests[i] = new(s.lend(r.Session, judgedIn, s.directory.policies.named(judgedIn, name), caller.essence(), Identity{}))
 		}
 	}
 	return result, nil
@@ -152,15 +156,16 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 
 // mayContinue judges an open request. Its service has acted on the caller's name and roles, so the request
 // ends when the caller loses one of them, even if the service is only observed.
-func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, b *basis) bool {
+func (s *Service) mayContinue(state *fsm.State, r ServiceRequest, admitted *admission) bool {
 	v := s.verdictIn(state, r)
-	if b == nil {
-		return v.public || v.observed()
+	open := v.public || v.observed()
+	if admitted == nil {
+		return open
 	}
-	who, err := s.directory.identify(b, state)
+	who, err := s.directory.identify(&admitted.basis, state)
 	if err != nil {
 		return false
 	}
 	v.judgeCaller(who, r)
-	return (v.public || v.refusal == nil) && len(intersection(b.Roles, v.caller.Roles)) == len(b.Roles)
+	return (open || v.refusal == nil) && len(intersection(admitted.Roles, v.caller.Roles)) == len(admitted.Roles)
 }

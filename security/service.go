@@ -2,7 +2,6 @@ package security
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"jeton/cluster/peer"
@@ -79,7 +78,7 @@ type Service struct {
 	uses          *lastuse.Recorder
 	calls         *calls.Counter
 	lender        *lending.Lender[guardState]
-	rechecked     sync.Map // id of an access token → time.Time; see noteRecheck
+	openTokens    openTokens
 	defaultIssuer string
 	now           func() time.Time
 }

@@ -26,7 +26,8 @@ func (s *Service) Purge(ctx context.Context) (more bool, err error) {
 	if err := calls.Prune(ctx, s.state.Current(), s.now(), s.proposer.outcomeOf); err != nil {
 		return false, err
 	}
-	return purge.Step(ctx, s.state.Current(), s.now(), s.openTokens(ctx), s.proposer.outcomeOf)
+	state := s.state.Current()
+	return purge.Step(ctx, state, s.now(), s.mayBeOpen(ctx, state), s.proposer.outcomeOf)
 }
 
 // gatherUses makes every node record the uses that it would keep for up to a minute, and returns the

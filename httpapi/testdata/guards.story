@@ -15,7 +15,7 @@ Content-Type: application/json
 {"name":"worker-1"}
 --- 200
 
-{"session":"…","terms":{"public":[["healthz"]],"rules":[{"methods":["GET"],"paths":[["jobs","*"]]}],"grace":1500}}
+{"session":"…","terms":{"public":[["healthz"]],"rules":[{"methods":["GET"],"paths":[["jobs","*"]]}],"grace":2000}}
 
 === the list of guards, in which every node that responds has the same
 GET /_jeton/guards

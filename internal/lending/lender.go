@@ -56,8 +56,10 @@ type Config[S State] struct {
 // The limits of one node. A guard that gets no session or no loan still works, by asking.
 const (
 	maxSessionsOfNamespace = 2000
-	maxLoansOfNamespace    = 200_000
-	maxLoans               = 1_000_000
+	// maxLoansOfSession is more than a guard keeps. The rest are loans whose response was lost.
+	maxLoansOfSession   = 40_000
+	maxLoansOfNamespace = 200_000
+	maxLoans            = 1_000_000
 )
 
 // Lender has the sessions of all guards at one node.
@@ -103,7 +105,7 @@ func New[S State](cfg Config[S]) *Lender[S] {
 		restingOn:   map[string]map[*loan[S]]struct{}{},
 		unconfirmed: map[*recall[S]]struct{}{},
 		namespaces:  map[string]*usage{},
-		penalties:   penalties{first: 5 * cfg.Length, of: map[string]*penalty{}},
+		penalties:   penalties{maxDebt: cfg.Length * 3 / 4, first: 5 * cfg.Length, of: map[string]*penalty{}},
 	}
 	if cfg.HasLent {
 		l.inherited = cfg.Clock() + cfg.Length
@@ -129,6 +131,9 @@ func (l *Lender[S]) Lend(sessionID string, terms, yes Fact[S]) Loan {
 	s := l.sessions[sessionID]
 	if s == nil || s.usage.loans >= maxLoansOfNamespace || l.loans >= maxLoans {
 		return Loan{}
+	}
+	if len(s.loans) >= maxLoansOfSession {
+		l.end(s)
 	}
 	// The yes may come from a state that earlier sweeps have left behind.
 	l.sweep(l.cfg.State())

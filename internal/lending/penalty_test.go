@@ -60,18 +60,31 @@ func TestAMissedRecallSuspendsOnlyThatService(t *testing.T) {
 	})
 }
 
-func TestTheThirdSlowConfirmationSuspends(t *testing.T) {
+func TestSlowConfirmationsAddUpToASuspensionUnlessTheyAreRare(t *testing.T) {
 	tell(t, func(s *story) {
-		const slow = 500 * time.Millisecond
-		for _, d := range []time.Duration{slow, slow - time.Millisecond, slow, 0} {
-			s.confirmAfter("shop/orders", d)
-			s.isSuspended("shop/orders", 0)
+		const slow = 490 * time.Millisecond
+		for range 10 {
+			s.confirmAfter("shop/orders", slow)
+			s.confirmAfter("shop/orders", 200*time.Millisecond)
+			time.Sleep(time.Minute)
 		}
-		s.confirmAfter("shop/orders", slow)
+		for range 4 {
+			s.isSuspended("shop/orders", 0)
+			s.confirmAfter("shop/orders", slow)
+		}
 		s.isSuspended("shop/orders", firstSuspension)
-		if delays := s.Status().Delays; delays != 3 {
+		if delays := s.Status().Delays; delays != 14 {
 			t.Errorf("the node counts %d delays", delays)
 		}
+	})
+}
+
+func TestANewServiceForEachDelayDoesNotEscape(t *testing.T) {
+	tell(t, func(s *story) {
+		for i := range 4 {
+			s.confirmAfter(fmt.Sprint("shop/service", i), 1400*time.Millisecond)
+		}
+		s.isSuspended("shop/new", firstSuspension)
 	})
 }
 
@@ -116,7 +129,7 @@ func TestGuardsThatMissTheSameRecallCountOnce(t *testing.T) {
 func TestOneSlowMomentCountsOnce(t *testing.T) {
 	tell(t, func(s *story) {
 		var guards []*guard
-		for range slowRecalls {
+		for range 5 {
 			guards = append(guards, s.guard("shop/orders"))
 			guards[len(guards)-1].mustBorrow("alice")
 		}

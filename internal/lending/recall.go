@@ -19,6 +19,10 @@ type recall[S State] struct {
 	done            chan struct{}
 }
 
+// maxChecked bounds the work of a sweep, for which every revocation waits. Further loans that a change has
+// touched are recalled unchecked.
+const maxChecked = 10_000
+
 // sweep recalls the loans that do not hold in a state. It ignores a state that a snapshot has set back,
 // because revocations that it lacks may have been confirmed. The caller holds l.mu.
 func (l *Lender[S]) sweep(state S) {
@@ -28,8 +32,9 @@ func (l *Lender[S]) sweep(state S) {
 	}
 	l.swept = state
 	broken := map[*session[S]][]uint64{}
+	checked := 0
 	for lent := range l.suspects(l.cfg.Changes(before, state)) {
-		if !lent.session.ended && !lent.Holds(state) {
+		if checked++; !lent.session.ended && (checked > maxChecked && lent.id != termsLoan || !lent.Holds(state)) {
 			l.unindex(lent)
 			broken[lent.session] = append(broken[lent.session], lent.id)
 		}

@@ -69,8 +69,12 @@ func TestANamespaceAndANodeHaveLimitedLoans(t *testing.T) {
 	tell(t, func(s *story) {
 		shop, bank := s.guard("shop/orders"), s.guard("bank/orders")
 		var last uint64
-		for range maxLoansOfNamespace - 1 { // the terms count too
-			last = shop.mustBorrow("alice")
+		for lent := 1; lent < maxLoansOfNamespace; lent++ { // the terms count too
+			if lent%(maxLoansOfSession/2) == 0 {
+				shop = s.guard("shop/orders")
+			} else {
+				last = shop.mustBorrow("alice")
+			}
 		}
 		if shop.borrow("bob") != 0 {
 			t.Error("the namespace gets a loan beyond its limit")
@@ -85,3 +89,35 @@ func TestANamespaceAndANodeHaveLimitedLoans(t *testing.T) {
 		}
 	})
 }
+
+func TestASessionWithMoreLoansThanAGuardKeepsEnds(t *testing.T) {
+	tell(t, func(s *story) {
+		g := s.guard("shop/orders")
+		for range maxLoansOfSession - 1 {
+			g.mustBorrow("alice")
+		}
+		if g.borrow("alice") != 0 || !g.renew().Ended {
+			t.Error("the session continues")
+		}
+	})
+}
+
+func TestASweepRecallsWhatItHasNoTimeToCheck(t *testing.T) {
+	tell(t, func(s *story) {
+		g := s.guard("shop/orders")
+		for range maxChecked + 5 {
+			g.Lend(g.session, valid(g.service), unaffected{"alice"})
+		}
+		waited := s.revoke("alice")
+		if r := g.renew(); len(r.Recalled) != 5 {
+			t.Errorf("%d loans are recalled", len(r.Recalled))
+		}
+		g.renew()
+		<-waited
+	})
+}
+
+// unaffected rests on a name, and holds whatever happens to it.
+type unaffected struct{ valid }
+
+func (unaffected) Holds(*state) bool { return true }

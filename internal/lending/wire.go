@@ -38,9 +38,10 @@ type Terms struct {
 	Upstream    string     `json:"upstream,omitempty"`
 	Issuer      string     `json:"issuer,omitempty"`
 	ForwardKeys bool       `json:"forward_keys,omitempty"`
+	Observed    bool       `json:"observed,omitempty"`
 	Public      [][]string `json:"public,omitempty"` // each path as its decoded segments
 	Rules       []Rule     `json:"rules,omitempty"`
-	// Grace is for how long an open request may continue while no node confirms it: auth.lease.
+	// Grace is for how long an open request may continue while no node confirms it.
 	Grace int64 `json:"grace"`
 }
 

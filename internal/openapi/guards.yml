@@ -106,6 +106,7 @@ components:
         upstream: {type: string}
         issuer: {type: string}
         forward_keys: {type: boolean}
+        observed: {type: boolean}
         public: &paths {type: array, description: Each pattern as its decoded segments., items: {$ref: Strings}}
         rules:
           type: array

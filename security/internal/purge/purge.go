@@ -25,7 +25,7 @@ const (
 
 // Step drops up to maxPurged expired records in one entry; more is true if there may be others.
 // It keeps the OAuth tokens that are still in use.
-func Step(ctx context.Context, state *fsm.State, now time.Time, inUse func(id string) bool, propose func(context.Context, fsm.Command) (fsm.Code, error)) (more bool, err error) {
+func Step(ctx context.Context, state *fsm.State, now time.Time, inUse func(*fsm.OAuthToken) bool, propose func(context.Context, fsm.Command) (fsm.Code, error)) (more bool, err error) {
 	c := overdue(state, now, inUse)
 	named := len(c.OAuthTokens) + len(c.ReplacementPairs) + len(c.ServiceTokens) + len(c.UsedJWTs)
 	if named == 0 {
@@ -38,7 +38,7 @@ func Step(ctx context.Context, state *fsm.State, now time.Time, inUse func(id st
 }
 
 // overdue lists expired records, the oldest OAuth tokens first.
-func overdue(state *fsm.State, now time.Time, inUse func(id string) bool) *fsm.PurgeExpired {
+func overdue(state *fsm.State, now time.Time, inUse func(*fsm.OAuthToken) bool) *fsm.PurgeExpired {
 	c := &fsm.PurgeExpired{
 		Now:                    now.UnixMilli(),
 		ReplacementPairsBefore: now.Add(-oauthledger.RefreshWindow - replacementMargin).UnixMilli(),
@@ -47,7 +47,7 @@ func overdue(state *fsm.State, now time.Time, inUse func(id string) bool) *fsm.P
 	room := maxPurged
 	// Check all tokens: one without a refresh token expires long before older ones that
 	// have one.
-	for t := range first(&room, state.OAuthTokens(), func(t *fsm.OAuthToken) bool { return t.Until <= c.Now && !inUse(t.ID) }) {
+	for t := range first(&room, state.OAuthTokens(), func(t *fsm.OAuthToken) bool { return t.Until <= c.Now && !inUse(t) }) {
 		c.OAuthTokens = append(c.OAuthTokens, t.ID)
 	}
 	for t := range first(&room, state.ReplacementPairs(), func(t *fsm.ReplacementPair) bool { return t.At < c.ReplacementPairsBefore }) {

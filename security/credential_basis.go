@@ -1,0 +1,102 @@
+package security
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+
+	"jeton/fsm"
+)
+
+// basis is the credential of a request in progress at a guard. It is valid while the presented credential
+// would be if access tokens and JWTs did not expire. A guard holds it, and cannot make one up: it has the
+// digest of a stored hash, or the random ids of a trust and its issuer.
+type basis struct {
+	// Access is the id of an access token. The other kinds have Account.
+	Access  string `json:"access,omitempty"`
+	Account string `json:"account,omitempty"`
+	// Token is the name of a service token or an imported key.
+	Token  string `json:"token,omitempty"`
+	InFile bool   `json:"file,omitempty"`
+	Digest string `json:"digest,omitempty"` // of the stored hash of either token
+	// Trust has admitted a JWT for Audience.
+	Trust    *trustCredential `json:"trust,omitempty"`
+	Audience string           `json:"audience,omitempty"`
+}
+
+// admission is what a guard keeps about the caller of a request.
+type admission struct {
+	basis
+	Roles []string `json:"roles,omitempty"` // that the service was told about
+}
+
+// admissionOf describes a service account that the state has accepted.
+func admissionOf(state *fsm.State, who Identity) admission {
+	b := basis{Account: who.Username}
+	switch access, isAccess := who.credential.(*accessTokenCredential); {
+	case isAccess:
+		record, _ := state.OAuthToken(access.ID)
+		b = basis{Access: record.ID, Digest: digestOf(record.Access)}
+	case who.Workload != nil:
+		b.Trust, b.Audience = &who.Workload.admission, audienceOf(state, who.Workload.record)
+	default:
+		b.Token, b.InFile, b.Digest = who.Token.Name, who.Token.Type == TokenTypeFile, digestOf(*who.secret)
+	}
+	return admission{*b.essence(), who.Roles}
+}
+
+// audienceOf returns what the JWTs of a trust must name.
+func audienceOf(state *fsm.State, t *fsm.Trust) string {
+	issuer, _ := state.Issuer(t.Issuer)
+	return cmp.Or(issuer.Audience, state.TokenSettings().Issuer)
+}
+
+// essence returns only the fields that identify compares with a record. So a valid basis is small, whatever a
+// guard has added to it.
+func (b basis) essence() *basis {
+	switch t := b.Trust; {
+	case b.Access != "":
+		return &basis{Access: b.Access, Digest: b.Digest}
+	case t != nil:
+		return &basis{Account: b.Account, Audience: b.Audience, Trust: &trustCredential{account: b.Account, Name: t.Name, ID: t.ID, IssuerID: t.IssuerID, Key: t.Key, KeyAdded: t.KeyAdded}}
+	}
+	return &basis{Account: b.Account, Token: b.Token, InFile: b.InFile, Digest: b.Digest}
+}
+
+func (a admission) encode() string {
+	text, _ := json.Marshal(a) // strings and numbers cannot fail
+	return base64.RawURLEncoding.EncodeToString(text)
+}
+
+// parseAdmission returns one that is never valid if the text is malformed.
+func parseAdmission(text string) (a admission) {
+	if decoded, err := base64.RawURLEncoding.DecodeString(text); err != nil || json.Unmarshal(decoded, &a) != nil {
+		return admission{}
+	}
+	return admission{*a.essence(), a.Roles}
+}
+
+func (b *basis) identify(d *directory, state *fsm.State) (Identity, error) {
+	switch {
+	case b.Access != "":
+		// The record outlives the token while a request is open: see guardexpired.go.
+		record, exists := state.OAuthToken(b.Access)
+		if !exists || digestOf(record.Access) != b.Digest || record.AccessInvalidatedBy != "" {
+			return Identity{}, errInvalid
+		}
+		who, err := parentOf(record.Owner).owner(d, state)
+		if err != nil || !who.ServiceAccount {
+			return Identity{}, errInvalid
+		}
+		return d.narrowed(state, who.boundTo(record.Audiences), record.Roles), nil
+	case b.Trust != nil:
+		who, err := b.Trust.identify(d, state)
+		if err != nil || audienceOf(state, who.Workload.record) != b.Audience {
+			return Identity{}, errInvalid
+		}
+		return who, nil
+	case b.InFile:
+		return (&fileTokenCredential{b.Account, b.Token, byDigest(b.Digest)}).identify(d, state)
+	}
+	return (&serviceTokenCredential{b.Account, b.Token, byDigest(b.Digest)}).identify(d, state)
+}
