@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"math"
 	"net/http"
-	"slices"
 	"time"
 )
 
@@ -37,15 +36,9 @@ type session struct {
 
 	// What the node has not been told yet.
 	released []uint64
-	uses     map[use]uint64
+	used     []*yes        // those with uses
 	owesUses bool          // some are of loans that the node is about to forget
 	reported time.Duration // when uses were last due
-}
-
-// use is a kind of request that a Guard has admitted by itself.
-type use struct {
-	loan uint64
-	rule int
 }
 
 // yes is a node's decision that a request may pass.
@@ -59,6 +52,7 @@ type yes struct {
 	key           credentialKey
 	expires, ends time.Duration
 	used          time.Duration
+	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
 }
 
 // credentialKey is the hash of a credential, so that no secret stays in memory.
@@ -77,7 +71,7 @@ func credentialKeyOf(h http.Header) (key credentialKey, single bool) {
 }
 
 func newSession(id string, node int, t *terms) *session {
-	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*yes{}, byLoan: map[uint64]*yes{}, uses: map[use]uint64{}}
+	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*yes{}, byLoan: map[uint64]*yes{}}
 	s.public = &yes{session: s, ends: math.MaxInt64}
 	return s
 }
@@ -123,8 +117,11 @@ func (s *session) decide(o *openRequest, h http.Header, key credentialKey, singl
 	if !admitted {
 		return nil, false
 	}
+	if y.uses == nil {
+		y.uses, s.used = make([]uint64, len(y.Rules)), append(s.used, y)
+	}
 	y.used = now
-	s.uses[use{y.Loan, rule}]++
+	y.uses[rule]++
 	return y, false
 }
 
@@ -206,17 +203,15 @@ func (s *session) report(now time.Duration) leaseRequest {
 	}
 	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released}
 	s.released = nil
-	if !s.owesUses {
-		return r
-	}
-	r.Uses = slices.Grow(r.Uses, min(len(s.uses), maxUses))
-	for u, count := range s.uses {
-		if len(r.Uses) == maxUses {
-			return r
+	for ; s.owesUses && len(s.used) > 0 && len(r.Uses) < maxUses; s.used = s.used[1:] {
+		y := s.used[0]
+		for i, count := range y.uses {
+			if count > 0 {
+				r.Uses = append(r.Uses, [3]uint64{y.Loan, uint64(y.Rules[i]), count})
+			}
 		}
-		r.Uses = append(r.Uses, [3]uint64{u.loan, uint64(u.rule), count})
-		delete(s.uses, u)
+		y.uses = nil
 	}
-	s.owesUses = false
+	s.owesUses = s.owesUses && len(s.used) > 0
 	return r
 }

@@ -84,13 +84,14 @@ func (p *requestPath) coveredBy(patterns [][]string) match {
 	return differs
 }
 
-// admit returns the first of a caller's rules that admits the request, if the Guard can tell.
-func (t *terms) admit(positions []int, method string, path *requestPath) (position int, ok bool) {
-	for _, i := range positions {
-		if i < 0 || i >= len(t.Rules) {
+// admit returns the index of the first of a caller's positions whose rule admits the request, if the Guard
+// can tell.
+func (t *terms) admit(positions []int, method string, path *requestPath) (index int, ok bool) {
+	for i, position := range positions {
+		if position < 0 || position >= len(t.Rules) {
 			break
 		}
-		rule := t.Rules[i]
+		rule := t.Rules[position]
 		if rule.Methods != nil && !slices.Contains(rule.Methods, method) && (method != http.MethodHead || !slices.Contains(rule.Methods, http.MethodGet)) {
 			continue
 		}

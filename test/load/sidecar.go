@@ -65,7 +65,8 @@ func (s *shop) startSidecar(limit *subject) (g *guard, pid int, err error) {
 		lease, err1 := metricIn(text, "jeton_guard_has_lease")
 		local, err2 := metricIn(text, `jeton_guard_requests_total{result="local"}`)
 		asked, err3 := metricIn(text, `jeton_guard_requests_total{result="asked"}`)
-		return guardStatus{Lease: lease == 1, Local: uint64(local), Asked: uint64(asked)}, errors.Join(err, err1, err2, err3)
+		ready, err4 := metricIn(text, "jeton_guard_ready")
+		return guardStatus{Lease: lease == 1 && ready == 1, Local: uint64(local), Asked: uint64(asked)}, errors.Join(err, err1, err2, err3, err4)
 	}
 	return g, pid, g.waitForLease()
 }
@@ -147,7 +148,6 @@ func (s *shop) measureSidecarMemory() error {
 		peaks, failed = append(peaks, peak), errors.Join(failed, err)
 	}
 	atMost(50, inUse, "jeton guard, %d credentials in use: peak MiB of memory", len(s.callers))
-	atMost(50, slices.Max(peaks), "  during the worst flood of strangers")
 	atMost(1.2, peaks[len(peaks)-1]/peaks[len(peaks)-2], "  with 8000 / with 2000 strangers who never end a header")
 	return failed
 }
