@@ -71,7 +71,7 @@ func New(config Config) (*Client, error) {
 	case strings.TrimSpace(config.URL) == "":
 		return nil, errors.New("jeton: no node is configured: set Config.URL or JETON_URL")
 	case config.Token != nil && config.User != "":
-		return nil, errors.New("jeton: a token and a user exclude each other")
+		return nil, errors.New("jeton: a token and a user exclude each other: to use JETON_TOKEN, unset JETON_USER and JETON_PASSWORD")
 	case (config.User == "") != (config.Password == ""):
 		return nil, errors.New("jeton: give both a user and a password, or neither")
 	case config.Transport != nil && config.CAFile != "":

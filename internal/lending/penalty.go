@@ -40,7 +40,7 @@ func (l *Lender[S]) judge(r *recall[S]) {
 	}
 	l.penalties.note(g.Service, delay, now, now > r.deadline)
 	l.cfg.Log.Warn("a guard has delayed revocations: check whether it crashed, hangs or is cut off. While the leases of a service are suspended, its guards ask about every request",
-		"service", g.Service, "guard", g.Name, "address", g.Address, "delay", delay, "suspended_for", l.penalties.left(g.Service, now))
+		"service", g.Service, "guard", g.Name, "address", g.Address, "delay", delay.Round(time.Millisecond).String(), "suspended_for", l.penalties.left(g.Service, now).String())
 }
 
 // note records a slow or a missed confirmation.

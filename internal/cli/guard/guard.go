@@ -53,6 +53,8 @@ After SIGINT or SIGTERM, open requests have ten seconds to finish.`,
 			switch {
 			case o.listen == "":
 				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")
+			case strings.TrimSuffix(o.upstream, "/") == "http://"+string(o.listen):
+				return cli.UsageErrorf("--upstream is the guard's own address: give that of the service")
 			case (o.tlsCert == "") != (o.tlsKey == ""):
 				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
 			}
@@ -126,13 +128,23 @@ func (o options) tokenAdvice() string {
 
 // refusal returns an error with advice if err is the cluster's refusal of the guard, and otherwise nil.
 func (o options) refusal(err error) error {
-	switch {
-	case errors.Is(err, client.ErrUnauthenticated):
-		return fmt.Errorf("the cluster does not accept the guard's credential; for a JWT, see 'jeton trust explain'; for a new token, %s", o.tokenAdvice())
-	case errors.Is(err, client.ErrForbidden):
-		return fmt.Errorf("the guard needs a credential of the account %s that is not bound to an audience, and not even an administrator's will do; %s", o.service, o.tokenAdvice())
-	case errors.Is(err, client.ErrNotFound):
-		return fmt.Errorf("the service %s does not exist; create it with 'jeton service create'", o.service)
+	for _, one := range unjoined(err) {
+		switch e, _ := errors.AsType[*client.Error](one); {
+		case errors.Is(one, client.ErrUnauthenticated):
+			return fmt.Errorf("the cluster does not accept the guard's credential: %s; for a JWT, see 'jeton trust explain'; for a new token, %s", e.Reason, o.tokenAdvice())
+		case errors.Is(one, client.ErrForbidden):
+			return fmt.Errorf("%s; check the service's name, or else %s", e.Reason, o.tokenAdvice())
+		case errors.Is(one, client.ErrNotFound):
+			return fmt.Errorf("the service %s does not exist; create it with 'jeton service create'", o.service)
+		}
 	}
 	return nil
+}
+
+// unjoined returns the error of each node.
+func unjoined(err error) []error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return joined.Unwrap()
+	}
+	return []error{err}
 }

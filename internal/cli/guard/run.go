@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"net/http"
+	"os"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -93,7 +95,9 @@ func (g *process) connect(p *cli.Program) error {
 	if err != nil {
 		return nodes.Explained(err)
 	}
-	g.guard, err = jeton.Guard(g.service, g.proxy, client.GuardOptions{Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes})})
+	host, _ := os.Hostname()
+	_, port, _ := net.SplitHostPort(string(g.listen))
+	g.guard, err = jeton.Guard(g.service, g.proxy, client.GuardOptions{Name: host + ":" + port, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes})})
 	return nodes.Explained(err)
 }
 

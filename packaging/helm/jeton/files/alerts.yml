@@ -142,10 +142,10 @@ groups:
           summary: "A guard at {{ $labels.instance }} has delayed revocations"
           description: >-
             It confirmed late or never that it had dropped a credential, so the
-            revocation waited for up to two seconds. If it never confirmed, or
-            was late three times, the node's log names it and "jeton status"
-            shows the suspended leases. Check whether the guard crashed, lacks
-            CPU or is cut off.
+            revocation waited for up to two seconds. Search the node's log for
+            "a guard has delayed revocations", which names the guard. After a
+            single crash, nothing needs doing. Otherwise check whether the guard
+            lacks CPU or is cut off.
 
       - alert: JetonSheds
         expr: rate(jeton_sheds_total[5m]) > 0
