@@ -229,7 +229,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y.yesMessage) != nil
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.status.Err == errGuardClosed {
+	if errors.Is(g.status.Err, errGuardClosed) {
 		return nil, errGuardClosed
 	}
 	if s != nil && s.keep(y, asked) {

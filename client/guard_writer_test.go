@@ -120,7 +120,7 @@ func inBackground(f func() error) <-chan error {
 func (a *abortable) abort() {
 	a.t.Helper()
 	w := awaitValue(a.t, "a request", a.opened)
-	awaitValue(a.t, "the abort", inBackground(func() error { w.abort(); return nil }))
+	_ = awaitValue(a.t, "the abort", inBackground(func() error { w.abort(); return nil }))
 }
 
 func (a *abortable) get() *http.Response {
@@ -230,7 +230,7 @@ func TestAbortEndsTheResponseOfASleepingHandler(t *testing.T) {
 			t.Fatalf("the response uses %s", response.Proto)
 		}
 		a.abort()
-		breaksOff(t, response.Body)
+		_ = breaksOff(t, response.Body)
 		if reused := a.other(); reused != s.http2 {
 			t.Errorf("the connection is reused: %t", reused)
 		}
@@ -263,7 +263,7 @@ func TestAbortUnblocksAWriteToAClientThatDoesNotRead(t *testing.T) {
 		if a.abort(); time.Since(start) >= 5*time.Second {
 			t.Error("the abort has waited for the timeout of crypto/tls's Close")
 		}
-		awaitValue(t, "the handler's write to fail", f.failed)
+		_ = awaitValue(t, "the handler's write to fail", f.failed)
 		// Only a reset discards what the server's system has buffered.
 		if err := breaksOff(t, response.Body); s.connContext && !s.http2 && !errors.Is(err, syscall.ECONNRESET) {
 			t.Errorf("the response ends with %v, not with a reset", err)
@@ -312,7 +312,7 @@ func TestAbortClosesAHijackedConnectionAfterItsHandlerHasReturned(t *testing.T) 
 			t.Fatalf("the echo is %q, %v, and %d requests have ended", line, err, len(a.ended))
 		}
 		a.abort()
-		breaksOff(t, conn)
+		_ = breaksOff(t, conn)
 		awaitValue(t, "the request to be forgotten", a.ended)
 	})
 }
@@ -356,7 +356,7 @@ func TestAbortDoesNotHijackAnHTTP2Stream(t *testing.T) {
 		a := s.start(t, sleeper(t))
 		response := a.get()
 		a.abort()
-		breaksOff(t, response.Body)
+		_ = breaksOff(t, response.Body)
 	})
 }
 
@@ -412,7 +412,7 @@ func TestAbortBehindAWrapperWithoutUnwrapEndsASleepingHandlersResponseWithConnCo
 		a := s.start(t, sleeper(t))
 		response := a.get()
 		a.abort()
-		breaksOff(t, response.Body)
+		_ = breaksOff(t, response.Body)
 	})
 }
 

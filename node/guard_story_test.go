@@ -400,7 +400,7 @@ func TestAGuardReadsPathsAsANodeDoes(t *testing.T) {
 			g.await("a lease", func(s jeton.GuardStatus) bool { return s.Lease })
 			for want, targets := range map[bool][]string{true: cases.Covered, false: cases.Others} {
 				for _, target := range targets {
-					if passes(target, credential...) != want || passes(target, credential...) != want {
+					if first, cached := passes(target, credential...), passes(target, credential...); first != want || cached != want {
 						t.Errorf("%q passes %s: %t", target, fmt.Sprintf(record, pattern), !want)
 					}
 				}

@@ -238,7 +238,8 @@ func TestAGuardPassesOnWhatItHasJudged(t *testing.T) {
 		contentType, upstream string
 	}{{1, "text/plain", "HTTP/1.1"}, {2, "text/plain", "HTTP/1.1"}, {2, "application/grpc+proto", "HTTP/2.0"}, {2, "application/grpc-web", "HTTP/1.1"}} {
 		stream := g.echo(newTransport(t, c.major), "/echo", s.web, c.contentType)
-		both := stream.echoes() && stream.echoes()
+		first, second := stream.echoes(), stream.echoes()
+		both := first && second
 		_ = stream.out.Close()
 		if _, err := io.ReadAll(stream.in); !both || err != nil || stream.response.Trailer.Get("Protocol") != c.upstream {
 			t.Errorf("%+v: echoes: %t, error: %v, trailer: %v", c, both, err, stream.response.Trailer)

@@ -135,9 +135,9 @@ func (s *site) serve(path string, handler http.Handler) {
 	t.Cleanup(func() { server.Close() })
 	if listener := must(net.Listen("tcp", s.address)); s.tls {
 		server.TLSConfig = &tls.Config{Certificates: []tls.Certificate{certificate}}
-		go server.ServeTLS(listener, "", "")
+		go func() { _ = server.ServeTLS(listener, "", "") }()
 	} else {
-		go server.Serve(listener)
+		go func() { _ = server.Serve(listener) }()
 	}
 	testkit.Eventually(t, patience, "the guard is ready", func() bool { return guard.Status().Err == nil })
 }
@@ -163,11 +163,11 @@ func (s *site) certificate() tls.Certificate {
 func (s *site) startUpstream(handler http.Handler) string {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	if server, ok := handler.(*grpc.Server); ok {
-		go server.Serve(listener)
+		go func() { _ = server.Serve(listener) }()
 		s.t.Cleanup(server.Stop)
 	} else {
 		server := &http.Server{Handler: handler}
-		go server.Serve(listener)
+		go func() { _ = server.Serve(listener) }()
 		s.t.Cleanup(func() { server.Close() })
 	}
 	return "http://" + listener.Addr().String()

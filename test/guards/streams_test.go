@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -16,7 +17,7 @@ import (
 
 	"github.com/coder/websocket"
 	"golang.org/x/net/http2"
-	"golang.org/x/net/http2/h2c"
+	"golang.org/x/net/http2/h2c" //nolint:staticcheck // net/http has no upgrade to h2c
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials"
@@ -62,7 +63,7 @@ func (s *site) revokeOneOfTwo(prefix string, open func(account) stream) account 
 	ofRevoked.works(t, "before the revocation")
 	ofKept.works(t, "before the revocation")
 	s.revoke(revoked)
-	if err := ofRevoked.next(t); err == nil || err == io.EOF {
+	if err := ofRevoked.next(t); err == nil || errors.Is(err, io.EOF) {
 		t.Errorf("the revoked caller's stream does not break off: %v", err)
 	}
 	ofKept.works(t, "the other caller's stream, after the revocation")
@@ -123,7 +124,7 @@ func TestARevocationEndsAWebSocket(t *testing.T) {
 			conn := must(websocket.Accept(w, r, nil))
 			go func() { // outlives the handler and its context
 				echo := websocket.NetConn(context.Background(), conn, websocket.MessageText)
-				defer conn.CloseNow()
+				defer func() { _ = conn.CloseNow() }()
 				_, _ = io.Copy(echo, echo)
 			}()
 		}))
@@ -133,7 +134,7 @@ func TestARevocationEndsAWebSocket(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			t.Cleanup(func() { conn.CloseNow() })
+			t.Cleanup(func() { _ = conn.CloseNow() })
 			return stream{
 				prompt:  func() error { return conn.Write(t.Context(), websocket.MessageText, []byte("hello")) },
 				receive: func() error { _, _, err := conn.Read(t.Context()); return err },
@@ -218,7 +219,7 @@ func TestARevocationEndsASlowDownloadWithoutSendingWhatIsBuffered(t *testing.T) 
 			if caller := await(t, "the end of a download", ended); caller != revoked.name {
 				t.Fatalf("the download of %s has ended", caller)
 			}
-			if n, err := io.CopyN(io.Discard, slow{ofRevoked}, 12*clientBuffer); err == nil || err == io.EOF {
+			if n, err := io.CopyN(io.Discard, slow{ofRevoked}, 12*clientBuffer); err == nil || errors.Is(err, io.EOF) {
 				t.Errorf("%srevoked receives %d more bytes, and then %v", prefix, n, err)
 			}
 			if _, err := io.CopyN(io.Discard, ofKept, 16<<20); err != nil {
@@ -249,7 +250,7 @@ func TestAnUpgradeToH2CCarriesNoUncheckedRequest(t *testing.T) {
 			t.Skip("a handler behind the middleware decides about its own upgrades")
 		}
 		// Every proxy removes HTTP2-Settings, so this service upgrades without it.
-		strict := h2c.NewHandler(http.NotFoundHandler(), new(http2.Server))
+		strict := h2c.NewHandler(http.NotFoundHandler(), new(http2.Server)) //nolint:staticcheck // see the import
 		service := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			r.Header.Set("Connection", "Upgrade, HTTP2-Settings")
 			r.Header.Set("HTTP2-Settings", "AAMAAABk")

@@ -188,8 +188,9 @@ func (a action) guard() string {
 		return who + " ends the session."
 	case didRestart:
 		return who + " restarts."
+	default:
+		return "G admits a request from its cache."
 	}
-	return "G admits a request from its cache."
 }
 
 func (k kind) String() string {
