@@ -37,8 +37,8 @@ type session struct {
 	// What the node has not been told yet.
 	released []uint64
 	used     []*yes        // those with uses
-	owesUses bool          // some are of loans that the node is about to forget
-	reported time.Duration // when uses were last due
+	dueUses  [][3]uint64   // for the next request
+	reported time.Duration // when all uses were last due
 }
 
 // yes is a node's decision that a request may pass.
@@ -165,7 +165,8 @@ func (s *session) cache(y *yes, key credentialKey) {
 
 // drop forgets a loan. The requests that it has admitted are checked again.
 func (s *session) drop(y *yes) {
-	y.session, s.owesUses = nil, true
+	y.session = nil
+	s.takeUses(y) // the node is about to forget the loan
 	delete(s.byLoan, y.Loan)
 	if s.byCredential[y.key] == y {
 		delete(s.byCredential, y.key)
@@ -191,27 +192,36 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 	}
 }
 
+// takeUses makes the uses of a loan due, unless the next request is full.
+func (s *session) takeUses(y *yes) (taken bool) {
+	if len(s.dueUses) >= maxUses {
+		return false
+	}
+	for i, count := range y.uses {
+		if count > 0 {
+			s.dueUses = append(s.dueUses, [3]uint64{y.Loan, uint64(y.Rules[i]), count})
+		}
+	}
+	y.uses = nil
+	return true
+}
+
 // report returns the next request for the node.
-func (s *session) report(now time.Duration) leaseRequest {
-	if now-s.reported >= reportEvery {
-		s.reported, s.owesUses = now, true
+func (s *session) report(now time.Duration, last bool) leaseRequest {
+	if last || now-s.reported >= reportEvery {
 		for _, y := range s.byLoan {
 			if idle := now - y.used; idle > idleLoan || idle > reportEvery && now >= y.expires {
 				s.release(y)
 			}
 		}
-	}
-	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released}
-	s.released = nil
-	for ; s.owesUses && len(s.used) > 0 && len(r.Uses) < maxUses; s.used = s.used[1:] {
-		y := s.used[0]
-		for i, count := range y.uses {
-			if count > 0 {
-				r.Uses = append(r.Uses, [3]uint64{y.Loan, uint64(y.Rules[i]), count})
-			}
+		for len(s.used) > 0 && s.takeUses(s.used[0]) {
+			s.used = s.used[1:]
 		}
-		y.uses = nil
+		if len(s.used) == 0 {
+			s.used, s.reported = nil, now
+		}
 	}
-	s.owesUses = s.owesUses && len(s.used) > 0
+	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released, Uses: s.dueUses, End: last}
+	s.released, s.dueUses = nil, nil
 	return r
 }

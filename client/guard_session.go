@@ -91,7 +91,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session) error {
 	for refusal := ""; ; {
 		g.mu.Lock()
 		asked, wallAsked := g.now(), time.Now()
-		message, timeout := s.report(asked), exchangeTimeout
+		message, timeout := s.report(asked, false), exchangeTimeout
 		if asked < s.until {
 			timeout = s.until - asked // then another node is of more use than this one
 		}
@@ -124,13 +124,12 @@ func (g *Guard) keepLease(ctx context.Context, s *session) error {
 // lease to expire. It waits for the node only if that is likely to answer.
 func (g *Guard) endSession(s *session, wait bool) {
 	g.mu.Lock()
-	g.session, s.until, s.owesUses = nil, 0, true
-	message := s.report(g.now())
+	g.session, s.until = nil, 0
+	message := s.report(g.now(), true)
 	// Open requests keep the session in memory, and checks in progress may still add to it.
 	s.byCredential, s.byLoan = map[credentialKey]*yes{}, map[uint64]*yes{}
 	g.mu.Unlock()
 	g.wakeWatch()
-	message.End = true
 	tell := func() {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()

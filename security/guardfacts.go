@@ -2,6 +2,7 @@ package security
 
 import (
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"jeton/fsm"
@@ -63,6 +64,8 @@ type guardYes struct {
 	// basis.
 	presented credential
 	expires   int64
+
+	notedHour atomic.Int64 // of the last use that was recorded
 }
 
 // lend returns what a guard may know about the caller of a request that passes, and a loan if its session
@@ -135,6 +138,9 @@ func (y *guardYes) Used(rule int, count int64) {
 		return
 	}
 	s.calls.CountMany(y.policy.record, fsm.CallKey{Account: y.account, Rule: name}, count, now)
+	if hour := now.Truncate(time.Hour).Unix(); y.notedHour.Swap(hour) == hour {
+		return
+	}
 	switch who, err := y.basis.identify(s.directory, s.state.Current()); {
 	case err != nil:
 	case who.Workload != nil:

@@ -26,14 +26,19 @@ func newEntrance(guard http.Handler, accessLog *slog.Logger) *entrance {
 // ServeHTTP implements http.Handler.
 func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	x := &exchange{ResponseWriter: w, conn: r.Context().Value(connKey{}).(*conn)}
-	ctx, cancel := context.WithCancel(context.WithValue(r.Context(), exchangeKey{}, x))
-	defer cancel()
-	e.strangers.Fill(&x.place, x.conn.place.Source(), func() {
-		if cancel(); !x.conn.hasCaller.Load() {
-			_ = x.conn.Close()
-		}
-	})
-	defer x.place.Leave()
+	ctx := context.WithValue(r.Context(), exchangeKey{}, x)
+	if r.ProtoMajor > 1 { // with HTTP/1, the limit on connections also limits the requests
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithCancel(ctx)
+		defer cancel()
+		x.place = new(connlimit.Place)
+		e.strangers.Fill(x.place, x.conn.place.Source(), func() {
+			if cancel(); !x.conn.hasCaller.Load() {
+				_ = x.conn.Close()
+			}
+		})
+		defer x.place.Leave()
+	}
 	aborted := true // an aborted request ends with a panic
 	if start := time.Now(); e.accessLog != nil {
 		defer func() {
@@ -61,7 +66,7 @@ type exchangeKey struct{}
 type exchange struct {
 	http.ResponseWriter
 	conn    *conn
-	place   connlimit.Place
+	place   *connlimit.Place // nil with HTTP/1
 	caller  string
 	status  int
 	hasBody bool
@@ -70,7 +75,9 @@ type exchange struct {
 // admitted exempts the request and its connection from the limits on strangers.
 func (x *exchange) admitted(caller string) {
 	x.caller = caller
-	x.place.Leave()
+	if x.place != nil {
+		x.place.Leave()
+	}
 	if !x.conn.hasCaller.Swap(true) {
 		x.conn.place.Leave()
 	}
