@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"math/rand/v2"
+	"os/exec"
 	"testing"
 	"time"
 
@@ -26,6 +27,14 @@ func TestSimulationOfGuards(t *testing.T) {
 	testkit.Long(t)
 	withoutRaceDetector(t)
 	t.Parallel()
+	if newClientGuard == nil {
+		again := exec.Command("go", "test", "-vet=off", "-count=1", "-overlay", guardOverlay, "-run", "^"+t.Name()+"$", "./cluster")
+		again.Dir = ".."
+		if output, err := again.CombinedOutput(); err != nil {
+			t.Errorf("%v:\n%s", err, output)
+		}
+		return
+	}
 	var tally guardTally
 	for i := range 2 * len(guardProfiles) {
 		seed, p := uint64(1+i), guardProfiles[i%len(guardProfiles)]
@@ -160,7 +169,7 @@ func isolateLender(w *simWorld, rng *rand.Rand, span time.Duration) {
 // removeLender removes a lender, which keeps running. Sometimes its guard does not hear of that.
 func removeLender(w *simWorld, rng *rand.Rand, span time.Duration) {
 	g, lender := w.anyLender(rng)
-	if !g.Status().Lease {
+	if !g.status().Lease {
 		return
 	}
 	if rng.IntN(2) == 0 {

@@ -4,20 +4,37 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"time"
-
-	"jeton/client"
 )
+
+// guardOverlay adds the file that sets newClientGuard. This package's tests must not import jeton/client
+// themselves: go mod tidy loads them in every module that imports the server, which would then need a
+// replace line for it.
+const guardOverlay = "cluster/testdata/guards.json"
+
+var newClientGuard func(nodes, service string, network http.RoundTripper, clock func() time.Duration, next http.Handler) clientGuard
+
+// clientGuard is a client.Guard.
+type clientGuard struct {
+	http.Handler
+	Close  func()
+	status func() clientGuardStatus
+}
+
+type clientGuardStatus struct {
+	Node                  string
+	Lease                 bool
+	Local, Asked, Revoked uint64
+}
 
 // simGuard is a process with a real client.Guard, from its start to its end.
 type simGuard struct {
-	*client.Guard
+	clientGuard
 	world *simWorld
 	wire  *simWire
 	// stopping is set before Close, which aborts valid requests too.
@@ -28,25 +45,19 @@ type simGuard struct {
 // newGuard starts a guard that prefers a random node. Each has its own namespace, so that the suspension
 // of one does not leave the others without leases.
 func (w *simWorld) newGuard(rng *rand.Rand) *simGuard {
+	if newClientGuard == nil {
+		panic("this profile needs go test -overlay " + guardOverlay)
+	}
 	g := &simGuard{world: w, wire: w.net.newWire(fmt.Sprint("g", w.serial.Add(1)))}
 	rate, offset := (rng.Float64()-0.5)*0.02, time.Duration(rng.Int64N(int64(1000*time.Hour)))
-	nodes, err := client.New(client.Config{URL: "http://" + strings.Join(w.ids(rng), ",http://"), Token: client.Static("guard"), Transport: g})
-	if err != nil {
-		panic(err)
-	}
-	g.Guard, err = nodes.Guard(g.wire.id+"/service", http.HandlerFunc(serveAdmitted), client.GuardOptions{
-		Logger: slog.New(slog.DiscardHandler),
-		Clock:  func() time.Duration { return offset + time.Duration(float64(w.elapsed())*(1+rate)) },
-	})
-	if err != nil {
-		panic(err)
-	}
+	clock := func() time.Duration { return offset + time.Duration(float64(w.elapsed())*(1+rate)) }
+	g.clientGuard = newClientGuard("http://"+strings.Join(w.ids(rng), ",http://"), g.wire.id+"/service", g, clock, http.HandlerFunc(serveAdmitted))
 	return g
 }
 
 // lender returns the node at which the guard has a session, or nil.
 func (g *simGuard) lender() *simNode {
-	return g.world.byID(strings.TrimPrefix(g.Status().Node, "http://"))
+	return g.world.byID(strings.TrimPrefix(g.status().Node, "http://"))
 }
 
 // stop lets the guard return its lease, unless its wire was killed before.
@@ -54,7 +65,7 @@ func (g *simGuard) stop() {
 	g.stopping.Store(true)
 	g.Close()
 	g.wire.kill()
-	status := g.Status()
+	status := g.status()
 	g.world.tally.local.Add(status.Local)
 	g.world.tally.asked.Add(status.Asked)
 	g.world.tally.aborted.Add(status.Revoked)

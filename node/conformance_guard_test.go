@@ -1,19 +1,54 @@
 package node_test
 
 import (
+	"errors"
 	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
 	"testing"
 
-	jeton "jeton/client"
+	"jeton/internal/guardtest"
+	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
 
-func guardEachNode(t *testing.T, c *nodetest.Cluster, service string) map[*nodetest.Node]*guarded {
-	guards := map[*nodetest.Node]*guarded{}
-	for _, n := range c.Nodes {
-		guards[n] = startGuard(t, c, service, n)
-		guards[n].await("a lease", func(s jeton.GuardStatus) bool { return s.Lease })
+// guardEachNode runs `jeton guard` once for each node. Package guardtest says why it is not the middleware.
+func guardEachNode(t *testing.T, c *nodetest.Cluster, service string) map[*nodetest.Node]guardtest.Site {
+	program, over := filepath.Join(t.TempDir(), "jeton.exe"), make(chan struct{})
+	if output, err := exec.Command("go", "build", "-buildvcs=false", "-o", program, "jeton/cmd/jeton").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, output)
 	}
+	upstream := httptest.NewServer(guardtest.Service(over))
+	t.Cleanup(upstream.Close)
+	t.Cleanup(func() { close(over) })
+	s := &stage{t: t, c: c}
+	s.change(http.MethodPut, "/_security/service/"+service, `{"roles":[]}`)
+	token := bearerOf(t, s.change(http.MethodPost, "/_security/service/"+service+"/credential/token/guard", ""))
+	guards := map[*nodetest.Node]guardtest.Site{}
+	for _, n := range c.Nodes {
+		address := testkit.FreeAddress(t)
+		cmd := exec.Command(program, "guard", service, "--url", n.URL(), "--listen", address, "--upstream", upstream.URL)
+		cmd.Env, cmd.Stderr = append(os.Environ(), "JETON_TOKEN="+token), t.Output()
+		if err := cmd.Start(); err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+		guards[n] = guardtest.Site{T: t, URL: "http://" + address}
+	}
+	c.Eventually("a guard at each node", func() error {
+		list, ready := c.Nodes[0].Do(http.MethodGet, "/_jeton/guards", "").Body, `"has_lease":true`
+		if runtime.GOOS != "linux" {
+			ready = `"has_lease":`
+		}
+		if strings.Count(list, ready) != len(c.Nodes) {
+			return errors.New(list)
+		}
+		return nil
+	})
 	return guards
 }
 
@@ -23,22 +58,22 @@ func (s *stage) atGuards(credential nodetest.Option) []attempt {
 		return nil
 	}
 	for _, g := range s.guards {
-		if open, status := g.tryStream(http.MethodPost, "/orders/7", credential); open != nil {
+		if open, status := g.TryStream(http.MethodPost, "/orders/7", credential); open != nil {
 			s.streams = append(s.streams, open)
 		} else if status != http.StatusServiceUnavailable && !s.hasExpired() {
 			s.t.Errorf("a stream at a guard begins with status %d", status)
 		}
 	}
-	return []attempt{{"a guard", func(n *nodetest.Node) int { return s.guards[n].call(http.MethodPost, "/orders/7", credential) }}}
+	return []attempt{{"a guard", func(n *nodetest.Node) int { return s.guards[n].Call(http.MethodPost, "/orders/7", credential) }}}
 }
 
 func (s *stage) expectStreamsToEnd() {
 	s.t.Helper()
 	for _, open := range s.streams {
 		if s.merelyExpires {
-			open.staysOpen(s.t, severalRechecks/3)
+			open.StaysOpen(s.t, guardtest.SeveralRechecks/3)
 		} else {
-			open.isAborted(s.t)
+			open.IsAborted(s.t)
 		}
 	}
 	s.streams = nil

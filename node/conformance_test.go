@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/guardtest"
 	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/token"
@@ -195,8 +196,8 @@ type stage struct {
 	turn    int       // selects the next node
 	expires time.Time // after it, a slow test no longer expects the credential to be valid
 
-	guards  map[*nodetest.Node]*guarded // each borrows from its node
-	streams []stream                    // open at the guards
+	guards  map[*nodetest.Node]guardtest.Site // each borrows from its node
+	streams []guardtest.Stream                // open at the guards
 	// merelyExpires: the credential ends in a way that closes no stream.
 	merelyExpires bool
 }

@@ -87,6 +87,10 @@ var rules = []rule{
 		pkg: "internal/lending",
 	},
 	{
+		pkg:  "internal/guardtest",
+		ours: []string{"node/nodetest"},
+	},
+	{
 		pkg:  "security/internal/slowhash",
 		ours: []string{"security/token"},
 	},

@@ -56,5 +56,5 @@ func TestAModuleThatImportsTheServerNeedsNoReplaceLineForTheClient(t *testing.T)
 		go mod edit -module example.com/embedded -droprequire jeton/client -dropreplace jeton/client -require jeton@v0.0.0 -replace "jeton=$JETON"
 		echo 'package embedded; import (_ "jeton/node"; _ "jeton/node/nodetest"; _ "jeton/security")' >embedded.go
 		go list -deps .
-		go list -deps -test jeton/node/... jeton/security/...`)
+		go list -deps -test jeton/node/... jeton/security/... jeton/cluster/... jeton/httpapi/... jeton/console/... jeton/admin/... jeton/fsm`)
 }

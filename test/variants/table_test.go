@@ -170,7 +170,7 @@ var variants = []variant{
 		{"internal/lending/recall.go", "|| state.Index() < before.Index()", ""},
 	}},
 	{"an open request outlives the recall of its loan", "streams", []change{
-		{"client/guard_cache.go", "y.session, s.owesUses = nil, true", "s.owesUses = true"},
+		{"client/guard_cache.go", "y.session = nil\n", ""},
 	}},
 	{"the end of a session closes its open requests", "streams", []change{
 		{"client/guard_watch.go", "case age >= grace:", "case age >= grace || withdrawn:"},

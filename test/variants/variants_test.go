@@ -67,7 +67,8 @@ func (v variant) overlay(t *testing.T, root string) string {
 		}
 		sources[file] = strings.Replace(sources[file], c.old, c.new, 1)
 	}
-	replace := map[string]string{}
+	// As in cluster/testdata/guards.json.
+	replace := map[string]string{filepath.Join(root, "cluster/sim_client_test.go"): filepath.Join(root, "cluster/testdata/sim_client_test.go")}
 	for file, source := range sources {
 		replace[file] = write(t, []byte(source))
 	}

@@ -1,12 +1,25 @@
-package node_test
+package guardtest
 
 import (
 	"fmt"
 	"net/http"
+	"strconv"
+	"strings"
 	"testing"
 
 	"jeton/node/nodetest"
 )
+
+// total adds up the series of a metric that have a label.
+func total(n *nodetest.Node, name, label string) (sum float64) {
+	for line := range strings.Lines(n.Do(http.MethodGet, "/metrics", "").Body) {
+		if (strings.HasPrefix(line, name+"{") || strings.HasPrefix(line, name+" ")) && strings.Contains(line, label) {
+			value, _ := strconv.ParseFloat(strings.TrimSpace(line[strings.LastIndexByte(line, ' '):]), 64)
+			sum += value
+		}
+	}
+	return sum
+}
 
 func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 	t.Parallel()
@@ -15,18 +28,17 @@ func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 	n := c.Leader()
 	must(t, n, http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
 	g := startGuard(t, c, guardedName, n)
-	var all map[string]float64
 	c.Eventually("the guard renews its lease", func() error {
-		all = numbers(t, n)
-		if all["jeton_guards"] != 1 || all["jeton_guard_leases"] != 1 || totalOf(all, "jeton_http_requests_total", renewals) < 3 {
-			return fmt.Errorf("%v guards with %v leases", all["jeton_guards"], all["jeton_guard_leases"])
+		guards, leases := total(n, "jeton_guards", ""), total(n, "jeton_guard_leases", "")
+		if guards != 1 || leases != 1 || total(n, "jeton_http_requests_total", renewals) < 3 {
+			return fmt.Errorf("%v guards with %v leases", guards, leases)
 		}
 		return nil
 	})
-	if timed := totalOf(all, "jeton_http_request_duration_seconds_count", renewals); timed != 0 {
+	if timed := total(n, "jeton_http_request_duration_seconds_count", renewals); timed != 0 {
 		t.Errorf("%v renewals count as latency", timed)
 	}
-	if logins := totalOf(all, "jeton_authentications_total", `realm="_service_account"`); logins != 0 {
+	if logins := total(n, "jeton_authentications_total", `realm="_service_account"`); logins != 0 {
 		t.Errorf("%v renewals count as authentications", logins)
 	}
 
@@ -38,7 +50,7 @@ func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 		g.learn(http.MethodGet, "/", nodetest.Bearer(accountToken(t, c, "shop/web", name)))
 		g.cut.Store(1)
 		must(t, n, http.MethodDelete, tokenPathOf("shop/web", name), "")
-		if delays := numbers(t, n)["jeton_guard_delays_total"]; delays == 0 {
+		if delays := total(n, "jeton_guard_delays_total", ""); delays == 0 {
 			return fmt.Errorf("%v delays", delays)
 		}
 		return nil

@@ -1,7 +1,8 @@
-package node_test
+package guardtest
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -19,7 +20,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	jeton "jeton/client"
+	"jeton/client"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -38,12 +39,12 @@ func withService(t *testing.T, nodes int, record string) (*nodetest.Cluster, nod
 
 func revokeWeb(t *testing.T, n *nodetest.Node) {
 	t.Helper()
-	wantStatus(t, http.StatusOK, onceDecided(n, http.MethodDelete, tokenPathOf("shop/web", "t"), ""), "the revocation")
+	must(t, n, http.MethodDelete, tokenPathOf("shop/web", "t"), "")
 }
 
 func (g *guarded) wantStatus(want int, path string, options ...nodetest.Option) {
 	g.t.Helper()
-	if status := g.call(http.MethodGet, path, options...); status != want {
+	if status := g.Call(http.MethodGet, path, options...); status != want {
 		g.t.Errorf("GET %s: status %d, want %d; the guard has %+v", path, status, want, g.Status())
 	}
 }
@@ -58,14 +59,14 @@ func TestAGuardDecidesByItselfUntilARevocation(t *testing.T) {
 		g := startGuard(t, c, guardedName, lender)
 		g.learn(http.MethodGet, "/", revoked)
 		g.learn(http.MethodGet, "/", kept)
-		ofRevoked, ofKept := g.stream(http.MethodGet, "", revoked), g.stream(http.MethodGet, "", kept)
+		ofRevoked, ofKept := g.Stream(http.MethodGet, "", revoked), g.Stream(http.MethodGet, "", kept)
 
 		must(t, c.Follower(), http.MethodDelete, tokenPathOf("shop/web", name), "")
-		if status := g.call(http.MethodGet, "/", revoked); status != http.StatusUnauthorized {
+		if status := g.Call(http.MethodGet, "/", revoked); status != http.StatusUnauthorized {
 			t.Errorf("the revoked token gets status %d", status)
 		}
-		ofRevoked.isAborted(t)
-		ofKept.staysOpen(t, severalRechecks)
+		ofRevoked.IsAborted(t)
+		ofKept.StaysOpen(t, SeveralRechecks)
 		if status := g.Status(); status.Revoked != 1 || status.Dropped != 0 || status.Refused != 1 {
 			t.Errorf("the guard has %+v", status)
 		}
@@ -79,18 +80,18 @@ func TestAGuardThatIsCutOffAdmitsNobodyAfterARevocationAndClosesItsStreams(t *te
 	other := nodetest.Bearer(accountToken(t, c, "shop/other", "t"))
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	g.learn(http.MethodGet, "/", web)
-	ofOther := g.stream(http.MethodGet, "", other)
+	ofOther := g.Stream(http.MethodGet, "", other)
 
 	g.cut.Store(1)
 	revokeWeb(t, c.Nodes[0])
 	g.wantStatus(http.StatusServiceUnavailable, "/", web)
-	ofOther.isAborted(t)
+	ofOther.IsAborted(t)
 	if status := g.Status(); status.Dropped != 1 || status.Revoked != 0 || status.Err == nil {
 		t.Errorf("the guard has %+v", status)
 	}
 
 	g.cut.Store(0)
-	g.await("a session", func(s jeton.GuardStatus) bool { return s.Err == nil })
+	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
 	g.wantStatus(http.StatusOK, "/", other)
 	g.wantStatus(http.StatusUnauthorized, "/", web)
 }
@@ -113,15 +114,15 @@ func TestLosingTheLendingNodeClosesNoStream(t *testing.T) {
 			lender, leader := c.Follower(), c.Leader()
 			g := startGuard(t, c, guardedName, lender, leader)
 			g.learn(http.MethodGet, "/", web)
-			open := g.stream(http.MethodGet, "", web)
+			open := g.Stream(http.MethodGet, "", web)
 
 			lose(g, lender)
-			open.staysOpen(t, 5*time.Second+severalRechecks) // auth.lease
-			g.await("a lease from the other node", func(s jeton.GuardStatus) bool { return s.Lease && s.Node == leader.URL() })
+			open.StaysOpen(t, 5*time.Second+SeveralRechecks) // auth.lease
+			g.await("a lease from the other node", func(s client.GuardStatus) bool { return s.Lease && s.Node == leader.URL() })
 			g.learn(http.MethodGet, "/", web)
 			revokeWeb(t, leader)
 			g.wantStatus(http.StatusUnauthorized, "/", web)
-			open.isAborted(t)
+			open.IsAborted(t)
 		})
 	}
 }
@@ -163,7 +164,7 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
 			c := nodetest.StartWith(t, 1, nodetest.Options{
-				Settings: []string{tokenServiceOn, "xpack.security.authc.token.timeout=4s"},
+				Settings: []string{"xpack.security.authc.token.enabled=true", "xpack.security.authc.token.timeout=4s"},
 				Tune:     func(_ string, o *node.Options) { o.UpkeepInterval = 100 * time.Millisecond },
 			})
 			n := c.Nodes[0]
@@ -175,23 +176,25 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 				account := fmt.Sprint("shop/caller", i)
 				secrets[account] = accountToken(t, c, account, "t")
 			}
-			backup := savedBackup(t, n)
+			backup := must(t, n, http.MethodGet, backupPath, "").Body
 			login := func(account string) string {
-				return pairOf(t, must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account]))).access
+				return fmt.Sprint(must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account])).JSON(t)["access_token"])
 			}
 			revocations := []func(account, access string){
 				func(_, access string) { must(t, n, http.MethodDelete, oauth, `{"token":"`+access+`"}`) },
-				func(_, access string) { must(t, n, http.MethodPost, "/oauth2/revoke", tokenForm(access), asForm) },
+				func(_, access string) {
+					must(t, n, http.MethodPost, "/oauth2/revoke", "token="+url.QueryEscape(access), asForm)
+				},
 				func(_, access string) { must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`) },
 				func(account, _ string) { must(t, n, http.MethodDelete, oauth, `{"username":"`+account+`"}`) },
 				func(account, _ string) { must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
-				func(_, _ string) { must(t, n, http.MethodPost, restorePath, backup) },
+				func(_, _ string) { must(t, n, http.MethodPost, backupPath+"/_restore", backup) },
 			}
 			var values []string
-			var streams []stream
+			var streams []Stream
 			for i := range revocations {
 				values = append(values, login(fmt.Sprint("shop/caller", i)))
-				streams = append(streams, g.stream(http.MethodGet, "", nodetest.Bearer(values[i])))
+				streams = append(streams, g.Stream(http.MethodGet, "", nodetest.Bearer(values[i])))
 			}
 			unused := login("shop/caller6")
 			c.Eventually("the purge of a token without a stream", func() error {
@@ -202,9 +205,9 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 			})
 			g.wantStatus(http.StatusUnauthorized, "/", nodetest.Bearer(values[0]))
 			for i, revoke := range revocations {
-				streams[i].staysOpen(t, severalRechecks/2)
+				streams[i].StaysOpen(t, SeveralRechecks/2)
 				revoke(fmt.Sprint("shop/caller", i), values[i])
-				streams[i].isAborted(t)
+				streams[i].IsAborted(t)
 			}
 		})
 	}
@@ -220,7 +223,7 @@ func TestAGuardWhoseOwnTokenIsRevokedStillConfirms(t *testing.T) {
 	g.wantStatus(http.StatusUnauthorized, "/", itself)
 
 	must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
-	g.await("a session", func(s jeton.GuardStatus) bool { return s.Err == nil })
+	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
 	if guards := must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
 		t.Errorf("the node has waited out the guard's lease: %s", guards)
 	}
@@ -230,13 +233,13 @@ func TestAnObservedServiceKeepsItsStreamsUntilItIsEnforced(t *testing.T) {
 	t.Parallel()
 	c, web := withService(t, 1, `{"mode":"observe","allow":{"web":{"accounts":["shop/web"]}}}`)
 	g := startGuard(t, c, guardedName, c.Nodes...)
-	known, anonymous := g.stream(http.MethodGet, "", web), g.stream(http.MethodGet, "")
+	known, anonymous := g.Stream(http.MethodGet, "", web), g.Stream(http.MethodGet, "")
 	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"mode":"observe"}`)
-	known.staysOpen(t, severalRechecks)
-	anonymous.staysOpen(t, severalRechecks)
+	known.StaysOpen(t, SeveralRechecks)
+	anonymous.StaysOpen(t, SeveralRechecks)
 	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{}`)
-	known.isAborted(t)
-	anonymous.isAborted(t)
+	known.IsAborted(t)
+	anonymous.IsAborted(t)
 }
 
 func TestAGuardFollowsACallersRoles(t *testing.T) {
@@ -251,24 +254,24 @@ func TestAGuardFollowsACallersRoles(t *testing.T) {
 		}
 	}
 	g.learn(http.MethodGet, "/", web)
-	before := g.stream(http.MethodGet, "", web)
+	before := g.Stream(http.MethodGet, "", web)
 
 	must(t, n, http.MethodPut, "/_security/service/shop/web", `{"roles":["reader","superuser"]}`)
 	g.learn(http.MethodGet, "/", web)
 	must(t, n, http.MethodPut, "/_security/role/reader", `{}`)
 	hasGroups("reader,superuser")
-	after := g.stream(http.MethodGet, "", web)
+	after := g.Stream(http.MethodGet, "", web)
 
 	must(t, n, http.MethodDelete, "/_security/role/reader", "")
 	hasGroups("superuser")
-	after.isAborted(t)
-	before.staysOpen(t, severalRechecks)
+	after.IsAborted(t)
+	before.StaysOpen(t, SeveralRechecks)
 }
 
 // seen returns what the service sees of a request.
 func (g *guarded) seen(path string, options ...nodetest.Option) string {
 	g.t.Helper()
-	response := g.send(http.MethodGet, path, options...)
+	response := g.Send(http.MethodGet, path, options...)
 	defer response.Body.Close()
 	body, _ := io.ReadAll(response.Body)
 	return string(body)
@@ -300,7 +303,8 @@ func TestAServiceBehindAGuardSeesItsCallerButNoCredentialAndNoForgery(t *testing
 func TestAnObservedServiceBehindAGuardGetsItsOldKeysButNoToken(t *testing.T) {
 	t.Parallel()
 	c, web := withService(t, 1, `{"mode":"observe","forward_keys":true,"public":["/healthz"],"allow":{"all":{"accounts":["*/*"]}}}`)
-	imported := (&stage{t: t, c: c, name: "old"}).importedKey("an-old-key-of-the-service").token
+	const imported = "an-old-key-of-the-service"
+	must(t, c.Nodes[0], http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"shop/web","name":"old","sha256":"%x"}]}`, sha256.Sum256([]byte(imported))))
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	g.learn(http.MethodGet, "/", web)
 	g.learn(http.MethodGet, "/", nodetest.Header("X-Api-Key", imported))
@@ -320,11 +324,11 @@ func TestCallsThatAGuardDecidesCountAmongTheCallersAndAsUses(t *testing.T) {
 	t.Parallel()
 	c, web := withService(t, 1, `{"allow":{"a-read":{"accounts":["shop/*"],"methods":["GET"]},"b-other":{"accounts":["ads/*"]},"c-write":{"accounts":["shop/web"],"paths":["/orders"]}}}`)
 	g := startGuard(t, c, guardedName, c.Nodes...)
-	g.await("a lease", func(s jeton.GuardStatus) bool { return s.Lease })
+	g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
 	for range 5 {
-		g.call(http.MethodHead, "/orders", web)
-		g.call(http.MethodPost, "/orders/7", web)
-		g.call(http.MethodPost, "/stock", web)
+		g.Call(http.MethodHead, "/orders", web)
+		g.Call(http.MethodPost, "/orders/7", web)
+		g.Call(http.MethodPost, "/stock", web)
 	}
 	g.Close()
 	var report service.Callers
@@ -347,15 +351,15 @@ func TestInModeQuorumAGuardAsksAboutEveryRequest(t *testing.T) {
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	g.learn(http.MethodGet, "/", web)
 	must(t, c.Nodes[0], http.MethodPut, clusterSettings, `{"persistent":{"auth.consistency":"quorum"}}`)
-	g.await("no lease", func(s jeton.GuardStatus) bool { return !s.Lease })
-	open, before := g.stream(http.MethodGet, "", web), g.Status()
+	g.await("no lease", func(s client.GuardStatus) bool { return !s.Lease })
+	open, before := g.Stream(http.MethodGet, "", web), g.Status()
 	g.wantStatus(http.StatusOK, "/", web)
 	if after := g.Status(); after.Local != before.Local || after.Err != nil {
 		t.Errorf("the guard had %+v, and has %+v", before, after)
 	}
-	open.staysOpen(t, severalRechecks)
+	open.StaysOpen(t, SeveralRechecks)
 	revokeWeb(t, c.Nodes[0])
-	open.isAborted(t)
+	open.IsAborted(t)
 }
 
 func TestAGuardLearnsItsCallersThroughALoadBalancer(t *testing.T) {
@@ -366,7 +370,7 @@ func TestAGuardLearnsItsCallersThroughALoadBalancer(t *testing.T) {
 		return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(c.Nodes[turn.Add(1)%3].URL(), "http://"))
 	}}
 	defer transport.CloseIdleConnections()
-	g := startGuardWith(t, c, guardedName, jeton.Config{URL: c.Nodes[0].URL(), Transport: transport})
+	g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: transport})
 	g.learn(http.MethodGet, "/", web)
 	revokeWeb(t, c.Leader())
 	g.wantStatus(http.StatusUnauthorized, "/", web)
@@ -397,7 +401,7 @@ func TestAGuardReadsPathsAsANodeDoes(t *testing.T) {
 			`{"allow":{"web":{"accounts":["shop/web"],"paths":["%s"]}}}`: {web},
 		} {
 			must(t, c.Nodes[0], http.MethodPut, guardedPath, fmt.Sprintf(record, pattern))
-			g.await("a lease", func(s jeton.GuardStatus) bool { return s.Lease })
+			g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
 			for want, targets := range map[bool][]string{true: cases.Covered, false: cases.Others} {
 				for _, target := range targets {
 					if first, cached := passes(target, credential...), passes(target, credential...); first != want || cached != want {
@@ -413,7 +417,7 @@ func TestAGuardReadsPathsAsANodeDoes(t *testing.T) {
 
 	public := []string{"/a/*/b", "/b"}
 	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"public":["`+strings.Join(public, `","`)+`"]}`)
-	g.await("a lease", func(s jeton.GuardStatus) bool { return s.Lease })
+	g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
 	policy := service.Compile(service.Service{Public: public})
 	pieces := strings.Fields("/ / / /a /b /b a . .. %2e %2F %20 %25 %61 %3F %23 ; \\ { é %C0 %00 * +")
 	rapid.Check(t, func(t *rapid.T) {
