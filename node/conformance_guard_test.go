@@ -16,12 +16,18 @@ import (
 	"jeton/node/nodetest"
 )
 
-// guardEachNode runs `jeton guard` once for each node. Package guardtest says why it is not the middleware.
-func guardEachNode(t *testing.T, c *nodetest.Cluster, service string) map[*nodetest.Node]guardtest.Site {
-	program, over := filepath.Join(t.TempDir(), "jeton.exe"), make(chan struct{})
-	if output, err := exec.Command("go", "build", "-buildvcs=false", "-o", program, "jeton/cmd/jeton").CombinedOutput(); err != nil {
+// buildProgram must be called before t.Parallel, or the linker could cost other tests' clusters their leader.
+func buildProgram(t *testing.T) string {
+	program := filepath.Join(t.TempDir(), "jeton.exe")
+	if output, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, "jeton/cmd/jeton").CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
+	return program
+}
+
+// guardEachNode runs `jeton guard` once for each node. Package guardtest says why it is not the middleware.
+func guardEachNode(t *testing.T, c *nodetest.Cluster, program, service string) map[*nodetest.Node]guardtest.Site {
+	over := make(chan struct{})
 	upstream := httptest.NewServer(guardtest.Service(over))
 	t.Cleanup(upstream.Close)
 	t.Cleanup(func() { close(over) })

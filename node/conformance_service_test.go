@@ -48,14 +48,15 @@ func requestsFor(service string, credential nodetest.Option) (attempts []attempt
 // The guarantee for services. Each change is made twice: with all nodes reachable, and while one that
 // has a lease is cut off.
 func TestEveryChangeOfAServiceEndsAccessAtEveryNode(t *testing.T) {
-	t.Parallel()
 	testkit.Long(t)
+	program := buildProgram(t)
+	t.Parallel()
 	const lease, name = time.Second, "shop/orders"
 	c := withGates(t, lease)
 	s := &stage{t: t, c: c, name: "caller"}
 	token := s.serviceToken("").authorization()
 	s.change(http.MethodPut, "/_jeton/service/"+name, `{}`)
-	s.guards = guardEachNode(t, c, name)
+	s.guards = guardEachNode(t, c, program, name)
 	for how, e := range serviceEndings {
 		for _, cut := range []bool{false, true} {
 			t.Run(fmt.Sprintf("%s/cut off %t", how, cut), func(t *testing.T) {

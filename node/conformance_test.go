@@ -143,12 +143,13 @@ var endings = map[string]map[string]ending{
 // every entrance of every node refuses it, and the access tokens and sessions that were created
 // with it. Each was accepted everywhere just before, so whatever a node may cache is cached.
 func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
-	t.Parallel()
 	testkit.Long(t)
+	program := buildProgram(t)
+	t.Parallel()
 	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{tokenServiceOn}})
 	leased(t, c)
 	must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
-	guards, count := guardEachNode(t, c, openService), 0
+	guards, count := guardEachNode(t, c, program, openService), 0
 	for _, kind := range slices.Sorted(maps.Keys(endings)) {
 		for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
 			count++
