@@ -79,7 +79,6 @@ func renewed(t *testing.T, c *nodetest.Cluster, n *nodetest.Node) {
 // An isolated node in the mode available answers under its lease, then from its last known
 // state up to the maximum age, and no longer.
 func TestInAvailableModeANodeAnswersUpToAMaximumAge(t *testing.T) {
-	t.Parallel()
 	testkit.Long(t)
 	const lease, age = time.Second, 3 * time.Second
 	c := withGates(t, lease)
@@ -119,7 +118,6 @@ func TestInAvailableModeANodeAnswersUpToAMaximumAge(t *testing.T) {
 // A node that is cut off right after the change still has a lease of the previous length, and
 // revocations wait for it.
 func TestAShorterLeaseAppliesOnceTheLongerOnesHaveExpired(t *testing.T) {
-	t.Parallel()
 	testkit.Long(t)
 	c := withGates(t, 4*time.Second)
 	for _, at := range c.Nodes {
@@ -218,7 +216,8 @@ func watch(t *testing.T, n *nodetest.Node, credential nodetest.Option, gone *ato
 }
 
 // cutOffAndRevoke isolates a node, deletes a token at the leader, and checks that the node
-// accepts the token no longer than its lease, and never after the delete was answered.
+// accepts the token no longer than its lease, and never after the delete was answered. Its
+// callers do not run in parallel: other stories could cost the node its lease before the cut.
 func cutOffAndRevoke(t *testing.T, c *nodetest.Cluster, lease time.Duration, name string) {
 	t.Helper()
 	n := c.Follower()
@@ -260,7 +259,6 @@ func cutOffAndRevoke(t *testing.T, c *nodetest.Cluster, lease time.Duration, nam
 }
 
 func TestAnIsolatedNodeAcceptsATokenForItsLeaseAndNeverAfterADelete(t *testing.T) {
-	t.Parallel()
 	testkit.Long(t)
 	c := withGates(t, 1500*time.Millisecond)
 	for i := range 2 {

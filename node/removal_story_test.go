@@ -263,7 +263,7 @@ func TestNoAnswerIsGreenBetweenARemovalAndTheJoinOfTheReplacement(t *testing.T) 
 func TestAClusterThatWasMadeSmallerIsGreenAgainAfterAWhile(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Timing.Replacement = 2 * time.Second }})
+	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Timing.Replacement = 8 * time.Second }})
 	healthy(t, c, "green", 1)
 	gone := c.Follower()
 	wantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, members+"/"+gone.Name, ""), "remove")

@@ -53,6 +53,12 @@ func (g *gate) setShut(shut bool) {
 	}
 }
 
+func (g *gate) isShut() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.shut
+}
+
 // track notes a connection, unless the gate is shut.
 func (g *gate) track(conn net.Conn) bool {
 	g.mu.Lock()

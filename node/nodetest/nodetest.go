@@ -63,13 +63,19 @@ type Options struct {
 // almost a second, and each node makes several.
 const cheapPasswords = "xpack.security.authc.password_hashing.algorithm=bcrypt4"
 
-// settings are the test's settings, with cheap passwords unless the test sets the algorithm.
+// patientChecks keeps a busy machine from failing tests: many clusters share the process, so a
+// round with the leader can take longer than the default allows.
+const patientChecks = "auth.timeout=15s"
+
+// settings are the test's settings, and those of this package that the test does not set.
 func (o Options) settings() []string {
-	name, _, _ := strings.Cut(cheapPasswords, "=")
-	if slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, name) }) {
-		return o.Settings
-	}
-	return append([]string{cheapPasswords}, o.Settings...)
+	return append(slices.DeleteFunc([]string{cheapPasswords, patientChecks}, o.overrides), o.Settings...)
+}
+
+// overrides reports whether the test has its own value for a setting, name=value.
+func (o Options) overrides(setting string) bool {
+	name, _, _ := strings.Cut(setting, "=")
+	return slices.ContainsFunc(o.Settings, func(s string) bool { return strings.HasPrefix(s, name) })
 }
 
 // Node is one node under test.

@@ -5,8 +5,12 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptrace"
+	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"jeton/cluster/peer"
 )
 
 // Answer is a node's answer to a request.
@@ -75,11 +79,24 @@ func (n *Node) Try(method, path, body string, options ...Option) (Answer, error)
 }
 
 // Do is Try for requests that must be answered.
+//
+// A test may shorten auth.timeout, to see quickly that an isolated node cannot decide. While all
+// nodes run and are connected, that answer only means that the machine is busy, so Do asks again.
 func (n *Node) Do(method, path, body string, options ...Option) Answer {
 	n.c.t.Helper()
-	a, err := n.Try(method, path, body, options...)
-	if err != nil {
-		n.c.t.Fatalf("%s %s at %s: %v", method, path, n.Name, err)
+	for deadline := time.Now().Add(Patience); ; {
+		again := n.c.opts.overrides(patientChecks) && n.c.whole() && time.Now().Before(deadline)
+		a, err := n.Try(method, path, body, options...)
+		if err != nil {
+			n.c.t.Fatalf("%s %s at %s: %v", method, path, n.Name, err)
+		}
+		if !again || !strings.Contains(a.Body, peer.ErrNoLeader.Error()) {
+			return a
+		}
 	}
-	return a
+}
+
+// whole reports whether all nodes run and none is cut off.
+func (c *Cluster) whole() bool {
+	return !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.Node == nil || n.gate != nil && n.gate.isShut() })
 }
