@@ -26,10 +26,4 @@ func SinceBoot() time.Duration { return sinceBoot() }
 
 // Lease returns how much longer this node may answer from states of an epoch. As with Permit, callers
 // must get it before they look at the state.
-func (c *Cluster) Lease() (left time.Duration, epoch uint64) {
-	l := c.leases.current.Load()
-	if now := c.cfg.Clock(); l != nil && !l.jumped(now) && c.cfg.Registry.Freshness().Lease > 0 {
-		return max(0, l.until-now.Boot), l.epoch
-	}
-	return 0, 0
-}
+func (c *Cluster) Lease() (left time.Duration, epoch uint64) { return c.leases.remaining() }

@@ -107,12 +107,20 @@ func (ls *leases) dropIfRetired() {
 
 // left returns how much longer this node may answer from its own state.
 func (ls *leases) left() time.Duration {
-	l := ls.current.Load()
-	_, epoch := ls.cfg.Machine.Position()
-	if l == nil || l.epoch != epoch || ls.cfg.Registry.Freshness().Lease == 0 {
+	left, epoch := ls.remaining()
+	if _, now := ls.cfg.Machine.Position(); now != epoch {
 		return 0
 	}
-	return max(0, l.until-ls.cfg.Clock().Boot)
+	return left
+}
+
+// remaining returns how much longer this node may answer from states of an epoch.
+func (ls *leases) remaining() (left time.Duration, epoch uint64) {
+	l := ls.current.Load()
+	if now := ls.cfg.Clock(); l != nil && !l.jumped(now) && ls.cfg.Registry.Freshness().Lease > 0 {
+		return max(0, l.until-now.Boot), l.epoch
+	}
+	return 0, 0
 }
 
 // request is what this node knew when it asked for a lease.
