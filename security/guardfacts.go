@@ -71,6 +71,9 @@ type guardYes struct {
 // lend returns what a guard may know about the caller of a request that passes, and a loan if its session
 // is at this node.
 func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, presented Identity) lending.Yes {
+	if !s.lender.Knows(session) {
+		return lending.Yes{}
+	}
 	who, err := b.identify(s.directory, state)
 	if err != nil || who.Token.Type == TokenTypeFile {
 		return lending.Yes{}
