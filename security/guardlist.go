@@ -35,7 +35,7 @@ func (s *Service) ListGuards(ctx context.Context, who Identity) (service.Guards,
 		return nil
 	})
 	for _, failure := range nodes.Failures {
-		if !strings.HasPrefix(failure.Reason, "unknown topic") { // an older release has no guards
+		if !strings.HasPrefix(failure.Reason, peer.UnknownTopic) { // an older release has no guards
 			list.Complete, list.MissingNodes = false, append(list.MissingNodes, failure.Name)
 		}
 	}

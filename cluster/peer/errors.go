@@ -23,6 +23,10 @@ type Refusal struct{ Reason string }
 
 func (r *Refusal) Error() string { return r.Reason }
 
+// UnknownTopic begins the Refusal of a node whose release does not have a topic. It must not change,
+// because older releases send it.
+const UnknownTopic = "unknown topic"
+
 // NotYet is a refusal that may change with time or through a person: the question may be
 // repeated.
 type NotYet struct{ Reason string }

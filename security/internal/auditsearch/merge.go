@@ -87,7 +87,7 @@ func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 		err = json.Unmarshal(a.Body, &answer)
 	}
 	switch refusal, refused := errors.AsType[*peer.Refusal](err); {
-	case refused && strings.HasPrefix(refusal.Reason, "unknown topic"):
+	case refused && strings.HasPrefix(refusal.Reason, peer.UnknownTopic):
 		return audit.Found{}, is(AuditOlder, "runs an older release, whose audit log cannot be searched from here: upgrade it, or read its files")
 	case err != nil:
 		cause := strings.TrimPrefix(err.Error(), peer.ErrUnreached.Error()+": ")
