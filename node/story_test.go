@@ -22,6 +22,8 @@ import (
 
 func TestMain(m *testing.M) {
 	_ = flag.Set("test.parallel", "8") // the stories mostly wait; -parallel overrides it
+	// With so many clusters in one process, a round with the leader can take over a second.
+	nodetest.Defaults = append(nodetest.Defaults, "auth.timeout=15s")
 	m.Run()
 }
 

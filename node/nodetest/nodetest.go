@@ -63,13 +63,12 @@ type Options struct {
 // almost a second, and each node makes several.
 const cheapPasswords = "xpack.security.authc.password_hashing.algorithm=bcrypt4"
 
-// patientChecks keeps a busy machine from failing tests: many clusters share the process, so a
-// round with the leader can take longer than the default allows.
-const patientChecks = "auth.timeout=15s"
+// Defaults are settings of every cluster, name=value. Only TestMain may add to them.
+var Defaults = []string{cheapPasswords}
 
-// settings are the test's settings, and those of this package that the test does not set.
+// settings are the test's settings, and the Defaults that it does not override.
 func (o Options) settings() []string {
-	return append(slices.DeleteFunc([]string{cheapPasswords, patientChecks}, o.overrides), o.Settings...)
+	return append(slices.DeleteFunc(slices.Clone(Defaults), o.overrides), o.Settings...)
 }
 
 // overrides reports whether the test has its own value for a setting, name=value.

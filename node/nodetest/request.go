@@ -85,7 +85,7 @@ func (n *Node) Try(method, path, body string, options ...Option) (Answer, error)
 func (n *Node) Do(method, path, body string, options ...Option) Answer {
 	n.c.t.Helper()
 	for deadline := time.Now().Add(Patience); ; {
-		again := n.c.opts.overrides(patientChecks) && n.c.whole() && time.Now().Before(deadline)
+		again := n.c.opts.overrides("auth.timeout") && n.c.whole() && time.Now().Before(deadline)
 		a, err := n.Try(method, path, body, options...)
 		if err != nil {
 			n.c.t.Fatalf("%s %s at %s: %v", method, path, n.Name, err)
