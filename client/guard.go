@@ -235,7 +235,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	if s != nil && s.keep(y, asked) {
 		s.cache(y, key)
 	}
-	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, asked, struct{}{}
+	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, g.now(), struct{}{}
 	g.status.Asked++
 	return y, nil
 }
