@@ -29,6 +29,7 @@ type session struct {
 	wallUntil time.Time
 	renewed   time.Duration // when the latest lease arrived
 	sequence  uint64        // of the latest recall
+	answered  bool          // a renewal has been, with or without a lease
 
 	public       *yes // for requests without a caller
 	byCredential map[credentialKey]*yes
@@ -185,6 +186,7 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 			s.drop(y)
 		}
 	}
+	s.answered = true
 	length := time.Duration(r.Lease) * time.Millisecond
 	s.sequence, s.until, s.wallUntil = r.Sequence, asked+length, wallAsked.Round(0).Add(length)
 	if now < s.until {

@@ -85,9 +85,11 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	req.Header.Set("Content-Type", "application/json")
 	repeatable(req)
 	if message.End {
-		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked
+		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked or gone
 	}
-	if req, err = c.authenticated(req); err != nil {
+	if authenticated, err := c.authenticated(req); err == nil {
+		req = authenticated
+	} else if !message.End {
 		return r, err
 	}
 	a := c.try(ctx, node, req)

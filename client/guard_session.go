@@ -3,7 +3,9 @@ package client
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"strings"
 	"time"
 )
 
@@ -27,13 +29,15 @@ func separate(transport http.RoundTripper) http.RoundTripper {
 func (g *Guard) borrow(ctx context.Context) {
 	c := g.checker.client
 	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
-	var failures []error // since the last session
+	var failures []error // since the last renewal
 	for node := 0; ctx.Err() == nil; {
 		s, err := g.openSession(ctx, node)
 		if err == nil {
-			failures = nil
 			err = g.keepLease(ctx, s)
 			g.endSession(s, err == nil || ctx.Err() != nil)
+			if s.answered {
+				failures = nil
+			}
 		}
 		if err == nil && s.renewed == 0 { // a proxy may send each request to a different node
 			pause(ctx)
@@ -72,6 +76,9 @@ func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
 	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name})
+	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
+		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", g.lender.nodes[node])
+	}
 	if err != nil {
 		return nil, err
 	}

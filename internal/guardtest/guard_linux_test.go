@@ -79,14 +79,21 @@ func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nod
 
 func startGuardWith(t *testing.T, c *nodetest.Cluster, service string, config client.Config) *guarded {
 	t.Helper()
-	g := &guarded{t: t, c: c}
 	config.Token = client.Static(accountToken(t, c, service, fmt.Sprint("guard", guardTokens.Add(1))))
 	cluster, err := client.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
+	g := guardWith(t, c, cluster, service)
+	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
+	return g
+}
+
+// guardWith does not wait for a session.
+func guardWith(t *testing.T, c *nodetest.Cluster, cluster *client.Client, service string) *guarded {
+	t.Helper()
 	over := make(chan struct{})
-	g.Guard, err = cluster.Guard(service, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	guard, err := cluster.Guard(service, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		caller, _ := client.CallerFrom(r.Context())
 		fmt.Fprintln(w, caller.Name)
 		Service(over).ServeHTTP(w, r)
@@ -94,14 +101,13 @@ func startGuardWith(t *testing.T, c *nodetest.Cluster, service string, config cl
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewServer(g)
-	g.Site = Site{t, server.URL}
+	server := httptest.NewServer(guard)
+	g := &guarded{Guard: guard, t: t, c: c, Site: Site{t, server.URL}}
 	t.Cleanup(func() {
 		close(over)
 		server.Close()
 		g.Close()
 	})
-	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
 	return g
 }
 
