@@ -32,6 +32,7 @@ type shop struct {
 	node            *process
 	url, upstream   string
 	web, guardToken string
+	variables       []string // more for the environment
 }
 
 func newShop(t *testing.T) *shop {
@@ -63,7 +64,7 @@ func (s *shop) jeton(args ...string) string {
 
 // environment is that of an administrator's terminal.
 func (s *shop) environment(more ...string) []string {
-	return append(more, "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword)
+	return append(slices.Concat(more, s.variables), "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword)
 }
 
 // orders is the upstream. Below /echo it returns the body while it arrives, and else describes the request.
@@ -360,7 +361,8 @@ func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	g := s.guard()
+	file := filepath.Join(t.TempDir(), "access.log")
+	g := s.guard("--access-log", file)
 	honest, stolen := g.webSocket(s.web), g.webSocket(s.jeton("token", "create", "shop/web", "stolen"))
 	if err := g.cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
@@ -378,6 +380,9 @@ func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 	_ = honest.out.Close()
 	if <-g.gone; g.cmd.ProcessState.ExitCode() != exitOK {
 		t.Errorf("the guard ended with %s", g.cmd.ProcessState)
+	}
+	if log := readFile(t, file); strings.Count(log, `"status":101`) != 2 {
+		t.Errorf("the access log lacks a stream:\n%s", log)
 	}
 }
 

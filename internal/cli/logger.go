@@ -28,7 +28,7 @@ func (p *Program) ServerLogger(level slog.Level, format string) *slog.Logger {
 	}
 	output := newLogOutput(p.Stderr, func(dropped int) []byte {
 		var line bytes.Buffer
-		NewLogger(&line, level, format).Error("log lines are missing here: standard error was blocked", "dropped", dropped)
+		NewLogger(&line, level, format).Error("log lines are missing here: the output was blocked", "dropped", dropped)
 		return line.Bytes()
 	})
 	p.Stderr = output

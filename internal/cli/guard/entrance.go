@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"sync/atomic"
 	"time"
 
 	"jeton/internal/cli"
@@ -17,10 +18,11 @@ type entrance struct {
 	guard     http.Handler
 	strangers *connlimit.Limiter
 	accessLog *slog.Logger // nil without --access-log
+	unlogged  atomic.Int64 // requests whose line is still to come
 }
 
 func newEntrance(guard http.Handler, accessLog *slog.Logger) *entrance {
-	return &entrance{guard, connlimit.New(maxStrangers), accessLog}
+	return &entrance{guard: guard, strangers: connlimit.New(maxStrangers), accessLog: accessLog}
 }
 
 // ServeHTTP implements http.Handler.
@@ -41,6 +43,8 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	aborted := true // an aborted request ends with a panic
 	if start := time.Now(); e.accessLog != nil {
+		e.unlogged.Add(1)
+		defer e.unlogged.Add(-1)
 		defer func() {
 			e.accessLog.Info("request", "caller", x.caller, "address", r.RemoteAddr, "method", r.Method, "path", r.URL.EscapedPath(),
 				"status", x.status, "aborted", aborted, "duration_ms", float64(time.Since(start).Microseconds())/1000)
@@ -62,11 +66,14 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 type exchangeKey struct{}
 
+func exchangeOf(r *http.Request) *exchange { return r.Context().Value(exchangeKey{}).(*exchange) }
+
 // exchange is a ResponseWriter that records what became of its request.
 type exchange struct {
 	http.ResponseWriter
 	conn    *conn
 	place   *connlimit.Place // nil with HTTP/1
+	upload  *upload          // nil unless a chunked body goes to the upstream
 	caller  string
 	status  int
 	hasBody bool
@@ -86,6 +93,9 @@ func (x *exchange) admitted(caller string) {
 // WriteHeader implements http.ResponseWriter.
 func (x *exchange) WriteHeader(status int) {
 	x.status = status
+	if x.upload != nil && status >= http.StatusOK && !x.upload.complete.Load() {
+		x.Header().Set("Connection", "close") // the rest of the body may never be read
+	}
 	x.ResponseWriter.WriteHeader(status)
 }
 

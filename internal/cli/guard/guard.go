@@ -67,7 +67,7 @@ After SIGINT or SIGTERM, open requests have ten seconds to finish.`,
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
 	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
-	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service (default: the upstream of its record)")
+	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service (default: the upstream of its record); SSL_CERT_FILE can name its CA")
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
 	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
@@ -90,6 +90,17 @@ func (a *address) Set(value string) error {
 	}
 	*a = address(value)
 	return nil
+}
+
+// accepts reports whether a connection from this process has arrived at the address.
+func (a *address) accepts(c net.Conn) bool {
+	from, to := c.LocalAddr().(*net.TCPAddr), c.RemoteAddr().(*net.TCPAddr)
+	own, err := net.ResolveTCPAddr("tcp", string(*a))
+	if err != nil || own.Port != to.Port {
+		return false
+	}
+	everywhere := own.IP == nil || own.IP.IsUnspecified()
+	return own.IP.Equal(to.IP) || everywhere && (to.IP.IsLoopback() || to.IP.Equal(from.IP))
 }
 
 // parseUpstream does not repeat the URL in its error, because it may contain a password.

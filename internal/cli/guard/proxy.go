@@ -1,6 +1,11 @@
 package guard
 
 import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -18,14 +23,16 @@ import (
 // proxy is the handler behind the Guard. It passes requests on to the upstream.
 type proxy struct {
 	upstream    atomic.Pointer[url.URL] // nil until it is known
+	own         address
 	plain, grpc *http.Transport
 	reverse     httputil.ReverseProxy
 	log         *slog.Logger
 	logged      atomic.Int64 // the Unix second of the last log line
 }
 
-func newProxy(log *slog.Logger) *proxy {
-	p := &proxy{log: log, plain: newTransport(), grpc: newTransport()}
+func newProxy(own address, log *slog.Logger) *proxy {
+	p := &proxy{own: own, log: log}
+	p.plain, p.grpc = p.newTransport(), p.newTransport()
 	p.plain.Protocols.SetHTTP1(true)
 	p.grpc.Protocols.SetUnencryptedHTTP2(true)
 	p.reverse = httputil.ReverseProxy{
@@ -36,18 +43,28 @@ func newProxy(log *slog.Logger) *proxy {
 }
 
 // newTransport ignores the environment's proxy, which would see and could forge the caller's identity.
-func newTransport() *http.Transport {
+func (p *proxy) newTransport() *http.Transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	return &http.Transport{
 		Protocols:           protocols,
-		DialContext:         (&net.Dialer{Timeout: 10 * time.Second}).DialContext,
+		DialContext:         p.dial,
 		TLSHandshakeTimeout: 10 * time.Second,
 		MaxIdleConnsPerHost: 256,
 		IdleConnTimeout:     90 * time.Second,
 		DisableCompression:  true,
 		HTTP2:               &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10}, // for a client that reads slowly
 	}
+}
+
+// dial refuses the guard's own address, which a service's record has if a gateway stands in front.
+func (p *proxy) dial(ctx context.Context, network, upstream string) (net.Conn, error) {
+	c, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, network, upstream)
+	if err == nil && p.own.accepts(c) {
+		_ = c.Close()
+		return nil, errors.New("the upstream is the guard's own address: give that of the service with --upstream")
+	}
+	return c, err
 }
 
 // setUpstream keeps the previous upstream if text is empty.
@@ -64,8 +81,9 @@ func (p *proxy) setUpstream(text string) error {
 
 // ServeHTTP implements http.Handler.
 func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	x := exchangeOf(r)
 	if caller, ok := client.CallerFrom(r.Context()); ok {
-		r.Context().Value(exchangeKey{}).(*exchange).admitted(caller.Name)
+		x.admitted(caller.Name)
 	}
 	if p.upstream.Load() == nil {
 		http.Error(w, "the guard is starting", http.StatusServiceUnavailable)
@@ -79,10 +97,31 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if duplex {
 		_ = http.NewResponseController(w).EnableFullDuplex()
 	}
+	if r.ProtoMajor == 1 && r.ContentLength < 0 {
+		x.upload = &upload{ReadCloser: r.Body}
+		r.Body = x.upload
+	}
 	p.reverse.ServeHTTP(w, r)
-	if duplex {
+	if duplex && x.upload == nil {
 		_ = r.Body.Close() // an unread body would break the connection's next request
 	}
+}
+
+// upload is a chunked request body, which its caller may keep open until the response has ended.
+type upload struct {
+	io.ReadCloser
+	complete, broken atomic.Bool
+}
+
+// Read implements io.Reader.
+func (u *upload) Read(p []byte) (int, error) {
+	n, err := u.ReadCloser.Read(p)
+	if errors.Is(err, io.EOF) {
+		u.complete.Store(true)
+	} else if err != nil {
+		u.broken.Store(true)
+	}
+	return n, err
 }
 
 // canForward reports whether rewrite can pass the path on as it has arrived.
@@ -121,14 +160,21 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	response, err := p.plain.RoundTrip(r)
 	if err == nil && response.StatusCode == http.StatusSwitchingProtocols { // is sent without WriteHeader
-		r.Context().Value(exchangeKey{}).(*exchange).status = response.StatusCode
+		exchangeOf(r).status = response.StatusCode
 	}
 	return response, err
 }
 
 func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
+	if body := exchangeOf(r).upload; body != nil && body.broken.Load() {
+		http.Error(w, "the request's body is malformed", http.StatusBadRequest)
+		return
+	}
+	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+		err = fmt.Errorf("%w; name the upstream's CA in SSL_CERT_FILE, because --cacert is only for the nodes", err)
+	}
 	if now := time.Now().Unix(); r.Context().Err() == nil && p.logged.Swap(now) != now {
-		p.log.Error("the upstream does not respond, responding with 502", "upstream", p.upstream.Load().String(), "error", err)
+		p.log.Error("no response from the upstream, responding with 502", "upstream", p.upstream.Load().String(), "error", err)
 	}
 	http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
 }

@@ -26,9 +26,10 @@ const (
 // process is a running guard.
 type process struct {
 	options
-	log   *slog.Logger
-	guard *client.Guard
-	proxy *proxy
+	log      *slog.Logger
+	entrance *entrance
+	guard    *client.Guard
+	proxy    *proxy
 
 	started  atomic.Bool // a node has accepted the guard once, and the upstream is known
 	stopping atomic.Bool
@@ -38,7 +39,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	ctx, restoreSignals := cli.UntilSignal(ctx)
 	defer restoreSignals()
 	g := &process{options: o, log: p.ServerLogger(slog.LevelInfo, "")}
-	g.proxy = newProxy(g.log)
+	g.proxy = newProxy(o.listen, g.log)
 	if err := g.proxy.setUpstream(o.upstream); err != nil {
 		return err
 	}
@@ -52,7 +53,8 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 		return err
 	}
 	defer closeLog()
-	server, scheme := newServer(newEntrance(g.guard, accessLog), g.log), "http://"
+	g.entrance = newEntrance(g.guard, accessLog)
+	server, scheme := newServer(g.entrance, g.log), "http://"
 	if o.tlsCert != "" {
 		var stop func()
 		if server.TLSConfig, stop, err = followCertificate(o.tlsCert, o.tlsKey, g.log); err != nil {
@@ -78,6 +80,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	}
 	restoreSignals() // so that a second signal ends the process
 	g.drain(server)
+	g.abortRest()
 	return nil
 }
 
@@ -147,6 +150,15 @@ func (g *process) drain(server *http.Server) {
 	defer cancel()
 	_ = server.Shutdown(ctx) // does not wait for WebSockets
 	for g.guard.Status().Open > 0 && cli.Pause(ctx, pollEvery) {
+	}
+}
+
+// abortRest ends the requests that have outlasted the drain, and waits briefly for their lines in the access log.
+func (g *process) abortRest() {
+	g.guard.Close()
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	for g.entrance.unlogged.Load() > 0 && cli.Pause(ctx, pollEvery) {
 	}
 }
 

@@ -1,0 +1,81 @@
+package main
+
+import (
+	"bufio"
+	"encoding/pem"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"jeton/internal/testkit"
+)
+
+func TestAGuardCompletesAResponseWhileTheCallerStillUploads(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	picky := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_ = http.NewResponseController(w).EnableFullDuplex()
+		_, _ = bufio.NewReader(r.Body).ReadString('\n')
+		http.Error(w, "a bad line", http.StatusUnprocessableEntity)
+	}))
+	t.Cleanup(picky.Close)
+	for upstream, want := range map[string]int{picky.URL: http.StatusUnprocessableEntity, "http://" + testkit.FreeAddress(t): http.StatusBadGateway} {
+		w := s.guard("--upstream", upstream).dial()
+		fmt.Fprintf(w, "POST / HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer %s\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nx\n\r\n", s.web)
+		response, err := http.ReadResponse(w.in, nil)
+		if err != nil {
+			t.Fatalf("no response with status %d: %v", want, err)
+		}
+		if _, err := io.ReadAll(response.Body); err != nil || response.StatusCode != want {
+			t.Errorf("status %d, want %d; its body ends with %v", response.StatusCode, want, err)
+		}
+		_ = response.Body.Close()
+	}
+}
+
+func TestAGuardKeepsTheConnectionOfAnUploadAndBlamesABrokenOneOnItsCaller(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	w := s.guard().dial()
+	for range 2 {
+		if status, _ := w.ask(t, "POST /", s.web, "Transfer-Encoding: chunked\n\n1\nx\n0\n"); status != http.StatusOK {
+			t.Errorf("a complete upload: %d", status)
+		}
+	}
+	if status, _ := w.ask(t, "POST /", s.web, "Transfer-Encoding: chunked\n\nzz"); status != http.StatusBadRequest {
+		t.Errorf("a malformed chunk: %d", status)
+	}
+}
+
+// The record names the guard if a gateway stands in front of it.
+func TestAGuardDoesNotFollowItsRecordToItself(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	g := s.guard()
+	s.jeton("service", "create", "shop/orders", "--replace", "--upstream", "http://"+strings.Replace(g.address, "127.0.0.1", "localhost", 1))
+	answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
+	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.logged("the guard's own address: give that of the service with --upstream") })
+}
+
+func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only on Linux does SSL_CERT_FILE name the CAs")
+	}
+	t.Parallel()
+	s := newShop(t)
+	secure := httptest.NewTLSServer(http.HandlerFunc(orders))
+	t.Cleanup(secure.Close)
+	g := s.guard("--upstream", secure.URL)
+	answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
+	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.logged("name the upstream's CA in SSL_CERT_FILE") })
+
+	ca := filepath.Join(t.TempDir(), "ca.pem")
+	writeFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})))
+	s.variables = []string{"SSL_CERT_FILE=" + ca}
+	answers(t, "http://"+s.guard("--upstream", secure.URL).address, s.web, http.StatusOK, "Remote-User: shop/web")
+}
