@@ -29,7 +29,7 @@ type session struct {
 	wallUntil time.Time
 	renewed   time.Duration // when the latest lease arrived
 	sequence  uint64        // of the latest recall
-	answered  bool          // a renewal has been, with or without a lease
+	answered  bool          // the node has answered a renewal, with or without a lease
 
 	public       *yes // for requests without a caller
 	byCredential map[credentialKey]*yes
