@@ -252,13 +252,16 @@ var ServiceKind = Kind{"service", "/_jeton/service/:namespace/:name"}
 type Service struct {
 	Name string // NAMESPACE/NAME
 
-	Description string          // What the service is for.
-	URL         string          // Where callers reach it. This is also its OAuth audience.
-	Upstream    string          // Where a gateway sends the requests that may pass.
-	Mode        string          // observe refuses nobody, and records whom enforce would refuse.
-	ForwardKeys bool            // Passes imported keys, and values that Jeton does not know, on to the service.
-	Public      []string        // Paths that need no credential.
-	Allow       map[string]Rule // The rules, by their names. A request passes if one of them admits it.
+	Description   string          // What the service is for.
+	URL           string          // Where callers reach it. This is also its OAuth audience.
+	Upstream      string          // Where a gateway sends the requests that may pass.
+	Mode          string          // observe refuses nobody, and records whom enforce would refuse.
+	ForwardKeys   bool            // Passes imported keys, and values that Jeton does not know, on to the service.
+	TokenHeader   string          // The only header that holds the credential, such as X-API-Key. The service then gets the caller's own Authorization.
+	Challenge     string          // With basic, a 401 offers only Basic, which clients such as git need.
+	CORSPreflight bool            // Lets the preflight requests of browsers pass without an identity.
+	Public        []string        // Paths that need no credential.
+	Allow         map[string]Rule // The rules, by their names. A request passes if one of them admits it.
 
 	// Other has the fields of a newer release, so that putting the record back loses none.
 	Other Fields `json:",omitempty"`
@@ -270,21 +273,24 @@ type Service struct {
 
 type wireService struct {
 	names
-	Description string          `json:"description,omitzero"`
-	Url         string          `json:"url,omitzero"`
-	Upstream    string          `json:"upstream,omitzero"`
-	Mode        string          `json:"mode,omitzero"`
-	ForwardKeys bool            `json:"forward_keys,omitzero"`
-	Public      []string        `json:"public,omitzero"`
-	Allow       map[string]Rule `json:"allow,omitzero"`
-	Creation    millis          `json:"creation,omitzero"`
-	Creator     wireCreator     `json:"creator,omitzero"`
+	Description   string          `json:"description,omitzero"`
+	Url           string          `json:"url,omitzero"`
+	Upstream      string          `json:"upstream,omitzero"`
+	Mode          string          `json:"mode,omitzero"`
+	ForwardKeys   bool            `json:"forward_keys,omitzero"`
+	TokenHeader   string          `json:"token_header,omitzero"`
+	Challenge     string          `json:"challenge,omitzero"`
+	CorsPreflight bool            `json:"cors_preflight,omitzero"`
+	Public        []string        `json:"public,omitzero"`
+	Allow         map[string]Rule `json:"allow,omitzero"`
+	Creation      millis          `json:"creation,omitzero"`
+	Creator       wireCreator     `json:"creator,omitzero"`
 }
 
 func (w wireService) record(key string, other Fields) Service {
 	return Service{
 		Name: cmp.Or(key, w.Name), Other: other,
-		Description: w.Description, URL: w.Url, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, Public: w.Public, Allow: w.Allow,
+		Description: w.Description, URL: w.Url, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, TokenHeader: w.TokenHeader, Challenge: w.Challenge, CORSPreflight: w.CorsPreflight, Public: w.Public, Allow: w.Allow,
 		Created: w.Creation.time(), CreatedBy: w.Creator.author(),
 	}
 }
@@ -302,7 +308,7 @@ func (c *Client) Services(ctx context.Context) iter.Seq2[Service, error] {
 // PutService creates the service, or replaces all of its settings, and reports whether it is new. Show
 // the warnings to a person.
 func (c *Client) PutService(ctx context.Context, v Service) (created bool, warnings []string, err error) {
-	settings := wireService{Description: v.Description, Url: v.URL, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, Public: v.Public, Allow: v.Allow}
+	settings := wireService{Description: v.Description, Url: v.URL, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, TokenHeader: v.TokenHeader, Challenge: v.Challenge, CorsPreflight: v.CORSPreflight, Public: v.Public, Allow: v.Allow}
 	result, err := putTyped(ctx, c, ServiceKind, v.Name, settings, v.Other)
 	return result.Created, result.Warnings, err
 }

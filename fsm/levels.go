@@ -10,7 +10,7 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 4
+const Level = 5
 
 // LimitsLevel is the feature level that PutIssuer.Limit needs.
 const LimitsLevel = 4

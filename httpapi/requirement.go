@@ -20,6 +20,8 @@ type statedRequirement struct {
 	// service, if not "", decides by its rules about the caller's request.
 	service string
 	request service.Request
+	// tokenHeader is the service's token_header, as the gateway knows it.
+	tokenHeader string
 }
 
 const gatewayBasicChallenge = `Basic realm="security", charset="UTF-8"`
@@ -96,6 +98,8 @@ func parseRequirement(text string) (statedRequirement, error) {
 			want.basicOnly = true
 		case requirement.Service:
 			want.service = p.Value
+		case requirement.TokenHeader:
+			want.tokenHeader = p.Value
 		case requirement.Audience:
 			want.Audience = p.Value
 		default:

@@ -72,6 +72,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
 	}
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
+	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
 	session, err := s.lender.Open(guard, terms)
 	if errors.Is(err, lending.ErrRefused) {
 		err = &NotReadyError{Reason: err.Error() + "; use another node"}
@@ -87,7 +88,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 func (t guardTerms) describe(p *policy) *lending.Terms {
 	terms := &lending.Terms{
 		URL: p.URL, Upstream: p.Upstream, Issuer: t.issuer, ForwardKeys: p.ForwardKeys, Observed: p.observes(),
-		Public: segments(p.Public), Grace: t.grace.Milliseconds(),
+		TokenHeader: p.TokenHeader, Preflight: p.CORSPreflight, Public: segments(p.Public), Grace: t.grace.Milliseconds(),
 	}
 	for rule := range p.Rules() {
 		terms.Rules = append(terms.Rules, lending.Rule{Methods: rule.Methods, Paths: segments(rule.Paths)})
@@ -134,7 +135,8 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		judgedIn = state
 		for i, open := range r.Requests {
-			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: service.Request{Method: open.Method, Target: open.Target}}, callers[i])
+			request := service.Request{Method: open.Method, Target: open.Target, Overrides: open.Overrides, Preflight: open.Preflight}
+			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: request}, callers[i])
 		}
 		return !slices.Contains(passes, false), nil
 	})

@@ -64,7 +64,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "internal/openapi", "security/service", "internal/resource", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust", "internal/lending"},
+		ours:    []string{"httpapi/response", "internal/headers", "internal/openapi", "security/service", "internal/resource", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -244,8 +244,11 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security/service",
-		ours:    []string{"security/account", "security/token", "internal/wildcard"},
+		ours:    []string{"security/account", "security/token", "internal/headers", "internal/wildcard"},
 		foreign: []string{"golang.org/x/text/unicode/norm"},
+	},
+	{
+		pkg: "internal/headers",
 	},
 	{
 		pkg:     "internal/openapi",
@@ -296,7 +299,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/gateway",
-		ours: []string{"internal/requirement"},
+		ours: []string{"internal/headers", "internal/requirement"},
 	},
 	{
 		pkg: "internal/requirement",

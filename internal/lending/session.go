@@ -14,6 +14,8 @@ type Guard struct {
 	Service string `json:"service"` // also the name of its account
 	Name    string `json:"name"`    // as the guard states it
 	Address string `json:"address"`
+	// Outdated guards do not know every key of their service, so they must not decide by themselves.
+	Outdated bool `json:"outdated,omitempty"`
 }
 
 // session is the connection of one guard to this node, across many requests.
@@ -169,6 +171,8 @@ func (l *Lender[S]) offer(s *session[S], r Request, arrived time.Duration) (unti
 	state := l.cfg.State()
 	l.sweep(state)
 	switch {
+	case s.Outdated:
+		return 0, "the service has keys that this guard's release does not know: upgrade the guard"
 	case r.NoClock:
 		return 0, "the guard has no clock that runs while its machine sleeps"
 	case l.penalties.left(s.Service, now) > 0:

@@ -8,6 +8,9 @@ type Request struct {
 	Session string `json:"session"` // "" opens one
 	Name    string `json:"name"`    // of the guard, when it opens a session
 	NoClock bool   `json:"no_clock"`
+	// Level is the newest feature level whose keys of a service the guard knows. The first guards, which
+	// know level 4, state none.
+	Level int `json:"level"`
 	// Confirmed is the Sequence of the latest response whose loans the guard has dropped.
 	Confirmed uint64 `json:"confirmed"`
 	// Released are other loans that the guard has dropped.
@@ -38,6 +41,8 @@ type Terms struct {
 	Upstream    string     `json:"upstream,omitempty"`
 	Issuer      string     `json:"issuer,omitempty"`
 	ForwardKeys bool       `json:"forward_keys,omitempty"`
+	TokenHeader string     `json:"token_header,omitempty"`
+	Preflight   bool       `json:"cors_preflight,omitempty"`
 	Observed    bool       `json:"observed,omitempty"`
 	Public      [][]string `json:"public,omitempty"` // each path as its decoded segments
 	Rules       []Rule     `json:"rules,omitempty"`
@@ -82,6 +87,9 @@ type OpenRequest struct {
 	Basis  string `json:"basis"`
 	Method string `json:"method"`
 	Target string `json:"target"`
+	// Overrides has the other methods that the request names, separated by commas.
+	Overrides string `json:"overrides"`
+	Preflight bool   `json:"preflight"`
 }
 
 // Rechecked answers a Recheck, with nil for each request that must be closed.

@@ -15,10 +15,12 @@ const (
 	Account   = "account"
 	Role      = "role"
 	Privilege = "privilege"
-	Service   = "service"   // its rules decide, so only Challenge may accompany it
+	Service   = "service"   // its rules decide, so only Challenge and TokenHeader may accompany it
 	Audience  = "audience"  // the service behind the gateway
 	Users     = "users"     // true also admits users
 	Challenge = "challenge" // basic makes a 401 offer only Basic
+	// TokenHeader says that the gateway knows the service's token_header, and withholds that header.
+	TokenHeader = "token_header"
 )
 
 // Requirement is a list of parameters, all of which must hold.
@@ -62,8 +64,11 @@ func Parse(query string) (Requirement, error) {
 	if !slices.ContainsFunc(r, Parameter.IsCondition) {
 		return nil, ErrNoCondition
 	}
-	if r.Has(Service) && slices.ContainsFunc(r, func(p Parameter) bool { return p.Name != Service && p.Name != Challenge }) {
+	if r.Has(Service) && slices.ContainsFunc(r, func(p Parameter) bool { return p.Name != Service && p.Name != Challenge && p.Name != TokenHeader }) {
 		return nil, &Error{Service, "names a service, whose rules decide alone: leave out the other conditions"}
+	}
+	if r.Has(TokenHeader) && !r.Has(Service) {
+		return nil, &Error{TokenHeader, "is token_header, which is only for a service"}
 	}
 	return r, nil
 }
@@ -93,6 +98,10 @@ func (p Parameter) invalidAfter(earlier Requirement) string {
 	case Challenge:
 		if p.Value != "basic" {
 			return "must be challenge=basic"
+		}
+	case TokenHeader:
+		if p.Value == "" {
+			return "must have the form token_header=HEADER"
 		}
 	default:
 		return "must begin with service=, account=, role=, privilege=, audience=, users= or challenge="

@@ -19,6 +19,14 @@ var Services = &Kind{
 			Label: "Mode", Hint: "With observe, every request passes, and refusals are only counted"},
 		{Key: "forward_keys", Type: Bool, AdminOnly: true, Help: "Passes imported keys, and values that Jeton does not know, on to the service.",
 			Label: "Forward old keys", Hint: "The service gets imported keys, and values that Jeton does not know"},
+		{Key: "token_header", Type: Word, Level: 5, AdminOnly: true, Help: "The only header that holds the credential, such as `X-API-Key`. The service then gets the caller's own `Authorization`.",
+			Usage: "the only `header` that holds the credential, such as X-API-Key; the service then gets the caller's own Authorization",
+			Label: "Token header", Hint: "The only header with the credential, such as X-API-Key. The service then gets the caller's own Authorization"},
+		{Key: "challenge", Type: Word, Level: 5, Help: "With `basic`, a 401 offers only Basic, which clients such as git need.",
+			Usage: "with basic as the `scheme`, a 401 offers only Basic, which clients such as git need",
+			Label: "Challenge", Hint: "Write basic for clients that send the token as a password, such as git"},
+		{Key: "cors_preflight", Type: Bool, Level: 5, Help: "Lets the preflight requests of browsers pass without an identity.",
+			Label: "CORS preflights", Hint: "The preflight requests of browsers pass without an identity"},
 		{Key: "public", Type: Names, Help: "Paths that need no credential.",
 			Label: "Public paths", Hint: "They need no credential, such as /healthz"},
 		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.",
@@ -32,6 +40,7 @@ var Services = &Kind{
 	Examples: [2]string{
 		`{"allow": {"web": {"accounts": ["shop/web"]}}}`,
 		`{"description": "Takes orders", "mode": "observe", "public": ["/healthz"],
+		  "challenge": "basic", "cors_preflight": true,
 		  "allow": {"reports": {"accounts": ["billing/*"], "methods": ["GET"], "paths": ["/orders/*/invoice"]}}}`,
 	},
 }

@@ -91,7 +91,8 @@ func TestEveryKindHasTwoValidExamplesThatDiffer(t *testing.T) {
 		}
 		later, _ := kind.Since(kind.Level+1, examples[1])
 		for _, f := range kind.Fields {
-			if f.Level > kind.Level && later[f.Key] == nil {
+			// A team must be able to put the examples.
+			if f.Level > kind.Level && !f.AdminOnly && later[f.Key] == nil {
 				t.Errorf("set the new field %s in the second example of %s, so that the conformance test covers it", f.Key, kind.Plural())
 			}
 		}

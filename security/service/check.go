@@ -12,6 +12,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"jeton/internal/headers"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -47,11 +48,27 @@ func (s Service) CheckForm(string) (faults []string) {
 	if u, ok := parseURL(s.Upstream); s.Upstream != "" && (!ok || strings.TrimSuffix(u.Path, "/") != "") {
 		faults = append(faults, "[upstream] must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
 	}
+	faults = append(faults, s.checkCredential()...)
 	faults = append(faults, checkValues("[public]", s.Public, checkPath)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		faults = append(faults, s.Allow[name].check(name)...)
 	}
 	return faults[:min(len(faults), maxFaults)]
+}
+
+// checkCredential checks the keys that say how callers send their credential. It does not repeat their
+// values, because somebody may have pasted a token.
+func (s Service) checkCredential() (faults []string) {
+	switch {
+	case strings.EqualFold(s.TokenHeader, "Authorization"):
+		faults = append(faults, "[token_header] cannot be Authorization; leave the key out, and callers can use that header")
+	case s.TokenHeader != "" && !headers.CanHoldToken(s.TokenHeader):
+		faults = append(faults, "[token_header] must be one header name of letters, digits and hyphens that HTTP, proxies and Jeton do not use, such as X-API-Key")
+	}
+	if s.Challenge != "" && s.Challenge != "basic" {
+		faults = append(faults, "[challenge] must be basic; leave the key out for Bearer")
+	}
+	return faults
 }
 
 func (r Rule) check(name string) (faults []string) {

@@ -50,6 +50,12 @@ type Caller struct {
 type Request struct {
 	Method string
 	Target string // the path and the query, as the client sent them
+	// Overrides has the methods that the request's headers name in place of Method, separated by commas.
+	Overrides string
+	// Rerouted is set if a header that changes the path would reach the service.
+	Rerouted bool
+	// Preflight is set if the request has the method and the headers of a CORS preflight.
+	Preflight bool
 }
 
 // IsPublic reports whether the request needs no credential.

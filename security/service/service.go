@@ -12,6 +12,13 @@ type Service struct {
 	Mode     string `json:"mode"` // Enforce or Observe
 	// ForwardKeys passes imported keys, and values that Jeton does not know, on to the service.
 	ForwardKeys bool `json:"forward_keys"`
+	// TokenHeader, if set, is the only header that holds the credential. The service then gets the
+	// caller's own Authorization.
+	TokenHeader string `json:"token_header,omitempty"`
+	// Challenge is "basic" if a 401 offers Basic instead of Bearer.
+	Challenge string `json:"challenge,omitempty"`
+	// CORSPreflight lets preflight requests pass without an identity.
+	CORSPreflight bool `json:"cors_preflight,omitempty"`
 	// Public has the paths that need no credential.
 	Public []string `json:"public,omitempty"`
 	// Allow has the rules by their names. A request passes if one of them admits it.

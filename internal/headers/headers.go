@@ -1,0 +1,61 @@
+// Package headers knows the request headers that matter to a check: those that make a service run a
+// different path or method from the one in the request line, and those that cannot hold a credential.
+// Package client has a copy of the lists, because it imports nothing.
+package headers
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// Path lists the headers by which some server or framework replaces the path, or a prefix of it.
+var Path = slices.Concat(wholePath, []string{
+	"Script-Name", "Path-Info", // gunicorn, as SCRIPT_NAME and PATH_INFO
+	"X-Script-Name",                               // WSGI middleware
+	"X-Forwarded-Prefix",                          // Spring, Werkzeug, Symfony, ASP.NET Core
+	"X-Forwarded-Path",                            // set by Kong for its upstreams
+	"X-Forwarded-Script-Name", "X-Traversal-Path", // Plack
+	"X-Vhm-Root",                      // Pyramid, Zope
+	"X-Matched-Path", "X-Invoke-Path", // Next.js
+	"X-Astro-Path",
+})
+
+// wholePath lists the headers in which a proxy repeats the request's target. Symfony and Zend route by
+// the first two.
+var wholePath = []string{"X-Original-Url", "X-Rewrite-Url", "X-Original-Uri", "X-Forwarded-Uri", "X-Envoy-Original-Path", "X-Replaced-Path"}
+
+// Method lists the headers by which some framework replaces the method.
+var Method = []string{"X-Http-Method-Override", "X-Http-Method", "X-Method-Override"}
+
+// Among reports whether a header has one of the names, in any spelling. CGI and its successors ignore
+// case, and read every character but a letter or a digit as a hyphen.
+func Among(names []string, header string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		return len(name) == len(header) && strings.EqualFold(name, strings.Map(hyphenate, header))
+	})
+}
+
+func hyphenate(r rune) rune {
+	if 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' {
+		return r
+	}
+	return '-'
+}
+
+var (
+	// portable excludes underscores and dots, because some gateways drop such headers.
+	portable = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,63}$`)
+	// reserved matches the headers that HTTP, browsers, proxies or Jeton set, act on or log.
+	reserved = regexp.MustCompile(`(?i)^(` +
+		`authorization|www-authenticate|(set-)?cookie|host|connection|upgrade|te|trailer|expect|keep-alive|transfer-encoding|http2-settings|` +
+		`accept|cache-control|pragma|range|date|location|server|status|vary|origin|referer|user-agent|via|forwarded|proxy|path|` +
+		`x-real-ip|x-request-id|x-opaque-id|traceparent|tracestate|baggage|` +
+		`(accept|access-control|content|grpc|if|proxy|sec|x-accel|x-elastic|x-envoy|x-forwarded|x-original)-.*|remote.*|.*jeton.*)$`)
+)
+
+// CanHoldToken reports whether every gateway can take a credential from a header of this name, and
+// remove it, without harm.
+func CanHoldToken(name string) bool {
+	return portable.MatchString(name) && !reserved.MatchString(name) && !Among(Path, name) && !Among(Method, name)
+}
