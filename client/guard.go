@@ -34,7 +34,8 @@ type GuardOptions struct {
 // and a revocation is acknowledged only after the Guard has forgotten the credential or lost its lease. It
 // then aborts the caller's open requests and hijacked connections, even if their handler ignores its
 // context. It also aborts them if it reaches no node for as long as the cluster setting auth.lease. Give the
-// server [ConnContext], so that an abort takes effect at once.
+// server [ConnContext], so that an abort takes effect at once. If no response has begun, the caller gets a 403
+// after a revocation, and otherwise a 500.
 //
 // Other requests get a 401 or a 403, or a 503 if no node decides within five seconds. As behind
 // [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom].
@@ -66,8 +67,8 @@ type GuardStatus struct {
 	Node string
 	// Lease reports whether it can decide by itself.
 	Lease bool
-	// Upstream is that of the service's record, once a node has accepted the Guard.
-	Upstream string
+	// URL and Upstream are those of the service's record, once a node has accepted the Guard.
+	URL, Upstream string
 
 	Cached int // credentials that it knows
 	Open   int // requests in progress
@@ -137,6 +138,9 @@ func (g *Guard) Status() GuardStatus {
 	defer g.mu.Unlock()
 	status := g.status
 	status.Open = len(g.open)
+	if t := g.terms; t != nil {
+		status.URL = t.URL
+	}
 	if s := g.session; s != nil {
 		status.Node, status.Lease, status.Cached = g.checker.client.nodes[s.node].String(), s.hasLease(g.now()), len(s.byCredential)
 	}
@@ -152,7 +156,7 @@ func (g *Guard) Close() {
 	defer g.mu.Unlock()
 	g.status.Err = errGuardClosed
 	for o := range g.open {
-		g.abort(o)
+		g.abort(o, accessUnconfirmed)
 	}
 }
 
@@ -163,7 +167,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
-	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel, http1: r.ProtoMajor == 1}}
+	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel, http1: r.ProtoMajor == 1, grpc: isGRPC(r)}}
 	key, single := credentialKeyOf(r.Header)
 	y, session := g.admit(o, r.Header, key, single)
 	if y == nil {
@@ -244,7 +248,7 @@ func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	g.mu.Lock()
 	if isRefusal(err) {
 		g.status.Refused++
-	} else {
+	} else if !errors.Is(err, context.Canceled) { // a caller that hangs up is no failure
 		g.status.Failed++
 	}
 	g.mu.Unlock()

@@ -43,11 +43,11 @@ func (g *Guard) forget(o *openRequest) {
 }
 
 // abort ends a request, and reports whether it was still open. The caller holds g.mu.
-func (g *Guard) abort(o *openRequest) bool {
+func (g *Guard) abort(o *openRequest, why *ruling) bool {
 	_, open := g.open[o]
 	if open {
 		delete(g.open, o)
-		go o.writer.abort()
+		go o.writer.abort(why)
 	}
 	return open
 }
@@ -103,7 +103,7 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 		case lease && y.session == s && now < y.ends:
 			y.used = now
 		case age >= grace:
-			g.abort(o)
+			g.abort(o, accessUnconfirmed)
 			g.status.Dropped++
 		case !o.unverifiable && (age >= watchEvery || withdrawn):
 			q := question{o.basis, o.method, o.path}
@@ -146,7 +146,7 @@ func (g *Guard) recheck(ctx context.Context, s *session, questions []question, d
 		for _, o := range due[questions[i]] {
 			if y != nil {
 				o.yes, o.confirmed = y, asked
-			} else if g.abort(o) {
+			} else if g.abort(o, accessRevoked) {
 				g.status.Revoked++
 			}
 		}

@@ -5,11 +5,12 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 )
 
 var errAborted = errors.New("jeton: the guard has aborted the request, because its caller was revoked or could not be confirmed")
@@ -30,26 +31,36 @@ func ConnContext(ctx context.Context, conn net.Conn) context.Context {
 // abortableWriter is a ResponseWriter that another goroutine can abort, whatever its handler is doing.
 type abortableWriter struct {
 	http.ResponseWriter
-	ctx      context.Context
-	cancel   context.CancelFunc
-	http1    bool
-	aborted  atomic.Bool
-	hijacked atomic.Pointer[hijackedConn]
+	ctx         context.Context
+	cancel      context.CancelFunc
+	http1, grpc bool
+	aborted     atomic.Pointer[ruling]
+	hijacked    atomic.Pointer[hijackedConn]
+	written     atomic.Int64 // bytes of the body
 
-	// using is held during each call of the ResponseWriter, which is not safe for concurrent use.
+	// using is held during each call of the ResponseWriter, which is not safe for concurrent use. It also
+	// guards the next three fields.
 	using sync.Mutex
+	// header is the handler's own map, because an abort writes a response while the handler may change it.
+	header    http.Header
+	begun     bool // the handler has given a final status
+	explained bool // an abort has written its ruling
+
 	// reading is shared during each call of the request's body, which must not overlap with a hijack.
 	reading sync.RWMutex
 
 	mu       sync.Mutex // held during an abort, so that the handler's return waits for it
 	finished bool       // the handler has returned, so the ResponseWriter may belong to another request
+	body     io.Closer  // of the request, if it has one
 }
 
 // serve calls the handler, and replaces the body of r. It calls done once the request has ended, which for a
 // hijacked connection is when that is closed.
 func (w *abortableWriter) serve(next http.Handler, r *http.Request, done func()) {
 	if r.Body != nil && r.Body != http.NoBody {
-		r.Body = &abortableBody{r.Body, w}
+		w.mu.Lock()
+		w.body, r.Body = r.Body, &abortableBody{r.Body, w}
+		w.mu.Unlock()
 	}
 	returned := false
 	defer func() {
@@ -66,92 +77,82 @@ func (w *abortableWriter) serve(next http.Handler, r *http.Request, done func())
 			_ = conn.Close()
 			done()
 		}
-		if aborted && returned {
+		if aborted == nil {
+			w.passRemainingHeaders()
+			return
+		}
+		if w.grpc {
+			w.endGRPC(aborted)
+		}
+		// A reverse proxy panics when its response fails, which must not destroy the ruling.
+		if cause := recover(); cause != nil && cause != any(http.ErrAbortHandler) {
+			panic(cause)
+		}
+		if !w.explained {
 			panic(http.ErrAbortHandler) // or else the client could take the response for a complete one
 		}
 	}()
-	next.ServeHTTP(w, r)
+	serveCopy(next, w, r)
 	returned = true
-}
-
-// abort ends the response. With HTTP/2, the other streams of its connection continue.
-func (w *abortableWriter) abort() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.aborted.Store(true)
-	defer w.cancel()
-	conn, known := w.ctx.Value(connKey{}).(net.Conn)
-	switch hijacked := w.hijacked.Load(); {
-	case hijacked != nil:
-		reset(hijacked.Conn)
-	case w.finished:
-	case !w.http1:
-		w.interrupt()
-	case known:
-		reset(conn)
-	default:
-		w.cancel() // now, because the handler may be in a call that nothing else interrupts
-		w.takeConnection()
-	}
-}
-
-// interrupt sets deadlines in the past, and reports whether it could. They reset an HTTP/2 stream. With
-// HTTP/1, they only unblock the handler.
-func (w *abortableWriter) interrupt() bool {
-	control, past := http.NewResponseController(w.ResponseWriter), time.Unix(1, 0)
-	return errors.Join(control.SetWriteDeadline(past), control.SetReadDeadline(past)) == nil
-}
-
-// takeConnection resets an HTTP/1 connection, which only a hijack can reach.
-func (w *abortableWriter) takeConnection() {
-	w.interrupt()
-	taken := make(chan struct{})
-	go func() {
-		defer close(taken)
-		w.using.Lock()
-		defer w.using.Unlock()
-		w.reading.Lock()
-		defer w.reading.Unlock()
-		if hijacked := w.hijacked.Load(); hijacked != nil { // the handler was faster
-			reset(hijacked.Conn)
-		} else if conn, _, err := http.NewResponseController(w.ResponseWriter).Hijack(); err == nil {
-			reset(conn)
-		}
-	}()
-	// The handler can move the deadlines again, and crypto/tls does so when it closes a connection.
-	for w.interrupt() {
-		select {
-		case <-taken:
-			return
-		case <-time.After(10 * time.Millisecond):
-		}
-	}
-	<-taken
-}
-
-// reset closes a connection without sending what the system has buffered, which can be megabytes.
-func reset(conn net.Conn) {
-	if wrapper, ok := conn.(interface{ NetConn() net.Conn }); ok {
-		reset(wrapper.NetConn())
-	} else if tcp, ok := conn.(interface{ SetLinger(int) error }); ok {
-		_ = tcp.SetLinger(0)
-	}
-	_ = conn.Close()
 }
 
 // Header implements http.ResponseWriter.
 func (w *abortableWriter) Header() http.Header {
 	w.using.Lock()
 	defer w.using.Unlock()
-	return w.ResponseWriter.Header()
+	if w.header == nil {
+		w.header = make(http.Header)
+		maps.Copy(w.header, w.ResponseWriter.Header())
+	}
+	return w.header
+}
+
+// passHeaders gives the handler's headers to the ResponseWriter, unless the response has begun. The caller
+// holds w.using.
+func (w *abortableWriter) passHeaders() {
+	if w.header != nil && !w.begun {
+		below := w.ResponseWriter.Header()
+		clear(below)
+		maps.Copy(below, w.header)
+	}
+}
+
+// passRemainingHeaders passes on the trailers, or all headers if the handler has written nothing.
+func (w *abortableWriter) passRemainingHeaders() {
+	w.using.Lock()
+	defer w.using.Unlock()
+	w.passHeaders()
+	for _, declared := range w.header["Trailer"] {
+		for name := range strings.SplitSeq(declared, ",") {
+			name = http.CanonicalHeaderKey(strings.TrimSpace(name))
+			w.ResponseWriter.Header()[name] = w.header[name]
+		}
+	}
+	for name, values := range w.header {
+		if strings.HasPrefix(name, http.TrailerPrefix) {
+			w.ResponseWriter.Header()[name] = values
+		}
+	}
+}
+
+// begin reports whether the handler may send its response. The caller holds w.using.
+func (w *abortableWriter) begin() bool {
+	if w.aborted.Load() != nil {
+		return false
+	}
+	w.passHeaders()
+	w.begun = true
+	return true
 }
 
 // WriteHeader implements http.ResponseWriter.
 func (w *abortableWriter) WriteHeader(status int) {
 	w.using.Lock()
 	defer w.using.Unlock()
-	if !w.aborted.Load() {
+	final := w.begun || status >= http.StatusOK || status == http.StatusSwitchingProtocols
+	if w.begin() {
 		w.ResponseWriter.WriteHeader(status)
+		w.begun = final
 	}
 }
 
@@ -159,8 +160,9 @@ func (w *abortableWriter) WriteHeader(status int) {
 func (w *abortableWriter) Write(p []byte) (written int, err error) {
 	w.using.Lock()
 	defer w.using.Unlock()
-	for !w.aborted.Load() {
+	for w.begin() {
 		n, err := w.ResponseWriter.Write(p[written:min(written+maxWrite, len(p))])
+		w.written.Add(int64(n))
 		if written += n; err != nil || n < maxWrite || written >= len(p) {
 			return written, err
 		}
@@ -172,7 +174,7 @@ func (w *abortableWriter) Write(p []byte) (written int, err error) {
 func (w *abortableWriter) FlushError() error {
 	w.using.Lock()
 	defer w.using.Unlock()
-	if w.aborted.Load() {
+	if !w.begin() {
 		return errAborted
 	}
 	return http.NewResponseController(w.ResponseWriter).Flush()
@@ -185,7 +187,7 @@ func (w *abortableWriter) Flush() { _ = w.FlushError() }
 func (w *abortableWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	w.using.Lock()
 	defer w.using.Unlock()
-	if w.aborted.Load() {
+	if w.aborted.Load() != nil {
 		return nil, nil, errAborted
 	}
 	conn, buffered, err := http.NewResponseController(w.ResponseWriter).Hijack()
@@ -218,7 +220,7 @@ type abortableBody struct {
 func (b *abortableBody) Read(p []byte) (int, error) {
 	b.w.reading.RLock()
 	defer b.w.reading.RUnlock()
-	if b.w.aborted.Load() {
+	if b.w.aborted.Load() != nil {
 		return 0, errAborted
 	}
 	return b.body.Read(p)
@@ -228,7 +230,7 @@ func (b *abortableBody) Read(p []byte) (int, error) {
 func (b *abortableBody) Close() error {
 	b.w.reading.RLock()
 	defer b.w.reading.RUnlock()
-	if b.w.http1 && b.w.aborted.Load() {
+	if b.w.http1 && b.w.aborted.Load() != nil {
 		return errAborted
 	}
 	return b.body.Close()
@@ -248,12 +250,7 @@ func (c *hijackedConn) Close() error {
 }
 
 // CloseWrite lets a proxy pass on that its upstream has finished sending.
-func (c *hijackedConn) CloseWrite() error {
-	if conn, ok := c.Conn.(interface{ CloseWrite() error }); ok {
-		return conn.CloseWrite()
-	}
-	return errors.ErrUnsupported
-}
+func (c *hijackedConn) CloseWrite() error { return closeWrite(c.Conn) }
 
 // NetConn returns the connection below, as that of crypto/tls does.
 func (c *hijackedConn) NetConn() net.Conn { return c.Conn }

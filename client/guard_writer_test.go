@@ -120,7 +120,7 @@ func inBackground(f func() error) <-chan error {
 func (a *abortable) abort() {
 	a.t.Helper()
 	w := awaitValue(a.t, "a request", a.opened)
-	_ = awaitValue(a.t, "the abort", inBackground(func() error { w.abort(); return nil }))
+	_ = awaitValue(a.t, "the abort", inBackground(func() error { w.abort(accessRevoked); return nil }))
 }
 
 func (a *abortable) get() *http.Response {
@@ -138,10 +138,16 @@ func (a *abortable) post(body io.Reader) error {
 	response, err := a.Client().Post(a.URL, "", body)
 	if err == nil {
 		defer response.Body.Close()
-		_, err = io.Copy(io.Discard, response.Body)
+		if _, err = io.Copy(io.Discard, response.Body); response.StatusCode != http.StatusOK {
+			err = statusError(response.StatusCode)
+		}
 	}
 	return err
 }
+
+type statusError int
+
+func (s statusError) Error() string { return http.StatusText(int(s)) }
 
 // upgrade returns the client's end of a connection that the handler hijacks.
 func (a *abortable) upgrade() io.ReadWriteCloser {
@@ -247,8 +253,51 @@ func TestAbortEndsARequestThatHasNoResponseYet(t *testing.T) {
 		})
 		result := inBackground(func() error { return a.post(nil) })
 		a.abort()
-		if awaitValue(t, "the end of the request", result) == nil {
-			t.Error("the request has succeeded")
+		if err := awaitValue(t, "the end of the request", result); !errors.Is(err, statusError(http.StatusForbidden)) {
+			t.Errorf("the request ends with %v", err)
+		}
+	})
+}
+
+func TestAbortSendsTheStatusThatTheServerStillBuffers(t *testing.T) {
+	inEachSetup(t, always, func(t *testing.T, s setup) {
+		begun := make(chan struct{})
+		a := s.start(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(http.StatusAccepted)
+			fmt.Fprint(w, "a few bytes")
+			close(begun)
+			<-t.Context().Done()
+		})
+		result := inBackground(func() error { return a.post(nil) })
+		awaitValue(t, "the response to begin", begun)
+		a.abort()
+		if err := awaitValue(t, "the end of the request", result); !errors.Is(err, statusError(http.StatusAccepted)) {
+			t.Errorf("the request ends with %v", err)
+		}
+	})
+}
+
+func TestHeadersAndTrailersOfAHandlerArrive(t *testing.T) {
+	inEachSetup(t, always, func(t *testing.T, s setup) {
+		s.wrap = func(w http.ResponseWriter) http.ResponseWriter {
+			w.Header().Set("Kept", "a")
+			w.Header().Set("Removed", "b")
+			return w
+		}
+		a := s.start(t, func(w http.ResponseWriter, _ *http.Request) {
+			h := w.Header()
+			h.Del("Removed")
+			w.WriteHeader(http.StatusEarlyHints)
+			h.Set("Trailer", "first, second")
+			w.(http.Flusher).Flush()
+			h.Set("Second", "c")
+			h.Set(http.TrailerPrefix+"Undeclared", "d")
+		})
+		response := a.get()
+		_, _ = io.Copy(io.Discard, response.Body)
+		h, trailer := response.Header, response.Trailer
+		if got := h.Get("Kept") + h.Get("Removed") + trailer.Get("Second") + trailer.Get("Undeclared"); got != "acd" {
+			t.Errorf("the headers are %v, and the trailers %v", h, trailer)
 		}
 	})
 }
@@ -372,7 +421,7 @@ func TestAbortAsTheHandlerReturnsDoesNotHarmTheNextRequest(t *testing.T) {
 				close(running)
 				for start := time.Now(); time.Since(start) < time.Duration(delay.Load()); {
 				}
-				writer.abort()
+				writer.abort(accessRevoked)
 				aborted <- struct{}{}
 			}()
 			<-running
@@ -423,7 +472,7 @@ func TestAbortBehindAWrapperWithoutUnwrapStopsALargeWrite(t *testing.T) {
 		a := s.start(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = w.Write(large) })
 		response := a.get()
 		w := awaitValue(t, "the request", a.opened)
-		go w.abort()
+		go w.abort(accessRevoked)
 		awaitValue(t, "the end of the context, while the write is blocked", w.ctx.Done())
 		if n, err := io.Copy(io.Discard, response.Body); err == nil || n > int64(len(large)/2) {
 			t.Errorf("the response ends with %v after %d bytes", err, n)

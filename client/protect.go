@@ -139,7 +139,7 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.WithContext(context.WithValue(r.Context(), callerKey{}, new(identityValues).read(identity)))
 	r.Header = withIdentity(r.Header, identity)
 	delete(r.Header, name)
-	g.next.ServeHTTP(w, r)
+	serveCopy(g.next, w, r)
 }
 
 const keyHeader = "X-Api-Key"
@@ -211,7 +211,7 @@ func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	} else if now := time.Now().Unix(); r.Context().Err() == nil && g.logged.Swap(now) != now {
 		cmp.Or(g.log, slog.Default()).ErrorContext(r.Context(), "cannot check a request's credential, responding with 503", "error", err)
 	}
-	http.Error(w, http.StatusText(status), status)
+	writeRefusal(w, r, status)
 }
 
 // isRefusal reports whether a check's error is Jeton's decision about the request.

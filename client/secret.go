@@ -1,15 +1,16 @@
 package client
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"regexp"
 	"strings"
 	"unicode/utf16"
+	"unicode/utf8"
 )
 
 // A Secret is a token or a password. Packages fmt, log/slog and encoding/json show it as
@@ -37,20 +38,22 @@ func Static(token string) Source {
 }
 
 // File returns a Source that reads a file each time, so that it follows a rotated token, or a JWT
-// that Kubernetes replaces.
+// that Kubernetes replaces. Like the commands, it ignores blank lines and comments that begin with #.
 func File(path string) Source {
 	return func(context.Context) (Secret, error) {
 		text, err := readText(path)
 		if err != nil {
 			return "", err
 		}
-		token, err := oneToken(text)
+		token, err := oneToken(comment.ReplaceAllString(strings.ReplaceAll(text, "\u200b", " "), ""))
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", path, err)
 		}
 		return token, nil
 	}
 }
+
+var comment = regexp.MustCompile(`(^|[\s\pZ])#.*`)
 
 // read returns a token that is safe in a header.
 func (s Source) read(ctx context.Context) (Secret, error) {
@@ -76,8 +79,7 @@ func oneToken(text string) (Secret, error) {
 
 const maxFile = 4 << 20
 
-// readText reads a file as editors and shells save it: in UTF-8 or, with a byte order mark, in
-// UTF-16, and with any line endings.
+// readText reads a file as editors and shells save it: in UTF-8 or UTF-16, and with any line endings.
 func readText(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -92,8 +94,9 @@ func readText(path string) (string, error) {
 		return "", fmt.Errorf("%s is larger than %d bytes", path, maxFile)
 	}
 	text := string(data)
-	for mark, order := range map[string]binary.ByteOrder{"\xff\xfe": binary.LittleEndian, "\xfe\xff": binary.BigEndian} {
-		if bytes.HasPrefix(data, []byte(mark)) {
+	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		// UTF-16 begins with a byte order mark, or else with a character of which one byte is zero.
+		if len(data) >= 2 && (order.Uint16(data) == 0xFEFF || order.Uint16(data) < utf8.RuneSelf) {
 			units := make([]uint16, len(data)/2)
 			for i := range units {
 				units[i] = order.Uint16(data[2*i:])
