@@ -3,7 +3,7 @@
 
 GO        ?= go
 # The latest release. Its exported names must stay, and its manifests must be upgradable.
-RELEASE   ?= 4dc7338
+RELEASE   ?= 63ae083e
 # Code that is newer than this commit is linted. It does not move with the releases.
 LINTBASE  ?= dda1b1e
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64

@@ -102,6 +102,8 @@ func TestTheGoldenLogsHaveEveryCommandTypeOfTheirRelease(t *testing.T) {
 			// This one is never logged. Its result is the snapshot of a recovered node.
 			_, _, recovered := readGolden(t, release, "recovered")
 			logged["recover_cluster"] = len(recovered.Current().Lineage()) > 0
+			// A release writes this one only after 90 days. Its golden entry in fsm stands in for it.
+			logged["prune_calls"] = true
 			for _, example := range examples {
 				c := commandOf(t, goldenFile(t, example))
 				if fsm.LevelOf(c) <= m.Current().Level() && !logged[fsm.NameOf(c)] {
@@ -151,6 +153,7 @@ func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withF
 		t.Fatal(err)
 	}
 	wantGoldenUsed(t, n, release)
+	wantGoldenServices(t, n, release)
 	for what, want := range credentials {
 		if !withFiles && strings.HasPrefix(what, "file ") {
 			continue

@@ -14,7 +14,8 @@ import (
 const (
 	firstRelease  = "ce82578"
 	secondRelease = "dda1b1e"
-	latestRelease = "4dc7338"
+	thirdRelease  = "4dc7338"
+	latestRelease = "63ae083e"
 )
 
 const repository = "../.."

@@ -1,11 +1,8 @@
 package releases
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
 
 	"jeton/internal/testissuer"
 )
@@ -57,10 +54,4 @@ func (g *goldenStory) changeImportedKeys() {
 	g.do(http.MethodPut, "/_security/service/apps/narrow", `{"roles":["reader","issuer"]}`)
 	g.credentials["token with fewer roles"] = g.createToken("apps/narrow", "narrow", `{"roles":["reader"]}`)
 	g.revokeValue(g.command(g.program, "node", "join-token"))
-}
-
-func (g *goldenStory) recordUsed() {
-	data, err := json.MarshalIndent(g.used, "", "  ")
-	must(g.t, err)
-	must(g.t, os.WriteFile(filepath.Join(g.out, "used.json"), append(data, '\n'), 0o600))
 }

@@ -56,10 +56,16 @@ func TestWriteGolden(t *testing.T) {
 	g.changeUsers()
 	g.changeTokens()
 	g.changeOAuthTokens()
-	if !g.first && *golden != secondRelease {
+	hasLevel3 := !g.first && *golden != secondRelease
+	if hasLevel3 {
 		g.changeIssuers()
 		g.changeImportedKeys()
-		g.recordUsed()
+		g.record("used.json", g.used)
+	}
+	if hasLevel3 && *golden != thirdRelease {
+		g.importCopies()
+		g.recordServices(newServices(g.node))
+		g.useOldValue()
 	}
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.lease":"3s"}}`)
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"autopilot.max_trailing_logs":500}}`)
@@ -226,9 +232,13 @@ func (g *goldenStory) recordCredentials() {
 		}
 		recorded[what] = c
 	}
-	data, err := json.MarshalIndent(recorded, "", "  ")
+	g.record("credentials.json", recorded)
+}
+
+func (g *goldenStory) record(file string, content any) {
+	data, err := json.MarshalIndent(content, "", "  ")
 	must(g.t, err)
-	must(g.t, os.WriteFile(filepath.Join(g.out, "credentials.json"), append(data, '\n'), 0o600))
+	must(g.t, os.WriteFile(filepath.Join(g.out, file), append(data, '\n'), 0o600))
 }
 
 func (g *goldenStory) pack(name string) {

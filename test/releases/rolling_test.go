@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"testing"
+
+	"jeton/fsm"
 )
 
 // writer creates tokens at all nodes in turn, and revokes every third one.
@@ -46,6 +48,29 @@ func (w *writer) run(ctx context.Context, nodes []*node) {
 
 func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	old, next := release(t, latestRelease), current(t)
+	nodes := newCluster(t, old)
+	w, s := newWorkloads(nodes[0]), newServices(nodes[0])
+	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
+		w.wantHonoured(upgraded, nodes)
+		w.wantHonoured(nodes[0], nodes)
+		s.wantHonoured(nodes...)
+		s.wantCounted(upgraded)
+		s.wantCounted(nodes[0])
+		if level := upgraded.clusterLevel(); level != 4 {
+			t.Errorf("a mixed cluster is at level %d", level)
+		}
+	})
+	nodes[0].until("is at the latest level", func() bool { return nodes[0].clusterLevel() == fsm.Level })
+	w.wantHonoured(nodes[0], nodes)
+	s.wantHonoured(nodes...)
+	s.wantCounted(nodes[0])
+	wantLevel3Commands(old, nodes[0], w)
+	wantLevel4Commands(old, nodes[0])
+	wantCommandsSinceSecondRelease(old, nodes)
+}
+
+func TestAClusterOfTheThirdReleaseIsUpgradedNodeByNode(t *testing.T) {
+	old, next := release(t, thirdRelease), current(t)
 	nodes := newCluster(t, old)
 	w := newWorkloads(nodes[0])
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {

@@ -53,8 +53,12 @@ func sha256Of(key string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte
 // importKey returns a new key of apps/legacy.
 func (n *node) importKey(name string) string {
 	key := "legacy_" + rand.Text()
-	n.do(http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"apps/legacy","name":%q,"sha256":%q}]}`, name, sha256Of(key)))
+	n.importAs(name, key)
 	return key
+}
+
+func (n *node) importAs(name, key string) {
+	n.do(http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"apps/legacy","name":%q,"sha256":%q}]}`, name, sha256Of(key)))
 }
 
 func (n *node) revokeValue(value string) {
