@@ -86,11 +86,11 @@ cross: ## build the program for every platform of PLATFORMS
 # The packages that take longest begin first. -vet=off, here and below: `make vet` has run, and
 # go test would analyse all dependencies a second time.
 test: ## all package tests, in four minutes; seeds of fuzz tests included
-	$(GO) test -vet=off -timeout $(TIMEOUT) ./node ./cmd/jeton ./... jeton/client
+	$(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/story/... ./... jeton/client
 
 # With more stories at a time, nodes under the race detector miss their heartbeats on two cores.
 race: ## all package tests with the race detector, in 12 minutes; a check runs the short ones
-	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) ./node ./cmd/jeton ./... jeton/client
+	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/story/... ./... jeton/client
 
 model: ## every state of the small model of docs/consistency.md
 	cd test && $(GO) test -timeout $(TIMEOUT) ./model

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/story"
 	"jeton/node/nodetest"
 )
 
@@ -27,14 +28,14 @@ func BenchmarkAuthenticateBesideEmptyEcho(b *testing.B) {
 		name, path string
 		credential func(*http.Request)
 	}{
-		{"token", whoAmI, nodetest.Bearer(token)},
-		{"file-token", whoAmI, nodetest.Bearer(file)},
-		{"password", whoAmI, password},
+		{"token", story.WhoAmI, nodetest.Bearer(token)},
+		{"file-token", story.WhoAmI, nodetest.Bearer(file)},
+		{"password", story.WhoAmI, password},
 		{"gateway", "/_jeton/auth?account=elastic/fleet-server", nodetest.Bearer(token)},
 	} {
 		for _, clients := range []int{1, 16, 64} {
 			b.Run(fmt.Sprintf("%s/clients=%d", as.name, clients), func(b *testing.B) {
-				limit := usage{connections: dialAll(b, clients, empty), request: wire(b, empty+whoAmI, as.credential)}
+				limit := usage{connections: dialAll(b, clients, empty), request: wire(b, empty+story.WhoAmI, as.credential)}
 				jeton := usage{connections: dialAll(b, clients, c.Nodes[0].URL()), request: wire(b, c.Nodes[0].URL()+as.path, as.credential)}
 				const turn = 2000
 				b.ResetTimer()

@@ -16,6 +16,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"jeton/fsm"
+	"jeton/internal/story"
 	"jeton/node/nodetest"
 	"jeton/security/token"
 )
@@ -27,7 +28,7 @@ import (
 func BenchmarkEmptyEcho(b *testing.B) {
 	url := startEmptyEcho(b)
 	bearer := token.Bearer{Namespace: "elastic", Service: "fleet-server", Name: "stored-1", Secret: token.NewSecret()}
-	r := request(b, http.MethodGet, url+whoAmI, nodetest.Bearer(bearer.Encode()))
+	r := request(b, http.MethodGet, url+story.WhoAmI, nodetest.Bearer(bearer.Encode()))
 	byClients(b, func(b *testing.B) operation {
 		conn := dial(b, url)
 		return func() error { return conn.do(r) }
@@ -38,7 +39,7 @@ func BenchmarkEmptyEcho(b *testing.B) {
 func startEmptyEcho(b *testing.B) string {
 	b.Helper()
 	e := echo.New()
-	e.GET(whoAmI, func(c echo.Context) error {
+	e.GET(story.WhoAmI, func(c echo.Context) error {
 		return c.JSON(http.StatusOK, struct {
 			Username string `json:"username"`
 			Enabled  bool   `json:"enabled"`

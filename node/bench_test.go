@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/story"
 	"jeton/node"
 	"jeton/node/nodetest"
 	"jeton/security/token"
@@ -78,7 +79,7 @@ func disableThrough(b *testing.B, c *nodetest.Cluster, n *nodetest.Node) {
 func authenticate(b *testing.B, c *nodetest.Cluster, n *nodetest.Node, bearers []string) {
 	requests := make([]*http.Request, len(bearers))
 	for i, bearer := range bearers {
-		requests[i] = request(b, http.MethodGet, n.URL()+whoAmI, nodetest.Bearer(bearer))
+		requests[i] = request(b, http.MethodGet, n.URL()+story.WhoAmI, nodetest.Bearer(bearer))
 	}
 	underOneLeader(b, c, func(b *testing.B) operation {
 		conn := dial(b, n.URL())
@@ -89,7 +90,7 @@ func authenticate(b *testing.B, c *nodetest.Cluster, n *nodetest.Node, bearers [
 // createThrough creates tokens as elastic.
 func createThrough(b *testing.B, c *nodetest.Cluster, n *nodetest.Node) {
 	var created atomic.Int64
-	url := n.URL() + tokens + "/" + n.Name + "-"
+	url := n.URL() + story.Tokens + "/" + n.Name + "-"
 	underOneLeader(b, c, func(b *testing.B) operation {
 		conn := dial(b, n.URL())
 		return func() error {
@@ -129,7 +130,7 @@ var quiet = nodetest.Options{Tune: func(_ string, o *node.Options) {
 func proveElastic(b *testing.B, c *nodetest.Cluster) {
 	b.Helper()
 	for _, n := range c.Nodes {
-		if a := n.Do(http.MethodGet, whoAmI, ""); a.Status != http.StatusOK {
+		if a := n.Do(http.MethodGet, story.WhoAmI, ""); a.Status != http.StatusOK {
 			b.Fatalf("elastic at %s: %d %s", n.Name, a.Status, a.Body)
 		}
 	}
@@ -140,7 +141,7 @@ func createTokens(b *testing.B, c *nodetest.Cluster, count int) []string {
 	b.Helper()
 	bearers := make([]string, count)
 	for i := range bearers {
-		a := c.Leader().Do(http.MethodPost, fmt.Sprintf("%s/stored-%d", tokens, i), "")
+		a := c.Leader().Do(http.MethodPost, fmt.Sprintf("%s/stored-%d", story.Tokens, i), "")
 		made, _ := a.JSON(b)["token"].(map[string]any)
 		value, ok := made["value"].(string)
 		if !ok {
@@ -168,7 +169,7 @@ func addFileToken(b *testing.B, c *nodetest.Cluster, n *nodetest.Node) string {
 		b.Fatal(err)
 	}
 	c.Eventually("the file token to work", func() error {
-		a, err := n.Try(http.MethodGet, whoAmI, "", nodetest.Bearer(made.Encode()))
+		a, err := n.Try(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(made.Encode()))
 		if err == nil && a.Status != http.StatusOK {
 			err = errors.New(a.Body)
 		}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -45,7 +46,7 @@ func caOf(t *testing.T, n *nodetest.Node) caView {
 func rotate(t *testing.T, c *nodetest.Cluster, n *nodetest.Node, body string) {
 	t.Helper()
 	waitLevel(c, fsm.Level)
-	wantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/ca/_rotate", body), "a rotation")
+	story.WantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/ca/_rotate", body), "a rotation")
 }
 
 func untilStage(t *testing.T, c *nodetest.Cluster, n *nodetest.Node, stage string) caView {
@@ -183,14 +184,14 @@ func TestTheCAIsReplacedUnderTraffic(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(prepared.PEM))
 	c.Trust([]byte(prepared.PEM))
-	term := numbers(t, leader)["jeton_cluster_term"]
+	term := story.Numbers(t, leader)["jeton_cluster_term"]
 	stop := freshConnections(t, c, roots)
 	rotate(t, c, follower, "")
 	wantOneCA(t, c, previous)
 	if n := stop(); n < 10 {
 		t.Errorf("only %d requests were made meanwhile", n)
 	}
-	if now := numbers(t, leader)["jeton_cluster_term"]; now != term {
+	if now := story.Numbers(t, leader)["jeton_cluster_term"]; now != term {
 		t.Errorf("an election: term %v after %v", now, term)
 	}
 	if strings.Contains(node.StateText(leader.Node), formerKey) {
@@ -243,7 +244,7 @@ func TestAMemberThatIsDownDelaysARotation(t *testing.T) {
 	down.Stop()
 	rotate(t, c, leader, "")
 	untilStage(t, c, leader, "trusting")
-	wantStatus(t, http.StatusOK, leader.Do(http.MethodDelete, "/_jeton/nodes/"+down.Name, ""), "a removal")
+	story.WantStatus(t, http.StatusOK, leader.Do(http.MethodDelete, "/_jeton/nodes/"+down.Name, ""), "a removal")
 	wantOneCA(t, c, second)
 }
 

@@ -16,6 +16,7 @@ import (
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -87,7 +88,7 @@ func TestAUsedJoinTokenAdmitsNoOtherMachine(t *testing.T) {
 	as := peer.Node{ID: joined.ID(), Name: joined.Name, HTTPAddress: "127.0.0.1:1"}
 	key, csr := keyAndRequest(t)
 	wantRefused(t, joinAs(t, text, as, key, csr), "as a voter")
-	vote(t, c.Nodes[0], joined.Name, "_demote")
+	story.Vote(t, c.Nodes[0], joined.Name, "_demote")
 	wantRefused(t, joinAs(t, text, as, key, csr), "as a read replica that has voted")
 
 	// A node that never answers again stays in the state of catching up.

@@ -15,6 +15,7 @@ import (
 
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
@@ -159,7 +160,7 @@ func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withF
 			continue
 		}
 		as := nodetest.Header("Authorization", want.Authorization)
-		who := n.Do(http.MethodGet, whoAmI, "", as)
+		who := n.Do(http.MethodGet, story.WhoAmI, "", as)
 		got := goldenCredential{Authorization: want.Authorization, Status: who.Status}
 		if who.Status == http.StatusOK {
 			has := n.Do(http.MethodPost, "/_security/user/_has_privileges", `{"cluster":["monitor","manage_token","manage_security"]}`, as)
@@ -177,12 +178,12 @@ func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withF
 		}
 		if token, ok := who.JSON(t)["token"].(map[string]any); ok && token["type"] == "_service_account_index" {
 			account := "/_security/service/" + want.Username
-			wantStatus(t, http.StatusOK, n.Do(http.MethodGet, account, ""), "the account of "+what)
-			wantStatus(t, http.StatusOK, n.Do(http.MethodDelete, account+"/credential/token/"+token["name"].(string), ""), "the revocation of "+what)
-			wantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, whoAmI, "", as), what+" after its revocation")
+			story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, account, ""), "the account of "+what)
+			story.WantStatus(t, http.StatusOK, n.Do(http.MethodDelete, account+"/credential/token/"+token["name"].(string), ""), "the revocation of "+what)
+			story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", as), what+" after its revocation")
 			if !strings.HasPrefix(want.Username, "elastic/") {
 				roles, _ := json.Marshal(want.Roles)
-				wantStatus(t, http.StatusOK, n.Do(http.MethodPut, account, `{"roles":`+string(roles)+`}`), "a change of the account of "+what)
+				story.WantStatus(t, http.StatusOK, n.Do(http.MethodPut, account, `{"roles":`+string(roles)+`}`), "a change of the account of "+what)
 			}
 		}
 	}
@@ -216,7 +217,7 @@ func wantGoldenUsed(t *testing.T, n *nodetest.Node, release string) {
 		return n.Do(http.MethodPost, "/oauth2/token", "grant_type=urn:ietf:params:oauth:grant-type:jwt-bearer&assertion="+jwt,
 			nodetest.Header("Content-Type", "application/x-www-form-urlencoded"), nodetest.Header("Authorization", ""))
 	}
-	wantStatus(t, http.StatusOK, exchange(used.UnusedJWT), "an unused single-use JWT")
+	story.WantStatus(t, http.StatusOK, exchange(used.UnusedJWT), "an unused single-use JWT")
 	for _, jwt := range []string{used.UsedJWT, used.UnusedJWT} {
 		if a := exchange(jwt); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "already used") {
 			t.Errorf("a used JWT: %d %s", a.Status, a.Body)
@@ -256,7 +257,7 @@ func TestTheGoldenBackupsAreRestored(t *testing.T) {
 				t.Parallel()
 				c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
 				n := c.Nodes[0]
-				wantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file))), "the restore")
+				story.WantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file))), "the restore")
 				c.Password = "golden-elastic"
 				wantGoldenCredentials(t, n, release, false)
 			})

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -43,7 +44,7 @@ func secretsOf(t *testing.T, c *nodetest.Cluster, n *nodetest.Node) map[string]s
 // holders are the files in the node's data directory that contain the text.
 func holders(t *testing.T, n *nodetest.Node, text string) (files []string) {
 	t.Helper()
-	err := filepath.WalkDir(data(n), func(path string, entry fs.DirEntry, err error) error {
+	err := filepath.WalkDir(story.DataDir(n), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
 			return err
 		}
@@ -72,7 +73,7 @@ func wantErased(t *testing.T, n *nodetest.Node, secrets map[string]string) {
 	if err := n.TryStart(""); err == nil || !strings.Contains(err.Error(), "was removed from its cluster") {
 		t.Errorf("%s starts again: %v", n.Name, err)
 	}
-	if _, err := node.Recover(t.Context(), recoverOptions(n)); err == nil || !strings.Contains(err.Error(), "was removed from its cluster") {
+	if _, err := node.Recover(t.Context(), story.RecoverOptions(n)); err == nil || !strings.Contains(err.Error(), "was removed from its cluster") {
 		t.Errorf("%s is recovered: %v", n.Name, err)
 	}
 }
@@ -92,7 +93,7 @@ func withFirstPassword(t *testing.T) *nodetest.Cluster {
 	t.Helper()
 	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Password = "" }})
 	c.Password = strings.TrimSpace(onDisk(t, c.Nodes[0], "initial_password"))
-	create(t, c.Nodes[0], "token1")
+	story.Create(t, c.Nodes[0], "token1")
 	return c
 }
 
@@ -107,10 +108,10 @@ func TestTheDiskOfARemovedNodeHoldsNoSecret(t *testing.T) {
 			t.Errorf("%s is not on the disk of a member: this test would not find it", what)
 		}
 	}
-	wantStatus(t, http.StatusOK, last.Do(http.MethodDelete, members+"/"+removed.Name, ""), "remove")
+	story.WantStatus(t, http.StatusOK, last.Do(http.MethodDelete, story.Members+"/"+removed.Name, ""), "remove")
 	waitDone(t, removed)
 	wantErased(t, removed, secrets)
-	wantStatus(t, http.StatusOK, left.Do(http.MethodPost, members+"/_local/_leave", ""), "leave")
+	story.WantStatus(t, http.StatusOK, left.Do(http.MethodPost, story.Members+"/_local/_leave", ""), "leave")
 	waitDone(t, left)
 	wantErased(t, left, secrets)
 }
@@ -122,7 +123,7 @@ func TestANodeThatWasRemovedWhileDownErasesItselfAtItsNextStart(t *testing.T) {
 	gone, other := c.Nodes[0], c.Nodes[1]
 	secrets := secretsOf(t, c, gone)
 	gone.Stop()
-	wantStatus(t, http.StatusOK, other.Do(http.MethodDelete, members+"/"+gone.Name, ""), "remove")
+	story.WantStatus(t, http.StatusOK, other.Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
 	gone.Restart()
 	waitDone(t, gone)
 	wantErased(t, gone, secrets)
@@ -136,10 +137,10 @@ func TestAnInterruptedErasureIsFinishedByTheNextStart(t *testing.T) {
 	secrets := secretsOf(t, c, gone)
 	gone.Stop()
 	identity := strings.Replace(onDisk(t, gone, "node.json"), `"member"`, `"removed"`, 1)
-	if err := os.WriteFile(filepath.Join(data(gone), "node.json"), []byte(identity), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(story.DataDir(gone), "node.json"), []byte(identity), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Remove(filepath.Join(data(gone), "node.key")); err != nil {
+	if err := os.Remove(filepath.Join(story.DataDir(gone), "node.key")); err != nil {
 		t.Fatal(err)
 	}
 	if err := gone.TryStart(""); err == nil {
@@ -155,7 +156,7 @@ func TestARemovedNodeThatTrustsNoMemberSaysWhatToDo(t *testing.T) {
 	c := nodetest.Start(t, 3)
 	gone, other := c.Follower(), c.Leader()
 	gone.Stop()
-	wantStatus(t, http.StatusOK, other.Do(http.MethodDelete, members+"/"+gone.Name, ""), "remove")
+	story.WantStatus(t, http.StatusOK, other.Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
 	previous := caOf(t, other)
 	rotate(t, c, other, "")
 	wantOneCA(t, c, previous)
@@ -189,11 +190,11 @@ func neverGreenWithout(t *testing.T, voters int, lost string, nodes []*nodetest.
 					return
 				default:
 				}
-				a, err := n.Try(http.MethodGet, clusterHealth, "")
+				a, err := n.Try(http.MethodGet, story.ClusterHealth, "")
 				if err != nil || a.Status != http.StatusOK || a.JSON(t)["status"] != "green" {
 					continue
 				}
-				members, err := n.Try(http.MethodGet, members, "")
+				members, err := n.Try(http.MethodGet, story.Members, "")
 				var body struct{ Nodes []struct{ ID, Role string } }
 				if err != nil || json.Unmarshal([]byte(members.Body), &body) != nil {
 					continue
@@ -224,16 +225,16 @@ func TestNoAnswerIsGreenWhileALostNodeIsReplaced(t *testing.T) {
 	for _, size := range []int{3, 4} {
 		c := nodetest.Declare(t, size, nodetest.Options{})
 		c.StartAll(c.Nodes...)
-		wantOneCluster(t, c, size)
-		healthy(t, c, "green", 1)
+		story.WantOneCluster(t, c, size)
+		story.Healthy(t, c, "green", 1)
 		lost := c.Follower()
 		previous := lost.ID()
 		lost.Drop()
 		lost.LoseDisk()
-		healthy(t, c, "yellow", 0)
+		story.Healthy(t, c, "yellow", 0)
 		end := neverGreenWithout(t, size, previous, c.Running())
 		c.StartAll(lost)
-		healthy(t, c, "green", 1)
+		story.Healthy(t, c, "green", 1)
 		end()
 	}
 }
@@ -242,21 +243,21 @@ func TestNoAnswerIsGreenBetweenARemovalAndTheJoinOfTheReplacement(t *testing.T) 
 	t.Parallel()
 	testkit.Long(t)
 	c := nodetest.Start(t, 3)
-	healthy(t, c, "green", 1)
+	story.Healthy(t, c, "green", 1)
 	gone := c.Follower()
 	previous := gone.ID()
 	gone.Stop()
-	healthy(t, c, "yellow", 0)
+	story.Healthy(t, c, "yellow", 0)
 	end := neverGreenWithout(t, 3, previous, c.Running())
-	wantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, members+"/"+gone.Name, ""), "remove")
-	must(t, c.Leader(), http.MethodPost, "/_jeton/leadership/_transfer", "") // the next leader knows it too
+	story.WantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
+	story.Must(t, c.Leader(), http.MethodPost, "/_jeton/leadership/_transfer", "") // the next leader knows it too
 	if err := os.RemoveAll(gone.Dir + "/data"); err != nil {
 		t.Fatal(err)
 	}
 	if err := gone.TryStart(c.JoinToken()); err != nil {
 		t.Fatal(err)
 	}
-	healthy(t, c, "green", 1)
+	story.Healthy(t, c, "green", 1)
 	end()
 }
 
@@ -264,10 +265,10 @@ func TestAClusterThatWasMadeSmallerIsGreenAgainAfterAWhile(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Timing.Replacement = 8 * time.Second }})
-	healthy(t, c, "green", 1)
+	story.Healthy(t, c, "green", 1)
 	gone := c.Follower()
-	wantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, members+"/"+gone.Name, ""), "remove")
+	story.WantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
 	gone.Stop()
-	healthy(t, c, "yellow", 0)
-	healthy(t, c, "green", 0)
+	story.Healthy(t, c, "yellow", 0)
+	story.Healthy(t, c, "green", 0)
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -134,14 +135,14 @@ func TestAFailedRenewalIsReportedAndTriedAgain(t *testing.T) {
 	}})
 	n := c.Nodes[0]
 	const expiry = `jeton_certificate_expiry_timestamp_seconds{kind="node"}`
-	before := numbers(t, n)
+	before := story.Numbers(t, n)
 	if left := before[expiry] - float64(at.now().Unix()); left < 364*24*3600 {
 		t.Errorf("the certificate is good for %v s", left)
 	}
 	restore := obstruct(t, filepath.Join(n.Dir, "data", "node.crt"))
 	at.pass(300 * 24 * time.Hour)
 	c.Eventually("the failure to be counted", func() error {
-		if now := numbers(t, n); now["jeton_certificate_renewal_failures_total"] != 1 || now[expiry] != before[expiry] {
+		if now := story.Numbers(t, n); now["jeton_certificate_renewal_failures_total"] != 1 || now[expiry] != before[expiry] {
 			return fmt.Errorf("%v failures", now["jeton_certificate_renewal_failures_total"])
 		}
 		return nil
@@ -152,7 +153,7 @@ func TestAFailedRenewalIsReportedAndTriedAgain(t *testing.T) {
 	restore()
 	at.pass(time.Minute)
 	c.Eventually("the renewal", func() error {
-		now := numbers(t, n)
+		now := story.Numbers(t, n)
 		if now["jeton_certificate_renewals_total"] != 1 || now[expiry] < before[expiry]+299*24*3600 {
 			return fmt.Errorf("%v renewals", now["jeton_certificate_renewals_total"])
 		}
@@ -173,7 +174,7 @@ func TestARenewalForAnotherKeyIsRefused(t *testing.T) {
 	count := func(metric string, want float64) {
 		t.Helper()
 		c.Eventually(metric, func() error {
-			if got := numbers(t, n)[metric]; got != want {
+			if got := story.Numbers(t, n)[metric]; got != want {
 				return fmt.Errorf("%v, want %v", got, want)
 			}
 			return nil

@@ -18,6 +18,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -163,20 +164,20 @@ func TestInProductionWithoutTLSServiceAccountsAreRefused(t *testing.T) {
 	}})
 	n := c.Nodes[0]
 	const reason = "[create service account token] requires TLS for the HTTP interface"
-	golden(t, n.Do(http.MethodPost, tokens+"/t", ""), http.StatusInternalServerError,
+	story.Golden(t, n.Do(http.MethodPost, story.Tokens+"/t", ""), http.StatusInternalServerError,
 		`{"error":{"root_cause":[{"type":"exception","reason":"`+reason+`"}],"type":"exception","reason":"`+reason+`"},"status":500}`)
 	for what, a := range map[string]nodetest.Answer{
-		"delete":   n.Do(http.MethodDelete, tokens+"/t", ""),
-		"list":     n.Do(http.MethodGet, credentials, ""),
-		"save":     n.Do(http.MethodGet, backupPath, ""),
-		"restore":  n.Do(http.MethodPost, restorePath, "jeton-backup 1\n"),
+		"delete":   n.Do(http.MethodDelete, story.Tokens+"/t", ""),
+		"list":     n.Do(http.MethodGet, story.Credentials, ""),
+		"save":     n.Do(http.MethodGet, story.BackupPath, ""),
+		"restore":  n.Do(http.MethodPost, story.RestorePath, "jeton-backup 1\n"),
 		"accounts": n.Do(http.MethodGet, "/_security/service", ""),
 	} {
-		wantStatus(t, http.StatusInternalServerError, a, what)
+		story.WantStatus(t, http.StatusInternalServerError, a, what)
 	}
 	const fileToken = "AAEAAWVsYXN0aWMvZmxlZXQtc2VydmVyL3Rva2VuMTpyNXdkYmRib1FTZTl2R09Ld2FKR0F3"
-	a := n.Do(http.MethodGet, whoAmI, "", nodetest.Bearer(fileToken))
-	wantStatus(t, http.StatusUnauthorized, a, "authenticate by a service token")
+	a := n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(fileToken))
+	story.WantStatus(t, http.StatusUnauthorized, a, "authenticate by a service token")
 	for _, part := range []string{
 		`"reason":"error attempting to authenticate request"`,
 		`"caused_by":{"type":"exception","reason":"[service account authentication] requires TLS for the HTTP interface"}`,
@@ -185,13 +186,13 @@ func TestInProductionWithoutTLSServiceAccountsAreRefused(t *testing.T) {
 			t.Errorf("%s is missing in %s", part, a.Body)
 		}
 	}
-	must(t, n, http.MethodGet, whoAmI, "") // users are not service accounts
+	story.Must(t, n, http.MethodGet, story.WhoAmI, "") // users are not service accounts
 }
 
 func TestInProductionTheTokenServiceNeedsTLS(t *testing.T) {
 	dir := t.TempDir()
 	flags := append([]string{"path.data=" + filepath.Join(dir, "data"), "http.port=0", "transport.port=0"}, production...)
-	if s, _, err := settings.Load(dir, append(flags, tokenServiceOn), nil); err == nil {
+	if s, _, err := settings.Load(dir, append(flags, story.TokenServiceOn), nil); err == nil {
 		started, err := node.Start(context.Background(), node.Options{Settings: s, ConfigDir: dir, Bootstrap: true})
 		if err == nil {
 			_ = started.Stop(context.Background())

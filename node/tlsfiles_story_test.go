@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -47,7 +48,7 @@ func untilShown(t *testing.T, c *nodetest.Cluster, name string, roots *x509.Cert
 func badFiles(t *testing.T, c *nodetest.Cluster, ca []byte, files string) (bad, failures float64) {
 	t.Helper()
 	c.Trust(ca)
-	all := numbers(t, c.Nodes[0])
+	all := story.Numbers(t, c.Nodes[0])
 	return all[`jeton_tls_files_bad{files="`+files+`"}`], all[`jeton_tls_reload_failures_total{files="`+files+`"}`]
 }
 

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -75,7 +76,7 @@ func TestAClusterUsesANewFeatureOnceEveryMemberSupportsIt(t *testing.T) {
 	testkit.Long(t)
 	older := olderNodes{"node0": 1, "node1": 1, "node2": 1, "late": 1}
 	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
-	before := create(t, c.Nodes[0], "before")
+	before := story.Create(t, c.Nodes[0], "before")
 	for _, n := range c.Nodes[:2] {
 		delete(older, n.Name)
 		n.Stop()
@@ -100,8 +101,8 @@ func TestAClusterUsesANewFeatureOnceEveryMemberSupportsIt(t *testing.T) {
 	waitLevel(c, fsm.Level)
 	c.WaitReady()
 	for _, n := range c.Nodes {
-		wantStatus(t, http.StatusOK, n.Do(http.MethodGet, whoAmI, "", nodetest.Bearer(before)), "a token from before, at "+n.Name)
-		create(t, n, "after-"+n.Name)
+		story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(before)), "a token from before, at "+n.Name)
+		story.Create(t, n, "after-"+n.Name)
 	}
 
 	late := c.Prepare("late")
@@ -256,19 +257,19 @@ func (g *oldCluster) wantAll() {
 	g.t.Helper()
 	for _, n := range g.Running() {
 		for what, token := range map[string]string{"a token of the snapshot": g.Before, "a token of the log": g.After} {
-			wantStatus(g.t, http.StatusOK, n.Do(http.MethodGet, whoAmI, "", nodetest.Bearer(token)), what+" at "+n.Name)
+			story.WantStatus(g.t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(token)), what+" at "+n.Name)
 		}
 		for what, token := range map[string]string{"a deleted token": g.Deleted, "an expired access token": g.OAuth} {
-			wantStatus(g.t, http.StatusUnauthorized, n.Do(http.MethodGet, whoAmI, "", nodetest.Bearer(token)), what+" at "+n.Name)
+			story.WantStatus(g.t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(token)), what+" at "+n.Name)
 		}
 		ada := fmt.Sprintf(`{"grant_type":"password","username":"ada","password":%q}`, g.Ada)
-		wantStatus(g.t, http.StatusOK, n.Do(http.MethodPost, "/_security/oauth2/token", ada), "a grant to a user, at "+n.Name)
+		story.WantStatus(g.t, http.StatusOK, n.Do(http.MethodPost, "/_security/oauth2/token", ada), "a grant to a user, at "+n.Name)
 		a := n.Do(http.MethodGet, "/_cluster/settings?flat_settings=true", "")
 		if persistent, _ := a.JSON(g.t)["persistent"].(map[string]any); persistent["auth.lease"] != "3s" {
 			g.t.Errorf("settings at %s: %s", n.Name, a.Body)
 		}
 	}
-	wantStatus(g.t, http.StatusOK, g.Nodes[0].Do(http.MethodGet, whoAmI, "", nodetest.Bearer(g.File)), "a file token")
+	story.WantStatus(g.t, http.StatusOK, g.Nodes[0].Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(g.File)), "a file token")
 }
 
 func TestANodeStartsFromTheDataDirectoriesOfEveryRelease(t *testing.T) {
@@ -281,11 +282,11 @@ func TestANodeStartsFromTheDataDirectoriesOfEveryRelease(t *testing.T) {
 				g.restart()
 				waitLevel(g.Cluster, fsm.Level)
 				g.wantAll()
-				wantStatus(t, http.StatusOK, g.Nodes[0].Do(http.MethodDelete, tokens+"/after", ""), "delete of a token of the release")
+				story.WantStatus(t, http.StatusOK, g.Nodes[0].Do(http.MethodDelete, story.Tokens+"/after", ""), "delete of a token of the release")
 				for _, n := range g.Nodes {
-					wantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, whoAmI, "", nodetest.Bearer(g.After)), "the deleted token at "+n.Name)
+					story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(g.After)), "the deleted token at "+n.Name)
 				}
-				g.After = create(t, g.Nodes[0], "after")
+				g.After = story.Create(t, g.Nodes[0], "after")
 				for _, n := range g.Nodes {
 					n.Stop()
 				}

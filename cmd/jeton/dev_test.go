@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"jeton/internal/testkit"
 )
 
 func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
@@ -37,7 +39,7 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 		use = strings.ReplaceAll(use, "  curl", "  : curl")
 	}
 	shell := exec.Command("sh", "-ec", export+"\njeton status\n"+use)
-	shell.Env = []string{runAsJeton + "=1", "PATH=" + os.Getenv("PATH")}
+	shell.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH")}
 	o := finish(t, shell)
 	if o.code != exitOK || !strings.Contains(o.stdout, "apps/ci/build was revoked") || !strings.Contains(o.stdout, "cluster jeton is green") {
 		t.Errorf("the printed lines: %+v", o)

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/internal/cli"
+	"jeton/internal/cli/program"
 )
 
 // Scripts rely on these exit codes.
@@ -118,7 +119,7 @@ func TestEveryCommandThatPrintsDataHasAnOutputFormat(t *testing.T) {
 			check(c)
 		}
 	}
-	check(rootCommand(&cli.Program{}))
+	check(program.Root(&cli.Program{}))
 }
 
 func TestHelpSucceeds(t *testing.T) {
@@ -134,7 +135,7 @@ func TestHelpShowsTheCommandsInGroups(t *testing.T) {
 	if !strings.Contains(help, "\nManage credentials:\n  account ") {
 		t.Error(help)
 	}
-	for _, cmd := range rootCommand(&cli.Program{}).Commands() {
+	for _, cmd := range program.Root(&cli.Program{}).Commands() {
 		if cmd.GroupID == "" && !cmd.Hidden && cmd.Name() != "version" {
 			t.Errorf("%s is in no group", cmd.Name())
 		}

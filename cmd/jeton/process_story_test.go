@@ -344,7 +344,7 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	run := func(args ...string) string {
 		t.Helper()
 		cmd := exec.Command(tool, args...)
-		cmd.Env = []string{runAsJeton + "=1", "JETON_PATH_CONF=" + filepath.Join(p.dir, "config")}
+		cmd.Env = []string{testkit.AsProgram(), "JETON_PATH_CONF=" + filepath.Join(p.dir, "config")}
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("%v: %v", args, err)

@@ -24,19 +24,16 @@ import (
 	"jeton/internal/testkit"
 )
 
-// Tests that kill nodes run each node as a process. The test binary is the program when the
-// environment has runAsJeton.
-const runAsJeton = "TEST_RUN_AS_JETON"
-
+// Tests that kill nodes run each node as a process. The test binary is then the program.
 func TestMain(m *testing.M) {
-	if os.Getenv(runAsJeton) != "" {
+	if testkit.IsProgram() {
 		main()
 	}
 	// nohup has processes ignore SIGHUP. Those that a process starts then inherit that, unless it
 	// handles the signal.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
 	_ = flag.Set("test.parallel", "8") // the stories mostly wait; -parallel overrides it
-	m.Run()
+	testkit.Main(m)
 }
 
 // patience bounds every wait, so that a broken test ends.
@@ -78,7 +75,7 @@ func commandWithin(t *testing.T, within []string, args ...string) *exec.Cmd {
 	}
 	words := slices.Concat(within, []string{self}, args)
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Env = []string{runAsJeton + "=1", "PATH=" + os.Getenv("PATH"), "ELASTIC_PASSWORD=" + testPassword}
+	cmd.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH"), "ELASTIC_PASSWORD=" + testPassword}
 	return cmd
 }
 
@@ -98,7 +95,7 @@ func newProcess(t *testing.T, name string) *process {
 		if t.Failed() {
 			p.mu.Lock()
 			defer p.mu.Unlock()
-			t.Logf("log of %s:\n%s", name, strings.Join(p.lines, "\n"))
+			testkit.ShowLog(t, name, strings.Join(p.lines, "\n"))
 		}
 	})
 	return p

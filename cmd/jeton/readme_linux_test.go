@@ -88,7 +88,7 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 	var screen testkit.Log
 	shell := exec.Command("bash")
 	shell.Dir, shell.Stdout, shell.Stderr, shell.WaitDelay = filepath.Join("..", ".."), &screen, &screen, patience
-	shell.Env = append(os.Environ(), runAsJeton+"=1", "JETON_TOKEN=", "CURL_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
+	shell.Env = append(os.Environ(), testkit.AsProgram(), "JETON_TOKEN=", "CURL_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // job control must not take the test's terminal
 	keyboard, err := shell.StdinPipe()
 	if err == nil {
@@ -136,7 +136,7 @@ func (m *machines) typed(i int, p *process, command string) *exec.Cmd {
 	script := fmt.Sprintf("hostname machine%d && cd '%s' && %s", i, p.dir, command)
 	words := slices.Concat(m.on(i), []string{"unshare", "--uts", "sh", "-c", script})
 	cmd := exec.Command(words[0], words[1:]...)
-	cmd.Env = []string{runAsJeton + "=1", "PATH=" + os.Getenv("PATH")}
+	cmd.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH")}
 	return cmd
 }
 

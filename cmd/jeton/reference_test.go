@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/internal/cli"
+	"jeton/internal/cli/program"
 )
 
 var updateReference = flag.Bool("update", false, "write docs/commands.md")
@@ -24,7 +25,7 @@ This page has the help of every command. [The command line](cli.md) has the rule
 
 func TestTheReferenceShowsTheHelp(t *testing.T) {
 	const path = "../../docs/commands.md"
-	want := reference(rootCommand(&cli.Program{}))
+	want := reference(program.Root(&cli.Program{}))
 	if *updateReference {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)

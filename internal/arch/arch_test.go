@@ -28,9 +28,10 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"internal/cli/...", "node"},
-		foreign: []string{"github.com/spf13/cobra", "golang.org/x/crypto/x509roots/fallback"},
+		ours:    []string{"internal/cli/program"},
+		foreign: []string{"golang.org/x/crypto/x509roots/fallback"},
 	},
+	commands("program", "internal/cli/...", "node"),
 	{
 		pkg:     "internal/cli",
 		ours:    []string{"client", "httpapi/response", "internal/levenshtein", "internal/localfile", "internal/shell", "internal/timevalue", "node/settings"},
@@ -85,6 +86,10 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/lending",
+	},
+	{
+		pkg:  "internal/story",
+		ours: []string{"internal/testkit", "node", "node/nodetest", "security/token"},
 	},
 	{
 		pkg:  "internal/guardtest",

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"jeton/client"
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
@@ -18,25 +19,11 @@ import (
 const (
 	guardedName        = "shop/orders"
 	admitsEveryAccount = `{"allow":{"all":{"accounts":["*/*"]}}}`
-	clusterSettings    = "/_cluster/settings"
-	oauth              = "/_security/oauth2/token"
-	backupPath         = "/_jeton/backup"
 )
 
 var asForm = nodetest.Header("Content-Type", "application/x-www-form-urlencoded")
 
-// must repeats a request while the node has no leader, and fails unless it then succeeds.
-func must(t *testing.T, n *nodetest.Node, method, path, body string, o ...nodetest.Option) (a nodetest.Answer) {
-	t.Helper()
-	testkit.Eventually(t, nodetest.Patience, "a decision about "+path, func() bool {
-		a = n.Do(method, path, body, o...)
-		return a.Status != http.StatusServiceUnavailable
-	})
-	if a.Status != http.StatusOK {
-		t.Fatalf("%s %s at %s: %d %s", method, path, n.Name, a.Status, a.Body)
-	}
-	return a
-}
+func TestMain(m *testing.M) { testkit.Main(m) }
 
 // guarded is a Service behind the middleware. Each response begins with the caller's name.
 type guarded struct {
@@ -51,9 +38,9 @@ type guarded struct {
 // accountToken creates an account, unless it exists, and returns a new token of it.
 func accountToken(t *testing.T, c *nodetest.Cluster, account, name string) string {
 	t.Helper()
-	must(t, c.Leader(), http.MethodPut, "/_security/service/"+account, `{"roles":["superuser"]}`)
+	story.Must(t, c.Leader(), http.MethodPut, "/_security/service/"+account, `{"roles":["superuser"]}`)
 	var created struct{ Token struct{ Value string } }
-	if err := json.Unmarshal([]byte(must(t, c.Leader(), http.MethodPost, tokenPathOf(account, name), "").Body), &created); err != nil {
+	if err := json.Unmarshal([]byte(story.Must(t, c.Leader(), http.MethodPost, tokenPathOf(account, name), "").Body), &created); err != nil {
 		t.Fatal(err)
 	}
 	return created.Token.Value
@@ -97,7 +84,7 @@ func guardWith(t *testing.T, c *nodetest.Cluster, cluster *client.Client, servic
 		caller, _ := client.CallerFrom(r.Context())
 		fmt.Fprintln(w, caller.Name)
 		Service(over).ServeHTTP(w, r)
-	}), client.GuardOptions{Logger: slog.New(slog.NewTextHandler(t.Output(), nil))})
+	}), client.GuardOptions{Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "a guard"), nil))})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/story"
 	"jeton/node/nodetest"
 )
 
@@ -26,7 +27,7 @@ func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 	const renewals = `route="/_jeton/service/:namespace/:name/_lease"`
 	c := nodetest.Start(t, 1)
 	n := c.Leader()
-	must(t, n, http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
+	story.Must(t, n, http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
 	g := startGuard(t, c, guardedName, n)
 	c.Eventually("the guard renews its lease", func() error {
 		guards, leases := total(n, "jeton_guards", ""), total(n, "jeton_guard_leases", "")
@@ -49,7 +50,7 @@ func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 		g.cut.Store(0)
 		g.learn(http.MethodGet, "/", nodetest.Bearer(accountToken(t, c, "shop/web", name)))
 		g.cut.Store(1)
-		must(t, n, http.MethodDelete, tokenPathOf("shop/web", name), "")
+		story.Must(t, n, http.MethodDelete, tokenPathOf("shop/web", name), "")
 		if delays := total(n, "jeton_guard_delays_total", ""); delays == 0 {
 			return fmt.Errorf("%v delays", delays)
 		}

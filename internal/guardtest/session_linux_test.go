@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"jeton/client"
+	"jeton/internal/story"
 )
 
 // tampering calls itself before each request to a node. An error loses the request.
@@ -32,7 +33,7 @@ func (before tampering) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAStreamThatWasAdmittedSlowlyStaysOpen(t *testing.T) {
 	t.Parallel()
 	c, web := withService(t, 1, admitsEveryAccount)
-	must(t, c.Nodes[0], http.MethodPut, clusterSettings, `{"persistent":{"auth.lease":"2s","auth.consistency":"quorum"}}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.lease":"2s","auth.consistency":"quorum"}}`)
 	g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: tampering(func(path, _ string) error {
 		if path == "/_jeton/auth" {
 			time.Sleep(2200 * time.Millisecond)
@@ -80,7 +81,7 @@ func TestAGuardWhoseTokenFileIsGoneStillReturnsItsLease(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.Close()
-	if list := must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(list, guardedName) {
+	if list := story.Must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(list, guardedName) {
 		t.Errorf("the node still has the guard's session: %s", list)
 	}
 }

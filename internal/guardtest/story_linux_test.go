@@ -21,6 +21,7 @@ import (
 	"pgregory.net/rapid"
 
 	"jeton/client"
+	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
@@ -33,13 +34,13 @@ const guardedPath = "/_jeton/service/" + guardedName
 func withService(t *testing.T, nodes int, record string) (*nodetest.Cluster, nodetest.Option) {
 	t.Helper()
 	c := nodetest.Start(t, nodes)
-	must(t, c.Leader(), http.MethodPut, guardedPath, record)
+	story.Must(t, c.Leader(), http.MethodPut, guardedPath, record)
 	return c, nodetest.Bearer(accountToken(t, c, "shop/web", "t"))
 }
 
 func revokeWeb(t *testing.T, n *nodetest.Node) {
 	t.Helper()
-	must(t, n, http.MethodDelete, tokenPathOf("shop/web", "t"), "")
+	story.Must(t, n, http.MethodDelete, tokenPathOf("shop/web", "t"), "")
 }
 
 func (g *guarded) wantStatus(want int, path string, options ...nodetest.Option) {
@@ -52,7 +53,7 @@ func (g *guarded) wantStatus(want int, path string, options ...nodetest.Option) 
 func TestAGuardDecidesByItselfUntilARevocation(t *testing.T) {
 	t.Parallel()
 	c := nodetest.Start(t, 3)
-	must(t, c.Leader(), http.MethodPut, guardedPath, admitsEveryAccount)
+	story.Must(t, c.Leader(), http.MethodPut, guardedPath, admitsEveryAccount)
 	for i, lender := range []*nodetest.Node{c.Leader(), c.Follower()} {
 		name := fmt.Sprint("token", i)
 		revoked, kept := nodetest.Bearer(accountToken(t, c, "shop/web", name)), nodetest.Bearer(accountToken(t, c, "shop/web", name+"-kept"))
@@ -61,7 +62,7 @@ func TestAGuardDecidesByItselfUntilARevocation(t *testing.T) {
 		g.learn(http.MethodGet, "/", kept)
 		ofRevoked, ofKept := g.Stream(http.MethodGet, "", revoked), g.Stream(http.MethodGet, "", kept)
 
-		must(t, c.Follower(), http.MethodDelete, tokenPathOf("shop/web", name), "")
+		story.Must(t, c.Follower(), http.MethodDelete, tokenPathOf("shop/web", name), "")
 		if status := g.Call(http.MethodGet, "/", revoked); status != http.StatusUnauthorized {
 			t.Errorf("the revoked token gets status %d", status)
 		}
@@ -104,7 +105,7 @@ func TestLosingTheLendingNodeClosesNoStream(t *testing.T) {
 		"it crashes":    func(_ *guarded, n *nodetest.Node) { n.Drop() },
 		"it is cut off": func(g *guarded, _ *nodetest.Node) { g.cut.Store(1) },
 		"it is removed": func(g *guarded, n *nodetest.Node) {
-			must(g.t, g.c.Leader(), http.MethodDelete, "/_jeton/nodes/"+n.Name, "")
+			story.Must(g.t, g.c.Leader(), http.MethodDelete, "/_jeton/nodes/"+n.Name, "")
 			n.Drop()
 		},
 	} {
@@ -168,27 +169,31 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 				Tune:     func(_ string, o *node.Options) { o.UpkeepInterval = 100 * time.Millisecond },
 			})
 			n := c.Nodes[0]
-			must(t, n, http.MethodPut, clusterSettings, `{"persistent":{"auth.consistency":"`+mode+`"}}`)
-			must(t, n, http.MethodPut, guardedPath, admitsEveryAccount)
+			story.Must(t, n, http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"`+mode+`"}}`)
+			story.Must(t, n, http.MethodPut, guardedPath, admitsEveryAccount)
 			g := startGuard(t, c, guardedName, n)
 			secrets := map[string]string{}
 			for i := range 7 {
 				account := fmt.Sprint("shop/caller", i)
 				secrets[account] = accountToken(t, c, account, "t")
 			}
-			backup := must(t, n, http.MethodGet, backupPath, "").Body
+			backup := story.Must(t, n, http.MethodGet, story.BackupPath, "").Body
 			login := func(account string) string {
-				return fmt.Sprint(must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account])).JSON(t)["access_token"])
+				return fmt.Sprint(story.Must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account])).JSON(t)["access_token"])
 			}
 			revocations := []func(account, access string){
-				func(_, access string) { must(t, n, http.MethodDelete, oauth, `{"token":"`+access+`"}`) },
+				func(_, access string) { story.Must(t, n, http.MethodDelete, story.OAuth, `{"token":"`+access+`"}`) },
 				func(_, access string) {
-					must(t, n, http.MethodPost, "/oauth2/revoke", "token="+url.QueryEscape(access), asForm)
+					story.Must(t, n, http.MethodPost, "/oauth2/revoke", "token="+url.QueryEscape(access), asForm)
 				},
-				func(_, access string) { must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`) },
-				func(account, _ string) { must(t, n, http.MethodDelete, oauth, `{"username":"`+account+`"}`) },
-				func(account, _ string) { must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
-				func(_, _ string) { must(t, n, http.MethodPost, backupPath+"/_restore", backup) },
+				func(_, access string) {
+					story.Must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`)
+				},
+				func(account, _ string) {
+					story.Must(t, n, http.MethodDelete, story.OAuth, `{"username":"`+account+`"}`)
+				},
+				func(account, _ string) { story.Must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
+				func(_, _ string) { story.Must(t, n, http.MethodPost, story.BackupPath+"/_restore", backup) },
 			}
 			var values []string
 			var streams []Stream
@@ -219,12 +224,12 @@ func TestAGuardWhoseOwnTokenIsRevokedStillConfirms(t *testing.T) {
 	itself := nodetest.Bearer(accountToken(t, c, guardedName, "t"))
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	g.learn(http.MethodGet, "/", itself)
-	must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":false}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":false}`)
 	g.wantStatus(http.StatusUnauthorized, "/", itself)
 
-	must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
 	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
-	if guards := must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
+	if guards := story.Must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
 		t.Errorf("the node has waited out the guard's lease: %s", guards)
 	}
 }
@@ -234,10 +239,10 @@ func TestAnObservedServiceKeepsItsStreamsUntilItIsEnforced(t *testing.T) {
 	c, web := withService(t, 1, `{"mode":"observe","allow":{"web":{"accounts":["shop/web"]}}}`)
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	known, anonymous := g.Stream(http.MethodGet, "", web), g.Stream(http.MethodGet, "")
-	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"mode":"observe"}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"mode":"observe"}`)
 	known.StaysOpen(t, SeveralRechecks)
 	anonymous.StaysOpen(t, SeveralRechecks)
-	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{}`)
 	known.IsAborted(t)
 	anonymous.IsAborted(t)
 }
@@ -256,13 +261,13 @@ func TestAGuardFollowsACallersRoles(t *testing.T) {
 	g.learn(http.MethodGet, "/", web)
 	before := g.Stream(http.MethodGet, "", web)
 
-	must(t, n, http.MethodPut, "/_security/service/shop/web", `{"roles":["reader","superuser"]}`)
+	story.Must(t, n, http.MethodPut, "/_security/service/shop/web", `{"roles":["reader","superuser"]}`)
 	g.learn(http.MethodGet, "/", web)
-	must(t, n, http.MethodPut, "/_security/role/reader", `{}`)
+	story.Must(t, n, http.MethodPut, "/_security/role/reader", `{}`)
 	hasGroups("reader,superuser")
 	after := g.Stream(http.MethodGet, "", web)
 
-	must(t, n, http.MethodDelete, "/_security/role/reader", "")
+	story.Must(t, n, http.MethodDelete, "/_security/role/reader", "")
 	hasGroups("superuser")
 	after.IsAborted(t)
 	before.StaysOpen(t, SeveralRechecks)
@@ -304,7 +309,7 @@ func TestAnObservedServiceBehindAGuardGetsItsOldKeysButNoToken(t *testing.T) {
 	t.Parallel()
 	c, web := withService(t, 1, `{"mode":"observe","forward_keys":true,"public":["/healthz"],"allow":{"all":{"accounts":["*/*"]}}}`)
 	const imported = "an-old-key-of-the-service"
-	must(t, c.Nodes[0], http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"shop/web","name":"old","sha256":"%x"}]}`, sha256.Sum256([]byte(imported))))
+	story.Must(t, c.Nodes[0], http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"shop/web","name":"old","sha256":"%x"}]}`, sha256.Sum256([]byte(imported))))
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	g.learn(http.MethodGet, "/", web)
 	g.learn(http.MethodGet, "/", nodetest.Header("X-Api-Key", imported))
@@ -332,7 +337,7 @@ func TestCallsThatAGuardDecidesCountAmongTheCallersAndAsUses(t *testing.T) {
 	}
 	g.Close()
 	var report service.Callers
-	if err := json.Unmarshal([]byte(must(t, c.Nodes[0], http.MethodGet, guardedPath+"/_callers", "").Body), &report); err != nil {
+	if err := json.Unmarshal([]byte(story.Must(t, c.Nodes[0], http.MethodGet, guardedPath+"/_callers", "").Body), &report); err != nil {
 		t.Fatal(err)
 	}
 	counts := map[string]int64{}
@@ -350,7 +355,7 @@ func TestInModeQuorumAGuardAsksAboutEveryRequest(t *testing.T) {
 	c, web := withService(t, 1, admitsEveryAccount)
 	g := startGuard(t, c, guardedName, c.Nodes...)
 	g.learn(http.MethodGet, "/", web)
-	must(t, c.Nodes[0], http.MethodPut, clusterSettings, `{"persistent":{"auth.consistency":"quorum"}}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"quorum"}}`)
 	g.await("no lease", func(s client.GuardStatus) bool { return !s.Lease })
 	open, before := g.Stream(http.MethodGet, "", web), g.Status()
 	g.wantStatus(http.StatusOK, "/", web)
@@ -400,7 +405,7 @@ func TestAGuardReadsPathsAsANodeDoes(t *testing.T) {
 			`{"public":["%s"]}`: nil,
 			`{"allow":{"web":{"accounts":["shop/web"],"paths":["%s"]}}}`: {web},
 		} {
-			must(t, c.Nodes[0], http.MethodPut, guardedPath, fmt.Sprintf(record, pattern))
+			story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, fmt.Sprintf(record, pattern))
 			g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
 			for want, targets := range map[bool][]string{true: cases.Covered, false: cases.Others} {
 				for _, target := range targets {
@@ -416,7 +421,7 @@ func TestAGuardReadsPathsAsANodeDoes(t *testing.T) {
 	}
 
 	public := []string{"/a/*/b", "/b"}
-	must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"public":["`+strings.Join(public, `","`)+`"]}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"public":["`+strings.Join(public, `","`)+`"]}`)
 	g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
 	policy := service.Compile(service.Service{Public: public})
 	pieces := strings.Fields("/ / / /a /b /b a . .. %2e %2F %20 %25 %61 %3F %23 ; \\ { é %C0 %00 * +")

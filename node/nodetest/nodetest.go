@@ -12,6 +12,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -25,6 +26,7 @@ import (
 	"time"
 
 	"jeton/cluster"
+	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/settings"
 )
@@ -47,6 +49,7 @@ type Cluster struct {
 	opts     Options
 	declared []string // settings by which the nodes form the cluster; nil without Declare
 	http     *http.Client
+	log      io.Writer
 }
 
 // Options change how nodes are started; the zero value is the default.
@@ -110,7 +113,7 @@ func StartWith(t testing.TB, n int, o Options) *Cluster {
 func newCluster(t testing.TB, o Options) *Cluster {
 	// Create the directory before registering finish: cleanups run in reverse order, and the
 	// nodes must stop before their directory is removed.
-	c := &Cluster{Password: Password, t: t, dir: t.TempDir(), opts: o}
+	c := &Cluster{Password: Password, t: t, dir: t.TempDir(), opts: o, log: testkit.Output(t, "the nodes")}
 	c.Trust(nil)
 	t.Cleanup(c.finish)
 	return c
@@ -227,7 +230,7 @@ func (n *Node) options(joinToken string, more ...string) (node.Options, error) {
 		Password:  Password,
 		Version:   "test",
 		Timing:    cluster.Timing{Stabilization: 100 * time.Millisecond},
-		Logger:    slog.New(slog.NewTextHandler(&testWriter{t: n.c.t}, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", n.Name),
+		Logger:    slog.New(slog.NewTextHandler(n.c.log, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", n.Name),
 	}
 	if n.c.opts.Tune != nil {
 		n.c.opts.Tune(n.Name, &o)
@@ -407,12 +410,4 @@ func (c *Cluster) verifyEqualStates() {
 		}
 		return nil
 	})
-}
-
-// testWriter writes log lines to the test's log.
-type testWriter struct{ t testing.TB }
-
-func (w *testWriter) Write(p []byte) (int, error) {
-	w.t.Logf("%s", strings.TrimRight(string(p), "\n"))
-	return len(p), nil
 }

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"jeton/cluster/peer"
 )
 
 // Answer is a node's answer to a request.
@@ -80,23 +78,25 @@ func (n *Node) Try(method, path, body string, options ...Option) (Answer, error)
 
 // Do is Try for requests that must be answered.
 //
-// A test may shorten auth.timeout, to see quickly that an isolated node cannot decide. While all
-// nodes run and are connected, that answer only means that the machine is busy, so Do asks again.
+// A 503 means that nothing happened. From a node that can reach a majority, it only shows that the
+// machine is busy or that an election is under way, so Do asks again. Use Try to see such a 503.
+// The answer of /readyz is always returned.
 func (n *Node) Do(method, path, body string, options ...Option) Answer {
 	n.c.t.Helper()
-	for deadline := time.Now().Add(Patience); ; {
-		again := n.c.opts.overrides("auth.timeout") && n.c.whole() && time.Now().Before(deadline)
+	for deadline := time.Now().Add(Patience); ; time.Sleep(10 * time.Millisecond) {
+		again := n.reachesMajority() && !strings.HasPrefix(path, "/readyz") && time.Now().Before(deadline)
 		a, err := n.Try(method, path, body, options...)
 		if err != nil {
 			n.c.t.Fatalf("%s %s at %s: %v", method, path, n.Name, err)
 		}
-		if !again || !strings.Contains(a.Body, peer.ErrNoLeader.Error()) {
+		if !again || a.Status != http.StatusServiceUnavailable {
 			return a
 		}
 	}
 }
 
-// whole reports whether all nodes run and none is cut off.
-func (c *Cluster) whole() bool {
-	return !slices.ContainsFunc(c.Nodes, func(n *Node) bool { return n.Node == nil || n.gate != nil && n.gate.isShut() })
+// reachesMajority reports whether most nodes run, and this one is not cut off from the leader.
+func (n *Node) reachesMajority() bool {
+	cut := slices.ContainsFunc(n.c.Nodes, func(n *Node) bool { return n.gate != nil && n.gate.isShut() })
+	return 2*len(n.c.Running()) > len(n.c.Nodes) && (!cut || n.Leads())
 }

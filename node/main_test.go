@@ -1,0 +1,9 @@
+package node_test
+
+import (
+	"testing"
+
+	"jeton/internal/story"
+)
+
+func TestMain(m *testing.M) { story.Main(m) }
