@@ -59,14 +59,17 @@ func simChanges(before, after *simState) (names []string, all bool) {
 // simTerms is the fact that auth.lease is unchanged, so changeLease ends all sessions.
 type simTerms struct{ lease time.Duration }
 
-func (simTerms) RestsOn() []string        { return []string{simSettings} }
+func (simTerms) Outline() lending.Outline { return lending.Outline{RestsOn: []string{simSettings}} }
 func (t simTerms) Holds(s *simState) bool { return s.Fresh.Lease == t.lease }
 func (simTerms) Used(int, int64)          {}
 
 // simCredential is what a caller presents, and the fact that it is valid.
 type simCredential struct{ name, secret string }
 
-func (c simCredential) RestsOn() []string      { return []string{c.name} }
+func (c simCredential) Outline() lending.Outline {
+	return lending.Outline{Key: c.String(), RestsOn: []string{c.name}}
+}
+
 func (c simCredential) Holds(s *simState) bool { return s.Secrets[c.name] == c.secret }
 func (simCredential) Used(int, int64)          {}
 func (c simCredential) String() string         { return c.name + ":" + c.secret }
@@ -129,7 +132,7 @@ func (v *visit) renew(ctx context.Context, service string, r *http.Request) (len
 	if request.Session != "" {
 		return v.lender.Renew(ctx, service, request), nil
 	}
-	session, err := v.lender.Open(lending.Guard{Service: service}, simTerms{state.Fresh.Lease})
+	session, err := v.lender.Open(lending.Guard{Service: service, Budget: path.Dir(service)}, simTerms{state.Fresh.Lease})
 	return lending.Response{Session: session, Terms: &lending.Terms{Rules: []lending.Rule{{}}, Grace: simGrace.Milliseconds()}}, err
 }
 
@@ -155,7 +158,7 @@ func (v *visit) check(ctx context.Context, response http.Header, r *http.Request
 }
 
 func (v *visit) lend(session string, state *simState, c simCredential) *lending.Yes {
-	return &lending.Yes{Loan: v.lender.Lend(session, simTerms{state.Fresh.Lease}, c), Basis: c.String(), Rules: []int{0}}
+	return &lending.Yes{Loan: v.lender.Lend(session, simTerms{state.Fresh.Lease}, c, c.Holds), Basis: c.String(), Rules: []int{0}}
 }
 
 func (v *visit) recheck(ctx context.Context, r *http.Request) (result lending.Rechecked, err error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/base64"
 	"encoding/json"
+	"strings"
 
 	"jeton/fsm"
 )
@@ -52,15 +53,15 @@ func audienceOf(state *fsm.State, t *fsm.Trust) string {
 }
 
 // essence returns only the fields that identify compares with a record. So a valid basis is small, whatever a
-// guard has added to it.
+// guard has added to it. It copies the strings that can be parts of a large record.
 func (b basis) essence() *basis {
 	switch t := b.Trust; {
 	case b.Access != "":
-		return &basis{Access: b.Access, Digest: b.Digest}
+		return &basis{Access: strings.Clone(b.Access), Digest: b.Digest}
 	case t != nil:
 		return &basis{Account: b.Account, Audience: b.Audience, Trust: &trustCredential{account: b.Account, Name: t.Name, ID: t.ID, IssuerID: t.IssuerID, Key: t.Key, KeyAdded: t.KeyAdded}}
 	}
-	return &basis{Account: b.Account, Token: b.Token, InFile: b.InFile, Digest: b.Digest}
+	return &basis{Account: b.Account, Token: strings.Clone(b.Token), InFile: b.InFile, Digest: b.Digest}
 }
 
 func (a admission) encode() string {

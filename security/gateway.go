@@ -152,5 +152,9 @@ func (id Identity) existingRoles() []string {
 	if len(id.missing) == 0 {
 		return slices.Clip(id.Roles)
 	}
-	return slices.DeleteFunc(slices.Clone(id.Roles), func(name string) bool { return slices.Contains(id.missing, name) })
+	missing := slices.Sorted(slices.Values(id.missing))
+	return slices.DeleteFunc(slices.Clone(id.Roles), func(name string) bool {
+		_, is := slices.BinarySearch(missing, name)
+		return is
+	})
 }

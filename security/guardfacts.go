@@ -1,7 +1,14 @@
 package security
 
 import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -10,6 +17,19 @@ import (
 	"jeton/internal/resource"
 	"jeton/security/rolefile"
 	"jeton/security/service"
+)
+
+const (
+	// fewRoles is the most roles that a sweep looks at. The loans of a caller with more rest on anyRole, and
+	// are recalled whenever a change touches them.
+	fewRoles = 16
+	// anyRole stands for the creation or deletion of any role.
+	anyRole = "\x00role"
+
+	// hourSpread spreads the requests with which guards show their callers' credentials in a new hour.
+	hourSpread = time.Minute
+	// reportDelay is how long a guard may take to report a request.
+	reportDelay = 10 * time.Second
 )
 
 // guardState is everything on which a yes that a guard may cache depends. File tokens are not lent.
@@ -22,7 +42,16 @@ func guardChanges(before, after guardState) (names []string, all bool) {
 	if before.roles != after.roles {
 		return nil, true
 	}
-	return after.ChangedSince(before.State)
+	names, all = after.ChangedSince(before.State)
+	cameOrWent := func(name string) bool {
+		_, was := before.Role(name)
+		_, is := after.Role(name)
+		return was != is
+	}
+	if slices.ContainsFunc(names, cameOrWent) {
+		names = append(names, anyRole)
+	}
+	return names, all
 }
 
 // guardTerms is the fact that a service and the settings that its guards know are unchanged.
@@ -36,8 +65,10 @@ func termsIn(state *fsm.State, record *fsm.Record) guardTerms {
 	return guardTerms{record, state.TokenSettings().Issuer, guardGrace(state)}
 }
 
-// RestsOn implements lending.Fact.
-func (t guardTerms) RestsOn() []string { return []string{t.record.Name} }
+// Outline implements lending.Fact. A session keeps its record in memory even after it was replaced.
+func (t guardTerms) Outline() lending.Outline {
+	return lending.Outline{RestsOn: []string{t.record.Name}, Bytes: len(t.record.Fields.JSON)}
+}
 
 // Holds implements lending.Fact.
 func (t guardTerms) Holds(state guardState) bool {
@@ -49,27 +80,47 @@ func (t guardTerms) Holds(state guardState) bool {
 func (guardTerms) Used(int, int64) {}
 
 // guardYes is the fact that a credential has the same caller, with the same roles and the same end. Under
-// the same terms, the same rules then admit its requests.
+// the same terms, the same rules then admit its requests. It refers to no record but its service's, which
+// the terms pay for.
 type guardYes struct {
 	service *Service
-	policy  *policy
+	record  *fsm.Record
 	basis   *basis
-	restsOn []string
+	outline lending.Outline
 
 	account string
-	// assigned includes roles that do not exist. If it changed, restsOn would be outdated.
-	assigned, roles []string
-	ends            int64
-	// presented is an imported key or a JWT. Which token or trust these belong to depends on more than the
-	// basis.
-	presented credential
-	expires   int64
+	// caller is the callerDigest of the credential's identity.
+	caller [sha256.Size]byte
+	// unchecked is set if the check of the credential can take too long for a sweep.
+	unchecked bool
 
+	// rules can admit requests until a time in Unix milliseconds; zero is for ever.
+	rules []admittingRule
+	until int64
+	// ownTeam is set if the account has the service's budget. Only then does a report count as a last use.
+	ownTeam   bool
 	notedHour atomic.Int64 // of the last use that was recorded
 }
 
+type admittingRule struct {
+	position int
+	name     string
+}
+
+// callerDigest covers the roles that do not exist too, because a fact rests on their names.
+func callerDigest(who Identity) [sha256.Size]byte {
+	text := binary.AppendVarint(make([]byte, 0, 256), who.Expires)
+	for _, roles := range [][]string{who.Roles, who.missing} {
+		for _, role := range roles {
+			text = append(append(text, role...), 0)
+		}
+		text = append(text, '\n')
+	}
+	return sha256.Sum256(text)
+}
+
 // lend returns what a guard may know about the caller of a request that passes, and a loan if its session
-// is at this node.
+// is at this node. presented is zero for an open request, whose loan admits no new ones.
 func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, presented Identity) lending.Yes {
 	if !s.lender.Knows(session) {
 		return lending.Yes{}
@@ -78,31 +129,81 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 	if err != nil || who.Token.Type == TokenTypeFile {
 		return lending.Yes{}
 	}
-	fact := &guardYes{
-		service: s, policy: p, basis: b, restsOn: append([]string{who.Username}, who.Roles...),
-		account: who.Username, assigned: who.Roles, roles: who.existingRoles(), ends: who.Expires, expires: presented.Expires,
-	}
+	// Which token or trust an imported key or a JWT belongs to depends on more than the basis.
 	key, imported := presented.credential.(*importedKeyCredential)
-	if _, isJWT := presented.credential.(*jwtCredential); isJWT || imported {
-		fact.presented = presented.credential
+	_, isJWT := presented.credential.(*jwtCredential)
+	budget := s.budgetOf(state, who.Username)
+	fact := &guardYes{
+		service: s, record: p.record, basis: b, account: who.Username, caller: callerDigest(who),
+		unchecked: imported || isJWT || max(len(who.Roles), len(who.limit)) > fewRoles,
+		ownTeam:   budget == s.budgetOf(state, p.record.Name),
 	}
-	if b.Access != "" {
-		fact.restsOn = append(fact.restsOn, b.Access)
+	yes := lending.Yes{Ends: s.timeLeft(who.Expires)}
+	if presented.Username != "" {
+		yes.Rules, yes.Expires = fact.admit(p, who, presented.Expires)
 	}
-	if who.Workload == nil {
-		fact.restsOn = append(fact.restsOn, who.Username+"/"+who.Token.Name)
-	}
-	if who.Workload != nil || imported && key.text != "" { // a new issuer can claim a key that looks like a JWT
-		fact.restsOn = append(fact.restsOn, fsm.AnyIssuer)
-	}
-	loan := s.lender.Lend(session, termsIn(state, p.record), fact)
-	if loan.ID == 0 {
+	fact.describe(who, budget, imported && key.text != "")
+	yes.Loan = s.lender.Lend(session, termsIn(state, p.record), fact, func(swept guardState) bool {
+		if !fact.hasSameCaller(swept) {
+			return false
+		}
+		if !imported && !isJWT {
+			return true
+		}
+		same, err := presented.credential.identify(s.directory, swept.State)
+		return err == nil && same.Username == who.Username && *same.Token == *who.Token
+	})
+	if yes.ID == 0 {
 		return lending.Yes{} // only the service's own guard may learn about its rules
 	}
-	return lending.Yes{
-		Loan: loan, Rules: p.Positions(service.Caller{Account: who.Username, Roles: fact.roles}),
-		Expires: s.timeLeft(presented.Expires), Ends: s.timeLeft(who.Expires),
+	return yes
+}
+
+// admit lets the loan admit new requests until the credential expires. It returns the rules and the time
+// for the guard. Another team's credential must be shown again in each hour, so that only a node says
+// whether it is in use.
+func (y *guardYes) admit(p *policy, who Identity, expires int64) (positions []int, timeLeft int64) {
+	caller := service.Caller{Account: who.Username, Roles: who.existingRoles()}
+	for _, position := range p.Positions(caller) {
+		name, _ := p.RuleAt(position, caller)
+		positions, y.rules = append(positions, position), append(y.rules, admittingRule{position, strings.Clone(name)})
+		if rule := p.Allow[name]; rule.Methods == nil && rule.Paths == nil {
+			break // no request reaches a later rule
+		}
 	}
+	y.until = expires
+	if latest := y.service.now().Truncate(time.Hour).Add(time.Hour + hourSpread); !y.ownTeam && (expires == 0 || expires > latest.UnixMilli()) {
+		y.until, expires = latest.UnixMilli(), latest.Add(-rand.N(hourSpread)).UnixMilli()
+	}
+	return positions, y.service.timeLeft(expires)
+}
+
+// describe sets the outline. likeJWT is for an imported key that a new issuer could claim.
+func (y *guardYes) describe(who Identity, budget string, likeJWT bool) {
+	restsOn := []string{who.Username, anyRole}
+	if len(who.Roles) <= fewRoles {
+		restsOn = append([]string{who.Username}, who.Roles...)
+	}
+	if y.basis.Access != "" {
+		restsOn = append(restsOn, y.basis.Access)
+	}
+	if who.Workload == nil {
+		restsOn = append(restsOn, who.Username+"/"+who.Token.Name)
+	}
+	if who.Workload != nil || likeJWT {
+		restsOn = append(restsOn, fsm.AnyIssuer)
+	}
+	basis, _ := json.Marshal(y.basis) // strings and numbers cannot fail
+	key := sha256.Sum256(fmt.Appendf(basis, "%x %q %d %d %t %t", y.caller, restsOn, len(y.rules), y.until, y.unchecked, y.ownTeam))
+	const structBytes, ruleBytes = 400, 64
+	bytes := structBytes + len(basis)
+	for _, name := range restsOn {
+		bytes += len(name)
+	}
+	for _, rule := range y.rules {
+		bytes += ruleBytes + len(rule.name)
+	}
+	y.outline = lending.Outline{Key: string(key[:]), RestsOn: restsOn, Bytes: bytes, Caller: budget}
 }
 
 // timeLeft converts a time in Unix milliseconds, or zero for never, to a duration for a guard.
@@ -113,35 +214,31 @@ func (s *Service) timeLeft(at int64) int64 {
 	return max(1, lending.Shortened(time.UnixMilli(at).Sub(s.now())))
 }
 
-// RestsOn implements lending.Fact.
-func (y *guardYes) RestsOn() []string { return y.restsOn }
+// Outline implements lending.Fact.
+func (y *guardYes) Outline() lending.Outline { return y.outline }
 
 // Holds implements lending.Fact.
 func (y *guardYes) Holds(state guardState) bool {
-	d := y.service.directory
-	who, err := y.basis.identify(d, state.State)
-	if err != nil || who.Expires != y.ends || !slices.Equal(who.Roles, y.assigned) || !slices.Equal(who.existingRoles(), y.roles) {
+	if a, exists := state.ServiceAccount(y.account); y.unchecked || exists && len(a.Roles) > fewRoles {
 		return false
 	}
-	if y.presented == nil || y.expires != 0 && y.expires <= d.now().UnixMilli() {
-		return true
-	}
-	same, err := y.presented.identify(d, state.State)
-	return err == nil && same.Username == who.Username && *same.Token == *who.Token
+	return y.hasSameCaller(state)
+}
+
+func (y *guardYes) hasSameCaller(state guardState) bool {
+	who, err := y.basis.identify(y.service.directory, state.State)
+	return err == nil && callerDigest(who) == y.caller
 }
 
 // Used implements lending.Fact. It records what CheckService would have.
-func (y *guardYes) Used(rule int, count int64) {
-	if count == 0 {
-		return
-	}
+func (y *guardYes) Used(position int, count int64) {
 	s, now := y.service, y.service.now()
-	name, names := y.policy.RuleAt(rule, service.Caller{Account: y.account, Roles: y.roles})
-	if !names {
+	i, admits := slices.BinarySearchFunc(y.rules, position, func(r admittingRule, position int) int { return cmp.Compare(r.position, position) })
+	if !admits || y.until != 0 && now.Add(-reportDelay).UnixMilli() > y.until {
 		return
 	}
-	s.calls.CountMany(y.policy.record, fsm.CallKey{Account: y.account, Rule: name}, count, now)
-	if hour := now.Truncate(time.Hour).Unix(); y.notedHour.Swap(hour) == hour {
+	s.calls.CountMany(y.record, fsm.CallKey{Account: y.account, Rule: y.rules[i].name}, count, now)
+	if hour := now.Truncate(time.Hour).Unix(); !y.ownTeam || y.notedHour.Swap(hour) == hour {
 		return
 	}
 	switch who, err := y.basis.identify(s.directory, s.state.Current()); {
@@ -151,4 +248,10 @@ func (y *guardYes) Used(rule int, count int64) {
 	case y.basis.Access == "":
 		s.uses.NoteToken(who.serviceToken, *who.secret, now)
 	}
+}
+
+// budgetOf returns the name of the budget that an account or a service belongs to.
+func (s *Service) budgetOf(_ *fsm.State, name string) string {
+	namespace, _, _ := strings.Cut(name, "/")
+	return namespace
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/lending"
@@ -72,6 +73,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
 	}
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
+	guard.Budget = s.budgetOf(state, name)
 	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
 	session, err := s.lender.Open(guard, terms)
 	if errors.Is(err, lending.ErrRefused) {
@@ -119,12 +121,23 @@ func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *le
 	return &yes
 }
 
+// The limits of a Recheck. No guard sends that many requests in one message, or waits that long.
+const (
+	maxRechecked   = 3000
+	recheckTimeout = 3 * time.Second
+)
+
 // Recheck says which of a guard's open requests may continue. Like CheckService, it refuses only by an
 // up-to-date state. It counts no call and writes no audit event, because the requests are not new.
 func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lending.Recheck) (lending.Rechecked, error) {
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Rechecked{}, err
 	}
+	if len(r.Requests) > maxRechecked {
+		return lending.Rechecked{}, &ArgumentError{fmt.Sprintf("a guard may ask about at most %d open requests in one message", maxRechecked)}
+	}
+	working, cancel := context.WithTimeout(ctx, recheckTimeout)
+	defer cancel()
 	callers, passes := make([]*admission, len(r.Requests)), make([]bool, len(r.Requests))
 	for i, open := range r.Requests {
 		if open.Basis != "" {
@@ -135,6 +148,9 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
 		judgedIn = state
 		for i, open := range r.Requests {
+			if working.Err() != nil {
+				return false, &NotReadyError{Reason: "checking these open requests takes too long; ask about fewer in one message"}
+			}
 			request := service.Request{Method: open.Method, Target: open.Target, Overrides: open.Overrides, Preflight: open.Preflight}
 			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: request}, callers[i])
 		}
@@ -150,6 +166,9 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			result.Requests[i] = new(lending.Yes)
 		case passes[i]:
 			s.openTokens.noteRecheck(judgedIn, caller.Access, s.now())
+			if working.Err() != nil {
+				r.Session = "" // the remaining requests continue without a loan
+			}
 			result.Requests[i] = new(s.lend(r.Session, judgedIn, s.directory.policies.named(judgedIn, name), caller.essence(), Identity{}))
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/lending"
 	"jeton/internal/servicetest"
 	"jeton/security/account"
 	"jeton/security/rolefile"
@@ -60,6 +61,11 @@ func (w *world) node(fileLines ...string) *node {
 		Tokens:          TokenService{Enabled: true, Timeout: 20 * time.Minute},
 		AuthTimeout:     time.Second,
 		Now:             w.Clock,
+		Lending: lending.Node{
+			Clock:  func() time.Duration { return time.Duration(w.Clock().UnixNano()) },
+			Lease:  func() (time.Duration, uint64) { return time.Minute, n.State.Current().Epoch() },
+			Record: func(bool) error { return nil },
+		},
 	}
 	if _, benchmark := w.T.(*testing.B); !benchmark {
 		c.Auditor = n.Audited

@@ -21,12 +21,24 @@ type State interface {
 
 // A Fact is something that a guard relies on. It must be comparable.
 type Fact[S State] interface {
-	// RestsOn returns the names that Config.Changes reports if Holds may have become false. The
-	// result never changes.
-	RestsOn() []string
+	Outline() Outline
+	// Holds runs under the lender's lock, so it must be quick. Where it cannot be, it returns false: a
+	// needless recall is always correct.
 	Holds(S) bool
 	// Used reports that the guard has admitted that many requests by one rule of its service.
 	Used(rule int, count int64)
+}
+
+// Outline is what the lender needs to store a Fact.
+type Outline struct {
+	// Key is equal for facts that are interchangeable under the same terms. Only terms have none.
+	Key string
+	// RestsOn has the few names that Config.Changes reports if Holds may have become false.
+	RestsOn []string
+	// Bytes is the memory that the fact keeps in use.
+	Bytes int
+	// Caller is the budget of the credential's account; see Guard.Budget.
+	Caller string
 }
 
 // Node is what a Lender needs from its node. With the zero value, it lends nothing.
@@ -53,15 +65,6 @@ type Config[S State] struct {
 	Length, Grain time.Duration
 }
 
-// The limits of one node. A guard that gets no session or no loan still works, by asking.
-const (
-	maxSessionsOfNamespace = 2000
-	// maxLoansOfSession is more than a guard keeps. The rest are loans whose response was lost.
-	maxLoansOfSession   = 40_000
-	maxLoansOfNamespace = 200_000
-	maxLoans            = 1_000_000
-)
-
 // Lender has the sessions of all guards at one node.
 type Lender[S State] struct {
 	cfg Config[S]
@@ -73,20 +76,17 @@ type Lender[S State] struct {
 
 	mu       sync.Mutex
 	sessions map[string]*session[S] // by their secret ids
-	// swept is the newest state seen since the oldest session began. Every loan holds in it.
+	// swept is the newest state seen since the oldest session began. Every loan that a guard has holds in it.
 	swept       S
-	restingOn   map[string]map[*loan[S]]struct{}
+	restingOn   map[string]table[*sharedFact[S], struct{}]
 	unconfirmed map[*recall[S]]struct{}
-	namespaces  map[string]*usage
-	loans       int
+	budgets     map[string]*usage[S]
+	bytes       int // of all budgets
 	lastLoan    uint64
 	dismissed   bool
 	penalties   penalties
 	delays      uint64 // see Status
 }
-
-// usage is what the guards of one namespace take up.
-type usage struct{ sessions, loans int }
 
 // New returns a Lender without sessions.
 func New[S State](cfg Config[S]) *Lender[S] {
@@ -102,9 +102,9 @@ func New[S State](cfg Config[S]) *Lender[S] {
 		cfg:         cfg,
 		recorded:    cfg.HasLent,
 		sessions:    map[string]*session[S]{},
-		restingOn:   map[string]map[*loan[S]]struct{}{},
+		restingOn:   map[string]table[*sharedFact[S], struct{}]{},
 		unconfirmed: map[*recall[S]]struct{}{},
-		namespaces:  map[string]*usage{},
+		budgets:     map[string]*usage[S]{},
 		penalties:   penalties{maxDebt: cfg.Length * 3 / 4, first: 5 * cfg.Length, of: map[string]*penalty{}},
 	}
 	if cfg.HasLent {
@@ -113,36 +113,38 @@ func New[S State](cfg Config[S]) *Lender[S] {
 	return l
 }
 
-// loan is a fact that one guard may rely on until it confirms the recall.
-type loan[S State] struct {
-	Fact[S]
-	id      uint64
-	session *session[S]
+// Lend lets the guard of a session cache a yes that was decided under these terms. It returns the
+// zero Loan if the guard must not. holds is the full check of the yes, which may take long.
+func (l *Lender[S]) Lend(sessionID string, terms, yes Fact[S], holds func(S) bool) Loan {
+	s, lent, swept := l.reserve(sessionID, terms, yes, yes.Outline())
+	// The yes may come from a state that earlier sweeps have left behind. Later sweeps see the loan.
+	if s != nil && !holds(swept) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.remove(s, lent.ID)
+		return Loan{}
+	}
+	return lent
 }
 
-// termsLoan is the id of a session's terms. Recalling them ends the session.
-const termsLoan = 0
-
-// Lend lets the guard of a session cache a yes that was decided under these terms. It returns the
-// zero Loan if the guard must not.
-func (l *Lender[S]) Lend(sessionID string, terms, yes Fact[S]) Loan {
+// reserve records a loan that is not checked yet, and returns the state to check it against. The session is
+// nil if it gets no loan.
+func (l *Lender[S]) reserve(sessionID string, terms, yes Fact[S], o Outline) (s *session[S], lent Loan, swept S) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	s := l.sessions[sessionID]
-	if s == nil || s.usage.loans >= maxLoansOfNamespace || l.loans >= maxLoans {
-		return Loan{}
+	if s = l.sessions[sessionID]; s == nil || !l.hasRoom(s, o) {
+		return nil, lent, swept
 	}
-	if len(s.loans) >= maxLoansOfSession {
+	if len(s.loans.entries) >= maxLoansOfSession {
 		l.end(s)
 	}
-	// The yes may come from a state that earlier sweeps have left behind.
 	l.sweep(l.cfg.State())
-	if s.ended || s.loans[termsLoan].Fact != terms || l.cfg.Clock() >= s.until || !yes.Holds(l.swept) {
-		return Loan{}
+	if s.ended || s.terms != terms || l.cfg.Clock() >= s.until {
+		return nil, lent, swept
 	}
 	l.lastLoan++
-	l.add(&loan[S]{yes, l.lastLoan, s})
-	return Loan{ID: l.lastLoan, Sequence: s.sequence}
+	l.add(s, l.lastLoan, yes, o)
+	return s, Loan{ID: l.lastLoan, Sequence: s.sequence}, l.swept
 }
 
 // Knows reports whether a session is at this node.
@@ -156,36 +158,5 @@ func (l *Lender[S]) Knows(sessionID string) bool {
 func (l *Lender[S]) RestsOn(name string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.restingOn[name] != nil
-}
-
-func (l *Lender[S]) add(lent *loan[S]) {
-	lent.session.loans[lent.id] = lent
-	lent.session.usage.loans++
-	l.loans++
-	for _, name := range lent.RestsOn() {
-		if l.restingOn[name] == nil {
-			l.restingOn[name] = map[*loan[S]]struct{}{}
-		}
-		l.restingOn[name][lent] = struct{}{}
-	}
-}
-
-// unindex hides a loan from sweeps. Its uses can still be reported.
-func (l *Lender[S]) unindex(lent *loan[S]) {
-	for _, name := range lent.RestsOn() {
-		if delete(l.restingOn[name], lent); len(l.restingOn[name]) == 0 {
-			delete(l.restingOn, name)
-		}
-	}
-}
-
-// remove forgets a loan that its guard no longer relies on, if it exists.
-func (l *Lender[S]) remove(s *session[S], id uint64) {
-	if lent := s.loans[id]; lent != nil {
-		l.unindex(lent)
-		delete(s.loans, id)
-		s.usage.loans--
-		l.loans--
-	}
+	return len(l.restingOn[name].entries) > 0
 }

@@ -8,9 +8,12 @@ import (
 const (
 	// forgiveness is how much slower a debt of delays shrinks than time passes: a second each minute.
 	forgiveness = 60
-	// namespaceShare is how many times the debt of a service its namespace may have. Without that limit, a
-	// team could create service after service.
-	namespaceShare = 3
+	// budgetShare is how many times the debt of a service its budget may have. Without that limit, a
+	// team could let service after service take a turn.
+	budgetShare = 3
+	// briefDiscount divides a delay that is too brief to be slow. A distant guard causes such delays, but
+	// must not cause them all the time.
+	briefDiscount = 5
 	// maxDoublings bounds a suspension: 43 minutes by default. An offence is forgotten after twice as long.
 	maxDoublings = 8
 )
@@ -19,53 +22,72 @@ const (
 type penalties struct {
 	maxDebt time.Duration       // of a service
 	first   time.Duration       // the length of the first suspension
-	of      map[string]*penalty // by service, or by namespace
+	of      map[string]*penalty // by service, or by budgetKey
+	pruned  time.Duration       // when old offences were last forgotten
 }
 
 type penalty struct {
 	debt          time.Duration // for how long revocations have waited recently
 	suspensions   int
-	latest, until time.Duration
+	since, latest time.Duration // the last period of delays without a gap
+	until         time.Duration
 }
 
 // judge holds a settled recall against its guard if a revocation had to wait for it.
 func (l *Lender[S]) judge(r *recall[S]) {
 	now, g := l.cfg.Clock(), r.session.Guard
 	delay := min(now, r.deadline) - r.began
-	if delay < l.cfg.Length/8 {
+	if delay < l.cfg.Length/40 {
 		return
 	}
-	if l.delays++; l.penalties.left(g.Service, now) > 0 {
-		return // the service's other guards, in the same incident
+	if delay < l.cfg.Length/8 {
+		l.penalties.noteBudget(g, delay/briefDiscount, now)
+		return
 	}
-	l.penalties.note(g.Service, delay, now, now > r.deadline)
+	l.delays++
+	sameIncident := l.penalties.left(g, now) > 0
+	if l.penalties.noteBudget(g, delay, now); sameIncident {
+		return
+	}
+	l.penalties.noteService(g, delay, now, now > r.deadline)
 	l.cfg.Log.Warn("a guard has delayed revocations: check whether it crashed, hangs or is cut off. While the leases of a service are suspended, its guards ask about every request",
-		"service", g.Service, "guard", g.Name, "address", g.Address, "delay", delay.Round(time.Millisecond).String(), "suspended_for", l.penalties.left(g.Service, now).String())
+		"service", g.Service, "guard", g.Name, "address", g.Address, "delay", delay.Round(time.Millisecond).String(), "suspended_for", l.penalties.left(g, now).String())
 }
 
-// note records a slow or a missed confirmation.
-func (p *penalties) note(service string, delay, now time.Duration, missed bool) {
-	maps.DeleteFunc(p.of, func(_ string, old *penalty) bool { return now-old.latest > 2*p.first<<maxDoublings })
-	own := p.charge(service, delay, now)
-	if own.suspensions == 0 { // one service alone does not suspend its namespace
-		if all := p.charge(namespaceOf(service), delay, now); all.debt >= namespaceShare*p.maxDebt {
-			p.suspend(all, now)
-		}
+// budgetKey differs from the name of every service, even if the budget is named by a pattern.
+func (g Guard) budgetKey() string { return "budget " + g.Budget }
+
+// noteBudget records a delay against the guard's budget. One incident suspends it only once.
+func (p *penalties) noteBudget(g Guard, delay, now time.Duration) {
+	if now-p.pruned > p.first {
+		maps.DeleteFunc(p.of, func(_ string, old *penalty) bool { return now-old.latest > 2*p.first<<maxDoublings })
+		p.pruned = now
 	}
-	if missed || own.debt >= p.maxDebt {
+	if all := p.charge(g.budgetKey(), delay, now); all.debt >= budgetShare*p.maxDebt && now >= all.until {
+		p.suspend(all, now)
+	}
+}
+
+// noteService records a slow or a missed confirmation.
+func (p *penalties) noteService(g Guard, delay, now time.Duration, missed bool) {
+	if own := p.charge(g.Service, delay, now); missed || own.debt >= p.maxDebt {
 		p.suspend(own, now)
 	}
 }
 
 // charge adds a delay that ends now. Delays that overlap count once.
 func (p *penalties) charge(name string, delay, now time.Duration) *penalty {
-	e := p.of[name]
+	e, began := p.of[name], now-delay
 	if e == nil {
-		e = &penalty{latest: now - delay}
+		e = new(penalty)
 		p.of[name] = e
 	}
-	passed := now - e.latest
-	e.debt, e.latest = max(0, e.debt-passed/forgiveness)+min(delay, passed), now
+	e.debt = max(0, e.debt-(now-e.latest)/forgiveness)
+	if began > e.latest {
+		e.since, e.latest = began, began
+	}
+	e.debt += max(0, e.since-began) + now - e.latest
+	e.since, e.latest = min(e.since, began), now
 	return e
 }
 
@@ -74,9 +96,9 @@ func (p *penalties) suspend(e *penalty, now time.Duration) {
 	e.suspensions++
 }
 
-// left returns for how much longer the service's guards get no lease.
-func (p *penalties) left(service string, now time.Duration) (left time.Duration) {
-	for _, name := range []string{service, namespaceOf(service)} {
+// left returns for how much longer the guard gets no lease.
+func (p *penalties) left(g Guard, now time.Duration) (left time.Duration) {
+	for _, name := range []string{g.Service, g.budgetKey()} {
 		if e := p.of[name]; e != nil {
 			left = max(left, e.until-now)
 		}

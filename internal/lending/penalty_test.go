@@ -36,7 +36,7 @@ func (s *story) confirmAfter(service string, d time.Duration) {
 // isSuspended checks for how much longer the service's guards get no lease, and that a new one gets none.
 func (s *story) isSuspended(service string, want time.Duration) {
 	s.t.Helper()
-	session, _ := s.Open(Guard{Service: service, Name: "new"}, valid(service))
+	session, _ := s.open(service, "new")
 	for _, status := range s.Status().Sessions {
 		if status.Name == "new" && status.Suspended != want {
 			s.t.Errorf("%s is suspended for %v, want %v", service, status.Suspended, want)
@@ -140,5 +140,48 @@ func TestOneSlowMomentCountsOnce(t *testing.T) {
 		}
 		<-waited
 		s.isSuspended("shop/orders", 0)
+	})
+}
+
+func TestServicesThatHangTogetherAndThenInTurnSuspendTheirNamespace(t *testing.T) {
+	tell(t, func(s *story) {
+		for i := range 12 {
+			s.guard(fmt.Sprint("shop/service", i)).mustBorrow("alice")
+		}
+		<-s.revoke("alice")
+		time.Sleep(firstSuspension)
+		s.isSuspended("shop/new", 0)
+		s.missRecall("shop/service0")
+		s.missRecall("shop/service1")
+		s.isSuspended("shop/new", firstSuspension)
+	})
+}
+
+func TestAlmostSlowConfirmationsCannotDelayEveryRevocation(t *testing.T) {
+	tell(t, func(s *story) {
+		for began := time.Now(); time.Since(began) < time.Minute; {
+			g := s.guard("shop/orders")
+			if g.borrow("anybody") == 0 {
+				return
+			}
+			g.send(Request{End: true})
+			s.confirmAfter("shop/orders", 240*time.Millisecond)
+		}
+		t.Error("the namespace has delayed all revocations for a minute")
+	})
+}
+
+func TestAShortDelayDoesNotHideALongOneAroundIt(t *testing.T) {
+	tell(t, func(s *story) {
+		for i := range 3 {
+			hanging, brief := s.guard(fmt.Sprint("shop/hanging", i)), s.guard("shop/brief")
+			waited := s.revoke(hanging.borrowNew())
+			time.Sleep(length - 200*time.Millisecond)
+			s.revoke(brief.borrowNew())
+			time.Sleep(100 * time.Millisecond)
+			brief.send(Request{End: true})
+			<-waited
+		}
+		s.isSuspended("shop/new", firstSuspension)
 	})
 }

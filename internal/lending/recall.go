@@ -19,9 +19,9 @@ type recall[S State] struct {
 	done            chan struct{}
 }
 
-// maxChecked bounds the work of a sweep, for which every revocation waits. Further loans that a change has
+// maxChecked bounds the work of a sweep, for which every revocation waits. Further facts that a change has
 // touched are recalled unchecked.
-const maxChecked = 10_000
+const maxChecked = 1000
 
 // sweep recalls the loans that do not hold in a state. It ignores a state that a snapshot has set back,
 // because revocations that it lacks may have been confirmed. The caller holds l.mu.
@@ -33,10 +33,19 @@ func (l *Lender[S]) sweep(state S) {
 	l.swept = state
 	broken := map[*session[S]][]uint64{}
 	checked := 0
-	for lent := range l.suspects(l.cfg.Changes(before, state)) {
-		if checked++; !lent.session.ended && (checked > maxChecked && lent.id != termsLoan || !lent.Holds(state)) {
-			l.unindex(lent)
-			broken[lent.session] = append(broken[lent.session], lent.id)
+	for f := range l.suspects(l.cfg.Changes(before, state)) {
+		isTerms := f.Key == ""
+		if !isTerms {
+			checked++
+		}
+		if (isTerms || checked <= maxChecked) && f.Holds(state) {
+			continue
+		}
+		l.unindex(f)
+		for lent := range f.loans.entries {
+			if !lent.session.ended {
+				broken[lent.session] = append(broken[lent.session], lent.id)
+			}
 		}
 	}
 	for s, loans := range broken {
@@ -44,13 +53,13 @@ func (l *Lender[S]) sweep(state S) {
 	}
 }
 
-func (l *Lender[S]) suspects(names []string, all bool) map[*loan[S]]struct{} {
+func (l *Lender[S]) suspects(names []string, all bool) map[*sharedFact[S]]struct{} {
 	if all {
 		names = slices.Collect(maps.Keys(l.restingOn))
 	}
-	suspects := map[*loan[S]]struct{}{}
+	suspects := map[*sharedFact[S]]struct{}{}
 	for _, name := range names {
-		maps.Copy(suspects, l.restingOn[name])
+		maps.Copy(suspects, l.restingOn[name].entries)
 	}
 	return suspects
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"math"
-	"strings"
 	"time"
 )
 
@@ -14,6 +13,8 @@ type Guard struct {
 	Service string `json:"service"` // also the name of its account
 	Name    string `json:"name"`    // as the guard states it
 	Address string `json:"address"`
+	// Budget names the namespace of the service, or the namespaces that share their limits with it.
+	Budget string `json:"-"`
 	// Outdated guards do not know every key of their service, so they must not decide by themselves.
 	Outdated bool `json:"outdated,omitempty"`
 }
@@ -23,8 +24,11 @@ type session[S State] struct {
 	Guard
 	id    string
 	since time.Time
-	usage *usage
-	loans map[uint64]*loan[S]
+	usage *usage[S]
+	terms Fact[S]
+	loans table[uint64, *sharedFact[S]]
+	// unreported is the time under a lease for which the guard has not reported requests yet.
+	unreported time.Duration
 	// until is when the guard's lease has certainly expired. It never decreases.
 	until    time.Duration
 	sequence uint64       // of the latest recall
@@ -37,10 +41,12 @@ type session[S State] struct {
 // ErrRefused means that this node opens no session at the moment. Another one may.
 var ErrRefused = errors.New("this node takes no further guard at the moment")
 
-func namespaceOf(service string) string {
-	namespace, _, _ := strings.Cut(service, "/")
-	return namespace
-}
+const (
+	// maxUses is more than a guard reports in one request. Further uses are ignored.
+	maxUses = 25_000
+	// quickestRequest is less than a guard needs for a request, so it bounds what a guard can claim.
+	quickestRequest = time.Microsecond
+)
 
 // idleLimit is how long a session outlives its latest request.
 func (l *Lender[S]) idleLimit() time.Duration { return 5 * l.cfg.Length }
@@ -51,20 +57,22 @@ func (l *Lender[S]) Open(g Guard, terms Fact[S]) (id string, err error) {
 	if err := l.record(true); err != nil {
 		return "", err
 	}
+	outline := terms.Outline()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	state, namespace := l.cfg.State(), namespaceOf(g.Service)
+	state := l.cfg.State()
 	if l.sweep(state); len(l.sessions) > 0 {
 		state = l.swept
 	}
-	used := l.namespaces[namespace]
+	used := l.budgets[g.Budget]
 	if used == nil {
-		used = new(usage)
+		used = &usage[S]{byCaller: map[string]int{}}
 	}
-	if l.dismissed || used.sessions >= maxSessionsOfNamespace || !terms.Holds(state) {
+	full := used.sessions >= maxSessionsOfBudget || used.bytes+sessionBytes+used.cost(terms, outline) > maxBudgetBytes
+	if l.dismissed || full || !terms.Holds(state) {
 		return "", ErrRefused
 	}
-	s := &session[S]{Guard: g, id: rand.Text(), since: time.Now(), usage: used, loans: map[uint64]*loan[S]{}, wake: make(chan struct{}, 1)}
+	s := &session[S]{Guard: g, id: rand.Text(), since: time.Now(), usage: used, terms: terms, wake: make(chan struct{}, 1)}
 	s.idle = time.AfterFunc(l.idleLimit(), func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
@@ -72,9 +80,10 @@ func (l *Lender[S]) Open(g Guard, terms Fact[S]) (id string, err error) {
 			l.drop(s)
 		}
 	})
-	l.swept, l.sessions[s.id], l.namespaces[namespace] = state, s, used
+	l.swept, l.sessions[s.id], l.budgets[g.Budget] = state, s, used
 	used.sessions++
-	l.add(&loan[S]{terms, termsLoan, s})
+	l.charge(used, g.Budget, sessionBytes)
+	l.add(s, termsLoan, terms, outline)
 	return s.id, nil
 }
 
@@ -86,11 +95,12 @@ func (l *Lender[S]) drop(s *session[S]) {
 	s.ended = true
 	s.idle.Stop()
 	l.settle(s, math.MaxUint64)
-	for id := range s.loans {
+	for id := range s.loans.entries {
 		l.remove(s, id)
 	}
+	l.charge(s.usage, s.Budget, -sessionBytes)
 	if s.usage.sessions--; s.usage.sessions == 0 {
-		delete(l.namespaces, namespaceOf(s.Service))
+		delete(l.budgets, s.Budget)
 	}
 	if delete(l.sessions, s.id); len(l.sessions) == 0 {
 		l.swept = *new(S) // it would keep replaced records in memory
@@ -102,10 +112,8 @@ func (l *Lender[S]) drop(s *session[S]) {
 func (l *Lender[S]) Renew(ctx context.Context, service string, r Request) Response {
 	arrived := l.cfg.Clock()
 	s, used, hold := l.receive(service, r, arrived)
-	for i, fact := range used {
-		if fact != nil {
-			fact.Used(int(r.Uses[i][1]), int64(min(r.Uses[i][2], math.MaxUint32)))
-		}
+	for _, u := range used {
+		u.fact.Used(u.rule, u.count)
 	}
 	if s == nil {
 		return Response{Ended: true}
@@ -118,20 +126,34 @@ func (l *Lender[S]) Renew(ctx context.Context, service string, r Request) Respon
 	return l.respond(s, r, arrived)
 }
 
-// receive takes in what a request reports. It returns the session unless that has ended, the facts of
-// r.Uses, and for how long to hold the request.
-func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *session[S], used []Fact[S], hold time.Duration) {
+// use is a number of requests that a guard claims to have admitted.
+type use[S State] struct {
+	fact  Fact[S]
+	rule  int
+	count int64
+}
+
+// credit returns as much of the reported uses as the session's loans and leases could have admitted.
+func (s *session[S]) credit(reported [][3]uint64) (used []use[S]) {
+	for _, u := range reported[:min(len(reported), maxUses)] {
+		id, rule, count := u[0], u[1], min(u[2], uint64(s.unreported/quickestRequest))
+		if f := s.loans.entries[id]; f != nil && count > 0 {
+			s.unreported -= time.Duration(count) * quickestRequest
+			used = append(used, use[S]{f.Fact, int(rule), int64(count)})
+		}
+	}
+	return used
+}
+
+// receive takes in what a request reports. It returns the session unless that has ended, the uses that
+// count, and for how long to hold the request.
+func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *session[S], used []use[S], hold time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if s = l.sessions[r.Session]; s == nil || s.Service != service {
 		return nil, nil, 0
 	}
-	used = make([]Fact[S], len(r.Uses))
-	for i, use := range r.Uses {
-		if lent := s.loans[use[0]]; lent != nil {
-			used[i] = lent.Fact
-		}
-	}
+	used = s.credit(r.Uses)
 	if r.End {
 		l.drop(s)
 	}
@@ -141,7 +163,7 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 	s.idle.Reset(l.idleLimit())
 	l.settle(s, r.Confirmed)
 	l.dropIfOverdue(s)
-	for _, id := range r.Released {
+	for _, id := range r.Released[:min(len(r.Released), maxLoansOfSession)] {
 		if id != termsLoan {
 			l.remove(s, id)
 		}
@@ -175,7 +197,7 @@ func (l *Lender[S]) offer(s *session[S], r Request, arrived time.Duration) (unti
 		return 0, "the service has keys that this guard's release does not know: upgrade the guard"
 	case r.NoClock:
 		return 0, "the guard has no clock that runs while its machine sleeps"
-	case l.penalties.left(s.Service, now) > 0:
+	case l.penalties.left(s.Guard, now) > 0:
 		return 0, "a guard of this service or namespace has delayed a revocation, so its leases are suspended for a while"
 	case left < l.cfg.Length/8 || state.Epoch() != epoch:
 		return 0, "the node has no lease: auth.consistency is quorum, or the node cannot reach a leader"
@@ -190,6 +212,7 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 	if s.ended {
 		return Response{Ended: true}
 	}
+	s.unreported = min(s.unreported+max(0, until-max(s.until, arrived)), l.idleLimit())
 	s.until = max(s.until, until)
 	response := Response{Sequence: s.sequence, Refusal: refusal}
 	for _, recalled := range s.recalls {

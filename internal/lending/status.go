@@ -25,7 +25,7 @@ func (l *Lender[S]) Status() Status {
 	status, now := Status{Delays: l.delays}, l.cfg.Clock()
 	for _, s := range l.sessions {
 		if !s.ended {
-			status.Sessions = append(status.Sessions, Session{s.Guard, s.since, now < s.until, len(s.loans) - 1, l.penalties.left(s.Service, now)})
+			status.Sessions = append(status.Sessions, Session{s.Guard, s.since, now < s.until, len(s.loans.entries) - 1, l.penalties.left(s.Guard, now)})
 		}
 	}
 	return status

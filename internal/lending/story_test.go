@@ -3,7 +3,9 @@ package lending
 import (
 	"context"
 	"maps"
+	"path"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -24,7 +26,13 @@ func (*state) Epoch() uint64   { return 0 }
 // valid is the fact that a name was not revoked.
 type valid string
 
-func (v valid) RestsOn() []string   { return []string{string(v)} }
+func (v valid) Outline() Outline {
+	if strings.Contains(string(v), "/") { // a service
+		return Outline{RestsOn: []string{string(v)}}
+	}
+	return Outline{Key: string(v), RestsOn: []string{string(v)}, Caller: "shop"}
+}
+
 func (v valid) Holds(s *state) bool { return !slices.Contains(s.revoked, string(v)) }
 func (valid) Used(int, int64)       {}
 
@@ -78,9 +86,9 @@ func (s *story) retainsNothing() {
 	s.t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.sessions)+len(s.restingOn)+len(s.unconfirmed)+len(s.namespaces) > 0 || s.loans != 0 || s.swept != nil {
-		s.t.Errorf("the lender retains %d sessions, %d loans, %d recalls, the names %v, the namespaces %v and the state %v",
-			len(s.sessions), s.loans, len(s.unconfirmed), slices.Collect(maps.Keys(s.restingOn)), slices.Collect(maps.Keys(s.namespaces)), s.swept)
+	if len(s.sessions)+len(s.restingOn)+len(s.unconfirmed)+len(s.budgets) > 0 || s.bytes != 0 || s.swept != nil {
+		s.t.Errorf("the lender retains %d sessions, %d bytes, %d recalls, the names %v, the budgets %v and the state %v",
+			len(s.sessions), s.bytes, len(s.unconfirmed), slices.Collect(maps.Keys(s.restingOn)), slices.Collect(maps.Keys(s.budgets)), s.swept)
 	}
 }
 
@@ -91,10 +99,14 @@ type guard struct {
 	seen             uint64 // the latest sequence number
 }
 
+func (s *story) open(service, name string) (session string, err error) {
+	return s.Open(Guard{Service: service, Name: name, Budget: path.Dir(service)}, valid(service))
+}
+
 // guard opens a session, and asks for a lease.
 func (s *story) guard(service string) *guard {
 	s.t.Helper()
-	session, err := s.Open(Guard{Service: service}, valid(service))
+	session, err := s.open(service, "")
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -114,8 +126,10 @@ func (g *guard) send(r Request) Response {
 }
 
 // borrow returns the id of a loan, or 0.
-func (g *guard) borrow(name string) uint64 {
-	return g.Lend(g.session, valid(g.service), valid(name)).ID
+func (g *guard) borrow(name string) uint64 { return g.borrowFact(valid(name)) }
+
+func (g *guard) borrowFact(f Fact[*state]) uint64 {
+	return g.Lend(g.session, valid(g.service), f, f.Holds).ID
 }
 
 func (g *guard) mustBorrow(name string) uint64 {

@@ -164,7 +164,7 @@ var variants = []variant{
 			if s != nil && s.keep(y, asked) {`},
 	}},
 	{"a yes is lent without a look at the swept state", "setbacks", []change{
-		{"internal/lending/lender.go", "|| !yes.Holds(l.swept)", ""},
+		{"internal/lending/lender.go", "s != nil && !holds(swept)", "s != nil && swept == *new(S)"},
 	}},
 	{"a sweep goes backwards", "setbacks", []change{
 		{"internal/lending/recall.go", "|| state.Index() < before.Index()", ""},
