@@ -59,8 +59,10 @@ type action struct {
 	set  byte
 }
 
+func (a action) breaksGuarantee() bool { return a.what == brokeRevocation || a.what == brokeCreation }
+
 // format writes a path as a numbered list.
-func format(path []action) string {
+func format[A step](path []A) string {
 	var b strings.Builder
 	for i, a := range path {
 		fmt.Fprintf(&b, "%3d. %s\n", i+1, a)

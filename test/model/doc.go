@@ -14,4 +14,10 @@
 //
 // Some scenarios add a guard, which caches the token under a lease that it borrows from a
 // server. In these, the revocation guarantee is checked for requests at the guard.
+//
+// A second model, in the files outage*.go, covers docs/outage-protocol.md. It takes as given
+// what the first one shows, so it needs neither Raft nor the length of a lease. There a
+// guarantee is broken if the token is admitted after its revocation was answered, unless the
+// response warned of that time. It is also broken if a node or guard admits the token although
+// it has obtained a lease since that response.
 package model

@@ -79,11 +79,12 @@ func TestNoGuardAdmitsARevokedToken(t *testing.T) {
 			if !*large {
 				t.Parallel()
 			}
-			r := searchAll(t, fault{in: sc})
+			m := newModel(sc, "")
+			r := searchSpace(t, m)
 			if r.counterexample != nil {
 				t.Fatalf("a guarantee is broken:\n%s", format(r.counterexample))
 			}
-			if !r.did[didAdmit] {
+			if !m.did[didAdmit] {
 				t.Error("the guard never admits a request from its cache, so the scenario shows nothing")
 			}
 		})

@@ -10,11 +10,16 @@ import (
 var large = flag.Bool("model.large", false, "also search the large scenarios: takes minutes and gigabytes")
 
 // searchAll searches the whole scenario.
-func searchAll(t *testing.T, f fault) result {
+func searchAll(t *testing.T, f fault) result[action] {
+	t.Helper()
+	return searchSpace(t, newModel(f.in, f.wrong))
+}
+
+func searchSpace[S any, A step](t *testing.T, m space[S, A]) result[A] {
 	t.Helper()
 	const limit = 60_000_000 // more states would mean a mistake in the scenario
 	began := time.Now()
-	r := newModel(f.in, f.wrong).explore(limit)
+	r := explore(m, limit)
 	t.Logf("%d states in %v", r.states, time.Since(began).Round(10*time.Millisecond))
 	if r.cut {
 		t.Fatalf("more than %d states: the search is incomplete", limit)
@@ -85,7 +90,7 @@ func TestTheModelTakesEveryAction(t *testing.T) {
 		guarded("", restarting, ending),
 	} {
 		m := newModel(sc, "")
-		m.explore(1_000_000)
+		explore(m, 1_000_000)
 		for what, yes := range m.did {
 			did[what] = did[what] || yes
 		}

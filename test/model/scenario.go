@@ -110,11 +110,7 @@ type model struct {
 	did   actionSet // the kinds of actions that were taken
 }
 
-// successor is an action and the state after it.
-type successor struct {
-	state  state
-	action action
-}
+type successor = transition[state, action]
 
 func newModel(sc scenario, wrong variant) *model {
 	if wrong == noMargin {

@@ -6,18 +6,37 @@ import (
 	"slices"
 )
 
+// space is a model with the states S and the actions A.
+type space[S any, A step] interface {
+	start() S
+	// successors returns everything that may happen next. The next call overwrites the result.
+	successors(s *S) []transition[S, A]
+	hash(seed maphash.Seed, s *S) uint64
+}
+
+// step is an action of any model.
+type step interface {
+	fmt.Stringer
+	breaksGuarantee() bool
+}
+
+// transition is an action and the state after it.
+type transition[S any, A step] struct {
+	state  S
+	action A
+}
+
 // result is the result of a search.
-type result struct {
+type result[A step] struct {
 	states         int
-	counterexample []action  // the shortest path to a broken guarantee; nil: there is none
-	cut            bool      // the search stopped at the limit
-	did            actionSet // the kinds of actions in a complete search
+	counterexample []A  // the shortest path to a broken guarantee; nil: there is none
+	cut            bool // the search stopped at the limit
 }
 
 // search visits every state, breadth first. It identifies states by a 64-bit hash: among ten
 // million states, the chance that two collide is three in a million.
-type search struct {
-	*model
+type search[S any, A step] struct {
+	space[S, A]
 	seed   maphash.Seed
 	seen   map[uint64]struct{}
 	visits []visit
@@ -30,33 +49,32 @@ type visit struct {
 
 // explore searches until it has seen every state, finds a broken guarantee, or exceeds the
 // limit of states.
-func (m *model) explore(limit int) result {
-	x := &search{model: m, seed: maphash.MakeSeed(), seen: map[uint64]struct{}{}}
+func explore[S any, A step](m space[S, A], limit int) result[A] {
+	x := &search[S, A]{space: m, seed: maphash.MakeSeed(), seen: map[uint64]struct{}{}}
 	first := m.start()
-	x.visit(x.hash(&first), -1)
-	level := []state{first}
+	x.visit(x.hash(x.seed, &first), -1)
+	level := []S{first}
 	for len(level) > 0 {
 		next, counterexample := x.nextLevel(level)
 		if counterexample != nil || len(x.visits) > limit {
-			return result{states: len(x.visits), counterexample: counterexample, cut: counterexample == nil}
+			return result[A]{states: len(x.visits), counterexample: counterexample, cut: counterexample == nil}
 		}
 		level = next
 	}
-	return result{states: len(x.visits), did: m.did}
+	return result[A]{states: len(x.visits)}
 }
 
 // nextLevel takes every action from the states of one level. A counterexample ends the search.
-func (x *search) nextLevel(level []state) (next []state, counterexample []action) {
+func (x *search[S, A]) nextLevel(level []S) (next []S, counterexample []A) {
 	begin := len(x.visits) - len(level)
 	for i := range level {
-		x.out = x.out[:0]
-		x.actions(&level[i])
-		for j := range x.out {
-			to := &x.out[j]
-			if to.action.what == brokeRevocation || to.action.what == brokeCreation {
+		out := x.successors(&level[i])
+		for j := range out {
+			to := &out[j]
+			if to.action.breaksGuarantee() {
 				return nil, x.counterexample(begin+i, to.action)
 			}
-			if x.visit(x.hash(&to.state), begin+i) {
+			if x.visit(x.hash(x.seed, &to.state), begin+i) {
 				next = append(next, to.state)
 			}
 		}
@@ -64,7 +82,7 @@ func (x *search) nextLevel(level []state) (next []state, counterexample []action
 	return next, nil
 }
 
-func (x *search) visit(hash uint64, from int) bool {
+func (x *search[S, A]) visit(hash uint64, from int) bool {
 	if _, known := x.seen[hash]; known {
 		return false
 	}
@@ -74,13 +92,19 @@ func (x *search) visit(hash uint64, from int) bool {
 }
 
 // hash returns the same for two states that differ only in the names of the twins.
-func (x *search) hash(s *state) uint64 {
-	h := maphash.Comparable(x.seed, *s)
-	if a, b := x.twins[0], x.twins[1]; a != b && !x.noShortcuts {
+func (m *model) hash(seed maphash.Seed, s *state) uint64 {
+	h := maphash.Comparable(seed, *s)
+	if a, b := m.twins[0], m.twins[1]; a != b && !m.noShortcuts {
 		other := exchanged(*s, a, b)
-		h = min(h, maphash.Comparable(x.seed, other))
+		h = min(h, maphash.Comparable(seed, other))
 	}
 	return h
+}
+
+func (m *model) successors(s *state) []successor {
+	m.out = m.out[:0]
+	m.actions(s)
+	return m.out
 }
 
 // actions lists everything that may happen next.
@@ -152,21 +176,20 @@ func (m *model) holderActions(s *state, v int) {
 }
 
 // counterexample repeats the path from the start to a visited state, and appends last.
-func (x *search) counterexample(at int, last action) []action {
+func (x *search[S, A]) counterexample(at int, last A) []A {
 	hashes := []uint64{}
 	for ; at > 0; at = int(x.visits[at].from) {
 		hashes = append(hashes, x.visits[at].hash)
 	}
 	slices.Reverse(hashes)
-	now, path := x.start(), []action{}
+	now, path := x.start(), []A{}
 	for _, hash := range hashes {
-		x.out = x.out[:0]
-		x.actions(&now)
-		i := slices.IndexFunc(x.out, func(to successor) bool { return x.hash(&to.state) == hash })
+		out := x.successors(&now)
+		i := slices.IndexFunc(out, func(to transition[S, A]) bool { return x.hash(x.seed, &to.state) == hash })
 		if i < 0 {
 			panic(fmt.Sprint("cannot repeat the path to a state: ", path))
 		}
-		path, now = append(path, x.out[i].action), x.out[i].state
+		path, now = append(path, out[i].action), out[i].state
 	}
 	return append(path, last)
 }

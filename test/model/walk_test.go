@@ -20,9 +20,7 @@ func walk(t *rapid.T, m *model, see func(s *state)) {
 }
 
 func successors(m *model, s state) []successor {
-	m.out = m.out[:0]
-	m.actions(&s)
-	return slices.Clone(m.out)
+	return slices.Clone(m.successors(&s))
 }
 
 func everything(t *rapid.T) *model {
