@@ -16,8 +16,13 @@ import (
 //   - list: a list has a name that had been revoked, or lacks one that had been created.
 //   - closing: a request was still open CloseWithin after its key had been revoked. A request
 //     that was aborted while its key was valid breaks the rule creation.
+//   - learning: a revoked key was accepted by a node or guard that had obtained a lease since.
 //
-// It takes O(n·log n), where n includes every name in every list.
+// A warning excuses a revoked key at the services that it names, until their times, from the
+// rules revocation and closing.
+//
+// It takes O(n·log n), where n includes every name in every list. A revoked key that a service
+// with an outage accepts is also compared with each of its revocations.
 func Check(ops []Op) []Violation {
 	b := newBook(ops)
 	var found []Violation
@@ -40,10 +45,11 @@ type record struct{ creates, deletes track }
 type book struct {
 	ops     []Op
 	records map[id]*record
+	leases  map[string]*track // by node or guard
 }
 
 func newBook(ops []Op) *book {
-	b := &book{ops: ops, records: map[id]*record{}}
+	b := &book{ops: ops, records: map[id]*record{}, leases: map[string]*track{}}
 	for i, op := range ops {
 		if !op.possible() {
 			continue
@@ -56,11 +62,17 @@ func newBook(ops []Op) *book {
 			}
 		case Delete:
 			b.record(id).deletes.add(i)
+		case Lease:
+			b.leases[op.Node] = cmp.Or(b.leases[op.Node], new(track))
+			b.leases[op.Node].add(i)
 		}
 	}
 	for _, r := range b.records {
 		r.creates.settle(ops)
 		r.deletes.settle(ops)
+	}
+	for _, leases := range b.leases {
+		leases.settle(ops)
 	}
 	return b
 }
@@ -120,15 +132,19 @@ func (b *book) demanded(id id, start, end time.Duration) (because int, is bool) 
 
 // authentication checks the answer to an authentication.
 func (b *book) authentication(op Op) []Violation {
-	rule, test := "revocation", b.forbidden
 	if op.Outcome == Refused {
-		rule, test = "creation", b.demanded
-	}
-	because, is := test(op.id(), op.Start, op.End)
-	if !is {
+		if because, is := b.demanded(op.id(), op.Start, op.End); is {
+			return []Violation{b.violation("creation", op, "", because)}
+		}
 		return nil
 	}
-	return []Violation{b.violation(rule, op, "", because)}
+	if because, is := b.unwarned(op, op.Start); is {
+		return []Violation{b.violation("revocation", op, "", because)}
+	}
+	if because, is := b.learned(op); is {
+		return []Violation{b.violation("learning", op, "", because)}
+	}
+	return nil
 }
 
 func (b *book) violation(rule string, op Op, name string, because int) Violation {

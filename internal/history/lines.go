@@ -44,13 +44,13 @@ func Read(r io.Reader) ([]Op, error) {
 
 func (o Op) valid() error {
 	switch {
-	case !slices.Contains([]Kind{Create, Delete, Authenticate, List, Open, Outage}, o.Kind):
+	case !slices.Contains([]Kind{Create, Delete, Authenticate, List, Open, Outage, Lease}, o.Kind):
 		return fmt.Errorf("kind %q is unknown", o.Kind)
 	case !slices.Contains([]Outcome{OK, Refused, CannotKnow, Unknown, Conflict, NotFound}, o.Outcome):
 		return fmt.Errorf("outcome %q is unknown", o.Outcome)
 	case o.Start < 0 || o.End < o.Start:
 		return fmt.Errorf("it begins at %d and ends at %d", o.Start, o.End)
-	case o.Key == "" && o.Name == "" && o.Kind != List && o.Kind != Outage:
+	case o.Key == "" && o.Name == "" && o.Kind != List && o.Kind != Outage && o.Kind != Lease:
 		return errors.New("it has neither key nor name")
 	}
 	return nil

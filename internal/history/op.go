@@ -26,6 +26,8 @@ const (
 	// Outage is a time in which a guard may have been paused, or may have reached no node that
 	// could decide.
 	Outage Kind = "outage"
+	// Lease says that Node asked for a lease after Start, and had begun to use it by End.
+	Lease Kind = "lease"
 )
 
 // Outcome is the answer to the client.
@@ -58,6 +60,12 @@ type Op struct {
 
 	// Seen has the names in a List, or the keys of things without a name.
 	Seen []string `json:"seen,omitempty"`
+
+	// Service is the service for which a key was presented, if it may outlast an outage. It is empty for
+	// a strict service and for Jeton's own API, which no warning excuses.
+	Service string `json:"service,omitempty"`
+	// Pending is the warning in the response to a Delete: until when each service may still admit the key.
+	Pending map[string]time.Duration `json:"pending,omitempty"`
 
 	Client  string        `json:"client,omitempty"`
 	Node    string        `json:"node,omitempty"`
@@ -104,6 +112,12 @@ func (o Op) String() string {
 	}
 	if o.Kind == List {
 		what = fmt.Sprintf("%s, %d shown", o.Scope, len(o.Seen))
+	}
+	if o.Service != "" {
+		what += " for " + o.Service
+	}
+	if len(o.Pending) > 0 {
+		what += fmt.Sprint(", pending ", o.Pending, ",")
 	}
 	return fmt.Sprintf("%-12s %s by %s at %s [%v .. %v]: %s",
 		o.Kind, what, cmp.Or(o.Client, "?"), cmp.Or(o.Node, "?"), o.Start, o.End, o.Outcome)

@@ -20,7 +20,7 @@ func (b *book) openRequests(ops []Op) (found []Violation) {
 		if slices.ContainsFunc(outages, func(o Op) bool { return o.Start <= op.End && o.End >= last }) {
 			continue
 		}
-		if because, is := b.forbidden(op.id(), last, op.End); is && op.Start <= last {
+		if because, is := b.unwarned(op, last); is && op.Start <= last {
 			found = append(found, b.violation("closing", op, "", because))
 		}
 		if because, is := b.demanded(op.id(), op.Start, op.End); is && op.Outcome == Refused {

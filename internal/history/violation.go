@@ -4,7 +4,7 @@ import "fmt"
 
 // Violation is an answer that breaks a guarantee.
 type Violation struct {
-	Rule    string // revocation, creation, list or closing
+	Rule    string // revocation, creation, list, closing or learning
 	Op      Op     // the answer
 	Name    string // the name that a list has or lacks
 	Because *Op    // the operation that the answer contradicts; nil if nobody had begun to create it
@@ -32,6 +32,8 @@ func (v Violation) what() string {
 		return fmt.Sprintf("the list has %q, which had been revoked", v.Name)
 	case v.Because == nil:
 		return "accepted, although nobody had begun to create it"
+	case v.Rule == "learning":
+		return fmt.Sprintf("accepted by %s, which had obtained a lease after the revocation", v.Op.Node)
 	case v.Rule == "closing":
 		return fmt.Sprintf("still open %v after it had been revoked", v.Op.End-v.Because.End)
 	}
