@@ -37,6 +37,12 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 	if change, err = s.authorizeTokenSettings(ctx, who, change); err != nil {
 		return nil, err
 	}
+	// Below its level the budget is unset, and resetting "*" must still work.
+	if change.Budget != nil && *change.Budget == 0 {
+		if err := s.security.CheckLevel(ctx, &fsm.PutSettings{Budget: change.Budget}); errors.Is(err, security.ErrUpgradeFirst) {
+			change.Budget = nil
+		}
+	}
 	switch err := s.security.CheckLevel(ctx, &change.PutSettings); {
 	case errors.Is(err, security.ErrUpgradeFirst):
 		change = change.WithoutTokenResets()

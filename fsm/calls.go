@@ -148,9 +148,8 @@ func (s *State) CountedSince(service *Record) int64 {
 }
 
 func (s *State) removeCalls(service string) {
-	for row := range s.Callers(service) {
-		s.calls = remove(s.calls, row.id)
-	}
+	s.calls = removeRange(s.calls, service+"\x00")
+	s.refundAll(UsageOfCallers, service)
 	s.restoredServices = remove(s.restoredServices, service)
 }
 

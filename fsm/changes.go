@@ -22,6 +22,17 @@ func (v AccountsVersion) ChangesSince(other AccountsVersion) (removed, added []*
 	return difference(other.accounts, v.accounts)
 }
 
+// ChangesSince returns the records that only the other version has, and those that only this one has.
+func (v RecordsVersion) ChangesSince(other RecordsVersion) (removed, added []*Record) {
+	return difference(other.root, v.root)
+}
+
+// RolesVersion is a key for what is derived from the roles.
+type RolesVersion struct{ roles *tree[*Role] }
+
+// RolesVersion changes with every role.
+func (s *State) RolesVersion() RolesVersion { return RolesVersion{s.roles} }
+
 // AnyIssuer stands for all issuers in the result of ChangedSince.
 const AnyIssuer = "\x00issuer"
 
@@ -79,6 +90,7 @@ func (s *State) unexamined() State {
 
 	rest.index, rest.users, rest.privileges, rest.members, rest.joinTokens = 0, nil, nil, nil, nil
 	rest.byOwner, rest.replacementPairs, rest.usedJWTs, rest.calls, rest.callBatches, rest.stage = nil, nil, nil, nil, nil, nil
+	rest.tallies, rest.budget = nil, budgetSetting{}
 	return rest
 }
 

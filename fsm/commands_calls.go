@@ -71,6 +71,8 @@ func (c *RecordCalls) apply(next *State) Code {
 func (s *State) addCalls(row *CallRow) {
 	if known, there := get(s.calls, row.id); there {
 		row = known.plus(row)
+	} else {
+		s.charge(row.charge())
 	}
 	s.calls = putIn(s.draft, s.calls, row)
 }
@@ -90,12 +92,12 @@ func (s *State) makeRoom(row *CallRow) bool {
 	prefix := callsPrefix(service, detailedCalls)
 	own := slices.Collect(walk(s.calls, prefix+key.Account+"\x00"))
 	namespace, _, _ := strings.Cut(key.Account, "/")
-	if len(own) < key.MaxDetails() && len(slices.Collect(walk(s.calls, prefix+namespace+"/"))) < maxNamespaceDetails {
+	if len(own) < key.MaxDetails() && listOf(s.calls, prefix+namespace+"/").Len() < maxNamespaceDetails {
 		return true
 	}
 	idle := slices.IndexFunc(own, func(r *CallRow) bool { return r.last < row.last-idleDetails })
 	if idle >= 0 {
-		s.calls = remove(s.calls, own[idle].id)
+		s.calls = removeCharged(s, s.calls, own[idle])
 		s.addCalls(own[idle].withoutDetails())
 	}
 	return idle >= 0
@@ -108,6 +110,14 @@ type PruneCalls struct {
 }
 
 func (c *PruneCalls) apply(next *State) Code {
-	next.calls = treeOf(slices.DeleteFunc(all(next.calls), func(r *CallRow) bool { return r.last < c.Before }))
+	kept := make([]*CallRow, 0, next.calls.Len())
+	for row := range walk(next.calls, "") {
+		if row.last < c.Before {
+			next.refund(row.charge())
+		} else {
+			kept = append(kept, row)
+		}
+	}
+	next.calls = treeOf(kept)
 	return OK
 }

@@ -19,8 +19,7 @@ func (c *RevokePreviousSecret) apply(next *State) Code {
 	}
 	ended := *t
 	ended.Previous = nil
-	next.unindexImported(t)
-	next.addServiceToken(&ended)
+	next.replaceSecrets(t, &ended)
 	return OK
 }
 

@@ -15,7 +15,7 @@ func (c *CreateOAuthToken) apply(next *State) Code {
 		if _, used := next.UsedJWT(c.SingleUse.Digest); used {
 			return Replayed
 		}
-		next.usedJWTs = putIn(next.draft, next.usedJWTs, c.SingleUse)
+		next.keepUsed(*c.SingleUse, c.Token.Owner.Username)
 	}
 	if next.oauthSince == 0 {
 		next.oauthSince = c.Token.Created
@@ -170,7 +170,7 @@ func (c *PurgeExpired) apply(next *State) Code {
 	}
 	for _, digest := range c.UsedJWTs {
 		if u, there := next.UsedJWT(digest); there && u.Until <= c.Now {
-			next.usedJWTs = remove(next.usedJWTs, digest)
+			next.usedJWTs = removeCharged(next, next.usedJWTs, u)
 		}
 	}
 	return OK

@@ -108,7 +108,7 @@ func (c *PutServiceAccount) apply(next *State) Code {
 		account.UpdatedBy, account.UpdatedAt = &c.Account.CreatedBy, c.Account.CreatedAt
 		account.CreatedBy, account.CreatedAt = known.CreatedBy, known.CreatedAt
 	}
-	next.serviceAccounts = put(next.serviceAccounts, &account)
+	next.serviceAccounts = putCharged(next, nil, next.serviceAccounts, &account)
 	return created(there)
 }
 
@@ -133,8 +133,11 @@ func (c *DeleteServiceAccount) apply(next *State) Code {
 	case !c.Force && nonEmpty(next.Trusts(c.Name)):
 		return HasTrusts
 	}
-	next.removeTrusts(next.Trusts(c.Name))
-	next.serviceAccounts = remove(next.serviceAccounts, c.Name)
+	if nonEmpty(next.Trusts(c.Name)) {
+		next.setTrusts(removeRange(next.trusts, c.Name+"/"))
+		next.refundAll(UsageOfTrusts, c.Name)
+	}
+	next.serviceAccounts = removeCharged(next, next.serviceAccounts, known)
 	return OK
 }
 

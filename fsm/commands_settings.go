@@ -17,6 +17,8 @@ type PutSettings struct {
 	Issuer      *string   `json:"issuer,omitempty"`
 	Audiences   *[]string `json:"audiences,omitempty"`    // a pointer keeps the type comparable
 	MaxLifetime *int64    `json:"max_lifetime,omitempty"` // milliseconds
+
+	Budget *int64 `json:"budget,omitempty"` // bytes; see State.Budget
 }
 
 func (c *PutSettings) apply(next *State) Code {
@@ -29,6 +31,9 @@ func (c *PutSettings) apply(next *State) Code {
 	assign(&settings.Lease, c.Lease)
 	assign(&settings.MaxAge, c.MaxAge)
 	rest := c.applyToTokens(next)
+	if c.Budget != nil && *c.Budget != next.budget.Bytes {
+		next.budget.Bytes, rest = *c.Budget, OK
+	}
 	if settings == before {
 		return rest
 	}

@@ -23,7 +23,7 @@ func (c *CreateServiceToken) apply(next *State) Code {
 	if _, imported := c.Token.ImportedSum(); imported {
 		return Incomplete // only ImportServiceTokens keeps such keys unique
 	}
-	next.putServiceToken(&c.Token)
+	next.addServiceToken(&c.Token)
 	return OK
 }
 
@@ -87,8 +87,7 @@ func (c *RotateServiceToken) apply(next *State) Code {
 			rotated.Previous.Until = min(c.PreviousUntil, t.Expires)
 		}
 	}
-	next.unindexImported(t)
-	next.addServiceToken(&rotated)
+	next.replaceSecrets(t, &rotated)
 	return OK
 }
 

@@ -188,7 +188,7 @@ func (c *PutTrust) apply(next *State) Code {
 			trust = described
 		}
 	}
-	next.setTrusts(put(next.trusts, &trust))
+	next.setTrusts(putCharged(next, nil, next.trusts, &trust))
 	return created(there)
 }
 
@@ -207,6 +207,6 @@ func (c *DeleteTrust) apply(next *State) Code {
 	case !there:
 		return NotFound
 	}
-	next.setTrusts(remove(next.trusts, known.key()))
+	next.setTrusts(removeCharged(next, next.trusts, known))
 	return OK
 }

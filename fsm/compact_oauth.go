@@ -29,7 +29,7 @@ func appendCompactOAuth(b []byte, p Proposal) []byte {
 		return nil
 	}
 	t := &c.Token
-	if !t.plain() || !allPlain(p.ID) || !allPlain(t.Roles...) || !allPlain(t.Audiences...) || c.SingleUse != nil && !plain(c.SingleUse.Digest) {
+	if !t.plain() || !allPlain(p.ID) || !allPlain(t.Roles...) || !allPlain(t.Audiences...) || c.SingleUse != nil && (!plain(c.SingleUse.Digest) || c.SingleUse.Account != "") {
 		return nil
 	}
 	b = append(b, compactOAuthVersion)

@@ -38,7 +38,7 @@ func (c *PutServiceAccount) applyWithoutAuthor(next *State) Code {
 	if there && sameRecord(known, &c.Account) {
 		return Unchanged
 	}
-	next.serviceAccounts = put(next.serviceAccounts, &c.Account)
+	next.serviceAccounts = putCharged(next, nil, next.serviceAccounts, &c.Account)
 	return created(there)
 }
 

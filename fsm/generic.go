@@ -95,7 +95,7 @@ func (c *PutRecord) apply(next *State) Code {
 			return Exists
 		}
 	}
-	next.records = put(next.records, &record)
+	next.records = putCharged(next, nil, next.records, &record)
 	return created(there)
 }
 
@@ -114,7 +114,7 @@ func (c *DeleteRecord) apply(next *State) Code {
 	case !there:
 		return NotFound
 	}
-	next.records = remove(next.records, known.key())
+	next.records = removeCharged(next, next.records, known)
 	if c.Kind == ServiceKind {
 		next.removeCalls(c.Name)
 	}

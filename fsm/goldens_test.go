@@ -217,6 +217,12 @@ var (
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenCallsSnapshot()
+	addBudgets(golden)
+	return golden
+}
+
+func goldenCallsSnapshot() *snapshot {
 	golden := goldenLevel4Snapshot()
 	addCalls(golden)
 	return golden

@@ -19,6 +19,8 @@ type Guard struct {
 	Accounts []string `json:"accounts,omitempty"`
 	Roles    []string `json:"roles,omitempty"`
 	Digest   string   `json:"digest"`
+	// Bounds keep the change within the budgets of its namespaces.
+	Bounds []Bound `json:"bounds,omitempty"`
 }
 
 // Guard returns a guard that holds as long as these accounts have the same roles and these
@@ -42,13 +44,17 @@ func (s *State) Guard(accounts, roles []string) *Guard {
 		}
 		_ = out.Encode(descriptor)
 	}
-	return &Guard{accounts, roles, hex.EncodeToString(digest.Sum(nil))}
+	return &Guard{Accounts: accounts, Roles: roles, Digest: hex.EncodeToString(digest.Sum(nil))}
 }
 
 // applyTo applies the command if the guard holds.
 func (p Proposal) applyTo(next *State) Code {
-	if g := p.Guard; g != nil && next.Guard(g.Accounts, g.Roles).Digest != g.Digest {
+	g := p.Guard
+	if g == nil {
+		return p.Command.apply(next)
+	}
+	if next.Guard(g.Accounts, g.Roles).Digest != g.Digest {
 		return Outdated
 	}
-	return p.Command.apply(next)
+	return applyWithin(next, p.Command, g.Bounds)
 }

@@ -105,6 +105,9 @@ type ImportServiceTokens struct {
 	// and is no longer there then makes the outcome Exists.
 	Receipts bool `json:"receipts,omitempty"`
 	Revive   bool `json:"revive,omitempty"`
+	// Originals are what State.Originals has yielded for the accounts. They are recorded even if there
+	// are no Tokens. If the list is nil, Apply reads all tokens of the accounts to find them.
+	Originals []ServiceToken `json:"originals,omitzero"`
 }
 
 // LogValue implements slog.LogValuer.
@@ -132,13 +135,18 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 			return code
 		}
 	}
-	next.tokens, next.imported = after.tokens, after.imported
+	next.tokens, next.imported, next.tallies = after.tokens, after.imported, after.tallies
 	for i := 0; c.Receipts && outcome == OK && i < len(c.Tokens); i++ {
 		sum, _ := ImportedSum(c.Tokens[i].Hash)
-		next.usedJWTs = put(next.usedJWTs, &UsedJWT{Digest: receiptOf(sum), Until: forever})
+		next.keepUsed(UsedJWT{Digest: receiptOf(sum), Until: forever}, c.Tokens[i].Account)
 	}
-	if outcome == OK {
+	for i := range c.Originals {
+		next.keepOriginal(&c.Originals[i])
+	}
+	if outcome == OK && c.Originals == nil {
 		next.keepOriginals(c.UserManaged...)
+	} else if outcome == OK {
+		next.keepOriginals()
 	}
 	return outcome
 }

@@ -23,6 +23,9 @@ var ErrAboveLevel = errors.New("not every member of the cluster runs a release t
 func LevelOf(c Command) int { return max(levelOfCommand(c), levelOfFields(c)) }
 
 func levelOfCommand(c Command) int {
+	if usesBudgets(c) {
+		return BudgetLevel
+	}
 	if notes, ok := c.(*NoteTokenUses); ok && len(notes.OldValues) > 0 {
 		return OldValuesLevel
 	}
@@ -40,6 +43,9 @@ func levelOfEntry(data []byte, p Proposal) int {
 	level := LevelOf(p.Command)
 	if p.Guard != nil {
 		level = max(level, GuardLevel)
+	}
+	if p.Guard != nil && len(p.Guard.Bounds) > 0 {
+		level = max(level, BudgetLevel)
 	}
 	if data[0] == compactOAuthVersion {
 		level = max(level, compactOAuthLevel)
@@ -69,6 +75,9 @@ func (c *RaiseLevel) apply(next *State) Code {
 		if !known[m.ID] {
 			return Changed
 		}
+	}
+	if c.Level >= BudgetLevel && next.isNew() {
+		next.budget.NewCluster = true
 	}
 	next.level = c.Level
 	next.keepAllOriginals()

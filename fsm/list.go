@@ -80,6 +80,29 @@ func (t *tree[T]) countUntil(reached func(key string) bool) (n int) {
 	return n + sort.Search(len(t.records), func(i int) bool { return reached(t.records[i].key()) })
 }
 
+// sumOf adds the amounts of the records whose keys begin with prefix.
+func (t *tree[T]) sumOf(prefix string) int64 {
+	return t.sumOfFirst(t.through(prefix)) - t.sumOfFirst(t.before(prefix))
+}
+
+// sumOfFirst adds the amounts of the first n records.
+func (t *tree[T]) sumOfFirst(n int) (sum int64) {
+	if n == 0 {
+		return 0
+	}
+	for t.children != nil {
+		children := t.children
+		for ; n > children[0].size; children = children[1:] {
+			n, sum = n-children[0].size, sum+children[0].sum
+		}
+		t = children[0]
+	}
+	for _, record := range t.records[:n] {
+		sum += amountOf(record)
+	}
+	return sum
+}
+
 // at returns the record at a position.
 func (t *tree[T]) at(i int) T {
 	for t.children != nil {

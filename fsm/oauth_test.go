@@ -3,6 +3,7 @@ package fsm
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -82,6 +83,9 @@ func wantIndexed(t rapid.TB, s *State) {
 	rebuilt := *s
 	if !rebuilt.reindexImported() || !reflect.DeepEqual(all(s.imported), all(rebuilt.imported)) {
 		t.Errorf("the index of imported keys has %q, the tokens %q", all(s.imported), all(rebuilt.imported))
+	}
+	if rebuilt.recount(); !slices.Equal(all(s.tallies), all(rebuilt.tallies)) {
+		t.Errorf("the tallies are %v, and the records add up to %v", all(s.tallies), all(rebuilt.tallies))
 	}
 }
 

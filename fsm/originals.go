@@ -23,36 +23,59 @@ func (s *State) keepOriginals(accounts ...string) {
 		return
 	}
 	for issuer := range s.Issuers() {
-		s.keepReceipt(originalOf("issuer", issuer.URL))
-	}
-	keep := func(t *ServiceToken, hash Sensitive) {
-		if !strings.HasPrefix(string(hash), importedPrefix) {
-			s.keepReceipt(originalOf("token", tokenKey(t.Account, t.Name)) + string(hash))
-		}
+		s.keepReceipt(originalOf("issuer", issuer.URL), "")
 	}
 	for _, account := range accounts {
+		for t := range s.Originals(account) {
+			s.keepOriginal(&t)
+		}
+	}
+}
+
+// Originals yields the native secrets of the account that have no receipt yet, each as a token with only
+// an Account, a Name and a Hash. It reads all tokens of the account.
+func (s *State) Originals(account string) iter.Seq[ServiceToken] {
+	return func(yield func(ServiceToken) bool) {
+		visit := func(t *ServiceToken, hash Sensitive) bool {
+			if strings.HasPrefix(string(hash), importedPrefix) {
+				return true
+			}
+			original := ServiceToken{Account: t.Account, Name: t.Name, Hash: hash}
+			_, kept := s.UsedJWT(original.originalReceipt())
+			return kept || yield(original)
+		}
 		for t := range s.ServiceTokens(account) {
-			keep(&t, t.Hash)
-			if t.Previous != nil {
-				keep(&t, t.Previous.Hash)
+			if !visit(&t, t.Hash) || t.Previous != nil && !visit(&t, t.Previous.Hash) {
+				return
 			}
 		}
 	}
 }
 
-// keepAllOriginals is keepOriginals for every account that has imported keys.
+func (t *ServiceToken) originalReceipt() string {
+	return originalOf("token", tokenKey(t.Account, t.Name)) + string(t.Hash)
+}
+
+func (s *State) keepOriginal(t *ServiceToken) { s.keepReceipt(t.originalReceipt(), t.Account) }
+
+// keepAllOriginals is keepOriginals for every account that has imported keys. It also gives the receipts
+// of those keys an account if they are from before BudgetLevel.
 func (s *State) keepAllOriginals() {
 	accounts := map[string]bool{}
 	for key := range walk(s.imported, "") {
 		name := key.tokenKey()
-		accounts[name[:strings.LastIndexByte(name, '/')]] = true
+		account := name[:strings.LastIndexByte(name, '/')]
+		accounts[account] = true
+		if receipt, there := s.UsedJWT(receiptOf(KeySum([]byte(key.key())))); there && receipt.Account == "" {
+			s.keepUsed(*receipt, strings.Clone(account))
+		}
 	}
 	s.keepOriginals(slices.Sorted(maps.Keys(accounts))...)
 }
 
-func (s *State) keepReceipt(digest string) {
+func (s *State) keepReceipt(digest, account string) {
 	if _, there := s.UsedJWT(digest); !there {
-		s.usedJWTs = put(s.usedJWTs, &UsedJWT{Digest: digest, Until: forever})
+		s.keepUsed(UsedJWT{Digest: digest, Until: forever}, account)
 	}
 }
 

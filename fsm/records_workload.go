@@ -82,6 +82,8 @@ type UsedJWT struct {
 	// Until is when no node accepts the JWT any longer, in Unix milliseconds. The record can
 	// then be dropped.
 	Until int64 `json:"until"`
+	// Account is charged for the record. Records from before BudgetLevel have none.
+	Account string `json:"account,omitempty"`
 }
 
 // TokenSettings are the cluster's settings for tokens; zero is unset.

@@ -42,6 +42,8 @@ type line struct {
 	CallBatch       *CallBatch       `json:"call_batch,omitempty"`
 	RestoredService *restoredService `json:"restored_service,omitempty"`
 
+	Budget budgetSetting `json:"budget,omitzero"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -87,6 +89,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.calls, func(r *CallRow) line { return line{Calls: r.stored()} })
 	writeAll(out, state.callBatches, func(r *CallBatch) line { return line{CallBatch: r} })
 	writeAll(out, state.restoredServices, func(r *restoredService) line { return line{RestoredService: r} })
+	out.line(line{Budget: state.budget})
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -210,6 +213,7 @@ func readSnapshot(r io.Reader) (*State, *memory, error) {
 		}
 		if l.SHA256 != "" {
 			state.tokens, state.calls = treeOf(tokens), treeOf(calls)
+			state.recount()
 			return state, memory, checkEnd(in, raw, digest)
 		}
 		digest.Write(raw)
@@ -299,6 +303,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.callBatches = put(s.callBatches, l.CallBatch)
 	case l.RestoredService != nil:
 		s.restoredServices = put(s.restoredServices, l.RestoredService)
+	case l.Budget != budgetSetting{}:
+		s.budget = l.Budget
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

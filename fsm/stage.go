@@ -161,6 +161,7 @@ func (c *CommitRestore) apply(next *State) Code {
 	after, code := c.plan(next)
 	if code == OK {
 		*next = *after
+		next.recount()
 		next.keepAllOriginals() // an older backup has no receipts
 	}
 	return code

@@ -43,6 +43,9 @@ type State struct {
 	callBatches      *tree[*CallBatch] // the last of each node
 	restoredServices *tree[*restoredService]
 
+	tallies *tree[tally]
+	budget  budgetSetting
+
 	settings *Settings // nil before the first change
 	level    int       // 0 before it was first raised
 
@@ -250,15 +253,24 @@ func (s *State) putServiceToken(t *ServiceToken) {
 	s.tokens = putIn(s.draft, s.tokens, pack(t))
 }
 
-// addServiceToken is putServiceToken for a token that is not in the index of imported keys.
+// addServiceToken is putServiceToken for a token that is neither indexed nor charged yet.
 func (s *State) addServiceToken(t *ServiceToken) {
 	s.putServiceToken(t)
 	s.indexImported(t)
+	s.charge(t.charge())
+}
+
+// replaceSecrets replaces a token by a copy with different secrets.
+func (s *State) replaceSecrets(old, t *ServiceToken) {
+	s.unindexImported(old)
+	s.refund(old.charge())
+	s.addServiceToken(t)
 }
 
 func (s *State) removeServiceToken(t *ServiceToken) {
 	s.tokens = remove(s.tokens, tokenKey(t.Account, t.Name))
 	s.unindexImported(t)
+	s.refund(t.charge())
 }
 
 // memberID is the id of a member, as a record.
@@ -290,11 +302,11 @@ func (s *State) putOAuthToken(t *OAuthToken) {
 // addOAuthToken is putOAuthToken if no record has the id. Like putServiceToken, it may modify the
 // trees in place; replacing a token does not disturb a walk of OAuthTokens.
 func (s *State) addOAuthToken(t *OAuthToken) {
-	s.oauthTokens = putIn(s.draft, s.oauthTokens, t)
+	s.oauthTokens = putCharged(s, s.draft, s.oauthTokens, t)
 	s.byOwner = putIn(s.draft, s.byOwner, owned(t))
 }
 
 func (s *State) removeOAuthToken(t *OAuthToken) {
-	s.oauthTokens = remove(s.oauthTokens, t.ID)
+	s.oauthTokens = removeCharged(s, s.oauthTokens, t)
 	s.byOwner = remove(s.byOwner, ownerKey(t))
 }

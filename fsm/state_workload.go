@@ -93,7 +93,7 @@ func (s *State) setTrusts(trusts *tree[*Trust]) {
 
 func (s *State) removeTrusts(trusts iter.Seq[*Trust]) {
 	for t := range trusts {
-		s.setTrusts(remove(s.trusts, t.key()))
+		s.setTrusts(removeCharged(s, s.trusts, t))
 	}
 }
 

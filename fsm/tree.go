@@ -14,6 +14,7 @@ import (
 // little more than its T, in memory and in each copy of the leaf.
 type tree[T keyed] struct {
 	size     int        // records in the whole tree
+	sum      int64      // of their amounts; see amountOf
 	records  []T        // in a leaf
 	children []*tree[T] // elsewhere
 	keys     []string   // the first one of each child
@@ -99,16 +100,18 @@ func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 	}
 	if t.children == nil {
 		if i, there := t.search(key); there {
+			t.sum -= amountOf(t.records[i])
 			t.records[i] = record
 		} else {
 			t.records, t.size = slices.Insert(t.records, i, record), t.size+1
 		}
+		t.sum += amountOf(record)
 		return t
 	}
 	i := t.child(key)
-	t.size -= t.children[i].size
+	t.size, t.sum = t.size-t.children[i].size, t.sum-t.children[i].sum
 	t.children[i] = t.children[i].put(d, key, record)
-	t.size += t.children[i].size
+	t.size, t.sum = t.size+t.children[i].size, t.sum+t.children[i].sum
 	switch {
 	case t.children[i].width() > maxWidth:
 		return parent(replace(t.children, i, i+1, t.children[i].split()...))
@@ -121,9 +124,9 @@ func (t *tree[T]) put(d *draft, key string, record T) *tree[T] {
 // copyFor returns a copy of the node that put may modify. put never modifies keys.
 func (t *tree[T]) copyFor(d *draft) *tree[T] {
 	if t.children != nil {
-		return &tree[T]{draft: d, size: t.size, keys: t.keys, children: slices.Clone(t.children)}
+		return &tree[T]{draft: d, size: t.size, sum: t.sum, keys: t.keys, children: slices.Clone(t.children)}
 	}
-	return &tree[T]{draft: d, size: t.size, records: append(make([]T, 0, t.size+1), t.records...)}
+	return &tree[T]{draft: d, size: t.size, sum: t.sum, records: append(make([]T, 0, t.size+1), t.records...)}
 }
 
 // treeOf returns the tree of the records. It is much quicker than put if the keys are in
@@ -182,12 +185,54 @@ func (t *tree[T]) remove(key string) *tree[T] {
 	return parent(replace(t.children, i, i+1))
 }
 
-func leaf[T keyed](records []T) *tree[T] { return &tree[T]{size: len(records), records: records} }
+// removeRange removes the records whose keys begin with prefix. It takes logarithmic time.
+func removeRange[T keyed](t *tree[T], prefix string) *tree[T] {
+	if !nonEmpty(walk(t, prefix)) {
+		return t
+	}
+	if t.children == nil {
+		rest := slices.DeleteFunc(slices.Clone(t.records), func(r T) bool { return strings.HasPrefix(r.key(), prefix) })
+		if len(rest) == 0 {
+			return nil
+		}
+		return leaf(rest)
+	}
+	// Only the first and the last of the children in the range can have other records too.
+	first := t.child(prefix)
+	last := first
+	for last+1 < len(t.keys) && strings.HasPrefix(t.keys[last+1], prefix) {
+		last++
+	}
+	var edges []*tree[T]
+	for _, i := range slices.Compact([]int{first, last}) {
+		if rest := removeRange(t.children[i], prefix); rest != nil {
+			edges = append(edges, rest)
+		}
+	}
+	if children := replace(t.children, first, last+1, edges...); len(children) > 0 {
+		return parent(children)
+	}
+	return nil
+}
+
+// amountOf returns what a record adds to the sums of its tree. Only tallies add anything.
+func amountOf[T keyed](record T) int64 {
+	t, _ := any(record).(tally)
+	return t.bytes
+}
+
+func leaf[T keyed](records []T) *tree[T] {
+	t := &tree[T]{size: len(records), records: records}
+	for _, record := range records {
+		t.sum += amountOf(record)
+	}
+	return t
+}
 
 func parent[T keyed](children []*tree[T]) *tree[T] {
 	t := &tree[T]{keys: make([]string, len(children)), children: children}
 	for i, c := range children {
-		t.size += c.size
+		t.size, t.sum = t.size+c.size, t.sum+c.sum
 		if c.children != nil {
 			t.keys[i] = c.keys[0]
 		} else {

@@ -135,6 +135,11 @@ var useCases = []struct {
 		},
 	},
 	{
+		"Budgets", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.Budgets(ctx, who)) },
+	},
+	{
 		"Rehearse", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -607,6 +612,7 @@ var withoutIdentity = map[string]string{
 	"NoteCalls":             "the node records the calls that it has counted",
 	"GatherCalls":           "a node that stops makes the others do so",
 	"KeepKeys":              "the leader fetches the keys of issuers",
+	"LocalBudgets":          "the node's metrics, which need their own privilege",
 	"FetchedKeys":           "the node's metrics, which need their own privilege",
 	"Purge":                 "the leader drops expired records",
 	"AuditProposal":         "the node records what a member has proposed",

@@ -2,6 +2,7 @@ package security
 
 import (
 	"encoding/json"
+	"sync/atomic"
 	"time"
 
 	"jeton/fsm"
@@ -25,7 +26,9 @@ type directory struct {
 	issuers   jwtverify.IssuerIndex
 	trusts    *trustindex.Index
 	policies  policyCache
-	now       func() time.Time
+
+	budgetCache atomic.Pointer[cachedBudgets]
+	now         func() time.Time
 }
 
 // fileUser finds a user in the node's own file, which has no reserved users.

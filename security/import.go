@@ -39,14 +39,26 @@ func (s *Service) ImportKeys(ctx context.Context, who Identity, r keyfile.Reques
 			return keyfile.Result{}, err
 		}
 		c, result := s.planImport(ctx, state, who, r)
-		if result.Problems != nil || r.DryRun || result.Imported == 0 {
+		if result.Problems != nil || result.Imported == 0 {
+			return result, nil
+		}
+		steps, err := s.importSteps(state, who, c)
+		if err != nil {
+			return keyfile.Result{}, err
+		}
+		if r.DryRun {
 			return result, nil
 		}
 		ctx, err := s.authorizeAccounts(ctx, who, action, c.UserManaged...)
 		if err != nil {
 			return keyfile.Result{}, err
 		}
-		switch code, again, err := s.Propose(ctx, c); {
+		for _, step := range steps[:len(steps)-1] {
+			if _, _, err := s.Propose(ctx, step); err != nil {
+				return keyfile.Result{}, err
+			}
+		}
+		switch code, again, err := s.Propose(ctx, steps[len(steps)-1]); {
 		case err != nil:
 			return keyfile.Result{}, err
 		case code == fsm.OK:
@@ -56,6 +68,27 @@ func (s *Service) ImportKeys(ctx context.Context, who Identity, r keyfile.Reques
 		}
 	}
 	return keyfile.Result{}, &ArgumentError{"other requests keep changing these tokens, and nothing was imported: try again"}
+}
+
+// importSteps returns the commands of an import. It tries a team's import first, because the receipts of
+// the first steps would stay if a later one were refused.
+func (s *Service) importSteps(state *fsm.State, who Identity, planned *fsm.ImportServiceTokens) (steps []*fsm.ImportServiceTokens, err error) {
+	change := delegated(who.reloadedIn(state), claim{action: account.ActionImportTokens, accounts: planned.UserManaged})
+	if _, enforced := state.Budget(); !enforced || change.Owners == nil {
+		return slices.Collect(keyimport.Steps(state, planned)), nil
+	}
+	if err := keyimport.CheckRoles(state, planned); err != nil {
+		return nil, &ArgumentError{err.Error()}
+	}
+	after := state
+	for step := range keyimport.Steps(state, planned) {
+		after, _ = after.Try(step)
+		if err := s.directory.checkBudget(state, after, change); err != nil {
+			return nil, err
+		}
+		steps = append(steps, step)
+	}
+	return steps, nil
 }
 
 // planImport checks every key, and returns the command for those that are new.

@@ -247,11 +247,20 @@ type TokenLimitError struct {
 // Unwrap returns the GrantError.
 func (e *TokenLimitError) Unwrap() error { return e.GrantError }
 
-// checkOwner refuses a token above the owner's limit.
+// checkOwner refuses a token above the limit of its owner, or of the owner's namespace.
 func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
+	var full error
 	return o.checkRoom(ctx, owner,
-		func(state *fsm.State) bool { return state.OAuthTokenList(owner.Username, owner.Realm).Len() < o.limit },
+		func(state *fsm.State) bool {
+			if owner.Realm == realmServiceAccount.Name {
+				full = o.directory.budgets(state).CheckLogin(state, owner.Username)
+			}
+			return full == nil && state.OAuthTokenList(owner.Username, owner.Realm).Len() < o.limit
+		},
 		func() string {
+			if full != nil {
+				return full.Error()
+			}
 			return fmt.Sprintf("user [%s] of realm [%s] already has %d tokens, the limit; "+
 				"reuse them, or retry once some have expired: a token that can be refreshed counts for %s",
 				owner.Username, owner.Realm, o.limit, oauthledger.RefreshLife)

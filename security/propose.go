@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/security/internal/replica"
 )
 
@@ -51,16 +53,23 @@ func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (cod
 		return "", false, err
 	}
 	for {
-		guard, err := p.authorizeAgain(ctx)
+		guard, change, err := p.authorizeAgain(ctx)
 		if err != nil {
 			return "", false, err
 		}
 		code, again, err = p.carryOut(ctx, term, c, guard)
 		switch {
-		case code == fsm.Outdated && again:
+		case (code == fsm.Outdated || code == fsm.OverBudget) && again:
 			code, err = "", ErrOutcomeUnknown
 		case code == fsm.Outdated:
 			continue // this node's state now has the change that came first
+		case code == fsm.OverBudget:
+			state := p.state.Current()
+			after, _ := state.Try(c)
+			if err := p.directory.checkBudget(state, after, change); err != nil {
+				return "", false, err
+			}
+			continue // there is room by now
 		}
 		p.audit.command(ctx, c, code, again, err)
 		return code, again, err
@@ -74,29 +83,34 @@ func (p *proposer) outcomeOf(ctx context.Context, c fsm.Command) (fsm.Code, erro
 }
 
 // authorizeAgain checks everything that the request was authorized for. It returns the guard that
-// a delegated change needs, if any.
-func (p *proposer) authorizeAgain(ctx context.Context) (*fsm.Guard, error) {
+// a delegated change needs, if any, and what the budgets bound.
+func (p *proposer) authorizeAgain(ctx context.Context) (guard *fsm.Guard, change budget.Change, err error) {
 	who, actions, claims, err := requestOf(ctx).allowed()
 	if err != nil {
-		return nil, err
+		return nil, change, err
 	}
 	for _, action := range actions {
 		if err := checkAction(ctx, p.replica, who, action); err != nil {
 			p.audit.access(ctx, who, action, err)
-			return nil, err
+			return nil, change, err
 		}
 	}
 	if claims == nil {
-		return nil, nil
+		return nil, change, nil
 	}
 	now, state, err := checkClaims(ctx, p.replica, p.directory, who, claims)
 	if refused, ok := errors.AsType[*PermissionError](err); ok {
 		p.audit.access(ctx, who, refused.Action, err)
 	}
 	if err != nil {
-		return nil, err
+		return nil, change, err
 	}
-	return guardOf(state, now, claims), nil
+	guard, change = guardOf(state, now, claims), delegated(now, claims...)
+	if bounds := p.directory.budgets(state).Bounds(state, change); bounds != nil {
+		guard = cmp.Or(guard, state.Guard(nil, nil))
+		guard.Bounds = bounds
+	}
+	return guard, change, nil
 }
 
 func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, guard *fsm.Guard) (code fsm.Code, again bool, err error) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/calls"
@@ -23,6 +24,7 @@ type Rehearsal struct {
 	state    *fsm.State
 	verdicts map[resource.Ref]Verdict // of the puts so far
 	denied   error                    // of the change in progress
+	bounded  budget.Change            // of the change in progress
 	calls    calls.Report             // see gatherCalls
 }
 
@@ -87,7 +89,10 @@ func (r *Rehearsal) authorize(ctx context.Context, c *change, wants claim) (cont
 		read = account.ActionGetServiceCredentials // the verdict names the account's tokens
 	}
 	v := r.judge(read, wants)
-	r.denied = cmp.Or(v.Denied, wants.widening(r.who))
+	r.denied, r.bounded = cmp.Or(v.Denied, wants.widening(r.who)), budget.Change{}
+	if v.Denied == nil {
+		r.bounded = delegated(r.who, wants)
+	}
 	return ctx, v.Err
 }
 
@@ -97,7 +102,11 @@ func (r *Rehearsal) propose(ctx context.Context, command fsm.Command) (code fsm.
 	if err := cmp.Or(addCondition(ctx, command), r.s.CheckLevel(ctx, command)); err != nil {
 		return "", false, err
 	}
-	if r.state, code = r.state.Try(command); code == fsm.PreconditionFailed {
+	after, code := r.state.Try(command)
+	if err := r.s.directory.checkBudget(r.state, after, r.bounded); err != nil {
+		return "", false, err
+	}
+	if r.state = after; code == fsm.PreconditionFailed {
 		err = ErrPreconditionFailed
 	}
 	return code, false, err

@@ -56,7 +56,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/shell", "internal/yamltext"},
+		ours:    []string{"internal/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/shell", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -81,7 +81,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"security/service", "fsm", "security/internal/...", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
+		ours:    []string{"internal/budget", "security/service", "fsm", "security/internal/...", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -292,8 +292,15 @@ var rules = []rule{
 		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys"},
 	},
 	{
+		pkg:  "internal/budget",
+		ours: []string{"fsm", "internal/bytesize", "internal/clustersettings", "security/account"},
+	},
+	{
+		pkg: "internal/bytesize",
+	},
+	{
 		pkg:  "internal/clustersettings",
-		ours: []string{"fsm", "internal/timevalue"},
+		ours: []string{"fsm", "internal/bytesize", "internal/timevalue"},
 	},
 	{
 		pkg:  "internal/servicetest",

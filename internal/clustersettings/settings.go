@@ -77,3 +77,9 @@ func AutopilotOf(state *fsm.State) Autopilot {
 		ServerStabilization:  milliseconds(cmp.Or(k.Stabilization, defaults.Stabilization)),
 	}
 }
+
+// BudgetOf returns namespace.budget in bytes. An upgraded cluster only warns about it until it is set.
+func BudgetOf(state *fsm.State) (bytes int64, enforced bool) {
+	bytes, enforced = state.Budget()
+	return cmp.Or(bytes, defaults.budget), enforced
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/bytesize"
 	"jeton/internal/timevalue"
 )
 
@@ -17,7 +18,7 @@ import (
 type row struct {
 	name string
 	kind kind
-	// initial is the default, if there is one; least and most are the bounds of a number or a time.
+	// initial is the default, if there is one; least and most are the bounds of a number, a size or a time.
 	initial, least, most string
 	words                []string // the values of a wordSetting
 	// invalid says what a textSetting or an element of a listSetting must be, or "" if it is that.
@@ -32,6 +33,7 @@ type kind int
 const (
 	timeSetting kind = iota // kept in milliseconds
 	numberSetting
+	sizeSetting // kept in bytes
 	wordSetting
 	textSetting
 	listSetting // given and shown with commas between its elements
@@ -50,6 +52,7 @@ type stored struct {
 	fsm.Settings
 	fsm.AutopilotSettings
 	fsm.TokenSettings
+	budget int64
 }
 
 // Change has new values of settings; a nil field keeps the setting.
@@ -110,6 +113,11 @@ var table = []row{
 		put: func(c *Change, v value) { c.Stabilization = v.number },
 	},
 	{
+		name: "namespace.budget", kind: sizeSetting, initial: "64mb", least: "1kb", most: "1tb",
+		get: func(k *stored) value { return value{number: &k.budget} },
+		put: func(c *Change, v value) { c.Budget = v.number },
+	},
+	{
 		name: "oauth.audiences", kind: listSetting, invalid: invalidAudience,
 		get: func(k *stored) value { return value{list: &k.Audiences} },
 		put: func(c *Change, v value) { c.Audiences = v.list },
@@ -167,7 +175,8 @@ type Setting struct {
 
 // All returns all settings of a state, in the order of their names.
 func All(state *fsm.State) []Setting {
-	k := stored{state.Settings(), state.Autopilot(), state.TokenSettings()}
+	budget, _ := state.Budget()
+	k := stored{state.Settings(), state.Autopilot(), state.TokenSettings(), budget}
 	settings := make([]Setting, len(table))
 	for i, s := range table {
 		text := s.text(s.get(&k))
@@ -187,6 +196,8 @@ func (s row) text(v value) string {
 		return ""
 	case s.kind == timeSetting:
 		return timevalue.Text(milliseconds(*v.number))
+	case s.kind == sizeSetting:
+		return bytesize.Text(*v.number)
 	default:
 		return strconv.FormatInt(*v.number, 10)
 	}
@@ -246,11 +257,18 @@ func (s row) parse(text string) (value, error) {
 	return value{number: &n}, nil
 }
 
-// number reads a plain number, or a time in nanoseconds.
+// number reads a plain number, a size in bytes, or a time in nanoseconds.
 func (s row) number(text string) (n int64, shown string, err error) {
 	if s.kind == timeSetting {
 		d, err := timevalue.Parse(s.name, text)
 		return int64(d), timevalue.Text(d), err
+	}
+	if s.kind == sizeSetting {
+		bytes, ok := bytesize.Parse(text)
+		if !ok {
+			return 0, "", s.refuse(text, "a whole number above 0 with a unit (kb, mb, gb or tb), such as [64mb]")
+		}
+		return bytes, bytesize.Text(bytes), nil
 	}
 	count, err := strconv.ParseUint(text, 10, 32)
 	if err != nil {

@@ -14,6 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"jeton/internal/bytesize"
 	"jeton/security/audit"
 	"jeton/security/token"
 )
@@ -159,9 +160,9 @@ func short(d time.Duration) string {
 }
 
 func sizeFormat(field *int64) format {
-	units := map[string]int64{"b": 1, "kb": 1 << 10, "mb": 1 << 20, "gb": 1 << 30}
 	return into(field, "a whole number above 0 with a unit (b, kb, mb or gb), such as 1mb, and less than 2gb", func(text string) (int64, bool) {
-		return quantity(text, units, math.MaxInt32)
+		bytes, ok := bytesize.Parse(text)
+		return bytes, ok && bytes <= math.MaxInt32
 	})
 }
 

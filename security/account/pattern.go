@@ -2,6 +2,7 @@ package account
 
 import (
 	"context"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -25,6 +26,23 @@ func isLiteral(pattern string) bool {
 // isRegex reports whether a pattern is a /regex/.
 func isRegex(pattern string) bool {
 	return len(pattern) > 1 && pattern[0] == '/' && pattern[len(pattern)-1] == '/'
+}
+
+// CompilePattern returns a text with which every name begins that a wildcard or a /regex/ matches, and a
+// function that matches names. A regex that is not supported matches nothing.
+func CompilePattern(pattern string) (prefix string, matches func(name string) bool) {
+	if !isRegex(pattern) {
+		return pattern[:strings.IndexAny(pattern+"*", `*?\`)], func(name string) bool { return wildcard.Match(pattern, name) }
+	}
+	r, err := compileRegex(pattern)
+	if err != nil {
+		return "", func(string) bool { return false }
+	}
+	// Go finds no literal prefix behind an anchor.
+	if first, err := regexp.Compile(strings.TrimPrefix(r.operands[0].String(), "^")); err == nil && !r.operands[0].not {
+		prefix, _ = first.LiteralPrefix()
+	}
+	return prefix, r.match
 }
 
 // Work limits how many patterns one request may compare. Once the limit is reached or the

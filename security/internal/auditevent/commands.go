@@ -40,6 +40,9 @@ func ChangeBy(c fsm.Command) audit.Change {
 		}
 		return changed("rotate_service_token", "change.service_token", fields...)
 	case *fsm.ImportServiceTokens:
+		if c.Originals != nil && len(c.Tokens) == 0 {
+			return audit.Change{} // it only records receipts
+		}
 		names := make([]string, len(c.Tokens))
 		for i, t := range c.Tokens {
 			names[i] = t.Account + "/" + t.Name

@@ -1,0 +1,95 @@
+package budget
+
+import (
+	"fmt"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/bytesize"
+	"jeton/internal/clustersettings"
+)
+
+// Change is a change that a delegation has authorized.
+type Change struct {
+	Owners []string // the accounts or services that it changes
+	// Reduces is set if it only takes access away. That can add bytes, as a further claim of a trust does,
+	// so such a change may pass the budget by an eighth.
+	Reduces bool
+}
+
+// maxGrowth is more than one log entry can add to the stored bytes.
+const maxGrowth = 16 * fsm.MaxEntry
+
+// Bounds returns what the change must stay within; nil if budgets are not enforced.
+func (t *Table) Bounds(state *fsm.State, c Change) (bounds []fsm.Bound) {
+	for _, b := range t.bounding(state, c) {
+		bounds = append(bounds, t.bound(state, b, c))
+	}
+	return bounds
+}
+
+// bounding returns the budgets that bound a change. A namespace is bounded even if patterns such as
+// */ci and */web divide it among several budgets.
+func (t *Table) bounding(state *fsm.State, c Change) (budgets []Budget) {
+	if _, enforced := clustersettings.BudgetOf(state); !enforced {
+		return nil
+	}
+	for _, owner := range c.Owners {
+		for _, b := range []Budget{t.Of(owner), ofNamespace(owner)} {
+			if !slices.Contains(budgets, b) {
+				budgets = append(budgets, b)
+			}
+		}
+	}
+	return budgets
+}
+
+// bound allows for what other budgets have stored under the same prefix, because Apply only sums prefixes.
+// Finding that out may read many tallies, so it is left out while the limit is far away.
+func (t *Table) bound(state *fsm.State, b Budget, c Change) fsm.Bound {
+	limit, _ := clustersettings.BudgetOf(state)
+	if c.Reduces {
+		limit += limit / 8
+	}
+	if all := state.Stored(b.prefix); !b.whole && all+maxGrowth > limit {
+		limit += all - t.stored(state, b)
+	}
+	return fsm.Bound{Prefix: b.prefix, Bytes: limit}
+}
+
+// Check returns an error, in words for the team, if the change from one state to the other passes its Bounds.
+func (t *Table) Check(before, after *fsm.State, c Change) error {
+	for _, b := range t.bounding(before, c) {
+		if !t.bound(before, b, c).PassedBy(before, after) {
+			continue
+		}
+		limit, _ := clustersettings.BudgetOf(before)
+		u := Usage{Kinds: map[string]int64{}}
+		for kind, name := range kindNames {
+			u.add(name, t.usage(before, b, fsm.Usage(kind)))
+		}
+		largest := ""
+		if kind := u.Largest(); kind != "" {
+			largest = fmt.Sprintf(", most of it for %s (%s)", kind, bytesize.Rounded(u.Kinds[kind]))
+		}
+		return fmt.Errorf("%s uses %s of its budget of %s%s, and this change needs %s more; nothing was changed: "+
+			"delete what is no longer needed, or ask an administrator to raise the cluster setting [namespace.budget]",
+			b.subject(), bytesize.Rounded(u.Bytes), bytesize.Text(limit), largest, bytesize.Rounded(after.Stored(b.prefix)-before.Stored(b.prefix)))
+	}
+	return nil
+}
+
+// LoginLimit returns how many bytes the OAuth tokens and used JWTs of one budget may take. They are
+// bounded separately, so that stored data never makes a login fail.
+func LoginLimit(budget int64) int64 { return max(budget/2, 1<<20) }
+
+// CheckLogin returns an error, in words for the team, if the account's budget has no room for another OAuth token.
+func (t *Table) CheckLogin(state *fsm.State, principal string) error {
+	stored, enforced := clustersettings.BudgetOf(state)
+	b, limit := t.Of(principal), LoginLimit(stored)
+	if !enforced || state.Usage(fsm.UsageOfLogins, b.prefix) < limit || t.usage(state, b, fsm.UsageOfLogins) < limit {
+		return nil
+	}
+	return fmt.Errorf("the access tokens and used JWTs of %s take %s, the limit: let clients reuse each access token until it expires, "+
+		"or ask an administrator to raise the cluster setting [namespace.budget]", b.subject(), bytesize.Rounded(limit))
+}

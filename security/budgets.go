@@ -1,0 +1,80 @@
+package security
+
+import (
+	"context"
+
+	"jeton/fsm"
+	"jeton/internal/budget"
+	"jeton/security/account"
+	"jeton/security/rolefile"
+)
+
+// cachedBudgets is the table of budgets for one version of the roles.
+type cachedBudgets struct {
+	table      *budget.Table
+	replicated fsm.RolesVersion
+	file       *rolefile.Roles
+}
+
+// budgets returns the table for the delegations of all roles that this node knows.
+func (d *directory) budgets(state *fsm.State) *budget.Table {
+	file := d.fileRoles.Current()
+	if c := d.budgetCache.Load(); c != nil && c.replicated == state.RolesVersion() && c.file == file {
+		return c.table
+	}
+	var patterns []string
+	add := func(role *account.Descriptor, ok bool) {
+		if ok {
+			delegation, _ := role.Delegation()
+			patterns = append(patterns, delegation.Names...)
+		}
+	}
+	for r := range state.Roles() {
+		add(d.roles.Descriptor(state, r))
+	}
+	for _, name := range file.Names() {
+		add(file.Lookup(name))
+	}
+	c := &cachedBudgets{budget.NewTable(patterns), state.RolesVersion(), file}
+	d.budgetCache.Store(c)
+	return c.table
+}
+
+// delegated returns what only a delegation lets the caller change. An administrator's change has no
+// owners, so no budget bounds it.
+func delegated(who Identity, claims ...claim) (change budget.Change) {
+	change.Reduces = true
+	for _, c := range claims {
+		if !who.May(c.action) && who.MayOn(c.action, "") && len(c.accounts) > 0 {
+			change.Owners, change.Reduces = append(change.Owners, c.accounts...), change.Reduces && c.reduces
+		}
+	}
+	return change
+}
+
+// checkBudget returns an *ArgumentError if the change from one state to the other passes a budget.
+func (d *directory) checkBudget(before, after *fsm.State, change budget.Change) error {
+	if err := d.budgets(before).Check(before, after, change); err != nil {
+		return &ArgumentError{err.Error()}
+	}
+	return nil
+}
+
+// Budgets says how much of their budgets the namespaces use in which the caller may see an account or a service.
+func (s *Service) Budgets(ctx context.Context, who Identity) (budget.Report, error) {
+	visible, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts)
+	if err != nil {
+		return budget.Report{}, err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return budget.Report{}, err
+	}
+	return s.directory.budgets(state).Report(state, visible.has), nil
+}
+
+// LocalBudgets reports all budgets by this node's state, which may be outdated. It is for the node's metrics.
+func (s *Service) LocalBudgets() budget.Report {
+	state := s.state.Current()
+	return s.directory.budgets(state).Report(state, visible{all: true}.has)
+}
