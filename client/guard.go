@@ -7,12 +7,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -38,13 +40,20 @@ type GuardOptions struct {
 // after a revocation, and otherwise a 500.
 //
 // Other requests get a 401 or a 403, or a 503 if no node decides within five seconds. As behind
-// [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom].
+// [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom]. If the
+// service has a token_header, the next handler gets the caller's own Authorization.
+//
+// Where a path has decided, the Guard removes the headers that could change it, such as SCRIPT_NAME and
+// X-Forwarded-Prefix. A request with a method override passes only if the rules admit both methods.
 type Guard struct {
 	checker guard   // asks the nodes about requests, with a Client that prefers the lending node
 	lender  *Client // for sessions, with a connection that checks cannot take
 	path    string  // of the service in the API
 	options GuardOptions
 	now     func() time.Duration // options.Clock, if there is one
+
+	// tokenHeader is the service's token_header as a node last stated it, or "". Nodes refuse a wrong one.
+	tokenHeader atomic.Pointer[string]
 
 	asking     chan struct{} // limits the checks in progress
 	wake       chan struct{} // makes watch look at the open requests
@@ -117,6 +126,7 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 		open:    map[*openRequest]struct{}{},
 		status:  GuardStatus{Err: errors.New("jeton: the guard has not reached a node yet")},
 	}
+	g.tokenHeader.Store(new(string))
 	if start := time.Now(); g.now == nil {
 		g.now = func() time.Duration { return time.Since(start) }
 	}
@@ -168,7 +178,9 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel, http1: r.ProtoMajor == 1, grpc: isGRPC(r)}}
-	key, single := credentialKeyOf(r.Header)
+	o.inspect(r)
+	o.tokenHeader = *g.tokenHeader.Load()
+	key, single := credentialKeyOf(r.Header, o.tokenHeader)
 	y, session := g.admit(o, r.Header, key, single)
 	if y == nil {
 		var err error
@@ -179,7 +191,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	identity := y.identity // a copy, because the handler may change its headers
 	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
-	r.Header = y.headers(r.Header, &identity)
+	r.Header = y.headers(o, r.Header, &identity)
 	o.writer.serve(g.checker.next, r, func() { g.forget(o) })
 }
 
@@ -190,6 +202,10 @@ func (g *Guard) admit(o *openRequest, h http.Header, key credentialKey, single b
 	defer g.mu.Unlock()
 	s, now := g.session, g.now()
 	if s == nil || !s.hasLease(now) {
+		return nil, nil
+	}
+	if o.tokenHeader != s.terms.TokenHeader { // the key is the hash of a different header
+		g.tokenHeader.Store(&s.terms.TokenHeader)
 		return nil, nil
 	}
 	y, cacheable := s.decide(o, h, key, single, now)
@@ -217,17 +233,21 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	case <-ctx.Done():
 		return nil, fmt.Errorf("jeton: %d other requests are waiting for a node", maxAsking)
 	}
-	header := forwarded(r, r.Header["Authorization"], o.path)
-	header[keyHeader], header[guardHeader] = r.Header[keyHeader], []string{s.idOrNone()}
 	asked := g.now()
-	response, err := g.checker.ask(ctx, header)
+	response, err := g.check(ctx, o, r, s)
+	if name, differs := rightTokenHeader(err); differs {
+		g.tokenHeader.Store(&name)
+		o.tokenHeader, s = name, nil
+		response, err = g.check(ctx, o, r, s)
+	}
 	if err != nil {
 		return nil, err
 	}
 	if response["Remote-User"] == nil { // a node always sends it, if only empty
 		return nil, g.checker.noCaller()
 	}
-	y := &yes{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(keyHeader) != ""}
+	y := &yes{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
+	o.anyPath = response.Get(anyPathHeader) == "true"
 	y.identity.read(response)
 	// A node of an older release names no basis, so no node can confirm the request later.
 	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y.yesMessage) != nil
@@ -244,6 +264,42 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	return y, nil
 }
 
+// check describes a request to a node, and returns the headers of the response if it may pass.
+func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *session) (http.Header, error) {
+	check, header := *g.checker.url, forwarded(r, nil, o.path)
+	header.Set(guardHeader, s.idOrNone())
+	if o.tokenHeader == "" {
+		header["Authorization"], header[keyHeader] = r.Header["Authorization"], r.Header[keyHeader]
+	} else {
+		header[o.tokenHeader] = r.Header[o.tokenHeader]
+		check.RawQuery += "&token_header=" + url.QueryEscape(o.tokenHeader)
+	}
+	if o.preflight {
+		header["Origin"], header[preflightHeader] = r.Header["Origin"], r.Header[preflightHeader]
+	}
+	if o.override != "" {
+		header.Set(methodHeaders[0], o.override)
+	}
+	response, err := g.checker.ask(ctx, &check, header)
+	if err == nil && o.override != "" && response[anyPathHeader] == nil {
+		// A node of an older release has ignored the override.
+		header = header.Clone()
+		header.Set("X-Forwarded-Method", o.override)
+		header.Set(guardHeader, noSession)
+		_, err = g.checker.ask(ctx, &check, header)
+	}
+	return response, err
+}
+
+// rightTokenHeader returns the service's token_header, if a node has refused a check for stating another.
+func rightTokenHeader(err error) (name string, differs bool) {
+	var e *Error
+	if !errors.As(err, &e) || e.Status != http.StatusForbidden || e.Response.Header[tokenHeaderHeader] == nil {
+		return "", false
+	}
+	return http.CanonicalHeaderKey(e.Response.Header.Get(tokenHeaderHeader)), true
+}
+
 func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	g.mu.Lock()
 	if isRefusal(err) {
@@ -258,18 +314,24 @@ func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 
 // headers returns the headers for the service: those of the request, with Jeton's statements about the
 // caller in place of its credential and of what it claims about itself.
-func (y *yes) headers(request http.Header, identity *identityValues) http.Header {
+func (y *yes) headers(o *openRequest, request http.Header, identity *identityValues) http.Header {
 	header := withIdentity(request, nil)
 	for i, name := range identityHeaders {
 		if identity[i] != "" {
 			header[name] = slices.Clip(identity[i : i+1])
 		}
 	}
-	if y.forwardAuthorization {
-		header["Authorization"] = request["Authorization"]
+	if own := request["Authorization"]; own != nil && (y.forwardAuthorization || o.tokenHeader != "") {
+		header["Authorization"] = own
+	}
+	if o.tokenHeader != "" { // a service could take another spelling for the key that Jeton has checked
+		maps.DeleteFunc(header, func(name string, _ []string) bool { return name != o.tokenHeader && spells(name, o.tokenHeader) })
 	}
 	if !y.forwardKey {
-		delete(header, keyHeader)
+		delete(header, cmp.Or(o.tokenHeader, keyHeader))
+	}
+	if o.rerouted && !o.anyPath {
+		maps.DeleteFunc(header, func(name string, _ []string) bool { return among(pathHeaders, name) })
 	}
 	return header
 }

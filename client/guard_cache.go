@@ -60,9 +60,11 @@ type yes struct {
 type credentialKey [sha256.Size]byte
 
 // credentialKeyOf reports false unless the request has exactly one credential that counts.
-func credentialKeyOf(h http.Header) (key credentialKey, single bool) {
+func credentialKeyOf(h http.Header, tokenHeader string) (key credentialKey, single bool) {
 	kind, values := byte('A'), h["Authorization"]
-	if values == nil {
+	if tokenHeader != "" {
+		kind, values = 'K', h[tokenHeader]
+	} else if values == nil {
 		kind, values = 'K', h[keyHeader]
 	}
 	if len(values) != 1 || values[0] == "" {
@@ -77,10 +79,13 @@ func newSession(id string, node int, t *terms) *session {
 	return s
 }
 
+// noSession takes the place of a session's id.
+const noSession = "none"
+
 // idOrNone may be called on nil.
 func (s *session) idOrNone() string {
 	if s == nil {
-		return "none"
+		return noSession
 	}
 	return s.id
 }
@@ -93,10 +98,13 @@ func (s *session) hasLease(now time.Duration) bool {
 // its yes would be new and would apply to other requests.
 func (s *session) decide(o *openRequest, h http.Header, key credentialKey, single bool, now time.Duration) (y *yes, cacheable bool) {
 	path := requestPath{text: o.path}
-	public := path.coveredBy(s.terms.Public)
+	public := s.terms.isPublic(o, &path)
 	if s.terms.ForwardKeys {
 		// Only a node knows whether the service may get a value that has not admitted the request.
 		hasAuthorization, hasKey := h["Authorization"] != nil, h[keyHeader] != nil
+		if o.tokenHeader != "" {
+			hasAuthorization, hasKey = false, h[o.tokenHeader] != nil
+		}
 		if hasAuthorization && hasKey || public == matches && (hasAuthorization || hasKey) {
 			return nil, false
 		}
@@ -106,6 +114,7 @@ func (s *session) decide(o *openRequest, h http.Header, key credentialKey, singl
 	case len(o.method)+len(o.path) > maxLocalTarget:
 		return nil, false
 	case public == matches:
+		o.anyPath = s.terms.Preflight && o.preflight
 		return s.public, false
 	case !single:
 		return nil, false
@@ -114,9 +123,12 @@ func (s *session) decide(o *openRequest, h http.Header, key credentialKey, singl
 	case public == undecided:
 		return nil, false
 	}
-	rule, admitted := s.terms.admit(y.Rules, o.method, &path)
+	rule, admitted := s.terms.admit(y.Rules, o, &path)
 	if !admitted {
 		return nil, false
+	}
+	if o.rerouted {
+		_, o.anyPath = s.terms.admit(y.Rules, o, nil)
 	}
 	if y.uses == nil {
 		y.uses, s.used = make([]uint64, len(y.Rules)), append(s.used, y)

@@ -10,11 +10,20 @@ import (
 // The messages between a guard and a node. docs/guard-protocol.md explains them. Durations are in
 // milliseconds, and count from when the guard sent its request.
 
-const guardHeader = "X-Jeton-Guard"
+const (
+	guardHeader       = "X-Jeton-Guard"
+	anyPathHeader     = "X-Jeton-Any-Path"
+	tokenHeaderHeader = "X-Jeton-Token-Header"
+)
+
+// guardLevel is the newest feature level whose keys of a service a Guard obeys. It gets no lease for a
+// service with a later one.
+const guardLevel = 5
 
 type leaseRequest struct {
 	Session   string      `json:"session,omitempty"`
 	Name      string      `json:"name,omitempty"`
+	Level     int         `json:"level,omitempty"`
 	NoClock   bool        `json:"no_clock,omitempty"`
 	Confirmed uint64      `json:"confirmed,omitempty"`
 	Released  []uint64    `json:"released,omitempty"`
@@ -39,7 +48,9 @@ func (r *leaseResponse) complete() bool {
 // terms are what a guard knows about its service.
 type terms struct {
 	URL, Upstream, Issuer string
-	ForwardKeys           bool `json:"forward_keys"`
+	ForwardKeys           bool   `json:"forward_keys"`
+	TokenHeader           string `json:"token_header"` // canonical, once the session is open
+	Preflight             bool   `json:"cors_preflight"`
 	Observed              bool
 	Public                [][]string
 	Rules                 []struct {
@@ -58,9 +69,11 @@ type yesMessage struct {
 
 // question asks whether an open request may continue.
 type question struct {
-	Basis  string `json:"basis,omitempty"`
-	Method string `json:"method"`
-	Target string `json:"target"`
+	Basis     string `json:"basis,omitempty"`
+	Method    string `json:"method"`
+	Target    string `json:"target"`
+	Override  string `json:"override,omitempty"`
+	Preflight bool   `json:"preflight,omitempty"`
 }
 
 type recheckRequest struct {

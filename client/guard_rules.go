@@ -84,9 +84,26 @@ func (p *requestPath) coveredBy(patterns [][]string) match {
 	return differs
 }
 
+// isPublic reports whether a request needs no credential.
+func (t *terms) isPublic(o *openRequest, path *requestPath) match {
+	if t.Preflight && o.preflight {
+		return matches
+	}
+	return path.coveredBy(t.Public)
+}
+
 // admit returns the index of the first of a caller's positions whose rule admits the request, if the Guard
-// can tell.
-func (t *terms) admit(positions []int, method string, path *requestPath) (index int, ok bool) {
+// can tell. Some rule must also admit an overriding method. If path is nil, only rules without paths count.
+func (t *terms) admit(positions []int, o *openRequest, path *requestPath) (index int, ok bool) {
+	if o.override != "" {
+		if _, ok := t.firstRule(positions, o.override, path); !ok {
+			return 0, false
+		}
+	}
+	return t.firstRule(positions, o.method, path)
+}
+
+func (t *terms) firstRule(positions []int, method string, path *requestPath) (index int, ok bool) {
 	for i, position := range positions {
 		if position < 0 || position >= len(t.Rules) {
 			break
@@ -97,6 +114,9 @@ func (t *terms) admit(positions []int, method string, path *requestPath) (index 
 		}
 		if rule.Paths == nil {
 			return i, true
+		}
+		if path == nil {
+			continue
 		}
 		if covered := path.coveredBy(rule.Paths); covered != differs {
 			return i, covered == matches

@@ -75,7 +75,7 @@ func (g *Guard) setUnready(err error) {
 func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name})
+	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, Level: guardLevel})
 	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
 		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", g.lender.nodes[node])
 	}
@@ -85,6 +85,8 @@ func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 	if r.Terms == nil {
 		return nil, g.checker.noCaller()
 	}
+	r.Terms.TokenHeader = http.CanonicalHeaderKey(r.Terms.TokenHeader)
+	g.tokenHeader.Store(&r.Terms.TokenHeader)
 	s := newSession(r.Session, node, r.Terms)
 	g.mu.Lock()
 	defer g.mu.Unlock()

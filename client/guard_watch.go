@@ -21,6 +21,13 @@ const (
 // openRequest is a request that a Guard has passed on. Guard.mu guards yes and confirmed.
 type openRequest struct {
 	method, path string
+	override     string // the method that the service may run instead
+	preflight    bool
+	// rerouted is set if the request has one of pathHeaders. They reach the service only with anyPath,
+	// which says that the path has not decided.
+	rerouted, anyPath bool
+	// tokenHeader is the service's token_header, or "".
+	tokenHeader  string
 	basis        string
 	unverifiable bool
 	writer       abortableWriter
@@ -90,7 +97,7 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 	due, s, timeout = map[question][]*openRequest{}, g.session, exchangeTimeout
 	lease := s != nil && s.hasLease(now)
 	for o := range g.open {
-		if lease && o.basis == "" && !o.unverifiable && (s.terms.Observed || (&requestPath{text: o.path}).coveredBy(s.terms.Public) == matches) {
+		if lease && o.basis == "" && !o.unverifiable && (s.terms.Observed || s.terms.isPublic(o, &requestPath{text: o.path}) == matches) {
 			o.yes = s.public // the terms alone admit it
 		}
 		y := o.yes
@@ -106,7 +113,7 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 			g.abort(o, accessUnconfirmed)
 			g.status.Dropped++
 		case !o.unverifiable && (age >= watchEvery || withdrawn):
-			q := question{o.basis, o.method, o.path}
+			q := question{o.basis, o.method, o.path, o.override, o.preflight}
 			due[q], timeout = append(due[q], o), min(timeout, grace-age)
 		}
 	}
@@ -117,7 +124,7 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 func inMessages(due map[question][]*openRequest) (messages [][]question) {
 	room := 0
 	for q := range due {
-		size := len(`{"basis":"","method":"","target":""},`) + len(q.Basis) + len(q.Method) + len(q.Target)
+		size := len(`{"basis":"","method":"","target":"","override":"","preflight":true},`) + len(q.Basis) + len(q.Method) + len(q.Target) + len(q.Override)
 		if size > room {
 			messages, room = append(messages, nil), maxQuestions
 		}

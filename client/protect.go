@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
-	"unicode"
 )
 
 // checkTimeout bounds how long a request waits for the cluster's decision.
@@ -160,7 +159,7 @@ func credentialOf(h http.Header) (name string, authorization []string) {
 func (g *guard) check(r *http.Request, authorization []string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), checkTimeout)
 	defer cancel()
-	identity, err := g.ask(ctx, forwarded(r, authorization, r.URL.EscapedPath()))
+	identity, err := g.ask(ctx, g.url, forwarded(r, authorization, r.URL.EscapedPath()))
 	if err == nil && identity.Get("Remote-User") == "" { // a wrong address must not let everybody pass
 		return nil, g.noCaller()
 	}
@@ -181,9 +180,9 @@ func forwarded(r *http.Request, authorization []string, path string) http.Header
 }
 
 // ask returns the headers of a response with the status 2xx.
-func (g *guard) ask(ctx context.Context, header http.Header) (http.Header, error) {
+func (g *guard) ask(ctx context.Context, check *url.URL, header http.Header) (http.Header, error) {
 	authorization := header["Authorization"]
-	req := &http.Request{Method: http.MethodGet, URL: g.url, Header: header}
+	req := &http.Request{Method: http.MethodGet, URL: check, Header: header}
 	resp, err := g.client.send(req.WithContext(ctx))
 	if err != nil {
 		return nil, err
@@ -242,15 +241,6 @@ func withIdentity(request, identity http.Header) http.Header {
 	return header
 }
 
-// isIdentityHeader also recognizes Remote_User and Remote.User, which some frameworks read as Remote-User.
-func isIdentityHeader(name string) bool {
-	name = strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return r
-		}
-		return '-'
-	}, strings.TrimSpace(name))
-	return slices.ContainsFunc(identityHeaders, func(own string) bool { return strings.EqualFold(name, own) })
-}
+func isIdentityHeader(name string) bool { return among(identityHeaders, strings.TrimSpace(name)) }
 
 var identityHeaders = []string{"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"}

@@ -61,7 +61,9 @@ func (s *server) answerGateway(c echo.Context) error {
 	defer cancel()
 	var who security.Identity
 	if want.service != "" {
-		who, err = s.checkService(ctx, r, claims, h)
+		var passage security.Passage
+		passage, err = s.checkService(ctx, r, claims, h)
+		who, want.basicOnly = passage.Caller, want.basicOnly || passage.Challenge != ""
 	} else {
 		r.who, err = s.security.AuthenticateFor(ctx, want.GatewayRequirement, hr.Header["Authorization"]...)
 		if r.read = r.report.Read(); err == nil {

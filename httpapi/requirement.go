@@ -22,6 +22,9 @@ type statedRequirement struct {
 	request service.Request
 	// tokenHeader is the service's token_header, as the gateway knows it.
 	tokenHeader string
+	// anyTokenHeader is set for a gateway that need not state tokenHeader. Generated configurations and
+	// guards must, because they remove only the headers that they were made for.
+	anyTokenHeader bool
 }
 
 const gatewayBasicChallenge = `Basic realm="security", charset="UTF-8"`
@@ -53,7 +56,7 @@ func (e *requirementError) Error() string { return e.why }
 // requirementOf returns what the gateway requires. It never returns what a client has written.
 func requirementOf(hr *http.Request) (statedRequirement, error) {
 	if rest, is := checkedTarget(hr); is {
-		return checkedService(hr.Method, rest), nil
+		return checkedService(hr, rest), nil
 	}
 	const example = "?account=NAMESPACE/SERVICE, ?role=NAME or ?privilege=APPLICATION:PRIVILEGE"
 	text, todo := hr.URL.RawQuery, "in the gateway's configuration, add "+example+" to the address "+gatewayPath
@@ -76,6 +79,7 @@ func requirementOf(hr *http.Request) (statedRequirement, error) {
 	}
 	if want.service != "" {
 		want.request = forwardedRequest(hr)
+		want.anyTokenHeader = want.tokenHeader == "" && hr.URL.EscapedPath() == gatewayPath && hr.Header[guardHeader] == nil
 	}
 	return want, nil
 }

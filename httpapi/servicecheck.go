@@ -2,9 +2,11 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 
+	"jeton/internal/headers"
 	"jeton/security"
 	"jeton/security/service"
 )
@@ -15,6 +17,15 @@ const checkPath = "/_jeton/check/"
 
 // keyHeader has the credential of a request for a service that has no Authorization header.
 const keyHeader = "X-Api-Key"
+
+const (
+	// anyPathHeader is true if the path has not decided. Otherwise the gateway removes headers.Path.
+	anyPathHeader = "X-Jeton-Any-Path"
+	// tokenHeaderHeader tells a guard that has stated a wrong token_header the right one.
+	tokenHeaderHeader = "X-Jeton-Token-Header"
+	// envoyRemoveHeader makes Envoy remove a header that its configuration does not name.
+	envoyRemoveHeader = "X-Envoy-Auth-Headers-To-Remove"
+)
 
 // checkRoute is not in the table of routes, like gatewayRoute.
 var checkRoute = route{path: strings.TrimSuffix(checkPath, "/"), reads: true}
@@ -34,16 +45,27 @@ func sentTarget(hr *http.Request) string {
 	return rest[max(0, strings.IndexAny(rest, "/?")):]
 }
 
-// checkedService returns the requirement of a request below checkPath. It believes no header.
-func checkedService(method, rest string) statedRequirement {
+// checkedService returns the requirement of a request below checkPath. No header can name a different
+// service, method or path.
+func checkedService(hr *http.Request, rest string) statedRequirement {
 	path, _, _ := strings.Cut(rest, "?")
 	parts := strings.SplitN(path, "/", 3)
-	want := statedRequirement{service: strings.Join(parts[:min(len(parts), 2)], "/")}
+	want := statedRequirement{service: strings.Join(parts[:min(len(parts), 2)], "/"), anyTokenHeader: true}
 	want.text = "service=" + want.service
 	if len(parts) == 3 { // without a path, the method may be the gateway's own
-		want.request = service.Request{Method: method, Target: path[len(want.service):]}
+		want.request = callersRequest(hr.Method, rest[len(want.service):], hr.Header)
+		want.request.Target = path[len(want.service):] // the audit log must not get the query
 	}
 	return want
+}
+
+// callersRequest completes a method and a target with what the caller's headers say about them.
+func callersRequest(method, target string, h http.Header) service.Request {
+	_, query, _ := strings.Cut(target, "?")
+	return service.Request{
+		Method: method, Target: target,
+		Override: headers.Override(h, query), Rerouted: headers.Reroutes(h, target), Preflight: headers.IsPreflight(method, h),
+	}
 }
 
 // forwardedRequest returns the caller's request as a gateway states it in headers. A repeated header
@@ -55,7 +77,7 @@ func forwardedRequest(hr *http.Request) service.Request {
 		}
 		return hr.Header[name][0]
 	}
-	stated := service.Request{Method: only("X-Forwarded-Method"), Target: only(forwardedURIHeader)}
+	stated := callersRequest(only("X-Forwarded-Method"), only(forwardedURIHeader), hr.Header)
 	if hr.URL.Path == gatewayPath || hr.URL.Path == gatewayPath+"/" {
 		return stated
 	}
@@ -67,20 +89,50 @@ func forwardedRequest(hr *http.Request) service.Request {
 	return stated
 }
 
-// checkService returns the caller that the service is told about. It sets the two headers that replace
-// the caller's credential: empty, unless the service may get the value.
-func (s *server) checkService(ctx context.Context, r *request, claims gatewayClaims, response http.Header) (security.Identity, error) {
-	h := claims.Header
+// checkService lets a service's rules decide. If the request may pass, it sets the headers of the response
+// that only services have.
+func (s *server) checkService(ctx context.Context, r *request, claims gatewayClaims, response http.Header) (security.Passage, error) {
+	h, want := claims.Header, claims.want
+	guard := h.Get(guardHeader)
 	passage, err := s.security.CheckService(ctx, security.ServiceRequest{
-		Service: claims.want.service, Request: claims.want.request,
-		Authorizations: h["Authorization"], Keys: h[keyHeader], Address: claims.address(), Guard: h.Get(guardHeader),
+		Service: want.service, Request: want.request,
+		Authorizations: h["Authorization"], Keys: h[keyHeader], Header: h,
+		TokenHeader: want.tokenHeader, AnyTokenHeader: want.anyTokenHeader,
+		Address: claims.address(), Guard: guard,
 	})
-	if r.who, r.read = passage.Caller, r.report.Read(); err == nil {
-		values := []string{passage.Authorization, passage.Key}
-		response["Authorization"], response[keyHeader] = values[:1:1], values[1:]
+	r.who, r.read = passage.Caller, r.report.Read()
+	if e, ok := errors.AsType[*security.TokenHeaderError](err); ok {
+		if guard != "" {
+			response.Set(tokenHeaderHeader, e.TokenHeader)
+		}
+		err = &requirementError{e.Error(), "generate the gateway's configuration again, or upgrade the guard"}
 	}
+	if err != nil {
+		return passage, err
+	}
+	answerPassage(passage, claims, response)
 	if passage.Yes != nil {
-		s.answerGuard(h.Get(guardHeader), passage.Yes, response)
+		s.answerGuard(guard, passage.Yes, response)
 	}
-	return passage.Caller, err
+	return passage, nil
+}
+
+// answerPassage sets the headers by which the gateway replaces the caller's. One that may hold a
+// credential is empty, unless the service may get its value.
+func answerPassage(p security.Passage, claims gatewayClaims, response http.Header) {
+	values := []string{p.Authorization, p.Key, ""}
+	if p.AnyPath {
+		values[2] = "true"
+	}
+	response["Authorization"], response[keyHeader], response[anyPathHeader] = values[:1:1], values[1:2:2], values[2:]
+	if p.TokenHeader == "" {
+		return
+	}
+	for _, name := range []string{"Authorization", keyHeader} {
+		response.Set(name, strings.Join(claims.Header[name], ", "))
+	}
+	response.Set(p.TokenHeader, p.Key)
+	if claims.want.anyTokenHeader && p.Key == "" {
+		response.Set(envoyRemoveHeader, strings.ToLower(p.TokenHeader))
+	}
 }

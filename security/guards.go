@@ -151,7 +151,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			if working.Err() != nil {
 				return false, &NotReadyError{Reason: "checking these open requests takes too long; ask about fewer in one message"}
 			}
-			request := service.Request{Method: open.Method, Target: open.Target, Overrides: open.Overrides, Preflight: open.Preflight}
+			request := service.Request{Method: open.Method, Target: open.Target, Override: open.Override, Preflight: open.Preflight}
 			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: request}, callers[i])
 		}
 		return !slices.Contains(passes, false), nil

@@ -2,8 +2,10 @@ package security
 
 import (
 	"context"
+	"net/http"
 	"strings"
 
+	"jeton/internal/headers"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/service"
@@ -51,9 +53,17 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	default:
 		caller.Roles = s.directory.narrowed(state, known, q.Roles).existingRoles()
 	}
-	e := rules.Explain(caller, service.Request{Method: q.Method, Target: q.Path}, sees)
+	_, query, _ := strings.Cut(q.Path, "?")
+	request := service.Request{Method: q.Method, Target: q.Path, Override: headers.Override(nil, query)}
+	e := rules.Explain(caller, request, sees)
 	if note != "" && e.Outcome != service.OutcomePublic {
 		e.Reasons = append(e.Reasons, note)
+	}
+	if request.Preflight = q.Method == http.MethodOptions; e.Outcome != service.OutcomePublic && rules.IsPublic(request) {
+		e.Reasons = append(e.Reasons, "A CORS preflight, which has the headers Origin and Access-Control-Request-Method, needs no credential.")
+	}
+	if rules.TokenHeader != "" && e.Outcome == service.OutcomeAllowed {
+		e.Reasons = append(e.Reasons, "The credential must be in the header ["+rules.TokenHeader+"].")
 	}
 	if e.Observed && (e.Outcome == service.OutcomeRefused || e.Outcome == service.OutcomeUnknown) {
 		e.Reasons = append(e.Reasons, "The service is only observed, so a refused request still reaches it, without an identity.")

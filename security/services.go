@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 
 	"jeton/fsm"
 	"jeton/internal/lending"
@@ -19,6 +20,12 @@ type ServiceRequest struct {
 	// Authorizations and Keys are the values of the headers Authorization and X-Api-Key. A key counts
 	// only without an Authorization.
 	Authorizations, Keys []string
+	// Header has all headers that the gateway has sent. With a token_header, only that one counts.
+	Header http.Header
+	// TokenHeader is the service's token_header as the gateway knows it. AnyTokenHeader is set instead if
+	// the gateway cannot state one, and is trusted to replace whichever header the response has.
+	TokenHeader    string
+	AnyTokenHeader bool
 	// Address is the caller's, as the gateway claims it.
 	Address string
 	// Guard is set if a guard asks. If it is the session of a guard at this node, the guard may cache a yes.
@@ -30,7 +37,12 @@ type Passage struct {
 	// Caller is zero for a public path, and for a request that only mode observe lets through.
 	Caller Identity
 	// Authorization and Key are the request's headers if the service may get them, or else empty.
+	// With a TokenHeader, Key is the value of that header, and the service gets the caller's others.
 	Authorization, Key string
+	// TokenHeader and Challenge are those of the service. A refusal also has the Challenge.
+	TokenHeader, Challenge string
+	// AnyPath is set if the path has not decided, so headers that change it may reach the service.
+	AnyPath bool
 	// Yes is set if a guard has asked.
 	Yes *lending.Yes
 }
@@ -49,27 +61,33 @@ type serviceVerdict struct {
 func (v *serviceVerdict) observed() bool { return v.policy.observes() }
 
 // CheckService decides whether a request may reach a service. The caller's credential, its roles and
-// the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway.
-func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, error) {
-	// This state may be outdated. It only chooses among the trusts of a JWT, and spares a public
-	// request the authentication.
-	v := s.verdictIn(s.state.Current(), r)
-	known := v.policy
-	s.audit.describe(ctx, r.Service, &v)
-	if v.public {
-		if err := s.judgeRequest(ctx, r, Identity{}, errInvalid, &v); err != nil {
+// the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway,
+// and *TokenHeaderError.
+func (s *Service) CheckService(ctx context.Context, sent ServiceRequest) (Passage, error) {
+	// This state may be outdated. It only chooses the header with the credential and among the trusts of a
+	// JWT, and spares a public request the authentication.
+	v := s.verdictIn(s.state.Current(), sent)
+	s.audit.describe(ctx, sent.Service, &v)
+	if v.public || !sent.withholds(v.policy) {
+		switch err := s.judgeRequest(ctx, sent, Identity{}, errInvalid, &v); {
+		case err != nil:
 			return Passage{}, err
-		}
-		if v.public {
-			return s.passage(r, &v), nil
+		case !sent.withholds(v.policy):
+			return Passage{}, &TokenHeaderError{sent.Service, v.policy.TokenHeader}
+		case v.public:
+			return s.passage(sent.readAs(v.policy), &v), nil
 		}
 	}
+	known, r := v.policy, sent.readAs(v.policy)
 	who, refused := s.authenticateCaller(ctx, r, known)
 	if _, isPassword := errors.AsType[*PermissionError](refused); refused != nil && !isPassword && !isRefusal(refused) {
 		return Passage{}, refused
 	}
 	if err := s.judgeRequest(ctx, r, who, refused, &v); err != nil {
 		return Passage{}, err
+	}
+	if v.policy.tokenHeader() != known.tokenHeader() || !sent.withholds(v.policy) {
+		return s.CheckService(ctx, sent) // the service has just changed, so the credential may be elsewhere
 	}
 	s.countCall(r, &v)
 	switch {
@@ -80,7 +98,11 @@ func (s *Service) CheckService(ctx context.Context, r ServiceRequest) (Passage, 
 		s.audit.access(ctx, v.caller, actionGateway, v.refusal)
 	}
 	if v.refusal != nil && !v.observed() {
-		return Passage{Caller: who}, v.refusal
+		p := Passage{Caller: who}
+		if v.policy != nil {
+			p.Challenge = v.policy.Challenge
+		}
+		return p, v.refusal
 	}
 	return s.passage(r, &v), nil
 }
@@ -178,11 +200,23 @@ func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 	if r.Guard != "" {
 		p.Yes = s.yesFor(r.Guard, v, p.Caller)
 	}
-	if v.policy == nil || !v.policy.ForwardKeys {
-		return p
+	p.TokenHeader, p.Challenge, p.AnyPath = v.policy.TokenHeader, v.policy.Challenge, v.holdsForAnyPath(r.Request)
+	if v.policy.ForwardKeys {
+		p.Authorization, p.Key = s.forwardable(v.state, r.Authorizations), s.forwardable(v.state, r.Keys)
 	}
-	p.Authorization, p.Key = s.forwardable(v.state, r.Authorizations), s.forwardable(v.state, r.Keys)
 	return p
+}
+
+// holdsForAnyPath reports whether a request that passes would also pass if its path were unknown.
+func (v *serviceVerdict) holdsForAnyPath(r service.Request) bool {
+	switch r.Rerouted = true; {
+	case v.public:
+		return v.policy.IsPublic(r)
+	case v.refusal != nil, r.Override == "" && v.policy.Allow[v.rule].Paths == nil:
+		return true
+	}
+	_, admitted := v.policy.Admits(service.Caller{Account: v.caller.Username, Roles: v.caller.Roles}, r)
+	return admitted
 }
 
 // describe makes the audit events of a request name its service, and the rule that admits it.

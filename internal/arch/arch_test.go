@@ -81,7 +81,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/budget", "security/service", "fsm", "security/internal/...", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
+		ours:    []string{"internal/budget", "security/service", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{

@@ -87,8 +87,8 @@ type OpenRequest struct {
 	Basis  string `json:"basis"`
 	Method string `json:"method"`
 	Target string `json:"target"`
-	// Overrides has the other methods that the request names, separated by commas.
-	Overrides string `json:"overrides"`
+	// Override is the method that the service may run in place of Method.
+	Override  string `json:"override"`
 	Preflight bool   `json:"preflight"`
 }
 

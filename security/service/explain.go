@@ -54,14 +54,17 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 		e.Outcome, e.Rule, e.Reasons = OutcomeAllowed, rule, []string{"The rule [" + rule + "] admits this request."}
 		return e
 	}
-	target := lazyPath{target: r.Target}
+	target, method := r.path(), r.Method
+	if _, admitted := p.firstRule(c, r.Method, &target); admitted {
+		method = r.Override // so this is what no rule admits
+	}
 	for _, rule := range p.rules {
 		caller := c
 		if !sees.Roles {
 			caller.Roles = rule.Roles // the best case
 		}
 		reason := ""
-		switch rule.unmet(caller, r.Method, &target) {
+		switch rule.unmet(caller, method, &target) {
 		case "":
 			e.Outcome, reason = OutcomeUnknown, "admits this request if the credential has one of the roles "+list(rule.Roles)
 		case "roles":
@@ -79,6 +82,9 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 	}
 	if e.Reasons == nil {
 		e.Reasons = []string{"No rule names [" + c.Account + "] or one of its roles."}
+	}
+	if r.Override != "" {
+		e.Reasons = append(e.Reasons, "A service may run the method that _method names, so the rules must admit both methods.")
 	}
 	if target.parsed && !target.plain && r.Target != "" {
 		e.Reasons = append(e.Reasons, `The path matches no pattern, because a service could read it differently. It must begin with /, and have no dot segment, //, ; or \ in any encoding.`)

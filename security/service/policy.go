@@ -50,8 +50,8 @@ type Caller struct {
 type Request struct {
 	Method string
 	Target string // the path and the query, as the client sent them
-	// Overrides has the methods that the request's headers name in place of Method, separated by commas.
-	Overrides string
+	// Override is the method that the service may run in place of Method, or empty.
+	Override string
 	// Rerouted is set if a header that changes the path would reach the service.
 	Rerouted bool
 	// Preflight is set if the request has the method and the headers of a CORS preflight.
@@ -59,13 +59,29 @@ type Request struct {
 }
 
 // IsPublic reports whether the request needs no credential.
-func (p *Policy) IsPublic(r Request) bool { return (&lazyPath{target: r.Target}).coveredBy(p.public) }
+func (p *Policy) IsPublic(r Request) bool {
+	target := r.path()
+	return p.CORSPreflight && r.Preflight && r.Override == "" || target.coveredBy(p.public)
+}
 
-// Admits returns the first rule, in the order of their names, that admits the request.
+// path returns the path that the service will run. That of a rerouted request is unknown.
+func (r Request) path() lazyPath { return lazyPath{target: r.Target, parsed: r.Rerouted} }
+
+// Admits returns the first rule, in the order of their names, that admits the request. If the request
+// overrides its method, some rule must also admit the other one.
 func (p *Policy) Admits(c Caller, r Request) (rule string, ok bool) {
-	target := lazyPath{target: r.Target}
+	target := r.path()
+	if r.Override != "" {
+		if _, ok := p.firstRule(c, r.Override, &target); !ok {
+			return "", false
+		}
+	}
+	return p.firstRule(c, r.Method, &target)
+}
+
+func (p *Policy) firstRule(c Caller, method string, target *lazyPath) (rule string, ok bool) {
 	for i := range p.rules {
-		if p.rules[i].unmet(c, r.Method, &target) == "" {
+		if p.rules[i].unmet(c, method, target) == "" {
 			return p.rules[i].name, true
 		}
 	}
