@@ -78,6 +78,8 @@ type GuardStatus struct {
 	Lease bool
 	// URL and Upstream are those of the service's record, once a node has accepted the Guard.
 	URL, Upstream string
+	// TokenHeader is the service's token_header, if it has one.
+	TokenHeader string
 
 	Cached int // credentials that it knows
 	Open   int // requests in progress
@@ -147,7 +149,7 @@ func (g *Guard) Status() GuardStatus {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	status := g.status
-	status.Open = len(g.open)
+	status.Open, status.TokenHeader = len(g.open), *g.tokenHeader.Load()
 	if t := g.terms; t != nil {
 		status.URL = t.URL
 	}
@@ -235,9 +237,8 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	}
 	asked := g.now()
 	response, err := g.check(ctx, o, r, s)
-	if name, differs := rightTokenHeader(err); differs {
-		g.tokenHeader.Store(&name)
-		o.tokenHeader, s = name, nil
+	if e := new(Error); errors.As(err, &e) && e.Response != nil && g.learnTokenHeader(o, e.Response.Header) {
+		s = nil // its terms are outdated
 		response, err = g.check(ctx, o, r, s)
 	}
 	if err != nil {
@@ -246,6 +247,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	if response["Remote-User"] == nil { // a node always sends it, if only empty
 		return nil, g.checker.noCaller()
 	}
+	g.learnTokenHeader(o, response)
 	y := &yes{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
 	o.anyPath = response.Get(anyPathHeader) == "true"
 	y.identity.read(response)
@@ -291,13 +293,15 @@ func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *s
 	return response, err
 }
 
-// rightTokenHeader returns the service's token_header, if a node has refused a check for stating another.
-func rightTokenHeader(err error) (name string, differs bool) {
-	var e *Error
-	if !errors.As(err, &e) || e.Status != http.StatusForbidden || e.Response.Header[tokenHeaderHeader] == nil {
-		return "", false
+// learnTokenHeader reports whether a node's response corrects the token_header that a check has stated.
+func (g *Guard) learnTokenHeader(o *openRequest, response http.Header) bool {
+	if response[tokenHeaderHeader] == nil {
+		return false
 	}
-	return http.CanonicalHeaderKey(e.Response.Header.Get(tokenHeaderHeader)), true
+	name := http.CanonicalHeaderKey(response.Get(tokenHeaderHeader))
+	g.tokenHeader.Store(&name)
+	o.tokenHeader = name
+	return true
 }
 
 func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {

@@ -111,6 +111,9 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 		return passage, err
 	}
 	answerPassage(passage, claims, response)
+	if guard != "" && !strings.EqualFold(passage.TokenHeader, want.tokenHeader) {
+		response.Set(tokenHeaderHeader, passage.TokenHeader)
+	}
 	if passage.Yes != nil {
 		s.answerGuard(guard, passage.Yes, response)
 	}

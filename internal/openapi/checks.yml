@@ -9,7 +9,8 @@ paths:
         and `privilege` is required. Every parameter must hold; commas separate its alternatives.
         No response has a body.
       parameters:
-        - {name: service, in: query, description: "A service as NAMESPACE/NAME, whose rules decide. Only `challenge` may accompany it.", schema: {type: string}}
+        - {name: service, in: query, description: "A service as NAMESPACE/NAME, whose rules decide. Only `challenge` and `token_header` may accompany it.", schema: {type: string}}
+        - {name: token_header, in: query, description: "The service's `token_header`, which the gateway sends and withholds. If it is wrong, the response is a 403.", schema: {type: string}}
         - {name: X-Forwarded-Method, in: header, description: "With `service`, the caller's method.", schema: {type: string}}
         - {name: X-Forwarded-Uri, in: header, description: "With `service`, the caller's path and query, as it sent them.", schema: {type: string}}
         - &key {name: X-Api-Key, in: header, description: "For a service, the credential of a request without `Authorization`.", schema: {type: string}}
@@ -29,8 +30,10 @@ paths:
             X-Jeton-Token: {description: The name of its service token or trust., schema: {type: string}}
             X-Jeton-Trust: {description: The trust that admitted its JWT. Empty for other callers., schema: {type: string}}
             X-Jeton-Subject: {description: "The JWT's `sub`, percent-encoded. Empty for other callers.", schema: {type: string}}
-            Authorization: {description: "For a service, the value that it may get in place of the caller's. It is empty without `forward_keys`.", schema: {type: string}}
+            Authorization: {description: "For a service, the value that it may get in place of the caller's. It is empty without `forward_keys`. With a `token_header`, it is the caller's own.", schema: {type: string}}
             X-Api-Key: {description: Like `Authorization`., schema: {type: string}}
+            X-Jeton-Any-Path: {description: "For a service, `true` if the path has not decided. Otherwise the gateway must remove the headers that change a path.", schema: {type: string}}
+            X-Jeton-Token-Header: {description: "With `X-Jeton-Guard`, the service's `token_header` if the guard has stated a different one. A 403 has it too.", schema: {type: string}}
             X-Jeton-Yes: {description: "With `X-Jeton-Guard`, a `GuardYes` as JSON.", schema: {type: string}}
         "401": {description: The credential is missing or invalid., headers: {WWW-Authenticate: {$ref: Challenge}}}
         "403": {description: "The caller does not meet the requirement, or the requirement is invalid."}
@@ -57,7 +60,7 @@ paths:
       operationId: checkService
       summary: Decide by a service's rules, for a gateway that can state only a path
       description: >-
-        The method and `path` are the caller's, and no header is believed. Without `path`, nothing is
+        The method and `path` are the caller's, and no header can replace them. Without `path`, nothing is
         public, and only rules without methods and paths match.
       parameters: [*key, *guard]
   /_jeton/service/{namespace}/{name}/_explain:

@@ -25,6 +25,7 @@ paths:
           properties:
             session: {type: string, description: "Without it, the request opens a session."}
             name: {type: string, description: The guard's name in a new session. It is cut after 100 characters.}
+            level: {type: integer, description: "In a new session, the newest feature level whose keys of a service the guard obeys. The default is 4. It gets no lease for a service with a later key."}
             no_clock: {type: boolean, description: "The guard has no clock that runs during suspend, so it gets no lease."}
             confirmed: {type: integer, format: int64, description: The `sequence` of the latest response whose recalled loans the guard has dropped.}
             released: {type: [array, "null"], description: Other loans that the guard has dropped., items: {type: integer, format: int64}}
@@ -56,6 +57,8 @@ paths:
                   basis: {type: string, description: From the request's `X-Jeton-Yes`.}
                   method: {type: string}
                   target: {type: string, description: "The path and query, as the caller sent them."}
+                  override: {type: string, description: "The method that the service may run in place of `method`."}
+                  preflight: {type: boolean, description: The request is a CORS preflight.}
       responses:
         "200":
           description: A result for each request, in the same order.
@@ -106,6 +109,8 @@ components:
         upstream: {type: string}
         issuer: {type: string}
         forward_keys: {type: boolean}
+        token_header: {type: string}
+        cors_preflight: {type: boolean}
         observed: {type: boolean}
         public: &paths {type: array, description: Each pattern as its decoded segments., items: {$ref: Strings}}
         rules:

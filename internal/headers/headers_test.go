@@ -1,0 +1,49 @@
+package headers
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"slices"
+	"strconv"
+	"testing"
+)
+
+// The stories in package guardtest show that a guard also reads these headers as a node does.
+func TestTheClientHasTheSameLists(t *testing.T) {
+	file, err := parser.ParseFile(token.NewFileSet(), "../../client/guard_headers.go", nil, parser.SkipObjectResolution)
+	if err != nil {
+		t.Fatal(err)
+	}
+	copies, variable := map[string][]string{}, ""
+	for node := range ast.Preorder(file) {
+		switch node := node.(type) {
+		case *ast.ValueSpec:
+			variable = node.Names[0].Name
+		case *ast.BasicLit:
+			value, _ := strconv.Unquote(node.Value)
+			copies[variable] = append(copies[variable], value)
+		}
+	}
+	for name, want := range map[string][]string{"pathHeaders": Path, "methodHeaders": Method} {
+		if !slices.Equal(copies[name], want) {
+			t.Errorf("client.%s is %q, want %q", name, copies[name], want)
+		}
+	}
+}
+
+func TestATokenHeaderMustHaveNoOtherPurpose(t *testing.T) {
+	for _, name := range []string{"X-API-Key", "apikey", "Private-Token", "X-Auth-Token", "Ocp-Apim-Subscription-Key"} {
+		if !CanHoldToken(name) {
+			t.Errorf("%s is refused", name)
+		}
+	}
+	for _, name := range []string{
+		"", "X_API_Key", "X-Key:", "X-Key\n", "A, B", "Schlüssel", "authorization", "Cookie", "Host", "Connection", "Content-Length", "Origin",
+		"User-Agent", "X-Forwarded-For", "Remote-User", "X-Jeton-Guard", "X-Accel-Redirect", "x-http-method-override", "Script-Name",
+	} {
+		if CanHoldToken(name) {
+			t.Errorf("%q is accepted", name)
+		}
+	}
+}
