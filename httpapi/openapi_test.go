@@ -107,7 +107,7 @@ func TestTheOpenAPIDocumentHasExactlyTheRoutesAndParameters(t *testing.T) {
 		}
 	}
 	take("GET "+gatewayPath, sortedSet([]string{
-		requirement.Service, requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge,
+		requirement.Service, requirement.Account, requirement.Role, requirement.Privilege, requirement.Audience, requirement.Users, requirement.Challenge, requirement.TokenHeader,
 	}))
 	take("GET "+gatewayPath+"/:path", nil)
 	take("GET "+checkPath+":namespace/:name/:path", nil)
