@@ -23,6 +23,7 @@ const (
 	standardTokenPath  = "/oauth2/token"
 	introspectPath     = "/oauth2/introspect"
 	revokePath         = "/oauth2/revoke"
+	authorizePath      = "/oauth2/authorize"
 	serverMetadataPath = "/.well-known/oauth-authorization-server"
 )
 
@@ -148,6 +149,17 @@ func (s *server) discoveryWithPath(next echo.HandlerFunc) echo.HandlerFunc {
 	}
 }
 
+// refuseAuthorization tells a person whom a client has sent to the authorization endpoint why that cannot work.
+// It is no route, because no request succeeds, whatever its parameters.
+func refuseAuthorization(next echo.HandlerFunc) echo.HandlerFunc {
+	return func(c echo.Context) error {
+		if c.Request().URL.Path != authorizePath {
+			return next(c)
+		}
+		return &security.GrantError{Code: "unsupported_response_type", Description: "there is no sign-in through a browser here: configure the client for the grant client_credentials, with a service account and its token"}
+	}
+}
+
 // serverMetadata is the response of RFC 8414. Its URLs never depend on the request: a client that
 // trusts the issuer would send its secret to a host that somebody else has chosen.
 func (s *server) serverMetadata(context.Context, *request) (answer, error) {
@@ -158,12 +170,15 @@ func (s *server) serverMetadata(context.Context, *request) (answer, error) {
 	methods := []string{"client_secret_basic", "client_secret_post"}
 	return ok(object{
 		{"issuer", issuer},
+		// The SDKs of MCP for Python and TypeScript require this field, although RFC 8414 does not. Without
+		// it, Python's ignores the metadata, and posts its secret to the MCP server.
+		{"authorization_endpoint", issuer + authorizePath},
 		{"token_endpoint", issuer + standardTokenPath},
 		// private_key_jwt is the registered name of a client assertion, although the platform has the key.
 		{"token_endpoint_auth_methods_supported", append(methods, "private_key_jwt")},
 		{"token_endpoint_auth_signing_alg_values_supported", workload.Algorithms()},
 		{"grant_types_supported", []string{"client_credentials", jwtGrant, exchangeGrant}},
-		// The list is required, and validators refuse an empty one. There is no authorization
+		// The list is required, and validators refuse an empty one. No grant uses the authorization
 		// endpoint, and "none" is the registered type that returns no credential.
 		{"response_types_supported", []string{"none"}},
 		// MCP clients refuse a server without this list, even for client credentials. No grant uses it.

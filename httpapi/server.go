@@ -120,7 +120,7 @@ func newServer(cfg Config) *server {
 
 func (s *server) handler() *Handler {
 	e := echo.New()
-	e.Pre(s.accept, s.discoveryWithPath)
+	e.Pre(s.accept, s.discoveryWithPath, refuseAuthorization)
 	e.Use(s.routed)
 	for _, rt := range allRoutes() {
 		e.Match(strings.Fields(rt.methods), rt.path, s.handle(&rt))

@@ -135,6 +135,7 @@ components:
       required: [issuer, token_endpoint, revocation_endpoint, introspection_endpoint, grant_types_supported, response_types_supported]
       properties:
         issuer: {type: string, description: "The setting `oauth.issuer`, or else this node's URL."}
+        authorization_endpoint: {type: string, description: MCP clients require it. It refuses every request.}
         token_endpoint: {type: string}
         token_endpoint_auth_methods_supported: {$ref: Strings}
         token_endpoint_auth_signing_alg_values_supported: {$ref: Strings}

@@ -92,6 +92,31 @@ func TestAnMCPClientLogsInAndARevocationEndsItsCall(t *testing.T) {
 	})
 }
 
+// The end of a response does not reach a tool unless the server asks for that.
+func TestARevocationCancelsTheContextOfAToolWhoseServerOptsIn(t *testing.T) {
+	behindEachGuard(t, func(t *testing.T, s *site) {
+		contexts, server := make(chan context.Context, 1), mcp.NewServer(&mcp.Implementation{Name: "tools"}, nil)
+		mcp.AddTool(server, &mcp.Tool{Name: "wait"}, func(ctx context.Context, _ *mcp.CallToolRequest, _ struct{}) (*mcp.CallToolResult, any, error) {
+			contexts <- ctx
+			select {
+			case <-ctx.Done():
+			case <-t.Context().Done():
+			}
+			return nil, nil, ctx.Err()
+		})
+		options := &mcp.StreamableHTTPOptions{Stateless: true, PropagateRequestCancellation: true}
+		s.serve("/mcp", mcp.NewStreamableHTTPHandler(func(*http.Request) *mcp.Server { return server }, options))
+		caller := s.account("caller")
+		call(t, s.connect("/mcp", caller), "wait")
+		ctx := await(t, "the tool", contexts)
+		if ctx.Err() != nil {
+			t.Fatal("the tool's context has ended before the revocation")
+		}
+		s.revoke(caller)
+		await(t, "the end of the tool's context", ctx.Done())
+	})
+}
+
 const wellKnown = "/.well-known/oauth-protected-resource"
 
 // askAsStranger sends a request without a credential, and with a Host of its own choice.
