@@ -79,6 +79,8 @@ nfpms:
     contents:
       - src: packaging/systemd/jeton.service
         dst: /usr/lib/systemd/system/jeton.service
+      - src: packaging/systemd/jeton-guard@.service
+        dst: /usr/lib/systemd/system/jeton-guard@.service
       - src: packaging/systemd/jeton.sysusers
         dst: /usr/lib/sysusers.d/jeton.conf
       - src: packaging/systemd/jeton.tmpfiles

@@ -75,11 +75,12 @@ func TestEveryPackagedFileExists(t *testing.T) {
 
 func TestThePackageInstallsWhatTheUnitNames(t *testing.T) {
 	want := map[string]string{
-		"packaging/jeton.yml":              configDir + "/jeton.yml",
-		"packaging/jeton.default":          "/etc/default/jeton",
-		"packaging/systemd/jeton.service":  "/usr/lib/systemd/system/jeton.service",
-		"packaging/systemd/jeton.sysusers": "/usr/lib/sysusers.d/jeton.conf",
-		"packaging/systemd/jeton.tmpfiles": "/usr/lib/tmpfiles.d/jeton.conf",
+		"packaging/jeton.yml":                    configDir + "/jeton.yml",
+		"packaging/jeton.default":                "/etc/default/jeton",
+		"packaging/systemd/jeton.service":        "/usr/lib/systemd/system/jeton.service",
+		"packaging/systemd/jeton-guard@.service": "/usr/lib/systemd/system/jeton-guard@.service",
+		"packaging/systemd/jeton.sysusers":       "/usr/lib/sysusers.d/jeton.conf",
+		"packaging/systemd/jeton.tmpfiles":       "/usr/lib/tmpfiles.d/jeton.conf",
 	}
 	for _, file := range release(t).list("nfpms")[0].list("contents") {
 		src, _ := file["src"].(string)

@@ -121,7 +121,27 @@ func TestThePackageMakesTheServicesUserAndItsDirectory(t *testing.T) {
 	}
 }
 
-func TestSystemdAcceptsTheUnitWithoutWarnings(t *testing.T) {
+func TestTheUnitOfAGuardIsConfinedLikeThatOfANode(t *testing.T) {
+	node, guard := parseUnit(t, read(t, "systemd", "jeton.service")), parseUnit(t, read(t, "systemd", "jeton-guard@.service"))
+	for key, want := range node["Service"] {
+		for _, prefix := range []string{"NoNew", "Capability", "Protect", "Private", "Restrict", "SystemCall", "Memory", "Lock", "Limit", "Restart"} {
+			if got := guard["Service"][key]; strings.HasPrefix(key, prefix) && !slices.Equal(got, want) {
+				t.Errorf("%s=%s, want %s", key, got, want)
+			}
+		}
+	}
+	if guard["Service"]["User"] != nil || guard.one(t, "DynamicUser") != "yes" {
+		t.Error("a guard must not run as the node's user, who can read the cluster's data")
+	}
+}
+
+func TestSystemdAcceptsTheUnitsWithoutWarnings(t *testing.T) {
+	for file, name := range map[string]string{"jeton.service": "jeton.service", "jeton-guard@.service": `jeton-guard@shop-order\x2dapi.service`} {
+		t.Run(file, func(t *testing.T) { verifyUnit(t, file, name) })
+	}
+}
+
+func verifyUnit(t *testing.T, file, name string) {
 	verify, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		t.Skip("systemd-analyze is not installed")
@@ -131,8 +151,8 @@ func TestSystemdAcceptsTheUnitWithoutWarnings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	copied := filepath.Join(t.TempDir(), "jeton.service")
-	text := strings.ReplaceAll(read(t, "systemd", "jeton.service"), binary, here)
+	copied := filepath.Join(t.TempDir(), name)
+	text := strings.ReplaceAll(read(t, "systemd", file), binary, here)
 	if err := os.WriteFile(copied, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -141,7 +161,7 @@ func TestSystemdAcceptsTheUnitWithoutWarnings(t *testing.T) {
 		t.Skip("systemd's own units are not installed")
 	}
 	// Ignore warnings about other units.
-	if strings.Contains(string(out), "jeton.service") {
+	if strings.Contains(string(out), "jeton") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
