@@ -211,10 +211,18 @@ func (p *Program) bearer(token, file string) (string, error) {
 		}
 	}
 	token = strings.TrimSpace(token)
-	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", UsageErrorf("the token must be one line of base64")
+	if err := CheckToken(token); err != nil {
+		return "", err
 	}
 	return "Bearer " + token, nil
+}
+
+// CheckToken refuses what cannot be sent as a token.
+func CheckToken(token string) error {
+	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
+		return UsageErrorf("the token must be one line of base64")
+	}
+	return nil
 }
 
 func (p *Program) basic(user, file string) (string, error) {

@@ -119,10 +119,17 @@ func (s *site) setURL(url string) {
 	s.administer(http.MethodPut, "/_jeton/service/"+s.namespace+"/service", fmt.Sprintf(`{"url":%q,"allow":{"all":{"accounts":["%s/*"]}}}`, url, s.namespace))
 }
 
-// serve returns once the handler is behind a guard that is ready. The service's url ends with path.
-func (s *site) serve(path string, handler http.Handler) {
-	t, own, node := s.t, s.account("service"), s.cluster.Leader().URL()
+// serve returns the guard's account once the handler is behind a guard that is ready. The service's url ends
+// with path.
+func (s *site) serve(path string, handler http.Handler) account {
+	own := s.account("service")
 	s.setURL(s.url + path)
+	s.startGuard(own, handler)
+	return own
+}
+
+func (s *site) startGuard(own account, handler http.Handler) {
+	t, node := s.t, s.cluster.Leader().URL()
 	certificate := s.certificate()
 	if s.process {
 		s.startProgram(own, node, s.startUpstream(handler), certificate)

@@ -1,54 +1,63 @@
 package guard
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"log/slog"
 	"net/http"
-	"os"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
+	"jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/connlimit"
 )
 
-// entrance is the handler in front of the Guard. It limits strangers, and writes the access log.
+// statusHungUp is nginx's status, only for the access log, of a request whose caller has left before the response.
+const statusHungUp = 499
+
+// entrance is the handler in front of the Guard. It limits strangers, finds out where a request comes from,
+// and writes the access log.
 type entrance struct {
-	guard     http.Handler
-	strangers *connlimit.Limiter
-	accessLog *slog.Logger // nil without --access-log
-	unlogged  atomic.Int64 // requests whose line is still to come
+	guard              http.Handler
+	trusted            cli.TrustedProxies
+	undecided, unnamed *connlimit.Limiter                 // of HTTP/2 requests: before the decision, and passed on without a caller
+	accessLog          *accessLog                         // nil without --access-log
+	service            atomic.Pointer[client.GuardStatus] // for what it says about the service's record
+	active             atomic.Int64                       // requests that have not been answered and logged
 }
 
-func newEntrance(guard http.Handler, accessLog *slog.Logger) *entrance {
-	return &entrance{guard: guard, strangers: connlimit.New(maxStrangers), accessLog: accessLog}
+func newEntrance(guard http.Handler, trusted cli.TrustedProxies, log *accessLog) *entrance {
+	e := &entrance{guard: guard, trusted: trusted, undecided: connlimit.New(maxUndecided), unnamed: connlimit.New(maxStrangers), accessLog: log}
+	e.service.Store(new(client.GuardStatus))
+	return e
 }
 
 // ServeHTTP implements http.Handler.
 func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	x := &exchange{ResponseWriter: w, conn: r.Context().Value(connKey{}).(*conn)}
+	e.active.Add(1)
+	defer e.active.Add(-1)
+	x := &exchange{ResponseWriter: w, entrance: e, request: r, conn: r.Context().Value(connKey{}).(*conn)}
+	x.origin = originOf(r, e.trusted, e.service.Load().URL)
 	ctx := context.WithValue(r.Context(), exchangeKey{}, x)
 	if r.ProtoMajor > 1 { // with HTTP/1, the limit on connections also limits the requests
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithCancel(ctx)
-		defer cancel()
-		x.place = new(connlimit.Place)
-		e.strangers.Fill(x.place, x.conn.place.Source(), func() {
-			if cancel(); !x.conn.hasCaller.Load() {
-				_ = x.conn.Close()
-			}
-		})
-		defer x.place.Leave()
+		ctx, x.cancel = context.WithCancel(ctx)
+		defer x.cancel()
+		x.countIn(e.undecided)
+		defer func() { x.place.Leave() }()
+	} else {
+		x.conn.mayUpload.Store(r.ContentLength != 0)
 	}
-	aborted := true // an aborted request ends with a panic
-	if start := time.Now(); e.accessLog != nil {
-		e.unlogged.Add(1)
-		defer e.unlogged.Add(-1)
-		defer func() {
-			e.accessLog.Info("request", "caller", x.caller, "address", r.RemoteAddr, "method", r.Method, "path", r.URL.EscapedPath(),
-				"status", x.status, "aborted", aborted, "duration_ms", float64(time.Since(start).Microseconds())/1000)
-		}()
+	inner := r.WithContext(ctx)
+	if caller := x.origin.caller; caller.IsValid() {
+		inner.RemoteAddr = netip.AddrPortFrom(caller, 0).String() // the Guard tells the node
+	}
+	if r.ProtoMajor == 1 && r.ContentLength < 0 {
+		x.upload = &upload{ReadCloser: r.Body}
+		inner.Body = x.upload
+	}
+	if e.accessLog != nil {
+		defer e.log(x, time.Now())
 	}
 	switch {
 	case r.Method == http.MethodConnect:
@@ -56,12 +65,22 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case !canForward(r.URL):
 		http.Error(x, "the request's path is invalid", http.StatusBadRequest)
 	default:
-		e.guard.ServeHTTP(x, r.WithContext(ctx))
+		e.guard.ServeHTTP(x, inner)
 	}
-	if aborted = false; x.hasBody && x.caller == "" && r.ProtoMajor > 1 {
+	if x.returned = true; x.hasBody && x.caller == "" && r.ProtoMajor > 1 {
 		// Otherwise the stream would wait for its client after it no longer counts.
 		_ = http.NewResponseController(w).Flush()
 	}
+}
+
+func (e *entrance) log(x *exchange, start time.Time) {
+	r, secrets := x.request, x.secrets()
+	address := r.RemoteAddr
+	if caller := x.origin.caller; caller.IsValid() {
+		address = caller.String()
+	}
+	e.accessLog.Info("request", "caller", x.caller, "address", address, "method", secrets.redact(r.Method), "path", secrets.redact(r.URL.EscapedPath()),
+		"status", cmp.Or(x.status.Load(), statusHungUp), "aborted", x.unfinished || !x.returned, "duration_ms", float64(time.Since(start).Microseconds())/1000)
 }
 
 type exchangeKey struct{}
@@ -71,28 +90,53 @@ func exchangeOf(r *http.Request) *exchange { return r.Context().Value(exchangeKe
 // exchange is a ResponseWriter that records what became of its request.
 type exchange struct {
 	http.ResponseWriter
-	conn    *conn
-	place   *connlimit.Place // nil with HTTP/1
-	upload  *upload          // nil unless a chunked body goes to the upstream
-	caller  string
-	status  int
-	hasBody bool
+	entrance *entrance
+	request  *http.Request // as it has arrived
+	conn     *conn
+	origin   origin
+	upload   *upload // nil unless the body is chunked
+
+	place  *connlimit.Place   // nil with HTTP/1
+	cancel context.CancelFunc // likewise
+
+	caller     string
+	status     atomic.Int32 // the Guard may write a response from another goroutine
+	hasBody    bool
+	unfinished bool // the proxy has not passed on the whole response
+	returned   bool // the Guard has not cut the request off with a panic
 }
 
-// admitted exempts the request and its connection from the limits on strangers.
+func (x *exchange) secrets() secrets { return secretsOf(x.request.Header, "") }
+
+// countIn gives an HTTP/2 request a place, and ends it if it is pushed out.
+func (x *exchange) countIn(limiter *connlimit.Limiter) {
+	x.place = limiter.Enter(x.conn.place.Source(), func() {
+		if x.cancel(); !x.conn.hasCaller.Load() {
+			_ = x.conn.Close()
+		}
+	})
+}
+
+// admitted exempts a request with a caller, and its connection, from the limits on strangers.
 func (x *exchange) admitted(caller string) {
 	x.caller = caller
 	if x.place != nil {
-		x.place.Leave()
+		if x.place.Leave(); caller == "" {
+			x.countIn(x.entrance.unnamed)
+		}
 	}
-	if !x.conn.hasCaller.Swap(true) {
+	if caller != "" && !x.conn.hasCaller.Swap(true) {
 		x.conn.place.Leave()
 	}
 }
 
 // WriteHeader implements http.ResponseWriter.
 func (x *exchange) WriteHeader(status int) {
-	x.status = status
+	// The Guard responds with a 503 when it stops waiting for a node because the caller has left.
+	hungUp := status == http.StatusServiceUnavailable && x.request.Context().Err() != nil
+	if status >= http.StatusOK && !hungUp {
+		x.status.Store(int32(status))
+	}
 	if x.upload != nil && status >= http.StatusOK && !x.upload.complete.Load() {
 		x.Header().Set("Connection", "close") // the rest of the body may never be read
 	}
@@ -107,17 +151,3 @@ func (x *exchange) Write(p []byte) (int, error) {
 
 // Unwrap is for http.ResponseController.
 func (x *exchange) Unwrap() http.ResponseWriter { return x.ResponseWriter }
-
-// openAccessLog returns nil without a path. The log drops lines rather than block a request.
-func openAccessLog(p *cli.Program, path string) (log *slog.Logger, closeLog func(), err error) {
-	output := &cli.Program{Stderr: p.Stdout}
-	if path == "" {
-		return nil, func() {}, nil
-	}
-	if path != "-" { // the file stays open until the process exits
-		if output.Stderr, err = os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
-			return nil, nil, fmt.Errorf("--access-log: %w", err)
-		}
-	}
-	return output.ServerLogger(slog.LevelInfo, "json"), output.CloseLog, nil
-}

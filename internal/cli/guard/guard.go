@@ -4,10 +4,10 @@ package guard
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net"
-	"net/url"
 	"os"
 	"strconv"
 	"strings"
@@ -26,6 +26,7 @@ type options struct {
 	token, tokenFile    string
 	listen, adminListen address
 	upstream            string
+	trusted             cli.TrustedProxies
 	tlsCert, tlsKey     string
 	accessLog           string
 }
@@ -44,7 +45,8 @@ The guard logs in as the account with the service's name, and ignores JETON_USER
 and JETON_PASSWORD. It exits if the cluster refuses its first login. If no node
 can be reached, it answers 503 and keeps trying.
 
-After SIGINT or SIGTERM, open requests have ten seconds to finish.`,
+After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
+the access log.`,
 		Example: `  jeton token create shop/orders guard --output-file guard.token
   jeton guard shop/orders --token-file guard.token --listen 8000 --upstream http://127.0.0.1:8080`,
 		Args: cobra.ExactArgs(1),
@@ -67,7 +69,8 @@ After SIGINT or SIGTERM, open requests have ten seconds to finish.`,
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
 	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
-	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service (default: the upstream of its record); SSL_CERT_FILE can name its CA")
+	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record); SSL_CERT_FILE can name its CA")
+	o.trusted.Register(flags)
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
 	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
@@ -103,34 +106,39 @@ func (a *address) accepts(c net.Conn) bool {
 	return own.IP.Equal(to.IP) || everywhere && (to.IP.IsLoopback() || to.IP.Equal(from.IP))
 }
 
-// parseUpstream does not repeat the URL in its error, because it may contain a password.
-func parseUpstream(text string) (*url.URL, error) {
-	u, err := url.Parse(strings.TrimSuffix(text, "/"))
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || *u != (url.URL{Scheme: u.Scheme, Host: u.Host}) {
-		return nil, cli.UsageErrorf("the upstream must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
-	}
-	return u, nil
-}
-
-// credential returns the guard's own credential.
-func (o options) credential(p *cli.Program) (client.Source, error) {
-	token := cmp.Or(o.token, p.Getenv("JETON_TOKEN"))
+// credential returns the guard's own credential, after it has read it once.
+func (o options) credential(ctx context.Context, p *cli.Program) (client.Source, error) {
+	token := strings.TrimSpace(cmp.Or(o.token, p.Getenv("JETON_TOKEN")))
 	switch {
 	case o.token != "" && o.tokenFile != "":
 		return nil, cli.UsageErrorf("--token and --token-file exclude each other")
 	case o.tokenFile != "":
-		var err error
-		if token, err = p.ReadToken(o.tokenFile); err != nil {
-			return nil, fmt.Errorf("--token-file: %w", err)
-		}
-		// A pipe can be read only once.
-		if info, err := os.Stat(o.tokenFile); err == nil && info.Mode().IsRegular() {
-			return client.File(o.tokenFile), nil
-		}
+		return o.followTokenFile(ctx, p)
 	case token == "":
 		return nil, cli.UsageErrorf("a guard logs in with a token of the account %s, never with a user's password; %s", o.service, o.tokenAdvice())
 	}
-	return client.Static(token), nil
+	return client.Static(token), cli.CheckToken(token)
+}
+
+func (o options) followTokenFile(ctx context.Context, p *cli.Program) (client.Source, error) {
+	read := func(context.Context) (client.Secret, error) {
+		token, err := p.ReadToken(o.tokenFile)
+		if err == nil {
+			err = cli.CheckToken(token)
+		}
+		if err != nil {
+			return "", fmt.Errorf("--token-file: %w", err)
+		}
+		return client.Secret(token), nil
+	}
+	token, err := read(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if info, err := os.Stat(o.tokenFile); err != nil || o.tokenFile == "-" || !info.Mode().IsRegular() {
+		return client.Static(token.Reveal()), nil // a pipe can be read only once
+	}
+	return read, nil
 }
 
 func (o options) tokenAdvice() string {

@@ -1,17 +1,14 @@
 package guard
 
 import (
-	"context"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -22,7 +19,7 @@ import (
 
 // proxy is the handler behind the Guard. It passes requests on to the upstream.
 type proxy struct {
-	upstream    atomic.Pointer[url.URL] // nil until it is known
+	upstream    atomic.Pointer[upstream] // nil until it is known
 	own         address
 	plain, grpc *http.Transport
 	reverse     httputil.ReverseProxy
@@ -32,7 +29,7 @@ type proxy struct {
 
 func newProxy(own address, log *slog.Logger) *proxy {
 	p := &proxy{own: own, log: log}
-	p.plain, p.grpc = p.newTransport(), p.newTransport()
+	p.plain, p.grpc = p.newTransport(upstreamIdleTimeout), p.newTransport(grpcIdleTimeout)
 	p.plain.Protocols.SetHTTP1(true)
 	p.grpc.Protocols.SetUnencryptedHTTP2(true)
 	p.reverse = httputil.ReverseProxy{
@@ -42,54 +39,21 @@ func newProxy(own address, log *slog.Logger) *proxy {
 	return p
 }
 
-// newTransport ignores the environment's proxy, which would see and could forge the caller's identity.
-func (p *proxy) newTransport() *http.Transport {
-	protocols := new(http.Protocols)
-	protocols.SetHTTP2(true)
-	return &http.Transport{
-		Protocols:           protocols,
-		DialContext:         p.dial,
-		TLSHandshakeTimeout: 10 * time.Second,
-		MaxIdleConnsPerHost: 256,
-		IdleConnTimeout:     90 * time.Second,
-		DisableCompression:  true,
-		HTTP2:               &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10}, // for a client that reads slowly
-	}
-}
-
-// dial refuses the guard's own address, which a service's record has if a gateway stands in front.
-func (p *proxy) dial(ctx context.Context, network, upstream string) (net.Conn, error) {
-	c, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, network, upstream)
-	if err == nil && p.own.accepts(c) {
-		_ = c.Close()
-		return nil, errors.New("the upstream is the guard's own address: give that of the service with --upstream")
-	}
-	return c, err
-}
-
-// setUpstream keeps the previous upstream if text is empty.
-func (p *proxy) setUpstream(text string) error {
-	if text == "" {
-		return nil
-	}
-	upstream, err := parseUpstream(text)
-	if err == nil {
-		p.upstream.Store(upstream)
-	}
-	return err
-}
-
 // ServeHTTP implements http.Handler.
 func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	x := exchangeOf(r)
-	if caller, ok := client.CallerFrom(r.Context()); ok {
-		x.admitted(caller.Name)
-	}
+	caller, _ := client.CallerFrom(r.Context())
+	x.admitted(caller.Name)
 	if p.upstream.Load() == nil {
 		http.Error(w, "the guard is starting", http.StatusServiceUnavailable)
 		return
 	}
 	w.Header()["Content-Type"] = nil // or else net/http guesses one if the upstream sends none
+
+	// After any other upgrade, such as to h2c, a client could send unchecked requests.
+	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
+		delete(r.Header, "Upgrade")
+	}
 
 	// An upstream may respond while it still reads, and net/http would then discard the rest of the body.
 	// It never does after "Expect: 100-continue".
@@ -97,11 +61,9 @@ func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if duplex {
 		_ = http.NewResponseController(w).EnableFullDuplex()
 	}
-	if r.ProtoMajor == 1 && r.ContentLength < 0 {
-		x.upload = &upload{ReadCloser: r.Body}
-		r.Body = x.upload
-	}
+	x.unfinished = true // stays so after a panic
 	p.reverse.ServeHTTP(w, r)
+	x.unfinished = false
 	if duplex && x.upload == nil {
 		_ = r.Body.Close() // an unread body would break the connection's next request
 	}
@@ -130,27 +92,14 @@ func canForward(u *url.URL) bool {
 	return strings.HasPrefix(u.Path, "/") && !strings.Contains(raw, " ") && (!strings.HasPrefix(raw, "//") || raw == u.EscapedPath())
 }
 
-// forwardingHeader also matches names such as X_Forwarded_For, which some frameworks read as the same.
-var forwardingHeader = regexp.MustCompile(`(?i)^x[^a-z0-9](forwarded[^a-z0-9]|real[^a-z0-9]ip$)`)
-
 func (p *proxy) rewrite(r *httputil.ProxyRequest) {
 	in, out, upstream := r.In.URL, r.Out, p.upstream.Load()
-	*out.URL = url.URL{Scheme: upstream.Scheme, Host: upstream.Host, Path: in.Path, RawPath: in.RawPath, RawQuery: in.RawQuery, ForceQuery: in.ForceQuery}
+	*out.URL = url.URL{Scheme: upstream.scheme, Host: upstream.host, Path: in.Path, RawPath: in.RawPath, RawQuery: in.RawQuery, ForceQuery: in.ForceQuery}
 	if in.RawPath != "" && in.RawPath != in.EscapedPath() {
 		out.URL.Opaque = in.RawPath // net/http would encode it again, and turn %2F into a slash
 	}
-	for name := range out.Header {
-		if name[0] == 'X' && forwardingHeader.MatchString(name) {
-			delete(out.Header, name)
-		}
-	}
-	r.SetXForwarded()
+	exchangeOf(out).origin.replaceHeaders(out.Header)
 	out.Trailer = nil // some servers merge trailers into the headers
-	// After any other upgrade, such as to h2c, a client could send unchecked requests.
-	if !strings.EqualFold(out.Header.Get("Upgrade"), "websocket") {
-		delete(out.Header, "Upgrade")
-		delete(out.Header, "Connection")
-	}
 }
 
 // RoundTrip implements http.RoundTripper. gRPC needs HTTP/2, which only TLS can negotiate.
@@ -160,21 +109,25 @@ func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	response, err := p.plain.RoundTrip(r)
 	if err == nil && response.StatusCode == http.StatusSwitchingProtocols { // is sent without WriteHeader
-		exchangeOf(r).status = response.StatusCode
+		exchangeOf(r).status.CompareAndSwap(0, http.StatusSwitchingProtocols)
 	}
 	return response, err
 }
 
 func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
-	if body := exchangeOf(r).upload; body != nil && body.broken.Load() {
+	if r.Context().Err() != nil { // the caller has left, or the Guard has ended the request
+		panic(http.ErrAbortHandler)
+	}
+	x := exchangeOf(r)
+	if x.upload != nil && x.upload.broken.Load() {
 		http.Error(w, "the request's body is malformed", http.StatusBadRequest)
 		return
 	}
 	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
 		err = fmt.Errorf("%w; name the upstream's CA in SSL_CERT_FILE, because --cacert is only for the nodes", err)
 	}
-	if now := time.Now().Unix(); r.Context().Err() == nil && p.logged.Swap(now) != now {
-		p.log.Error("no response from the upstream, responding with 502", "upstream", p.upstream.Load().String(), "error", err)
+	if now := time.Now().Unix(); p.logged.Swap(now) != now {
+		p.log.Error("no response from the upstream, responding with 502", "upstream", p.upstream.Load().String(), "error", x.secrets().redact(err.Error()))
 	}
 	http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
 }

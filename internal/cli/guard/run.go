@@ -9,8 +9,10 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"jeton/client"
@@ -36,24 +38,34 @@ type process struct {
 }
 
 func run(ctx context.Context, p *cli.Program, o options) (err error) {
-	ctx, restoreSignals := cli.UntilSignal(ctx)
+	signal.Ignore(syscall.SIGPIPE) // sent when the reader of a log has gone
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	ctx, restoreSignals := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer restoreSignals()
 	g := &process{options: o, log: p.ServerLogger(slog.LevelInfo, "")}
 	g.proxy = newProxy(o.listen, g.log)
-	if err := g.proxy.setUpstream(o.upstream); err != nil {
-		return err
+	if o.upstream != "" {
+		upstream, err := parseUpstreamFlag(o.upstream)
+		if err != nil {
+			return err
+		}
+		g.proxy.upstream.Store(upstream)
 	}
-	if err := g.connect(p); err != nil {
+	if err := g.connect(ctx, p); err != nil {
 		return err
 	}
 	defer g.guard.Close()
 
-	accessLog, closeLog, err := openAccessLog(p, o.accessLog)
+	accessLog, err := openAccessLog(p, o.accessLog)
 	if err != nil {
 		return err
 	}
-	defer closeLog()
-	g.entrance = newEntrance(g.guard, accessLog)
+	if accessLog != nil {
+		defer accessLog.close()
+	}
+	go g.reopenLog(ctx, hangups, accessLog)
+	g.entrance = newEntrance(g.guard, o.trusted, accessLog)
 	server, scheme := newServer(g.entrance, g.log), "http://"
 	if o.tlsCert != "" {
 		var stop func()
@@ -85,8 +97,8 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 }
 
 // connect starts the Guard, which logs in in the background.
-func (g *process) connect(p *cli.Program) error {
-	credential, err := g.credential(p)
+func (g *process) connect(ctx context.Context, p *cli.Program) error {
+	credential, err := g.credential(ctx, p)
 	if err != nil {
 		return err
 	}
@@ -116,7 +128,8 @@ func (g *process) supervise(ctx context.Context, url string) error {
 			ready = false
 			continue
 		}
-		if err := g.proxy.setUpstream(cmp.Or(g.upstream, status.Upstream)); err != nil && !g.started.Load() {
+		g.entrance.service.Store(&status)
+		if err := g.followUpstream(status.Upstream); err != nil && !g.started.Load() {
 			return err
 		}
 		upstream := g.proxy.upstream.Load()
@@ -129,6 +142,36 @@ func (g *process) supervise(ctx context.Context, url string) error {
 		ready = true
 	}
 	return nil
+}
+
+// followUpstream takes the upstream of the service's record, unless --upstream is given or the record has none.
+func (g *process) followUpstream(recorded string) error {
+	if g.upstream != "" || recorded == "" {
+		return nil
+	}
+	upstream, err := parseUpstream(recorded)
+	if err == nil {
+		g.proxy.upstream.Store(upstream)
+	}
+	return err
+}
+
+// reopenLog opens the access log again after each SIGHUP, until ctx ends.
+func (g *process) reopenLog(ctx context.Context, hangups <-chan os.Signal, log *accessLog) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-hangups:
+		}
+		if log == nil || log.file == nil {
+			g.log.Info("SIGHUP ignored: it reopens the file of --access-log; to stop the guard, send SIGTERM")
+		} else if err := log.file.open(); err != nil {
+			g.log.Error("cannot reopen the access log, so the previous file stays in use", "error", err)
+		} else {
+			g.log.Info("reopened the access log")
+		}
+	}
 }
 
 // unready returns why the guard should get no requests, or nil.
@@ -153,12 +196,12 @@ func (g *process) drain(server *http.Server) {
 	}
 }
 
-// abortRest ends the requests that have outlasted the drain, and waits briefly for their lines in the access log.
+// abortRest ends the requests that have outlasted the drain, and waits briefly for their responses and log lines.
 func (g *process) abortRest() {
 	g.guard.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	for g.entrance.unlogged.Load() > 0 && cli.Pause(ctx, pollEvery) {
+	for g.entrance.active.Load() > 0 && cli.Pause(ctx, pollEvery) {
 	}
 }
 

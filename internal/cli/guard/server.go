@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
@@ -16,9 +17,21 @@ import (
 	"jeton/internal/localfile"
 )
 
-// maxStrangers limits both the connections and the requests on which no caller has been admitted. Callers
-// do not count, so strangers can push out only each other.
-const maxStrangers = 1024
+const (
+	// maxStrangers limits both the connections and the passed requests that have no caller. Callers do not
+	// count, so strangers can push out only each other.
+	maxStrangers = 1024
+	// maxUndecided limits the HTTP/2 requests that wait for a decision. It is higher, because a gRPC client
+	// opens all of its streams at once when it reconnects.
+	maxUndecided = 4096
+	// maxStreams is high, because a gRPC client keeps one connection, and queues further calls without a word.
+	maxStreams = 10_000
+	// idleTimeout must outlast that of a load balancer in front, which would otherwise send requests into
+	// connections that are being closed. Google's keep theirs for ten minutes.
+	idleTimeout = time.Hour
+	// lingerTime bounds how long the rest of an upload is discarded.
+	lingerTime = 30 * time.Second
+)
 
 type connKey struct{}
 
@@ -31,9 +44,9 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 		Handler:           handler,
 		Protocols:         protocols,
 		ReadHeaderTimeout: 10 * time.Second,
-		IdleTimeout:       2 * time.Minute,
+		IdleTimeout:       idleTimeout,
 		MaxHeaderBytes:    32 << 10,
-		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 250, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerStream: 64 << 10},
+		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerStream: 64 << 10},
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug), // strangers cause these
 		ConnContext: func(ctx context.Context, c net.Conn) context.Context {
 			if secure, ok := c.(*tls.Conn); ok {
@@ -78,10 +91,25 @@ type conn struct {
 	*net.TCPConn
 	place     *connlimit.Place
 	hasCaller atomic.Bool
+	mayUpload atomic.Bool // its latest HTTP/1 request has a body
 }
 
-// Close implements net.Conn.
+// SetLinger precedes a reset, which must not wait for anything.
+func (c *conn) SetLinger(seconds int) error {
+	c.mayUpload.Store(false)
+	return c.TCPConn.SetLinger(seconds)
+}
+
+// Close implements net.Conn. If the client may still be sending, it discards that in the background first.
+// Otherwise the client would see a broken pipe instead of an early response, such as the service's 413.
 func (c *conn) Close() error {
+	if c.mayUpload.Swap(false) && c.CloseWrite() == nil && c.SetReadDeadline(time.Now().Add(lingerTime)) == nil {
+		go func() {
+			_, _ = io.Copy(io.Discard, c.TCPConn)
+			_ = c.Close()
+		}()
+		return nil
+	}
 	c.place.Leave()
 	return c.TCPConn.Close()
 }
