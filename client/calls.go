@@ -11,8 +11,9 @@ const callsPath = "/_jeton/calls"
 // Coverage says how much a response about calls knows.
 type Coverage struct {
 	Since time.Time // when the counts begin
-	// Complete is false if MissingNodes did not report their latest calls. It does not show that a
-	// node has lost the calls of its last minute in a crash.
+	// Complete is false if MissingNodes did not report their latest calls, or if a service has more
+	// callers than Jeton lists; their calls have the Account "*". It does not show that a node has lost the
+	// calls of its last minute in a crash.
 	Complete     bool
 	MissingNodes []string
 }

@@ -55,7 +55,7 @@ func (s *Service) noteCallsNow(_ context.Context, name []byte) ([]byte, error) {
 }
 
 // GatherCalls makes every node replicate the calls that it has counted, and returns the nodes that did
-// not. name selects one service or account; "" selects all.
+// not. name selects one service or account, or namespaces such as "shop/ bank/"; "" selects all.
 func (s *Service) GatherCalls(ctx context.Context, name string) (missing []string) {
 	// Without services there are no calls, and members may run a release that does not know the request.
 	if !s.state.Current().HasRecords(fsm.ServiceKind) {
@@ -74,7 +74,23 @@ func (s *Service) callReport(ctx context.Context, name string) (calls.Report, er
 	}
 	missing := s.GatherCalls(ctx, name)
 	state, err := s.Fresh(ctx)
-	return calls.Report{State: state, Now: s.now(), Missing: missing}, err
+	return calls.Report{State: state, Now: s.now(), Missing: missing, Scope: name}, err
+}
+
+// namespaceScopeLevel is the feature level whose nodes can flush the calls of namespaces.
+const namespaceScopeLevel = 5
+
+// callScope selects the namespaces of these services or accounts, so that a team does not wait while the
+// calls of others are flushed.
+func (s *Service) callScope(names ...string) string {
+	if s.state.Current().Level() < namespaceScopeLevel {
+		return ""
+	}
+	var namespaces []string
+	for _, name := range names {
+		namespaces = append(namespaces, name[:strings.IndexByte(name, '/')+1])
+	}
+	return strings.Join(slices.Compact(namespaces), " ")
 }
 
 func (s *Service) policiesIn(state *fsm.State) calls.Policies {
@@ -116,6 +132,9 @@ func (s *Service) AccountCalls(ctx context.Context, who Identity, principal stri
 	}
 	id, enabled := s.directory.serviceAccount(report.State, principal, builtInAccount(principal), TokenRef{})
 	all := report.Account(service.Caller{Account: principal, Roles: id.existingRoles()}, enabled, s.policiesIn(report.State))
+	if slices.ContainsFunc(all.MayCall, func(g service.Grant) bool { return report.HasOtherCallers(g.Service) }) {
+		all.Complete = false
+	}
 	if _, exists := report.State.ServiceAccount(principal); !exists && !enabled && len(all.Calls) == 0 {
 		return service.AccountCalls{}, &NotFoundError{resource.Accounts.Name, principal}
 	}
@@ -128,7 +147,19 @@ func (s *Service) CallSummary(ctx context.Context, who Identity) (service.Summar
 	if err != nil {
 		return service.Summary{}, err
 	}
-	report, err := s.callReport(ctx, "")
+	var services []string // none stands for all
+	if !visible.all {
+		state, err := s.Fresh(ctx)
+		if err != nil {
+			return service.Summary{}, err
+		}
+		for record := range state.Records(fsm.ServiceKind) {
+			if visible.has(record.Name) {
+				services = append(services, record.Name)
+			}
+		}
+	}
+	report, err := s.callReport(ctx, s.callScope(services...))
 	if err != nil {
 		return service.Summary{}, err
 	}

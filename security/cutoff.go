@@ -28,7 +28,7 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 	name := c.name.String()
 	switch c.kind {
 	case resource.Services:
-		if err := r.gatherCalls(ctx); err != nil {
+		if err := r.gatherCalls(ctx, name); err != nil {
 			return calls.Impact{}, err
 		}
 		accounts := func(principal string) calls.Account { return r.accountIn(r.state, principal) }
@@ -42,7 +42,7 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 		if was.Gone || !is.Gone && reduction.Within(was.Roles, is.Roles) || !r.state.HasRecords(fsm.ServiceKind) {
 			return calls.Impact{}, nil
 		}
-		if err := r.gatherCalls(ctx); err != nil {
+		if err := r.gatherCalls(ctx, name); err != nil {
 			return calls.Impact{}, err
 		}
 		return r.calls.AccountChange(was, is, r.s.policiesIn(r.state)), nil
@@ -62,10 +62,14 @@ func losesOldKeys(was, is *service.Policy) bool {
 	return was.ForwardKeys
 }
 
-// gatherCalls asks the nodes once for all changes of the rehearsal.
-func (r *Rehearsal) gatherCalls(ctx context.Context) (err error) {
-	if r.calls.State == nil {
-		r.calls, err = r.s.callReport(ctx, "")
+// gatherCalls asks the nodes once for all changes of an administrator, and for a team once for each namespace.
+func (r *Rehearsal) gatherCalls(ctx context.Context, name string) (err error) {
+	scope := ""
+	if !r.who.May(resource.Services.Actions().Get) {
+		scope = r.s.callScope(name)
+	}
+	if r.calls.State == nil || r.calls.Scope != scope {
+		r.calls, err = r.s.callReport(ctx, scope)
 	}
 	return err
 }

@@ -251,7 +251,6 @@ func (y *guardYes) Used(position int, count int64) {
 }
 
 // budgetOf returns the name of the budget that an account or a service belongs to.
-func (s *Service) budgetOf(_ *fsm.State, name string) string {
-	namespace, _, _ := strings.Cut(name, "/")
-	return namespace
+func (s *Service) budgetOf(state *fsm.State, name string) string {
+	return s.directory.budgets(state).Of(name).Name
 }

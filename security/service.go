@@ -99,11 +99,11 @@ func New(c Config) (*Service, error) {
 		files:         c.Files,
 		hashing:       c.PasswordHashing,
 		requireTLS:    c.RequireTLS,
-		uses:          lastuse.New(),
-		calls:         calls.NewCounter(),
 		defaultIssuer: c.DefaultIssuer,
 		now:           c.Now,
 	}
+	s.uses = lastuse.New(func(account string) string { return s.budgetOf(c.State.Current(), account) })
+	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets)
 	s.lender = lending.New(lending.Config[guardState]{
 		Node:    c.Lending,
 		State:   func() guardState { return guardState{c.State.Current(), c.FileRoles.Current()} },

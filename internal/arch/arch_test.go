@@ -106,7 +106,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/calls",
-		ours: []string{"fsm", "internal/wildcard", "security/keyfile", "security/service"},
+		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/wildcard", "security/keyfile", "security/service"},
 	},
 	{
 		pkg:  "security/internal/rolecache",

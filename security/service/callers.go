@@ -4,8 +4,8 @@ package service
 type Coverage struct {
 	// Since is when the counts begin, in Unix milliseconds.
 	Since int64 `json:"since"`
-	// Complete is false if MissingNodes did not report their latest calls. It does not show that a
-	// node has lost the calls of its last minute in a crash.
+	// Complete is false if MissingNodes did not report their latest calls, or if calls were counted as
+	// those of OtherCallers. It does not show that a node has lost the calls of its last minute in a crash.
 	Complete     bool     `json:"complete"`
 	MissingNodes []string `json:"missing_nodes,omitempty"`
 }
@@ -21,6 +21,10 @@ const (
 	NarrowToken = "narrow" // it has only some of the account's roles
 	BoundToken  = "bound"  // it is bound to a different service
 )
+
+// OtherCallers is the Account of the calls for which a namespace's budget has no further row. It is also
+// their Rule if they were allowed.
+const OtherCallers = "*"
 
 // ChartDays is the length of Calls.Days.
 const ChartDays = 30
@@ -88,7 +92,7 @@ type Traffic struct {
 // LacksRuleFor reports whether these are refused calls of an account that a new rule would admit. It
 // ignores rules with roles, because a service's owner may not know the roles of its callers.
 func (p *Policy) LacksRuleFor(c Calls) bool {
-	if c.Account == "" || c.Rule != "" || c.Token == BoundToken {
+	if c.Account == "" || c.Account == OtherCallers || c.Rule != "" || c.Token == BoundToken {
 		return false
 	}
 	r := Request{Method: c.Method, Target: c.Path}

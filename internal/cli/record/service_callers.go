@@ -66,7 +66,10 @@ func coverageText(c service.Coverage) string {
 	if c.Complete {
 		return text + ", and are complete, except for the last minute of a node that has crashed."
 	}
-	return text + ". They are INCOMPLETE: the latest calls at " + cli.Visible(cmp.Or(strings.Join(c.MissingNodes, ", "), "some nodes")) + " are missing."
+	if len(c.MissingNodes) == 0 {
+		return text + ". They are INCOMPLETE: a service has more callers than its namespace's budget can list, and counts the others as *."
+	}
+	return text + ". They are INCOMPLETE: the latest calls at " + cli.Visible(strings.Join(c.MissingNodes, ", ")) + " are missing."
 }
 
 func callerName(c service.Calls) string {

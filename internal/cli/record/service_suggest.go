@@ -60,6 +60,7 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 	var added, bound, unknown []string
 	for _, c := range callers.Callers {
 		switch name, admitted := admittingRule(policy, c); {
+		case c.Account == service.OtherCallers: // the first note says that callers are missing
 		case admitted && name == "": // the path has become public
 		case c.Account == "":
 			unknown = append(unknown, cmp.Or(c.Address, "an unknown address"))

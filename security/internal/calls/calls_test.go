@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/security/service"
 )
 
@@ -26,6 +27,17 @@ type replicated struct {
 }
 
 func newState(t testing.TB) *replicated { return &replicated{Machine: fsm.New(), t: t} }
+
+// counter returns a Counter for which the namespaces shop-* share a budget.
+func (s *replicated) counter() *Counter {
+	budgets := budget.NewTable([]string{"shop-*/*"})
+	return NewCounter(s.Current, func(*fsm.State) *budget.Table { return budgets })
+}
+
+func withCounter(t testing.TB) (*replicated, *Counter) {
+	s := newState(t)
+	return s, s.counter()
+}
 
 func (s *replicated) propose(_ context.Context, c fsm.Command) (fsm.Code, error) {
 	entry, err := fsm.EncodeAt(fsm.Level, fsm.Proposal{ID: rand.Text(), Seen: s.Index(), Command: c})
@@ -57,7 +69,7 @@ func (s *replicated) flush(c *Counter) {
 func (s *replicated) report() Report { return Report{State: s.Current(), Now: noon} }
 
 func TestNoCallIsLostWhileBatchesAreSent(t *testing.T) {
-	s, c := newState(t), NewCounter()
+	s, c := withCounter(t)
 	orders := s.service("shop/orders")
 	var callers sync.WaitGroup
 	for i := range 4 {
@@ -83,17 +95,18 @@ func TestNoCallIsLostWhileBatchesAreSent(t *testing.T) {
 }
 
 func TestStrangersCannotGrowThePendingCalls(t *testing.T) {
-	c, orders := NewCounter(), newState(t).service("shop/orders")
+	s, c := withCounter(t)
+	orders := s.service("shop/orders")
 	for i := range 5000 {
 		c.Count(orders, fsm.CallKey{Address: fmt.Sprint(i)}, noon)
 	}
-	if pending := len(c.take("")); pending != 101 {
+	if pending := len(c.list("")); pending != 101 {
 		t.Errorf("%d kinds of calls are pending", pending)
 	}
 }
 
 func TestABatchOfTheLongestNamesFitsIntoAnEntry(t *testing.T) {
-	s, c := newState(t), NewCounter()
+	s, c := withCounter(t)
 	long := func(i int) string { return fmt.Sprintf("%0128d/%0128d", i, i) }
 	for i := range maxBatch {
 		c.Count(&fsm.Record{Name: long(i), Created: noon.UnixMilli()}, fsm.CallKey{Account: long(i), Rule: strings.Repeat("r", 256)}, noon)
@@ -102,7 +115,8 @@ func TestABatchOfTheLongestNamesFitsIntoAnEntry(t *testing.T) {
 }
 
 func TestCountingAllocatesNothing(t *testing.T) {
-	c, orders := NewCounter(), newState(t).service("shop/orders")
+	s, c := withCounter(t)
+	orders := s.service("shop/orders")
 	allocations := testing.AllocsPerRun(100, func() {
 		c.Count(orders, fsm.CallKey{Account: "shop/web", Rule: "web"}, noon)
 		c.Count(orders, fsm.CallKey{Method: Method("GET"), Path: FirstSegment("/orders/7?x=1"), Address: Address("192.0.2.7")}, noon)
@@ -173,7 +187,7 @@ func TestAPlanSaysWouldOnlyIfItKnows(t *testing.T) {
 		{"an unknown caller of a public path", fsm.CallKey{Path: "/healthz"}, observed, `{"public": ["/healthz"]}`, true, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			s, counter := newState(t), NewCounter()
+			s, counter := withCounter(t)
 			counter.Count(s.service("shop/orders"), c.called, noon)
 			s.flush(counter)
 			warnings := s.report().ServiceChange("shop/orders", policy(t, c.before), policy(t, c.after), func(name string) Account {
@@ -193,7 +207,7 @@ func TestAPlanSaysWouldOnlyIfItKnows(t *testing.T) {
 }
 
 func TestARecentCallerCountsEvenIfThePlanHasNoRoomToNameIt(t *testing.T) {
-	s, counter := newState(t), NewCounter()
+	s, counter := withCounter(t)
 	orders := s.service("shop/orders")
 	deletion := func() Impact {
 		s.flush(counter)
@@ -261,7 +275,7 @@ func Benchmark100000Pairs(b *testing.B) {
 		b.Errorf("the counts take %.1f MiB, want less than 50", stored)
 	}
 	b.Run("a minute in which all call", func(b *testing.B) {
-		c, withPending := NewCounter(), 0.0
+		c, withPending := s.counter(), 0.0
 		for b.Loop() {
 			b.StopTimer()
 			for _, record := range services {
@@ -303,7 +317,8 @@ func Benchmark100000Pairs(b *testing.B) {
 }
 
 func BenchmarkCount(b *testing.B) {
-	c, orders := NewCounter(), newState(b).service("shop/orders")
+	s, c := withCounter(b)
+	orders := s.service("shop/orders")
 	b.ReportAllocs()
 	b.RunParallel(func(pb *testing.PB) {
 		for i := 0; pb.Next(); i++ {
@@ -315,7 +330,7 @@ func BenchmarkCount(b *testing.B) {
 // A team can ask for this plan. Without a limit, it takes hours.
 func TestAPlanForTheLargestServiceSaysMayInsteadOfComparingEverything(t *testing.T) {
 	const callers = 40
-	s, counter := newState(t), NewCounter()
+	s, counter := withCounter(t)
 	orders := s.service("shop/orders")
 	for i := range callers {
 		counter.Count(orders, fsm.CallKey{Account: fmt.Sprint("shop/a", i), Rule: "a"}, noon)

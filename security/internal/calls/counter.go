@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/budget"
+	"jeton/security/service"
 )
 
 // maxBatch limits the counts in one log entry. That many fit even with the longest names.
@@ -20,12 +22,17 @@ const maxBatch = 1000
 
 // Counter has the calls that this node has not replicated yet.
 type Counter struct {
-	seed   maphash.Seed
-	shards [64]shard
+	state   func() *fsm.State
+	budgets func(*fsm.State) *budget.Table
+	seed    maphash.Seed
+	shards  [64]shard
 
-	turn   chan struct{} // held by Flush; guards the fields below
+	mu      sync.Mutex // guards pending; taken after the lock of a shard
+	pending ledger
+
+	turn   chan struct{} // held while a batch is sent; guards the fields below
 	last   fsm.CallBatch
-	unsent []*fsm.RecordCalls
+	unsent *fsm.RecordCalls
 }
 
 // shard has all pending calls of some callers.
@@ -35,21 +42,28 @@ type shard struct {
 	details map[caller]int // how many of the kinds have details
 }
 
-// kind says which calls are counted together.
+// kind says which calls are counted together. It does not refer to the service's record, because it would
+// keep each replaced one in memory.
 type kind struct {
-	service *fsm.Record
-	day     int64
+	service      string
+	created, day int64
 	fsm.CallKey
 }
 
 // caller is one account at one service, or all unknown callers of the service.
 type caller struct{ service, account string }
 
-type tally struct{ count, last int64 }
+type tally struct {
+	count, last int64
+	parties     parties // whose room it takes
+}
 
 // NewCounter returns a counter without calls.
-func NewCounter() *Counter {
-	return &Counter{seed: maphash.MakeSeed(), turn: make(chan struct{}, 1), last: fsm.CallBatch{Run: rand.Text()}}
+func NewCounter(state func() *fsm.State, budgets func(*fsm.State) *budget.Table) *Counter {
+	return &Counter{
+		state: state, budgets: budgets, seed: maphash.MakeSeed(), pending: ledger{},
+		turn: make(chan struct{}, 1), last: fsm.CallBatch{Run: rand.Text()},
+	}
 }
 
 // Count counts a call. It allocates only for the first call of its kind since the last Flush.
@@ -60,32 +74,58 @@ func (c *Counter) Count(service *fsm.Record, key fsm.CallKey, now time.Time) {
 // CountMany counts several calls of one kind.
 func (c *Counter) CountMany(service *fsm.Record, key fsm.CallKey, count int64, now time.Time) {
 	at := now.UnixMilli()
-	s := &c.shards[(maphash.String(c.seed, service.Name)+maphash.String(c.seed, key.Account))%uint64(len(c.shards))]
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	t := s.tallyOf(kind{service, at / fsm.DayMillis, key})
-	t.count, t.last = t.count+count, max(t.last, at)
+	if k := (kind{service.Name, service.Created, at / fsm.DayMillis, key}); !c.add(k, count, at) {
+		k.CallKey = otherKey(key)
+		c.add(k, count, at)
+	}
 }
 
-// tallyOf finds or adds a tally. It keeps no more details about a caller than the state would.
-func (s *shard) tallyOf(k kind) *tally {
-	if t := s.counts[k]; t != nil {
-		return t
+func (c *Counter) shardOf(k kind) *shard {
+	return &c.shards[(maphash.String(c.seed, k.service)+maphash.String(c.seed, k.Account))%uint64(len(c.shards))]
+}
+
+// add reports whether there was room for the kind. It keeps no more details about a caller than the state would.
+func (c *Counter) add(k kind, count, at int64) bool {
+	s := c.shardOf(k)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.counts[k]
+	if t == nil && k.Detailed() && s.details[caller{k.service, k.Account}] >= k.MaxDetails() {
+		k.CallKey = fsm.CallKey{Account: k.Account}
+		t = s.counts[k]
 	}
+	if t == nil {
+		if t = c.newTally(k); t == nil {
+			return false
+		}
+		s.insert(k, t)
+	}
+	t.count, t.last = t.count+count, max(t.last, at)
+	return true
+}
+
+// newTally returns nil if too much is pending for the service's budget.
+func (c *Counter) newTally(k kind) *tally {
+	p := partiesOf(c.budgets(c.state()), k.service, k.Account)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if k.Account != service.OtherCallers && !c.pending.fits(p, k.size(), maxPendingBytes) {
+		return nil
+	}
+	c.pending.add(p, k.size())
+	return &tally{parties: p}
+}
+
+func (s *shard) insert(k kind, t *tally) {
 	if s.counts == nil {
 		s.counts, s.details = map[kind]*tally{}, map[caller]int{}
 	}
-	if who := (caller{k.service.Name, k.Account}); k.Detailed() {
-		if s.details[who] >= k.MaxDetails() {
-			return s.tallyOf(kind{k.service, k.day, fsm.CallKey{Account: k.Account}})
-		}
-		s.details[who]++
+	if k.Detailed() {
+		s.details[caller{k.service, k.Account}]++
 		// These are parts of a request, which they would keep in memory.
 		k.Method, k.Path, k.Address = strings.Clone(k.Method), strings.Clone(k.Path), strings.Clone(k.Address)
 	}
-	t := new(tally)
 	s.counts[k] = t
-	return t
 }
 
 // Propose commits a command.
@@ -99,9 +139,19 @@ func Prune(ctx context.Context, state *fsm.State, now time.Time, propose Propose
 	return err
 }
 
-// Flush commits the pending calls: those of the service or account with this name, or all if the name is
-// empty. After an error, the next Flush repeats the same batch.
-func (c *Counter) Flush(ctx context.Context, node, name string, propose Propose) error {
+// Flush commits the pending calls of a scope. That is the name of a service or an account, or namespaces
+// such as "shop/ bank/", or empty for all calls. After an error, the next Flush repeats the same batch.
+func (c *Counter) Flush(ctx context.Context, node, scope string, propose Propose) error {
+	// Even without pending calls, this waits for the batch that another Flush may have taken them into.
+	for kinds := c.list(scope); ; kinds = kinds[maxBatch:] {
+		if err := c.flushBatch(ctx, node, kinds[:min(len(kinds), maxBatch)], propose); err != nil || len(kinds) <= maxBatch {
+			return err
+		}
+	}
+}
+
+// flushBatch takes a turn for each batch, so that a short Flush does not wait for the end of a long one.
+func (c *Counter) flushBatch(ctx context.Context, node string, kinds []kind, propose Propose) error {
 	select {
 	case c.turn <- struct{}{}:
 		defer func() { <-c.turn }()
@@ -112,56 +162,82 @@ func (c *Counter) Flush(ctx context.Context, node, name string, propose Propose)
 	if err := c.send(ctx, propose); err != nil {
 		return err
 	}
-	for some := range slices.Chunk(c.take(name), maxBatch) {
+	if services := c.collect(kinds); services != nil {
 		c.last.Node, c.last.Number = node, c.last.Number+1
-		c.unsent = append(c.unsent, &fsm.RecordCalls{Batch: c.last, Services: byService(some)})
+		c.unsent = &fsm.RecordCalls{Batch: c.last, Services: services}
 	}
 	return c.send(ctx, propose)
 }
 
-func (c *Counter) send(ctx context.Context, propose Propose) error {
-	for len(c.unsent) > 0 {
-		if _, err := propose(ctx, c.unsent[0]); err != nil {
-			return err
+func (c *Counter) send(ctx context.Context, propose Propose) (err error) {
+	if c.unsent != nil {
+		if _, err = propose(ctx, c.unsent); err == nil {
+			c.unsent = nil
 		}
-		c.unsent = slices.Delete(c.unsent, 0, 1)
 	}
-	return nil
+	return err
 }
 
-type pending struct {
-	kind
-	*tally
-}
-
-// take removes pending calls, and returns them in the order of their services.
-func (c *Counter) take(name string) (taken []pending) {
+// list returns the pending kinds of a scope, in the order of their services and accounts.
+func (c *Counter) list(scope string) (kinds []kind) {
+	names := map[string]bool{}
+	for name := range strings.FieldsSeq(scope) {
+		names[name] = true
+	}
+	covers := func(name string) bool { return names[name] || names[name[:strings.IndexByte(name, '/')+1]] }
 	for i := range c.shards {
 		s := &c.shards[i]
 		s.mu.Lock()
-		for k, t := range s.counts {
-			if name == "" || name == k.service.Name || name == k.Account {
-				taken = append(taken, pending{k, t})
-				delete(s.counts, k)
-				delete(s.details, caller{k.service.Name, k.Account})
+		for k := range s.counts {
+			if scope == "" || covers(k.service) || covers(k.Account) {
+				kinds = append(kinds, k)
 			}
-		}
-		if len(s.counts) == 0 {
-			s.counts, s.details = nil, nil // a map never shrinks
 		}
 		s.mu.Unlock()
 	}
-	slices.SortFunc(taken, func(a, b pending) int { return cmp.Compare(a.service.Name, b.service.Name) })
-	return taken
+	slices.SortFunc(kinds, func(a, b kind) int {
+		return cmp.Or(cmp.Compare(a.service, b.service), cmp.Compare(a.Account, b.Account))
+	})
+	return kinds
 }
 
-func byService(counts []pending) (services []fsm.ServiceCalls) {
-	for i, p := range counts {
-		if i == 0 || p.service != counts[i-1].service {
-			services = append(services, fsm.ServiceCalls{Service: p.service.Name, Created: p.service.Created})
+// take removes the pending calls of a kind. It returns nil if another Flush has done so.
+func (c *Counter) take(k kind) *tally {
+	s := c.shardOf(k)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t := s.counts[k]
+	if t == nil {
+		return nil
+	}
+	delete(s.counts, k)
+	delete(s.details, caller{k.service, k.Account})
+	if len(s.counts) == 0 {
+		s.counts, s.details = nil, nil // a map never shrinks
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.pending.add(t.parties, -k.size())
+	return t
+}
+
+// collect takes the pending calls of these kinds, with as much detail as the state has room for.
+func (c *Counter) collect(kinds []kind) (services []fsm.ServiceCalls) {
+	state := c.state()
+	room := newRoom(state, c.budgets(state))
+	for _, k := range kinds {
+		t := c.take(k)
+		if t == nil {
+			continue
+		}
+		if !room.admits(k) {
+			k.CallKey = otherKey(k.CallKey)
+		}
+		if n := len(services); n == 0 || services[n-1].Service != k.service || services[n-1].Created != k.created {
+			services = append(services, fsm.ServiceCalls{Service: k.service, Created: k.created})
 		}
 		last := &services[len(services)-1]
-		last.Calls = append(last.Calls, fsm.CallCount{CallKey: p.CallKey, Last: p.last, Days: []int64{p.count}})
+		last.Calls = append(last.Calls, fsm.CallCount{CallKey: k.CallKey, Last: t.last, Days: []int64{t.count}})
 	}
 	return services
 }

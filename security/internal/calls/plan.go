@@ -45,11 +45,14 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 		lost, m := cutOffs{}, new(comparison)
 		for _, c := range callers.Callers {
 			who := accounts(c.Account)
-			if !who.Gone || before.Mode == service.Observe {
+			if c.Account != service.OtherCallers && (!who.Gone || before.Mode == service.Observe) {
 				lost.judge(m, c, m.boundsOf(c, before.Service, who), next, who)
 			}
 		}
 		impact = lost.impact(r)
+		if r.HasOtherCallers(name) {
+			impact.addLoss("this service has more callers than Jeton lists, so this may cut off further ones")
+		}
 		for _, path := range before.Public {
 			if !slices.Contains(next.Public, path) && m.coversPaths(next.Public, service.Calls{}, service.Rule{Paths: []string{path}}) != always {
 				impact.addLoss("the path [" + path + "] would no longer be public; calls of public paths are not counted, so it may have callers")
@@ -74,7 +77,14 @@ func (r Report) AccountChange(before, after Account, policies Policies) Impact {
 			lost.judge(m, c, m.boundsOf(c, enforced, before), p.Service, after)
 		}
 	}
-	return r.withMissingNodes(lost.impact(r))
+	impact := lost.impact(r)
+	for record := range r.State.Records(fsm.ServiceKind) {
+		if r.HasOtherCallers(record.Name) && policies(record.Name) != nil && policies(record.Name).Positions(before.Caller) != nil {
+			impact.addLoss("the service [" + record.Name + "] has more callers than Jeton lists, so this account may be one of them")
+			break
+		}
+	}
+	return r.withMissingNodes(impact)
 }
 
 func (r Report) withMissingNodes(impact Impact) Impact {

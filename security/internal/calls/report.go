@@ -25,6 +25,8 @@ type Report struct {
 	Now   time.Time
 	// Missing names the nodes whose pending calls the state lacks.
 	Missing []string
+	// Scope says whose pending calls were flushed; see Counter.Flush.
+	Scope string
 }
 
 func (r Report) coverage(since int64) service.Coverage {
@@ -70,11 +72,20 @@ func (r Report) Callers(record *fsm.Record, settings service.Service) service.Ca
 		if c, recent := r.calls(row); recent {
 			all.Callers = append(all.Callers, c)
 			delete(unused, c.Rule)
+			all.Complete = all.Complete && c.Account != service.OtherCallers
+			if c.Rule == service.OtherCallers {
+				clear(unused) // any rule may have admitted these calls
+			}
 		}
 	}
 	all.UnusedRules = slices.AppendSeq([]string{}, maps.Keys(unused))
 	slices.Sort(all.UnusedRules)
 	return all
+}
+
+// HasOtherCallers reports whether a service has counted calls without their callers.
+func (r Report) HasOtherCallers(name string) bool {
+	return slices.ContainsFunc(r.State.CallsBy(name, service.OtherCallers), func(row *fsm.CallRow) bool { return row.Last() >= oldest(r.Now) })
 }
 
 // Policies returns the policy of a service, or nil if it does not exist.

@@ -3,6 +3,7 @@ package lastuse
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -10,12 +11,16 @@ import (
 )
 
 const (
-	// maxPendingUses limits the tokens whose use waits to be recorded. The use of a
-	// further token is not recorded until it is used again later.
-	maxPendingUses = 100_000
+	// maxPendingBytes limits the uses of one budget that wait to be recorded: about 100,000. The use of
+	// a further token is not recorded until it is used again later.
+	maxPendingBytes = 20 << 20
+	// useOverhead is what a pending use takes besides its names.
+	useOverhead = 160
 	// maxNotedUses limits one proposal. That many tokens fit into one log entry even with
 	// the longest names.
 	maxNotedUses = 1000
+	// maxRewritten limits the bytes of the tokens in one proposal, because noting a use copies the token.
+	maxRewritten = 1 << 20
 	// manyUses is how many pending uses are worth recording at once.
 	manyUses = 4 * maxNotedUses
 )
@@ -23,15 +28,21 @@ const (
 // uses has the tokens that were used on this node in an hour that the state does not have
 // yet.
 type uses struct {
+	budgetOf func(account string) string
+
 	mu      sync.RWMutex
 	pending map[fsm.TokenKey]use
-	many    chan struct{} // see Recorder.Many
+	bytes   map[string]int // by budget
+	many    chan struct{}  // see Recorder.Many
 }
 
 type use struct {
-	id   string // of the token
-	hour int64  // its beginning, in Unix milliseconds
+	id     string // of the token
+	hour   int64  // its beginning, in Unix milliseconds
+	budget string
 }
+
+func sizeOf(key fsm.TokenKey) int { return useOverhead + len(key.Account) + len(key.Name) }
 
 // note records a use. It is called for each authentication, so it is fast if the token's
 // hour is already recorded, and allocates only once per token and hour.
@@ -52,15 +63,21 @@ func (u *uses) noteAt(key fsm.TokenKey, id string, lastUsed int64, now time.Time
 	if there && known.id == id && known.hour >= hour {
 		return false
 	}
+	// These are parts of a record, which they would keep in memory after it was replaced.
+	key, id = fsm.TokenKey{Account: strings.Clone(key.Account), Name: strings.Clone(key.Name)}, strings.Clone(id)
+	budget := u.budgetOf(key.Account)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if !there && len(u.pending) >= maxPendingUses {
+	if u.pending == nil {
+		u.pending, u.bytes = map[fsm.TokenKey]use{}, map[string]int{}
+	}
+	if known, there = u.pending[key]; there {
+		u.bytes[known.budget] -= sizeOf(key)
+	} else if u.bytes[budget]+sizeOf(key) > maxPendingBytes {
 		return false
 	}
-	if u.pending == nil {
-		u.pending = map[fsm.TokenKey]use{}
-	}
-	u.pending[key] = use{id, hour}
+	u.pending[key] = use{id, hour, budget}
+	u.bytes[budget] += sizeOf(key)
 	if len(u.pending)%manyUses == 0 {
 		u.hurry()
 	}
@@ -94,11 +111,13 @@ func (u *uses) list() []fsm.TokenUse {
 func (u *uses) drop(done fsm.TokenUse) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if key := (fsm.TokenKey{Account: done.Account, Name: done.Name}); u.pending[key] == (use{done.ID, done.At}) {
+	key := fsm.TokenKey{Account: done.Account, Name: done.Name}
+	if known, there := u.pending[key]; there && known.id == done.ID && known.hour == done.At {
 		delete(u.pending, key)
+		u.bytes[known.budget] -= sizeOf(key)
 	}
 	if len(u.pending) == 0 {
-		u.pending = nil // a map never shrinks
+		u.pending, u.bytes = nil, nil // a map never shrinks
 	}
 }
 

@@ -1,7 +1,9 @@
 package lastuse
 
 import (
+	"cmp"
 	"fmt"
+	"path"
 	"strings"
 	"testing"
 	"time"
@@ -23,14 +25,17 @@ func TestTheLongestNamesFitOneEntry(t *testing.T) {
 	}
 }
 
-func TestTheNumberOfPendingUsesIsLimited(t *testing.T) {
-	var u uses
+func TestThePendingUsesOfEachBudgetAreLimited(t *testing.T) {
+	u := &New(path.Dir).tokens
 	now := time.Date(2026, 5, 4, 12, 30, 0, 0, time.UTC)
-	for i := range maxPendingUses + 10 {
+	for i := range maxPendingBytes / useOverhead {
 		u.note(&fsm.ServiceToken{Account: fleet, Name: fmt.Sprint(i), ID: "id"}, now)
 	}
-	if len(u.pending) != maxPendingUses {
-		t.Errorf("%d uses are remembered", len(u.pending))
+	if n := len(u.pending); n < 100_000 || n >= maxPendingBytes/useOverhead {
+		t.Errorf("%d uses are remembered", n)
+	}
+	if !u.noteAt(fsm.TokenKey{Account: "bank/web", Name: strings.Repeat("t", 100)}, "id", 0, now) {
+		t.Error("one namespace's uses leave no room for another's")
 	}
 	u.note(&fsm.ServiceToken{Account: fleet, Name: "0", ID: "id"}, now.Add(time.Hour))
 	if at := u.pending[fsm.TokenKey{Account: fleet, Name: "0"}]; at.hour != now.Add(30*time.Minute).UnixMilli() {
@@ -39,7 +44,7 @@ func TestTheNumberOfPendingUsesIsLimited(t *testing.T) {
 }
 
 func TestRecordingAUseAgainAllocatesNothing(t *testing.T) {
-	var u uses
+	u := &New(path.Dir).tokens
 	now := time.Date(2026, 5, 4, 12, 30, 0, 0, time.UTC)
 	pending := &fsm.ServiceToken{Account: fleet, Name: "pending", ID: "id"}
 	known := &fsm.ServiceToken{Account: fleet, Name: "known", ID: "id", LastUsed: now.Truncate(time.Hour).UnixMilli()}
@@ -55,7 +60,7 @@ func BenchmarkNoteUse(b *testing.B) {
 	now := time.Date(2026, 5, 4, 12, 30, 0, 0, time.UTC)
 	for name, lastUsed := range map[string]int64{"known to the state": now.UnixMilli(), "pending": 0} {
 		b.Run(name, func(b *testing.B) {
-			var u uses
+			u := &New(path.Dir).tokens
 			record := &fsm.ServiceToken{Account: fleet, Name: "token1", ID: "id", LastUsed: lastUsed}
 			b.ReportAllocs()
 			b.RunParallel(func(pb *testing.PB) {
@@ -68,7 +73,7 @@ func BenchmarkNoteUse(b *testing.B) {
 }
 
 func TestManyPendingUsesAskToBeRecordedEarly(t *testing.T) {
-	r := New()
+	r := New(path.Dir)
 	for i := range manyUses {
 		if len(r.Many()) != 0 {
 			t.Fatalf("asked after %d uses", i)
@@ -77,5 +82,25 @@ func TestManyPendingUsesAskToBeRecordedEarly(t *testing.T) {
 	}
 	if len(r.Many()) == 0 {
 		t.Error("not asked")
+	}
+}
+
+func TestLargeTokensAreNotedInShortSteps(t *testing.T) {
+	state := fsm.New()
+	var all []fsm.TokenUse
+	for i := range 5 {
+		token := fsm.ServiceToken{Account: fleet, Name: fmt.Sprint(i), ID: "id", Roles: []string{strings.Repeat("r", maxRewritten/2)}}
+		entry, err := fsm.EncodeAt(fsm.Level, fsm.Proposal{ID: token.Name, Seen: state.Index(), Command: &fsm.CreateServiceToken{Token: token}})
+		if err = cmp.Or(err, state.Apply(state.Index()+1, entry)); err != nil {
+			t.Fatal(err)
+		}
+		all = append(all, fsm.TokenUse{Account: fleet, Name: token.Name})
+	}
+	var sizes []int
+	for some := range batches(state, all) {
+		sizes = append(sizes, len(some))
+	}
+	if fmt.Sprint(sizes) != "[2 2 1]" {
+		t.Errorf("the batches have %v uses", sizes)
 	}
 }

@@ -4,7 +4,7 @@ package lastuse
 
 import (
 	"context"
-	"slices"
+	"iter"
 	"time"
 
 	"jeton/fsm"
@@ -17,8 +17,14 @@ type Recorder struct {
 	oldValues      uses // of other previous secrets
 }
 
-// New returns a Recorder without any uses.
-func New() *Recorder { return &Recorder{tokens: uses{many: make(chan struct{}, 1)}} }
+// New returns a Recorder without any uses. budgetOf names the budget of an account.
+func New(budgetOf func(account string) string) *Recorder {
+	r := &Recorder{tokens: uses{many: make(chan struct{}, 1)}}
+	for _, u := range []*uses{&r.tokens, &r.trusts, &r.oldKeyUses, &r.oldValues} {
+		u.budgetOf = budgetOf
+	}
+	return r
+}
 
 // Many receives a value when Record should be called before its time.
 func (r *Recorder) Many() <-chan struct{} { return r.tokens.many }
@@ -74,15 +80,35 @@ func (r *Recorder) Record(ctx context.Context, state *fsm.Machine, propose func(
 		{&r.trusts, trusts, func(some []fsm.TokenUse) *fsm.NoteTokenUses { return &fsm.NoteTokenUses{Trusts: some} }},
 		{&r.oldValues, oldValues, func(some []fsm.TokenUse) *fsm.NoteTokenUses { return &fsm.NoteTokenUses{OldValues: some} }},
 	} {
-		for some := range slices.Chunk(kind.news, maxNotedUses) {
+		for some := range batches(state, kind.news) {
 			if _, err := propose(ctx, kind.command(some)); err != nil {
 				return err
 			}
 			for _, use := range some {
 				kind.pending.drop(use)
 			}
-			clear(some) // their texts keep the replaced records in memory
 		}
 	}
 	return nil
+}
+
+// batches divides uses among short steps of the log.
+func batches(state *fsm.Machine, all []fsm.TokenUse) iter.Seq[[]fsm.TokenUse] {
+	return func(yield func([]fsm.TokenUse) bool) {
+		first, rewritten := 0, 0
+		for i, use := range all {
+			if t, isToken := state.Current().ServiceToken(use.Account, use.Name); isToken {
+				rewritten += len(t.Metadata)
+				for _, role := range t.Roles {
+					rewritten += len(role)
+				}
+			}
+			if i+1 == len(all) || i+1-first == maxNotedUses || rewritten >= maxRewritten {
+				if !yield(all[first : i+1]) {
+					return
+				}
+				first, rewritten = i+1, 0
+			}
+		}
+	}
 }
