@@ -95,7 +95,7 @@ func (f field) read(r *request, body resource.Body) error {
 			resource.Set(body, f.Key, text)
 		}
 	case resource.KeySet:
-		switch text := r.text(name); {
+		switch text := strings.TrimPrefix(r.text(name), "\ufeff"); { // a byte order mark may be pasted too
 		case text == "":
 			delete(body, f.Key)
 		case json.Valid([]byte(text)):

@@ -116,16 +116,19 @@ func (c *console) aboutServices(r *request, data *overviewData) error {
 	if err = cmp.Or(err, guardsErr); err != nil {
 		return err
 	}
-	observed, refusing := 0, 0
+	observed, open, refusing := 0, 0, 0
 	for _, s := range rows {
 		if s.Mode == service.Observe {
 			observed++
+		} else if s.Open {
+			open++
 		}
 		if s.RefusesAccounts {
 			refusing++
 		}
 	}
 	data.review(observed, "service", "is only observed, so it is not protected", "are only observed, so they are not protected", "services?show=observed")
+	data.review(open, "service", "has only public paths, so it is not protected", "have only public paths, so they are not protected", "services?show=observed")
 	const refused = "called this week by an account without a rule for the call"
 	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
 	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})

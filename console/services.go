@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
 	"jeton/security/service"
 )
 
@@ -17,6 +18,7 @@ type serviceRow struct {
 	service.Traffic
 	Description string
 	Rules       int
+	Open        bool // all paths are public
 }
 
 // serviceRows returns the services that the caller may see, in the order of their names.
@@ -33,7 +35,7 @@ func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage
 	for _, rec := range records {
 		if t, exists := traffic[rec.Name]; exists {
 			settings := rec.Settings.(*service.Service)
-			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow)})
+			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow), servicelint.OpenPath(*settings) != ""})
 		}
 	}
 	return rows, summary.Coverage, err
@@ -52,7 +54,7 @@ func (c *console) services(r *request) (view, error) {
 	rows, coverage, err := c.serviceRows(r)
 	data, show := serviceTable{Coverage: coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
 	rows = slices.DeleteFunc(rows, func(s serviceRow) bool {
-		return !strings.Contains(s.Service, data.Text) || show == "observed" && s.Mode != service.Observe || show == "refusing" && !s.RefusesAccounts
+		return !strings.Contains(s.Service, data.Text) || show == "observed" && s.Mode != service.Observe && !s.Open || show == "refusing" && !s.RefusesAccounts
 	})
 	data.Rows = pageOf(&data.pager, rows, orders[serviceRow]{
 		"allowed": by(func(s serviceRow) int64 { return s.Allowed }),
@@ -67,6 +69,8 @@ func (c *console) services(r *request) (view, error) {
 type servicePage struct {
 	Record   record
 	Settings *service.Service
+	Warnings []string
+	Open     bool // all paths are public
 	Coverage service.Coverage
 	Unused   map[string]bool // rules
 	Charts   []chart
@@ -78,6 +82,9 @@ type servicePage struct {
 	Question    form
 	Explanation *service.Explanation
 }
+
+// Mode lets the page share a template with the rows of the list.
+func (p servicePage) Mode() string { return p.Settings.Mode }
 
 func (c *console) service(r *request) (view, error) {
 	data, err := c.servicePage(r)
@@ -97,6 +104,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
 		Charts: chartsOf(found.Callers, c.Now()), Guards: guards, pager: pagerOf(r, "service", "service"),
 	}
+	data.Warnings, data.Open = servicelint.Warnings(*data.Settings), servicelint.OpenPath(*data.Settings) != ""
 	for _, rule := range found.UnusedRules {
 		data.Unused[rule] = true
 	}

@@ -18,7 +18,7 @@ func didYouMean(unknown string, known []string) string {
 	}
 	var found []near
 	for _, word := range known {
-		if score := similarity(unknown, word); score > 0.5 {
+		if score := similarity(unknown, word); score > 0.5 && !levenshtein.Opposes(unknown, word) {
 			found = append(found, near{word, score})
 		}
 	}

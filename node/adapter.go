@@ -23,19 +23,20 @@ import (
 // interfaces, and all use the types of cluster/peer. Until the cluster is open, calls return
 // security.ErrNoLeader.
 type adapter struct {
-	self     peer.Node
-	state    *fsm.Machine
-	security *security.Service // set before the cluster is opened, as is admin
-	admin    *admin.Service
-	certs    *certificates
-	cluster  atomic.Pointer[cluster.Cluster]
-	names    sync.Map                       // id → peer.Node, the latest that the state knew
-	leaving  atomic.Bool                    // this node asked to be removed
-	waiting  atomic.Pointer[string]         // what the node waits for while it has no cluster
-	others   atomic.Pointer[[]string]       // members of other clusters at discovery.seed_hosts, as text
-	expiring atomic.Pointer[expiringTokens] // as of the last upkeep
-	opened   chan struct{}                  // closed once the cluster is open
-	closing  <-chan struct{}                // closed when the node stops
+	self        peer.Node
+	state       *fsm.Machine
+	security    *security.Service // set before the cluster is opened, as is admin
+	admin       *admin.Service
+	certs       *certificates
+	cluster     atomic.Pointer[cluster.Cluster]
+	names       sync.Map                            // id → peer.Node, the latest that the state knew
+	leaving     atomic.Bool                         // this node asked to be removed
+	waiting     atomic.Pointer[string]              // what the node waits for while it has no cluster
+	others      atomic.Pointer[[]string]            // members of other clusters at discovery.seed_hosts, as text
+	expiring    atomic.Pointer[expiringTokens]      // as of the last upkeep
+	unprotected atomic.Pointer[unprotectedServices] // likewise
+	opened      chan struct{}                       // closed once the cluster is open
+	closing     <-chan struct{}                     // closed when the node stops
 }
 
 var (

@@ -17,13 +17,14 @@ import (
 
 // reading has the values for one scrape.
 type reading struct {
-	index    uint64 // of the state
-	settings clustersettings.Auth
-	level    int // the cluster's feature level
-	backups  backupStats
-	clients  clientStats
-	expiring expiringTokens
-	guards   lending.Status
+	index       uint64 // of the state
+	settings    clustersettings.Auth
+	level       int // the cluster's feature level
+	backups     backupStats
+	clients     clientStats
+	expiring    expiringTokens
+	unprotected unprotectedServices
+	guards      lending.Status
 	// Requests that were refused because too many secrets were waiting to be hashed.
 	shedSource, shedNode uint64
 	// open: this node is part of a cluster. Otherwise the fields below are not set.
@@ -62,6 +63,9 @@ func (a *adapter) reading() reading {
 	r.guards = a.security.Lender().Status()
 	if counted := a.expiring.Load(); counted != nil {
 		r.expiring = *counted
+	}
+	if counted := a.unprotected.Load(); counted != nil {
+		r.unprotected = *counted
 	}
 	if c := a.cluster.Load(); c != nil {
 		r.open, r.stats, r.members = true, c.Stats(), a.Members()
@@ -131,6 +135,7 @@ func nodeNumbers() []nodeNumber {
 	const evictions, evictionsHelp = "jeton_http_evictions_total", "Idle connections that were closed, and answers that were aborted because their client did not receive them, to make room for other clients."
 	const expiring, expiringHelp = "jeton_service_tokens_expiring", "Service tokens that were used in the last 32 days and expire within this time. They are counted once a minute."
 	const oldValues, oldValuesHelp = "jeton_service_token_old_values_expiring", "Old values of rotated tokens that are still in use and expire within this time. They are counted once a minute."
+	const unprotected, unprotectedHelp = "jeton_services_unprotected", "Services that need no credential, because they are only observed or all paths are public. They are counted once a minute."
 	const mode, modeHelp = "jeton_consistency_mode", "1 for the value of the setting auth.consistency, 0 for the others."
 	return []nodeNumber{
 		{name: "jeton_state_index", help: "Log index of the last command that this node has applied.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.index) }},
@@ -157,6 +162,8 @@ func nodeNumbers() []nodeNumber {
 		{name: oldValues, help: oldValuesHelp, label: "within", value: "1d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.oldValues.day) }},
 		{name: oldValues, help: oldValuesHelp, label: "within", value: "7d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.oldValues.week) }},
 		{name: oldValues, help: oldValuesHelp, label: "within", value: "30d", kind: gauge, of: func(r reading) float64 { return float64(r.expiring.oldValues.month) }},
+		{name: unprotected, help: unprotectedHelp, label: "reason", value: "observe", kind: gauge, of: func(r reading) float64 { return float64(r.unprotected.observed) }},
+		{name: unprotected, help: unprotectedHelp, label: "reason", value: "public", kind: gauge, of: func(r reading) float64 { return float64(r.unprotected.public) }},
 
 		{name: members, help: membersHelp, label: "role", value: "voter", kind: gauge, of: func(r reading) float64 { return r.membersByVote(true) }},
 		{name: members, help: membersHelp, label: "role", value: "nonvoter", kind: gauge, of: func(r reading) float64 { return r.membersByVote(false) }},

@@ -31,6 +31,7 @@ func (n *Node) upkeep(ctx context.Context) {
 	n.recordUses(ctx, upkeepTime)
 	n.recordCalls(ctx, upkeepTime)
 	n.adapter.expiring.Store(new(countExpiring(n.state.Current(), time.Now())))
+	n.adapter.unprotected.Store(countUnprotected(n.state.Current(), n.adapter.unprotected.Load()))
 	if n.Leads() {
 		if err := n.admin.DropAbandonedRestore(ctx); err != nil {
 			n.log.Debug("cannot delete what a restore has left behind; trying again later", "error", err)

@@ -6,8 +6,10 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
+	"jeton/security/service"
 	"jeton/security/token"
 )
 
@@ -55,9 +57,18 @@ type genericStore struct {
 	kind *resource.Kind
 }
 
-func (g genericStore) put(_ context.Context, c *change) (fsm.Conditional, error) {
+func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	if err := c.checkForm(g.checkName(c.name)...); err != nil {
 		return nil, err
+	}
+	if settings, isService := c.settings.(*service.Service); isService {
+		state, err := c.target.fresh(ctx)
+		if err != nil {
+			return nil, err
+		}
+		known, _ := stored.Find(state, c.kind, c.name)
+		before, _ := known.Settings.(*service.Service)
+		c.warnings = servicelint.Change(before, *settings)
 	}
 	fields, level := g.kind.Since(0, c.settings)
 	record := fsm.Record{Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator()}

@@ -39,6 +39,9 @@ func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	if c.warnings = warnings; faults != nil {
 		return nil, &ValidationError{faults}
 	}
+	if known, there := stored.Find(state, c.kind, c.name); there {
+		c.warnings = append(c.warnings, reduction.LostLimits(*known.Settings.(*trust.Trust), *t)...)
+	}
 	_, builtIn := account.Lookup(c.name[0], c.name[1])
 	return &fsm.PutTrust{BuiltIn: builtIn, IssuerIf: fsm.Condition(issuer.ETag()), Trust: fsm.Trust{
 		Account: principal, Name: c.name.Last(), ID: rand.Text(),

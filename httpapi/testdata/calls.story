@@ -5,7 +5,7 @@ Content-Type: application/json
 {"mode":"observe","public":["/healthz"],"allow":{"read":{"accounts":["apps/*","billing/report"],"methods":["GET"]},"old":{"accounts":["shop/web"]}}}
 --- 200
 
-{"created":true}
+{"created":true,"warnings":["this service is only observed, so it is not protected: every request passes"]}
 
 === a call that a rule admits
 GET /_jeton/auth?service=shop/orders

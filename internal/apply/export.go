@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -60,6 +61,21 @@ func Export(actual client.Configuration, namespaces []string) ([]byte, error) {
 		}
 	}
 	return encode(file)
+}
+
+// CheckExport returns an error unless apply would read the exported file, and find nothing to change.
+func CheckExport(file []byte, actual client.Configuration) error {
+	const refused = "'jeton apply' would refuse this export: "
+	w, err := Read([]File{{Name: "export", Data: file}})
+	if problems, ok := errors.AsType[Problems](err); ok {
+		return errors.New(refused + problems[0].Text)
+	} else if err != nil {
+		return errors.New(refused + err.Error())
+	}
+	if steps := NewPlan(w, actual, false).Steps; len(steps) > 0 {
+		return fmt.Errorf("this export would change %s, which a file cannot describe exactly", steps[0].ID)
+	}
+	return nil
 }
 
 // ExportRecord returns a file with one record of a kind without a parent, after the lines of a comment.

@@ -14,7 +14,7 @@ const (
 	maxRepeated = 1_000_000 // values that aliases and merge keys stand for
 	maxRecords  = 200_000
 	maxProblems = 1000
-	maxName     = 300 // bytes of an account's name, which each of its trusts repeats
+	maxName     = 513 // bytes of an account's name, which each of its trusts repeats
 )
 
 var errTooLarge = errors.New("the files have more than 16 MiB together: apply them one namespace at a time")

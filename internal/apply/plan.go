@@ -11,6 +11,8 @@ import (
 
 	"jeton/client"
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
+	"jeton/security/service"
 )
 
 // Action is what a step does to its record.
@@ -58,9 +60,23 @@ func (s Step) enables() bool {
 	return s.Action == Update && s.Kind == Account && accessOf(s.Before).disabled() && !accessOf(s.After).disabled()
 }
 
-// observes reports whether a record is a service in mode observe.
-func observes(kind Kind, body json.RawMessage) bool {
-	return rowOf(kind) == resource.Services && decode(body)["mode"] == "observe"
+// serviceOf returns zero settings unless the record is a service.
+func serviceOf(kind Kind, body json.RawMessage) (s service.Service) {
+	if rowOf(kind) == resource.Services {
+		_ = json.Unmarshal(body, &s) // the reader or a node has written it
+	}
+	return s
+}
+
+// warnAboutUnchanged repeats the warnings about a service, because the cluster warns only about steps.
+func (p *Plan) warnAboutUnchanged(id ID, want wanted) {
+	s := serviceOf(id.Kind, want.stored)
+	if s.Mode == service.Observe {
+		p.warn(want.at, "%s is only observed, so it is not protected", id)
+	}
+	for _, warning := range servicelint.Warnings(s) {
+		p.warn(want.about(warning), "%s: %s", id, warning)
+	}
 }
 
 // takesAway reports whether an update disables an account, or removes one of its roles.
@@ -101,6 +117,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 			p.Steps = append(p.Steps, Step{Action: Create, ID: id, After: want.stored, Body: want.body})
 		case !same(id.Kind, have.Body, want.stored):
 			if p.keepUnknownFields(&want, have) && same(id.Kind, have.Body, want.stored) {
+				p.warnAboutUnchanged(id, want)
 				continue
 			}
 			s := Step{Action: Update, ID: id, Before: have.Body, After: want.stored, Body: want.body, ETag: have.ETag}
@@ -111,8 +128,8 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 				p.warn(want.at, "%s loses all roles, because a value is missing; if that is intended, write `roles: []`", id)
 			}
 			p.Steps = append(p.Steps, s)
-		case observes(id.Kind, have.Body): // the cluster warns only about the steps
-			p.warn(want.at, "%s is only observed, so it is not protected", id)
+		default:
+			p.warnAboutUnchanged(id, want)
 		}
 	}
 	for _, have := range actual.Records {

@@ -9,6 +9,8 @@ import (
 
 	"jeton/internal/resource"
 	"jeton/internal/safetext"
+	"jeton/internal/servicelint"
+	"jeton/security/service"
 )
 
 var signs = map[Action]string{Create: "+", Update: "~", Delete: "-"}
@@ -33,10 +35,12 @@ func (p *Plan) String() string {
 
 // consequence says which credentials stop working, or work again.
 func (s Step) consequence() string {
-	if observes(s.Kind, s.After) {
+	switch settings := serviceOf(s.Kind, s.After); {
+	case settings.Mode == service.Observe:
 		return " (only observed: NOT PROTECTED)"
-	}
-	if s.Action == Create {
+	case servicelint.Unprotected(settings):
+		return " (all paths are public: NOT PROTECTED)"
+	case s.Action == Create:
 		return ""
 	}
 	before, after := essence(s.Kind, s.Before), essence(s.Kind, s.After)

@@ -133,7 +133,7 @@ func (r *reader) document(n *yaml.Node) (content bool) {
 		kind := kindIn(key.Value)
 		if !slices.Contains(sections(), key.Value) {
 			if !strings.HasPrefix(key.Value, "x-") { // a place for anchors, as in Docker Compose
-				r.unknown(key, sections())
+				r.unknown(key, section, sections())
 			}
 			continue
 		}
@@ -212,7 +212,7 @@ func (r *reader) body(id ID, w *wanted) {
 				r.record(ID{kindIn(key.Value), id.Name + "/" + r.word("a name", name)}, name, child)
 			}
 		default:
-			r.unknown(key, keysOf(id.Kind))
+			r.unknown(key, value, keysOf(id.Kind))
 		}
 	}
 	w.body = json.RawMessage(compact(body))
@@ -256,7 +256,7 @@ func (r *reader) roleError(e *rolefile.Error, n *yaml.Node) {
 	text := e.Err.Error()
 	line := lineAbout(text, n, e.Line)
 	if match := unexpectedField.FindStringSubmatch(text); match != nil && roleKeys[match[2]] != nil {
-		r.unknown(&yaml.Node{Value: match[1], Line: line}, roleKeys[match[2]])
+		r.unknown(&yaml.Node{Value: match[1], Line: line}, nil, roleKeys[match[2]])
 	} else if errors.Is(e, rolefile.ErrReserved) {
 		r.failAt(e.Line, "it is built in and cannot be changed: choose another name")
 	} else {
@@ -264,7 +264,8 @@ func (r *reader) roleError(e *rolefile.Error, n *yaml.Node) {
 	}
 }
 
-var bracketed = regexp.MustCompile(`\[([^\[\]]+)\]`)
+// bracketed allows one level of brackets inside, as in the path [/orders/[0-9]+].
+var bracketed = regexp.MustCompile(`\[((?:[^\[\]]|\[[^\[\]]*\])+)\]`)
 
 // lineAbout returns the line of the first key or value that a message of the API names in
 // brackets, or otherwise if it names none.

@@ -2,16 +2,14 @@ package apply
 
 import (
 	"encoding/json"
-	"fmt"
 	"iter"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/levenshtein"
+	"jeton/internal/localfile"
 	"jeton/internal/resource"
-	"jeton/internal/safetext"
 	"jeton/internal/yamltext"
 )
 
@@ -113,7 +111,7 @@ func (r *reader) names(name string, n *yaml.Node) any {
 	switch {
 	case yamltext.IsNull(n):
 	case n.Kind == yaml.MappingNode, n.Kind == yaml.ScalarNode && (strings.Contains(n.Value, ",") || strings.HasPrefix(n.Value, "-")):
-		r.fail(n, "%s must be a list, such as [read, write]", name)
+		r.notAList(name, n)
 		return nil
 	case n.Kind == yaml.ScalarNode:
 		items = []*yaml.Node{n}
@@ -151,7 +149,7 @@ func (r *reader) rules(f resource.Field, n *yaml.Node) map[string]object {
 			if _, known := resource.Lookup(f.Fields, key.Value); known {
 				rule[key.Value] = r.names(key.Value, list) // the cluster refuses an empty list
 			} else {
-				r.unknown(key, resource.Keys(f.Fields))
+				r.unknown(key, list, resource.Keys(f.Fields))
 			}
 		}
 		rules[r.word("the name of a rule", name)] = rule
@@ -173,8 +171,8 @@ func (r *reader) claims(name string, n *yaml.Node) any {
 
 // keySet reads a JWKS, written as YAML or as a string of JSON.
 func (r *reader) keySet(name string, n *yaml.Node) any {
-	if n.Kind == yaml.ScalarNode && json.Valid([]byte(n.Value)) {
-		return json.RawMessage(n.Value)
+	if text := localfile.Text(n.Value); n.Kind == yaml.ScalarNode && json.Valid([]byte(text)) {
+		return json.RawMessage(text)
 	}
 	if n.Kind != yaml.MappingNode {
 		r.fail(n, `%s must be a key set, such as {"keys": [...]}`, name)
@@ -205,18 +203,3 @@ func (r *reader) tree(name string, n *yaml.Node, depth int) any {
 	}
 	return r.word(name, n)
 }
-
-// unknown reports a key that is not among the known ones.
-func (r *reader) unknown(key *yaml.Node, known []string) {
-	advice := "the keys here are " + strings.Join(known, ", ")
-	if near := levenshtein.Nearest(key.Value, known, min(len(key.Value)/3+1, 3)); near != "" {
-		advice = fmt.Sprintf("did you mean %q?", near)
-	}
-	if slices.Contains([]string{"token", "tokens", "password", "secret"}, key.Value) {
-		advice = "these files hold no secrets: add a trust, or run `jeton token create`"
-	}
-	r.fail(key, "unknown key %s; %s", quote(key.Value), advice)
-}
-
-// quote returns a word of the input for a message.
-func quote(word string) string { return fmt.Sprintf("%.100q", safetext.Redact(word)) }

@@ -45,13 +45,13 @@ var rules = []rule{
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/wildcard"),
 	commands("guard", "internal/connlimit"),
-	commands("record", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("server", "node", "node/settings", "security/token"),
 	commands("status", "internal/cli/record", "internal/cli/tokens"),
 	commands("tokens", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -73,7 +73,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
+		ours: []string{"internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -81,7 +81,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/budget", "security/service", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
+		ours:    []string{"internal/servicelint", "internal/budget", "security/service", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -158,7 +158,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/reduction",
-		ours: []string{"internal/wildcard", "security/workload"},
+		ours: []string{"security/trust", "internal/wildcard", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/keyimport",
@@ -240,7 +240,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/apply",
-		ours:    []string{"client", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		ours:    []string{"internal/servicelint", "internal/spelling", "security/service", "client", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -249,7 +249,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security/service",
-		ours:    []string{"security/account", "security/token", "internal/headers", "internal/wildcard"},
+		ours:    []string{"internal/spelling", "security/account", "security/token", "internal/headers", "internal/wildcard"},
 		foreign: []string{"golang.org/x/text/unicode/norm"},
 	},
 	{
@@ -323,6 +323,13 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/levenshtein",
+	},
+	{
+		pkg: "internal/spelling",
+	},
+	{
+		pkg:  "internal/servicelint",
+		ours: []string{"internal/spelling", "security/service"},
 	},
 	{
 		pkg: "internal/logthrottle",

@@ -99,7 +99,9 @@ func (e *explainedError) Unwrap() error { return e.cause }
 func (at Place) refusal(e *jetonclient.Error) error {
 	reason, location := Visible(e.Reason), e.Response.Header.Get("Location")
 	invalid, isInvalid := strings.CutPrefix(reason, "Validation Failed: 1: ")
-	switch {
+	switch advice := at.tooOld(e); {
+	case advice != "":
+		reason = advice
 	case e.Type == "response_too_large":
 		return errors.New(reason)
 	case e.Status/100 == 2:

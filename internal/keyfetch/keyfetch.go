@@ -58,7 +58,7 @@ func New(configDir string) *Fetcher {
 	return f
 }
 
-// Fetch returns the issuer's key set as it was served.
+// Fetch returns the issuer's key set as it was served, in UTF-8.
 func (f *Fetcher) Fetch(ctx context.Context, issuer trust.Issuer) ([]byte, error) {
 	if issuer.InCluster() {
 		return f.fetchInCluster(ctx, issuer)
@@ -201,6 +201,10 @@ func (s *session) send(req *http.Request) ([]byte, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
 	if len(body) > maxBody {
 		return nil, fmt.Errorf("the response is larger than %d bytes", maxBody)
+	}
+	// Windows servers and tools write a byte order mark, or UTF-16. The JSON parser judges anything else.
+	if text, undecodable := localfile.Decode(body); undecodable == nil {
+		body = []byte(text)
 	}
 	return body, err
 }

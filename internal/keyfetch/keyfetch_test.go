@@ -261,3 +261,15 @@ func TestAProxyIsUsedAfterTheSameChecks(t *testing.T) {
 	issuer.AllowPrivate = true
 	n.expect(t, issuer, "")
 }
+
+func TestDocumentsMayHaveAByteOrderMark(t *testing.T) {
+	for _, encode := range []func(string) string{
+		func(text string) string { return "\ufeff" + text },
+		func(text string) string { return "\xff\xfe" + strings.Join(strings.Split(text, ""), "\x00") + "\x00" }, // UTF-16
+	} {
+		n := newNetwork(t)
+		n.serve(trust.DiscoveryPath, encode(fmt.Sprintf(`{"issuer":%q,"jwks_uri":%q}`, issuerURL, issuerURL+"/marked")))
+		n.serve("/marked", encode(keySet))
+		n.expect(t, n.issuer(), "")
+	}
+}

@@ -4,19 +4,21 @@ package levenshtein
 import "strings"
 
 // Nearest returns the first of the candidates that differ least from word, apart from letter case. It
-// returns "" if all of them need more than maxEdits.
+// returns "" if all of them need more than maxEdits, and never one that the word Opposes.
 func Nearest(word string, candidates []string, maxEdits int) (nearest string) {
-	word = fold(word)
+	folded := fold(word)
 	for _, candidate := range candidates {
-		if d := Distance(word, fold(candidate)); d <= maxEdits {
+		if d := Distance(folded, fold(candidate)); d <= maxEdits && !Opposes(word, candidate) {
 			nearest, maxEdits = candidate, d-1
 		}
 	}
 	return nearest
 }
 
-// fold shortens a word, because the cost of a comparison is the product of the lengths.
-func fold(word string) string { return strings.ToLower(word[:min(len(word), 100)]) }
+// maxCompared shortens words, because the cost of a comparison is the product of their lengths.
+const maxCompared = 100
+
+func fold(word string) string { return strings.ToLower(word[:min(len(word), maxCompared)]) }
 
 // Meant returns the setting that name is a misspelling or the end of, or "" if there is none. A looser
 // match would mislead, because unrelated settings share long prefixes.

@@ -41,7 +41,7 @@ func parseText(text string, several bool) ([]*yaml.Node, error) {
 		return parseNonUTF8(text, several)
 	}
 	if at := longTagPrefix.FindStringIndex(text); at != nil { // the library copies it into every tagged value
-		return nil, &SyntaxError{strings.Count(text[:at[0]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
+		return nil, &SyntaxError{strings.Count(text[:at[1]], "\n") + 1, "has a %TAG directive that is too long: remove it"}
 	}
 	if json.Valid([]byte(text)) {
 		text = fromJSON(text)
@@ -85,11 +85,12 @@ func IsNull(n *yaml.Node) bool { return n.Kind == yaml.ScalarNode && n.ShortTag(
 
 var (
 	tabsBeforeNothing = regexp.MustCompile(`(?m)^ *\t[ \t]*(#|$)`)
-	longTagPrefix     = regexp.MustCompile(`%TAG[ \t]+\S+[ \t]+\S{64}`)
+	longTagPrefix     = regexp.MustCompile(`(^|[\n\r\x{85}\x{2028}\x{2029}\x{FEFF}])%TAG[ \t]+\S+[ \t]+\S{64}`)
 	tabIndent         = regexp.MustCompile(`(?m)^ *\t`)
 	indentAndKey      = regexp.MustCompile(`(?m)^[ \x{A0}]*(-[ \x{A0}]+)?([\w.-]+:[ \x{A0}]+)?`)
 	markdownFence     = regexp.MustCompile("(?m)^```")
 	flowPlaceholder   = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *\$\{`)
+	flowVariable      = regexp.MustCompile(`(?m)^[^#\n]*[\[,] *[\w^/][^\s,"'\]]*[{\[]`)
 	leadingStar       = regexp.MustCompile(`(?m)^[^#\n]*([\[,] *|[:-] +)\*([^\w-]|$)`)
 	libraryError      = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(.*)`)
 )
@@ -126,6 +127,7 @@ func explain(text string, err error) *SyntaxError {
 		{markdownFence, []string{"cannot start any token"}, "is a Markdown code fence, which is not part of the YAML: remove it"},
 		{leadingStar, []string{"expected alphabetic or numeric"}, unquotedStar},
 		{flowPlaceholder, []string{"expected ','"}, `has a placeholder between [ and ]: put it in quotes, as in ["${NAME}"]`},
+		{flowVariable, []string{"expected ','"}, "has { or [ inside a value of a list: write * for a part that varies, as in [/orders/*], or put the value in quotes"},
 	} {
 		for _, symptom := range cause.symptoms {
 			if !strings.Contains(reason, symptom) {

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/internal/headers"
+	"jeton/internal/spelling"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -49,7 +50,7 @@ func (s Service) CheckForm(string) (faults []string) {
 		faults = append(faults, "[upstream] must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
 	}
 	faults = append(faults, s.checkCredential()...)
-	faults = append(faults, checkValues("[public]", s.Public, checkPath)...)
+	faults = append(faults, checkValues("[public]", s.Public, checkPath, spelling.Path)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
 		faults = append(faults, s.Allow[name].check(name)...)
 	}
@@ -79,15 +80,18 @@ func (r Rule) check(name string) (faults []string) {
 		faults = append(faults, "the rule ["+name+"] must name [accounts] or [roles]; write */* for every account")
 	}
 	for _, list := range []struct {
-		key    string
-		values []string
-		check  func(string) string
-	}{{"accounts", r.Accounts, checkAccount}, {"roles", r.Roles, checkRole}, {"methods", r.Methods, checkMethod}, {"paths", r.Paths, checkPath}} {
+		key           string
+		values        []string
+		check, advise func(string) string
+	}{
+		{"accounts", r.Accounts, checkAccount, spelling.Account}, {"roles", r.Roles, checkRole, spelling.Role},
+		{"methods", r.Methods, checkMethod, spelling.Method}, {"paths", r.Paths, checkPath, spelling.Path},
+	} {
 		where := "the rule [" + name + "]: [" + list.key + "]"
 		if list.values != nil && len(list.values) == 0 {
-			faults = append(faults, where+" is empty, so the rule would admit nobody; add a value, or remove the key or the rule")
+			faults = append(faults, where+" is empty, so the rule would admit nobody; add a value, or remove the rule")
 		}
-		faults = append(faults, checkValues(where, list.values, list.check)...)
+		faults = append(faults, checkValues(where, list.values, list.check, list.advise)...)
 	}
 	return faults
 }
@@ -105,14 +109,23 @@ func NewRuleName[R any](account string, taken map[string]R) string {
 }
 
 // checkValues reports the first invalid value. check returns what a value must be, or "".
-func checkValues(where string, values []string, check func(string) string) []string {
+func checkValues(where string, values []string, check, advise func(string) string) []string {
 	for _, value := range values {
 		if len(value) > maxValue {
 			return []string{fmt.Sprintf("%s has a value of more than %d bytes", where, maxValue)}
 		}
-		if must := check(value); must != "" {
-			return []string{fmt.Sprintf("%s has [%.100s], but each value must %s", where, token.Redact(value), must)}
+		must := check(value)
+		if must == "" {
+			continue
 		}
+		value = token.Redact(value)
+		switch advice := advise(value); {
+		case advice == spelling.NoNegations: // correcting only the form would grant what was meant to be forbidden
+			return []string{fmt.Sprintf("%s has [%.100s], but %s", where, value, advice)}
+		case advice != "":
+			must += "; " + advice
+		}
+		return []string{fmt.Sprintf("%s has [%.100s], but each value must %s", where, value, must)}
 	}
 	return nil
 }
@@ -138,7 +151,7 @@ func checkRole(name string) string {
 
 func checkMethod(method string) string {
 	if !methodPattern.MatchString(method) {
-		return "be an HTTP method in capitals, such as GET; leave the key out for all methods"
+		return "be an HTTP method in capitals, such as GET"
 	}
 	return ""
 }

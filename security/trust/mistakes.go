@@ -44,7 +44,7 @@ var shapes = map[string][]shape{
 // mistakes returns a warning for each condition that the platform's JWTs are unlikely to meet.
 func mistakes(preset string, claims map[string]string) (warnings []string) {
 	for _, s := range shapes[preset] {
-		if value, ok := claims[s.claim]; ok && !s.fits(value) {
+		if value, ok := claims[s.claim]; ok && !s.fits(value) && !negated.MatchString(value) {
 			warnings = append(warnings, fmt.Sprintf("probably no JWT has this value of [%s]: %s", s.claim, s.advice))
 		}
 	}
@@ -61,9 +61,15 @@ var leftover = regexp.MustCompile(strings.Join([]string{
 	`refs/(heads|tags)/$|^(repo|project_path):/|^system:serviceaccount:([^:]*:$|:)`, // an empty variable
 }, "|"))
 
-// leftovers returns a warning for each condition that a template seems to have spoiled.
+// negated matches a value that tries to exclude something.
+var negated = regexp.MustCompile(`^(!|not )`)
+
+// leftovers returns a warning for each condition that is negated, or that a template seems to have spoiled.
 func leftovers(claims map[string]string) (warnings []string) {
 	for _, name := range slices.Sorted(maps.Keys(claims)) {
+		if negated.MatchString(claims[name]) || strings.HasSuffix(name, "!") {
+			warnings = append(warnings, fmt.Sprintf("probably no JWT matches [%s]: trusts have no negations, so name only what is allowed", name))
+		}
 		if leftover.MatchString(claims[name]) || leftover.MatchString(name) {
 			warnings = append(warnings, fmt.Sprintf("[%s] looks like the leftover of a template, so probably no JWT matches: set the template's variable, and quote long numbers", name))
 		}

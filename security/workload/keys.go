@@ -116,6 +116,9 @@ func ParseKey(jwk []byte) (Key, error) {
 	if err != nil {
 		return Key{}, err
 	}
+	if parsed.Algorithm == string(fullySpecifiedEdDSA) {
+		parsed.Algorithm = string(jose.EdDSA) // members of earlier releases can read this name
+	}
 	if alg := jose.SignatureAlgorithm(parsed.Algorithm); alg != "" {
 		if !slices.Contains(algorithms, alg) {
 			return Key{}, fmt.Errorf("its alg [%s] is not a signature algorithm for this key", Excerpt(parsed.Algorithm))
@@ -134,10 +137,24 @@ func ParseKey(jwk []byte) (Key, error) {
 	return Key{parsed.KeyID, base64.RawURLEncoding.EncodeToString(thumbprint), canonical, parsed.Key, algorithms}, nil
 }
 
+// fullySpecifiedEdDSA is the name that RFC 9864 gives to EdDSA with an Ed25519 key. go-jose does not know it.
+const fullySpecifiedEdDSA jose.SignatureAlgorithm = "Ed25519"
+
+// ed25519Verifier verifies signatures under both names.
+type ed25519Verifier ed25519.PublicKey
+
+// VerifyPayload implements jose.OpaqueVerifier. Header.Selects has checked the algorithm.
+func (key ed25519Verifier) VerifyPayload(payload, signature []byte, _ jose.SignatureAlgorithm) error {
+	if !ed25519.Verify(ed25519.PublicKey(key), payload, signature) {
+		return jose.ErrCryptoFailure
+	}
+	return nil
+}
+
 var (
 	rsaAlgorithms = []jose.SignatureAlgorithm{jose.RS256, jose.RS384, jose.RS512, jose.PS256, jose.PS384, jose.PS512}
 	// algorithms has neither none nor HMAC, for which a public key would serve as the secret.
-	algorithms = append(slices.Clone(rsaAlgorithms), jose.ES256, jose.ES384, jose.ES512, jose.EdDSA)
+	algorithms = append(slices.Clone(rsaAlgorithms), jose.ES256, jose.ES384, jose.ES512, jose.EdDSA, fullySpecifiedEdDSA)
 )
 
 // Algorithms returns the names of the accepted signature algorithms.

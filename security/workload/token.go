@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"crypto/ed25519"
 	"crypto/sha256"
 	"encoding/base64"
 	"errors"
@@ -181,7 +182,11 @@ func (r *Registered) CheckAudience(audience string) error {
 // Selects reports whether the key may have signed the token. Several keys may have the same kid, and
 // a token or a key may have none.
 func (h Header) Selects(key Key) bool {
-	return (h.KeyID == "" || key.ID == "" || h.KeyID == key.ID) && slices.Contains(key.algorithms, jose.SignatureAlgorithm(h.Algorithm))
+	algorithm := jose.SignatureAlgorithm(h.Algorithm)
+	if algorithm == fullySpecifiedEdDSA {
+		algorithm = jose.EdDSA
+	}
+	return (h.KeyID == "" || key.ID == "" || h.KeyID == key.ID) && slices.Contains(key.algorithms, algorithm)
 }
 
 // Verify reports whether the key has signed the token.
@@ -189,7 +194,11 @@ func (s *Signed) Verify(key Key) bool {
 	if !s.Selects(key) {
 		return false
 	}
-	_, err := s.jws.Verify(key.public)
+	verifier := key.public
+	if public, ok := verifier.(ed25519.PublicKey); ok {
+		verifier = ed25519Verifier(public)
+	}
+	_, err := s.jws.Verify(verifier)
 	return err == nil
 }
 

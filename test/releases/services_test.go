@@ -104,6 +104,6 @@ func wantLevel4Commands(old string, n *node) {
 		{"service explain shop/orders --account billing/report --method GET --path /orders/7/invoice", "reports"},
 		{"service delete shop/new", "shop/new"},
 		{"apply -f services.yml", "declared/api"},
-		{"gateway nginx --services", "orders.example"},
+		{"gateway nginx --services shop/orders", "orders.example"},
 	})
 }

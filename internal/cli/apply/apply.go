@@ -74,11 +74,17 @@ deleted without --prune. Roles and issuers are never deleted.`,
 	return cmd
 }
 
-func runApply(ctx context.Context, p *cli.Program, c *cli.Client, o applyOptions) error {
-	if debug.SetMemoryLimit(-1) == math.MaxInt64 { // GOMEMLIMIT is not set
+// limitMemory sets applyMemory, unless GOMEMLIMIT is set.
+func limitMemory() (restore func()) {
+	previous := debug.SetMemoryLimit(-1)
+	if previous == math.MaxInt64 {
 		debug.SetMemoryLimit(applyMemory)
-		defer debug.SetMemoryLimit(math.MaxInt64)
 	}
+	return func() { debug.SetMemoryLimit(previous) }
+}
+
+func runApply(ctx context.Context, p *cli.Program, c *cli.Client, o applyOptions) error {
+	defer limitMemory()()
 	cluster := newConfigAPI(c)
 	plan, err := makePlan(ctx, p, cluster, o)
 	if err != nil {
@@ -182,9 +188,11 @@ and services.
 
 The file holds no token, password or user, so it is not a backup: see 'jeton backup save'.`,
 	}
+	force := cmd.Flags().Bool("force", false, "print the file even if 'jeton apply' would refuse it, for example because it is too large")
 	cli.OutputFlag(cmd.Flags(), "yaml")
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, namespaces []string) error {
+		defer limitMemory()()
 		actual, err := newConfigAPI(c).Config(ctx)
 		if err != nil {
 			return err
@@ -193,9 +201,15 @@ The file holds no token, password or user, so it is not a backup: see 'jeton bac
 			namespaces[i] = strings.TrimSuffix(namespace, "/*") // as in a delegation
 		}
 		file, err := apply.Export(actual, namespaces)
-		if err == nil {
-			_, err = p.Stdout.Write(file)
+		if err != nil {
+			return err
 		}
+		if !*force {
+			if err := apply.CheckExport(file, actual); err != nil {
+				return fmt.Errorf("%w\nExport fewer namespaces, upgrade jeton if the nodes are newer, or add --force to print the file anyway", err)
+			}
+		}
+		_, err = p.Stdout.Write(file)
 		return err
 	})
 	return cmd

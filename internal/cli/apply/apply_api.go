@@ -25,11 +25,7 @@ func newConfigAPI(c *cli.Client) configAPI {
 // Config implements apply.Cluster.
 func (a configAPI) Config(ctx context.Context) (jetonclient.Configuration, error) {
 	config, err := a.client.API.Configuration(cli.Streaming(ctx))
-	err = a.client.ExplainedStream(err, len(config.Records) > 0)
-	if cli.IsStatus(err, http.StatusBadRequest) {
-		err = fmt.Errorf("%w; if the node runs an earlier release, upgrade it", err)
-	}
-	return config, err
+	return config, a.client.ExplainedStream(err, len(config.Records) > 0)
 }
 
 // Check implements apply.Cluster.

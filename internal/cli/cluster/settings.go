@@ -48,6 +48,13 @@ func settingRows(settings map[string]json.RawMessage, source string) (rows [][]s
 	return rows
 }
 
+// weakSettings says what protection a value takes away.
+var weakSettings = map[string]string{
+	"auth.consistency=available":  "a node that is cut off may now accept a revoked credential, for up to auth.available.max_age",
+	"service_token.max_lifetime=": "without service_token.max_lifetime, new tokens need not expire",
+	"oauth.audiences=":            "without oauth.audiences, an access token is bound only if it is requested for the url of a service",
+}
+
 func settingsSetCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "set NAME=VALUE...",
@@ -76,6 +83,11 @@ The settings of one node are in its jeton.yml instead.`,
 		set, err := c.API.ChangeSettings(ctx, values)
 		if err != nil {
 			return c.Explained(err)
+		}
+		for _, name := range slices.Sorted(maps.Keys(values)) {
+			if lost := weakSettings[name+"="+values[name]]; lost != "" {
+				p.Notef("warning: %s", lost)
+			}
 		}
 		return p.Print(output, set, cli.Text("set "+cli.Visible(strings.Join(slices.Sorted(maps.Keys(values)), ", "))+"\n"))
 	})

@@ -35,7 +35,7 @@ func (g *group) create(special creation) *cobra.Command {
 	var given resource.Body
 	cmd := g.changing("create", "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
 		var resolved, stored resource.Body
-		result, err := Create(ctx, g.p, c, clientKind(g.kind), name, replace, func(current jetonclient.Fields) (_ json.Marshaler, err error) {
+		result, err := g.put(ctx, c, clientKind(g.kind), name, replace, func(current jetonclient.Fields) (_ json.Marshaler, err error) {
 			stored = resource.Body{}
 			maps.Copy(stored, current)
 			if special.before != nil {
@@ -113,6 +113,10 @@ func changed(kind *resource.Kind, settings, given resource.Body) jetonclient.Fie
 // Create creates a record or a role, or replaces it if replace is set, and says which it did.
 // settings is as for update.
 func Create(ctx context.Context, p *cli.Program, c *cli.Client, kind jetonclient.Kind, name string, replace bool, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
+	return (&group{p: p}).put(ctx, c, kind, name, replace, settings)
+}
+
+func (g *group) put(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name string, replace bool, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
 	put, err := update(ctx, c, kind, name, func(current jetonclient.Fields) (json.Marshaler, error) {
 		var lookup error
 		if current == nil {
@@ -126,9 +130,7 @@ func Create(ctx context.Context, p *cli.Program, c *cli.Client, kind jetonclient
 	if err != nil {
 		return "", err
 	}
-	for _, warning := range put.Warnings {
-		p.Notef("warning: %s", warning)
-	}
+	g.warn(put.Warnings)
 	return PutResult(put.Created, result)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -61,6 +62,9 @@ func (g *group) confirm(checked jetonclient.CheckedChange) error {
 
 func (g *group) warn(warnings []string) {
 	for _, warning := range warnings {
-		g.p.Notef("warning: %s", warning)
+		if !slices.Contains(g.warned, warning) {
+			g.warned = append(g.warned, warning)
+			g.p.Notef("warning: %s", warning)
+		}
 	}
 }

@@ -43,10 +43,11 @@ func plainCommand(g *group) *cobra.Command {
 
 // group builds the commands of one kind.
 type group struct {
-	p     *cli.Program
-	kind  *resource.Kind
-	flags cli.ClientFlags
-	yes   bool // see asking
+	p      *cli.Program
+	kind   *resource.Kind
+	flags  cli.ClientFlags
+	yes    bool     // see asking
+	warned []string // a change and its dry run have some of the same warnings
 }
 
 func (g *group) command(short, long string, commands ...*cobra.Command) *cobra.Command {

@@ -16,7 +16,10 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/levenshtein"
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
+	"jeton/internal/spelling"
 	"jeton/security/service"
 )
 
@@ -110,6 +113,9 @@ func (rules rulesFlag) Set(text string) error {
 	for _, condition := range strings.Fields(conditions) {
 		key, values, _ := strings.Cut(condition, "=")
 		if _, known := resource.Lookup(allow.Fields, key); !known {
+			if levenshtein.Negations(key) > 0 {
+				return errors.New(spelling.NoNegations)
+			}
 			return errors.New("each condition must begin with accounts=, roles=, methods= or paths=, and have no space")
 		}
 		resource.Set(rule, key, append(resource.Value[[]string](rule, key), strings.Split(values, ",")...))
@@ -135,7 +141,11 @@ func changeRules(settings resource.Body, added rulesFlag, removed []string) erro
 
 func serviceListCommand(g *group) *cobra.Command {
 	row := func(s shown[service.Service]) []string {
-		return []string{s.Name, s.value.Mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description}
+		mode := s.value.Mode
+		if mode != service.Observe && servicelint.Unprotected(s.value) {
+			mode += ",not-protected" // one word, for scripts that split the row
+		}
+		return []string{s.Name, mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description}
 	}
 	return listCommand(g, []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(shown[service.Service]) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{}, add)
@@ -149,10 +159,13 @@ func serviceShowCommand(g *group) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		g.warn(servicelint.Warnings(s.value))
 		return g.p.Print(output, s, func(w io.Writer) error {
 			lines := details{{"name", name}, {"mode", s.value.Mode}}
 			if s.value.Mode == service.Observe {
 				lines[1][1] += ": not protected, every request passes"
+			} else if path := servicelint.OpenPath(s.value); path != "" {
+				lines[1][1] += ": not protected, the public path " + path + " covers everything below it"
 			}
 			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).write(w), writeRules(w, s.value.Allow))
 		})

@@ -12,6 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/servicelint"
 	"jeton/security/service"
 )
 
@@ -22,11 +23,18 @@ func serviceCallersCommand(g *group) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		s, err := describe[service.Service](ctx, c, g.kind, name)
+		if err != nil {
+			return err
+		}
 		return g.p.Print(output, all, func(w io.Writer) error {
 			err := callsTable("CALLER", callerName, all.Callers).Write(w)
 			fmt.Fprintf(w, "\n%s\n", coverageText(all.Coverage))
 			if all.Mode == service.Observe {
 				fmt.Fprintln(w, "The service is only observed, so it is not protected: it also gets the calls that mode enforce would refuse.")
+			}
+			if servicelint.OpenPath(s.value) != "" {
+				fmt.Fprintln(w, "All paths are public, so the service is not protected, and its calls are not counted.")
 			}
 			if len(all.UnusedRules) > 0 {
 				fmt.Fprintf(w, "Unused rules: %s\n", cli.Visible(strings.Join(all.UnusedRules, ", ")))

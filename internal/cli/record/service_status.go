@@ -8,23 +8,29 @@ import (
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
 	"jeton/security/service"
 )
 
 // ServiceStatus returns what needs attention among the services.
 func ServiceStatus(ctx context.Context, c *cli.Client) (attention []string) {
-	var observed []string
+	var observed, open []string
 	enforced := map[string]service.Service{}
 	err := each(ctx, c, resource.Services, jetonclient.Filter{}, func(s shown[service.Service]) error {
 		if s.value.Mode == service.Observe {
 			observed = append(observed, s.Name)
-		} else {
-			enforced[s.Name] = s.value
+			return nil
+		}
+		if enforced[s.Name] = s.value; servicelint.Unprotected(s.value) {
+			open = append(open, s.Name)
 		}
 		return nil
 	})
 	if observed != nil {
 		attention = append(attention, "services that are only observed, and so not protected: "+someOf(observed))
+	}
+	if open != nil {
+		attention = append(attention, "services whose paths are all public, and so not protected: "+someOf(open))
 	}
 	if err == nil && len(enforced) > 0 {
 		var refusing []string

@@ -15,6 +15,7 @@ import (
 	"jeton/internal/apply"
 	"jeton/internal/cli"
 	"jeton/internal/resource"
+	"jeton/internal/servicelint"
 	"jeton/security/service"
 )
 
@@ -35,6 +36,9 @@ func serviceSuggestCommand(g *group) *cobra.Command {
 			return fmt.Errorf("cannot read what the node says about %s: %w", cli.Visible(name), err)
 		}
 		rules, notes := suggest(service.Compile(present), resource.Value[map[string]resource.Body](body, "allow"), callers)
+		if warning := servicelint.OpenWarning(present); warning != "" {
+			notes = append(notes, "Even with this file, "+warning+".")
+		}
 		resource.Set(body, "mode", service.Enforce)
 		resource.Set(body, "allow", rules)
 		for _, note := range notes {

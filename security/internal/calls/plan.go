@@ -33,9 +33,6 @@ func (i *Impact) addLoss(warning string) {
 // after is nil for a deletion.
 func (r Report) ServiceChange(name string, before, after *service.Policy, accounts func(name string) Account) (impact Impact) {
 	next := cmp.Or(after, &service.Policy{}).Service
-	if next.Mode == service.Observe {
-		impact.Warnings = append(impact.Warnings, "this service is only observed, so it is not protected: every request passes")
-	}
 	record, exists := r.State.Record(fsm.ServiceKind, name)
 	if before == nil || !exists {
 		return impact

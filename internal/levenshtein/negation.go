@@ -1,0 +1,29 @@
+package levenshtein
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+var (
+	// wordIn splits names such as notPaths, NOT_PATHS and shop-no-admin.
+	wordIn = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+|[!~≠¬]|^[-^]`)
+	// negation also matches a prefix without a separator, as in notpaths.
+	negation  = regexp.MustCompile(`^([-^!~≠¬]|no|un|never|den[yi]|disa|distrust|exc[el]|without|forbid|block|blacklist|reject|refuse|ignore|skip)|not$`)
+	lookAlike = []string{"node", "nodes", "note", "notes"}
+)
+
+// Negations counts the parts of a name that negate or deny, such as the "not" of notPaths.
+func Negations(name string) (n int) {
+	for _, word := range wordIn.FindAllString(name[:min(len(name), maxCompared)], -1) {
+		if word = strings.ToLower(word); negation.MatchString(word) && !slices.Contains(lookAlike, word) {
+			n++
+		}
+	}
+	return n
+}
+
+// Opposes reports whether a word may mean the opposite of a similar one. Suggesting that one would
+// grant what the user meant to forbid.
+func Opposes(word, similar string) bool { return Negations(word) > Negations(similar) }

@@ -1,0 +1,99 @@
+package servicelint
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"jeton/security/service"
+)
+
+// Change returns all warnings about storing a service. before is nil for a new one.
+func Change(before *service.Service, after service.Service) (warnings []string) {
+	if after.Mode == service.Observe {
+		warnings = append(warnings, "this service is only observed, so it is not protected: every request passes")
+	}
+	warnings = append(warnings, Warnings(after)...)
+	if before == nil {
+		return warnings
+	}
+	return append(warnings, limited(slices.Concat(weakerKeys(*before, after), newlyPublic(*before, after), widerRules(*before, after)))...)
+}
+
+// weakerKeys compares the keys that hold one value.
+func weakerKeys(before, after service.Service) (warnings []string) {
+	losesTLS := func(was, is string) bool {
+		return strings.HasPrefix(service.NormalURL(was), "https:") && strings.HasPrefix(service.NormalURL(is), "http:")
+	}
+	for _, change := range []struct {
+		made    bool
+		warning string
+	}{
+		{before.URL != "" && after.URL == "", "without [url], tokens are no longer bound to this service, so it could use its callers' tokens elsewhere"},
+		{losesTLS(before.URL, after.URL), "[url] no longer has TLS, so callers send their credentials in plain text"},
+		{losesTLS(before.Upstream, after.Upstream), "[upstream] no longer has TLS, so requests reach the service in plain text"},
+		{!before.ForwardKeys && after.ForwardKeys, "with [forward_keys], the service gets its callers' imported keys, and could use them elsewhere"},
+		{!before.CORSPreflight && after.CORSPreflight, "with [cors_preflight], anybody's preflight requests reach every path of the service"},
+		{before.TokenHeader == "" && after.TokenHeader != "", "with [token_header], Authorization reaches the service unchecked, even if it holds a token of Jeton"},
+	} {
+		if change.made {
+			warnings = append(warnings, change.warning)
+		}
+	}
+	return warnings
+}
+
+func newlyPublic(before, after service.Service) (warnings []string) {
+	if OpenPath(after) != "" { // Warnings says more
+		return nil
+	}
+	public, texts := parsed(before.Public), slices.Sorted(slices.Values(before.Public))
+	for i, path := range parsed(after.Public) {
+		if _, same := slices.BinarySearch(texts, after.Public[i]); !same && !public.cover(path) {
+			warnings = append(warnings, "the path "+shown(after.Public[i])+" becomes public: anybody can call it and everything below it, with any method")
+		}
+	}
+	return warnings
+}
+
+// widerRules names the limits that a rule loses, as when a line of its file is missing. A further
+// account, method or path is an ordinary grant.
+func widerRules(before, after service.Service) (warnings []string) {
+	for _, name := range slices.Sorted(maps.Keys(after.Allow)) {
+		was, existed := before.Allow[name]
+		is := after.Allow[name]
+		if admitsAll(is) && !admitsAll(was) {
+			warnings = append(warnings, "the rule "+shown(name)+" now admits every account of every team")
+			continue
+		}
+		had, has := limitsOf(was), limitsOf(is)
+		for _, key := range had {
+			if existed && !slices.Contains(has, key) {
+				warnings = append(warnings, "the rule "+shown(name)+" is no longer limited by ["+key+"]")
+			}
+		}
+	}
+	return warnings
+}
+
+// limitsOf returns the keys of a rule that keep some requests out.
+func limitsOf(r service.Rule) (keys []string) {
+	onlyStars := func(pattern string) bool { return strings.Trim(pattern, "/*") == "" }
+	if r.Accounts != nil && !slices.ContainsFunc(r.Accounts, onlyStars) {
+		keys = append(keys, "accounts")
+	}
+	if r.Roles != nil {
+		keys = append(keys, "roles")
+	}
+	if r.Methods != nil {
+		keys = append(keys, "methods")
+	}
+	if r.Paths != nil && !slices.ContainsFunc(r.Paths, onlyStars) {
+		keys = append(keys, "paths")
+	}
+	return keys
+}
+
+func admitsAll(r service.Rule) bool {
+	return r.Accounts != nil && r.Roles == nil && !slices.Contains(limitsOf(r), "accounts")
+}

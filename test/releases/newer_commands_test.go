@@ -1,0 +1,33 @@
+package releases
+
+import (
+	"strings"
+	"testing"
+)
+
+// wantUpgradeAdvice runs today's commands against a node of an earlier release, which lacks what they need.
+func wantUpgradeAdvice(t *testing.T, commit string, lines ...string) {
+	t.Helper()
+	n, next := newNode(t, "node0"), current(t)
+	n.start(release(t, commit), "--bootstrap")
+	n.command(next, "account", "create", "shop/web")
+	n.write("services.yml", "services: {shop/orders: {token_header: X-API-Key}}\n")
+	n.write("keys.csv", "account,name,key\nshop/web,old,legacy_3f9a1c7e5b2d48a6c0e1\n")
+	n.write("key", "legacy_3f9a1c7e5b2d48a6c0e1\n")
+	for _, line := range lines {
+		if _, stderr, err := n.tryCommand(next, strings.Fields(line)...); err == nil || !strings.Contains(stderr, "upgrade") || strings.Contains(stderr, "no handler") {
+			t.Errorf("jeton %s at %s: %v\n%s", line, commit, err, stderr)
+		}
+	}
+}
+
+func TestANewCommandAsksForAnUpgradeOfTheLatestRelease(t *testing.T) {
+	wantUpgradeAdvice(t, latestRelease, "service create shop/orders --token-header X-API-Key", "apply -f services.yml")
+}
+
+func TestNewCommandsAskForAnUpgradeOfOlderReleases(t *testing.T) {
+	wantUpgradeAdvice(t, thirdRelease, "service list", "service create shop/orders", "service show shop/orders", "service delete shop/orders",
+		"service callers shop/orders", "service suggest shop/orders", "service explain shop/orders", "gateway nginx --services */*", "apply -f services.yml")
+	wantUpgradeAdvice(t, secondRelease, "issuer list", "trust list", "trust show shop/web main", "export", "audit", "token import keys.csv",
+		"token list --imported", "token revoke --value-file key", "token create shop/web narrow --role viewer")
+}
