@@ -168,6 +168,15 @@ func (s *State) WasImported(sum KeySum) bool {
 	return there
 }
 
+// ImportedInto returns the account into which the key was last imported. It returns "" if the key
+// had ended before the cluster reached BudgetLevel.
+func (s *State) ImportedInto(sum KeySum) (account string) {
+	if receipt, there := s.UsedJWT(receiptOf(sum)); there {
+		return receipt.Account
+	}
+	return ""
+}
+
 // CheckImport returns what importing the token would do: OK; Unchanged if the token of that name
 // has the key, also as its previous secret; Exists if it has a different one; KeyTaken if a token
 // with a different name has the key; Incomplete if the token has no ImportedHash.

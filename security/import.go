@@ -93,8 +93,11 @@ func (s *Service) importSteps(state *fsm.State, who Identity, planned *fsm.Impor
 
 // planImport checks every key, and returns the command for those that are new.
 func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity, r keyfile.Request) (*fsm.ImportServiceTokens, keyfile.Result) {
+	now := who.reloadedIn(state)
 	return keyimport.Plan(state, r, s.now(), func(k keyfile.Key) (fsm.ServiceToken, fsm.KeySum, error) {
 		return s.tokenOfKey(ctx, state, who, k)
+	}, func(previous string) bool {
+		return now.May(account.ActionImportTokens) || previous != "" && now.MayOn(account.ActionImportTokens, previous)
 	})
 }
 

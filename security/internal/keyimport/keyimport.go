@@ -13,8 +13,9 @@ import (
 )
 
 // Plan checks every key, and returns the command for those that are new. tokenOfKey returns the record
-// for a key, or the reason why the caller may not import it.
-func Plan(state *fsm.State, r keyfile.Request, now time.Time, tokenOfKey func(keyfile.Key) (fsm.ServiceToken, fsm.KeySum, error)) (c *fsm.ImportServiceTokens, result keyfile.Result) {
+// for a key, or the reason why the caller may not import it. mayRevive reports whether the caller may
+// bring back a key that ended in the account, which is "" if the state does not know it.
+func Plan(state *fsm.State, r keyfile.Request, now time.Time, tokenOfKey func(keyfile.Key) (fsm.ServiceToken, fsm.KeySum, error), mayRevive func(account string) bool) (c *fsm.ImportServiceTokens, result keyfile.Result) {
 	c = &fsm.ImportServiceTokens{Receipts: true, Revive: r.Revive}
 	names, sums := map[string]bool{}, map[fsm.KeySum]bool{}
 	for i, k := range r.Keys {
@@ -35,6 +36,8 @@ func Plan(state *fsm.State, r keyfile.Request, now time.Time, tokenOfKey func(ke
 				err = errors.New("the account already has a different token with this name: choose another name")
 			case code == fsm.KeyTaken: // that token may be another team's, so it is not named
 				err = errors.New("the key cannot be imported under this name: if it already belongs to one of your tokens, `jeton token inspect --value-file` shows which")
+			case state.WasImported(sum) && !mayRevive(state.ImportedInto(sum)): // its holders would act as the new account
+				err = errors.New("only an administrator can revive this key, because it is not known to have been in one of your accounts")
 			default:
 				t.Expires, err = lifetime.ImportedExpiry(state, t.Created, k.Expires)
 				c.Tokens, c.UserManaged = append(c.Tokens, t), append(c.UserManaged, t.Account)
