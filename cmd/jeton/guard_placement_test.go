@@ -169,6 +169,10 @@ func TestTheLogsOfAGuardHaveNoCredentialThatIsInAPath(t *testing.T) {
 			_ = w.Close()
 		})
 	}
+
+	s.jeton("service", "create", "shop/orders", "--replace", "--token-header", "X-Shop-Key")
+	g.dial().ask(t, "GET /k/"+key, "of-an-end-user", "X-Shop-Key: "+key+"\n")
+	awaitInFile(t, file, `/k/[redacted]"`)
 }
 
 func TestAGuardReadsATokenFileAsOtherCommandsDo(t *testing.T) {

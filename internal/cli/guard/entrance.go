@@ -19,17 +19,17 @@ const statusHungUp = 499
 // entrance is the handler in front of the Guard. It limits strangers, finds out where a request comes from,
 // and writes the access log.
 type entrance struct {
-	guard              http.Handler
+	guard              *client.Guard
 	trusted            cli.TrustedProxies
-	undecided, unnamed *connlimit.Limiter                 // of HTTP/2 requests: before the decision, and passed on without a caller
-	accessLog          *accessLog                         // nil without --access-log
-	service            atomic.Pointer[client.GuardStatus] // for what it says about the service's record
-	active             atomic.Int64                       // requests that have not been answered and logged
+	undecided, unnamed *connlimit.Limiter     // of HTTP/2 requests: before the decision, and passed on without a caller
+	accessLog          *accessLog             // nil without --access-log
+	serviceURL         atomic.Pointer[string] // of the service's record
+	active             atomic.Int64           // requests that have not been answered and logged
 }
 
-func newEntrance(guard http.Handler, trusted cli.TrustedProxies, log *accessLog) *entrance {
+func newEntrance(guard *client.Guard, trusted cli.TrustedProxies, log *accessLog) *entrance {
 	e := &entrance{guard: guard, trusted: trusted, undecided: connlimit.New(maxUndecided), unnamed: connlimit.New(maxStrangers), accessLog: log}
-	e.service.Store(new(client.GuardStatus))
+	e.serviceURL.Store(new(string))
 	return e
 }
 
@@ -38,7 +38,7 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e.active.Add(1)
 	defer e.active.Add(-1)
 	x := &exchange{ResponseWriter: w, entrance: e, request: r, conn: r.Context().Value(connKey{}).(*conn)}
-	x.origin = originOf(r, e.trusted, e.service.Load().URL)
+	x.origin = originOf(r, e.trusted, *e.serviceURL.Load())
 	ctx := context.WithValue(r.Context(), exchangeKey{}, x)
 	if r.ProtoMajor > 1 { // with HTTP/1, the limit on connections also limits the requests
 		ctx, x.cancel = context.WithCancel(ctx)
@@ -106,7 +106,9 @@ type exchange struct {
 	returned   bool // the Guard has not cut the request off with a panic
 }
 
-func (x *exchange) secrets() secrets { return secretsOf(x.request.Header, "") }
+func (x *exchange) secrets() secrets {
+	return secretsOf(x.request.Header, x.entrance.guard.Status().TokenHeader)
+}
 
 // countIn gives an HTTP/2 request a place, and ends it if it is pushed out.
 func (x *exchange) countIn(limiter *connlimit.Limiter) {

@@ -128,7 +128,7 @@ func (g *process) supervise(ctx context.Context, url string) error {
 			ready = false
 			continue
 		}
-		g.entrance.service.Store(&status)
+		g.entrance.serviceURL.Store(&status.URL)
 		if err := g.followUpstream(status.Upstream); err != nil && !g.started.Load() {
 			return err
 		}
