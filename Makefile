@@ -22,7 +22,9 @@ FAULTSTIMEOUT ?= 2h
 IMAGE     ?= jeton:dev
 ENGINE    ?= docker
 VERSION   ?=
-# Only the command line sets these two: other tools put such names into the environment.
+# Only the command line sets these: other tools put such names into the environment.
+SINCE     =
+UPDATE    =
 PREFIX    = /usr
 PLATFORM  =
 # What is released is built with the Go of go.mod's toolchain line, whichever Go
@@ -35,7 +37,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test race check generate format vet lint api staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install test busy race check quick generate format vet lint api exported staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -50,6 +52,9 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 check: SHORT = -short
 check: PLATFORMS = windows/amd64
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
+
+quick: format exported ## lint and test only what differs from main, or from SINCE=commit
+	GO="$(GO)" TIMEOUT=$(TIMEOUT) sh tools/lint/quick.sh $(SINCE)
 
 generate: ## write the client's types and the generated documents again
 	$(GO) test ./internal/resource ./httpapi/response ./internal/openapi ./internal/gateway -update
@@ -67,8 +72,12 @@ vet: ## go vet, all modules
 
 lint: ## golangci-lint, on the code that is new since LINTBASE
 	GO="$(GO)" sh tools/lint/lint.sh $(LINTBASE)
+	cd tools/lint && $(GO) test ./...
 
-api: ## fail when a Go name that RELEASE exported, in jeton or jeton/client, was removed or changed
+exported: ## fail when jeton or jeton/client exports a Go name that is not listed; UPDATE=1 lists it
+	@GO="$(GO)" sh tools/lint/exported.sh $(if $(UPDATE),-update)
+
+api: exported ## fail when a Go name is new and not listed, or RELEASE exported it and it was removed or changed
 	GO="$(GO)" sh tools/lint/api.sh $(RELEASE)
 
 # Without the packages that use the official clients or Prometheus: staticcheck would
@@ -87,6 +96,10 @@ cross: ## build the program for every platform of PLATFORMS
 # go test would analyse all dependencies a second time.
 test: ## all package tests, in four minutes; seeds of fuzz tests included
 	$(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/story/... ./... jeton/client
+
+# With Go's own limit of ten minutes for each package.
+busy: ## go test ./... beside four busy loops, never from the cache
+	sh tools/lint/busy.sh $(GO) test -count 1 ./...
 
 # With more stories at a time, nodes under the race detector miss their heartbeats on two cores.
 race: ## all package tests with the race detector, in 12 minutes; a check runs the short ones
