@@ -172,7 +172,7 @@ console: ## the browser console, in Chromium
 # The stories on several machines need root, and say in a line that they skip without;
 # `make test` has them too.
 faults: ## whole nodes that are broken while clients use them: stories in five minutes
-	$(GO) test ./cmd/jeton -v -count 1 -timeout $(TIMEOUT) -run Machines
+	$(GO) test ./internal/story/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 

@@ -188,7 +188,7 @@ func neverGreenWithout(t *testing.T, voters int, lost string, nodes []*nodetest.
 				case <-done:
 					t.Logf("%s has answered %d times", n.Name, answers)
 					return
-				default:
+				case <-time.After(time.Millisecond): // the nodes need the processor too
 				}
 				a, err := n.Try(http.MethodGet, story.ClusterHealth, "")
 				if err != nil || a.Status != http.StatusOK || a.JSON(t)["status"] != "green" {
@@ -211,10 +211,12 @@ func neverGreenWithout(t *testing.T, voters int, lost string, nodes []*nodetest.
 			}
 		})
 	}
-	return func() {
+	end = sync.OnceFunc(func() {
 		close(done)
 		asking.Wait()
-	}
+	})
+	t.Cleanup(end) // before the nodes stop, if the test fails
+	return end
 }
 
 // If the health is green too early, an operator may replace the next node and lose the majority

@@ -11,8 +11,8 @@ import (
 func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 	t.Parallel()
 	n := newProcess(t, "node0")
-	n.start("--bootstrap")
-	url := n.ready()
+	n.Start("--bootstrap")
+	url := n.Ready()
 	run := func(args ...string) outcome { return jetonClient(t, url, args...) }
 	done := func(stdout string, args ...string) { t.Helper(); run(args...).expect(t, exitOK, stdout, "") }
 	fails := func(stderr string, args ...string) { t.Helper(); run(args...).expect(t, exitFailed, "", stderr) }

@@ -102,8 +102,8 @@ const unchanged = "No changes: the cluster matches the files.\n"
 func TestApply(t *testing.T) {
 	t.Parallel()
 	n := newProcess(t, "node0")
-	n.start("--bootstrap")
-	admin := applying{t, n.ready(), ""}
+	n.Start("--bootstrap")
+	admin := applying{t, n.Ready(), ""}
 	admin.must("settings", "set", "oauth.issuer=https://jeton.example")
 	first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
 	admin.has(admin.apply(first), exitOK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")

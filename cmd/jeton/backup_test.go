@@ -200,8 +200,8 @@ func TestAMissingFileIsNamedWithWhatToDo(t *testing.T) {
 // A container has only the binary and its volume, and no /tmp.
 func TestABackupIsRestoredFromStdinWithoutATemporaryDirectory(t *testing.T) {
 	n := newProcess(t, "node0")
-	n.start("--bootstrap")
-	url := n.ready()
+	n.Start("--bootstrap")
+	url := n.Ready()
 	saved := mustClient(t, url, "backup", "save", "-") + "\n"
 	run := func(stdin string, args ...string) outcome {
 		cmd := command(t, append([]string{"backup"}, args...)...)

@@ -98,10 +98,10 @@ func TestSIGHUPReopensTheAccessLogOfAGuard(t *testing.T) {
 		t.Fatal(err)
 	}
 	for line, g := range map[string]guardProcess{"reopened the access log": logging, "SIGHUP ignored": quiet} {
-		if err := g.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+		if err := g.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		testkit.Eventually(t, patience, line, func() bool { return g.logged(line) })
+		testkit.Eventually(t, patience, line, func() bool { return g.Logged(line) })
 		answers(t, "http://"+g.address+"/after", s.web, http.StatusOK, "")
 	}
 	if log := awaitInFile(t, file, "/after"); strings.Contains(log, "/before") {
@@ -182,7 +182,7 @@ func TestAGuardReadsATokenFileAsOtherCommandsDo(t *testing.T) {
 	for name, save := range testkit.WaysToSave() {
 		t.Run(name, func(*testing.T) {
 			writeFile(t, file, save("# for the guard\n\n  "+s.guardToken+" # until May\n"))
-			s.guard("--token-file", file).terminate()
+			s.guard("--token-file", file).Terminate()
 		})
 	}
 	for content, cause := range map[string]string{

@@ -44,8 +44,8 @@ func newShop(t *testing.T) *shop {
 	upstream.Start()
 	t.Cleanup(upstream.Close)
 	s := &shop{t: t, node: newProcess(t, "node0"), upstream: upstream.URL}
-	s.node.start("--bootstrap")
-	s.url = s.node.ready()
+	s.node.Start("--bootstrap")
+	s.url = s.node.Ready()
 	s.jeton("account", "create", "shop/web")
 	s.jeton("account", "create", "shop/orders")
 	s.jeton("service", "create", "shop/orders", "--upstream", s.upstream, "--rule", "web: accounts=shop/web", "--public", "/public")
@@ -105,14 +105,14 @@ func (s *shop) startGuard(flags ...string) guardProcess {
 	g := guardProcess{newProcess(s.t, "guard"), testkit.FreeAddress(s.t), "http://" + testkit.FreeAddress(s.t)}
 	cmd := command(s.t, slices.Concat([]string{"guard", "shop/orders", "--listen", g.address, "--admin-listen", strings.TrimPrefix(g.admin, "http://127.0.0.1:")}, flags)...)
 	cmd.Env = append(s.environment(cmd.Env...), "JETON_TOKEN="+s.guardToken)
-	g.run(cmd)
+	g.Run(cmd)
 	return g
 }
 
 func (s *shop) guard(flags ...string) guardProcess {
 	s.t.Helper()
 	g := s.startGuard(flags...)
-	g.ready()
+	g.Ready()
 	return g
 }
 
@@ -135,12 +135,12 @@ type wire struct {
 }
 
 func (g guardProcess) dial() wire {
-	g.t.Helper()
+	g.T.Helper()
 	conn, err := net.Dial("tcp", g.address)
 	if err != nil {
-		g.t.Fatal(err)
+		g.T.Fatal(err)
 	}
-	g.t.Cleanup(func() { _ = conn.Close() })
+	g.T.Cleanup(func() { _ = conn.Close() })
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	return wire{conn, bufio.NewReader(conn)}
 }
@@ -171,10 +171,10 @@ func (s stream) echoes() bool {
 }
 
 func (g guardProcess) webSocket(token string) stream {
-	g.t.Helper()
+	g.T.Helper()
 	w := g.dial()
-	if status, body := w.ask(g.t, "GET /", token, "Connection: Upgrade\nUpgrade: websocket\n"); status != http.StatusSwitchingProtocols {
-		g.t.Fatalf("no upgrade: %d %s", status, body)
+	if status, body := w.ask(g.T, "GET /", token, "Connection: Upgrade\nUpgrade: websocket\n"); status != http.StatusSwitchingProtocols {
+		g.T.Fatalf("no upgrade: %d %s", status, body)
 	}
 	return stream{out: w, in: w.in}
 }
@@ -189,17 +189,17 @@ func newTransport(t *testing.T, major int) *http.Transport {
 }
 
 func (g guardProcess) echo(transport *http.Transport, path, token, contentType string) stream {
-	g.t.Helper()
+	g.T.Helper()
 	body, out := io.Pipe()
-	g.t.Cleanup(func() { _ = out.Close() })
+	g.T.Cleanup(func() { _ = out.Close() })
 	defer time.AfterFunc(patience, func() { _ = out.Close() }).Stop()
-	request, _ := http.NewRequestWithContext(testkit.Within(g.t, patience), http.MethodPost, "http://"+g.address+path, body)
+	request, _ := http.NewRequestWithContext(testkit.Within(g.T, patience), http.MethodPost, "http://"+g.address+path, body)
 	request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {contentType}}
 	response, err := transport.RoundTrip(request)
 	if err != nil || response.StatusCode != http.StatusOK {
-		g.t.Fatalf("no stream: %v, %v", response, err)
+		g.T.Fatalf("no stream: %v, %v", response, err)
 	}
-	g.t.Cleanup(func() { _ = response.Body.Close() })
+	g.T.Cleanup(func() { _ = response.Body.Close() })
 	return stream{out, bufio.NewReader(response.Body), response}
 }
 
@@ -284,7 +284,7 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.node.terminate()
+	s.node.Terminate()
 	file := filepath.Join(t.TempDir(), "token")
 	writeFile(t, file, s.guardToken+"\n")
 	g := s.startGuard("--token-file", file)
@@ -292,15 +292,15 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 	answers(t, g.admin+"/livez", "", http.StatusOK, "")
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "no node accepts")
 	answers(t, service, s.web, http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.logged("give another address with --url") })
+	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("give another address with --url") })
 
-	s.node.start()
+	s.node.Start()
 	answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 	answers(t, service, s.web, http.StatusOK, "shop/web")
 
 	s.jeton("token", "revoke", "shop/orders", "guard")
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.logged("does not accept the guard's credential") })
+	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("does not accept the guard's credential") })
 	writeFile(t, file, s.jeton("token", "create", "shop/orders", "second"))
 	answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 
@@ -364,7 +364,7 @@ func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "access.log")
 	g := s.guard("--access-log", file)
 	honest, stolen := g.webSocket(s.web), g.webSocket(s.jeton("token", "create", "shop/web", "stolen"))
-	if err := g.cmd.Process.Signal(syscall.SIGTERM); err != nil {
+	if err := g.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "stopping")
@@ -378,8 +378,8 @@ func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 		}
 	}
 	_ = honest.out.Close()
-	if <-g.gone; g.cmd.ProcessState.ExitCode() != exitOK {
-		t.Errorf("the guard ended with %s", g.cmd.ProcessState)
+	if <-g.Gone; g.Cmd.ProcessState.ExitCode() != exitOK {
+		t.Errorf("the guard ended with %s", g.Cmd.ProcessState)
 	}
 	if log := readFile(t, file); strings.Count(log, `"status":101`) != 2 {
 		t.Errorf("the access log lacks a stream:\n%s", log)
@@ -390,6 +390,7 @@ func TestStrangersPushOutOnlyEachOtherAtAGuard(t *testing.T) {
 	t.Parallel()
 	const limit = 1024
 	s := newShop(t)
+	s.jeton("settings", "set", "auth.lease=30s") // the streams must outlast a guard that the strangers keep busy
 	g := s.guard()
 	shared := newTransport(t, 2) // as a load balancer's, for callers and strangers
 	socket, call := g.webSocket(s.web), g.echo(shared, "/echo", s.web, "application/grpc")
@@ -447,10 +448,10 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 	first := issue()
 	g := s.guard("--tls-cert", certFile, "--tls-key", keyFile)
 	writeFile(t, keyFile, "damaged")
-	testkit.Eventually(t, patience, "a warning", func() bool { return g.logged("the previous certificate stays in use") })
-	if err := first(g.ready()); err != nil {
+	testkit.Eventually(t, patience, "a warning", func() bool { return g.Logged("the previous certificate stays in use") })
+	if err := first(g.Ready()); err != nil {
 		t.Error(err)
 	}
 	second := issue()
-	eventually(t, "the new certificate", func() error { return second(g.ready()) })
+	eventually(t, "the new certificate", func() error { return second(g.Ready()) })
 }

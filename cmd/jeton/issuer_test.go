@@ -13,8 +13,8 @@ import (
 func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 	t.Parallel()
 	n := newProcess(t, "node0")
-	n.start("--bootstrap")
-	url := n.ready()
+	n.Start("--bootstrap")
+	url := n.Ready()
 	run := func(line string) outcome { return jetonClient(t, url, strings.Fields(line)...) }
 	done := func(line, stdout, stderr string) { t.Helper(); run(line).expect(t, exitOK, stdout, stderr) }
 	fails := func(line, stderr string) { t.Helper(); run(line).expect(t, exitFailed, "", stderr) }

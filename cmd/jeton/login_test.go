@@ -107,8 +107,8 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 func TestAJobLearnsThatTheTokenServiceIsOff(t *testing.T) {
 	t.Parallel()
 	n := newProcess(t, "node0")
-	n.start("--bootstrap")
-	url := "JETON_URL=" + n.ready()
+	n.Start("--bootstrap")
+	url := "JETON_URL=" + n.Ready()
 	for _, source := range []string{"JETON_JWT=a.b.c", "ACTIONS_ID_TOKEN_REQUEST_URL=http://127.0.0.1:1"} {
 		jeton(t, []string{url, source}, "", "login", "apps/deploy").expect(t, exitFailed, "", "set xpack.security.authc.token.enabled")
 	}

@@ -14,6 +14,7 @@ import (
 
 	"jeton/internal/cli"
 	"jeton/internal/cli/program"
+	"jeton/internal/programtest"
 )
 
 // Scripts rely on these exit codes.
@@ -57,19 +58,9 @@ func called(t *testing.T, name string, env []string, stdin string, args ...strin
 	return outcome{code, stdout.String(), stderr.String()}
 }
 
-// expect fails the test unless the command exited with code and printed exactly stdout.
-// stderr must occur in its standard error.
 func (o outcome) expect(t *testing.T, code int, stdout, stderr string) {
 	t.Helper()
-	if o.code != code {
-		t.Errorf("exit code %d, want %d", o.code, code)
-	}
-	if o.stdout != stdout {
-		t.Errorf("stdout\n%s\nwant\n%s", o.stdout, stdout)
-	}
-	if !strings.Contains(o.stderr, stderr) || stderr == "" && o.stderr != "" {
-		t.Errorf("stderr\n%s\nwant in it\n%s", o.stderr, stderr)
-	}
+	programtest.Outcome{Code: o.code, Stdout: o.stdout, Stderr: o.stderr}.Expect(t, code, stdout, stderr)
 }
 
 func TestWrongUseIsExitCode64(t *testing.T) {

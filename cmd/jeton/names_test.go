@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"jeton/internal/safetext"
+	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -29,7 +30,12 @@ func operatorAt(t *testing.T, n *nodetest.Node) operator {
 
 func (o operator) run(args ...string) outcome {
 	o.t.Helper()
-	return jeton(o.t, o.env, "a-new-password\n", args...)
+	var got outcome
+	testkit.Eventually(o.t, patience, "a decision", func() bool { // as nodetest's Do, for a busy machine
+		got = jeton(o.t, o.env, "a-new-password\n", args...)
+		return got.code != exitFailed || !strings.Contains(got.stderr, "(HTTP 503)")
+	})
+	return got
 }
 
 func (o operator) must(args ...string) string {

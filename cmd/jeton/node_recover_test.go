@@ -28,48 +28,48 @@ func TestRecoverNeedsTheDiskOfAMember(t *testing.T) {
 	jeton(t, nil, "", "node", "recover", "node1").expect(t, exitUsage, "", "unknown command")
 }
 
-// recover runs `jeton node recover` on the data directory of the node.
-func (p *process) recover(flags ...string) outcome {
-	p.t.Helper()
-	return finish(p.t, command(p.t, append([]string{"node", "recover",
-		"--config", filepath.Join(p.dir, "config"), "-E", "path.data=" + filepath.Join(p.dir, "data")}, flags...)...))
+// recoverNode runs `jeton node recover` on the data directory of the node.
+func recoverNode(p *process, flags ...string) outcome {
+	p.T.Helper()
+	return finish(p.T, command(p.T, append([]string{"node", "recover",
+		"--config", filepath.Join(p.Dir, "config"), "-E", "path.data=" + filepath.Join(p.Dir, "data")}, flags...)...))
 }
 
 func TestRecoverAfterLosingTwoOfThreeMachines(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	nodes := startThree(t)
-	url := nodes[0].ready()
+	url := nodes[0].Ready()
 	bearer := mustClient(t, url, "token", "create", fleetServer, "kept")
-	running := nodes[0].recover()
+	running := recoverNode(nodes[0])
 	running.expect(t, exitFailed, "", "in use")
 	for _, p := range nodes {
-		p.kill()
+		p.Kill()
 	}
 
-	looked := nodes[0].recover("-o", "json")
+	looked := recoverNode(nodes[0], "-o", "json")
 	var held struct{ Survivor *node.Survivor }
 	if err := json.Unmarshal([]byte(looked.stdout), &held); err != nil || held.Survivor == nil || len(held.Survivor.Members) != 3 {
 		t.Fatalf("%+v: %v", looked, err)
 	}
-	done := nodes[0].recover("--confirm")
+	done := recoverNode(nodes[0], "--confirm")
 	if done.code != exitOK || !strings.Contains(done.stderr, "waiting") || !strings.Contains(done.stderr, "never acknowledged") {
 		t.Fatalf("%+v", done)
 	}
-	again := nodes[0].recover("--confirm")
+	again := recoverNode(nodes[0], "--confirm")
 	if again.code != exitOK || !strings.Contains(again.stdout, "this disk was already recovered as cluster ") || strings.Contains(again.stderr, "waiting") {
 		t.Errorf("a second time: %+v", again)
 	}
-	nodes[0].start()
-	url = nodes[0].ready()
+	nodes[0].Start()
+	url = nodes[0].Ready()
 	if status, body, err := send(http.MethodGet, url+authenticate, bearer); err != nil || status != http.StatusOK {
 		t.Errorf("the token that was acknowledged: %d %s %v", status, body, err)
 	}
-	if err := os.RemoveAll(filepath.Join(nodes[1].dir, "data")); err != nil {
+	if err := os.RemoveAll(filepath.Join(nodes[1].Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	nodes[1].start("--join", mustClient(t, url, "node", "join-token"))
-	if status, body, err := send(http.MethodGet, nodes[1].ready()+authenticate, bearer); err != nil || status != http.StatusOK {
+	nodes[1].Start("--join", mustClient(t, url, "node", "join-token"))
+	if status, body, err := send(http.MethodGet, nodes[1].Ready()+authenticate, bearer); err != nil || status != http.StatusOK {
 		t.Errorf("the token at a new node: %d %s %v", status, body, err)
 	}
 }

@@ -24,14 +24,14 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 	}
 	const account = 54321
 	p := newProcess(t, "node0")
-	p.start("--bootstrap")
-	p.ready()
-	p.kill()
-	data, secret := filepath.Join(p.dir, "data"), filepath.Join(p.dir, "secret")
+	p.Start("--bootstrap")
+	p.Ready()
+	p.Kill()
+	data, secret := filepath.Join(p.Dir, "data"), filepath.Join(p.Dir, "secret")
 	if err := os.WriteFile(secret, []byte("root's"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	openTo(t, p.dir)
+	openTo(t, p.Dir)
 	planted := filepath.Join(data, "raft", "snapshots", "planted")
 	if err := os.Symlink(secret, planted); err != nil {
 		t.Fatal(err)
@@ -42,11 +42,11 @@ func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p.recover("--confirm").expect(t, exitFailed, "", "permission denied")
+	recoverNode(p, "--confirm").expect(t, exitFailed, "", "permission denied")
 	if err := os.Remove(planted); err != nil {
 		t.Fatal(err)
 	}
-	if done := p.recover("--confirm"); done.code != exitOK {
+	if done := recoverNode(p, "--confirm"); done.code != exitOK {
 		t.Errorf("%+v", done)
 	}
 	if err := filepath.WalkDir(data, func(path string, entry fs.DirEntry, err error) error {

@@ -22,13 +22,13 @@ func makeUnwritable(t *testing.T, configDir string) {
 func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T) {
 	t.Parallel()
 	p := newProcess(t, "node0")
-	writeFile(t, p.config("jeton.yml"), quickPasswords)
-	makeUnwritable(t, p.config(""))
-	p.start()
-	url := p.ready()
-	data := filepath.Join(p.dir, "data")
+	writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
+	makeUnwritable(t, configFile(p, ""))
+	p.Start()
+	url := p.Ready()
+	data := filepath.Join(p.Dir, "data")
 
-	o := p.reset("", "-u", "elastic", "-b", "-s", "-E", "path.data="+data)
+	o := resetPassword(p, "", "-u", "elastic", "-b", "-s", "-E", "path.data="+data)
 	if o.code != exitOK || o.stderr != "" {
 		t.Fatalf("exit code %d: %s", o.code, o.stderr)
 	}
@@ -36,7 +36,7 @@ func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T)
 	if _, err := os.Stat(filepath.Join(data, userfile.RecoveryFile)); err == nil {
 		t.Error("the helper was left in the data directory")
 	}
-	expectNoHelper(t, p.config(""))
+	expectNoHelper(t, configFile(p, ""))
 }
 
 func TestResetPasswordNeedsOneOfTheTwoDirectories(t *testing.T) {

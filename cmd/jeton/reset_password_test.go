@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -48,22 +47,6 @@ func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer st
 func (n *resetNode) reset(t *testing.T, stdin string, args ...string) outcome {
 	t.Helper()
 	return jeton(t, nil, stdin, append([]string{"reset-password", "--url", n.URL, "--config", n.dir}, args...)...)
-}
-
-func writeFile(t *testing.T, path, text string) {
-	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-		t.Fatal(err)
-	}
-}
-
-func readFile(t *testing.T, path string) string {
-	t.Helper()
-	data, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(data)
 }
 
 // expectNoHelper fails the test if the config directory still has a helper.
@@ -197,25 +180,6 @@ func TestResetPasswordAsksForConfirmationWithoutATerminal(t *testing.T) {
 	}
 }
 
-// sendAs sends a request once, as this user.
-func sendAs(method, url, user, password, body string) (status int, answer string, err error) {
-	r, err := http.NewRequest(method, url, strings.NewReader(body))
-	if err != nil {
-		return 0, "", err
-	}
-	r.SetBasicAuth(user, password)
-	if body != "" {
-		r.Header.Set("Content-Type", "application/json")
-	}
-	res, err := testClient.Do(r)
-	if err != nil {
-		return 0, "", err
-	}
-	defer res.Body.Close()
-	data, err := io.ReadAll(res.Body)
-	return res.StatusCode, string(data), err
-}
-
 // expectLogin fails the test unless a request of the user has the status want.
 func expectLogin(t *testing.T, url, user, password string, want int) {
 	t.Helper()
@@ -224,14 +188,14 @@ func expectLogin(t *testing.T, url, user, password string, want int) {
 	}
 }
 
-func (p *process) config(file string) string { return filepath.Join(p.dir, "config", file) }
+func configFile(p *process, file string) string { return filepath.Join(p.Dir, "config", file) }
 
-// reset runs reset-password on the node's machine.
-func (p *process) reset(stdin string, args ...string) outcome {
-	p.t.Helper()
-	cmd := command(p.t, slices.Concat([]string{"reset-password", "--config", filepath.Join(p.dir, "config")}, p.ports, args)...)
+// resetPassword runs reset-password on the node's machine.
+func resetPassword(p *process, stdin string, args ...string) outcome {
+	p.T.Helper()
+	cmd := command(p.T, slices.Concat([]string{"reset-password", "--config", filepath.Join(p.Dir, "config")}, p.Ports, args)...)
 	cmd.Stdin = strings.NewReader(stdin)
-	return finish(p.t, cmd)
+	return finish(p.T, cmd)
 }
 
 func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.T) {
@@ -242,19 +206,19 @@ func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.
 		roles = "# by hand\nsuperuser:jane\nviewer:jane\n"
 	)
 	p := newProcess(t, "node0")
-	writeFile(t, p.config("jeton.yml"), quickPasswords)
-	writeFile(t, p.config("users"), users)
-	writeFile(t, p.config("users_roles"), roles)
-	p.start()
-	url := p.ready()
+	writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
+	writeFile(t, configFile(p, "users"), users)
+	writeFile(t, configFile(p, "users_roles"), roles)
+	p.Start()
+	url := p.Ready()
 	asBefore := func(what string) {
 		t.Helper()
-		if readFile(t, p.config("users")) != users || readFile(t, p.config("users_roles")) != roles {
+		if readFile(t, configFile(p, "users")) != users || readFile(t, configFile(p, "users_roles")) != roles {
 			t.Errorf("after %s the files hold something else than before", what)
 		}
 	}
 
-	o := p.reset("", "-u", "elastic", "-b", "-s")
+	o := resetPassword(p, "", "-u", "elastic", "-b", "-s")
 	password := strings.TrimSuffix(o.stdout, "\n")
 	if o.code != exitOK || o.stderr != "" || password == "" || strings.ContainsAny(password, " \n") {
 		t.Fatalf("exit code %d, stdout of %d bytes, stderr %s", o.code, len(o.stdout), o.stderr)
@@ -263,22 +227,22 @@ func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.
 	expectLogin(t, url, "elastic", testPassword, http.StatusUnauthorized)
 	asBefore("a reset")
 
-	p.reset("chosen-by-a-person\n", "-u", "elastic", "--interactive", "-b").expect(t, exitOK, "", "Password for the [elastic] user successfully reset.\n")
+	resetPassword(p, "chosen-by-a-person\n", "-u", "elastic", "--interactive", "-b").expect(t, exitOK, "", "Password for the [elastic] user successfully reset.\n")
 	expectLogin(t, url, "elastic", "chosen-by-a-person", http.StatusOK)
 	if status, body, err := sendAs(http.MethodPut, url+"/_security/user/bob", "elastic", "chosen-by-a-person", `{"password":"bobs-password","roles":[]}`); err != nil || status != http.StatusOK {
 		t.Fatalf("put a user: %v %d %s", err, status, body)
 	}
-	p.reset("bobs-new-password\n", "-u", "bob", "-i", "-s", "-b").expect(t, exitOK, "", "")
+	resetPassword(p, "bobs-new-password\n", "-u", "bob", "-i", "-s", "-b").expect(t, exitOK, "", "")
 	expectLogin(t, url, "bob", "bobs-new-password", http.StatusOK)
 	asBefore("resets from stdin")
 
-	p.reset("", "-u", "nobody", "-b").expect(t, exitFailed, "", "the password of [nobody] was not changed: user must exist in order to change password (HTTP 400)")
-	p.reset("", "-u", "jane", "-b").expect(t, exitFailed, "", "`jeton users passwd`")
-	p.reset("short\n", "-u", "elastic", "-i", "-b").expect(t, exitFailed, "", "passwords must be at least [6] characters long")
+	resetPassword(p, "", "-u", "nobody", "-b").expect(t, exitFailed, "", "the password of [nobody] was not changed: user must exist in order to change password (HTTP 400)")
+	resetPassword(p, "", "-u", "jane", "-b").expect(t, exitFailed, "", "`jeton users passwd`")
+	resetPassword(p, "short\n", "-u", "elastic", "-i", "-b").expect(t, exitFailed, "", "passwords must be at least [6] characters long")
 	expectLogin(t, url, "elastic", "chosen-by-a-person", http.StatusOK)
 	asBefore("resets that failed")
 	for _, secret := range []string{password, "chosen-by-a-person", "bobs-new-password", hash} {
-		if p.logged(secret) {
+		if p.Logged(secret) {
 			t.Error("the node's log holds a secret")
 		}
 	}

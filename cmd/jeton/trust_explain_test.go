@@ -12,8 +12,8 @@ import (
 func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
 	t.Parallel()
 	n := newProcess(t, "node0")
-	n.start("--bootstrap")
-	url, issuer, dir := n.ready(), testissuer.Offline("https://ci.example", "ES256"), t.TempDir()
+	n.Start("--bootstrap")
+	url, issuer, dir := n.Ready(), testissuer.Offline("https://ci.example", "ES256"), t.TempDir()
 	file := func(name, text string) string {
 		path := filepath.Join(dir, name)
 		if err := os.WriteFile(path, []byte("\uFEFF"+text+"\r\n"), 0o600); err != nil {

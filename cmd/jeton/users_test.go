@@ -248,14 +248,14 @@ const liveWithin = 5 * time.Second
 // quickPasswords makes the node and the tools hash passwords cheaply.
 const quickPasswords = "xpack.security.authc.password_hashing.algorithm: bcrypt4\n"
 
-// users runs `jeton users` on the node's config directory. It must succeed.
-func (p *process) users(stdin string, args ...string) string {
-	p.t.Helper()
-	cmd := command(p.t, slices.Concat([]string{"users", "--config", filepath.Join(p.dir, "config")}, args)...)
+// editUsers runs `jeton users` on the node's config directory. It must succeed.
+func editUsers(p *process, stdin string, args ...string) string {
+	p.T.Helper()
+	cmd := command(p.T, slices.Concat([]string{"users", "--config", filepath.Join(p.Dir, "config")}, args)...)
 	cmd.Stdin = strings.NewReader(stdin)
-	o := finish(p.t, cmd)
+	o := finish(p.T, cmd)
 	if o.code != exitOK {
-		p.t.Fatalf("jeton users %s: exit code %d: %s", strings.Join(args, " "), o.code, o.stderr)
+		p.T.Fatalf("jeton users %s: exit code %d: %s", strings.Join(args, " "), o.code, o.stderr)
 	}
 	return o.stdout
 }
@@ -279,12 +279,12 @@ func startTwo(t *testing.T) (first, second *process) {
 	t.Helper()
 	first, second = newProcess(t, "node0"), newProcess(t, "node1")
 	for _, p := range []*process{first, second} {
-		writeFile(t, p.config("jeton.yml"), quickPasswords)
+		writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
 	}
-	first.start("--bootstrap")
-	second.start("--join", mustClient(t, first.ready(), "node", "join-token"))
-	second.ready()
-	waitGreen(t, first.ready(), 2)
+	first.Start("--bootstrap")
+	second.Start("--join", mustClient(t, first.Ready(), "node", "join-token"))
+	second.Ready()
+	waitGreen(t, first.Ready(), 2)
 	return first, second
 }
 
@@ -293,29 +293,29 @@ func TestTheRunningNodeReloadsItsFileUsers(t *testing.T) {
 	testkit.Long(t)
 	const health = "/_cluster/health"
 	p, other := startTwo(t)
-	url := p.ready()
-	p.users("janes-password\n", "useradd", "jane")
+	url := p.Ready()
+	editUsers(p, "janes-password\n", "useradd", "jane")
 	isLive(t, url+authenticate, "jane", "janes-password", http.StatusOK)
-	expectLogin(t, other.ready(), "jane", "janes-password", http.StatusUnauthorized)
+	expectLogin(t, other.Ready(), "jane", "janes-password", http.StatusUnauthorized)
 	isLive(t, url+health, "jane", "janes-password", http.StatusForbidden)
 
-	writeFile(t, p.config("roles.yml"), "watcher: { cluster: [ monitor ] }\n")
-	p.users("", "roles", "jane", "-a", "watcher")
+	writeFile(t, configFile(p, "roles.yml"), "watcher: { cluster: [ monitor ] }\n")
+	editUsers(p, "", "roles", "jane", "-a", "watcher")
 	isLive(t, url+health, "jane", "janes-password", http.StatusOK)
-	writeFile(t, p.config("roles.yml"), "watcher: { cluster: [ manage_token ] }\n")
+	writeFile(t, configFile(p, "roles.yml"), "watcher: { cluster: [ manage_token ] }\n")
 	isLive(t, url+health, "jane", "janes-password", http.StatusForbidden)
-	p.users("", "roles", "jane", "-r", "watcher", "-a", "superuser")
+	editUsers(p, "", "roles", "jane", "-r", "watcher", "-a", "superuser")
 	isLive(t, url+health, "jane", "janes-password", http.StatusOK)
 
-	p.users("janes-new-password\njanes-new-password\n", "passwd", "jane")
+	editUsers(p, "janes-new-password\njanes-new-password\n", "passwd", "jane")
 	isLive(t, url+authenticate, "jane", "janes-new-password", http.StatusOK)
 	expectLogin(t, url, "jane", "janes-password", http.StatusUnauthorized)
-	if listed := p.users("", "list"); listed != "jane           : superuser\n" {
+	if listed := editUsers(p, "", "list"); listed != "jane           : superuser\n" {
 		t.Errorf("list prints %q", listed)
 	}
-	p.users("", "userdel", "jane")
+	editUsers(p, "", "userdel", "jane")
 	isLive(t, url+authenticate, "jane", "janes-new-password", http.StatusUnauthorized)
-	if p.logged("janes-password") || p.logged("janes-new-password") {
+	if p.Logged("janes-password") || p.Logged("janes-new-password") {
 		t.Error("the node's log holds a password")
 	}
 }
@@ -323,12 +323,12 @@ func TestTheRunningNodeReloadsItsFileUsers(t *testing.T) {
 func TestConcurrentUserCommandsLoseNoChanges(t *testing.T) {
 	t.Parallel()
 	p := newProcess(t, "node0")
-	writeFile(t, p.config("jeton.yml"), quickPasswords)
+	writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
 	const commands = 8
 	outcomes := make([]outcome, commands)
 	var all sync.WaitGroup
 	for i := range commands {
-		cmd := command(t, "users", "useradd", fmt.Sprint("user", i), "-r", "superuser", "--config", filepath.Join(p.dir, "config"))
+		cmd := command(t, "users", "useradd", fmt.Sprint("user", i), "-r", "superuser", "--config", filepath.Join(p.Dir, "config"))
 		cmd.Stdin = strings.NewReader("a-long-password\n")
 		all.Go(func() { outcomes[i] = finish(t, cmd) })
 	}
@@ -336,10 +336,10 @@ func TestConcurrentUserCommandsLoseNoChanges(t *testing.T) {
 	for _, o := range outcomes {
 		o.expect(t, exitOK, "", "")
 	}
-	if roles := readFile(t, p.config("users_roles")); strings.Count(roles, ",") != commands-1 || !strings.HasPrefix(roles, "superuser:user") {
+	if roles := readFile(t, configFile(p, "users_roles")); strings.Count(roles, ",") != commands-1 || !strings.HasPrefix(roles, "superuser:user") {
 		t.Errorf("users_roles is %q", roles)
 	}
-	if listed := p.users("", "list"); strings.Count(listed, ": superuser\n") != commands {
+	if listed := editUsers(p, "", "list"); strings.Count(listed, ": superuser\n") != commands {
 		t.Errorf("list prints\n%s", listed)
 	}
 }
@@ -349,7 +349,7 @@ func TestTokensOfAUserManagedServiceAccount(t *testing.T) {
 	testkit.Long(t)
 	const worker = "apps/worker"
 	p, other := startTwo(t)
-	url := p.ready()
+	url := p.Ready()
 	if status, body, err := sendAs(http.MethodPut, url+"/_security/service/apps/worker", "elastic", testPassword, `{"roles":["viewer"]}`); err != nil || status != http.StatusOK {
 		t.Fatalf("put an account: %v %d %s", err, status, body)
 	}
@@ -358,14 +358,14 @@ func TestTokensOfAUserManagedServiceAccount(t *testing.T) {
 	}
 	bearer := mustClient(t, url, "token", "create", worker, "ci")
 	for _, at := range []*process{p, other} {
-		if status, body, err := send(http.MethodGet, at.ready()+authenticate, bearer); err != nil || status != http.StatusOK || !strings.Contains(body, `"username":"apps/worker"`) {
-			t.Errorf("the token at %s: %v %d %s", at.name, err, status, body)
+		if status, body, err := send(http.MethodGet, at.Ready()+authenticate, bearer); err != nil || status != http.StatusOK || !strings.Contains(body, `"username":"apps/worker"`) {
+			t.Errorf("the token at %s: %v %d %s", at.Name, err, status, body)
 		}
-		if list := mustClient(t, at.ready(), "token", "list", worker); !strings.Contains(list, "\nci    all ") {
-			t.Errorf("list at %s:\n%s", at.name, list)
+		if list := mustClient(t, at.Ready(), "token", "list", worker); !strings.Contains(list, "\nci    all ") {
+			t.Errorf("list at %s:\n%s", at.Name, list)
 		}
 	}
-	if seen := mustClient(t, other.ready(), "token", "inspect", worker, "--all-nodes"); seen != "TOKEN  TYPE     node0  node1\nci     cluster  yes    yes" {
+	if seen := mustClient(t, other.Ready(), "token", "inspect", worker, "--all-nodes"); seen != "TOKEN  TYPE     node0  node1\nci     cluster  yes    yes" {
 		t.Errorf("inspect of all nodes:\n%s", seen)
 	}
 	var one struct {
@@ -381,7 +381,7 @@ func TestTokensOfAUserManagedServiceAccount(t *testing.T) {
 	if len(one.Nodes) != 1 || one.ServiceAccount != worker || !slices.Equal(one.Nodes[0].Tokens, []string{"ci"}) || len(one.Nodes[0].FileTokens) != 0 {
 		t.Errorf("inspect of one node: %+v", one)
 	}
-	mustClient(t, other.ready(), "token", "revoke", worker, "ci")
+	mustClient(t, other.Ready(), "token", "revoke", worker, "ci")
 	if status, _, err := send(http.MethodGet, url+authenticate, bearer); err != nil || status != http.StatusUnauthorized {
 		t.Errorf("the revoked token: %v %d", err, status)
 	}

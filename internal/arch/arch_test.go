@@ -88,6 +88,10 @@ var rules = []rule{
 		pkg: "internal/lending",
 	},
 	{
+		pkg:  "internal/programtest",
+		ours: []string{"internal/testkit"},
+	},
+	{
 		pkg:  "internal/story",
 		ours: []string{"internal/testkit", "node", "node/nodetest", "security/token"},
 	},

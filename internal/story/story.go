@@ -3,7 +3,6 @@
 package story
 
 import (
-	"flag"
 	"testing"
 
 	"jeton/internal/testkit"
@@ -12,7 +11,6 @@ import (
 
 // Main is the TestMain of a package of stories.
 func Main(m *testing.M) {
-	_ = flag.Set("test.parallel", "8") // the stories mostly wait; -parallel overrides it
 	// With so many clusters in one process, a round with the leader can take over a second.
 	nodetest.Defaults = append(nodetest.Defaults, "auth.timeout=15s")
 	testkit.Main(m)

@@ -1,4 +1,4 @@
-// Stories of nodes that form, join, leave and recover a cluster.
+// Stories of nodes that join, restart and leave.
 package membership_test
 
 import (

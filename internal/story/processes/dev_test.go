@@ -1,4 +1,4 @@
-package main
+package processes_test
 
 import (
 	"encoding/json"
@@ -12,12 +12,13 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/programtest"
 	"jeton/internal/testkit"
 )
 
 func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	t.Parallel()
-	cmd := command(t, "dev", "--http-port", "0", "--transport-port", "0")
+	cmd := programtest.Command(t, "dev", "--http-port", "0", "--transport-port", "0")
 	temporary := t.TempDir()
 	cmd.Env = append(cmd.Env, "TMPDIR="+temporary, "PATH=")
 	stdout, err := cmd.StdoutPipe()
@@ -40,8 +41,8 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	}
 	shell := exec.Command("sh", "-ec", export+"\njeton status\n"+use)
 	shell.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH")}
-	o := finish(t, shell)
-	if o.code != exitOK || !strings.Contains(o.stdout, "apps/ci/build was revoked") || !strings.Contains(o.stdout, "cluster jeton is green") {
+	o := programtest.Finish(t, shell)
+	if o.Code != exitOK || !strings.Contains(o.Stdout, "apps/ci/build was revoked") || !strings.Contains(o.Stdout, "cluster jeton is green") {
 		t.Errorf("the printed lines: %+v", o)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
@@ -57,7 +58,7 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 
 func TestDevStopsCleanlyWhenItsTerminalCloses(t *testing.T) {
 	t.Parallel()
-	cmd := command(t, "dev", "--nodes", "1", "--http-port", "0", "--transport-port", "0", "--verbose")
+	cmd := programtest.Command(t, "dev", "--nodes", "1", "--http-port", "0", "--transport-port", "0", "--verbose")
 	temporary := t.TempDir()
 	cmd.Env = append(cmd.Env, "TMPDIR="+temporary)
 	stdout, err := cmd.StdoutPipe()
@@ -76,7 +77,7 @@ func TestDevStopsCleanlyWhenItsTerminalCloses(t *testing.T) {
 	if err := cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	defer time.AfterFunc(patience, func() { _ = cmd.Process.Kill() }).Stop()
+	defer time.AfterFunc(programtest.Patience, func() { _ = cmd.Process.Kill() }).Stop()
 	if err := cmd.Wait(); err != nil {
 		t.Error(err)
 	}
@@ -104,7 +105,7 @@ func readUntil(t *testing.T, r interface{ Read([]byte) (int, error) }, text stri
 	select {
 	case all := <-found:
 		return all
-	case <-time.After(patience):
+	case <-time.After(programtest.Patience):
 		t.Fatalf("waited in vain for %q", text)
 		return ""
 	}
@@ -112,7 +113,7 @@ func readUntil(t *testing.T, r interface{ Read([]byte) (int, error) }, text stri
 
 func TestDevHasTheTokenService(t *testing.T) {
 	t.Parallel()
-	cmd := command(t, "dev", "--nodes", "1", "--http-port", "0", "--transport-port", "0", "--data", t.TempDir())
+	cmd := programtest.Command(t, "dev", "--nodes", "1", "--http-port", "0", "--transport-port", "0", "--data", t.TempDir())
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -122,7 +123,7 @@ func TestDevHasTheTokenService(t *testing.T) {
 	}
 	defer func() { _ = cmd.Process.Kill() }()
 	url := regexp.MustCompile(`http://127\.0\.0\.1:\d+`).FindString(readUntil(t, stdout, "jeton token revoke"))
-	status, body, err := sendAs(http.MethodPost, url+"/_security/oauth2/token", "elastic", testPassword, `{"grant_type":"client_credentials"}`)
+	status, body, err := programtest.SendAs(http.MethodPost, url+"/_security/oauth2/token", "elastic", programtest.Password, `{"grant_type":"client_credentials"}`)
 	if err != nil || status != http.StatusOK {
 		t.Fatalf("a token of elastic's: %v %d %s", err, status, body)
 	}
@@ -132,7 +133,7 @@ func TestDevHasTheTokenService(t *testing.T) {
 	if err := json.Unmarshal([]byte(body), &granted); err != nil {
 		t.Fatal(err)
 	}
-	if status, body, err := send(http.MethodGet, url+authenticate, granted.Token); err != nil || status != http.StatusOK {
+	if status, body, err := programtest.Send(http.MethodGet, url+authenticate, granted.Token); err != nil || status != http.StatusOK {
 		t.Errorf("the token: %v %d %s", err, status, body)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {

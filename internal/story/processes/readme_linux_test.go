@@ -1,4 +1,4 @@
-package main
+package processes_test
 
 import (
 	"errors"
@@ -13,13 +13,14 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/programtest"
 	"jeton/internal/testkit"
 )
 
 // documented returns the section of a document with that heading.
 func documented(t *testing.T, document, heading string) string {
 	t.Helper()
-	_, section, ok := strings.Cut(readFile(t, filepath.Join("..", "..", document)), "\n## "+heading+"\n")
+	_, section, ok := strings.Cut(testkit.ReadFile(t, filepath.Join("..", "..", "..", document)), "\n## "+heading+"\n")
 	if !ok {
 		t.Fatalf("%s has no section %q", document, heading)
 	}
@@ -52,7 +53,7 @@ func joinSteps(t *testing.T) []string {
 func install(t *testing.T, dir string) {
 	t.Helper()
 	bin := filepath.Join(dir, "bin")
-	if err := errors.Join(os.Mkdir(bin, 0o700), os.Symlink(command(t).Path, filepath.Join(bin, "jeton"))); err != nil {
+	if err := errors.Join(os.Mkdir(bin, 0o700), os.Symlink(programtest.Command(t).Path, filepath.Join(bin, "jeton"))); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -67,9 +68,9 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 	}
 	dir := t.TempDir()
 	install(t, dir)
-	writeFile(t, filepath.Join(dir, ".curlrc"), "silent\nshow-error\nno-buffer\nnoproxy = *\n") // as on a terminal
+	testkit.WriteFile(t, filepath.Join(dir, ".curlrc"), "silent\nshow-error\nno-buffer\nnoproxy = *\n") // as on a terminal
 
-	dev := command(t, "dev", "--http-port", "0", "--transport-port", "0")
+	dev := programtest.Command(t, "dev", "--http-port", "0", "--transport-port", "0")
 	stdout, err := dev.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -87,7 +88,7 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 
 	var screen testkit.Log
 	shell := exec.Command("bash")
-	shell.Dir, shell.Stdout, shell.Stderr, shell.WaitDelay = filepath.Join("..", ".."), &screen, &screen, patience
+	shell.Dir, shell.Stdout, shell.Stderr, shell.WaitDelay = filepath.Join("..", "..", ".."), &screen, &screen, programtest.Patience
 	shell.Env = append(os.Environ(), testkit.AsProgram(), "JETON_TOKEN=", "CURL_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // job control must not take the test's terminal
 	keyboard, err := shell.StdinPipe()
@@ -112,7 +113,7 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 		t.Helper()
 		before := len(screen.String())
 		fmt.Fprintln(keyboard, typed)
-		testkit.Eventually(t, 3*patience, fmt.Sprintf("%q from %s", want, typed), func() bool {
+		testkit.Eventually(t, 3*programtest.Patience, fmt.Sprintf("%q from %s", want, typed), func() bool {
 			return !slices.ContainsFunc(want, func(text string) bool { return !strings.Contains(screen.String()[before:], text) })
 		})
 	}
@@ -132,8 +133,8 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 }
 
 // typed runs the command in a shell on machine i, in the process's directory.
-func (m *machines) typed(i int, p *process, command string) *exec.Cmd {
-	script := fmt.Sprintf("hostname machine%d && cd '%s' && %s", i, p.dir, command)
+func (m *machines) typed(i int, p *programtest.Process, command string) *exec.Cmd {
+	script := fmt.Sprintf("hostname machine%d && cd '%s' && %s", i, p.Dir, command)
 	words := slices.Concat(m.on(i), []string{"unshare", "--uts", "sh", "-c", script})
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH")}
@@ -151,58 +152,58 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 		t.Fatalf("the page has other steps: %q", steps)
 	}
 	bootstrap, login, joinToken, join, list := steps[0], steps[1:4], steps[4], steps[5], steps[6]
-	first, second := newProcess(t, "first"), newProcess(t, "second")
-	install(t, first.dir)
-	install(t, second.dir)
+	first, second := programtest.NewProcess(t, "first"), programtest.NewProcess(t, "second")
+	install(t, first.Dir)
+	install(t, second.Dir)
 
-	first.run(m.typed(1, first, "exec "+bootstrap))
-	url := first.ready()
+	first.Run(m.typed(1, first, "exec "+bootstrap))
+	url := first.Ready()
 	if want := "https://" + m.address(1) + ":9200"; url != want {
 		t.Errorf("the first machine publishes %s, want %s", url, want)
 	}
-	password, err := os.ReadFile(filepath.Join(first.dir, "data", "initial_password"))
+	password, err := os.ReadFile(filepath.Join(first.Dir, "data", "initial_password"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	session := strings.Join(login, "; ")
 	session = strings.Replace(session, "https://…:9200", url, 1)
 	session = strings.Replace(session, "JETON_PASSWORD=…", "JETON_PASSWORD="+strings.TrimSpace(string(password)), 1)
-	client := func(command string) outcome {
+	client := func(command string) programtest.Outcome {
 		t.Helper()
-		o := finish(t, m.typed(1, first, session+"; "+command))
-		if o.code != exitOK {
-			t.Fatalf("%s: %s", command, o.stderr)
+		o := programtest.Finish(t, m.typed(1, first, session+"; "+command))
+		if o.Code != exitOK {
+			t.Fatalf("%s: %s", command, o.Stderr)
 		}
 		return o
 	}
 	made := client(joinToken)
-	if strings.Contains(made.stderr, "warning") {
-		t.Errorf("a token that other machines can use: %s", made.stderr)
+	if strings.Contains(made.Stderr, "warning") {
+		t.Errorf("a token that other machines can use: %s", made.Stderr)
 	}
-	join = strings.Replace(join, "TOKEN", strings.TrimSpace(made.stdout), 1)
+	join = strings.Replace(join, "TOKEN", strings.TrimSpace(made.Stdout), 1)
 
 	forgotten := strings.Replace(join, " -E network.host=_site_", "", 1)
-	second.run(m.typed(2, second, "exec "+forgotten))
+	second.Run(m.typed(2, second, "exec "+forgotten))
 	select {
-	case <-second.gone:
-	case <-time.After(patience):
+	case <-second.Gone:
+	case <-time.After(programtest.Patience):
 		t.Fatal("a node that listens on loopback is neither admitted nor refused")
 	}
 	for _, says := range []string{"the cluster refused this node", "127.0.0.1:9300", "network.host"} {
-		if !second.logged(says) {
+		if !second.Logged(says) {
 			t.Errorf("the refusal does not say %q", says)
 		}
 	}
-	if nodes := client(list).stdout; strings.Contains(nodes, "machine2") {
+	if nodes := client(list).Stdout; strings.Contains(nodes, "machine2") {
 		t.Errorf("a node that nobody can reach is a member:\n%s", nodes)
 	}
 
-	second.run(m.typed(2, second, "exec "+join))
-	if url := second.ready(); url != "https://"+m.address(2)+":9200" {
+	second.Run(m.typed(2, second, "exec "+join))
+	if url := second.Ready(); url != "https://"+m.address(2)+":9200" {
 		t.Errorf("the second machine publishes %s", url)
 	}
-	eventually(t, "two voters", func() error {
-		nodes := client(list).stdout
+	programtest.Eventually(t, "two voters", func() error {
+		nodes := client(list).Stdout
 		if strings.Count(nodes, " voter ") != 2 || !strings.Contains(nodes, m.address(2)+":9300") {
 			return fmt.Errorf("%s", nodes)
 		}
@@ -217,23 +218,23 @@ func TestTheDocumentedSettingsFormAClusterOfThreeMachines(t *testing.T) {
 	m := newMachines(t, 3)
 	section := documented(t, "docs/operations.md", "From `jeton dev` to three machines")
 	secret := filepath.Join(t.TempDir(), "join_secret")
-	finish(t, command(t, "join-secret", secret)).expect(t, exitOK, "", "")
-	nodes := make([]*process, 3)
+	programtest.Finish(t, programtest.Command(t, "join-secret", secret)).Expect(t, exitOK, "", "")
+	nodes := make([]*programtest.Process, 3)
 	here := make([]*strings.Replacer, 3)
 	for i := range nodes {
-		n := newProcess(t, fmt.Sprintf("node%d", i))
-		config, data := filepath.Join(n.dir, "config"), filepath.Join(n.dir, "data")
-		here[i] = strings.NewReplacer("10.0.0.", "10.77.0.", "/etc/jeton/join_secret", secret, "/etc/jeton", config, "/var/lib/jeton", data, "node.name: node0", "node.name: "+n.name)
-		writeFile(t, filepath.Join(config, "jeton.yml"), here[i].Replace(lastBlock(section, "yaml")))
-		n.run(commandWithin(t, m.on(i+1), "start", "--config", config))
+		n := programtest.NewProcess(t, fmt.Sprintf("node%d", i))
+		config, data := filepath.Join(n.Dir, "config"), filepath.Join(n.Dir, "data")
+		here[i] = strings.NewReplacer("10.0.0.", "10.77.0.", "/etc/jeton/join_secret", secret, "/etc/jeton", config, "/var/lib/jeton", data, "node.name: node0", "node.name: "+n.Name)
+		testkit.WriteFile(t, filepath.Join(config, "jeton.yml"), here[i].Replace(lastBlock(section, "yaml")))
+		n.Run(programtest.CommandWithin(t, m.on(i+1), "start", "--config", config))
 		nodes[i] = n
 	}
 	for _, n := range nodes {
-		n.ready()
+		n.Ready()
 	}
-	install(t, nodes[1].dir)
+	install(t, nodes[1].Dir)
 	shell := m.typed(2, nodes[1], "PATH=bin:$PATH\n"+here[1].Replace(lastBlock(section, "sh")))
-	if o := finish(t, shell); o.code != exitOK || strings.Count(o.stdout, "voter") != 3 {
+	if o := programtest.Finish(t, shell); o.Code != exitOK || strings.Count(o.Stdout, "voter") != 3 {
 		t.Errorf("the documented commands: %+v", o)
 	}
 }

@@ -1,4 +1,4 @@
-package main
+package processes_test
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"jeton/internal/programtest"
 	"jeton/internal/testkit"
 )
 
@@ -86,47 +87,48 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	m := newMachines(t, 3)
-	nodes := make([]*process, 4) // by machine, from 1
+	nodes := make([]*programtest.Process, 4) // by machine, from 1
 	for i := 1; i <= 3; i++ {
-		nodes[i] = newProcess(t, fmt.Sprintf("node%d", i))
-		nodes[i].within = m.on(i)
-		nodes[i].ports = []string{"-E", "network.host=_site_", "-E", "auth.timeout=500ms", "-E", "request.timeout=3s"}
+		nodes[i] = programtest.NewProcess(t, fmt.Sprintf("node%d", i))
+		nodes[i].Within = m.on(i)
+		nodes[i].Ports = []string{"-E", "network.host=_site_"}
 	}
+	nodes[3].Ports = append(nodes[3].Ports, "-E", "request.timeout=5s") // it will be cut off
 	// jeton runs a client command on machine i against the node there. It trusts only the
 	// cluster's CA.
-	jeton := func(i int, args ...string) outcome {
+	jeton := func(i int, args ...string) programtest.Outcome {
 		t.Helper()
-		cmd := commandWithin(t, m.on(i), args...)
-		cmd.Env = append(cmd.Env, "JETON_URL=https://"+m.address(i)+":9200", "JETON_USER=elastic", "JETON_PASSWORD="+testPassword,
-			"JETON_CACERT="+filepath.Join(nodes[1].dir, "data", "ca.crt"))
-		return finish(t, cmd)
+		cmd := programtest.CommandWithin(t, m.on(i), args...)
+		cmd.Env = append(cmd.Env, "JETON_URL=https://"+m.address(i)+":9200", "JETON_USER=elastic", "JETON_PASSWORD="+programtest.Password,
+			"JETON_CACERT="+filepath.Join(nodes[1].Dir, "data", "ca.crt"))
+		return programtest.Finish(t, cmd)
 	}
 	must := func(i int, args ...string) string {
 		t.Helper()
 		o := jeton(i, args...)
-		if o.code != exitOK {
-			t.Fatalf("jeton %s on machine %d: %s", strings.Join(args, " "), i, o.stderr)
+		if o.Code != exitOK {
+			t.Fatalf("jeton %s on machine %d: %s", strings.Join(args, " "), i, o.Stderr)
 		}
-		return strings.TrimSpace(o.stdout)
+		return strings.TrimSpace(o.Stdout)
 	}
 	refused := nodes[1]
-	refused.start()
-	<-refused.gone
-	if !refused.logged("use --bootstrap") {
+	refused.Start()
+	<-refused.Gone
+	if !refused.Logged("use --bootstrap") {
 		t.Error("a new node that does not listen on loopback bootstraps without --bootstrap")
 	}
-	if _, err := os.Stat(filepath.Join(refused.dir, "data", "node.json")); !os.IsNotExist(err) {
+	if _, err := os.Stat(filepath.Join(refused.Dir, "data", "node.json")); !os.IsNotExist(err) {
 		t.Errorf("a refused start leaves an identity behind, which copies would share: %v", err)
 	}
-	nodes[1].start("--bootstrap")
-	if url := nodes[1].ready(); url != "https://10.77.0.1:9200" {
+	nodes[1].Start("--bootstrap")
+	if url := nodes[1].Ready(); url != "https://10.77.0.1:9200" {
 		t.Errorf("a node that does not listen on loopback has the address %s", url)
 	}
 	for i := 2; i <= 3; i++ {
-		nodes[i].start("--join", must(1, "node", "join-token"))
-		nodes[i].ready()
+		nodes[i].Start("--join", must(1, "node", "join-token"))
+		nodes[i].Ready()
 	}
-	eventually(t, "three voters", func() error {
+	programtest.Eventually(t, "three voters", func() error {
 		if list := must(2, "node", "list"); strings.Count(list, " voter ") != 3 {
 			return fmt.Errorf("%s", list)
 		}
@@ -135,22 +137,22 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 	must(3, "token", "create", "elastic/fleet-server", "before")
 
 	m.cable(3, "down")
-	if o := jeton(3, "token", "create", "elastic/fleet-server", "lost"); o.code != exitFailed || !strings.Contains(o.stderr, "503") && !strings.Contains(o.stderr, "500") {
-		t.Errorf("create at a node that is cut off: %d %s", o.code, o.stderr)
+	if o := jeton(3, "token", "create", "elastic/fleet-server", "lost"); o.Code != exitFailed || !strings.Contains(o.Stderr, "503") && !strings.Contains(o.Stderr, "500") {
+		t.Errorf("create at a node that is cut off: %d %s", o.Code, o.Stderr)
 	}
-	eventually(t, "the others to continue", func() error {
-		if o := jeton(1, "token", "create", "elastic/fleet-server", "meanwhile"); o.code != exitOK && !strings.Contains(o.stderr, "already exists") {
-			return fmt.Errorf("%s", o.stderr)
+	programtest.Eventually(t, "the others to continue", func() error {
+		if o := jeton(1, "token", "create", "elastic/fleet-server", "meanwhile"); o.Code != exitOK && !strings.Contains(o.Stderr, "already exists") {
+			return fmt.Errorf("%s", o.Stderr)
 		}
 		return nil
 	})
-	if o := jeton(3, "ready"); o.code != exitFailed {
+	if o := jeton(3, "ready"); o.Code != exitFailed {
 		t.Error("a node that is cut off says that it is ready")
 	}
 	m.cable(3, "up")
-	eventually(t, "the third to be back", func() error {
-		if o := jeton(3, "ready"); o.code != exitOK {
-			return fmt.Errorf("%s", o.stderr)
+	programtest.Eventually(t, "the third to be back", func() error {
+		if o := jeton(3, "ready"); o.Code != exitOK {
+			return fmt.Errorf("%s", o.Stderr)
 		}
 		return nil
 	})

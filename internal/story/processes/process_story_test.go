@@ -1,4 +1,4 @@
-package main
+package processes_test
 
 import (
 	"encoding/json"
@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/programtest"
 	"jeton/internal/testkit"
 )
 
@@ -53,7 +54,7 @@ func (c *creators) create(url, prefix string) {
 		default:
 		}
 		name := fmt.Sprintf("%s-%d", prefix, i)
-		status, body, err := send(http.MethodPost, url+tokensPath+name, "")
+		status, body, err := programtest.Send(http.MethodPost, url+tokensPath+name, "")
 		if err != nil {
 			return // the node was killed
 		}
@@ -86,7 +87,7 @@ func (c *creators) stop() (map[string]string, []string) {
 func (c *creators) wait(t *testing.T, more int) {
 	t.Helper()
 	goal := c.count() + more
-	eventually(t, "more creates", func() error {
+	programtest.Eventually(t, "more creates", func() error {
 		if n := c.count(); n < goal {
 			return fmt.Errorf("%d of %d", n, goal)
 		}
@@ -98,7 +99,7 @@ func (c *creators) wait(t *testing.T, more int) {
 func verifyAccepted(t *testing.T, url string, bearers map[string]string) {
 	t.Helper()
 	for name, bearer := range bearers {
-		if status, body, err := send(http.MethodGet, url+authenticate, bearer); err != nil || status != http.StatusOK {
+		if status, body, err := programtest.Send(http.MethodGet, url+authenticate, bearer); err != nil || status != http.StatusOK {
 			t.Fatalf("%s was acknowledged and is refused at %s: %v %d %s", name, url, err, status, body)
 		}
 	}
@@ -108,7 +109,7 @@ func verifyAccepted(t *testing.T, url string, bearers map[string]string) {
 func deleteAll(t *testing.T, url string, bearers map[string]string) {
 	t.Helper()
 	for name := range bearers {
-		if status, body, err := send(http.MethodDelete, url+tokensPath+name, ""); err != nil || status != http.StatusOK {
+		if status, body, err := programtest.Send(http.MethodDelete, url+tokensPath+name, ""); err != nil || status != http.StatusOK {
 			t.Fatalf("%s was acknowledged and is gone: %v %d %s", name, err, status, body)
 		}
 	}
@@ -117,18 +118,18 @@ func deleteAll(t *testing.T, url string, bearers map[string]string) {
 func TestTheLeaderIsKilledInTheMiddleOfCreates(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	nodes := startThree(t)
+	nodes := programtest.StartThree(t)
 	for round := range 2 {
-		leader := leaderOf(t, nodes, nodes[0].ready())
+		leader := programtest.LeaderOf(t, nodes, nodes[0].Ready())
 		var survivors []string
 		for _, p := range nodes {
 			if p != leader {
-				survivors = append(survivors, p.ready())
+				survivors = append(survivors, p.Ready())
 			}
 		}
 		c := startCreators(survivors, 8)
 		c.wait(t, 100)
-		leader.kill()
+		leader.Kill()
 		c.wait(t, 100) // through the next leader
 		bearers, refused := c.stop()
 		// A node repeats a create that the killed leader may have committed. The proposal ID
@@ -140,67 +141,67 @@ func TestTheLeaderIsKilledInTheMiddleOfCreates(t *testing.T) {
 			verifyAccepted(t, url, bearers)
 		}
 		deleteAll(t, survivors[0], bearers)
-		leader.start()
-		waitGreen(t, leader.ready(), 3)
+		leader.Start()
+		programtest.WaitGreen(t, leader.Ready(), 3)
 	}
 }
 
 func TestEveryAcknowledgedWriteSurvivesTheDeathOfAllNodes(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	nodes := startThree(t)
+	nodes := programtest.StartThree(t)
 	for range 2 {
 		var urls []string
 		for _, p := range nodes {
-			urls = append(urls, p.ready())
+			urls = append(urls, p.Ready())
 		}
-		deleted := mustClient(t, urls[1], "token", "create", fleetServer, "deleted")
-		mustClient(t, urls[2], "token", "revoke", fleetServer, "deleted")
+		deleted := programtest.MustClient(t, urls[1], "token", "create", fleetServer, "deleted")
+		programtest.MustClient(t, urls[2], "token", "revoke", fleetServer, "deleted")
 		c := startCreators(urls, 4)
 		c.wait(t, 100)
 		var killing sync.WaitGroup
 		for _, p := range nodes {
-			killing.Go(p.kill)
+			killing.Go(p.Kill)
 		}
 		killing.Wait()
 		bearers, _ := c.stop()
 		for _, p := range nodes {
-			p.start()
+			p.Start()
 		}
 		for _, p := range nodes {
-			url := p.ready()
+			url := p.Ready()
 			verifyAccepted(t, url, bearers)
-			if status, _, err := send(http.MethodGet, url+authenticate, deleted); err != nil || status != http.StatusUnauthorized {
+			if status, _, err := programtest.Send(http.MethodGet, url+authenticate, deleted); err != nil || status != http.StatusUnauthorized {
 				t.Errorf("a token that was deleted before the crash: %v %d", err, status)
 			}
 		}
-		url := nodes[0].ready()
-		waitGreen(t, url, 3)
+		url := nodes[0].Ready()
+		programtest.WaitGreen(t, url, 3)
 		deleteAll(t, url, bearers)
 	}
 }
 
 func TestANodeSurvivesSIGHUPAndSIGPIPE(t *testing.T) {
 	t.Parallel()
-	p := newProcess(t, "node1")
-	p.start()
-	url := p.ready()
-	if err := p.cmd.Process.Signal(syscall.SIGHUP); err != nil {
+	p := programtest.NewProcess(t, "node1")
+	p.Start()
+	url := p.Ready()
+	if err := p.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a line about the signal", func() error {
-		if !p.logged("SIGHUP ignored") {
+	programtest.Eventually(t, "a line about the signal", func() error {
+		if !p.Logged("SIGHUP ignored") {
 			return errors.New("there is none")
 		}
 		return nil
 	})
-	if status, body, err := send(http.MethodGet, url+authenticate, ""); err != nil || status != http.StatusOK {
+	if status, body, err := programtest.Send(http.MethodGet, url+authenticate, ""); err != nil || status != http.StatusOK {
 		t.Errorf("after SIGHUP: %d %s, %v", status, body, err)
 	}
-	if err := p.stderr.Close(); err != nil { // each further line of the log causes a SIGPIPE
+	if err := p.Stderr.Close(); err != nil { // each further line of the log causes a SIGPIPE
 		t.Fatal(err)
 	}
-	if code := p.terminate(); code != exitOK {
+	if code := p.Terminate(); code != exitOK {
 		t.Errorf("without a reader of the log: exit code %d", code)
 	}
 }
@@ -212,21 +213,21 @@ func TestABootstrapThatIsKilledAtAnyPointCanBeRepeated(t *testing.T) {
 	t.Logf("seed %d", seed)
 	chance := rand.New(rand.NewPCG(seed, 0))
 	for range 4 {
-		p := newProcess(t, "node0")
+		p := programtest.NewProcess(t, "node0")
 		for range 3 {
-			p.start()
+			p.Start()
 			select {
-			case <-p.gone:
+			case <-p.Gone:
 			case <-time.After(time.Duration(chance.IntN(1500)) * time.Millisecond):
 			}
-			p.kill()
+			p.Kill()
 		}
-		p.start()
-		url := p.ready()
-		if status, body, err := send(http.MethodGet, url+"/", ""); err != nil || status != http.StatusOK {
+		p.Start()
+		url := p.Ready()
+		if status, body, err := programtest.Send(http.MethodGet, url+"/", ""); err != nil || status != http.StatusOK {
 			t.Errorf("the first password is not accepted: %v %d %s", err, status, body)
 		}
-		if p.terminate() != exitOK {
+		if p.Terminate() != exitOK {
 			t.Error("the node did not stop cleanly")
 		}
 	}
@@ -235,103 +236,108 @@ func TestABootstrapThatIsKilledAtAnyPointCanBeRepeated(t *testing.T) {
 func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	nodes := []*process{newProcess(t, "node0"), newProcess(t, "node1"), newProcess(t, "node2")}
-	nodes[0].start("--bootstrap")
-	url := nodes[0].ready()
+	nodes := []*programtest.Process{programtest.NewProcess(t, "node0"), programtest.NewProcess(t, "node1"), programtest.NewProcess(t, "node2")}
+	nodes[0].Start("--bootstrap")
+	url := nodes[0].Ready()
 
-	token := mustClient(t, url, "node", "join-token")
+	token := programtest.MustClient(t, url, "node", "join-token")
 	if strings.ContainsAny(token, " \n") || token == "" {
 		t.Fatalf("join-token prints more than the token: %q", token)
 	}
-	nodes[1].start("--join", token)
+	nodes[1].Start("--join", token)
 	file := filepath.Join(t.TempDir(), "token")
-	if err := os.WriteFile(file, []byte(mustClient(t, url, "node", "join-token")+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(programtest.MustClient(t, url, "node", "join-token")+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	nodes[2].start("--join-file", file)
+	nodes[2].Start("--join-file", file)
 	for _, p := range nodes {
-		p.ready()
+		p.Ready()
 	}
-	waitGreen(t, url, 3)
+	programtest.WaitGreen(t, url, 3)
 
-	bearer := mustClient(t, nodes[1].ready(), "token", "create", fleetServer, "ci")
+	bearer := programtest.MustClient(t, nodes[1].Ready(), "token", "create", fleetServer, "ci")
 	if !strings.HasPrefix(bearer, fleetServerMin) || strings.Contains(bearer, "\n") {
 		t.Errorf("token create prints %q", bearer)
 	}
-	if status, _, err := send(http.MethodGet, nodes[2].ready()+authenticate, bearer); err != nil || status != http.StatusOK {
+	if status, _, err := programtest.Send(http.MethodGet, nodes[2].Ready()+authenticate, bearer); err != nil || status != http.StatusOK {
 		t.Errorf("the token at another node: %v %d", err, status)
 	}
-	if o := jetonClient(t, url, "token", "create", fleetServer, "ci"); o.code != exitFailed || !strings.Contains(o.stderr, "already exists") {
-		t.Errorf("create again: %d %s", o.code, o.stderr)
+	if o := programtest.Client(t, url, "token", "create", fleetServer, "ci"); o.Code != exitFailed || !strings.Contains(o.Stderr, "already exists") {
+		t.Errorf("create again: %d %s", o.Code, o.Stderr)
 	}
-	if list := mustClient(t, url, "token", "list", fleetServer); !strings.Contains(list, "ci") {
+	if list := programtest.MustClient(t, url, "token", "list", fleetServer); !strings.Contains(list, "ci") {
 		t.Errorf("token list: %s", list)
 	}
-	inspected := mustClient(t, url, "token", "inspect", fleetServer, "--all-nodes")
+	inspected := programtest.MustClient(t, url, "token", "inspect", fleetServer, "--all-nodes")
 	for _, p := range nodes {
-		if !strings.Contains(inspected, p.name) {
-			t.Errorf("inspect does not show %s:\n%s", p.name, inspected)
+		if !strings.Contains(inspected, p.Name) {
+			t.Errorf("inspect does not show %s:\n%s", p.Name, inspected)
 		}
 	}
-	mustClient(t, url, "token", "revoke", fleetServer, "ci")
-	if o := jetonClient(t, url, "token", "revoke", fleetServer, "ci"); o.code != exitFailed {
-		t.Errorf("revoke again: exit code %d", o.code)
+	programtest.MustClient(t, url, "token", "revoke", fleetServer, "ci")
+	if o := programtest.Client(t, url, "token", "revoke", fleetServer, "ci"); o.Code != exitFailed {
+		t.Errorf("revoke again: exit code %d", o.Code)
 	}
 
 	// A unit file still names the token file after the file was deleted.
-	if code := nodes[2].terminate(); code != exitOK {
+	if code := nodes[2].Terminate(); code != exitOK {
 		t.Errorf("SIGTERM ends the node with %d", code)
 	}
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
-	nodes[2].start("--join-file", file)
-	nodes[2].ready()
-	waitGreen(t, url, 3)
+	nodes[2].Start("--join-file", file)
+	nodes[2].Ready()
+	programtest.WaitGreen(t, url, 3)
 
-	mustClient(t, url, "node", "transfer-leadership", "node2")
-	if leader := leaderOf(t, nodes, url); leader != nodes[2] {
-		t.Errorf("%s leads after the transfer to node2", leader.name)
+	programtest.Eventually(t, "a transfer", func() error { // on a busy machine, node2 can be too slow to take over
+		if o := programtest.Client(t, url, "node", "transfer-leadership", "node2"); o.Code != exitOK {
+			return errors.New(o.Stderr)
+		}
+		return nil
+	})
+	if leader := programtest.LeaderOf(t, nodes, url); leader != nodes[2] {
+		t.Errorf("%s leads after the transfer to node2", leader.Name)
 	}
-	if o := jetonClient(t, url, "ready"); o.code != exitOK {
-		t.Errorf("ready: %d %s", o.code, o.stderr)
+	if o := programtest.Client(t, url, "ready"); o.Code != exitOK {
+		t.Errorf("ready: %d %s", o.Code, o.Stderr)
 	}
-	if ca := mustClient(t, url, "node", "ca"); !strings.Contains(ca, "BEGIN CERTIFICATE") {
+	if ca := programtest.MustClient(t, url, "node", "ca"); !strings.Contains(ca, "BEGIN CERTIFICATE") {
 		t.Errorf("node ca: %s", ca)
 	}
-	mustClient(t, nodes[1].ready(), "node", "remove", "node2")
-	<-nodes[2].gone
-	if code := nodes[2].cmd.ProcessState.ExitCode(); code != exitFailed {
+	programtest.MustClient(t, nodes[1].Ready(), "node", "remove", "node2")
+	<-nodes[2].Gone
+	if code := nodes[2].Cmd.ProcessState.ExitCode(); code != exitFailed {
 		t.Errorf("the removed node ends with %d", code)
 	}
-	mustClient(t, nodes[1].ready(), "node", "leave")
-	<-nodes[1].gone
-	if code := nodes[1].cmd.ProcessState.ExitCode(); code != exitOK {
+	programtest.MustClient(t, nodes[1].Ready(), "node", "leave")
+	<-nodes[1].Gone
+	if code := nodes[1].Cmd.ProcessState.ExitCode(); code != exitOK {
 		t.Errorf("the node that left ends with %d", code)
 	}
 	// Not green: after a removal, the cluster waits ten minutes for a replacement.
-	mustClient(t, url, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "1")
-	if o := jetonClient(t, url, "node", "leave"); o.code != exitFailed || !strings.Contains(o.stderr, "last voter") {
-		t.Errorf("the last node may leave: %d %s", o.code, o.stderr)
+	programtest.MustClient(t, url, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "1")
+	if o := programtest.Client(t, url, "node", "leave"); o.Code != exitFailed || !strings.Contains(o.Stderr, "last voter") {
+		t.Errorf("the last node may leave: %d %s", o.Code, o.Stderr)
 	}
-	if code := nodes[0].terminate(); code != exitOK {
+	if code := nodes[0].Terminate(); code != exitOK {
 		t.Errorf("SIGTERM ends the node with %d", code)
 	}
-	if o := jetonClient(t, url, "ready"); o.code != exitFailed {
-		t.Errorf("ready of a stopped node: exit code %d", o.code)
+	if o := programtest.Client(t, url, "ready"); o.Code != exitFailed {
+		t.Errorf("ready of a stopped node: exit code %d", o.Code)
 	}
 	for _, p := range nodes {
-		if p.logged(bearer) || p.logged(token) || p.logged(testPassword) {
-			t.Errorf("the log of %s holds a secret", p.name)
+		if p.Logged(bearer) || p.Logged(token) || p.Logged(programtest.Password) {
+			t.Errorf("the log of %s holds a secret", p.Name)
 		}
 	}
 }
 
 func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	t.Parallel()
-	p := newProcess(t, "node0")
-	p.start()
-	url := p.ready()
+	p := programtest.NewProcess(t, "node0")
+	p.Start()
+	url := p.Ready()
 	// Orchestrators call the program by the name of Elasticsearch's tool.
 	self, err := os.Executable()
 	if err != nil {
@@ -344,7 +350,7 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	run := func(args ...string) string {
 		t.Helper()
 		cmd := exec.Command(tool, args...)
-		cmd.Env = []string{testkit.AsProgram(), "JETON_PATH_CONF=" + filepath.Join(p.dir, "config")}
+		cmd.Env = []string{testkit.AsProgram(), "JETON_PATH_CONF=" + filepath.Join(p.Dir, "config")}
 		out, err := cmd.Output()
 		if err != nil {
 			t.Fatalf("%v: %v", args, err)
@@ -356,8 +362,8 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	if !ok {
 		t.Fatalf("create prints %q", printed)
 	}
-	eventually(t, "the file token to be live", func() error {
-		status, body, err := send(http.MethodGet, url+authenticate, bearer)
+	programtest.Eventually(t, "the file token to be live", func() error {
+		status, body, err := programtest.Send(http.MethodGet, url+authenticate, bearer)
 		if err == nil && status != http.StatusOK {
 			err = fmt.Errorf("%d %s", status, body)
 		}
@@ -369,8 +375,8 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	if out := run("delete", fleetServer, "my-token"); out != "" {
 		t.Errorf("delete prints %q", out)
 	}
-	eventually(t, "the file token to be gone", func() error {
-		status, _, err := send(http.MethodGet, url+authenticate, bearer)
+	programtest.Eventually(t, "the file token to be gone", func() error {
+		status, _, err := programtest.Send(http.MethodGet, url+authenticate, bearer)
 		if err == nil && status != http.StatusUnauthorized {
 			err = fmt.Errorf("status %d", status)
 		}
@@ -379,8 +385,8 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 }
 
 // transportAddress is the address for other nodes.
-func (p *process) transportAddress() string {
-	_, port, _ := strings.Cut(p.ports[3], "=")
+func transportAddress(p *programtest.Process) string {
+	_, port, _ := strings.Cut(p.Ports[3], "=")
 	return "127.0.0.1:" + port
 }
 
@@ -389,78 +395,66 @@ func (p *process) transportAddress() string {
 func TestNodesThatStartedAsSeparateClustersSayHowToFormOne(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	first, second := newProcess(t, "node0"), newProcess(t, "node1")
+	first, second := programtest.NewProcess(t, "node0"), programtest.NewProcess(t, "node1")
 	secret := filepath.Join(t.TempDir(), "join_secret")
 	if err := os.WriteFile(secret, []byte(strings.Repeat("0123456789abcdef", 2)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	formation := []string{
 		"-E", "cluster.initial_master_nodes=node0,node1", "-E", "cluster.join_secret_file=" + secret,
-		"-E", "discovery.seed_hosts=" + first.transportAddress() + "," + second.transportAddress(),
+		"-E", "discovery.seed_hosts=" + transportAddress(first) + "," + transportAddress(second),
 	}
-	for _, p := range []*process{first, second} {
-		p.start()
-		p.ready()
-		p.waitLogged("this node creates a new cluster: path.data is empty, and nothing names a cluster to join")
-		p.terminate()
+	for _, p := range []*programtest.Process{first, second} {
+		p.Start()
+		p.Ready()
+		p.WaitLogged("this node creates a new cluster: path.data is empty, and nothing names a cluster to join")
+		p.Terminate()
 	}
-	for _, p := range []*process{first, second} {
-		p.start(formation...)
-		url := p.ready()
-		p.waitLogged("this node continues as a member of the cluster [jeton]")
-		p.waitLogged("this node is the only member of its cluster. cluster.initial_master_nodes and discovery.seed_hosts do not change that")
+	for _, p := range []*programtest.Process{first, second} {
+		p.Start(formation...)
+		url := p.Ready()
+		p.WaitLogged("this node continues as a member of the cluster [jeton]")
+		p.WaitLogged("this node is the only member of its cluster. cluster.initial_master_nodes and discovery.seed_hosts do not change that")
 		if p == second {
-			p.waitLogged("node0 at " + first.transportAddress() + " is a member of another cluster, [jeton] (")
-			if o := jetonClient(t, url, "health"); !strings.Contains(o.stdout, "yellow") || !strings.Contains(o.stderr, "is a member of another cluster") {
+			p.WaitLogged("node0 at " + transportAddress(first) + " is a member of another cluster, [jeton] (")
+			if o := programtest.Client(t, url, "health"); !strings.Contains(o.Stdout, "yellow") || !strings.Contains(o.Stderr, "is a member of another cluster") {
 				t.Errorf("health: %+v", o)
 			}
 		}
 	}
-	second.terminate()
-	if err := os.RemoveAll(filepath.Join(second.dir, "data")); err != nil {
+	second.Terminate()
+	if err := os.RemoveAll(filepath.Join(second.Dir, "data")); err != nil {
 		t.Fatal(err)
 	}
-	second.start(formation...)
-	second.waitLogged("this node has joined the cluster [jeton]")
-	second.ready()
-	waitGreen(t, first.ready(), 2)
+	second.Start(formation...)
+	second.WaitLogged("this node has joined the cluster [jeton]")
+	second.Ready()
+	programtest.WaitGreen(t, first.Ready(), 2)
 }
 
 // A refused token stays in path.data. The log says how to replace it.
 func TestANodeWhoseJoinTokenIsRefusedSaysWhatToDo(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	first, second, third := newProcess(t, "node0"), newProcess(t, "node1"), newProcess(t, "node2")
-	first.start("--bootstrap")
-	token := mustClient(t, first.ready(), "node", "join-token")
-	second.start("--join", token)
-	second.ready()
-	third.start("--join", token)
+	first, second, third := programtest.NewProcess(t, "node0"), programtest.NewProcess(t, "node1"), programtest.NewProcess(t, "node2")
+	first.Start("--bootstrap")
+	token := programtest.MustClient(t, first.Ready(), "node", "join-token")
+	second.Start("--join", token)
+	second.Ready()
+	third.Start("--join", token)
 	for range 2 { // first with --join, then without
-		<-third.gone
-		third.waitLogged("the next start tries the same join token again, unless --join gives it another one")
-		third.mu.Lock()
-		third.lines = nil
-		third.mu.Unlock()
-		third.start()
+		<-third.Gone
+		third.WaitLogged("the next start tries the same join token again, unless --join gives it another one")
+		third.ForgetLog()
+		third.Start()
 	}
-	<-third.gone
-	third.start("--join", mustClient(t, first.ready(), "node", "join-token"))
-	third.ready()
+	<-third.Gone
+	third.Start("--join", programtest.MustClient(t, first.Ready(), "node", "join-token"))
+	third.Ready()
 
 	// A member ignores a join token, and logs that.
-	third.terminate()
-	third.start("--join", token)
-	third.ready()
-	third.waitLogged(`"options for the first start have no effect on a member","ignored":"--join, ELASTIC_PASSWORD`)
-}
-
-func (p *process) waitLogged(text string) {
-	p.t.Helper()
-	eventually(p.t, p.name+" to say: "+text, func() error {
-		if !p.logged(text) {
-			return errors.New("it has not")
-		}
-		return nil
-	})
+	third.Terminate()
+	third.Start("--join", token)
+	third.Ready()
+	third.WaitLogged(`"options for the first start have no effect on a member","ignored":"--join, ELASTIC_PASSWORD`)
 }

@@ -1,4 +1,4 @@
-package membership_test
+package formation_test
 
 import (
 	"errors"
