@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -43,6 +44,9 @@ type GuardOptions struct {
 // [Client.Protect], the next handler sees no credential, and finds the caller with [CallerFrom]. If the
 // service has a token_header, the next handler gets the caller's own Authorization.
 //
+// If the service has an outage time, the Guard keeps admitting the callers that it knows, and keeps their
+// requests open, for that long after it has last reached a node that could decide.
+//
 // Where a path has decided, the Guard removes the headers that could change it, such as SCRIPT_NAME and
 // X-Forwarded-Prefix. A request with a method override passes only if the rules admit both methods.
 type Guard struct {
@@ -55,6 +59,10 @@ type Guard struct {
 	// tokenHeader is the service's token_header as a node last stated it, or "". Nodes refuse a wrong one.
 	tokenHeader atomic.Pointer[string]
 
+	// floor is the index of the last revocation that the Guard has learned of. Nodes without a lease do not
+	// answer from an older state.
+	floor atomic.Uint64
+
 	asking     chan struct{} // limits the checks in progress
 	wake       chan struct{} // makes watch look at the open requests
 	stop       context.CancelFunc
@@ -65,6 +73,12 @@ type Guard struct {
 	terms   *terms   // of the latest session; nil before the first
 	open    map[*openRequest]struct{}
 	status  GuardStatus // without what Status computes
+
+	fallback  *session // admits callers in an outage; it may be the current session, or nil
+	renounced []string // sessions that the cluster may still take for fallbacks
+	served    bool     // when the Guard last tried all nodes, one answered without opening a session
+	failure   string   // as last logged
+	inOutage  bool     // when that was logged
 }
 
 // GuardStatus is the condition of a [Guard].
@@ -76,6 +90,8 @@ type GuardStatus struct {
 	Node string
 	// Lease reports whether it can decide by itself.
 	Lease bool
+	// Outage is set while the Guard admits callers by the service's outage time, and is the time that is left.
+	Outage time.Duration
 	// URL and Upstream are those of the service's record, once a node has accepted the Guard.
 	URL, Upstream string
 	// TokenHeader is the service's token_header, if it has one.
@@ -156,6 +172,9 @@ func (g *Guard) Status() GuardStatus {
 	if s := g.session; s != nil {
 		status.Node, status.Lease, status.Cached = g.checker.client.nodes[s.node].String(), s.hasLease(g.now()), len(s.byCredential)
 	}
+	if f := g.fallback; !status.Lease && f.outageLeft(g.now()) > 0 {
+		status.Err, status.Outage, status.Cached = nil, f.outageLeft(g.now()), len(f.byCredential)
+	}
 	return status
 }
 
@@ -186,7 +205,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	y, session := g.admit(o, r.Header, key, single)
 	if y == nil {
 		var err error
-		if y, err = g.ask(o, r, session, key); err != nil {
+		if y, err = g.askOrFallBack(o, r, session, key, single); err != nil {
 			g.refuse(w, r, err)
 			return
 		}
@@ -223,9 +242,9 @@ func (g *Guard) admit(o *openRequest, h http.Header, key credentialKey, single b
 }
 
 // ask lets a node decide, and registers the request.
-func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialKey) (*yes, error) {
+func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialKey, timeout time.Duration) (*yes, error) {
 	// The caller's disconnect must not lose a loan that the node has recorded.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), checkTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), timeout)
 	defer cancel()
 	select {
 	case g.asking <- struct{}{}:
@@ -259,6 +278,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 		return nil, errGuardClosed
 	}
 	if s != nil && s.keep(y, asked) {
+		y.valid = after(asked, y.Valid)
 		s.cache(y, key)
 	}
 	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, g.now(), struct{}{}
@@ -270,6 +290,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *session) (http.Header, error) {
 	check, header := *g.checker.url, forwarded(r, nil, o.path)
 	header.Set(guardHeader, s.idOrNone())
+	header.Set(floorHeader, strconv.FormatUint(g.floor.Load(), 10))
 	if o.tokenHeader == "" {
 		header["Authorization"], header[keyHeader] = r.Header["Authorization"], r.Header[keyHeader]
 	} else {

@@ -30,6 +30,13 @@ type session struct {
 	renewed   time.Duration // when the latest lease arrived
 	sequence  uint64        // of the latest recall
 	answered  bool          // the node has answered a renewal, with or without a lease
+	refused   bool          // its latest answer had no lease
+
+	// Until these times, the session admits callers as the Guard's fallback.
+	outageUntil     time.Duration
+	wallOutageUntil time.Time
+	carrying        bool // the previous fallback is still in use, so the lease is not
+	renounced       bool // it will never be used as a fallback again
 
 	public       *yes // for requests without a caller
 	byCredential map[credentialKey]*yes
@@ -52,6 +59,7 @@ type yes struct {
 	session       *session
 	key           credentialKey
 	expires, ends time.Duration
+	valid         time.Duration // see outlasts
 	used          time.Duration
 	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
 }
@@ -91,7 +99,7 @@ func (s *session) idOrNone() string {
 }
 
 func (s *session) hasLease(now time.Duration) bool {
-	return now < s.until && time.Now().Before(s.wallUntil)
+	return now < s.until && !s.carrying && time.Now().Before(s.wallUntil)
 }
 
 // decide returns the yes that admits a request. Otherwise a node must decide, and cacheable reports whether
@@ -176,6 +184,12 @@ func (s *session) cache(y *yes, key credentialKey) {
 	y.key, s.byCredential[key] = key, y
 }
 
+// forgetLoans frees the memory of a session that has ended. Open requests still refer to the session, and checks
+// in progress may add to it.
+func (s *session) forgetLoans() {
+	s.byCredential, s.byLoan = map[credentialKey]*yes{}, map[uint64]*yes{}
+}
+
 // drop forgets a loan. The requests that it has admitted are checked again.
 func (s *session) drop(y *yes) {
 	y.session = nil
@@ -198,11 +212,14 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 			s.drop(y)
 		}
 	}
-	s.answered = true
+	s.answered, s.refused = true, r.Lease == 0
 	length := time.Duration(r.Lease) * time.Millisecond
 	s.sequence, s.until, s.wallUntil = r.Sequence, asked+length, wallAsked.Round(0).Add(length)
 	if now < s.until {
 		s.renewed = now
+	}
+	if outage := time.Duration(r.Outage) * time.Millisecond; r.Lease > 0 {
+		s.outageUntil, s.wallOutageUntil = asked+outage, wallAsked.Round(0).Add(outage)
 	}
 }
 
@@ -223,8 +240,9 @@ func (s *session) takeUses(y *yes) (taken bool) {
 // report returns the next request for the node.
 func (s *session) report(now time.Duration, last bool) leaseRequest {
 	if last || now-s.reported >= reportEvery {
+		maxIdle := idleLoan + time.Duration(s.terms.Outage)*time.Millisecond*21/20 // the terms have a margin
 		for _, y := range s.byLoan {
-			if idle := now - y.used; idle > idleLoan || idle > reportEvery && now >= y.expires {
+			if idle := now - y.used; idle > maxIdle || idle > reportEvery && now >= y.expires && !s.outlasts(y, now) {
 				s.release(y)
 			}
 		}

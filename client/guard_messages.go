@@ -12,6 +12,7 @@ import (
 
 const (
 	guardHeader       = "X-Jeton-Guard"
+	floorHeader       = "X-Jeton-Guard-Floor"
 	anyPathHeader     = "X-Jeton-Any-Path"
 	tokenHeaderHeader = "X-Jeton-Token-Header"
 )
@@ -29,6 +30,8 @@ type leaseRequest struct {
 	Released  []uint64    `json:"released,omitempty"`
 	Uses      [][3]uint64 `json:"uses,omitempty"`
 	End       bool        `json:"end,omitempty"`
+	Floor     uint64      `json:"floor"`
+	Forget    []string    `json:"forget,omitempty"`
 }
 
 type leaseResponse struct {
@@ -39,10 +42,14 @@ type leaseResponse struct {
 	Sequence uint64
 	Lease    int64
 	Refusal  string
+
+	Withdrawn, Forgotten bool
+	Outage               int64
+	Revocation           uint64
 }
 
 func (r *leaseResponse) complete() bool {
-	return r.Session != "" && r.Terms != nil || r.Ended || r.Lease > 0 || r.Refusal != ""
+	return r.Terms != nil || r.Ended || r.Lease > 0 || r.Refusal != ""
 }
 
 // terms are what a guard knows about its service.
@@ -57,14 +64,16 @@ type terms struct {
 		Methods []string
 		Paths   [][]string
 	}
-	Grace int64
+	Grace, Outage int64
+	Challenge     string
 }
 
 type yesMessage struct {
-	Loan, Sequence uint64
-	Basis          string
-	Rules          []int
-	Expires, Ends  int64
+	Loan, Sequence       uint64
+	Basis                string
+	Rules                []int
+	Expires, Ends, Valid int64
+	Extends, Pinned      bool
 }
 
 // question asks whether an open request may continue.
@@ -74,15 +83,18 @@ type question struct {
 	Target    string `json:"target"`
 	Override  string `json:"override,omitempty"`
 	Preflight bool   `json:"preflight,omitempty"`
+	Carry     bool   `json:"carry,omitempty"`
 }
 
 type recheckRequest struct {
 	Session  string     `json:"session"`
 	Requests []question `json:"requests"`
+	Floor    uint64     `json:"floor"`
 }
 
 type recheckResponse struct {
-	Requests []*yesMessage // nil closes the request
+	Requests  []*yesMessage // nil closes the request, unless its position is in Undecided
+	Undecided []int
 }
 
 func (r *recheckResponse) complete() bool { return r.Requests != nil }
@@ -90,6 +102,7 @@ func (r *recheckResponse) complete() bool { return r.Requests != nil }
 // exchange sends a message to one node only, because a session exists only there.
 func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
 	c := g.lender
+	message.Floor = g.floor.Load()
 	body, _ := json.Marshal(message) // numbers and strings cannot fail
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
 	if err != nil {
@@ -110,5 +123,8 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 		return r, a.err
 	}
 	err = c.newResponse(req, a.resp).whole(&r)
+	if r.Session != "" || r.Lease > 0 { // only then is the node's state up to date
+		g.floor.Store(r.Revocation)
+	}
 	return r, err
 }

@@ -92,6 +92,11 @@ func (t *terms) isPublic(o *openRequest, path *requestPath) match {
 	return path.coveredBy(t.Public)
 }
 
+// passesAnybody reports whether the terms alone admit a request.
+func (t *terms) passesAnybody(o *openRequest) bool {
+	return t.Observed || t.isPublic(o, &requestPath{text: o.path}) == matches
+}
+
 // admit returns the index of the first of a caller's positions whose rule admits the request, if the Guard
 // can tell. Some rule must also admit an overriding method. If path is nil, only rules without paths count.
 func (t *terms) admit(positions []int, o *openRequest, path *requestPath) (index int, ok bool) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 )
@@ -25,16 +26,19 @@ func separate(transport http.RoundTripper) http.RoundTripper {
 	return transport
 }
 
+// errNoMajority is the result of asking a node that answers checks, but opens no session.
+var errNoMajority = errors.New("jeton: a node decides without a majority, and opens no session")
+
 // borrow keeps a session with some node until ctx ends.
 func (g *Guard) borrow(ctx context.Context) {
 	c := g.checker.client
 	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
+	defer g.leave()
 	var failures []error // since the last renewal
 	for node := 0; ctx.Err() == nil; {
 		s, err := g.openSession(ctx, node)
 		if err == nil {
-			err = g.keepLease(ctx, s)
-			g.endSession(s, err == nil || ctx.Err() != nil)
+			err = g.useSession(ctx, s)
 			if s.answered {
 				failures = nil
 			}
@@ -45,10 +49,19 @@ func (g *Guard) borrow(ctx context.Context) {
 		if err == nil || ctx.Err() != nil {
 			continue // the service has changed, or the node is about to stop
 		}
+		if refusesGuard(err) {
+			g.mu.Lock()
+			g.renounce(g.fallback)
+			g.mu.Unlock()
+		}
+		if errors.Is(err, errNoMajority) {
+			c.current.Store(int32(node))
+		} else {
+			c.current.CompareAndSwap(int32(node), int32((node+1)%len(c.nodes)))
+		}
 		node = (node + 1) % len(c.nodes)
-		c.current.Store(int32(node))
 		if failures = append(failures, err); len(failures) >= len(c.nodes) {
-			g.setUnready(errors.Join(failures...))
+			g.noteNoSession(errors.Join(failures...))
 			failures = nil
 			pause(ctx)
 		}
@@ -62,12 +75,22 @@ func pause(ctx context.Context) {
 	}
 }
 
-func (g *Guard) setUnready(err error) {
+// noteNoSession records why every node has failed. The Guard stays ready if one of them answers its checks.
+func (g *Guard) noteNoSession(err error) {
 	g.mu.Lock()
-	before := g.status.Err
-	g.status.Err = err
+	left, repeated := g.fallback.outageLeft(g.now()), g.failure == err.Error()
+	g.failure, g.status.Err = err.Error(), err
+	if g.served = errors.Is(err, errNoMajority); g.served {
+		g.status.Err = nil
+	}
+	outageEnded := g.inOutage && left == 0
+	g.inOutage = left > 0
 	g.mu.Unlock()
-	if before == nil || before.Error() != err.Error() {
+	switch {
+	case repeated && !outageEnded:
+	case left > 0:
+		g.options.Logger.Error("this guard has no session at any node, so it admits the callers that it knows until the service's outage time ends", "left", left.Round(time.Second), "error", err)
+	default:
 		g.options.Logger.Error("this guard has no session at any node, so it needs a node for every request, and closes those that stay open", "error", err)
 	}
 }
@@ -75,7 +98,7 @@ func (g *Guard) setUnready(err error) {
 func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
 	defer cancel()
-	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, Level: guardLevel})
+	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, Level: guardLevel, NoClock: g.options.Clock == nil})
 	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
 		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", g.lender.nodes[node])
 	}
@@ -86,17 +109,35 @@ func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 		return nil, g.checker.noCaller()
 	}
 	r.Terms.TokenHeader = http.CanonicalHeaderKey(r.Terms.TokenHeader)
-	g.tokenHeader.Store(&r.Terms.TokenHeader)
-	s := newSession(r.Session, node, r.Terms)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.session, g.terms, g.status.Upstream, g.status.Err = s, s.terms, s.terms.Upstream, nil
-	return s, nil
+	// Terms without a session may be older than those that the Guard has.
+	if r.Session != "" || g.terms == nil {
+		g.terms, g.status.Upstream = r.Terms, r.Terms.Upstream
+		g.tokenHeader.Store(&r.Terms.TokenHeader)
+	}
+	if g.status.Err, g.served = nil, r.Session == ""; g.served {
+		return nil, errNoMajority
+	}
+	g.session, g.failure = newSession(r.Session, node, r.Terms), ""
+	g.adopt(g.session)
+	return g.session, nil
+}
+
+// useSession keeps the session for as long as it can, and then ends it.
+func (g *Guard) useSession(ctx context.Context, s *session) error {
+	lasting, cancel := context.WithCancel(ctx)
+	withdrawn, err := g.keepLease(lasting, s)
+	cancel()
+	closing := ctx.Err() != nil
+	g.endSession(s, withdrawn || closing || refusesGuard(err), err == nil || closing)
+	return err
 }
 
 // keepLease renews the lease until the node ends the session, or a request fails. The node holds each
 // request until it has a recall, and the next request confirms that.
-func (g *Guard) keepLease(ctx context.Context, s *session) error {
+func (g *Guard) keepLease(ctx context.Context, s *session) (withdrawn bool, err error) {
+	mustCarry := s.carrying
 	for refusal := ""; ; {
 		g.mu.Lock()
 		asked, wallAsked := g.now(), time.Now()
@@ -104,6 +145,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session) error {
 		if asked < s.until {
 			timeout = s.until - asked // then another node is of more use than this one
 		}
+		message.Forget = slices.Clone(g.renounced)
 		g.mu.Unlock()
 		message.NoClock = g.options.Clock == nil
 
@@ -111,16 +153,27 @@ func (g *Guard) keepLease(ctx context.Context, s *session) error {
 		r, err := g.exchange(waiting, s.node, message)
 		cancel()
 		if err != nil || r.Ended {
-			return err
+			return r.Withdrawn, err
 		}
 		g.mu.Lock()
 		s.renew(r, asked, wallAsked, g.now())
+		if r.Forgotten {
+			g.renounced = slices.DeleteFunc(g.renounced, func(id string) bool { return slices.Contains(message.Forget, id) })
+		}
 		g.mu.Unlock()
 		if len(r.Recalled) > 0 {
 			g.wakeWatch()
 		}
 		if r.Lease > 0 {
 			g.checker.client.current.Store(int32(s.node)) // only this node's answers can be cached
+			if mustCarry {
+				mustCarry = false
+				g.background.Add(1)
+				go func() {
+					defer g.background.Done()
+					g.carry(ctx, s)
+				}()
+			}
 		}
 		if r.Refusal != refusal && r.Refusal != "" {
 			g.options.Logger.Warn("this guard has no lease, so it asks a node about every request", "reason", r.Refusal)
@@ -129,24 +182,45 @@ func (g *Guard) keepLease(ctx context.Context, s *session) error {
 	}
 }
 
-// endSession gives up the lease and the cache, and then tells the node, so that it need not wait for the
-// lease to expire. It waits for the node only if that is likely to answer.
-func (g *Guard) endSession(s *session, wait bool) {
+// endSession gives up the lease, and the cache unless that is the fallback. It then tells the node, so that it
+// need not wait for the lease to expire. It waits for the node only if that is likely to answer.
+func (g *Guard) endSession(s *session, renounce, wait bool) {
 	g.mu.Lock()
 	g.session, s.until = nil, 0
 	message := s.report(g.now(), true)
-	// Open requests keep the session in memory, and checks in progress may still add to it.
-	s.byCredential, s.byLoan = map[credentialKey]*yes{}, map[uint64]*yes{}
+	if s != g.fallback {
+		s.forgetLoans()
+		g.renounce(s)
+	}
+	if renounce {
+		g.renounce(g.fallback)
+	}
+	message.Forget = slices.Clone(g.renounced)
 	g.mu.Unlock()
 	g.wakeWatch()
-	tell := func() {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		_, _ = g.exchange(ctx, s.node, message)
-	}
 	if wait {
-		tell()
+		g.tell(s.node, message)
 	} else {
-		go tell()
+		go g.tell(s.node, message)
+	}
+}
+
+// tell sends the last message of a session.
+func (g *Guard) tell(node int, message leaseRequest) {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, _ = g.exchange(ctx, node, message)
+}
+
+// leave renounces the fallback of a Guard that is closed between two sessions, so that revocations do not warn
+// about it.
+func (g *Guard) leave() {
+	g.mu.Lock()
+	unused := g.fallback == nil || g.fallback.renounced
+	g.replaceFallback(nil)
+	message := leaseRequest{End: true, Forget: slices.Clone(g.renounced)}
+	g.mu.Unlock()
+	if !unused {
+		g.tell(int(g.checker.client.current.Load()), message)
 	}
 }

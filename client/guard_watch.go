@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 )
@@ -18,7 +19,7 @@ const (
 	maxQuestions = 96 << 10
 )
 
-// openRequest is a request that a Guard has passed on. Guard.mu guards yes and confirmed.
+// openRequest is a request that a Guard has passed on. Guard.mu guards yes, confirmed and kept.
 type openRequest struct {
 	method, path string
 	override     string // the method that the service may run instead
@@ -34,6 +35,11 @@ type openRequest struct {
 
 	yes       *yes
 	confirmed time.Duration // when a node last vouched for it
+	kept      *yes          // its latest loan in the Guard's fallback, if any
+}
+
+func (o *openRequest) question() question {
+	return question{Basis: o.basis, Method: o.method, Target: o.path, Override: o.override, Preflight: o.preflight}
 }
 
 func (g *Guard) wakeWatch() {
@@ -97,7 +103,7 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 	due, s, timeout = map[question][]*openRequest{}, g.session, exchangeTimeout
 	lease := s != nil && s.hasLease(now)
 	for o := range g.open {
-		if lease && o.basis == "" && !o.unverifiable && (s.terms.Observed || s.terms.isPublic(o, &requestPath{text: o.path}) == matches) {
+		if lease && o.basis == "" && !o.unverifiable && s.terms.passesAnybody(o) {
 			o.yes = s.public // the terms alone admit it
 		}
 		y := o.yes
@@ -106,22 +112,23 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 		}
 		// A recall, or the end of a session, is a reason to ask at once.
 		withdrawn := y.Loan != 0 && y.session == nil || y.session != nil && y.session != s
-		switch age := now - o.confirmed; {
+		age := now - o.confirmed
+		switch left := max(grace-age, g.coverOf(o, now)); {
 		case lease && y.session == s && now < y.ends:
 			y.used = now
-		case age >= grace:
+		case left <= 0:
 			g.abort(o, accessUnconfirmed)
 			g.status.Dropped++
 		case !o.unverifiable && (age >= watchEvery || withdrawn):
-			q := question{o.basis, o.method, o.path, o.override, o.preflight}
-			due[q], timeout = append(due[q], o), min(timeout, grace-age)
+			q := o.question()
+			due[q], timeout = append(due[q], o), min(timeout, left)
 		}
 	}
 	return due, s, timeout
 }
 
 // inMessages divides questions among as few messages as a node accepts.
-func inMessages(due map[question][]*openRequest) (messages [][]question) {
+func inMessages[T *openRequest | *yes](due map[question][]T) (messages [][]question) {
 	room := 0
 	for q := range due {
 		size := len(`{"basis":"","method":"","target":"","override":"","preflight":true},`) + len(q.Basis) + len(q.Method) + len(q.Target) + len(q.Override)
@@ -134,16 +141,28 @@ func inMessages(due map[question][]*openRequest) (messages [][]question) {
 	return messages
 }
 
-func (g *Guard) recheck(ctx context.Context, s *session, questions []question, due map[question][]*openRequest) {
-	var r recheckResponse
-	asked := g.now()
-	err := g.checker.client.call(ctx, http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), questions}, &r, repeatable)
-	if err != nil || len(r.Requests) != len(questions) {
-		return // borrow reports why
+// askAbout returns a node's answers, and when it was asked.
+func (g *Guard) askAbout(ctx context.Context, s *session, questions []question) (r recheckResponse, asked time.Duration, err error) {
+	asked = g.now()
+	err = g.checker.client.call(ctx, http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), questions, g.floor.Load()}, &r, repeatable)
+	if err == nil && len(r.Requests) != len(questions) {
+		err = g.checker.noCaller()
+	}
+	return r, asked, err
+}
+
+// recheck reports whether a node has decided about all the questions.
+func (g *Guard) recheck(ctx context.Context, s *session, questions []question, due map[question][]*openRequest) bool {
+	r, asked, err := g.askAbout(ctx, s, questions)
+	if err != nil {
+		return false // borrow reports why
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for i, message := range r.Requests {
+		if _, undecided := slices.BinarySearch(r.Undecided, i); undecided {
+			continue
+		}
 		var y *yes
 		if message != nil {
 			if y = (&yes{yesMessage: *message}); s != nil && s.keep(y, asked) {
@@ -155,7 +174,9 @@ func (g *Guard) recheck(ctx context.Context, s *session, questions []question, d
 				o.yes, o.confirmed = y, asked
 			} else if g.abort(o, accessRevoked) {
 				g.status.Revoked++
+				o.kept.forget()
 			}
 		}
 	}
+	return len(r.Undecided) == 0
 }

@@ -260,6 +260,7 @@ type Service struct {
 	TokenHeader   string          // The only header that holds the credential, such as X-API-Key. The service then gets the caller's own Authorization.
 	Challenge     string          // With basic, a 401 offers only Basic, which clients such as git need.
 	CORSPreflight bool            // Lets the preflight requests of browsers pass without an identity.
+	Outage        string          // For how long known callers keep passing while no node can decide, up to 24h. A revocation may then take that long to hold, and says so.
 	Public        []string        // Paths that need no credential.
 	Allow         map[string]Rule // The rules, by their names. A request passes if one of them admits it.
 
@@ -281,6 +282,7 @@ type wireService struct {
 	TokenHeader   string          `json:"token_header,omitzero"`
 	Challenge     string          `json:"challenge,omitzero"`
 	CorsPreflight bool            `json:"cors_preflight,omitzero"`
+	Outage        string          `json:"outage,omitzero"`
 	Public        []string        `json:"public,omitzero"`
 	Allow         map[string]Rule `json:"allow,omitzero"`
 	Creation      millis          `json:"creation,omitzero"`
@@ -290,7 +292,7 @@ type wireService struct {
 func (w wireService) record(key string, other Fields) Service {
 	return Service{
 		Name: cmp.Or(key, w.Name), Other: other,
-		Description: w.Description, URL: w.Url, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, TokenHeader: w.TokenHeader, Challenge: w.Challenge, CORSPreflight: w.CorsPreflight, Public: w.Public, Allow: w.Allow,
+		Description: w.Description, URL: w.Url, Upstream: w.Upstream, Mode: w.Mode, ForwardKeys: w.ForwardKeys, TokenHeader: w.TokenHeader, Challenge: w.Challenge, CORSPreflight: w.CorsPreflight, Outage: w.Outage, Public: w.Public, Allow: w.Allow,
 		Created: w.Creation.time(), CreatedBy: w.Creator.author(),
 	}
 }
@@ -308,7 +310,7 @@ func (c *Client) Services(ctx context.Context) iter.Seq2[Service, error] {
 // PutService creates the service, or replaces all of its settings, and reports whether it is new. Show
 // the warnings to a person.
 func (c *Client) PutService(ctx context.Context, v Service) (created bool, warnings []string, err error) {
-	settings := wireService{Description: v.Description, Url: v.URL, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, TokenHeader: v.TokenHeader, Challenge: v.Challenge, CorsPreflight: v.CORSPreflight, Public: v.Public, Allow: v.Allow}
+	settings := wireService{Description: v.Description, Url: v.URL, Upstream: v.Upstream, Mode: v.Mode, ForwardKeys: v.ForwardKeys, TokenHeader: v.TokenHeader, Challenge: v.Challenge, CorsPreflight: v.CORSPreflight, Outage: v.Outage, Public: v.Public, Allow: v.Allow}
 	result, err := putTyped(ctx, c, ServiceKind, v.Name, settings, v.Other)
 	return result.Created, result.Warnings, err
 }

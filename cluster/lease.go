@@ -11,7 +11,8 @@ import (
 
 // lease is a leader's permission to answer from this node's state for a while.
 type lease struct {
-	until time.Duration // on the boot clock
+	asked time.Duration // on the boot clock, like the other times
+	until time.Duration
 	stale time.Duration // until when stale answers are allowed; 0: they are not
 	epoch uint64        // of the state that it is for
 	skew  time.Duration // of the clocks when it was asked for
@@ -59,7 +60,7 @@ func (ls *leases) permit() freshness.Permit {
 		ls.distrustClock(l, now.skew()-l.skew)
 		return freshness.Permit{}
 	}
-	p := freshness.Permit{Epoch: l.epoch, Lease: now.Boot < l.until, Stale: now.Boot < l.stale}
+	p := freshness.Permit{Epoch: l.epoch, Lease: now.Boot < l.until, Stale: now.Boot < l.stale, Confirmed: true, Age: now.Boot - l.asked}
 	ls.cfg.Pause(PauseLeaseLookup)
 	return p
 }
@@ -191,7 +192,7 @@ func (ls *leases) accept(p promise) {
 }
 
 func (ls *leases) leaseOf(p promise) *lease {
-	l := &lease{epoch: p.epoch, skew: p.at.skew(), until: p.at.Boot + p.answer.Lease - ls.timing.margin(p.answer.Lease)}
+	l := &lease{asked: p.at.Boot, epoch: p.epoch, skew: p.at.skew(), until: p.at.Boot + p.answer.Lease - ls.timing.margin(p.answer.Lease)}
 	if p.answer.Stale > 0 {
 		l.stale = p.at.Boot + p.answer.Stale - ls.timing.margin(p.answer.Stale)
 	}

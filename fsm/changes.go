@@ -91,6 +91,7 @@ func (s *State) unexamined() State {
 	rest.index, rest.users, rest.privileges, rest.members, rest.joinTokens = 0, nil, nil, nil, nil
 	rest.byOwner, rest.replacementPairs, rest.usedJWTs, rest.calls, rest.callBatches, rest.stage = nil, nil, nil, nil, nil, nil
 	rest.tallies, rest.budget = nil, budgetSetting{}
+	rest.lastRevocation, rest.outages = 0, Outages{}
 	return rest
 }
 

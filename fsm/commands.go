@@ -77,6 +77,8 @@ var commands = []command{
 	{"delete_record", GenericLevel, true, func() Command { return new(DeleteRecord) }},
 	{"record_calls", 4, false, func() Command { return new(RecordCalls) }},
 	{"prune_calls", 4, false, func() Command { return new(PruneCalls) }},
+
+	{"note_outages", 5, false, func() Command { return new(NoteOutages) }},
 }
 
 var (

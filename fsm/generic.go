@@ -33,6 +33,8 @@ type Record struct {
 	Fields Fields `json:"fields"`
 	// Unique, unless it is empty, is a value that no other record of the kind may have.
 	Unique string `json:"unique,omitempty"`
+	// Outage is the outage time that the fields of a service state, in milliseconds.
+	Outage int64 `json:"outage,omitempty"`
 
 	Created int64   `json:"created"` // Unix milliseconds
 	Creator Creator `json:"creator"`

@@ -78,7 +78,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-level3.txt":  goldenLevel3Snapshot,
 	"testdata/snapshot/v1-level4.txt":  goldenLevel4Snapshot,
 	"testdata/snapshot/v1-calls.txt":   goldenCallsSnapshot,
-	"testdata/snapshot/v1-budgets.txt": goldenSnapshot,
+	"testdata/snapshot/v1-budgets.txt": goldenBudgetsSnapshot,
+	"testdata/snapshot/v1-outages.txt": goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

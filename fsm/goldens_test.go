@@ -217,6 +217,12 @@ var (
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenBudgetsSnapshot()
+	addOutages(golden)
+	return golden
+}
+
+func goldenBudgetsSnapshot() *snapshot {
 	golden := goldenCallsSnapshot()
 	addBudgets(golden)
 	return golden

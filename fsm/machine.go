@@ -87,8 +87,12 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 		if p.Seen >= m.memory.horizon {
 			code = p.applyTo(&next)
 		}
+		if Revokes(p.Command) {
+			next.lastRevocation = index
+		}
 		m.memory.put(Outcome{ID: p.ID, Index: index, Code: code})
 	}
+	next.trackOutages(m.Current())
 	next.draft = nil
 	m.publish(&next)
 	return nil
@@ -172,7 +176,7 @@ func (m *Machine) Restore(r io.Reader) error {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	state.epoch = m.Current().epoch + 1
+	state.epoch, state.lastRevocation = m.Current().epoch+1, state.index
 	m.memory = memory
 	m.publish(state)
 	return nil

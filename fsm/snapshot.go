@@ -44,6 +44,10 @@ type line struct {
 
 	Budget budgetSetting `json:"budget,omitzero"`
 
+	OutageService *OutageService `json:"outage_service,omitempty"`
+	OutageNode    *OutageNode    `json:"outage_node,omitempty"`
+	OutageGuard   *OutageGuard   `json:"outage_guard,omitempty"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -90,6 +94,9 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.callBatches, func(r *CallBatch) line { return line{CallBatch: r} })
 	writeAll(out, state.restoredServices, func(r *restoredService) line { return line{RestoredService: r} })
 	out.line(line{Budget: state.budget})
+	writeAll(out, state.outages.services, func(r *OutageService) line { return line{OutageService: r} })
+	writeAll(out, state.outages.nodes, func(r *OutageNode) line { return line{OutageNode: r} })
+	writeAll(out, state.outages.guards, func(r *OutageGuard) line { return line{OutageGuard: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -305,6 +312,12 @@ func (l *line) into(s *State, m *memory) error {
 		s.restoredServices = put(s.restoredServices, l.RestoredService)
 	case l.Budget != budgetSetting{}:
 		s.budget = l.Budget
+	case l.OutageService != nil:
+		s.outages.services = put(s.outages.services, l.OutageService)
+	case l.OutageNode != nil:
+		s.outages.nodes = put(s.outages.nodes, l.OutageNode)
+	case l.OutageGuard != nil:
+		s.outages.guards = put(s.outages.guards, l.OutageGuard)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

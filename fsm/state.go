@@ -10,6 +10,9 @@ type State struct {
 	epoch uint64
 	draft *draft // nil except while Machine.Apply builds this state
 
+	lastRevocation uint64
+	outages        Outages
+
 	cluster    *Cluster
 	ca         *CA
 	users      *tree[*User]

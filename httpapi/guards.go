@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"strconv"
 
 	"jeton/internal/lending"
 	"jeton/internal/resource"
@@ -15,6 +16,8 @@ const (
 	// guard can also end its session without a credential.
 	guardHeader = "X-Jeton-Guard"
 	noSession   = "none"
+	// floorHeader has the guard's lending.Request.Floor.
+	floorHeader = "X-Jeton-Guard-Floor"
 	// yesHeader answers it with a lending.Yes.
 	yesHeader = "X-Jeton-Yes"
 )
@@ -27,6 +30,18 @@ func (s *server) answerGuard(session string, yes *lending.Yes, response http.Hea
 		// Behind a load balancer, the guard is left with connections to the node that lends to it.
 		response.Set("Connection", "close")
 	}
+}
+
+// guardFloor returns nil unless a guard has stated its floor.
+func guardFloor(h http.Header) *uint64 {
+	if h[floorHeader] == nil {
+		return nil
+	}
+	floor, err := strconv.ParseUint(h.Get(floorHeader), 10, 64)
+	if err != nil {
+		return nil
+	}
+	return &floor
 }
 
 func guardedService(r *request) string { return recordHandlers{resource.Services}.name(r).String() }
@@ -47,6 +62,9 @@ func (s *server) renewGuard(ctx context.Context, r *request) (answer, error) {
 	response, err := s.security.RenewGuard(ctx, r.who, guardedService(r), message)
 	if response.Terms != nil {
 		response.Terms.Issuer = cmp.Or(response.Terms.Issuer, s.url)
+		if response.Terms.Challenge != "" {
+			response.Terms.Challenge = gatewayBasicChallenge
+		}
 	}
 	return ok(response), err
 }

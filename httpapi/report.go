@@ -13,6 +13,7 @@ import (
 const (
 	readHeader      = "X-Jeton-Read"
 	confirmedHeader = "X-Jeton-Confirmed"
+	pendingHeader   = "X-Jeton-Pending"
 )
 
 // setReportHeaders runs when the status is known and nothing has been sent. It reports how many
@@ -24,6 +25,10 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	setWorkloadHeaders(response.Header(), r.who)
 	if c, ok := report.Confirmation(); ok && acknowledges(r, response.Status) {
 		response.Header().Set(confirmedHeader, fmt.Sprintf("%d/%d", c.Confirmed, c.Members))
+	}
+	// Also with an error: a request that revokes several things may have made some of its changes.
+	if pending := report.Pending(); pending != "" {
+		response.Header().Set(pendingHeader, pending)
 	}
 }
 

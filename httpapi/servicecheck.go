@@ -98,7 +98,7 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 		Service: want.service, Request: want.request,
 		Authorizations: h["Authorization"], Keys: h[keyHeader], Header: h,
 		TokenHeader: want.tokenHeader, AnyTokenHeader: want.anyTokenHeader,
-		Address: claims.address(), Guard: guard,
+		Address: claims.address(), Guard: guard, GuardFloor: guardFloor(h),
 	})
 	r.who, r.read = passage.Caller, r.report.Read()
 	if e, ok := errors.AsType[*security.TokenHeaderError](err); ok {

@@ -203,6 +203,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	n.background.Go(n.keepCertificates)
 	n.background.Go(n.keepTokens)
+	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
 	n.background.Go(n.keepKeys)
 	if s.BackupInterval > 0 {
 		n.background.Go(n.backups.keep)
@@ -414,6 +415,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		if err := n.security.Lender().Close(ctx); err != nil {
 			n.log.Warn("cannot record that no guard holds a lease, so revocations will wait two seconds after the next start", "error", err)
 		}
+		n.stopOutages(ctx)
 		n.recordUses(ctx, time.Second)
 		n.gatherCalls(ctx)
 		n.cluster.HandOver(ctx)

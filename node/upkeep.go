@@ -75,6 +75,16 @@ func (n *Node) gatherCalls(ctx context.Context) {
 	}
 }
 
+// stopOutages records that this node stops in order. Without a majority it cannot, and revocations warn about
+// the node until it is back.
+func (n *Node) stopOutages(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if err := n.security.StopOutages(ctx); err != nil {
+		n.log.Debug("cannot record that this node honours no outage time while it is down", "error", err)
+	}
+}
+
 func (o Options) upkeepInterval() time.Duration {
 	if o.UpkeepInterval > 0 {
 		return o.UpkeepInterval

@@ -31,6 +31,7 @@ const (
 	topicNoteCalls   = "note_calls"
 	topicOpenTokens  = "open_tokens"
 	topicGuards      = "guards"
+	topicUninformed  = "uninformed_guards"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -53,6 +54,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicNoteCalls:   s.noteCallsNow,
 		topicOpenTokens:  s.listOpenTokens,
 		topicGuards:      s.localGuards,
+		topicUninformed:  s.uninformedGuards,
 		topicAudit:       s.searchLocalAudit,
 		topicFetchKeys:   s.keys.Receive,
 		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },

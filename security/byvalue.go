@@ -52,6 +52,9 @@ func (s *Service) RevokeValue(ctx context.Context, who Identity, value token.Sec
 		return token.Finding{}, err
 	}
 	f, err := s.findValue(ctx, visible, value)
+	if err == nil && !f.Found {
+		err = s.proposer.warnAboutUnknown(ctx)
+	}
 	if err != nil || f.revoke == nil {
 		return f.Finding, err
 	}

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"errors"
+	"time"
 
 	"jeton/fsm"
 	"jeton/security/token"
@@ -17,6 +18,8 @@ type accessTokenCredential struct {
 	// parent is decoded from the record once, by the first call of identify that finds it. That
 	// call returns before the credential is shared.
 	parent *parent
+	// extended is set if the token expired during an outage of the service at which it is presented.
+	extended bool
 }
 
 func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identity, error) {
@@ -24,7 +27,7 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 	if !ok || !sameHash(record.Access, c.secret) || !c.accepts(record) {
 		return Identity{}, errInvalid
 	}
-	if record.AccessInvalidatedBy != "" || record.Expires <= d.now().UnixMilli() {
+	if record.AccessInvalidatedBy != "" || record.Expires <= d.now().UnixMilli() && !c.extended {
 		return Identity{}, errExpired
 	}
 	if c.parent == nil {
@@ -48,6 +51,10 @@ func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*
 	}
 	c := &accessTokenCredential{OAuth: v.oauth, secret: token.SecretFrom(v.text.Reveal()), accepts: accepts}
 	who, err := o.authenticator.accept(ctx, c)
+	if errors.Is(err, errExpired) && o.expiredInOutage(ctx, c.ID) {
+		c.extended = true
+		who, err = o.authenticator.accept(ctx, c)
+	}
 	switch {
 	case !errors.Is(err, errInvalid):
 		return who, explained(err)
@@ -56,6 +63,13 @@ func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*
 	}
 	// An unknown token that is older than the lifetime of a token has been purged.
 	return Identity{}, explained(errExpired)
+}
+
+// expiredInOutage reports whether an access token was valid when the outage of the request's service began.
+// It then stays valid there, because nobody can get a new one.
+func (o *oauthServer) expiredInOutage(ctx context.Context, id string) bool {
+	record, exists := o.state.Current().OAuthToken(id)
+	return exists && record.AccessInvalidatedBy == "" && o.replica.OutageBeganBefore(ctx, o.now().Sub(time.UnixMilli(record.Expires)))
 }
 
 // explained turns a refusal into the error for a caller who has shown that it holds the

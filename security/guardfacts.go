@@ -142,6 +142,9 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 	if presented.Username != "" {
 		yes.Rules, yes.Expires = fact.admit(p, who, presented.Expires)
 	}
+	if presented.Username != "" && p.record.Outage > 0 {
+		yes.Valid, yes.Extends, yes.Pinned = s.timeLeft(presented.Expires), b.Access != "", imported && key.text != ""
+	}
 	fact.describe(who, budget, imported && key.text != "")
 	yes.Loan = s.lender.Lend(session, termsIn(state, p.record), fact, func(swept guardState) bool {
 		if !fact.hasSameCaller(swept) {

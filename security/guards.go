@@ -8,7 +8,9 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
+	"jeton/internal/outage"
 	"jeton/internal/resource"
 	"jeton/security/service"
 	"jeton/security/token"
@@ -33,7 +35,7 @@ func (s *Service) Lender() Guards { return s.lender }
 // AuthenticateGuard is Authenticate for a guard of the service. If a JWT matches the trusts of several
 // accounts, it chooses the service's, so another team's trust cannot lock the guard out.
 func (s *Service) AuthenticateGuard(ctx context.Context, name, authorization string) (Identity, error) {
-	who, err := s.AuthenticateFor(ctx, GatewayRequirement{Conditions: []GatewayCondition{{RequireAccount, []string{name}}}, Users: true}, authorization)
+	who, err := s.AuthenticateFor(s.withOutage(ctx, name, 0), GatewayRequirement{Conditions: []GatewayCondition{{RequireAccount, []string{name}}}, Users: true}, authorization)
 	if err != nil {
 		return Identity{}, err
 	}
@@ -56,15 +58,22 @@ const maxGuardName = 100
 // RenewGuard opens, renews or ends the session of a guard. Errors include *NotFoundError.
 func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
-		return s.lender.Renew(ctx, name, r), nil
+		return s.outages.Renew(ctx, name, r), nil
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Response{}, err
 	}
-	if r.Session != "" {
-		return s.lender.Renew(ctx, name, r), nil
+	if r.Session == "" {
+		return s.openSession(ctx, who, name, r)
 	}
-	state, err := s.Fresh(ctx)
+	if s.replica.InOutage(s.withOutage(ctx, name, 0)) {
+		return lending.Response{}, &NotReadyError{Reason: "this node has no lease; use another node"}
+	}
+	return s.outages.Renew(ctx, name, r), nil
+}
+
+func (s *Service) openSession(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
+	state, fresh, err := s.stateForSession(ctx, name, r.Floor)
 	if err != nil {
 		return lending.Response{}, err
 	}
@@ -75,7 +84,16 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
 	guard.Budget = s.budgetOf(state, name)
 	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
+	described := terms.describe(p)
+	if !fresh {
+		return lending.Response{Terms: described}, nil
+	}
 	session, err := s.lender.Open(guard, terms)
+	if err == nil && !r.NoClock && clustersettings.AuthOf(state).Consistency != clustersettings.Quorum && outage.Admits(state, guard) {
+		// The row is this node's change, which needs no privilege of the guard.
+		described.Outage, err = s.outages.Register(WithRequest(ctx, nil), state, guard, session)
+		described.Challenge = p.Challenge
+	}
 	if errors.Is(err, lending.ErrRefused) {
 		err = &NotReadyError{Reason: err.Error() + "; use another node"}
 	}
@@ -83,7 +101,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 		return lending.Response{}, err
 	}
 	s.audit.access(ctx, who, actionGuard, nil)
-	return lending.Response{Session: session, Terms: terms.describe(p)}, nil
+	return lending.Response{Session: session, Terms: described, Revocation: state.LastRevocation()}, nil
 }
 
 // describe leaves out whom the rules name. A guard learns that only about the callers that it has seen.
@@ -144,24 +162,33 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			callers[i] = new(parseAdmission(open.Basis))
 		}
 	}
-	var judgedIn *fsm.State
-	err := s.replica.Decide(ctx, func(state *fsm.State) (bool, error) {
-		judgedIn = state
+	var judgedIn *fsm.State // nil unless passes is complete
+	err := s.replica.Decide(s.withOutage(ctx, name, floorOf(r.Floor)), func(state *fsm.State) (bool, error) {
+		judgedIn = nil
 		for i, open := range r.Requests {
 			if working.Err() != nil {
 				return false, &NotReadyError{Reason: "checking these open requests takes too long; ask about fewer in one message"}
 			}
+			if open.Carry {
+				passes[i] = s.mayCarry(state, name, callers[i])
+				continue
+			}
 			request := service.Request{Method: open.Method, Target: open.Target, Override: open.Override, Preflight: open.Preflight}
 			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: request}, callers[i])
 		}
+		judgedIn = state
 		return !slices.Contains(passes, false), nil
 	})
-	if err != nil && !errors.Is(err, errMiss) {
+	// If only the round has failed, each yes still counts. A guard that states no floor would take the others for a no.
+	undecided := err != nil && !errors.Is(err, errMiss)
+	if undecided && (judgedIn == nil || r.Floor == nil || !slices.Contains(passes, true)) {
 		return lending.Rechecked{}, err
 	}
 	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
 	for i, caller := range callers {
 		switch {
+		case !passes[i] && undecided:
+			result.Undecided = append(result.Undecided, i)
 		case passes[i] && caller == nil:
 			result.Requests[i] = new(lending.Yes)
 		case passes[i]:
@@ -169,7 +196,13 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			if working.Err() != nil {
 				r.Session = "" // the remaining requests continue without a loan
 			}
-			result.Requests[i] = new(s.lend(r.Session, judgedIn, s.directory.policies.named(judgedIn, name), caller.essence(), Identity{}))
+			p := s.directory.policies.named(judgedIn, name)
+			yes := s.lend(r.Session, judgedIn, p, caller.essence(), Identity{})
+			if r.Requests[i].Carry && yes.ID != 0 {
+				who, _ := caller.identify(s.directory, judgedIn)
+				yes.Rules = p.Positions(service.Caller{Account: who.Username, Roles: who.existingRoles()})
+			}
+			result.Requests[i] = &yes
 		}
 	}
 	return result, nil

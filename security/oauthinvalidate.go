@@ -94,16 +94,16 @@ func (o *oauthServer) invalidateOne(ctx context.Context, secret token.Secret, ki
 	case code == fsm.Invalidated:
 		return Invalidated{Before: 1}, nil
 	default:
-		return o.unknownToken()
+		return o.unknownToken(ctx)
 	}
 }
 
 // unknownToken is the result for a token that does not exist.
-func (o *oauthServer) unknownToken() (Invalidated, error) {
+func (o *oauthServer) unknownToken(ctx context.Context) (Invalidated, error) {
 	if o.state.Current().OAuthSince() == 0 {
 		return Invalidated{}, ErrNothingToInvalidate
 	}
-	return Invalidated{Unknown: true}, nil
+	return Invalidated{Unknown: true}, o.proposer.warnAboutUnknown(ctx)
 }
 
 // invalidateAll invalidates all valid tokens. A blank name means all names.

@@ -125,7 +125,7 @@ func (s *Service) RevokeToken(ctx context.Context, who Identity, presented token
 	}
 	t, ok := state.OAuthToken(v.oauth.ID)
 	if !ok || !sameHash(t.Access, presented) && !sameHash(t.Refresh, presented) {
-		return nil
+		return s.proposer.warnAboutUnknown(ctx)
 	}
 	if t.Owner.Username != who.Username || t.Owner.Realm != who.Realm.Name {
 		if err := s.Authorize(ctx, who, account.ActionInvalidateToken); err != nil {

@@ -130,7 +130,8 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 		if err != nil {
 			return "", again, err
 		}
-		if err := p.commit(ctx, term, c, entry); err != nil {
+		confirmation, err := p.commit(ctx, term, c, entry)
+		if err != nil {
 			if again {
 				err = ErrOutcomeUnknown
 			}
@@ -140,6 +141,8 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 		switch {
 		case !known:
 			return "", again, ErrOutcomeUnknown
+		case outcome.Code != fsm.Forgotten && fsm.Revokes(c):
+			return outcome.Code, again, p.warnAbout(ctx, revokedBy(p.state.Current(), c, outcome.Code), outcome.Index, confirmation)
 		case outcome.Code != fsm.Forgotten:
 			return outcome.Code, again, nil
 		}
@@ -151,15 +154,15 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 
 // commit commits the entry. One that revokes something also waits until no member
 // can still accept what was revoked.
-func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, entry []byte) error {
+func (p *proposer) commit(ctx context.Context, term uint64, c fsm.Command, entry []byte) (peer.Confirmation, error) {
 	if !fsm.Revokes(c) {
-		return p.log.Commit(ctx, term, entry)
+		return peer.Confirmation{}, p.log.Commit(ctx, term, entry)
 	}
 	confirmation, err := p.log.Revoke(ctx, term, entry)
 	if err == nil {
 		reportOf(ctx).confirmed(confirmation)
 	}
-	return err
+	return confirmation, err
 }
 
 // UpgradeError refuses a change that some member may not support: in the log it would

@@ -9,6 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/freshness"
+	"jeton/internal/outage"
 	"jeton/security/audit"
 )
 
@@ -165,6 +166,7 @@ type Report struct {
 	mu           sync.Mutex
 	read         string
 	confirmation *peer.Confirmation
+	pending      outage.Pending
 	tokenInBasic atomic.Bool
 }
 
@@ -227,6 +229,26 @@ func (r *Report) confirmed(c peer.Confirmation) {
 	if r.confirmation == nil || c.Confirmed < r.confirmation.Confirmed {
 		r.confirmation = &c
 	}
+}
+
+func (r *Report) mayStillAdmit(service string, until int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.pending == nil {
+		r.pending = outage.Pending{}
+	}
+	r.pending.Add(service, until)
+}
+
+// Pending names the services at which the request's revocation may not hold yet, as in the header
+// X-Jeton-Pending. It is "" if the revocation holds everywhere.
+func (r *Report) Pending() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.pending == nil {
+		return ""
+	}
+	return r.pending.String()
 }
 
 // Read is "lease", "round", "stale" or "file"; "" if nothing was looked up.

@@ -2,12 +2,14 @@ package security
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/freshness"
 	"jeton/internal/lending"
+	"jeton/internal/outage"
 	"jeton/security/audit"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/issuerkeys"
@@ -78,6 +80,7 @@ type Service struct {
 	uses          *lastuse.Recorder
 	calls         *calls.Counter
 	lender        *lending.Lender[guardState]
+	outages       *outage.Keeper
 	openTokens    openTokens
 	defaultIssuer string
 	now           func() time.Time
@@ -110,6 +113,10 @@ func New(c Config) (*Service, error) {
 		Changes: guardChanges,
 	})
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
+	s.outages = outage.New(outage.Config{
+		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
+		Propose: s.proposer.outcomeOf, Lender: s.lender, Now: c.Now,
+	})
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
 	s.jwts = jwtverify.New(s.replica, &s.directory.issuers, slowhash.NewVerifier(source), s.keys.UnknownKey, c.Now)

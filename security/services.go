@@ -30,6 +30,9 @@ type ServiceRequest struct {
 	Address string
 	// Guard is set if a guard asks. If it is the session of a guard at this node, the guard may cache a yes.
 	Guard string
+	// GuardFloor is the index of the last revocation that the guard has learned of. A node whose state is older,
+	// or to which a guard states none, answers only with a lease.
+	GuardFloor *uint64
 }
 
 // Passage says how a request reaches its service.
@@ -64,6 +67,14 @@ func (v *serviceVerdict) observed() bool { return v.policy.observes() }
 // the service's rules all come from one state. Errors: those of AuthenticateFor and AuthorizeGateway,
 // and *TokenHeaderError.
 func (s *Service) CheckService(ctx context.Context, sent ServiceRequest) (Passage, error) {
+	var floor uint64
+	if sent.Guard != "" {
+		floor = floorOf(sent.GuardFloor)
+	}
+	return s.checkService(s.withOutage(ctx, sent.Service, floor), sent)
+}
+
+func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passage, error) {
 	// This state may be outdated. It only chooses the header with the credential and among the trusts of a
 	// JWT, and spares a public request the authentication.
 	v := s.verdictIn(s.state.Current(), sent)
@@ -80,6 +91,9 @@ func (s *Service) CheckService(ctx context.Context, sent ServiceRequest) (Passag
 	}
 	known, r := v.policy, sent.readAs(v.policy)
 	who, refused := s.authenticateCaller(ctx, r, known)
+	if refused != nil && s.replica.InOutage(ctx) {
+		refused = refusalInOutage(refused, known.observes())
+	}
 	if _, isPassword := errors.AsType[*PermissionError](refused); refused != nil && !isPassword && !isRefusal(refused) {
 		return Passage{}, refused
 	}
@@ -87,7 +101,7 @@ func (s *Service) CheckService(ctx context.Context, sent ServiceRequest) (Passag
 		return Passage{}, err
 	}
 	if v.policy.tokenHeader() != known.tokenHeader() || !sent.withholds(v.policy) {
-		return s.CheckService(ctx, sent) // the service has just changed, so the credential may be elsewhere
+		return s.checkService(ctx, sent) // the service has just changed, so the credential may be elsewhere
 	}
 	s.countCall(r, &v)
 	switch {
@@ -114,7 +128,7 @@ func (s *Service) authenticateCaller(ctx context.Context, r ServiceRequest, know
 	credentials := r.credentials()
 	if known.observes() && len(credentials) == 1 {
 		v := inHeader(credentials[0], true).value
-		if s.replica.Accepts(func(state *fsm.State) (bool, error) {
+		if s.replica.AcceptsFor(ctx, func(state *fsm.State) (bool, error) {
 			k := s.directory.kindOf(state, v)
 			return k.name != token.KindImported && !s.directory.isOwn(state, k, v) && s.directory.policies.named(state, r.Service).observes(), nil
 		}) {

@@ -75,6 +75,10 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 	if f, has := g.uniqueField(); has {
 		record.Unique = f.Unique(resource.Value[string](fields, f.Key))
 	}
+	if settings, is := c.settings.(*service.Service); is {
+		outage, _ := service.ParseOutage(settings.Outage)
+		record.Outage = outage.Milliseconds()
+	}
 	return &fsm.PutRecord{Record: record}, nil
 }
 

@@ -81,11 +81,15 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/servicelint", "internal/budget", "security/service", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending"},
+		ours:    []string{"internal/servicelint", "internal/budget", "security/service", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
 		pkg: "internal/lending",
+	},
+	{
+		pkg:  "internal/outage",
+		ours: []string{"fsm", "internal/freshness", "internal/lending"},
 	},
 	{
 		pkg:  "internal/programtest",
@@ -253,7 +257,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security/service",
-		ours:    []string{"internal/spelling", "security/account", "security/token", "internal/headers", "internal/wildcard"},
+		ours:    []string{"internal/spelling", "security/account", "security/token", "internal/headers", "internal/wildcard", "internal/timevalue"},
 		foreign: []string{"golang.org/x/text/unicode/norm"},
 	},
 	{

@@ -3,6 +3,7 @@ package freshness
 import (
 	"context"
 	"errors"
+	"time"
 )
 
 // Mode is the setting auth.consistency.
@@ -20,6 +21,11 @@ type Permit struct {
 	Epoch uint64 // the permit covers only states of this epoch
 	Lease bool   // the node has a valid lease
 	Stale bool   // the state is not too old for the mode Available
+	// Confirmed is set if the node has had a lease, which it asked for Age ago.
+	Confirmed bool
+	Age       time.Duration
+	// Outage is set if the request's service has chosen to be answered without a lease for that long.
+	Outage bool
 }
 
 // State is one immutable state.
@@ -45,7 +51,7 @@ type Read string
 const (
 	ByLease Read = "lease" // from this node's state, under a lease
 	ByRound Read = "round" // after a round with the leader
-	ByStale Read = "stale" // from the last known state: mode Available
+	ByStale Read = "stale" // from the last known state: mode Available, or the outage time of a service
 )
 
 // ErrMiss is a no from a fresh state.
@@ -98,7 +104,7 @@ func (p Permit) covers(state State) Read {
 		return ""
 	case p.Lease:
 		return ByLease
-	case p.Stale && mode == Available:
+	case p.Outage, p.Stale && mode == Available:
 		return ByStale
 	}
 	return ""

@@ -113,6 +113,16 @@ func (l *Lender[S]) Recall(ctx context.Context) uint64 {
 	return index
 }
 
+// Informed reports whether the guard of a session has dropped every loan that ended at or before an index,
+// which the node has applied.
+func (l *Lender[S]) Informed(sessionID string, index uint64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.sweep(l.cfg.State())
+	s := l.sessions[sessionID]
+	return s != nil && l.swept.Index() >= index && !slices.ContainsFunc(s.recalls, func(r *recall[S]) bool { return r.before < index })
+}
+
 // await reports whether done was closed, or the deadline passed, before ctx ended.
 func (l *Lender[S]) await(ctx context.Context, done <-chan struct{}, deadline time.Duration) bool {
 	for deadline != 0 && l.cfg.Clock() <= deadline { // timers run on a different clock

@@ -116,7 +116,9 @@ func (l *Lender[S]) Renew(ctx context.Context, service string, r Request) Respon
 		u.fact.Used(u.rule, u.count)
 	}
 	if s == nil {
-		return Response{Ended: true}
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		return l.ended(r.Session)
 	}
 	select {
 	case <-s.wake:
@@ -210,7 +212,7 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 	defer l.mu.Unlock()
 	until, refusal := l.offer(s, r, arrived)
 	if s.ended {
-		return Response{Ended: true}
+		return l.ended(s.id)
 	}
 	s.unreported = min(s.unreported+max(0, until-max(s.until, arrived)), l.idleLimit())
 	s.until = max(s.until, until)
@@ -222,6 +224,11 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 	length := until - arrived
 	response.Lease = max(0, Shortened(length)-l.cfg.Grain.Milliseconds())
 	return response
+}
+
+// ended returns the response for a session that has ended. The caller holds l.mu.
+func (l *Lender[S]) ended(id string) Response {
+	return Response{Ended: true, Withdrawn: l.sessions[id] != nil && !l.dismissed}
 }
 
 // Shortened returns the milliseconds that have certainly passed on a guard's clock when d has passed on the

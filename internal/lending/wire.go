@@ -19,20 +19,33 @@ type Request struct {
 	Uses [][3]uint64 `json:"uses"`
 	// End says that the guard has given up its lease and all of its loans.
 	End bool `json:"end"`
+	// Floor is the highest Revocation that the guard has seen. It is nil for a guard without outages.
+	Floor *uint64 `json:"floor"`
+	// Forget has sessions, at any node, whose callers the guard no longer admits in an outage.
+	Forget []string `json:"forget"`
 }
 
 // Response answers a Request.
 type Response struct {
-	// Session and Terms are set when a session is opened.
+	// Session and Terms are set when a session is opened. A node that decides only by the service's outage
+	// time, or in mode available, sends the Terms alone.
 	Session string `json:"session,omitempty"`
 	Terms   *Terms `json:"terms,omitempty"`
 	// Ended tells the guard to send End, and to open a new session.
 	Ended bool `json:"ended,omitempty"`
+	// Withdrawn says that the session's terms or loans may be outdated, and that this node would open another.
+	Withdrawn bool `json:"withdrawn,omitempty"`
 	// The guard must drop the Recalled loans before it uses the Lease.
 	Recalled []uint64 `json:"recalled,omitempty"`
 	Sequence uint64   `json:"sequence,omitempty"`
 	Lease    int64    `json:"lease,omitempty"`
 	Refusal  string   `json:"refusal,omitempty"` // why there is no lease
+	// Outage is for how long the guard may rely on its loans if no further lease comes.
+	Outage int64 `json:"outage,omitempty"`
+	// Revocation is an index at or after the last revocation that the response covers.
+	Revocation uint64 `json:"revocation,omitempty"`
+	// Forgotten says that the cluster has forgotten the sessions in the request's Forget.
+	Forgotten bool `json:"forgotten,omitempty"`
 }
 
 // Terms are what a guard knows about its service. They hold for a whole session.
@@ -48,6 +61,9 @@ type Terms struct {
 	Rules       []Rule     `json:"rules,omitempty"`
 	// Grace is for how long an open request may continue while no node confirms it.
 	Grace int64 `json:"grace"`
+	// Outage is the most that a Response can grant. Challenge then has the service's, if it is Basic.
+	Outage    int64  `json:"outage,omitempty"`
+	Challenge string `json:"challenge,omitempty"`
 }
 
 // Rule is the part of a service's rule that depends on the request. A nil list allows everything.
@@ -74,12 +90,18 @@ type Yes struct {
 	// checked again. Zero is never.
 	Expires int64 `json:"expires,omitempty"`
 	Ends    int64 `json:"ends,omitempty"`
+	// Valid is when the credential expires, which Expires may precede. If Extends is set, an outage that began
+	// earlier keeps it valid. Pinned says that the Basis is not enough to confirm new requests in another session.
+	Valid   int64 `json:"valid,omitempty"`
+	Extends bool  `json:"extends,omitempty"`
+	Pinned  bool  `json:"pinned,omitempty"`
 }
 
 // Recheck asks whether requests that a guard has admitted may continue.
 type Recheck struct {
 	Session  string        `json:"session"` // if the guard has one
 	Requests []OpenRequest `json:"requests"`
+	Floor    *uint64       `json:"floor"` // as in a Request
 }
 
 // OpenRequest is a request in progress.
@@ -90,9 +112,13 @@ type OpenRequest struct {
 	// Override is the method that the service may run in place of Method.
 	Override  string `json:"override"`
 	Preflight bool   `json:"preflight"`
+	// Carry asks about the caller alone, who has no request in progress. Its Yes has Rules.
+	Carry bool `json:"carry"`
 }
 
 // Rechecked answers a Recheck, with nil for each request that must be closed.
 type Rechecked struct {
 	Requests []*Yes `json:"requests"`
+	// Undecided has the positions of requests whose nil only means that this node cannot decide.
+	Undecided []int `json:"undecided,omitempty"`
 }

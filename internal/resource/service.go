@@ -27,6 +27,9 @@ var Services = &Kind{
 			Label: "Challenge", Hint: "Write basic for clients that send the token as a password, such as git"},
 		{Key: "cors_preflight", Type: Bool, Level: 5, Help: "Lets the preflight requests of browsers pass without an identity.",
 			Label: "CORS preflights", Hint: "The preflight requests of browsers pass without an identity"},
+		{Key: "outage", Type: Word, Level: 5, Help: "For how long known callers keep passing while no node can decide, up to `24h`. A revocation may then take that long to hold, and says so.",
+			Usage: "for how much `time` known callers keep passing while no node can decide, up to 24h",
+			Label: "Outage time", Hint: "Known callers keep passing for this long while no node can decide, such as 1h"},
 		{Key: "public", Type: Names, Help: "Paths that need no credential.",
 			Label: "Public paths", Hint: "They need no credential, such as /healthz"},
 		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.",
@@ -40,7 +43,7 @@ var Services = &Kind{
 	Examples: [2]string{
 		`{"allow": {"web": {"accounts": ["shop/web"]}}}`,
 		`{"description": "Takes orders", "mode": "observe", "public": ["/healthz"],
-		  "challenge": "basic", "cors_preflight": true,
+		  "challenge": "basic", "cors_preflight": true, "outage": "1h",
 		  "allow": {"reports": {"accounts": ["billing/*"], "methods": ["GET"], "paths": ["/orders/*/invoice"]}}}`,
 	},
 }

@@ -49,6 +49,9 @@ func (s Service) CheckForm(string) (faults []string) {
 	if u, ok := parseURL(s.Upstream); s.Upstream != "" && (!ok || strings.TrimSuffix(u.Path, "/") != "") {
 		faults = append(faults, "[upstream] must have only a scheme, a host and a port, such as http://127.0.0.1:8080")
 	}
+	if _, valid := ParseOutage(s.Outage); !valid {
+		faults = append(faults, "[outage] must be a time from 0 to 24h, as a whole number with a unit, such as 90s or 1h")
+	}
 	faults = append(faults, s.checkCredential()...)
 	faults = append(faults, checkValues("[public]", s.Public, checkPath, spelling.Path)...)
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {

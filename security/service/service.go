@@ -19,6 +19,8 @@ type Service struct {
 	Challenge string `json:"challenge,omitempty"`
 	// CORSPreflight lets preflight requests pass without an identity.
 	CORSPreflight bool `json:"cors_preflight,omitempty"`
+	// Outage is for how long known callers keep passing while no node can decide, such as 1h.
+	Outage string `json:"outage,omitempty"`
 	// Public has the paths that need no credential.
 	Public []string `json:"public,omitempty"`
 	// Allow has the rules by their names. A request passes if one of them admits it.

@@ -46,7 +46,7 @@ func (r *Replica) Decide(ctx context.Context, look func(*fsm.State) (bool, error
 }
 
 func (r *Replica) decideFrom(ctx context.Context, from freshness.Source[view], look func(*fsm.State) (bool, error)) error {
-	read, err := freshness.Decide(ctx, from, func(v view) (bool, error) { return look(v.State) })
+	read, err := freshness.Decide(ctx, forRequest(ctx, from), func(v view) (bool, error) { return look(v.State) })
 	if err == nil {
 		r.report(ctx, read)
 	}

@@ -1,0 +1,282 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+)
+
+// If its service has an outage time, a Guard keeps the cache of a session that has failed as its fallback.
+// docs/outage-protocol.md explains why revocations stay honest.
+
+const (
+	// patience is how long a request that the fallback would admit waits for a node.
+	patience = 500 * time.Millisecond
+	// maxCarries bounds the attempts to carry a caller that a node accepts but does not lend.
+	maxCarries = 3
+	// maxForgotten is how many sessions a node releases for one request.
+	maxForgotten = 16
+)
+
+// outageLeft returns how much longer the session may admit callers without a lease. s may be nil.
+func (s *session) outageLeft(now time.Duration) time.Duration {
+	if s == nil || s.outageUntil <= now {
+		return 0
+	}
+	return max(0, min(s.outageUntil-now, time.Until(s.wallOutageUntil)))
+}
+
+// outlasts reports whether a cached credential is valid in an outage that began after the latest lease. An
+// access token that was valid then stays valid, because nobody can get a new one.
+func (s *session) outlasts(y *yes, now time.Duration) bool {
+	began := s.outageUntil - time.Duration(s.terms.Outage)*time.Millisecond
+	return s.terms.Outage > 0 && now < y.ends && (now < y.valid || y.Extends && began < y.valid)
+}
+
+// known returns the yes by which the fallback admits a request, or nil.
+func (s *session) known(o *openRequest, key credentialKey, single bool, now time.Duration) *yes {
+	path := requestPath{text: o.path}
+	public, y := s.terms.isPublic(o, &path), s.byCredential[key]
+	if public == matches {
+		o.anyPath = s.terms.Preflight && o.preflight
+		return s.public
+	}
+	if public == undecided || !single || y == nil || !s.outlasts(y, now) {
+		return nil
+	}
+	if _, admitted := s.terms.admit(y.Rules, o, &path); !admitted {
+		return nil
+	}
+	if o.rerouted {
+		_, o.anyPath = s.terms.admit(y.Rules, o, nil)
+	}
+	y.used = now
+	return y
+}
+
+// byFallback admits and registers a request. Unless the nodes have already failed to decide about it, it
+// leaves the request to a node that may answer, and returns how long to wait for that.
+func (g *Guard) byFallback(o *openRequest, key credentialKey, single, asked bool) (y *yes, timeout time.Duration) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f, s, now := g.fallback, g.session, g.now()
+	if f.outageLeft(now) == 0 || o.tokenHeader != f.terms.TokenHeader || len(o.method)+len(o.path) > maxLocalTarget {
+		return nil, checkTimeout
+	}
+	lease := s != nil && s.hasLease(now)
+	nodeAnswers := lease || s != nil && (s.carrying || s.refused)
+	if y = f.known(o, key, single, now); y == nil {
+		// Only a node knows which values a service with forward_keys may get.
+		if !f.terms.Observed || f.terms.ForwardKeys && single || lease && !asked {
+			return nil, checkTimeout
+		}
+		// A node without a lease can still name the caller.
+		y, o.anyPath, nodeAnswers = f.public, true, nodeAnswers || g.served
+	}
+	if nodeAnswers && !asked {
+		return nil, patience
+	}
+	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, now, struct{}{}
+	g.status.Local++
+	return y, 0
+}
+
+// askOrFallBack decides about a request that no lease admits.
+func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session, key credentialKey, single bool) (*yes, error) {
+	y, timeout := g.byFallback(o, key, single, false)
+	if y != nil {
+		return y, nil
+	}
+	y, err := g.ask(o, r, s, key, timeout)
+	switch {
+	case err == nil || r.Context().Err() != nil:
+	case isRefusal(err):
+		g.forgetCaller(o, key, errors.Is(err, ErrUnauthenticated))
+	default:
+		if y, _ := g.byFallback(o, key, single, true); y != nil {
+			return y, nil
+		}
+		err = g.challengeInOutage(o, r, err)
+	}
+	return y, err
+}
+
+// forgetCaller lets a node's refusal win over the fallback.
+func (g *Guard) forgetCaller(o *openRequest, key credentialKey, invalid bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if f := g.fallback; f != nil {
+		if y := f.byCredential[key]; y != nil && (invalid || f.known(o, key, true, g.now()) == y) {
+			y.forget()
+		}
+	}
+}
+
+// forget removes a loan that a node has refused from its session, if it has one. y may be nil.
+func (y *yes) forget() {
+	if y != nil && y.Loan != 0 && y.session != nil {
+		y.session.release(y)
+	}
+}
+
+// challengeInOutage turns the failure of a request without a credential into a 401, if the service's callers
+// wait for one before they send theirs. git does.
+func (g *Guard) challengeInOutage(o *openRequest, r *http.Request, failure error) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	f := g.fallback
+	if f.outageLeft(g.now()) == 0 || f.terms.Challenge == "" || o.tokenHeader != "" || r.Header["Authorization"] != nil || r.Header[keyHeader] != nil {
+		return failure
+	}
+	return &Error{Status: http.StatusUnauthorized, Response: &http.Response{Header: http.Header{"Www-Authenticate": {f.terms.Challenge}}}}
+}
+
+// coverOf returns how much longer the fallback keeps a request open. The caller holds g.mu.
+func (g *Guard) coverOf(o *openRequest, now time.Duration) time.Duration {
+	f := g.fallback
+	if f == nil {
+		return 0
+	}
+	if o.yes.session == f {
+		o.kept = o.yes
+	} else if o.basis == "" && !o.unverifiable && f.terms.passesAnybody(o) {
+		o.kept = f.public
+	}
+	if o.kept == nil || o.kept.session != f {
+		return 0
+	}
+	return min(f.outageLeft(now), o.kept.ends-now)
+}
+
+// adopt decides what a new session means for the fallback. The caller holds g.mu.
+func (g *Guard) adopt(s *session) {
+	switch {
+	case s.terms.Outage == 0:
+		g.replaceFallback(nil)
+	case g.fallback == nil:
+		g.fallback = s
+	default:
+		s.carrying = true
+	}
+}
+
+func (g *Guard) replaceFallback(s *session) {
+	g.renounce(g.fallback)
+	if f := g.fallback; f != nil {
+		f.forgetLoans()
+	}
+	g.fallback = s
+}
+
+// renounce stops a session from admitting anybody in an outage, and has that told to the nodes. The callers of
+// a fallback can still be carried. The caller holds g.mu, and s may be nil.
+func (g *Guard) renounce(s *session) {
+	if s == nil || s.terms.Outage == 0 || s.renounced {
+		return
+	}
+	s.renounced, s.outageUntil = true, 0
+	g.renounced = append(g.renounced[max(0, len(g.renounced)+1-maxForgotten):], s.id)
+}
+
+// carry has the node of a new session lend the fallback's callers and open requests again, and then makes that
+// session the fallback. It gives up when ctx ends with the session.
+func (g *Guard) carry(ctx context.Context, s *session) {
+	g.mu.Lock()
+	callers := map[question][]*yes{}
+	if f := g.fallback; f != nil && f.terms.TokenHeader == s.terms.TokenHeader && f.terms.ForwardKeys == s.terms.ForwardKeys {
+		for _, y := range f.byCredential {
+			if q := (question{Basis: y.Basis, Carry: true}); !y.Pinned {
+				callers[q] = append(callers[q], y)
+			}
+		}
+	}
+	g.mu.Unlock()
+	for attempts := 0; ctx.Err() == nil; pause(ctx) {
+		if !g.carryCallers(ctx, s, callers) || !g.carryRequests(ctx, s) {
+			continue
+		}
+		if attempts++; (len(callers) == 0 || attempts >= maxCarries) && g.promote(s) {
+			return
+		}
+	}
+}
+
+// carryCallers deletes those from the map that need no further attempt. It reports whether the node has
+// decided about all.
+func (g *Guard) carryCallers(ctx context.Context, s *session, callers map[question][]*yes) bool {
+	for _, questions := range inMessages(callers) {
+		answers, asked, err := g.askAbout(ctx, s, questions)
+		if err != nil || len(answers.Undecided) > 0 {
+			return false
+		}
+		g.mu.Lock()
+		for i, message := range answers.Requests {
+			// Several values can have one basis, but each needs its own loan.
+			q := questions[i]
+			if message == nil {
+				for _, y := range callers[q] {
+					y.forget()
+				}
+				callers[q] = nil
+			} else if s.inherit(callers[q][0], *message, asked) {
+				callers[q] = callers[q][1:]
+			}
+			if len(callers[q]) == 0 {
+				delete(callers, q)
+			}
+		}
+		g.mu.Unlock()
+	}
+	return true
+}
+
+// inherit caches a caller of the fallback under a new loan. No node has seen the credential itself, so the loan
+// admits it only in an outage.
+func (s *session) inherit(old *yes, message yesMessage, asked time.Duration) bool {
+	if old.session == nil { // a node has refused it meanwhile
+		return true
+	}
+	message.Basis, message.Extends = old.Basis, old.Extends
+	y := &yes{yesMessage: message, identity: old.identity, forwardAuthorization: old.forwardAuthorization, forwardKey: old.forwardKey}
+	if !s.keep(y, asked) {
+		return false
+	}
+	y.expires, y.valid, y.used = asked, old.valid, old.used
+	s.cache(y, old.key)
+	return true
+}
+
+// carryRequests reports whether a node has decided about all open requests that rely on the fallback.
+func (g *Guard) carryRequests(ctx context.Context, s *session) bool {
+	g.mu.Lock()
+	due := map[question][]*openRequest{}
+	for o := range g.open {
+		if g.coverOf(o, g.now()) > 0 && o.yes.session != s {
+			due[o.question()] = append(due[o.question()], o)
+		}
+	}
+	g.mu.Unlock()
+	return !slices.ContainsFunc(inMessages(due), func(questions []question) bool { return !g.recheck(ctx, s, questions, due) })
+}
+
+// promote lets the Guard use the session's lease, and in the same step gives up the previous fallback. It
+// does nothing without a lease, because the node may have lent nothing for that reason.
+func (g *Guard) promote(s *session) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.session != s || g.now() >= s.until {
+		return false
+	}
+	s.carrying = false
+	g.replaceFallback(s)
+	return true
+}
+
+// refusesGuard reports whether a node has refused the Guard's own credential, or does not have its service.
+// That is no outage. A proxy may use the same statuses when no node is left.
+func refusesGuard(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && (isRefusal(e) || errors.Is(e, ErrNotFound)) && e.Response.Header.Get("X-Elastic-Product") != ""
+}

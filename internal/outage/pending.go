@@ -1,0 +1,93 @@
+package outage
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/fsm"
+)
+
+// Others stands for further services, and for those that the caller may not know of.
+const Others = "*"
+
+// maxNamed is how many entries a warning has, including Others.
+const maxNamed = 10
+
+// Exposure says until when a service may admit callers that a revocation has refused.
+type Exposure struct {
+	Service string
+	Until   int64 // Unix milliseconds
+	// Current is set if that happens only by the service's present rules.
+	Current bool
+	// Guard is set for a guard, and unset for a node that decides for gateways.
+	Guard bool
+}
+
+// Answers has the result of Keeper.Uninformed for each node that has answered, by its id.
+type Answers map[string][]string
+
+// Exposures returns the guards and nodes that may lack a revocation, given a state that has it. It repeats a
+// service that has several.
+func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Exposure) {
+	rows, uninformed := state.Outages(), map[string]bool{}
+	for _, keys := range answers {
+		for _, key := range keys {
+			uninformed[key] = true
+		}
+	}
+	// A lease that is granted from now on covers the revocation.
+	add := func(e Exposure, horizon, outage int64) {
+		if e.Until = min(now.UnixMilli(), horizon) + outage; outage > 0 && e.Until > now.UnixMilli() {
+			exposures = append(exposures, e)
+		}
+	}
+	for guard := range rows.Guards() {
+		if _, answered := answers[guard.Node]; answered && !uninformed[guard.Key] {
+			continue
+		}
+		service, exists := rows.Service(guard.Service)
+		add(Exposure{Service: guard.Service, Current: exists && service.Changed <= guard.Index, Guard: true}, rows.Horizon(guard), guard.Outage)
+	}
+	for node := range rows.Nodes() {
+		if _, answered := answers[node.ID]; answered || node.Stopped {
+			continue
+		}
+		for service := range rows.Services() {
+			if service.Changed <= node.Index {
+				add(Exposure{Service: service.Name, Current: true}, node.Horizon, service.Outage)
+			} else {
+				add(Exposure{Service: service.Name}, node.Horizon, max(service.Outage, service.Earlier))
+			}
+		}
+	}
+	return exposures
+}
+
+// Pending has the latest time at which each service may still admit a revoked caller, in Unix milliseconds.
+type Pending map[string]int64
+
+// Add extends the time of a service.
+func (p Pending) Add(service string, until int64) { p[service] = max(p[service], until) }
+
+// String returns the value of the header X-Jeton-Pending, such as "shop/catalog;until=1767225600000".
+func (p Pending) String() string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(p)), func(name string) bool { return name == Others })
+	others := p[Others]
+	if len(p) > maxNamed {
+		for _, name := range names[maxNamed-1:] {
+			others = max(others, p[name])
+		}
+		names = names[:maxNamed-1]
+	}
+	var entries []string
+	for _, name := range names {
+		entries = append(entries, fmt.Sprintf("%s;until=%d", name, p[name]))
+	}
+	if others != 0 {
+		entries = append(entries, fmt.Sprintf("%s;until=%d", Others, others))
+	}
+	return strings.Join(entries, ", ")
+}

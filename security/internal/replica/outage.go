@@ -1,0 +1,71 @@
+package replica
+
+import (
+	"context"
+	"time"
+
+	"jeton/fsm"
+	"jeton/internal/freshness"
+)
+
+// Outage reports whether a request may be admitted from a state without a lease.
+type Outage func(freshness.Permit, *fsm.State) bool
+
+type outageKey struct{}
+
+// WithOutage returns the context of a request for a service that has an outage time.
+func WithOutage(ctx context.Context, allows Outage) context.Context {
+	return context.WithValue(ctx, outageKey{}, allows)
+}
+
+// forRequest returns the source from which the request of the context is decided.
+func forRequest(ctx context.Context, from freshness.Source[view]) freshness.Source[view] {
+	if allows, is := ctx.Value(outageKey{}).(Outage); is {
+		return &outageSource{Source: from, allows: allows}
+	}
+	return from
+}
+
+// outageSource is a replica whose permit includes the outage time of one service.
+type outageSource struct {
+	freshness.Source[view]
+	allows Outage
+	state  view // for which the permit holds
+}
+
+// Permit implements freshness.Source.
+func (s *outageSource) Permit() freshness.Permit {
+	permit := s.Source.Permit()
+	s.state = s.Source.Current()
+	permit.Outage = !permit.Lease && s.allows(permit, s.state.State)
+	return permit
+}
+
+// Current implements freshness.Source.
+func (s *outageSource) Current() view { return s.state }
+
+// AcceptsFor is Accepts for the request of the context.
+func (r *Replica) AcceptsFor(ctx context.Context, look func(*fsm.State) (bool, error)) bool {
+	return freshness.Now(forRequest(ctx, r), func(v view) (bool, error) { return look(v.State) }) != ""
+}
+
+// InOutage reports whether the request of the context is decided by its service's outage time.
+func (r *Replica) InOutage(ctx context.Context) bool { return forRequest(ctx, r).Permit().Outage }
+
+// OutageBeganBefore reports whether the request's service is in an outage that began more than d ago. A lease
+// outlasts the majority by a few seconds, so a node that has one tries a round.
+func (r *Replica) OutageBeganBefore(ctx context.Context, d time.Duration) bool {
+	allows, is := ctx.Value(outageKey{}).(Outage)
+	if !is {
+		return false
+	}
+	permit := r.Permit()
+	if permit.Age <= d || !allows(permit, r.state.Current()) {
+		return false
+	}
+	if !permit.Lease {
+		return true
+	}
+	_, err := r.CatchUp(ctx)
+	return err != nil
+}

@@ -1,0 +1,175 @@
+package security
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strconv"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/internal/clustersettings"
+	"jeton/internal/outage"
+	"jeton/internal/resource"
+	"jeton/internal/wildcard"
+)
+
+const (
+	// unreachableTimeout replaces AskTimeout when a member has already failed to confirm the revocation.
+	unreachableTimeout = 300 * time.Millisecond
+	// maxExamined bounds the services whose rules one revocation reads. It warns about further ones.
+	maxExamined = 100
+)
+
+// revoked says what a revocation can have taken away. The zero value stands for anything.
+type revoked struct {
+	account string // only this account's access
+	service string // only access to this service
+	nothing bool   // no access to any service
+}
+
+// revokedBy lists the commands whose effect is known to be narrow. The state has the command.
+func revokedBy(state *fsm.State, c fsm.Command, code fsm.Code) revoked {
+	created := code == fsm.OK // a Put has replaced nothing
+	switch c := c.(type) {
+	case *fsm.DeleteServiceToken:
+		return revoked{account: c.Account}
+	case *fsm.RotateServiceToken:
+		return revoked{account: c.Account}
+	case *fsm.RevokePreviousSecret:
+		return revoked{account: c.Account}
+	case *fsm.PutServiceAccount:
+		return revoked{account: c.Account.Name, nothing: created}
+	case *fsm.DeleteServiceAccount:
+		return revoked{account: c.Name}
+	case *fsm.PutTrust:
+		return revoked{account: c.Trust.Account, nothing: created}
+	case *fsm.DeleteTrust:
+		return revoked{account: c.Account}
+	case *fsm.InvalidateOAuthToken:
+		if t, exists := state.OAuthToken(c.ID); exists {
+			return revoked{account: t.Owner.Username, nothing: t.Owner.Realm != realmServiceAccount.Name}
+		}
+	case *fsm.PutRecord:
+		if c.Record.Kind == fsm.ServiceKind {
+			return revoked{service: c.Record.Name, nothing: created}
+		}
+	case *fsm.DeleteRecord:
+		if c.Kind == fsm.ServiceKind {
+			return revoked{service: c.Name}
+		}
+	case *fsm.PutRole:
+		return revoked{nothing: true} // rules match the names of roles, not what they grant
+	case *fsm.PutUser, *fsm.DeleteUser, *fsm.SetPassword, *fsm.SetUserEnabled, *fsm.DeleteJoinToken,
+		*fsm.PutApplicationPrivilege, *fsm.DeleteApplicationPrivilege:
+		return revoked{nothing: true}
+	}
+	return revoked{}
+}
+
+// warnAbout adds to the request's report where a revocation at an index may not hold yet. confirmation is zero
+// if there was nothing to revoke.
+func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, confirmation peer.Confirmation) error {
+	report, allConfirmed := reportOf(ctx), confirmation.Confirmed == confirmation.Members
+	if report == nil {
+		return nil
+	}
+	state, err := p.state.At(ctx, index)
+	if err != nil {
+		return ErrOutcomeUnknown
+	}
+	if auth := clustersettings.AuthOf(state); auth.Consistency == clustersettings.Available && !allConfirmed {
+		report.mayStillAdmit(outage.Others, p.directory.now().Add(auth.MaxAge).UnixMilli())
+	}
+	if what.nothing || !state.Outages().InUse() {
+		return nil
+	}
+	timeout := AskTimeout
+	if !allConfirmed {
+		timeout = unreachableTimeout
+	}
+	exposures := p.exposures(ctx, state, timeout, index)
+	who, _, _, _ := requestOf(ctx).allowed() // without one, the caller sees no service
+	get, examined := resource.Services.Actions().Get, map[string]mention{}
+	sees := visible{who.May(get), who.delegate(get)}
+	for _, e := range exposures {
+		if what.service != "" && e.Service != what.service && e.Service != outage.Others {
+			continue
+		}
+		m, known := examined[e.Service]
+		if !known && what.account != "" && e.Current && len(examined) < maxExamined {
+			m = p.directory.policies.named(state, e.Service).mentions(what.account)
+			examined[e.Service] = m
+		}
+		switch {
+		case m == never && e.Current:
+		case m == byName || sees.has(e.Service): // a team sees what its own accounts may call
+			report.mayStillAdmit(e.Service, e.Until)
+		default:
+			report.mayStillAdmit(outage.Others, e.Until)
+		}
+	}
+	return nil
+}
+
+// exposures asks the members which guards may lack the revocation at an index. The state has that index.
+func (p *proposer) exposures(ctx context.Context, state *fsm.State, timeout time.Duration, index uint64) []outage.Exposure {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	answers := outage.Answers{}
+	ask(ctx, p.peers, topicUninformed, strconv.AppendUint(nil, index, 10), func(node peer.Member, body []byte) error {
+		var keys []string
+		err := json.Unmarshal(body, &keys)
+		if err == nil {
+			answers[node.ID] = keys
+		}
+		return err
+	})
+	return outage.Exposures(state, answers, p.directory.now())
+}
+
+// uninformedGuards answers topicUninformed.
+func (s *Service) uninformedGuards(ctx context.Context, body []byte) ([]byte, error) {
+	index, err := strconv.ParseUint(string(body), 10, 64)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := s.outages.Uninformed(ctx, index)
+	if err != nil {
+		return nil, err
+	}
+	return json.Marshal(keys)
+}
+
+// warnAboutUnknown is for a revocation that has found nothing in an up-to-date state. A node or a guard that
+// is cut off may still know the credential.
+func (p *proposer) warnAboutUnknown(ctx context.Context) error {
+	return p.warnAbout(ctx, revoked{}, p.state.Current().LastRevocation(), peer.Confirmation{})
+}
+
+// mention says whether the rules of a service can admit an account.
+type mention int
+
+const (
+	perhaps mention = iota // by a role that it has or had
+	never
+	byName
+)
+
+// mentions may be called on nil.
+func (p *policy) mentions(account string) mention {
+	if p == nil {
+		return perhaps
+	}
+	m := never
+	for rule := range p.Rules() {
+		switch {
+		case rule.Accounts == nil:
+			m = perhaps
+		case slices.ContainsFunc(rule.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, account) }):
+			return byName
+		}
+	}
+	return m
+}
