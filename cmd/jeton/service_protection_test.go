@@ -50,7 +50,7 @@ func TestTheSyntaxOfOtherProductsGetsJetonsSpelling(t *testing.T) {
 	w.must("role", "create", "shop-admin")
 	w.warnsOnce(t, w.do("service create shop/orders --rule", "a: accounts=shop/web-.* methods=ALL paths=/carts/[id]"),
 		"as in shop/web-*", "leave the key out", "spelling is /carts/*")
-	w.warnsOnce(t, w.apply("services:\n  shop/carts:\n    public:\n      - /healthz\n      - /docs/v[0-9]\n"), ":5: service shop/carts: [public] has")
+	w.warnsOnce(t, w.apply("services:\n  shop/carts:\n    public:\n      - /healthz\n      - /docs/v[0-9]\n"), ":5: service shop/carts: the value [/docs/v[0-9]] in [public]")
 	w.prints(w.do("service create shop/stock --rule", "a: accounts=cluster.local/ns/shop/sa/web"), exitFailed, "Jeton spells it shop/web")
 
 	for _, rule := range []string{"accounts=!shop/web", "roles=!shop-admin", "roles=a methods=!DELETE", "roles=a paths=!/admin", "roles=a notPaths=/admin", "roles=a paths!=/admin"} {

@@ -2,22 +2,20 @@ package levenshtein
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 )
 
 var (
 	// wordIn splits names such as notPaths, NOT_PATHS and shop-no-admin.
 	wordIn = regexp.MustCompile(`[A-Z]?[a-z]+|[A-Z]+|[!~≠¬]|^[-^]`)
-	// negation also matches a prefix without a separator, as in notpaths.
-	negation  = regexp.MustCompile(`^([-^!~≠¬]|no|un|never|den[yi]|disa|distrust|exc[el]|without|forbid|block|blacklist|reject|refuse|ignore|skip)|not$`)
-	lookAlike = []string{"node", "nodes", "note", "notes"}
+	// negation also matches a prefix without a separator, as in notpaths, but not short words such as nodes.
+	negation = regexp.MustCompile(`^([-^!~≠¬]|no[nt]?$|(no|un)[a-z]{4}|never|den[yi]|disa|distrust|exc[el]|without|forbid|block|blacklist|reject|refuse|ignore|skip)|not$`)
 )
 
 // Negations counts the parts of a name that negate or deny, such as the "not" of notPaths.
 func Negations(name string) (n int) {
 	for _, word := range wordIn.FindAllString(name[:min(len(name), maxCompared)], -1) {
-		if word = strings.ToLower(word); negation.MatchString(word) && !slices.Contains(lookAlike, word) {
+		if negation.MatchString(strings.ToLower(word)) {
 			n++
 		}
 	}

@@ -78,7 +78,7 @@ var denial = regexp.MustCompile(`^(?i:deny|denied|forbid|forbidden|disallow|reje
 func foreign(where string, values []string, advise func(string) string) (warnings []string) {
 	for _, value := range values {
 		if advice := advise(safetext.Redact(value)); advice != "" {
-			warnings = append(warnings, where+" has "+shown(value)+", which probably matches nothing: "+advice)
+			warnings = append(warnings, "the value "+shown(value)+" in "+where+" probably matches nothing: "+advice)
 		}
 	}
 	return warnings
