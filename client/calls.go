@@ -77,6 +77,8 @@ type AccountCalls struct {
 	Coverage
 	MayCall []Grant
 	Calls   []Calls
+	// Truncated names the namespaces that have more rules or calls than these lists show.
+	Truncated []string
 }
 
 // A Grant is a rule of a service that admits an account. Without Methods or Paths, it admits all.
@@ -87,7 +89,7 @@ type Grant struct {
 
 // UnmarshalJSON reads the form that Jeton sends.
 func (a *AccountCalls) UnmarshalJSON(data []byte) error {
-	return a.decode(data, members{"may_call": &a.MayCall, "calls": &a.Calls})
+	return a.decode(data, members{"may_call": &a.MayCall, "calls": &a.Calls, "truncated": &a.Truncated})
 }
 
 // AccountCalls says which services an account may call, and which it has called in the last 90 days.

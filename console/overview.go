@@ -26,6 +26,7 @@ type overviewData struct {
 	Rates       *rates
 	Totals      []total
 	Delegations []account.Delegation
+	Budgets     budgetTable
 }
 
 // total is the length of a list.
@@ -66,6 +67,7 @@ func (c *console) overview(r *request) (view, error) {
 	}{
 		{"services", resource.Services.Actions().Get, c.aboutServices},
 		{"accounts", account.ActionGetServiceAccounts, c.aboutAccounts},
+		{"budgets", account.ActionGetServiceAccounts, c.aboutBudgets},
 		{"tokens", account.ActionAllCredentials, c.aboutTokens},
 		{"issuers", account.ActionGetIssuers, c.aboutIssuers},
 		{"trusts", account.ActionGetTrusts, c.aboutTrusts},

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"iter"
 	"strings"
 
 	"jeton/internal/safetext"
@@ -28,6 +29,25 @@ type writer interface {
 
 // part is a value that writes its own JSON, because it may be too long for the memory.
 type part func(writer) error
+
+// arrayOf is an array whose elements are converted while it is written.
+func arrayOf[T, Shown any](elements iter.Seq[T], show func(T) Shown) part {
+	return func(w writer) error {
+		_ = w.WriteByte('[')
+		separator := ""
+		for e := range elements {
+			// Writing fails once the client has gone, and the rest need not be encoded.
+			if _, err := w.WriteString(separator); err != nil {
+				return err
+			}
+			if err := writeValue(w, show(e)); err != nil {
+				return err
+			}
+			separator = ","
+		}
+		return w.WriteByte(']')
+	}
+}
 
 // write writes the members in their order.
 func (o object) write(w writer) error {

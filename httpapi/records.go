@@ -82,12 +82,8 @@ func (h recordHandlers) get(s *server, ctx context.Context, r *request) (answer,
 }
 
 func (h recordHandlers) list(s *server, ctx context.Context, r *request) (answer, error) {
-	records, err := s.security.Records(ctx, r.who, h.kind, nil)
-	list := make([]object, len(records))
-	for i, record := range records {
-		list[i] = h.shown(record)
-	}
-	return long(object{{"count", len(list)}, {h.kind.Plural(), list}}), err
+	count, records, err := s.security.RecordsSeq(ctx, r.who, h.kind, nil)
+	return long(object{{"count", count}, {h.kind.Plural(), arrayOf(records, h.shown)}}), err
 }
 
 func (h recordHandlers) shown(r security.Record) object {

@@ -186,6 +186,7 @@ var routes = []route{
 	{methods: "GET", path: "/_jeton/service/:namespace/:name/_callers", handler: (*server).serviceCallers},
 	{methods: "GET", path: "/_jeton/calls", handler: (*server).callSummary},
 	{methods: "GET", path: "/_jeton/calls/:namespace/:service", handler: (*server).accountCalls},
+	{methods: "GET", path: "/_jeton/budget", handler: (*server).budgets},
 	{methods: "GET", path: "/_jeton/guards", handler: (*server).listGuards},
 	{methods: "GET", path: "/_jeton/role", handler: (*server).roleNames},
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},

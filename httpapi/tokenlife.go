@@ -103,19 +103,5 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 
 // credentialsOf is an array of tokens with their accounts.
 func credentialsOf(tokens iter.Seq[security.TokenInfo]) part {
-	return func(w writer) error {
-		_ = w.WriteByte('[')
-		separator := ""
-		for t := range tokens {
-			// Writing fails once the client has gone, and the rest need not be encoded.
-			if _, err := w.WriteString(separator); err != nil {
-				return err
-			}
-			if err := writeValue(w, accountCredential{t.Account, t.Name, t}); err != nil {
-				return err
-			}
-			separator = ","
-		}
-		return w.WriteByte(']')
-	}
+	return arrayOf(tokens, func(t security.TokenInfo) accountCredential { return accountCredential{t.Account, t.Name, t} })
 }

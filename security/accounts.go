@@ -90,7 +90,7 @@ func (s *Service) ServiceAccounts(ctx context.Context, who Identity, namespace, 
 		if err != nil {
 			return nil, err
 		}
-		records := userManagedAccounts(state, namespace, service)
+		records := slices.DeleteFunc(userManagedAccounts(state, namespace, service), func(a *fsm.ServiceAccount) bool { return !visible.has(a.Name) })
 		list = slices.Grow(list, len(records))
 		for _, a := range records {
 			list = append(list, shownAccount(a))

@@ -135,6 +135,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"RecordsSeq", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.RecordsSeq(ctx, who, resource.Services, nil)
+			return err
+		},
+	},
+	{
 		"Budgets", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.Budgets(ctx, who)) },

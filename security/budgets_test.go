@@ -157,7 +157,7 @@ func TestImportingAndDeletingKeysFillsTheBudgetWithReceipts(t *testing.T) {
 		_, err := n.ImportKeys(t.Context(), ann, keyfile.Request{Keys: []keyfile.Key{keyOf("shop/api", "old", fmt.Sprint(oldKey, i))}})
 		return errors.Join(err, second(n.DeleteServiceToken(t.Context(), ann, "shop", "api", "old")))
 	})
-	if u := n.usages(ann)[0]; u.Largest() != "receipts" {
+	if u := n.usages(ann)[0]; u.Largest != "receipts" {
 		t.Errorf("got %+v", u)
 	}
 }

@@ -131,7 +131,8 @@ func (s *Service) AccountCalls(ctx context.Context, who Identity, principal stri
 		return service.AccountCalls{}, err
 	}
 	id, enabled := s.directory.serviceAccount(report.State, principal, builtInAccount(principal), TokenRef{})
-	all := report.Account(service.Caller{Account: principal, Roles: id.existingRoles()}, enabled, s.policiesIn(report.State))
+	budgetOf := func(name string) string { return s.budgetOf(report.State, name) }
+	all := report.Account(service.Caller{Account: principal, Roles: id.existingRoles()}, enabled, s.policiesIn(report.State), budgetOf)
 	if slices.ContainsFunc(all.MayCall, func(g service.Grant) bool { return report.HasOtherCallers(g.Service) }) {
 		all.Complete = false
 	}

@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"slices"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -74,7 +75,8 @@ func (s *Service) Configured(ctx context.Context, who Identity, only string) (ro
 		case !v.all && (v.delegate == nil || !kind.Owned()): // a delegate can list issuers, but they are not its configuration
 		case name != nil && kind.Parent != nil && builtInAccount(kind.Owner(name)) != nil:
 		default:
-			records[kind] = v.records(state, kind, name)
+			_, some := v.records(state, kind, name)
+			records[kind] = slices.Collect(some)
 		}
 	}
 	return roles, records, nil

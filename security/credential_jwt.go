@@ -91,6 +91,9 @@ func (s *Service) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, 
 	if refusal, ok := errors.AsType[*jwtRefusal](err); ok {
 		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.reason, Principal: use.account, Subject: verified.Subject}
 	}
+	if err == nil {
+		s.jwts.Assign(verified, func() string { return s.directory.budgets(s.state.Current()).Of(who.Username).Name })
+	}
 	return who, err
 }
 

@@ -213,19 +213,29 @@ func visibleAccounts(state *fsm.State, v visible) (accounts []*fsm.ServiceAccoun
 	return accounts
 }
 
-// tokens returns the visible ones of a sequence of tokens in which those of an account are adjacent.
-func (v visible) tokens(all iter.Seq[fsm.ServiceToken]) iter.Seq[fsm.ServiceToken] {
-	if v.all {
-		return all
+// tokens yields the visible tokens of an account, or of all accounts if principal is "", in the order of
+// ACCOUNT/NAME. It does not read the tokens of other teams.
+func (v visible) tokens(state *fsm.State, principal string) iter.Seq[fsm.ServiceToken] {
+	var prefixes []string
+	switch {
+	case principal == "" && v.all:
+		return state.AllServiceTokens()
+	case principal == "":
+		for owner := range state.Owners(fsm.UsageOfTokens, "") {
+			if v.has(owner) {
+				prefixes = append(prefixes, owner+"/")
+			}
+		}
+		slices.Sort(prefixes)
+	case v.has(principal):
+		prefixes = []string{principal + "/"}
 	}
 	return func(yield func(fsm.ServiceToken) bool) {
-		principal, has := "", false
-		for t := range all {
-			if t.Account != principal {
-				principal, has = t.Account, v.has(t.Account)
-			}
-			if has && !yield(t) {
-				return
+		for _, prefix := range prefixes {
+			for t := range state.ServiceTokens(strings.TrimSuffix(prefix, "/")) {
+				if !yield(t) {
+					return
+				}
 			}
 		}
 	}

@@ -1,7 +1,6 @@
 package security
 
 import (
-	"maps"
 	"slices"
 	"sync"
 
@@ -28,8 +27,9 @@ func newPolicy(record *fsm.Record) *policy {
 		if values == nil {
 			kind, values = RequireRole, rule.Roles
 		}
-		for _, value := range values {
-			callers = append(callers, string(kind)+"="+value)
+		for i, value := range values {
+			caller := string(kind) + "=" + value
+			callers, values[i] = append(callers, caller), caller[len(kind)+1:] // one copy serves both
 		}
 	}
 	slices.Sort(callers)
@@ -47,56 +47,58 @@ func (p *policy) requirement() GatewayRequirement {
 // observes reports whether the service is in mode observe. p may be nil.
 func (p *policy) observes() bool { return p != nil && p.Mode == service.Observe }
 
-// policyCache caches policies by the address of their record. Records never change, so the cache is
-// never outdated.
+// policyCache caches the policies of the node's current services. A service's charge against its budget
+// includes its policy, so the cache needs no bound of its own. Records never change, so it is never outdated.
 type policyCache struct {
-	mu    sync.RWMutex
-	known map[*fsm.Record]*policy
-	limit int // of len(known), at which the policies of replaced records are dropped
+	state *fsm.Machine
 
-	// byName spares a request the search in a state of that version, which costs more with more services.
-	byName  map[string]*policy
+	mu sync.RWMutex
+	// known has only records of that version. This spares a request the search in its state, which costs
+	// more with more services.
+	known   map[string]*policy
 	version fsm.RecordsVersion
 }
 
 // named returns the policy of a service, or nil if the state does not have it.
 func (c *policyCache) named(state *fsm.State, name string) *policy {
 	c.mu.RLock()
-	p, current := c.byName[name], c.version == state.RecordsVersion()
+	p, version := c.known[name], c.version
 	c.mu.RUnlock()
-	if p != nil && current {
+	if p != nil && version == state.RecordsVersion() {
 		return p
 	}
 	record, exists := state.Record(resource.Services.Name, name)
 	if !exists {
 		return nil
 	}
-	c.mu.RLock()
-	p = c.known[record]
-	c.mu.RUnlock()
-	if p == nil {
+	if p == nil || p.record != record {
 		p = newPolicy(record)
 	}
-	c.add(state, p)
+	c.add(p)
 	return p
 }
 
-func (c *policyCache) add(state *fsm.State, p *policy) {
+// add drops the policies of replaced records, and caches p unless it is outdated or from a dry run. It
+// compares the versions outside the lock, because any number of records may have changed.
+func (c *policyCache) add(p *policy) {
+	c.mu.RLock()
+	version := c.version
+	c.mu.RUnlock()
+	state := c.state.Current()
+	replaced, _ := state.RecordsVersion().ChangesSince(version)
+	current, _ := state.Record(p.record.Kind, p.record.Name)
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.known == nil {
-		c.known = map[*fsm.Record]*policy{}
+	if c.version != version && c.version != state.RecordsVersion() {
+		return // another request has come first, and the next one will try again
 	}
-	if c.version != state.RecordsVersion() {
-		c.byName, c.version = map[string]*policy{}, state.RecordsVersion()
+	if c.version == version {
+		for _, r := range replaced {
+			delete(c.known, r.Name)
+		}
 	}
-	if len(c.known) >= c.limit {
-		maps.DeleteFunc(c.known, func(cached *fsm.Record, _ *policy) bool {
-			current, _ := state.Record(cached.Kind, cached.Name)
-			return current != cached
-		})
-		const spare = 64
-		c.limit = len(c.known) + len(c.known)/8 + spare
+	if c.version = state.RecordsVersion(); current == p.record {
+		c.known[current.Name] = p
 	}
-	c.known[p.record], c.byName[p.record.Name] = p, p
 }

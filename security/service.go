@@ -107,6 +107,7 @@ func New(c Config) (*Service, error) {
 	}
 	s.uses = lastuse.New(func(account string) string { return s.budgetOf(c.State.Current(), account) })
 	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets)
+	s.directory.policies = policyCache{state: c.State, known: map[string]*policy{}}
 	s.lender = lending.New(lending.Config[guardState]{
 		Node:    c.Lending,
 		State:   func() guardState { return guardState{c.State.Current(), c.FileRoles.Current()} },

@@ -3,6 +3,8 @@ package security
 import (
 	"context"
 	"fmt"
+	"iter"
+	"slices"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
@@ -122,6 +124,16 @@ func (g genericStore) feature(*change) string { return g.kind.Plural() }
 // Records returns the records of a kind that the caller may see, in the order of their names. Unless
 // name is nil, it returns only that one, or a *NotFoundError.
 func (s *Service) Records(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name) ([]Record, error) {
+	_, records, err := s.RecordsSeq(ctx, who, kind, name)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Collect(records), nil
+}
+
+// RecordsSeq is like Records, but decodes each record when it is yielded, so that its memory does not
+// grow with the size of the records.
+func (s *Service) RecordsSeq(ctx context.Context, who Identity, kind *resource.Kind, name resource.Name) (count int, records iter.Seq[Record], err error) {
 	c := &change{kind: kind, name: name}
 	wants := claim{action: kind.Actions().Get}
 	if name != nil {
@@ -129,35 +141,37 @@ func (s *Service) Records(ctx context.Context, who Identity, kind *resource.Kind
 	}
 	ctx, visible, err := s.authorizeClaim(ctx, who, wants)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
 	if err := s.CheckTLS(storeOf(kind).feature(c)); err != nil {
-		return nil, err
+		return 0, nil, err
 	}
 	state, err := s.Fresh(ctx)
 	if err != nil {
-		return nil, err
+		return 0, nil, err
 	}
-	list := visible.records(state, kind, name)
-	if name != nil && len(list) == 0 {
-		return nil, &NotFoundError{kind.Name, name.String()}
+	count, records = visible.records(state, kind, name)
+	if name != nil && count == 0 {
+		return 0, nil, &NotFoundError{kind.Name, name.String()}
 	}
-	return list, nil
+	return count, records, nil
 }
 
 // records returns the visible records of a kind; unless name is nil, only the one with that name.
-func (v visible) records(state *fsm.State, kind *resource.Kind, name resource.Name) (list []Record) {
-	keep := func(r Record) {
-		if !kind.Owned() || v.has(kind.Owner(kind.Split(r.Name))) {
-			list = append(list, r)
+func (v visible) records(state *fsm.State, kind *resource.Kind, name resource.Name) (count int, records iter.Seq[Record]) {
+	has := func(name string) bool { return !kind.Owned() || v.has(kind.Owner(kind.Split(name))) }
+	if name != nil {
+		if r, there := stored.Find(state, kind, name); there && has(r.Name) {
+			return 1, slices.Values([]Record{r})
+		}
+		return 0, slices.Values([]Record(nil))
+	}
+	names := stored.Names(state, kind, has)
+	return len(names), func(yield func(Record) bool) {
+		for _, name := range names {
+			if r, _ := stored.Find(state, kind, kind.Split(name)); !yield(r) {
+				return
+			}
 		}
 	}
-	if name == nil {
-		for r := range stored.All(state, kind) {
-			keep(r)
-		}
-	} else if r, there := stored.Find(state, kind, name); there {
-		keep(r)
-	}
-	return list
 }

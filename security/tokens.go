@@ -330,7 +330,7 @@ func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFo
 	now := s.now()
 	listed := func(t *fsm.ServiceToken) bool { return wanted(t) && unused(lifetime.LastTouched(t)) }
 	var accounts []string
-	for t := range visible.tokens(state.AllServiceTokens()) {
+	for t := range visible.tokens(state, "") {
 		if !listed(&t) {
 			continue
 		}

@@ -90,10 +90,6 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		}
 		return page, nil
 	}
-	all := state.AllServiceTokens()
-	if q.Account != "" {
-		all = state.ServiceTokens(q.Account)
-	}
 	type match struct {
 		account, name string
 		rank          int64
@@ -105,7 +101,7 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.rank, b.rank) })
 		found = found[:min(len(found), end)]
 	}
-	for t := range visible.tokens(all) {
+	for t := range visible.tokens(state, q.Account) {
 		if !q.selects(&t, now) {
 			continue
 		}
@@ -166,10 +162,12 @@ func (s *Service) TokenUsesOf(ctx context.Context, who Identity, accounts []stri
 		return true
 	}
 	if accounts == nil {
-		visible.tokens(state.AllServiceTokens())(add)
+		visible.tokens(state, "")(add)
 	}
 	for _, principal := range unique(accounts) {
-		visible.tokens(state.ServiceTokens(principal))(add)
+		if principal != "" {
+			visible.tokens(state, principal)(add)
+		}
 	}
 	return uses, nil
 }

@@ -69,8 +69,8 @@ func (t *Table) Check(before, after *fsm.State, c Change) error {
 			u.add(name, t.usage(before, b, fsm.Usage(kind)))
 		}
 		largest := ""
-		if kind := u.Largest(); kind != "" {
-			largest = fmt.Sprintf(", most of it for %s (%s)", kind, bytesize.Rounded(u.Kinds[kind]))
+		if u.Largest != "" {
+			largest = fmt.Sprintf(", most of it for %s (%s)", u.Largest, bytesize.Rounded(u.Kinds[u.Largest]))
 		}
 		return fmt.Errorf("%s uses %s of its budget of %s%s, and this change needs %s more; nothing was changed: "+
 			"delete what is no longer needed, or ask an administrator to raise the cluster setting [namespace.budget]",

@@ -30,6 +30,7 @@ type Usage struct {
 	Name     string           `json:"name"`
 	Bytes    int64            `json:"stored_in_bytes"`
 	Kinds    map[string]int64 `json:"kinds_in_bytes"`
+	Largest  string           `json:"largest_kind,omitempty"` // "" if nothing is stored
 	Logins   int64            `json:"logins_in_bytes"`
 	Warnings []string         `json:"warnings,omitempty"`
 }
@@ -37,18 +38,10 @@ type Usage struct {
 func (u *Usage) add(kind string, bytes int64) {
 	if bytes != 0 {
 		u.Bytes += bytes
-		u.Kinds[kind] += bytes
-	}
-}
-
-// Largest returns the kind that takes the most bytes, or "" if nothing is stored.
-func (u Usage) Largest() (largest string) {
-	for _, kind := range kindNames {
-		if u.Kinds[kind] > u.Kinds[largest] {
-			largest = kind
+		if u.Kinds[kind] += bytes; u.Kinds[kind] > u.Kinds[u.Largest] {
+			u.Largest = kind
 		}
 	}
-	return largest
 }
 
 // Report lists the budgets that have a visible owner.
@@ -88,7 +81,7 @@ func (r Report) warnings(b Budget, u *Usage) (warnings []string) {
 	}
 	if percent := 100 * u.Bytes / r.Budget; percent >= warnAt {
 		warnings = append(warnings, fmt.Sprintf("%s uses %d%% of its budget of %s, most of it for %s; beyond it, the team's additions %s: "+
-			"delete what is no longer needed, or raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest(), refused))
+			"delete what is no longer needed, or raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest, refused))
 	}
 	if percent := 100 * u.Logins / r.LoginLimit; percent >= warnAt {
 		warnings = append(warnings, fmt.Sprintf("the access tokens of %s take %d%% of their limit of %s; beyond it, logins %s: "+

@@ -53,6 +53,7 @@ components:
             required: [service, rule]
             properties: {service: {type: string}, rule: {type: string}, methods: {$ref: Strings}, paths: {$ref: Strings}}
         calls: {type: array, items: {$ref: Calls}}
+        truncated: {type: array, items: {type: string}, description: The namespaces that have more rules or calls than these lists show.}
     CallSummary:
       type: object
       required: [since, complete, services]

@@ -28,6 +28,7 @@ tags:
   - {name: checks, x-displayName: Checking a caller, description: "Gateways and services ask who a caller is, and what it may do."}
   - {name: oauth, x-displayName: Access tokens, description: An access token is a short-lived credential of OAuth 2.0.}
   - {name: workloads, x-displayName: Issuers and trusts, description: A trust lets the JWTs of an issuer act as an account.}
+  - {name: budgets, x-displayName: Budgets, description: Each namespace has a budget for what it stores.}
   - {name: calls, x-displayName: Callers of services, description: Nodes count who calls which service.}
   - {name: guards, x-displayName: Guards, description: A guard decides the requests of one service under a lease from a node.}
   - {name: users, x-displayName: Users, description: A user logs in with a password.}

@@ -62,6 +62,8 @@ type AccountCalls struct {
 	Coverage
 	MayCall []Grant `json:"may_call"`
 	Calls   []Calls `json:"calls"`
+	// Truncated names the namespaces that have more rules or calls than these lists show.
+	Truncated []string `json:"truncated,omitempty"`
 }
 
 // Grant is a rule as an account that it admits may see it: without the other callers.

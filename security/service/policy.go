@@ -12,32 +12,23 @@ import (
 // Policy is a valid service in the form that decides about requests. It never changes.
 type Policy struct {
 	Service
-	public []Path
+	public *patterns
 	rules  []namedRule // in the order of their names
 }
 
 type namedRule struct {
 	Rule
 	name  string
-	paths []Path
+	paths *patterns
 }
 
 // Compile returns the policy of a service that CheckForm accepts.
 func Compile(s Service) *Policy {
-	p := &Policy{Service: s, public: patterns(s.Public)}
+	p := &Policy{Service: s, public: patternsOf(s.Public), rules: make([]namedRule, 0, len(s.Allow))}
 	for _, name := range slices.Sorted(maps.Keys(s.Allow)) {
-		p.rules = append(p.rules, namedRule{s.Allow[name], name, patterns(s.Allow[name].Paths)})
+		p.rules = append(p.rules, namedRule{s.Allow[name], name, patternsOf(s.Allow[name].Paths)})
 	}
 	return p
-}
-
-func patterns(texts []string) (paths []Path) {
-	for _, text := range texts {
-		if path, ok := ParsePath(text); ok {
-			paths = append(paths, path)
-		}
-	}
-	return paths
 }
 
 // Caller is a service account, with the roles that its credential has and that exist.
@@ -162,10 +153,13 @@ type lazyPath struct {
 	parsed, plain bool
 }
 
-func (l *lazyPath) coveredBy(patterns []Path) bool {
-	if !l.parsed && len(patterns) > 0 {
+func (l *lazyPath) coveredBy(p *patterns) bool {
+	if p == nil {
+		return false
+	}
+	if !l.parsed {
 		l.path, l.plain = ParsePath(l.target)
 		l.parsed = true
 	}
-	return l.plain && slices.ContainsFunc(patterns, func(pattern Path) bool { return pattern.Covers(l.path) })
+	return l.plain && p.cover(l.path)
 }

@@ -75,7 +75,7 @@ they copy.`,
 		status.ReadyCommand(p),
 		audit.AuditCommand(p),
 	)
-	addGroup(root, "Manage credentials", append(record.Commands(p), tokens.TokenCommand(p), tokens.LoginCommand(p))...)
+	addGroup(root, "Manage credentials", append(record.Commands(p), tokens.TokenCommand(p), tokens.LoginCommand(p), record.BudgetCommand(p))...)
 	addGroup(root, "Manage access",
 		access.RoleCommand(p),
 		access.UserCommand(p),

@@ -103,10 +103,10 @@ type accountCalls service.AccountCalls
 // callsOfAccount returns nil if there is nothing to show, or if the node knows no services.
 func callsOfAccount(ctx context.Context, c *cli.Client, name string) (*accountCalls, error) {
 	all, err := c.API.AccountCalls(ctx, name)
-	if err != nil || all.Complete && len(all.MayCall)+len(all.Calls) == 0 {
+	if err != nil || all.Complete && len(all.MayCall)+len(all.Calls)+len(all.Truncated) == 0 {
 		return nil, unlessUnavailable(c.Explained(err))
 	}
-	a := &accountCalls{Coverage: coverageOf(all.Coverage), MayCall: []service.Grant{}, Calls: callsOf(all.Calls)}
+	a := &accountCalls{Coverage: coverageOf(all.Coverage), MayCall: []service.Grant{}, Calls: callsOf(all.Calls), Truncated: all.Truncated}
 	for _, grant := range all.MayCall {
 		a.MayCall = append(a.MayCall, service.Grant(grant))
 	}
@@ -123,5 +123,9 @@ func (a *accountCalls) write(w io.Writer) error {
 	}
 	did := callsTable("DID CALL", func(c service.Calls) string { return c.Service }, a.Calls)
 	gap := cli.Text("\n")
-	return cmp.Or(gap(w), may.Write(w), gap(w), did.Write(w), cli.Text("\n"+coverageText(a.Coverage)+"\n")(w))
+	end := "\n" + coverageText(a.Coverage) + "\n"
+	if a.Truncated != nil {
+		end += "These lists are INCOMPLETE: the services of " + cli.Visible(someOf(a.Truncated)) + " have too many rules or calls to show.\n"
+	}
+	return cmp.Or(gap(w), may.Write(w), gap(w), did.Write(w), cli.Text(end)(w))
 }

@@ -90,6 +90,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	}
 	s.Attention = append(s.Attention, record.TrustStatus(ctx, c)...)
 	s.Attention = append(s.Attention, record.ServiceStatus(ctx, c)...)
+	s.Attention = append(s.Attention, record.BudgetStatus(ctx, c)...)
 	guards, aboutGuards := record.GuardStatus(ctx, c)
 	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)
 	return s, nil

@@ -91,27 +91,12 @@ func (r Report) HasOtherCallers(name string) bool {
 // Policies returns the policy of a service, or nil if it does not exist.
 type Policies func(name string) *service.Policy
 
-// Account says what an account did call and, if it is enabled, what it may call.
-func (r Report) Account(who service.Caller, enabled bool, policies Policies) service.AccountCalls {
-	all := service.AccountCalls{Coverage: r.coverage(r.firstCounted()), MayCall: []service.Grant{}, Calls: r.callsBy(who.Account)}
-	if !enabled {
-		return all
-	}
-	for record := range r.State.Records(fsm.ServiceKind) {
-		rules := policies(record.Name).Naming(who)
-		for _, name := range slices.Sorted(maps.Keys(rules)) {
-			all.MayCall = append(all.MayCall, service.Grant{Service: record.Name, Rule: name, Methods: rules[name].Methods, Paths: rules[name].Paths})
-		}
-	}
-	return all
-}
-
 func (r Report) callsBy(account string) []service.Calls {
 	all := []service.Calls{}
-	for record := range r.State.Records(fsm.ServiceKind) {
-		for _, row := range r.State.CallsBy(record.Name, account) {
+	for name := range r.State.Owners(fsm.UsageOfCallers, "") {
+		for _, row := range r.State.CallsBy(name, account) {
 			if c, recent := r.calls(row); recent {
-				c.Service = record.Name
+				c.Service = name
 				all = append(all, c)
 			}
 		}
@@ -128,19 +113,19 @@ func (r Report) Summary(visible func(name string) bool, policies Policies) servi
 		}
 		var allowed, refused [week]int64
 		var last int64
-		policy, refusesAccounts := policies(record.Name), false
+		refusesAccounts := false
 		for row := range r.State.Callers(record.Name) {
 			days := refused[:]
 			if _, k := row.Key(); k.Rule != "" {
 				days = allowed[:]
-			} else if !refusesAccounts && row.Last() >= daysBack(r.Now, week) {
-				refusesAccounts = policy.LacksRuleFor(service.Calls{Account: k.Account, Method: k.Method, Path: k.Path, Token: k.Token})
+			} else if !refusesAccounts && k.Account != "" && row.Last() >= daysBack(r.Now, week) {
+				refusesAccounts = policies(record.Name).LacksRuleFor(service.Calls{Account: k.Account, Method: k.Method, Path: k.Path, Token: k.Token})
 			}
 			row.AddTo(days, r.Now.UnixMilli())
 			last = max(last, row.Last())
 		}
 		all.Services = append(all.Services, service.Traffic{
-			Service: record.Name, Mode: policy.Mode, Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
+			Service: record.Name, Mode: modeOf(record, policies), Allowed: sum(allowed[:]), Refused: sum(refused[:]), LastSeen: last,
 			RefusesAccounts: refusesAccounts,
 		})
 	}

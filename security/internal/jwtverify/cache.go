@@ -1,11 +1,13 @@
 package jwtverify
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/security/workload"
@@ -20,6 +22,9 @@ type VerifiedJWT struct {
 	IssuerURLs []string
 	Thumbprint string // of the key
 	Digest     string // identifies the token, whatever its signature
+
+	key      cacheKey
+	assigned atomic.Bool // to a budget
 }
 
 // maxSubject limits the subject in access tokens, headers and the audit log, in bytes. Conditions
@@ -29,8 +34,8 @@ const maxSubject = 512
 func newVerifiedJWT(signed *workload.Signed, key workload.Key) *VerifiedJWT {
 	digest := signed.Digest()
 	jwt := &VerifiedJWT{
-		signed.Header, signed.Registered, signed.Claims(), signed.IssuerURLs(),
-		key.Thumbprint, base64.RawURLEncoding.EncodeToString(digest[:]),
+		Header: signed.Header, Registered: signed.Registered, Claims: signed.Claims(), IssuerURLs: signed.IssuerURLs(),
+		Thumbprint: key.Thumbprint, Digest: base64.RawURLEncoding.EncodeToString(digest[:]),
 	}
 	if len(jwt.Subject) > maxSubject {
 		// The hash keeps subjects with the same beginning apart, and the length sets them apart from whole ones.
@@ -49,46 +54,83 @@ func (v *VerifiedJWT) size() int {
 	return size
 }
 
-// maxJWTCache is the memory for verified JWTs, in bytes: about 35,000 tokens of pods.
-const maxJWTCache = 64 << 20
+// The memory for verified JWTs, in bytes. That of a budget holds about 20,000 tokens of pods. The JWTs
+// that no account has accepted yet belong to no budget, and share the rest.
+const maxCachedForBudget, maxCachedUnassigned = 40 << 20, 8 << 20
 
-// jwtCache has verified JWTs by the SHA-256 of the whole token.
+// cacheKey is the SHA-256 of a whole token.
+type cacheKey = [sha256.Size]byte
+
+// jwtCache has verified JWTs. Those of one budget evict only each other.
 type jwtCache struct {
-	limit int // in bytes
+	mu     sync.RWMutex
+	jwts   map[cacheKey]cachedJWT
+	shares map[string]*share // by the name of a budget, or ""
+}
 
-	mu   sync.RWMutex
-	jwts map[[sha256.Size]byte]*VerifiedJWT
+type cachedJWT struct {
+	*VerifiedJWT
+	budget string
+}
+
+// share is what one budget has in the cache.
+type share struct {
+	keys map[cacheKey]struct{}
 	size int
 }
 
-func (c *jwtCache) get(key [sha256.Size]byte) *VerifiedJWT {
+func (c *jwtCache) get(key cacheKey) *VerifiedJWT {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
-	return c.jwts[key]
+	return c.jwts[key].VerifiedJWT
 }
 
-// put adds a token. It looks at a few random entries and drops those that have expired. A full cache
+// put adds a token. It looks at a few random entries and drops those that have expired. A full share
 // drops random entries: unlike dropping the oldest, that still gives hits when more tokens than fit
 // are used in rotation.
-func (c *jwtCache) put(key [sha256.Size]byte, jwt *VerifiedJWT, now time.Time) {
+func (c *jwtCache) put(key cacheKey, jwt *VerifiedJWT, budget string, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.jwts == nil {
-		c.jwts = map[[sha256.Size]byte]*VerifiedJWT{}
+		c.jwts, c.shares = map[cacheKey]cachedJWT{}, map[string]*share{}
 	}
-	if previous, ok := c.jwts[key]; ok {
-		c.size -= previous.size()
-		delete(c.jwts, key)
-	}
-	c.size += jwt.size()
-	samples := 8
+	c.drop(key)
+	// Dropping is bounded too, because other teams wait for the lock.
+	samples, drops := 8, 256
 	for k, cached := range c.jwts {
-		if c.size > c.limit || !now.Before(cached.Expires) {
-			c.size -= cached.size()
-			delete(c.jwts, k)
-		} else if samples--; samples == 0 {
+		if now.Before(cached.Expires) {
+			samples--
+		} else {
+			c.drop(k)
+			drops--
+		}
+		if samples == 0 || drops == 0 {
 			break
 		}
 	}
-	c.jwts[key] = jwt
+	own, limit := cmp.Or(c.shares[budget], &share{keys: map[cacheKey]struct{}{}}), maxCachedForBudget
+	if budget == "" {
+		limit = maxCachedUnassigned
+	}
+	own.size += jwt.size()
+	for k := range own.keys {
+		if own.size <= limit {
+			break
+		}
+		c.drop(k)
+	}
+	c.jwts[key], c.shares[budget], own.keys[key] = cachedJWT{jwt, budget}, own, struct{}{}
+}
+
+func (c *jwtCache) drop(key cacheKey) {
+	cached, ok := c.jwts[key]
+	if !ok {
+		return
+	}
+	own := c.shares[cached.budget]
+	delete(c.jwts, key)
+	delete(own.keys, key)
+	if own.size -= cached.size(); own.size == 0 {
+		delete(c.shares, cached.budget)
+	}
 }

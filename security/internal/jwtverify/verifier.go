@@ -37,7 +37,7 @@ type Verifier struct {
 
 // New returns a Verifier. The queues must be its own.
 func New(r *replica.Replica, issuers *IssuerIndex, queues *slowhash.Verifier, unknownKey func(string) bool, now func() time.Time) *Verifier {
-	return &Verifier{replica: r, issuers: issuers, now: now, cache: jwtCache{limit: maxJWTCache}, queues: queues, unknownKey: unknownKey}
+	return &Verifier{replica: r, issuers: issuers, now: now, queues: queues, unknownKey: unknownKey}
 }
 
 // Refusal says why a JWT is not genuine, in words for its holder.
@@ -57,9 +57,18 @@ func (v *Verifier) Verify(ctx context.Context, jwt string) (verified *VerifiedJW
 		return verified, nil
 	}
 	if verified, err = v.verify(ctx, jwt); err == nil {
-		v.cache.put(hash, verified, v.now())
+		verified.key = hash
+		v.cache.put(hash, verified, "", v.now())
 	}
 	return verified, err
+}
+
+// Assign moves a JWT that an account has accepted into the cache of the account's budget, where the JWTs
+// of other teams cannot evict it. Only the first call for a JWT has an effect, and calls budget.
+func (v *Verifier) Assign(jwt *VerifiedJWT, budget func() string) {
+	if !jwt.assigned.Load() && !jwt.assigned.Swap(true) {
+		v.cache.put(jwt.key, jwt, budget(), v.now())
+	}
 }
 
 // verify finds the key that has signed the token. It refuses only by an up-to-date state.

@@ -16,20 +16,26 @@ func TestTheCacheHoldsTwoTokensOfTenThousandPodsAndStaysWithinItsLimit(t *testin
 	if err != nil {
 		t.Fatal(err)
 	}
-	jwt, cache := newVerifiedJWT(signed, workload.Key{}), &jwtCache{limit: maxJWTCache}
-	fill := func(from, to int) {
+	jwt, cache := newVerifiedJWT(signed, workload.Key{}), new(jwtCache)
+	fill := func(budget string, from, to int) {
 		for i := from; i < to; i++ {
-			cache.put(sha256.Sum256(fmt.Append(nil, i)), jwt, now)
+			cache.put(sha256.Sum256(fmt.Append(nil, budget, i)), jwt, budget, now)
 		}
 	}
-	if fill(0, 20_000); len(cache.jwts) != 20_000 {
+	if fill("ads", 0, 20_000); len(cache.jwts) != 20_000 {
 		t.Errorf("%d tokens are cached", len(cache.jwts))
 	}
-	if fill(10_000, 60_000); cache.size > maxJWTCache || cache.size != len(cache.jwts)*jwt.size() {
-		t.Errorf("%d bytes for %d tokens", cache.size, len(cache.jwts))
+	for budget, limit := range map[string]int{"shop": maxCachedForBudget, "": maxCachedUnassigned} {
+		fill(budget, 0, 30_000)
+		if own := cache.shares[budget]; own.size > limit || own.size != len(own.keys)*jwt.size() {
+			t.Errorf("%d bytes for %d tokens of [%s]", own.size, len(own.keys), budget)
+		}
+	}
+	if left := len(cache.shares["ads"].keys); left != 20_000 {
+		t.Errorf("others have evicted all but %d tokens", left)
 	}
 	now = jwt.Expires
-	if fill(0, 1); len(cache.jwts) != 1 {
+	if fill("ads", 0, 200); len(cache.jwts) != 1 {
 		t.Errorf("%d expired tokens are left", len(cache.jwts)-1)
 	}
 }

@@ -1,8 +1,6 @@
 package stored
 
 import (
-	"iter"
-
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/security/trust"
@@ -40,41 +38,34 @@ func Find(state *fsm.State, kind *resource.Kind, name resource.Name) (Record, bo
 	return Record{}, false
 }
 
-// All yields the records of a kind in the order of their names.
-func All(state *fsm.State, kind *resource.Kind) iter.Seq[Record] {
+// Names returns the names of the wanted records of a kind, in order. It decodes none of them.
+func Names(state *fsm.State, kind *resource.Kind, wanted func(name string) bool) (names []string) {
+	add := func(name string) {
+		if wanted(name) {
+			names = append(names, name)
+		}
+	}
 	switch kind {
 	case resource.Accounts:
-		return records(state.ServiceAccounts(), accountRecord)
-	case resource.Issuers:
-		return records(state.Issuers(), issuerRecord)
-	case resource.Trusts:
-		return records(managedTrusts(state), trustRecord)
-	}
-	return records(state.Records(kind.Name), func(r *fsm.Record) Record { return genericRecord(kind, r) })
-}
-
-// managedTrusts leaves out the trusts of built-in accounts, which files cannot describe.
-func managedTrusts(state *fsm.State) iter.Seq[*fsm.Trust] {
-	return func(yield func(*fsm.Trust) bool) {
 		for a := range state.ServiceAccounts() {
+			add(a.Name)
+		}
+	case resource.Issuers:
+		for i := range state.Issuers() {
+			add(i.Name)
+		}
+	case resource.Trusts:
+		for a := range state.ServiceAccounts() { // files cannot describe the trusts of built-in accounts
 			for t := range state.Trusts(a.Name) {
-				if !yield(t) {
-					return
-				}
+				add(t.Account + "/" + t.Name)
 			}
 		}
-	}
-}
-
-// records converts what the state holds.
-func records[T any](all iter.Seq[T], convert func(T) Record) iter.Seq[Record] {
-	return func(yield func(Record) bool) {
-		for r := range all {
-			if !yield(convert(r)) {
-				return
-			}
+	default:
+		for r := range state.Records(kind.Name) {
+			add(r.Name)
 		}
 	}
+	return names
 }
 
 func accountRecord(a *fsm.ServiceAccount) Record {

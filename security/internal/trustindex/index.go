@@ -20,6 +20,9 @@ type trustIndex struct {
 	mu       sync.RWMutex
 	version  trustIndexVersion
 	byIssuer map[string]*workload.Index[*fsm.Trust] // the records' LastUsed may be out of date
+	// stale are the trusts in byIssuer that the version does not have. Deleting an account can leave
+	// thousands, so they are removed a few at a time, and searches skip them until then.
+	stale map[*fsm.Trust]bool
 }
 
 type trustIndexVersion struct {
@@ -34,6 +37,9 @@ func (x *trustIndex) matching(state *fsm.State, issuers []string, claims workloa
 			var more int
 			found, more = index.Search(found, claims)
 			work += more
+			if len(x.stale) > 0 {
+				found = slices.DeleteFunc(found, func(t *fsm.Trust) bool { return x.stale[t] })
+			}
 		})
 	}
 	return found, work
@@ -45,7 +51,10 @@ const maxCompared = 64
 // similar returns trusts of the issuer that were probably meant for these claims. account may be "".
 func (x *trustIndex) similar(state *fsm.State, issuer, account string, claims workload.Claims) map[*fsm.Trust]workload.Conditions {
 	similar := map[*fsm.Trust]workload.Conditions{}
-	x.search(state, issuer, func(index *workload.Index[*fsm.Trust]) { similar = index.Similar(claims, maxCompared) })
+	x.search(state, issuer, func(index *workload.Index[*fsm.Trust]) {
+		similar = index.Similar(claims, maxCompared)
+		maps.DeleteFunc(similar, func(t *fsm.Trust, _ workload.Conditions) bool { return x.stale[t] })
+	})
 	if account == "" {
 		return similar
 	}
@@ -68,7 +77,7 @@ func (x *trustIndex) search(state *fsm.State, issuer string, look func(*workload
 		version.accounts = state.AccountsVersion()
 	}
 	x.mu.RLock()
-	if x.version == version {
+	if x.version == version && len(x.stale) == 0 {
 		defer x.mu.RUnlock()
 	} else {
 		x.mu.RUnlock()
@@ -84,18 +93,20 @@ func (x *trustIndex) search(state *fsm.State, issuer string, look func(*workload
 func (x *trustIndex) moveTo(state *fsm.State, version trustIndexVersion) {
 	if x.byIssuer == nil || slices.ContainsFunc(slices.Concat(version.accounts.ChangesSince(x.version.accounts)), x.dependsOn) {
 		x.version, x.byIssuer = trustIndexVersion{}, map[string]*workload.Index[*fsm.Trust]{}
+		x.stale = map[*fsm.Trust]bool{}
 		x.size.Store(0)
 	}
 	removed, added := version.trusts.ChangesSince(x.version.trusts)
 	outside := func(t *fsm.Trust) bool { return !MayMeet(state, t, x.only) }
 	for _, t := range slices.DeleteFunc(removed, outside) {
-		index := x.byIssuer[t.Issuer]
-		if index.Remove(t, ConditionsOf(t)); index.Empty() {
-			delete(x.byIssuer, t.Issuer)
-		}
-		x.size.Add(-weightOf(t))
+		x.stale[t] = true
 	}
+	x.removeStale(maxRemovedAtOnce + len(added))
 	for _, t := range slices.DeleteFunc(added, outside) {
+		if x.stale[t] {
+			delete(x.stale, t) // an older state still has it
+			continue
+		}
 		if x.byIssuer[t.Issuer] == nil {
 			x.byIssuer[t.Issuer] = new(workload.Index[*fsm.Trust])
 		}
@@ -103,6 +114,23 @@ func (x *trustIndex) moveTo(state *fsm.State, version trustIndexVersion) {
 		x.size.Add(weightOf(t))
 	}
 	x.version = version
+}
+
+// maxRemovedAtOnce bounds what a search removes while other searches wait, beyond what it adds.
+const maxRemovedAtOnce = 64
+
+func (x *trustIndex) removeStale(most int) {
+	for t := range x.stale {
+		if most--; most < 0 {
+			return
+		}
+		index := x.byIssuer[t.Issuer]
+		if index.Remove(t, ConditionsOf(t)); index.Empty() {
+			delete(x.byIssuer, t.Issuer)
+		}
+		x.size.Add(-weightOf(t))
+		delete(x.stale, t)
+	}
 }
 
 // dependsOn reports whether the account has a role to which the index is limited.

@@ -1,0 +1,82 @@
+package calls
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/security/service"
+)
+
+// An account's view has about this many bytes for the services of another budget, and of its own. Any team
+// can write rules that name every account, and those must not make the views of all others large.
+const maxForeignView, maxOwnView = 256 << 10, 4 << 20
+
+// Account says what an account did call and, if it is enabled, what it may call. budgetOf returns the
+// name of an account's or a service's budget.
+func (r Report) Account(who service.Caller, enabled bool, policies Policies, budgetOf func(name string) string) service.AccountCalls {
+	all := service.AccountCalls{Coverage: r.coverage(r.firstCounted()), MayCall: []service.Grant{}, Calls: []service.Calls{}}
+	view := viewSize{own: budgetOf(who.Account), used: map[string]int{}}
+	for _, c := range r.callsBy(who.Account) { // first, because they show what is in use
+		const countsSize = 256
+		if view.add(budgetOf(c.Service), countsSize+len(c.Service)+len(c.Rule)) {
+			all.Calls = append(all.Calls, c)
+		}
+	}
+	for record := range r.State.Records(fsm.ServiceKind) {
+		budget := budgetOf(record.Name)
+		if !enabled || view.full(budget) || !mayName(record, who) {
+			continue
+		}
+		rules := policies(record.Name).Naming(who)
+		for _, name := range slices.Sorted(maps.Keys(rules)) {
+			grant := service.Grant{Service: record.Name, Rule: name, Methods: rules[name].Methods, Paths: rules[name].Paths}
+			if view.add(budget, sizeOf(grant)) {
+				all.MayCall = append(all.MayCall, grant)
+			}
+		}
+	}
+	all.Truncated = slices.DeleteFunc(slices.Sorted(maps.Keys(view.used)), func(budget string) bool { return !view.full(budget) })
+	return all
+}
+
+// viewSize counts the bytes of an account's view for each budget.
+type viewSize struct {
+	own  string
+	used map[string]int
+}
+
+// add counts an entry, and reports whether the view has room for it.
+func (v viewSize) add(budget string, size int) bool {
+	v.used[budget] += size
+	return !v.full(budget)
+}
+
+func (v viewSize) full(budget string) bool {
+	return v.used[budget] > maxOwnView || budget != v.own && v.used[budget] > maxForeignView
+}
+
+// sizeOf estimates the JSON of a grant.
+func sizeOf(g service.Grant) int {
+	size := len(`{"service":"","rule":""},`) + len(g.Service) + len(g.Rule)
+	for _, value := range slices.Concat(g.Methods, g.Paths) {
+		size += len(`"",`) + len(value)
+	}
+	return size
+}
+
+// mayName reports whether a rule of the service could name the caller. It only searches the stored text,
+// which spares most services their compilation. Names of accounts have no character that JSON escapes.
+func mayName(record *fsm.Record, who service.Caller) bool {
+	text := record.Fields.JSON
+	return bytes.IndexByte(text, '*') >= 0 || bytes.Contains(text, []byte(who.Account)) || len(who.Roles) > 0 && bytes.Contains(text, []byte(`"roles"`))
+}
+
+// modeOf returns the mode of a service, and compiles it only if its text has the word observe.
+func modeOf(record *fsm.Record, policies Policies) string {
+	if !bytes.Contains(record.Fields.JSON, []byte(service.Observe)) {
+		return service.Enforce
+	}
+	return policies(record.Name).Mode
+}
