@@ -227,6 +227,9 @@ func everythingMeasured(t *testing.T) measurable {
 	if _, _, err := n.security.Propose(t.Context(), &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci", ID: "1", URL: "https://127.0.0.1"}}); err != nil {
 		t.Fatal(err)
 	}
+	if _, _, err := n.security.Propose(t.Context(), &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}}); err != nil {
+		t.Fatal(err)
+	}
 	m := n.metrics
 	for _, outcome := range []string{httpapi.OutcomeAccepted, httpapi.OutcomeRefused, httpapi.OutcomeUndecided} {
 		m.observe(httpapi.Observation{Method: "GET", Route: "/", Status: 200, Authentication: &httpapi.Authentication{Outcome: outcome}})

@@ -1,15 +1,21 @@
 package security
 
 import (
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/internal/servicetest"
+	"jeton/security/internal/trustindex"
 	"jeton/security/keyfile"
+	"jeton/security/service"
+	"jeton/security/token"
 )
 
 // heap returns the bytes that are in use, and all that were ever allocated.
@@ -112,5 +118,64 @@ func TestAnImportsStepsCostWhatTheirKeysCost(t *testing.T) {
 	}
 	if receipts := n.State.Current().Counts().UsedJWTs; receipts != 2502 {
 		t.Errorf("%d receipts", receipts)
+	}
+}
+
+func TestAFullNamespaceTakesAboutItsBudgetWhateverItsShape(t *testing.T) {
+	const limit = 3 << 20
+	serviceOf := func(settings string) func(string) fsm.Command {
+		return func(name string) fsm.Command {
+			return &fsm.PutRecord{Record: fsm.Record{Kind: fsm.ServiceKind, Name: "shop/" + name, Fields: fsm.Fields{JSON: []byte(settings)}}}
+		}
+	}
+	trustOf := func(claims int, pattern string) func(string) fsm.Command {
+		return func(name string) fsm.Command {
+			trust := fsm.Trust{Account: "shop/api", Name: name, ID: rand.Text(), Issuer: "ci", Claims: map[string]string{}}
+			for i := range claims {
+				trust.Claims[fmt.Sprint("c", i)] = name + pattern
+			}
+			return &fsm.PutTrust{Trust: trust, BuiltIn: true}
+		}
+	}
+	roles, hash := strings.Split(repeated(1000, "%d"), ","), fsm.Sensitive(token.HashFast(token.NewSecret()).Text())
+	for shape, record := range map[string]func(name string) fsm.Command{
+		"long paths":    serviceOf(longPaths("shop/web")),
+		"short paths":   serviceOf(`{"allow":{"a":{"roles":["a"],"paths":[` + repeated(4999, `"/%d"`) + `]}}}`),
+		"short roles":   serviceOf(`{"allow":{"a":{"roles":[` + repeated(5000, `"%d"`) + `]}}}`),
+		"long accounts": serviceOf(`{"allow":{"a":{"accounts":[` + repeated(200, `"%d/`+strings.Repeat("a", 500)+`"`) + `]}}}`),
+		"short rules":   serviceOf(`{"allow":{` + repeated(1000, `"%d":{"roles":["a"],"paths":["/"]}`) + `}}`),
+		"small trusts":  trustOf(3, ""),
+		"medium trusts": trustOf(8, ""),
+		"large trusts":  trustOf(32, "*a*b"),
+		"namespaces": func(name string) fsm.Command {
+			return &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop" + name + "/api"}}
+		},
+		"accounts with roles": func(name string) fsm.Command {
+			return &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/" + name, Roles: roles}}
+		},
+		"rotated tokens": func(name string) fsm.Command {
+			return &fsm.CreateServiceToken{Token: fsm.ServiceToken{Account: "shop/api", Name: name, ID: rand.Text(), Hash: hash, Previous: &fsm.PreviousSecret{Hash: hash}}}
+		},
+	} {
+		machine := fsm.New()
+		servicetest.Apply(t, machine, &fsm.PutIssuer{Issuer: fsm.Issuer{Name: "ci"}})
+		policies, trusts := &policyCache{state: machine, known: map[string]*policy{}}, new(trustindex.Index)
+		before, _ := heap()
+		for i := 0; machine.Current().Stored("") < limit; i++ {
+			if code := servicetest.Apply(t, machine, record(fmt.Sprint(i))); code != fsm.OK {
+				t.Fatalf("%s: %s", shape, code)
+			}
+		}
+		state := machine.Current()
+		for r := range state.Records(fsm.ServiceKind) {
+			policies.named(state, r.Name).Admits(service.Caller{Account: "shop/web", Roles: []string{"a"}}, service.Request{Target: "/other"})
+		}
+		trusts.Matching(state, nil, []string{"ci"}, nil, time.Time{}, func(*fsm.Trust) bool { return true })
+		after, _ := heap()
+		if ratio := float64(after-before) / float64(state.Stored("")); ratio < 0.25 || ratio > 1.6 {
+			t.Errorf("%s take %.2f times their charge", shape, ratio)
+		}
+		runtime.KeepAlive(policies)
+		runtime.KeepAlive(trusts)
 	}
 }

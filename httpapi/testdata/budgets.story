@@ -20,4 +20,4 @@ Content-Type: application/json
 GET /_jeton/budget
 --- 200
 
-{}
+{"budget_in_bytes":1024,"login_limit_in_bytes":1048576,"enforced":true,"namespaces":[{"name":"shop","stored_in_bytes":…,"kinds_in_bytes":{"services":…},"largest_kind":"services","logins_in_bytes":0,"warnings":["the namespace [shop] uses … of its budget of 1kb, most of it for services; …"]},{"name":"apps","stored_in_bytes":…,"kinds_in_bytes":{"accounts":…,"tokens":…},"largest_kind":"accounts","logins_in_bytes":0,"warnings":["…"]}]}

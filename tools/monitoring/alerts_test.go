@@ -94,6 +94,9 @@ func stories() []story {
 		{"the keys are stale", "JetonIssuerWithoutKeys", []string{`jeton_issuer_keys` + ci0 + ` 2x3 0x20`, `jeton_issuer_keys` + ci1 + ` 2x3 0x20`}, 12 * m, []string{`{issuer="ci", job="jeton"}`}},
 		{"a new issuer", "JetonIssuerWithoutKeys", []string{`jeton_issuer_keys` + ci0 + ` 0 2x20`}, 6 * m, nil},
 
+		{"a namespace fills up", "JetonBudgetNearlyUsed", []string{`jeton_budget_used_bytes{job="jeton",budget="shop",of="stored"} 80x20`, `jeton_budget_limit_bytes{job="jeton",of="stored"} 100x20`}, 10 * m, []string{`{budget="shop", job="jeton", of="stored"}`}},
+		{"a namespace has room", "JetonBudgetNearlyUsed", []string{`jeton_budget_used_bytes{job="jeton",budget="shop",of="stored"} 79x20`, `jeton_budget_limit_bytes{job="jeton",of="stored"} 100x20`, `jeton_budget_limit_bytes{job="jeton",of="logins"} 50x20`}, 10 * m, nil},
+
 		{"backups fail", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, []string{node0}},
 		{"backups continue", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0+60x30`}, 20 * m, nil},
 		{"no backups are wanted", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 0x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, nil},

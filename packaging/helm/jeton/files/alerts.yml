@@ -372,6 +372,20 @@ groups:
             may not write to the directory. "jeton backup save" makes a backup
             by hand.
 
+      - alert: JetonBudgetNearlyUsed
+        expr: >-
+          max by (job, budget, of) (jeton_budget_used_bytes)
+          / on (job, of) group_left max by (job, of) (jeton_budget_limit_bytes) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Namespace {{ $labels.budget }} uses {{ $value | humanizePercentage }} of its budget ({{ $labels.of }})"
+          description: >-
+            Beyond the budget, the team's additions or logins are refused. "jeton
+            budget" shows what takes the space. Delete what is no longer needed,
+            or raise the cluster setting namespace.budget.
+
       - alert: JetonIssuerKeysOld
         expr: >-
           min by (job, issuer) (time() - jeton_issuer_keys_fetched_timestamp_seconds) > 3600
