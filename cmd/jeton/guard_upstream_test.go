@@ -38,6 +38,24 @@ func TestAGuardCompletesAResponseWhileTheCallerStillUploads(t *testing.T) {
 	}
 }
 
+// Like gunicorn, this service closes the connection as soon as it has responded.
+func TestAGuardPassesOnTheServicesRefusalOfALargeUpload(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	abrupt := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		conn, _, _ := http.NewResponseController(w).Hijack()
+		defer conn.Close()
+		fmt.Fprint(conn, "HTTP/1.1 413 Content Too Large\r\nConnection: close\r\nContent-Length: 2\r\n\r\nno")
+	}))
+	t.Cleanup(abrupt.Close)
+	g, large := s.guard("--upstream", abrupt.URL), strings.Repeat("x", 4<<20)
+	for range 10 {
+		if status, body := g.dial().ask(t, "POST /", s.web, fmt.Sprintf("Content-Length: %d\n\n%s", len(large)+2, large)); body != "no" {
+			t.Fatalf("the upload gets %d %s", status, body)
+		}
+	}
+}
+
 func TestAGuardKeepsTheConnectionOfAnUploadAndBlamesABrokenOneOnItsCaller(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)

@@ -18,6 +18,8 @@ const (
 	upstreamIdleTimeout = 900 * time.Millisecond
 	// grpcIdleTimeout can be long, because an HTTP/2 server says which requests it has not read.
 	grpcIdleTimeout = 90 * time.Second
+	// earlyResponseTime bounds the reading of a response that has already arrived.
+	earlyResponseTime = 500 * time.Millisecond
 )
 
 // upstream is the address of the service.
@@ -70,14 +72,46 @@ func (p *proxy) newTransport(idleTimeout time.Duration) *http.Transport {
 
 // dial refuses the guard's own address, which a service's record may name for the sake of a proxy in front.
 func (p *proxy) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	dialer := net.Dialer{Timeout: 10 * time.Second}
 	if socket := p.upstream.Load().socket; socket != "" {
-		return dialer.DialContext(ctx, "unix", socket)
+		network, address = "unix", socket
 	}
-	c, err := dialer.DialContext(ctx, network, address)
-	if err == nil && p.own.accepts(c) {
+	c, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if network != "unix" && p.own.accepts(c) {
 		_ = c.Close()
 		return nil, errors.New("the upstream is the guard's own address: give that of the service with --upstream")
 	}
-	return c, err
+	open, closed := context.WithCancel(context.Background())
+	return &upstreamConn{c.(halfCloser), open, closed}, nil
+}
+
+// halfCloser is a TCP or Unix connection. The proxy passes on a WebSocket's half-close.
+type halfCloser interface {
+	net.Conn
+	CloseWrite() error
+}
+
+// upstreamConn keeps a response that arrives during an upload. A server such as gunicorn sends its 413 and
+// closes the connection, and net/http would report the failed write without reading that response.
+type upstreamConn struct {
+	halfCloser
+	open   context.Context
+	closed context.CancelFunc
+}
+
+// Write reports an error only after the transport has had time to read the response and close the connection.
+func (c *upstreamConn) Write(p []byte) (int, error) {
+	n, err := c.halfCloser.Write(p)
+	if err != nil {
+		cli.Pause(c.open, earlyResponseTime)
+	}
+	return n, err
+}
+
+// Close implements net.Conn.
+func (c *upstreamConn) Close() error {
+	c.closed()
+	return c.halfCloser.Close()
 }
