@@ -17,6 +17,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 const password = "correct-horse-battery"
@@ -27,6 +29,8 @@ type cluster struct {
 	nodes      []*process
 	client     *http.Client
 	peakMemory int // that watch has seen at a node, in MiB
+	// memoryLimit, unless it is zero, is how many bytes of data the kernel lets each node have.
+	memoryLimit uint64
 }
 
 type process struct {
@@ -96,6 +100,9 @@ func (c *cluster) launch() error {
 		}
 		p.cmd = exec.Command(c.program, p.args...)
 		p.cmd.Env = append(os.Environ(), "ELASTIC_PASSWORD="+password)
+		if c.memoryLimit > 0 { // as the manual advises
+			p.cmd.Env = append(p.cmd.Env, fmt.Sprint("GOMEMLIMIT=", c.memoryLimit*4/5))
+		}
 		p.cmd.Stdout, p.cmd.Stderr = log, log
 		p.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 		err = p.cmd.Start()
@@ -103,6 +110,11 @@ func (c *cluster) launch() error {
 		if err != nil {
 			p.cmd = nil
 			return err
+		}
+		if c.memoryLimit > 0 {
+			if err := unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_DATA, &unix.Rlimit{Cur: c.memoryLimit, Max: c.memoryLimit}, nil); err != nil {
+				return fmt.Errorf("limit the memory of a node: %w", err)
+			}
 		}
 	}
 	return nil
@@ -171,7 +183,7 @@ type usage struct {
 }
 
 func printUsageHeader() {
-	fmt.Printf("\n%-34s %9s   %s\n", "", "seconds", "peak MiB of memory, each node")
+	fmt.Printf("\n%-44s %9s   %s\n", "", "seconds", "peak MiB of memory, each node")
 }
 
 // watch runs f, and prints how long it took and the peak memory of each node meanwhile. It takes
@@ -193,7 +205,7 @@ func (c *cluster) watch(what string, f func() error) (u usage, err error) {
 			peaks[i] = max(peaks[i], p.memory())
 		}
 	}
-	fmt.Printf("%-34s %9.2f  ", what, u.took.Seconds())
+	fmt.Printf("%-44s %9.2f  ", what, u.took.Seconds())
 	for i, peak := range peaks {
 		fmt.Printf(" %5d MiB", peak)
 		u.grown, c.peakMemory = max(u.grown, peak-before[i]), max(c.peakMemory, peak)

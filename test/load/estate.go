@@ -33,8 +33,8 @@ type estate struct {
 	jwts      []string // of pods
 }
 
-// startEstate returns a cluster that must be stopped, also with an error.
-func startEstate(program, dir string, settings ...string) (*estate, error) {
+// newEstate returns a cluster that is not started yet.
+func newEstate(program, dir string, settings ...string) (*estate, error) {
 	e := &estate{cluster: newCluster(dir, *nodes)}
 	e.program = program
 	for _, p := range e.nodes {
@@ -43,7 +43,13 @@ func startEstate(program, dir string, settings ...string) (*estate, error) {
 			p.args = append(p.args, "-E", setting)
 		}
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	return e, os.MkdirAll(dir, 0o700)
+}
+
+// startEstate returns a cluster that must be stopped, also with an error.
+func startEstate(program, dir string, settings ...string) (*estate, error) {
+	e, err := newEstate(program, dir, settings...)
+	if err != nil {
 		return e, err
 	}
 	if err := e.start(); err != nil {

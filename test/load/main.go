@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first five and the last on one cluster.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first six and the last on one cluster.
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "greedy", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -93,7 +93,12 @@ func measure(dir string) error {
 			return fmt.Errorf("guards: %w", err)
 		}
 	}
-	if slices.ContainsFunc(parts[5:len(parts)-1], wanted) {
+	if wanted("greedy") {
+		if err := measureGreed(filepath.Join(dir, "greedy")); err != nil {
+			return fmt.Errorf("greedy: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[6:len(parts)-1], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}
