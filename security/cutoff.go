@@ -34,8 +34,9 @@ func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) 
 		accounts := func(principal string) calls.Account { return r.accountIn(r.state, principal) }
 		was, is := r.s.policiesIn(before)(name), r.s.policiesIn(r.state)(name)
 		if losesOldKeys(was, is) {
-			c.warnings = append(c.warnings, "the gateway will remove Authorization and X-Api-Key; if the service checks its callers' keys itself, it needs forward_keys (--forward-keys)")
+			c.warnings = append(c.warnings, "the gateway will remove "+credentialHeaders(is)+"; if the service checks its callers' keys itself, it needs forward_keys (--forward-keys)")
 		}
+		c.warnings = append(c.warnings, tokenHeaderWarnings(was, is)...)
 		return r.calls.ServiceChange(name, was, is, accounts), nil
 	case resource.Accounts:
 		was, is := r.accountIn(before, name), r.accountIn(r.state, name)

@@ -3,6 +3,8 @@ package security
 import (
 	"cmp"
 	"strings"
+
+	"jeton/security/service"
 )
 
 // TokenHeaderError refuses a request because its gateway or guard does not know the service's
@@ -40,4 +42,25 @@ func (r ServiceRequest) readAs(p *policy) ServiceRequest {
 		r.Authorizations, r.Keys = nil, r.Header.Values(name)
 	}
 	return r
+}
+
+// credentialHeaders names the headers in which the service's callers send their credential.
+func credentialHeaders(p *service.Policy) string {
+	return cmp.Or(p.TokenHeader, "Authorization and X-Api-Key")
+}
+
+// tokenHeaderWarnings describes what the counts of calls cannot show, because they do not say which
+// header a caller uses. Either policy is nil if the service does not exist.
+func tokenHeaderWarnings(was, is *service.Policy) (warnings []string) {
+	if is == nil {
+		return nil
+	}
+	if was != nil && !strings.EqualFold(was.TokenHeader, is.TokenHeader) {
+		warnings = append(warnings, "the credential will be read only from "+credentialHeaders(is)+
+			"; callers that use a different header will be refused, and so may all others until you generate the gateway's configuration again")
+	}
+	if is.TokenHeader != "" && is.Challenge != "" {
+		warnings = append(warnings, "[challenge] cannot help a caller of a service with [token_header], because clients answer a challenge in Authorization")
+	}
+	return warnings
 }

@@ -264,3 +264,15 @@ func TestAServiceChoosesItsChallenge(t *testing.T) {
 		}
 	}
 }
+
+func TestAPlanWarnsThatTheCredentialMoves(t *testing.T) {
+	t.Parallel()
+	c, _ := withService(t, 1, admitsEveryAccount)
+	plan := story.Must(t, c.Nodes[0], http.MethodPost, "/_jeton/config/_check",
+		`{"changes":[{"kind":"service","name":"shop/orders","body":{"token_header":"X-Orders-Key","challenge":"basic"}}]}`)
+	for _, warning := range []string{"will be read only from X-Orders-Key", "[challenge] cannot help"} {
+		if !strings.Contains(plan.Body, warning) {
+			t.Errorf("the plan lacks %q: %s", warning, plan.Body)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package releases
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"jeton/internal/guardtest"
+	"jeton/internal/testkit"
+	"jeton/node/nodetest"
+)
+
+const (
+	firstWithGuards = "63ae083e"
+	ordersRules     = `"public":["/healthz"],"allow":{"web":{"accounts":["shop/web"],"methods":["GET","POST"],"paths":["/orders"]}}}`
+)
+
+// guard is `jeton guard` of any release, in front of a guardtest.Service.
+type guard struct {
+	guardtest.Site
+	node *node
+	log  testkit.Log
+}
+
+// startGuarded starts a node and a guard of shop/orders, and returns a token of shop/web.
+func startGuarded(t *testing.T, nodeProgram, guardProgram string) (g *guard, token string) {
+	t.Helper()
+	n := newNode(t, "node0")
+	n.start(nodeProgram, "--bootstrap")
+	tokenOf := func(account string) string {
+		n.do(http.MethodPut, "/_security/service/"+account, `{"roles":[]}`)
+		return strings.TrimPrefix(n.createToken(account, "t", ""), "Bearer ")
+	}
+	n.do(http.MethodPut, orders, `{`+ordersRules)
+	over, address := make(chan struct{}), testkit.FreeAddress(t)
+	upstream := httptest.NewServer(guardtest.Service(over))
+	g = &guard{Site: guardtest.Site{T: t, URL: "http://" + address}, node: n}
+	process := exec.CommandContext(t.Context(), guardProgram, "guard", "shop/orders", "--listen", address, "--upstream", upstream.URL)
+	process.Env = []string{"JETON_URL=https://" + n.http, "JETON_CACERT=" + n.path("data", "ca.crt"), "JETON_TOKEN=" + tokenOf("shop/orders")}
+	process.Stderr = &g.log
+	must(t, process.Start())
+	t.Cleanup(func() {
+		_ = process.Wait() // the end of the test's context has killed it
+		close(over)
+		upstream.Close()
+	})
+	n.until("lends to the guard", func() bool { return g.session().HasLease })
+	return g, tokenOf("shop/web")
+}
+
+type guardSession struct {
+	HasLease bool `json:"has_lease"`
+	Cached   int  `json:"cached_credentials"`
+}
+
+func (g *guard) session() guardSession {
+	var list struct{ Guards []guardSession }
+	must(g.T, json.Unmarshal(g.node.get("/_jeton/guards"), &list))
+	if len(list.Guards) != 1 {
+		return guardSession{}
+	}
+	return list.Guards[0]
+}
+
+// want checks the status of a request such as "GET /orders", and returns the headers that the service got.
+func (g *guard) want(status int, request string, options ...nodetest.Option) string {
+	g.T.Helper()
+	method, target, _ := strings.Cut(request, " ")
+	response := g.Send(method, target, options...)
+	defer func() { _ = response.Body.Close() }()
+	seen, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != status {
+		g.T.Errorf("%s: %d %q (%v), want %d", request, response.StatusCode, seen, err, status)
+	}
+	return string(seen)
+}
+
+// wantGuarantee takes a caller from its first request to its revocation.
+func (g *guard) wantGuarantee(token string) {
+	web := nodetest.Bearer(token)
+	g.node.until("lends a decision to the guard", func() bool {
+		return g.Call(http.MethodGet, "/orders", web) == http.StatusOK && g.session().Cached == 1
+	})
+	if seen := g.want(http.StatusOK, "POST /orders/7", web); !strings.Contains(seen, "Remote-User: shop/web") || strings.Contains(seen, token) {
+		g.T.Errorf("the service sees %q", seen)
+	}
+	g.want(http.StatusOK, "GET /healthz")
+	g.want(http.StatusOK, "GET /orders", nodetest.Header("X-Api-Key", token))
+	g.want(http.StatusUnauthorized, "GET /orders")
+	g.want(http.StatusForbidden, "DELETE /orders/7", web)
+	g.want(http.StatusForbidden, "GET /stock", web)
+
+	open := g.Stream(http.MethodGet, "/orders", web)
+	g.node.do(http.MethodPut, orders, `{"description":"changed",`+ordersRules)
+	open.StaysOpen(g.T, guardtest.SeveralRechecks)
+	g.want(http.StatusOK, "GET /orders", web)
+	g.node.do(http.MethodDelete, tokenPath("shop/web", "t"), "")
+	g.want(http.StatusUnauthorized, "GET /orders", web)
+	open.IsAborted(g.T)
+}
+
+func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
+	g, token := startGuarded(t, current(t), release(t, latestRelease))
+	g.wantGuarantee(token)
+}
+
+func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
+	g, token := startGuarded(t, release(t, latestRelease), current(t))
+	// These nodes know nothing of overriding headers.
+	for range 2 { // the second time from the cache
+		g.want(http.StatusForbidden, "POST /orders/7", nodetest.Bearer(token), nodetest.Header("X-Http-Method-Override", "DELETE"))
+		if seen := g.want(http.StatusOK, "POST /orders?_method=GET", nodetest.Bearer(token), nodetest.Header("SCRIPT_NAME", "/elsewhere")); strings.Contains(seen, "elsewhere") {
+			t.Errorf("the service sees %q", seen)
+		}
+	}
+	g.wantGuarantee(token)
+}
+
+func TestAGuardThatDoesNotKnowAServicesKeysGetsNoLease(t *testing.T) {
+	g, token := startGuarded(t, current(t), release(t, firstWithGuards))
+	web, key, user := nodetest.Bearer(token), nodetest.Header("X-Api-Key", token), nodetest.Bearer("the.users.jwt")
+	g.want(http.StatusOK, "GET /orders", web)
+
+	g.node.do(http.MethodPut, orders, `{"token_header":"X-API-Key",`+ordersRules)
+	g.want(http.StatusUnauthorized, "GET /orders", web)
+	g.node.until("tells the guard why it has no lease", func() bool { return strings.Contains(g.log.String(), "upgrade the guard") })
+	if seen := g.want(http.StatusOK, "GET /orders", key, user); !strings.Contains(seen, "the.users.jwt") || strings.Contains(seen, token) {
+		t.Errorf("the service sees %q", seen)
+	}
+	g.want(http.StatusUnauthorized, "GET /orders", user) // its cache would know the caller by this header
+	if s := g.session(); s.HasLease || s.Cached != 0 {
+		t.Errorf("the guard has %+v", s)
+	}
+
+	// It would pass this header on to the service, so nothing may pass.
+	g.node.do(http.MethodPut, orders, `{"token_header":"X-Orders-Key",`+ordersRules)
+	for _, request := range []string{"GET /orders", "GET /healthz"} {
+		g.want(http.StatusForbidden, request, web, key, nodetest.Header("X-Orders-Key", token))
+	}
+
+	g.node.do(http.MethodPut, orders, `{"challenge":"basic",`+ordersRules)
+	refusal := g.Send(http.MethodGet, "/orders")
+	must(t, refusal.Body.Close())
+	if challenge := refusal.Header.Get("WWW-Authenticate"); !strings.HasPrefix(challenge, "Basic ") {
+		t.Errorf("a refusal offers %q", challenge)
+	}
+
+	g.node.do(http.MethodPut, orders, `{`+ordersRules)
+	g.wantGuarantee(token)
+}
