@@ -309,9 +309,22 @@ func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *s
 		header = header.Clone()
 		header.Set("X-Forwarded-Method", o.override)
 		header.Set(guardHeader, noSession)
-		_, err = g.checker.ask(ctx, &check, header)
+		if _, err = g.checker.ask(ctx, &check, header); err != nil {
+			g.returnLoan(s, response)
+		}
 	}
 	return response, err
+}
+
+// returnLoan gives back the loan of a response that the Guard does not use. s may be nil.
+func (g *Guard) returnLoan(s *session, response http.Header) {
+	var y yesMessage
+	if s == nil || json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y) != nil || y.Loan == 0 {
+		return
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	s.released = append(s.released, y.Loan)
 }
 
 // learnTokenHeader reports whether a node's response corrects the token_header that a check has stated.

@@ -104,12 +104,12 @@ func (g *guard) wantGuarantee(token string) {
 }
 
 func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
-	g, token := startGuarded(t, current(t), release(t, latestRelease, "failpoints"))
+	g, token := startGuarded(t, current(t), release(t, latestRelease))
 	g.wantGuarantee(token)
 }
 
 func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
-	g, token := startGuarded(t, release(t, latestRelease, "failpoints"), current(t))
+	g, token := startGuarded(t, release(t, latestRelease), current(t))
 	// These nodes know nothing of overriding headers.
 	for range 2 { // the second time from the cache
 		g.want(http.StatusForbidden, "POST /orders/7", nodetest.Bearer(token), nodetest.Header("X-Http-Method-Override", "DELETE"))
@@ -121,7 +121,7 @@ func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
 }
 
 func TestAGuardThatDoesNotKnowAServicesKeysGetsNoLease(t *testing.T) {
-	g, token := startGuarded(t, current(t), release(t, firstWithGuards, "failpoints"))
+	g, token := startGuarded(t, current(t), release(t, firstWithGuards))
 	web, key, user := nodetest.Bearer(token), nodetest.Header("X-Api-Key", token), nodetest.Bearer("the.users.jwt")
 	g.want(http.StatusOK, "GET /orders", web)
 
