@@ -12,6 +12,9 @@ import (
 // only those of their own release.
 var unknownToNode = regexp.MustCompile(`^no handler found|^Incorrect HTTP method|(unrecognized parameters?:|unknown field) \[[\w.]+\]`)
 
+// UpgradeAdvice follows a node's refusal of something that this release knows.
+const UpgradeAdvice = "if the node runs an earlier release than this command, upgrade it"
+
 // tooOld returns the advice for a request that a node of an earlier release does not know, or "".
 func (at Place) tooOld(e *jetonclient.Error) string {
 	match := unknownToNode.FindStringSubmatch(e.Reason)
@@ -19,7 +22,7 @@ func (at Place) tooOld(e *jetonclient.Error) string {
 	case match == nil || e.Status != http.StatusBadRequest && e.Status != http.StatusMethodNotAllowed:
 		return ""
 	case match[1] != "":
-		return Visible(e.Reason) + "; if the node runs an earlier release than this command, upgrade it"
+		return Visible(e.Reason) + "; " + UpgradeAdvice
 	}
 	return fmt.Sprintf("%s does not know this request: upgrade the nodes to the release of this command, or check the address if they run it already", at)
 }

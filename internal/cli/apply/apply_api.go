@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	jetonclient "jeton/client"
 	"jeton/internal/apply"
@@ -31,6 +32,12 @@ func (a configAPI) Config(ctx context.Context) (jetonclient.Configuration, error
 // Check implements apply.Cluster.
 func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]jetonclient.CheckedChange, error) {
 	checked, err := a.client.API.CheckChanges(ctx, changes)
+	for i, change := range checked {
+		// The files have only the fields and kinds that this release knows.
+		if strings.Contains(change.Error, "] unknown field [") || strings.HasPrefix(change.Error, "a change must put ") {
+			checked[i].Error += "; " + cli.UpgradeAdvice
+		}
+	}
 	return checked, markBusy(a.client.Explained(err))
 }
 
