@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -194,7 +196,6 @@ func wantCommandsOfEveryRelease(old string, nodes []*node, account string) {
 		{"token list " + account, "by-command"},
 		{"token inspect " + account + " --all-nodes", "node2"},
 		{"backup save backup --passphrase-file passphrase", ""},
-		{"backup inspect backup -o json", "service_tokens"},
 		{"token revoke " + account + " by-command", "by-command"},
 		{"backup restore backup --dry-run", "by-command"},
 		{"backup restore backup", "by-command"},
@@ -210,8 +211,24 @@ func wantCommandsOfEveryRelease(old string, nodes []*node, account string) {
 		{"users useradd filed -p a-file-password -r viewer --config config", ""},
 		{"service-tokens create elastic/kibana filed --config config", "SERVICE_TOKEN"},
 	})
+	wantInspected(old, n, "backup")
 	n.wantStatus(http.StatusUnauthorized, "a token that the command revoked", token)
 	n.command(old, append([]string{"ready"}, n.local()...)...)
 	reset := n.command(old, append([]string{"reset-password", "-u", "kibana_system", "-b", "-s"}, n.local()...)...)
 	n.wantStatus(http.StatusOK, "a password that the command reset", basic("kibana_system", reset))
+}
+
+// wantInspected checks that an earlier release describes a backup, unless that has receipts of imports
+// or used JWTs. These name their account since feature level 5, so it must ask for a newer release.
+func wantInspected(old string, n *node, file string) {
+	n.t.Helper()
+	content, err := os.ReadFile(n.path(file))
+	must(n.t, err)
+	want := "service_tokens"
+	if strings.Contains(string(content), `"used_jwt":`) {
+		want = "written by another release"
+	}
+	if stdout, stderr, err := n.tryCommand(old, "backup", "inspect", file, "-o", "json"); !strings.Contains(stdout+stderr, want) {
+		n.t.Errorf("jeton backup inspect: %v, want %q in:\n%s\n%s", err, want, stdout, stderr)
+	}
 }
