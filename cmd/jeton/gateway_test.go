@@ -80,6 +80,22 @@ func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
 	}
 }
 
+func TestGatewayTakesTheTokenHeaderAndTheSchemeFromTheServicesRecord(t *testing.T) {
+	admin := newOperator(t)
+	const record = `{"url":"https://git.example","upstream":"http://git.internal:8080","token_header":"Private-Token"}`
+	if a := admin.node.Do(http.MethodPut, "/_jeton/service/shop/git", record); a.Status != http.StatusOK {
+		t.Fatal(a.Body)
+	}
+	for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--service", "http://git.internal:8080"}} {
+		o := admin.run(append([]string{"gateway", "nginx", "--listen", "8000", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
+		for _, want := range []string{`"service=shop/git&token_header=Private-Token"`, "10.0.0.0/8 trusted;", "_https;", "resolver 192.0.2.53:53;"} {
+			if !strings.Contains(o.stdout, want) {
+				t.Errorf("want %s in %+v", want, o)
+			}
+		}
+	}
+}
+
 func TestGatewayTakesSeveralHostsAndBothKindsOfCredentials(t *testing.T) {
 	o := jeton(t, nil, "", gatewayArgs("--node", "http://127.0.0.1:1", "--host", "a.example", "--host", "b.example", "--token-header", "X-API-Key,Authorization", "--idle-timeout", "10m", "--idle-connections", "64")...)
 	for _, want := range []string{"server_name a.example;", "server_name b.example;", `"" "Bearer $http_x_api_key";`, "proxy_read_timeout 600s;", "keepalive 64;"} {

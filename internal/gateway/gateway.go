@@ -9,6 +9,7 @@ import (
 	"crypto/sha256"
 	"embed"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"text/template"
@@ -30,7 +31,7 @@ type Options struct {
 	Hosts   []string // the names by which callers reach the gateway; the default is any
 	// Or services, and the pattern that chose them:
 	Pattern  string
-	Services []Service
+	Services []Service // with Require, the record of the service that it names, if that is known
 
 	Listen      string // [ADDRESS]:PORT; the default is a service's port, or else :80, or :443 with a certificate
 	Certificate string // the gateway's file with its certificate and key; the default is no TLS, unless a service's URL is https
@@ -47,6 +48,18 @@ type Options struct {
 	Preflight   bool          // CORS preflight requests need no token
 	TokenHeader string        // the header with the token, instead of Authorization
 	Bearer      bool          // Authorization counts beside TokenHeader
+
+	TrustedProxies []netip.Prefix // peers whose X-Forwarded-For, -Proto and -Host are believed
+	Resolver       Resolver
+}
+
+// Resolver lets nginx look up an upstream's name when a request needs it. Without one, nginx resolves
+// all names when it loads its configuration, and refuses that if a single name is unknown.
+type Resolver struct {
+	Servers []netip.AddrPort
+	// FullName returns the name to ask the servers for, or "" if only the system can resolve this host.
+	// nginx reads neither /etc/hosts nor search domains. If it is nil, hosts are full names.
+	FullName func(host string) string
 }
 
 // SharedName is in every certificate that the cluster's own CA issues to a node.
@@ -75,8 +88,21 @@ func Names() []string {
 // Script returns the Lua script that the gateway's configuration loads, or "" if it has none. The
 // script is the same for all options.
 func Script(name string) string {
-	script, _ := files.ReadFile("templates/" + name + ".lua")
-	return string(script)
+	script, _ := render(name+".lua", values{})
+	return script
+}
+
+func render(file string, v values) (string, error) {
+	t := template.New(file)
+	include := func(name string, data any) (string, error) { // unlike the action "template", it has a value
+		var text strings.Builder
+		err := t.ExecuteTemplate(&text, name, data)
+		return text.String(), err
+	}
+	if _, err := t.Funcs(functions).Funcs(template.FuncMap{"include": include}).ParseFS(files, "templates/"+file); err != nil {
+		return "", err
+	}
+	return include(file, v)
 }
 
 // Generate returns the configuration of the named gateway. An error means that an option is
@@ -94,15 +120,11 @@ func Generate(name string, o Options) (Config, error) {
 	if len(v.Sites) == 0 {
 		return Config{Skipped: v.skipped}, ErrNoServices
 	}
-	t, err := template.New(name+".tmpl").Funcs(functions).ParseFS(files, "templates/"+name+".tmpl")
+	text, err := render(name+".tmpl", v)
 	if err != nil {
 		return Config{}, err
 	}
-	var text strings.Builder
-	if err := t.Execute(&text, v); err != nil {
-		return Config{}, err
-	}
-	config := Config{Text: text.String(), Steps: slices.Clone(k.steps), CAFile: v.CAFile, Require: v.Require, Skipped: v.skipped}
+	config := Config{Text: text, Steps: slices.Clone(k.steps), CAFile: v.CAFile, Require: v.Require, Skipped: v.skipped}
 	config.Reload = cmp.Or(k.whenToReload, "Until you reload the gateway, it keeps its previous requirement and CA") + ": " + k.reload
 	if Script(name) != "" {
 		config.Steps = append(config.Steps, "Save its script: jeton gateway "+name+" --lua > "+v.LuaFile)
@@ -118,12 +140,16 @@ func Generate(name string, o Options) (Config, error) {
 }
 
 var functions = template.FuncMap{
-	"backward":   slices.Backward[[]site],
-	"digest":     digest,
-	"identifier": identifier,
-	"list":       func(items ...string) []string { return items },
-	"lower":      strings.ToLower,
-	"replace":    func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },
+	"anySpelling":     anySpelling,
+	"backward":        slices.Backward[[]site],
+	"digest":          digest,
+	"identifier":      identifier,
+	"join":            func(separator string, items []string) string { return strings.Join(items, separator) },
+	"list":            func(items ...string) []string { return items },
+	"lower":           strings.ToLower,
+	"replace":         func(from, to, s string) string { return strings.ReplaceAll(s, from, to) },
+	"split":           func(separator, s string) []string { return strings.Split(s, separator) },
+	"withUnderscores": withUnderscores,
 }
 
 func digest(s string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(s))) }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"io"
+	"net/netip"
 	"net/url"
 	"os"
 	"reflect"
@@ -24,6 +25,8 @@ func documented() Options {
 		Service: "http://127.0.0.1:8080",
 	}
 }
+
+var everybody = []netip.Prefix{netip.MustParsePrefix("0.0.0.0/0"), netip.MustParsePrefix("::/0")}
 
 func generate(t *testing.T, name string, o Options) string {
 	t.Helper()
@@ -48,7 +51,7 @@ func TestTheManualShowsWhatTheCommandPrints(t *testing.T) {
 		}
 		o := documented()
 		if name == GatewayAPI {
-			o = withServices(Service{"shop/orders", "https://orders.example", "http://orders.shop.svc:8080"})
+			o = withServices(service("shop/orders", "https://orders.example", "http://orders.shop.svc:8080"))
 			o.Nodes = []string{"https://jeton.jeton.svc:9200"}
 		}
 		want := generate(t, name, o)
@@ -147,6 +150,9 @@ func TestWhatCannotWorkIsRefused(t *testing.T) {
 		{"nginx", func(o *Options) { o.Require, o.Public = []string{"service=a/b"}, []string{"/docs"} }, "in the service's record"},
 		{"envoy", func(o *Options) { o.Require, o.TokenHeader = []string{"service=a/b"}, "Key" }, "must be X-API-Key"},
 		{"caddy", func(o *Options) { o.Idle = 64 }, "only for nginx"},
+		{"caddy", func(o *Options) { o.Resolver.Servers = []netip.AddrPort{{}} }, "only for nginx"},
+		{"nginx", require("service=a/b", "token_header=a b"), "its token_header"},
+		{"ingress-nginx", func(o *Options) { o.TrustedProxies = everybody }, "not available for ingress-nginx"},
 		{"gateway-api", func(*Options) {}, "only the name of a service"},
 		{"ingress-nginx", func(o *Options) { *o = withServices() }, "retired"},
 		{"apache", func(o *Options) { o.GRPC = true }, "not available for apache"},
@@ -168,9 +174,11 @@ func TestYAMLConfigurationsAreYAML(t *testing.T) {
 	ingress.Hosts, ingress.Service, ingress.TokenHeader, ingress.GRPC = []string{"API.example"}, "http://shop.prod.svc.cluster.local", "X-API-Key", true
 	full := documented()
 	full.Hosts, full.Certificate, full.Public, full.Preflight, full.GRPC = []string{"api.example"}, "/api.pem", []string{"/a.b", "/c:"}, true, true
-	services := withServices(Service{"a/b", "https://a.example", "http://a"}, Service{"a/c", "https://a.example/c", "https://c"}, Service{"a/d", "http://d", "http://a"})
-	services.Preflight = true
-	for name, options := range map[string][]Options{"traefik": {full, services}, "envoy": {full, services}, "ingress-nginx": {ingress}} {
+	services := withServices(service("a/b", "https://a.example", "http://a"), service("a/c", "https://a.example/c", "https://c"), service("a/d", "http://d", "http://a"))
+	services.Preflight, services.Services[1].TokenHeader = true, "Private-Token"
+	balanced := services
+	balanced.Listen, balanced.TrustedProxies = "8000", everybody
+	for name, options := range map[string][]Options{"traefik": {full, services, balanced}, "envoy": {full, services, balanced}, "ingress-nginx": {ingress}} {
 		for _, o := range append(options, plain) {
 			for d := yaml.NewDecoder(strings.NewReader(generate(t, name, o))); ; {
 				var document map[string]any

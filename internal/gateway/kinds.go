@@ -25,7 +25,7 @@ type kind struct {
 const GatewayAPI = "gateway-api"
 
 var kinds = []kind{
-	{name: "nginx", dir: "/etc/nginx", reload: "nginx -s reload", notes: resolvesOnce, steps: []string{
+	{name: "nginx", dir: "/etc/nginx", reload: "nginx -s reload", notes: nginxNotes, steps: []string{
 		"Save this as /etc/nginx/conf.d/jeton.conf. If another site has the same port, give --host or remove that site.",
 	}},
 	{name: "haproxy", dir: "/etc/haproxy", reload: "systemctl reload haproxy", notes: resolvesOnce, steps: []string{
@@ -38,7 +38,7 @@ var kinds = []kind{
 		"Save this as /etc/apache2/sites-enabled/jeton.conf. If another site has the same port, give --host or remove that site.",
 		"Install what it needs: apt install lua-socket lua-sec && a2enmod lua proxy_http setenvif ssl",
 	}},
-	{name: "traefik", dir: "/etc/traefik", reload: "systemctl restart traefik", refuse: refuseForTraefik, notes: traefikNotes, steps: []string{
+	{name: "traefik", dir: "/etc/traefik", reload: "systemctl restart traefik", refuse: refuseForTraefik, notes: neverCuts, steps: []string{
 		"Save this as /etc/traefik/traefik.yml. It is both the static and the dynamic configuration, for Traefik 3.7.",
 	}},
 	{name: "envoy", dir: "/etc/envoy", reload: "systemctl restart envoy", refuse: refuseOtherKeyHeader, steps: []string{
@@ -77,17 +77,30 @@ func refuseForTraefik(v values) error {
 // refuseOtherKeyHeader is for gateways that cannot rename a header of Jeton's response.
 func refuseOtherKeyHeader(v values) error {
 	if v.Services && !strings.EqualFold(v.TokenHeader, keyHeader) {
-		return errors.New("--token-header must be X-API-Key for a service behind this gateway: choose nginx, haproxy, caddy or apache for another header")
+		return errors.New("--token-header must be X-API-Key for a service behind this gateway: for another header, set token_header in the record of the service")
 	}
 	return nil
 }
 
 func resolvesOnce(v values) []string {
-	isName := func(a address) bool { return !a.isIP() && !a.isLoopback() }
-	if slices.ContainsFunc(v.Nodes, isName) || slices.ContainsFunc(v.Upstreams, func(u upstream) bool { return isName(u.address) }) {
+	if slices.ContainsFunc(v.Nodes, address.isName) || slices.ContainsFunc(v.Upstreams, upstream.resolvedOnce) {
 		return []string{"The gateway resolves names only when it loads this file. Reload it when the address of a node or an upstream changes."}
 	}
 	return nil
+}
+
+func (u upstream) resolvedOnce() bool { return u.isName() && u.Lookup == "" }
+
+func nginxNotes(v values) []string {
+	notes := resolvesOnce(v)
+	if slices.ContainsFunc(v.Upstreams, func(u upstream) bool { return u.Lookup != "" }) {
+		notes = append(notes, "nginx asks "+strings.Join(v.Resolvers, ", ")+
+			" for the addresses of upstreams while it runs. If the gateway has other DNS servers, name them with --resolver.")
+	}
+	if v.Resolvers == nil && slices.ContainsFunc(v.Upstreams, upstream.resolvedOnce) {
+		notes = append(notes, "If an upstream's name is unknown, nginx refuses all its sites. To prevent that, name a DNS server with --resolver.")
+	}
+	return notes
 }
 
 func neverCuts(v values) []string {
@@ -95,11 +108,4 @@ func neverCuts(v values) []string {
 		return []string{"--idle-timeout has no effect, because this gateway waits for a quiet service without a limit."}
 	}
 	return nil
-}
-
-func traefikNotes(v values) []string {
-	if v.Public != "" || v.Preflight {
-		return append(neverCuts(v), "warning: --public and --cors-preflight need Traefik 3.7.12 or newer, which can remove forged headers such as Remote_User")
-	}
-	return neverCuts(v)
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+
+	"jeton/internal/requirement"
 )
 
 // object names something in Kubernetes.
@@ -47,6 +49,8 @@ func refuseForIngress(v values) error {
 		return errors.New("--public and --cors-preflight are not available for ingress-nginx, which would pass on a forged Remote-User where it checks no token")
 	case v.Listen != address{Port: 80}:
 		return errors.New("--listen and --certificate are not available for ingress-nginx: the controller has the ports, and the Ingress names its certificate under tls")
+	case v.TrustedProxies != nil:
+		return errors.New("--trusted-proxies is not available for ingress-nginx: set use-forwarded-headers and proxy-real-ip-cidr in the controller's ConfigMap")
 	case v.Upstreams[0].TLS:
 		return errors.New("--service must be http for ingress-nginx, which does not verify the service's certificate")
 	case len(v.ID) > 63:
@@ -57,10 +61,12 @@ func refuseForIngress(v values) error {
 
 func refuseForGatewayAPI(v values) error {
 	switch {
-	case !v.Services || len(v.Require) > 1:
+	case !v.Services || v.Require.Has(requirement.Challenge):
 		return errors.New("gateway-api can state only the name of a service: give --services PATTERN, or --require service=NAMESPACE/NAME alone")
 	case v.Preflight || v.GRPC || v.Timeout != 0 || v.Listen.TLS || v.Listen.Host != "":
 		return errors.New("--cors-preflight, --grpc, --idle-timeout, --certificate and an address in --listen are not available for gateway-api: set them in the Gateway or the Service")
+	case v.TrustedProxies != nil:
+		return errors.New("--trusted-proxies is not available for gateway-api, which has no such setting: use that of the Gateway's implementation")
 	}
 	return refuseOtherKeyHeader(v)
 }

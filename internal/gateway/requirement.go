@@ -39,3 +39,13 @@ func parseRequirement(flags []string) (requirement.Requirement, error) {
 	}
 	return r, nil
 }
+
+// valueOf returns the value of the first parameter with this name, or "".
+func valueOf(r requirement.Requirement, name string) string {
+	for _, p := range r {
+		if p.Name == name {
+			return p.Value
+		}
+	}
+	return ""
+}

@@ -11,7 +11,10 @@ import (
 )
 
 // Service is what a gateway needs of a service's record.
-type Service struct{ Name, URL, Upstream string }
+type Service struct {
+	Name, URL, Upstream string
+	TokenHeader         string `json:"token_header"`
+}
 
 // ErrNoServices means that Options.Services has none that the gateway can serve.
 var ErrNoServices = errors.New("there is no service to put behind the gateway")
@@ -40,7 +43,7 @@ func (v *values) serviceSites(k kind, o Options) (sites []site) {
 		s, err := v.serviceSite(service)
 		rank := v.rank(s.Listen)
 		if o.Listen != "" {
-			s.Listen = v.Listen
+			s.Listen, s.Secure = v.Listen, s.Secure || v.Listen.TLS
 		}
 		if err == nil {
 			err = k.refuseSite(s)
@@ -96,13 +99,19 @@ func (v *values) serviceSite(service Service) (site, error) {
 		return site{}, errors.New("its name or its url has characters that a gateway cannot take")
 	}
 	url, err := parseURL("its url", parts[1])
-	if err != nil || !hostName.MatchString(url.Host) || len(url.Host) > 253 {
+	if err != nil || !hostName.MatchString(url.Host) || len(url.Host) > maxHostName {
 		return site{}, errors.New("its url must have a host name or an IPv4 address")
 	}
 	to, err := parseUpstream("its upstream", service.Upstream)
-	return site{
+	if err != nil {
+		return site{}, err
+	}
+	s := site{
 		Listen: address{Port: url.Port, TLS: url.TLS}, Host: normalHost(url.Host), Path: parts[2],
-		Require:  requirement.Requirement{{Name: requirement.Service, Value: service.Name}},
-		Upstream: upstream{to, v.ID + "_" + digest(to.URL())},
-	}, err
+		Require:     requirement.Requirement{{Name: requirement.Service, Value: service.Name}},
+		Upstream:    upstream{address: to, ID: v.ID + "_" + digest(to.URL())},
+		credentials: v.credentials, Secure: url.TLS,
+	}
+	err = s.takeTokensIn(service.TokenHeader)
+	return s, err
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"slices"
 	"strings"
 	"testing"
@@ -12,7 +13,11 @@ func withServices(services ...Service) Options {
 	return Options{Nodes: documented().Nodes, Pattern: "*/*", Services: services}
 }
 
-var orders = Service{"shop/orders", "https://orders.example", "http://127.0.0.1:8080"}
+func service(name, url, upstream string) Service {
+	return Service{Name: name, URL: url, Upstream: upstream}
+}
+
+var orders = service("shop/orders", "https://orders.example", "http://127.0.0.1:8080")
 
 func TestAServiceThatCannotBeServedChangesNoOtherEntry(t *testing.T) {
 	const upstream = "http://127.0.0.1:8081"
@@ -20,16 +25,18 @@ func TestAServiceThatCannotBeServedChangesNoOtherEntry(t *testing.T) {
 		service     Service
 		listen, why string
 	}{
-		{Service{"a/a", "", upstream}, "", "needs both a url and an upstream"},
-		{Service{"a/a", "https://a.example", ""}, "", "needs both a url and an upstream"},
-		{Service{"a/a", "http://a.example:443", upstream}, "", "other services use port 443 for https"},
-		{Service{"a/a", "http://a.example:8081", upstream}, "", "would both listen on port 8081"},
-		{Service{"a/a", "http://a.example:8080", upstream}, "", "would both listen on port 8080"},
-		{Service{"a/a", "https://a.example", "http://127.0.0.1:443"}, "", "would both listen on port 443"},
-		{Service{"a/a", "https://[::1]", upstream}, "", "a host name or an IPv4 address"},
-		{Service{"a/a", "https://a..example", upstream}, "", "a host name or an IPv4 address"},
-		{Service{"a/a", "https://a.example", "https://10.0.0.1"}, "", "IP address"},
-		{Service{"a/a", "https://ORDERS.example.:8443/", upstream}, "8000", "shop/orders has the same host and path"},
+		{service("a/a", "", upstream), "", "needs both a url and an upstream"},
+		{service("a/a", "https://a.example", ""), "", "needs both a url and an upstream"},
+		{service("a/a", "http://a.example:443", upstream), "", "other services use port 443 for https"},
+		{service("a/a", "http://a.example:8081", upstream), "", "would both listen on port 8081"},
+		{service("a/a", "http://a.example:8080", upstream), "", "would both listen on port 8080"},
+		{service("a/a", "https://a.example", "http://127.0.0.1:443"), "", "would both listen on port 443"},
+		{service("a/a", "https://[::1]", upstream), "", "a host name or an IPv4 address"},
+		{service("a/a", "https://a..example", upstream), "", "a host name or an IPv4 address"},
+		{service("a/a", "https://a.example", "https://10.0.0.1"), "", "IP address"},
+		{service("a/a", "https://a.example", "http://"+strings.Repeat("long.", 60)), "", "at most 253 characters"},
+		{Service{Name: "a/a", URL: "https://a.example", Upstream: upstream, TokenHeader: "Host"}, "", "its token_header"},
+		{service("a/a", "https://ORDERS.example.:8443/", upstream), "8000", "shop/orders has the same host and path"},
 	} {
 		for _, name := range []string{"nginx", "haproxy", "caddy", "apache", "traefik", "envoy"} {
 			alone, both := withServices(orders), withServices(c.service, orders)
@@ -46,28 +53,31 @@ func TestNoServiceCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
 	for _, c := range "\n\r\x00 \t\"'`;$#%{}[]()<>|\\!&,=*é\u2028" {
 		odd := "a" + string(c) + "zz"
 		config, err := Generate("nginx", withServices(
-			Service{orders.Name + odd, orders.URL, orders.Upstream},
-			Service{orders.Name, orders.URL + odd, orders.Upstream},
-			Service{orders.Name, orders.URL + "/" + odd, orders.Upstream},
-			Service{orders.Name, orders.URL, "http://" + odd},
+			service(orders.Name+odd, orders.URL, orders.Upstream),
+			service(orders.Name, orders.URL+odd, orders.Upstream),
+			service(orders.Name, orders.URL+"/"+odd, orders.Upstream),
+			service(orders.Name, orders.URL, "http://"+odd),
+			Service{Name: orders.Name, URL: orders.URL, Upstream: orders.Upstream, TokenHeader: odd},
 		))
-		if !errors.Is(err, ErrNoServices) || len(config.Skipped) != 4 {
+		if !errors.Is(err, ErrNoServices) || len(config.Skipped) != 5 {
 			t.Errorf("%q: %v, %q", odd, err, config.Skipped)
 		}
 	}
 }
 
 func TestTheStepsSayWhatAConfigurationNeeds(t *testing.T) {
-	public, behindBalancer := documented(), withServices(orders)
-	public.Public, behindBalancer.Listen = []string{"/docs"}, "8000"
+	named, behindBalancer := withServices(service("shop/stock", "http://stock.example", "http://stock.internal")), withServices(orders)
+	withResolver := named
+	withResolver.Resolver.Servers, behindBalancer.Listen = []netip.AddrPort{netip.MustParseAddrPort("192.0.2.53:53")}, "8000"
 	for _, c := range []struct {
 		gateway string
 		options Options
 		step    string
 		want    bool
 	}{
-		{"traefik", public, "Traefik 3.7.12", true},
-		{"traefik", documented(), "Traefik 3.7.12", false},
+		{"nginx", named, "nginx refuses all its sites", true},
+		{"nginx", withResolver, "nginx refuses all its sites", false},
+		{"nginx", withResolver, "nginx asks 192.0.2.53:53", true},
 		{"nginx", documented(), "resolves names only when it loads", true},
 		{"haproxy", documented(), "resolves names only when it loads", true},
 		{"nginx", withServices(orders), "/etc/nginx/jeton.pem", true},
@@ -89,7 +99,7 @@ func TestNginxKeepsMoreIdleConnectionsIfNoOtherOutputNeedsRoom(t *testing.T) {
 		o := withServices()
 		o.Pattern = c.pattern
 		for i := range c.upstreams {
-			o.Services = append(o.Services, Service{fmt.Sprint("shop/s", i), fmt.Sprintf("http://s%d.example", i), fmt.Sprintf("http://s%d.internal", i)})
+			o.Services = append(o.Services, service(fmt.Sprint("shop/s", i), fmt.Sprintf("http://s%d.example", i), fmt.Sprintf("http://s%d.internal", i)))
 		}
 		if n := strings.Count(generate(t, "nginx", o), fmt.Sprintf(".internal:80;\n    keepalive %d;", c.idle)); n != c.upstreams {
 			t.Errorf("%+v: %d upstreams keep that many", c, n)
@@ -100,7 +110,7 @@ func TestNginxKeepsMoreIdleConnectionsIfNoOtherOutputNeedsRoom(t *testing.T) {
 func BenchmarkGenerateForAThousandServices(b *testing.B) {
 	o := withServices()
 	for i := range 1000 {
-		o.Services = append(o.Services, Service{fmt.Sprint("shop/s", i), fmt.Sprintf("https://s%d.example", i), fmt.Sprintf("http://s%d.internal", i)})
+		o.Services = append(o.Services, service(fmt.Sprint("shop/s", i), fmt.Sprintf("https://s%d.example", i), fmt.Sprintf("http://s%d.internal", i)))
 	}
 	for b.Loop() {
 		if _, err := Generate("nginx", o); err != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -34,21 +35,64 @@ type site struct {
 	Host, Path string // Path has no final slash
 	Require    requirement.Requirement
 	Upstream   upstream
+	credentials
+	// Secure means that callers use https, to the gateway or to a load balancer in front of it.
+	Secure bool
+}
+
+// Scheme is what the service is told in X-Forwarded-Proto, unless a trusted proxy says otherwise.
+func (s site) Scheme() string { return address{TLS: s.Secure}.Scheme() }
+
+// HasHeadersOf reports whether the services of both sites get the same headers from the gateway.
+func (s site) HasHeadersOf(other site) bool {
+	return s.credentials == other.credentials && s.Secure == other.Secure
 }
 
 // ID is unique in a gateway, also among the sites of other configurations.
 func (s site) ID() string { return "jeton_" + digest(s.Listen.String()+" "+s.Host+s.Path) }
 
-// ServiceName is NAMESPACE/NAME if the requirement is only that of a service.
-func (s site) ServiceName() string { return s.Require[0].Value }
+// ServiceName is NAMESPACE/NAME if the requirement names a service.
+func (s site) ServiceName() string { return valueOf(s.Require, requirement.Service) }
 
 // Pattern is a regular expression for the site's path and what is below it.
 func (s site) Pattern() string { return "^" + regexp.QuoteMeta(s.Path) + "(/|$)" }
+
+// position is the argument of a template's part that needs a site and what surrounds it.
+type position struct {
+	All  values
+	Host host
+	Site site
+}
+
+// At returns the position of a site.
+func (v values) At(h host, s site) position { return position{v, h, s} }
 
 // upstream is where the requests that may pass go. Sites with the same one share its connections.
 type upstream struct {
 	address
 	ID string
+	// Lookup is the name that nginx resolves while it runs, or empty if it resolves the host when it loads.
+	Lookup string
+}
+
+// useResolver lets nginx look up the names of these sites' upstreams while it runs.
+func (v *values) useResolver(r Resolver, sites []site) {
+	for _, server := range r.Servers {
+		v.Resolvers = append(v.Resolvers, netip.AddrPortFrom(server.Addr().WithZone(""), server.Port()).String())
+	}
+	for i := range sites {
+		u := &sites[i].Upstream
+		if v.Resolvers == nil || !u.isName() {
+			continue
+		}
+		name := u.Host
+		if r.FullName != nil {
+			name = r.FullName(name)
+		}
+		if hostName.MatchString(name) {
+			u.Lookup = strings.TrimSuffix(name, ".")
+		}
+	}
 }
 
 // Ambiguous matches, in either case, a part of a path that a gateway and an upstream could read
@@ -84,9 +128,6 @@ func (v *values) arrange(sites []site) {
 
 // requiredSites returns the sites of --require: one for each host.
 func (v *values) requiredSites(k kind, o Options) (sites []site, err error) {
-	if v.Require, err = parseRequirement(o.Require); err != nil {
-		return nil, err
-	}
 	service, err := parseUpstream("--service", o.Service)
 	if err != nil {
 		return nil, err
@@ -107,8 +148,16 @@ func (v *values) requiredSites(k kind, o Options) (sites []site, err error) {
 	if strings.ContainsAny(names[0], "-_") || (address{Host: names[0]}).isIP() { // another host could have the same identifier
 		v.ID += "_" + digest(names[0])[:8]
 	}
-	for _, name := range names {
-		s := site{Listen: v.Listen, Host: name, Require: v.Require, Upstream: upstream{service, v.ID + "_service"}}
+	s := site{Listen: v.Listen, Require: v.Require, Upstream: upstream{address: service, ID: v.ID + "_service"}, credentials: v.credentials}
+	var record Service
+	if i := slices.IndexFunc(o.Services, func(known Service) bool { return known.Name == s.ServiceName() }); i >= 0 {
+		record = o.Services[i]
+	}
+	s.Secure = v.Listen.TLS || strings.HasPrefix(strings.ToLower(record.URL), "https:")
+	if err := s.takeTokensIn(cmp.Or(valueOf(v.Require, requirement.TokenHeader), record.TokenHeader)); err != nil {
+		return nil, fmt.Errorf("--require names a service, but %w", err)
+	}
+	for _, s.Host = range names {
 		if err := k.refuseSite(s); err != nil {
 			return nil, err
 		}
@@ -117,12 +166,19 @@ func (v *values) requiredSites(k kind, o Options) (sites []site, err error) {
 	return sites, nil
 }
 
+const maxHostName = 253
+
 func normalHost(name string) string { return strings.TrimSuffix(strings.ToLower(name), ".") }
 
 func parseUpstream(what, url string) (address, error) {
 	a, err := parseURL(what, url)
-	if err == nil && a.TLS && a.isIP() {
-		err = errors.New(what + " must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
+	switch {
+	case err != nil:
+		return a, err
+	case len(a.Host) > maxHostName: // Apache would refuse the whole configuration
+		return a, fmt.Errorf("%s must have a host name of at most %d characters", what, maxHostName)
+	case a.TLS && a.isIP():
+		return a, errors.New(what + " must have the name in the service's certificate if it is https: not all gateways can verify an IP address")
 	}
-	return a, err
+	return a, nil
 }

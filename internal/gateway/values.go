@@ -31,9 +31,10 @@ type values struct {
 	// Services is true if the sites are services. Jeton then reads both kinds of credentials, and
 	// says which of them the upstream gets.
 	Services bool
-	// Callers send their token in TokenHeader if it is set, and in Authorization if Bearer is true.
-	TokenHeader string
-	Bearer      bool
+	// credentials are those of the flags. A service's record can replace them for its site.
+	credentials
+	TrustedProxies []string // networks
+	Resolvers      []string // addresses with ports
 
 	Certificate, LuaFile       string
 	CAFile, NodeName           string // empty if the nodes do not use TLS
@@ -43,20 +44,6 @@ type values struct {
 	// Public is a regular expression, without anchors, for public paths as the client wrote them.
 	Public string
 	Parent object
-}
-
-// keyHeader is where a node looks for a service's credential if Authorization is empty.
-const keyHeader = "X-Api-Key"
-
-// Credentials returns the headers that may have the caller's token.
-func (v values) Credentials() (names []string) {
-	if v.Bearer {
-		names = append(names, "Authorization")
-	}
-	if v.TokenHeader != "" {
-		names = append(names, v.TokenHeader)
-	}
-	return names
 }
 
 // Quiet is how many seconds a response may pause, or 0 for the gateway's default.
@@ -104,6 +91,9 @@ func (a address) isIP() bool {
 	return err == nil && ip.Zone() == ""
 }
 
+// isName reports whether the gateway must resolve the host, and could fail to.
+func (a address) isName() bool { return !a.isIP() && !a.isLoopback() }
+
 func (a address) isLoopback() bool {
 	ip, _ := netip.ParseAddr(a.Host)
 	return ip.IsLoopback() || a.Host == "localhost"
@@ -123,8 +113,9 @@ func identifier(text string) string { return notInID.ReplaceAllString(strings.To
 
 func (o Options) check(k kind) (v values, err error) {
 	v = values{
-		TokenHeader: o.TokenHeader, Bearer: o.Bearer || o.TokenHeader == "", Certificate: cmp.Or(o.Certificate, k.dir+"/jeton.pem"),
-		GRPC: o.GRPC, WebSocket: o.WebSocket, Preflight: o.Preflight, Timeout: int(o.Timeout / time.Second),
+		credentials: credentials{o.TokenHeader, o.Bearer || o.TokenHeader == ""}, Certificate: cmp.Or(o.Certificate, k.dir+"/jeton.pem"),
+		TrustedProxies: networks(o.TrustedProxies),
+		GRPC:           o.GRPC, WebSocket: o.WebSocket, Preflight: o.Preflight, Timeout: int(o.Timeout / time.Second),
 	}
 	if v.Nodes, err = parseNodes(o.Nodes); err != nil {
 		return v, err
@@ -157,17 +148,23 @@ func (o Options) check(k kind) (v values, err error) {
 		}
 	}
 	v.Parent.Namespace, v.Parent.Name, _ = strings.Cut(cmp.Or(o.Parent, "default/gateway"), "/")
+	if o.Pattern == "" {
+		if v.Require, err = parseRequirement(o.Require); err != nil {
+			return v, err
+		}
+	}
+	if v.Services = o.Pattern != "" || v.Require.Has(requirement.Service); v.Services {
+		v.credentials = credentials{cmp.Or(o.TokenHeader, keyHeader), true}
+	}
 	var sites []site
 	if o.Pattern != "" {
 		sites = v.serviceSites(k, o)
 	} else if sites, err = v.requiredSites(k, o); err != nil {
 		return v, err
 	}
+	v.useResolver(o.Resolver, sites)
 	v.arrange(sites)
 	v.IdlePerUpstream = cmp.Or(int(o.Idle), idlePerUpstream(o.Pattern, len(v.Upstreams)))
-	if v.Services = o.Pattern != "" || v.Require.Has(requirement.Service); v.Services {
-		v.TokenHeader, v.Bearer = cmp.Or(o.TokenHeader, keyHeader), true
-	}
 	return v, v.conflict(k, o)
 }
 
@@ -182,6 +179,8 @@ func (v values) conflict(k kind, o Options) error {
 		return errors.New("--idle-timeout must be whole seconds and at most 24 days, such as 90s or 1h")
 	case o.Idle != 0 && k.name != "nginx":
 		return errors.New("--idle-connections is only for nginx")
+	case o.Resolver.Servers != nil && k.name != "nginx":
+		return errors.New("--resolver is only for nginx; the other gateways start although a name is unknown")
 	case o.Parent != "" && k.name != GatewayAPI:
 		return errors.New("--parent is only for gateway-api")
 	case !v.Nodes[0].TLS && (o.CAFile != "" || o.NodeName != ""):

@@ -22,6 +22,8 @@ func GatewayCommand(p *cli.Program) *cobra.Command {
 		o                 gateway.Options
 		lua               bool
 		patterns, headers []string
+		resolvers         []string
+		proxies           cli.TrustedProxies
 	)
 	cmd := &cobra.Command{
 		Use:   "gateway " + strings.Join(gateway.Names(), "|") + " (--services PATTERN | --require REQUIREMENT --service URL)",
@@ -33,7 +35,8 @@ reach a service. The configuration goes to stdout, and the next steps to stderr:
     jeton gateway nginx --require account=apps/ci --service http://127.0.0.1:8080
 
 With --services, the configuration has every matching service at its url, and the
-services' rules decide. Run the command again only for a new service, url or upstream.
+services' rules decide. Run the command again only for a new service, url, upstream
+or token_header.
 
 A requirement is account=NAMESPACE/SERVICE, role=NAME or
 privilege=APPLICATION:PRIVILEGE. Of values separated by commas, one is enough; of
@@ -68,10 +71,15 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 	flags.StringVar(&o.Parent, "parent", "", "`NAMESPACE/NAME` of the Gateway that the routes of gateway-api attach to (default default/gateway)")
 	flags.BoolVar(&lua, "lua", false, "print the script that the configuration of haproxy or apache loads, instead of the configuration")
 	flags.StringVar(&o.LuaFile, "lua-file", "", "`file` on the gateway with that script (default: jeton.lua in the gateway's directory)")
+	flags.StringSliceVar(&resolvers, "resolver", nil, "`addresses` of the DNS servers that nginx asks for upstreams while it runs, or none to resolve them only when it loads (default: with --services, this machine's; otherwise none)")
+	proxies.Register(flags)
 	f.Register(flags)
 
-	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		o.Pattern = strings.Join(patterns, ",")
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		o.Pattern, o.TrustedProxies = strings.Join(patterns, ","), proxies
+		if o.Resolver, err = parseResolver(resolvers); err != nil {
+			return cli.UsageErrorf("%v", err)
+		}
 		others := slices.DeleteFunc(slices.Clone(headers), func(name string) bool { return strings.EqualFold(name, "Authorization") })
 		o.TokenHeader, o.Bearer = strings.Join(others, ","), len(others) < len(headers)
 		nodesNamed := len(o.Nodes) > 0
@@ -101,6 +109,11 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 				if o.Services, err = matchingServices(ctx, c, o.Pattern); err != nil {
 					return err
 				}
+				if args[0] == "nginx" && resolvers == nil {
+					o.Resolver = systemResolver(ctx)
+				}
+			} else if o.Services, err = requiredService(ctx, c, draft.Require); err != nil {
+				p.Notef("warning: the service's url and token_header were not read: %v; if it has a token_header, add --require token_header=HEADER", err)
 			}
 			if !nodesNamed {
 				if o.Nodes, err = nodeURLs(ctx, c); err != nil {

@@ -9,6 +9,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/gateway"
+	"jeton/internal/requirement"
 	"jeton/internal/resource"
 	"jeton/internal/wildcard"
 )
@@ -34,6 +35,15 @@ func matchingServices(ctx context.Context, c *cli.Client, patterns string) (serv
 		}
 	}
 	return services, nil
+}
+
+// requiredService returns the record of the service that a requirement names, if there is one.
+func requiredService(ctx context.Context, c *cli.Client, r requirement.Requirement) ([]gateway.Service, error) {
+	i := slices.IndexFunc(r, func(p requirement.Parameter) bool { return p.Name == requirement.Service })
+	if i < 0 {
+		return nil, nil
+	}
+	return matchingServices(ctx, c, r[i].Value)
 }
 
 // warnUnmatched names misspelt patterns, whose services the configuration would silently lack.

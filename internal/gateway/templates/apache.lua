@@ -63,6 +63,46 @@ local function decide(r, request)
     return 503, {}
 end
 
+local function set_of(names)
+    local set = {}
+    for name in names:gmatch("%S+") do set[name] = true end
+    return set
+end
+
+local replaces_path = set_of "{{join " " .PathHeaders | lower}}"
+local replaces_method = set_of "{{join " " .MethodHeaders | lower}}"
+local describes_connection = set_of "{{join " " .ForwardingHeaders | lower}}"
+
+-- Returns the request's headers that are in the set. Many services read every character but a
+-- letter or a digit in a name as a hyphen.
+local function among(set, r)
+    local found = {}
+    for name, value in pairs(r:headers_in_table()) do
+        if set[name:lower():gsub("%W", "-")] then found[name] = value end
+    end
+    return found
+end
+
+local function remove(set, r)
+    for name in pairs(among(set, r)) do r.headers_in[name] = nil end
+end
+
+local function nonempty(value) return value ~= "" and value or nil end
+
+-- Tells the service how the caller is connected, and returns addresses that end with the caller's.
+local function describe_connection(r)
+    local env, given = r.subprocess_env, r.headers_in
+    if not env.JETON_SCHEME then return r.useragent_ip end -- an earlier release wrote this configuration
+    local addresses, host, scheme = nonempty(given["X-Forwarded-For"]), nonempty(given["X-Forwarded-Host"]), given["X-Forwarded-Proto"]
+    remove(describes_connection, r)
+    given["X-Forwarded-Proto"] = env.JETON_SCHEME
+    if not env.JETON_PROXY then return r.useragent_ip end -- mod_proxy adds the address and the host
+    given["X-Forwarded-For"] = (addresses and addresses .. ", " or "") .. r.useragent_ip
+    given["X-Forwarded-Host"] = host or given.Host
+    if scheme == "http" or scheme == "https" then given["X-Forwarded-Proto"] = scheme end
+    return addresses or r.useragent_ip
+end
+
 function check(r)
     local env, given = r.subprocess_env, r.headers_in
     if r.method == "CONNECT" then return 405 end -- a tunnel would carry unchecked requests
@@ -75,24 +115,33 @@ function check(r)
     for name in pairs(r:headers_in_table()) do
         if name:lower():match("^remote%W") or name:lower():match("^x%Wjeton%W") then given[name] = nil end
     end
-    -- A client must not remove the identity by naming it in Connection.
+    -- A client must not remove the gateway's headers by naming them in Connection.
     local hop = (given.Connection or ""):lower()
-    if hop:match("remote") or hop:match("jeton") then given.Connection = "close" end
-    if (given.Upgrade or ""):lower():match("h2") then given.Upgrade = nil end -- also a tunnel
-    if env.JETON_PUBLIC then return apache2.DECLINED end
+    if hop:match("remote") or hop:match("jeton") or hop:match("forwarded") then given.Connection = "close" end
+    if (given.Upgrade or ""):lower() ~= "websocket" then given.Upgrade = nil end -- h2c, for example, is a tunnel too
+    local addresses, overrides = describe_connection(r), among(replaces_method, r)
+    if env.JETON_PUBLIC or env.JETON_PATH_CHOOSES then remove(replaces_path, r) end
+    if env.JETON_PUBLIC or env.JETON_PREFLIGHT and not next(overrides) then return apache2.DECLINED end
 
-    local status, headers = decide(r, table.concat({
+    local request = {
         "GET /_jeton/auth/ HTTP/1.1",
         "Host: jeton",
         "Authorization: " .. bearer,
-        "X-Api-Key: " .. (env.JETON_SERVICES and key or ""),
         "X-Jeton-Require: " .. env.JETON_REQUIRE,
-        "X-Forwarded-For: " .. r.useragent_ip,
+        "X-Forwarded-For: " .. addresses,
         "X-Forwarded-Host: " .. (given.Host or ""),
         "X-Forwarded-Method: " .. r.method,
         "X-Forwarded-Uri: " .. r.unparsed_uri:gsub("^https?://[%w.:%[%]-]+/", "/"),
-        "\r\n",
-    }, "\r\n"))
+    }
+    local key_at_node = env.JETON_BEARER and "X-Api-Key" or env.JETON_HEADER -- a record's token_header keeps its name
+    if env.JETON_SERVICES then
+        table.insert(request, key_at_node .. ": " .. key)
+        for _, name in ipairs {"Origin", "Access-Control-Request-Method"} do
+            if given[name] then table.insert(request, name .. ": " .. given[name]) end
+        end
+        for name, value in pairs(overrides) do table.insert(request, name .. ": " .. value) end
+    end
+    local status, headers = decide(r, table.concat(request, "\r\n") .. "\r\n\r\n")
     if status ~= 200 then
         r.err_headers_out["WWW-Authenticate"] = headers["www-authenticate"]
         return status
@@ -101,9 +150,9 @@ function check(r)
         given[name] = headers[name:lower()]
     end
     if env.JETON_SERVICES then
-        for name, from in pairs {Authorization = "authorization", [env.JETON_HEADER] = "x-api-key"} do
-            if headers[from] ~= "" then given[name] = headers[from] end
-        end
+        if env.JETON_BEARER then given.Authorization = nonempty(headers.authorization) end
+        given[env.JETON_HEADER] = nonempty(headers[key_at_node:lower()])
+        if headers["x-jeton-any-path"] ~= "true" then remove(replaces_path, r) end
         if given["Remote-User"] == "" then given["Remote-User"], given["Remote-Groups"], given["X-Jeton-Token"] = nil, nil, nil end
     end
     return apache2.DECLINED -- other access rules still apply

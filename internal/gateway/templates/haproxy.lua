@@ -15,8 +15,22 @@ local function ask(socket, request)
     end
 end
 
+local is_override = { {{- range .MethodHeaders}}["{{lower .}}"] = true, {{end -}} }
+
+-- Adds the headers that replace the method to a request for a node, in the caller's spelling.
+local function with_overrides(request, txn)
+    local lines = {request:sub(1, -3)}
+    for name, values in pairs(txn.http:req_get_headers()) do
+        if is_override[name:gsub("%W", "-")] then
+            for _, value in pairs(values) do table.insert(lines, name .. ": " .. value .. "\r\n") end
+        end
+    end
+    return table.concat(lines) .. "\r\n"
+end
+
 core.register_action("jeton", {"http-req"}, function(txn, proxy)
     local request = txn:get_var("txn.jeton_request")
+    if txn:get_var("txn.jeton_override") then request = with_overrides(request, txn) end
     local idle = pools[proxy] or {}
     pools[proxy] = idle
     repeat -- an idle connection may have been closed
@@ -39,7 +53,8 @@ core.register_action("jeton", {"http-req"}, function(txn, proxy)
             txn:set_var("txn.jeton_trust", headers["x-jeton-trust"] or "")
             txn:set_var("txn.jeton_subject", headers["x-jeton-subject"] or "")
             txn:set_var("txn.jeton_authorization", headers["authorization"] or "")
-            txn:set_var("txn.jeton_key", headers["x-api-key"] or "")
+            txn:set_var("txn.jeton_key", headers[txn:get_var("txn.jeton_token_header") or "x-api-key"] or "")
+            txn:set_var("txn.jeton_any_path", headers["x-jeton-any-path"] or "")
             txn:set_var("txn.jeton_challenge", headers["www-authenticate"] or "")
             return txn:set_var("txn.jeton", status)
         end
