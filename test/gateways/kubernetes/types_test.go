@@ -52,7 +52,7 @@ func TestTheRoutesHaveTheGatewayAPIsTypes(t *testing.T) {
 		Nodes: []string{"https://auth.security.svc:9200"}, Parent: "infra/edge", Pattern: "*/*",
 		Services: []gateway.Service{
 			{Name: "shop/orders", URL: "https://api.example/orders", Upstream: "http://orders.shop.svc:8080"},
-			{Name: "Old_Team/a.b", URL: "http://old.example", Upstream: "http://old.internal.example"},
+			{Name: "Old_Team/a.b", URL: "http://old.example", Upstream: "http://old.internal.example", TokenHeader: "Private-Token"},
 		},
 	})
 	if err != nil {
@@ -129,16 +129,35 @@ func TestTheRecipeForIstioHasItsTypes(t *testing.T) {
 	var config mesh.MeshConfig
 	strictly(decode[struct {
 		MeshConfig runtime.RawExtension `json:"meshConfig"`
-	}](t, documents[0]).MeshConfig, &config)
-	var policy istio.AuthorizationPolicy
-	strictly(decode[struct {
-		meta.PartialObjectMetadata
-		Spec runtime.RawExtension `json:"spec"`
-	}](t, documents[1]).Spec, &policy)
-
-	provider := config.GetExtensionProviders()[0]
-	if policy.GetAction() != istio.AuthorizationPolicy_CUSTOM || policy.GetProvider().GetName() != provider.GetName() {
-		t.Errorf("%v does not use %v", &policy, provider)
+	}](t, documents[1]).MeshConfig, &config)
+	provider, checks := config.GetExtensionProviders()[0], decode[core.Service](t, documents[0])
+	if !strings.HasPrefix(provider.GetEnvoyExtAuthzHttp().GetService(), checks.Name+"."+checks.Namespace+".") {
+		t.Errorf("%v does not ask the Service %s", provider, checks.Name)
+	}
+	for heading, ambient := range map[string]bool{"With sidecars": false, "In ambient mode": true} {
+		var policies []*istio.AuthorizationPolicy
+		for _, document := range recipe(t, heading) {
+			policy := new(istio.AuthorizationPolicy)
+			strictly(decode[struct {
+				meta.PartialObjectMetadata
+				Spec runtime.RawExtension `json:"spec"`
+			}](t, document).Spec, policy)
+			policies = append(policies, policy)
+		}
+		ask, onlyHTTP := policies[0], policies[1]
+		if ask.GetAction() != istio.AuthorizationPolicy_CUSTOM || ask.GetProvider().GetName() != provider.GetName() {
+			t.Errorf("%s: %v does not use %v", heading, ask, provider)
+		}
+		if onlyHTTP.GetAction() != istio.AuthorizationPolicy_DENY || onlyHTTP.GetRules()[0].GetTo()[0].GetOperation().GetNotMethods()[0] != "*" {
+			t.Errorf("%s: %v leaves TCP ports open", heading, onlyHTTP)
+		}
+		// Only a waypoint applies them in ambient mode, and it ignores selectors.
+		if (ask.GetSelector() == nil) != ambient || (onlyHTTP.GetSelector() == nil) != ambient {
+			t.Errorf("%s: the policies have the wrong targets", heading)
+		}
+		if ambient && policies[2].GetRules()[0].GetFrom()[0].GetSource().GetNotPrincipals() == nil {
+			t.Errorf("%v lets callers bypass the waypoint", policies[2])
+		}
 	}
 	if check := provider.GetEnvoyExtAuthzHttp(); check.GetFailOpen() || check.GetTimeout().GetSeconds() != 3 || check.GetStatusOnError() != "503" {
 		t.Errorf("the provider is %v", check)
