@@ -59,6 +59,7 @@ quick: format exported ## lint and test only what differs from main, or from SIN
 generate: ## write the client's types and the generated documents again
 	$(GO) test ./internal/resource ./httpapi/response ./internal/openapi ./internal/gateway -update
 	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
+	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 
 format: ## fail when gofmt would change a file
 	@set -e; changed=$$(gofmt -l .); [ -z "$$changed" ] || { echo "gofmt would change:"; echo "$$changed"; exit 1; }
@@ -150,8 +151,8 @@ openapi: ## the OpenAPI document against the golden exchanges, a real node and a
 	cd test && $(GO) test -vet=off -count 1 -timeout $(TIMEOUT) ./openapi
 
 # On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc
-# git python3-pip prometheus skopeo docker-registry. With -v, so that a skip is seen: it says which
-# program is missing.
+# git wget python3-pip prometheus skopeo docker-registry gunicorn python3-flask nodejs. With -v, so that
+# a skip is seen: it says which program is missing.
 gateways: ## what jeton gateway prints, by the real gateways and clients, and by the types of Envoy and of Kubernetes' gateways
 	@command -v caddy >/dev/null || GOBIN="$(CURDIR)/bin" $(GO) install github.com/caddyserver/caddy/v2/cmd/caddy@$(CADDY) || echo "cannot build Caddy"
 	cd test && PATH="$$PATH:$(CURDIR)/bin" $(GO) test ./gateways -v -count 1 -timeout $(TIMEOUT)

@@ -43,7 +43,8 @@ func TestATokenPassesAsThePasswordOfAnyUser(t *testing.T) {
 	})
 }
 
-// Each client gets in with the token of apps/ci as its password, and not with that of apps/cron.
+// These clients get in with the token of apps/ci as its password, and not with that of apps/cron. The table
+// of entrances has git, wget and skopeo.
 func TestRealClientsGetInThroughNginx(t *testing.T) {
 	slow(t)
 	need(t, "nginx")
@@ -52,7 +53,7 @@ func TestRealClientsGetInThroughNginx(t *testing.T) {
 		program string
 		// prepare returns the service's URL, and a function that uses it at the gateway's address.
 		prepare func(*testing.T) (string, func(address, token string) error)
-	}{{"git", gitClient}, {"pip", pipClient}, {"prometheus", prometheusClient}, {"skopeo", skopeoClient}} {
+	}{{"pip", pipClient}, {"prometheus", prometheusClient}} {
 		t.Run(c.program, func(t *testing.T) {
 			need(t, c.program)
 			service, use := c.prepare(t)
@@ -82,6 +83,7 @@ func run(t *testing.T, dir string, commands ...[]string) error {
 }
 
 func gitClient(t *testing.T) (string, func(address, token string) error) {
+	need(t, "git")
 	root := t.TempDir()
 	git, _ := exec.LookPath("git")
 	if err := run(t, root, []string{"git", "init", "--bare", "shop.git"}); err != nil {
@@ -97,6 +99,13 @@ func gitClient(t *testing.T) (string, func(address, token string) error) {
 			[]string{"git", "clone", "http://ci:" + token + "@" + address + "/shop.git", "shop"},
 			[]string{"git", "-C", "shop", "-c", "user.name=ci", "-c", "user.email=ci@example.com", "commit", "--allow-empty", "-m", "Build"},
 			[]string{"git", "-C", "shop", "push", "origin", "HEAD"})
+	}
+}
+
+func wgetClient(t *testing.T) (string, func(address, token string) error) {
+	need(t, "wget")
+	return newService(t, http.HandlerFunc(echo)), func(address, token string) error {
+		return run(t, t.TempDir(), []string{"wget", "--no-config", "--user", "ci", "--password", token, "http://" + address + "/release.tar"})
 	}
 }
 
@@ -152,7 +161,7 @@ func prometheusClient(t *testing.T) (string, func(address, token string) error) 
 }
 
 func skopeoClient(t *testing.T) (string, func(address, token string) error) {
-	need(t, "docker-registry")
+	need(t, "skopeo", "docker-registry")
 	dir, registry := t.TempDir(), testkit.FreeAddress(t)
 	config := write(t, dir, "registry.yml", fmt.Sprintf("version: 0.1\nstorage: {inmemory: {}}\nhttp: {addr: %q}\n", registry))
 	serve(t, exec.Command("docker-registry", "serve", config), registry)

@@ -170,7 +170,7 @@ func (c *company) everyNodeAnswers(t *testing.T, token string, status int) {
 
 func (c *company) logsHaveNoSecrets(t *testing.T, teams []*team) {
 	t.Helper()
-	files, _ := filepath.Glob(filepath.Join(filepath.Dir(c.admin.binary), "node*", "logs", "*audit.json"))
+	files, _ := filepath.Glob(filepath.Join(c.admin.dir, "node*", "logs", "*audit.json"))
 	if len(files) < len(c.admin.nodes) {
 		t.Fatalf("the audit logs are %v", files)
 	}

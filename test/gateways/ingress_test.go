@@ -40,5 +40,7 @@ func TestNginxRunsTheConfigMapsForIngressNginx(t *testing.T) {
 	if r := g.ask("GET", "/", "", "X-API-Key", s.ci); r.status != 200 || r.header.Get("Remote-User") != "apps/ci" {
 		t.Errorf("%+v", r)
 	}
+	g.ask("GET", "/", "", "X-API-Key", s.ci, "Upgrade", "WebSocket").has(t, "a WebSocket", 200)
+	g.ask("GET", "/", "", "X-API-Key", s.ci, "Upgrade", "h2c", "X-Jeton-Upgrade", "websocket").has(t, "another upgrade", 403)
 	g.ask("GET", "/", "", "X-API-Key", s.cron, "X-Jeton-Require", "account=*").has(t, "another account", 403)
 }

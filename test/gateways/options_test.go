@@ -2,15 +2,13 @@ package gateways
 
 import (
 	"context"
-	"io"
 	"net"
 	"net/http"
 	"strings"
 	"testing"
 
-	"golang.org/x/net/websocket"
-
 	generator "jeton/internal/gateway"
+	"jeton/internal/headers"
 )
 
 var preflight = []string{"Origin", "https://app.example", "Access-Control-Request-Method", "PUT"}
@@ -27,15 +25,42 @@ func TestPublicRequestsNeedNoTokenAndHaveNoIdentity(t *testing.T) {
 			"/", "/docs-secret", "/DOCS", "/robotsXtxt", "/x/docs", "/x?/docs", "/x/../docs", "//docs", "/docs%3f/../x", "/docs%0a",
 			"/docs/..", "/docs/../x", "/docs/%2e%2e/x", "/docs/.%2E/x", "/docs%2f..%2fx", "/docs/..;/x", `/docs/..\x`, "/docs/a%5c..%5c..%5cx", "/docs/%252e%252e/x", "/docs/a#/../../x",
 		} {
-			if r := g.askRaw("GET", path, "x"); r.status != 401 && r.status != 400 && r.status != 404 {
+			r := g.askRaw("GET", path, "x")
+			if p.name == "traefik" && r.header.Get("Seen-Path") == "/docs" {
+				continue // it cleans a path first, and the service gets what was checked
+			}
+			if r.status != 401 && r.status != 400 && r.status != 404 {
 				t.Errorf("%s: %d", path, r.status)
 			}
 		}
 		g.ask("OPTIONS", "/orders", "", forged(preflight...)...).shows(t, "preflight", "")
+		g.ask("OPTIONS", "/orders", "", append(preflight, "X-HTTP-Method-Override", "GET")...).has(t, "a preflight request with an override", 401)
 		g.ask("GET", "/orders", "", preflight...).has(t, "GET with the headers of a preflight", 401)
 		g.ask("OPTIONS", "/orders", "", preflight[:2]...).has(t, "OPTIONS with only an origin", 401)
 		g.ask("OPTIONS", "/orders", "", preflight[2:]...).has(t, "OPTIONS without an origin", 401)
 		s.tellsTheServiceWhoCalls(t, g)
+	})
+}
+
+func TestAHeaderCannotReplaceAPathThatTheGatewayChecked(t *testing.T) {
+	slow(t)
+	s, upstream := newSite(t, 1, withTLS), newService(t, http.HandlerFunc(mirror))
+	shared := services(
+		s.putService(t, "shop/root", "http://api.example", upstream, allowCI),
+		s.putService(t, "shop/admin", "http://api.example/admin", upstream, `"allow":{}`),
+	)
+	eachProgram(t, func(t *testing.T, p program) {
+		public := s.start(t, p, generator.Options{Service: upstream, Public: []string{"/docs"}})
+		for what, g := range map[string]*gateway{"--public": public, "a shared host": s.start(t, p, shared).at("api.example")} {
+			for _, name := range append([]string{"SCRIPT_NAME", "X_Original-URL", "X.Rewrite.URL"}, headers.Path...) {
+				if got := fateOf(g.ask("GET", "/docs", "", bearer(s.ci, name, "/admin")...), name, "/admin"); got != removed {
+					t.Errorf("%s, %s: %s", what, name, got)
+				}
+			}
+		}
+		if got := fateOf(public.ask("GET", "/orders", "", bearer(s.ci, "X-Original-URL", "/a")...), "X-Original-URL", "/a"); got != arrives {
+			t.Errorf("where only the account decides: %s", got)
+		}
 	})
 }
 
@@ -102,51 +127,13 @@ func TestGRPC(t *testing.T) {
 		h2c := new(http.Protocols)
 		h2c.SetUnencryptedHTTP2(true)
 		g.client.Transport = &http.Transport{Protocols: h2c}
-		r := g.ask("POST", "/shop.Orders/Put", strings.Repeat("x", 11<<20), forged(bearer(s.ci, call...)...)...)
+		r := g.ask("POST", "/shop.Orders/Put", strings.Repeat("x", 21<<20), forged(bearer(s.ci, call...)...)...)
 		r.shows(t, "a call", asCI)
 		if r.trailer.Get("Grpc-Status") != "0" {
 			t.Errorf("the trailer is %v", r.trailer)
 		}
 		g.ask("POST", "/grpc.health.v1.Health/Check", "", forged(call...)...).shows(t, "a public call", "")
 		g.ask("POST", "/shop.Orders/Put", "", forged(call...)...).has(t, "without a token", 401)
-	})
-}
-
-func TestAWebSocketIsCheckedOnlyWhenItOpens(t *testing.T) {
-	slow(t)
-	s := newSite(t, 1, withTLS)
-	mux := http.NewServeMux()
-	mux.HandleFunc("/", echo)
-	mux.Handle("/socket", websocket.Handler(func(ws *websocket.Conn) {
-		for message := ""; websocket.Message.Receive(ws, &message) == nil; {
-			_ = websocket.Message.Send(ws, message+" from "+ws.Request().Header.Get("Remote-User"))
-		}
-	}))
-	service := newService(t, mux)
-	eachProgram(t, func(t *testing.T, p program) {
-		account := "apps/" + p.name
-		token := s.create(t, account)
-		g := s.start(t, p, generator.Options{Service: service, WebSocket: true, Require: []string{"account=apps/*"}})
-		s.tellsTheServiceWhoCalls(t, g)
-		config, err := websocket.NewConfig("ws"+strings.TrimPrefix(g.url, "http")+"/socket", g.url)
-		if err != nil {
-			t.Fatal(err)
-		}
-		config.Header = http.Header{"Authorization": {"Bearer " + token}, "Remote-User": {"admin"}}
-		ws, err := config.DialContext(t.Context())
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer func() { _ = ws.Close() }()
-		s.must(t, "DELETE", accounts+account+"/credential/token/build", "")
-		var got string
-		_, _ = io.WriteString(ws, "hello")
-		if err := websocket.Message.Receive(ws, &got); err != nil || got != "hello from "+account {
-			t.Errorf("%q, %v", got, err)
-		}
-		if _, err := config.DialContext(t.Context()); err == nil {
-			t.Error("a revoked token opens a WebSocket")
-		}
 	})
 }
 

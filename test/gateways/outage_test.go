@@ -135,6 +135,7 @@ func TestCallersGetA503WithoutAnyNode(t *testing.T) {
 // processes is a cluster whose nodes can be frozen.
 type processes struct {
 	binary string
+	dir    string // has the nodes' data
 	env    []string
 	nodes  []*exec.Cmd
 	urls   []string
@@ -143,12 +144,7 @@ type processes struct {
 
 func startProcesses(t *testing.T, settings ...string) *processes {
 	dir := t.TempDir()
-	c := &processes{binary: filepath.Join(dir, "jeton")}
-	build := exec.Command("go", "build", "-o", c.binary, "./cmd/jeton")
-	build.Dir = "../.."
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("%v: %s", err, out)
-	}
+	c := &processes{binary: jetonBinary(t), dir: dir}
 	peers := []string{testkit.FreeAddress(t), testkit.FreeAddress(t), testkit.FreeAddress(t)}
 	for i, peer := range peers {
 		name, address := fmt.Sprint("node", i), testkit.FreeAddress(t)

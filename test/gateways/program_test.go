@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -28,7 +29,7 @@ type program struct {
 }
 
 var nginx = program{name: "nginx", binary: "nginx", write: func(t *testing.T, dir, config string) []string {
-	around := "user root; daemon off; pid " + dir + "/pid; error_log stderr; events { worker_connections 768; }\nhttp { access_log off; client_max_body_size 10m;\n"
+	around := "user root; daemon off; pid " + dir + "/pid; error_log stderr; events { worker_connections 768; }\nhttp { access_log off; client_max_body_size 20m;\n"
 	for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 		around += kind + "_temp_path " + dir + "/" + kind + ";\n"
 	}
@@ -58,9 +59,14 @@ var programs = []program{
 		return []string{"-D", "FOREGROUND", "-f", write(t, dir, "apache2.conf", around+config)}
 	}},
 	{name: "traefik", binary: "traefik", write: func(t *testing.T, dir, config string) []string {
-		config = strings.ReplaceAll(config, "127.0.0.1:9199", testkit.FreeAddress(t))
+		const private = "global: {checkNewVersion: false, sendAnonymousUsage: false}\n"
+		config = private + strings.ReplaceAll(config, "127.0.0.1:9199", testkit.FreeAddress(t))
 		return []string{"--configFile", write(t, dir, "traefik.yml", config)}
 	}},
+}
+
+func programNamed(name string) program {
+	return programs[slices.IndexFunc(programs, func(p program) bool { return p.name == name })]
 }
 
 // awaitTraefik waits for its routers, which it loads after it has begun to listen.

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	generator "jeton/internal/gateway"
+	"jeton/internal/headers"
+	"jeton/internal/wildcard"
 	"jeton/node/nodetest"
 )
 
@@ -16,14 +19,14 @@ import (
 func TestANodeAnswersTheRequestsOfKubernetesGateways(t *testing.T) {
 	s := newSite(t, 1, nodetest.Options{})
 	node := &gateway{url: s.Nodes[0].URL()}
-	orders := s.putService(t, "shop/orders", "https://orders.example", "http://orders.shop.svc:8080",
+	record := s.putService(t, orders, "https://orders.example", "http://orders.shop.svc:8080",
 		`"public":["/healthz"],"allow":{"ci":{"accounts":["apps/ci"]},"cron":{"accounts":["apps/cron"],"methods":["GET"],"paths":["/orders"]}}`)
 	s.putService(t, "shop/open", "https://open.example", "http://open.shop.svc:8080", `"mode":"observe"`)
-	routes, err := generator.Generate("gateway-api", s.complete(services(orders)))
+	routes, err := generator.Generate("gateway-api", s.complete(services(record)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	envoyConfig, err := generator.Generate("envoy", s.complete(services(orders)))
+	envoyConfig, err := generator.Generate("envoy", s.complete(services(record)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,5 +97,26 @@ func TestANodeAnswersTheRequestsOfKubernetesGateways(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Envoy sends an authorizer only the listed headers, and a node cannot refuse what it does not see.
+func TestKubernetesGatewaysShowANodeTheHeadersThatMatter(t *testing.T) {
+	o := services(generator.Service{Name: orders, URL: "https://orders.example", Upstream: "http://orders.shop.svc:8080"})
+	o.Nodes = []string{"https://jeton.jeton.svc:9200"}
+	routes, err := generator.Generate("gateway-api", o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	manual := readFile(t, "../../docs/gateways-kubernetes.md")
+	needed := slices.Concat(headers.Path, headers.Method, []string{"SCRIPT_NAME", "X-API-Key", "X-Forwarded-For", "Origin", "Access-Control-Request-Method"})
+	for key, text := range map[string]string{"allowedHeaders": routes.Text, "headersToExtAuth": manual, "includeRequestHeadersInCheck": manual} {
+		list := regexp.MustCompile(key + `:[^[]*\[([^]]*)`).FindStringSubmatch(text)[1]
+		patterns := strings.Fields(strings.ToLower(strings.ReplaceAll(list, ",", " ")))
+		for _, name := range needed {
+			if !slices.ContainsFunc(patterns, func(pattern string) bool { return wildcard.MatchStars(pattern, strings.ToLower(name)) }) {
+				t.Errorf("%s lacks %s", key, name)
+			}
+		}
 	}
 }

@@ -101,6 +101,39 @@ func TestAServiceCanTakeKeysInAnotherHeader(t *testing.T) {
 	})
 }
 
+func TestServicesOfOneHostHaveTheirOwnTokenHeadersAndSchemes(t *testing.T) {
+	s, upstream := newSite(t, 1, withTLS), newService(t, http.HandlerFunc(mirror))
+	const old = "a-key-that-only-the-service-knows"
+	o := services(
+		s.putService(t, "shop/web", "http://api.example", upstream, allowCI),
+		s.putService(t, "shop/git", "https://api.example/git", upstream, `"token_header":"Private-Token","mode":"observe","forward_keys":true,`+allowCI),
+		s.putService(t, "shop/wiki", "http://api.example/git/wiki", upstream, allowCI),
+	)
+	o.Services[1].TokenHeader = "Private-Token"
+	eachProgram(t, func(t *testing.T, p program) {
+		g := s.start(t, p, o).at("api.example")
+		for _, c := range []struct {
+			path string
+			sent []string
+			want string // Remote-User, Authorization, Private-Token, X-API-Key and X-Forwarded-Proto
+		}{
+			{"/", bearer(s.ci, "Private-Token", "own"), "apps/ci||own||http"},
+			{"/git", bearer("own", "Private-Token", s.ci, "X-API-Key", "own"), "apps/ci|Bearer own||own|https"},
+			{"/git", []string{"Private-Token", old}, "||" + old + "||https"},
+			{"/git/wiki", []string{"X-API-Key", s.ci, "Private-Token", "own"}, "apps/ci||own||http"},
+		} {
+			r := g.ask("GET", c.path, "", c.sent...)
+			var got []string
+			for _, name := range []string{"Remote-User", "Authorization", "Private-Token", "X-API-Key", "X-Forwarded-Proto"} {
+				got = append(got, mirrored(r).Get(name))
+			}
+			if strings.Join(got, "|") != c.want {
+				t.Errorf("%s: %d %q, want %s", c.path, r.status, got, c.want)
+			}
+		}
+	})
+}
+
 func TestServicesShareHostsAndPorts(t *testing.T) {
 	slow(t)
 	s, c := newSite(t, 1, withTLS), newCertificate(t, "api.example")

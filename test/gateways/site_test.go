@@ -88,7 +88,12 @@ func (s *site) create(t *testing.T, name string, roles ...string) string {
 		list = `"` + strings.Join(roles, `","`) + `"`
 	}
 	s.must(t, "PUT", accounts+name, `{"roles":[`+list+`]}`)
-	a := s.must(t, "POST", accounts+name+"/credential/token/build", `{"expiration":"1d"}`)
+	return s.namedToken(t, name, "build")
+}
+
+func (s *site) namedToken(t *testing.T, account, name string) string {
+	t.Helper()
+	a := s.must(t, "POST", accounts+account+"/credential/token/"+name, `{"expiration":"1d"}`)
 	return a.JSON(t)["token"].(map[string]any)["value"].(string)
 }
 

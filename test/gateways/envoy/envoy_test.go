@@ -4,6 +4,7 @@ package envoy
 
 import (
 	"encoding/json"
+	"net/netip"
 	"testing"
 
 	bootstrap "github.com/envoyproxy/go-control-plane/envoy/config/bootstrap/v3"
@@ -31,6 +32,9 @@ func TestEnvoyAcceptsTheConfiguration(t *testing.T) {
 			{Name: "shop/web", URL: "https://shop.example", Upstream: "http://127.0.0.1:8080"},
 			{Name: "shop/orders", URL: "https://shop.example/orders", Upstream: "https://orders.internal"},
 			{Name: "shop/stock", URL: "http://stock.example", Upstream: "http://127.0.0.1:8080"},
+		}},
+		"behind a load balancer": {Pattern: "*/*", Listen: "8000", Preflight: true, TrustedProxies: []netip.Prefix{netip.MustParsePrefix("10.0.0.0/8")}, Services: []gateway.Service{
+			{Name: "shop/git", URL: "https://git.example", Upstream: "http://127.0.0.1:8080", TokenHeader: "Private-Token"},
 		}},
 		"WebSocket": {Service: "http://[::1]:8080", WebSocket: true, Public: []string{"/docs", "/robots.txt"}, Preflight: true, TokenHeader: "X-API-Key"},
 	} {
