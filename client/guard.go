@@ -202,6 +202,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.inspect(r)
 	o.tokenHeader = *g.tokenHeader.Load()
 	key, single := credentialKeyOf(r.Header, o.tokenHeader)
+	o.key = key
 	y, session := g.admit(o, r.Header, key, single)
 	if y == nil {
 		var err error

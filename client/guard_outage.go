@@ -143,11 +143,19 @@ func (g *Guard) coverOf(o *openRequest, now time.Duration) time.Duration {
 		o.kept = o.yes
 	} else if o.basis == "" && !o.unverifiable && f.terms.passesAnybody(o) {
 		o.kept = f.public
+	} else if y := f.byCredential[o.key]; y != nil && y.Basis == o.basis && f.admits(y, o) {
+		o.kept = y // a node has admitted the request without a loan, or its loan was replaced
 	}
 	if o.kept == nil || o.kept.session != f {
 		return 0
 	}
 	return min(f.outageLeft(now), o.kept.ends-now)
+}
+
+// admits reports whether a rule that names the caller of a loan admits the request.
+func (s *session) admits(y *yes, o *openRequest) bool {
+	_, admitted := s.terms.admit(y.Rules, o, &requestPath{text: o.path})
+	return admitted
 }
 
 // adopt decides what a new session means for the fallback. The caller holds g.mu.

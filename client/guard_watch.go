@@ -29,6 +29,7 @@ type openRequest struct {
 	rerouted, anyPath bool
 	// tokenHeader is the service's token_header, or "".
 	tokenHeader  string
+	key          credentialKey
 	basis        string
 	unverifiable bool
 	writer       abortableWriter
