@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/fsm"
 	"jeton/internal/freshness"
 	"jeton/internal/history"
 )
@@ -140,7 +141,8 @@ func (w *simWorld) create(ctx context.Context, at *visit, name string) history.O
 func (w *simWorld) delete(ctx context.Context, at *visit, name, secret string) history.Outcome {
 	call := w.begin(at, history.Op{Kind: history.Delete, Name: name, Key: secret})
 	c := simCommand{ID: w.unique("delete"), Op: simDelete, Name: name, Secret: secret}
-	_, err := at.simLife.cluster.Revoke(ctx, peer.AnyTerm, c.entry())
+	var err error
+	call.Pending, err = at.revoke(ctx, c, &fsm.DeleteServiceToken{Account: "sim/caller", Name: name})
 	return finish(at, call, outcome(at, c.ID, err))
 }
 
@@ -149,12 +151,14 @@ func (w *simWorld) authenticate(ctx context.Context, at *visit, name string, rng
 	if secret == "" {
 		return
 	}
-	call := w.begin(at, history.Op{Kind: history.Authenticate, Name: name, Key: secret})
+	service := w.anyService(rng)
+	call := w.begin(at, history.Op{Kind: history.Authenticate, Name: name, Key: secret, Service: w.mayOutlast(service)})
+	at.noteLease()
 	slow := time.Duration(0)
 	if rng.IntN(w.profile.hashes) == 0 {
 		slow = time.Duration(rng.Int64N(int64(80 * time.Millisecond))) // a slow hash
 	}
-	_, err := freshness.Decide(ctx, freshness.Source[*simState](at.simSource), func(s *simState) (bool, error) {
+	_, err := freshness.Decide(ctx, at.sourceFor(service, 0), func(s *simState) (bool, error) {
 		kept := s.Secrets[name]
 		sleepUntil(ctx.Done(), slow)
 		return kept == secret, nil

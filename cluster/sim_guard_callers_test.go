@@ -21,10 +21,15 @@ const (
 )
 
 // guardTally counts what the guards of some runs have done.
-type guardTally struct{ local, asked, aborted atomic.Uint64 }
+type guardTally struct {
+	local, asked, aborted atomic.Uint64
+	warned, unwarned      atomic.Uint64 // revocations, in profiles with outages
+	outlasted             atomic.Uint64 // requests that had to pass in an outage
+}
 
 func (t *guardTally) String() string {
-	return fmt.Sprintf("guards admitted %d requests from their caches and %d by asking, and aborted %d", t.local.Load(), t.asked.Load(), t.aborted.Load())
+	return fmt.Sprintf("guards admitted %d requests from their caches and %d by asking, and aborted %d; %d had to pass in an outage; %d revocations warned, and %d did not",
+		t.local.Load(), t.asked.Load(), t.aborted.Load(), t.outlasted.Load(), t.warned.Load(), t.unwarned.Load())
 }
 
 // simCallers is what the callers of one guard remember.
@@ -65,9 +70,10 @@ func (w *simWorld) startGuards() (finish func()) {
 	w.guards = make([]atomic.Pointer[simGuard], simGuards)
 	for i := range w.guards {
 		rng := rand.New(rand.NewPCG(w.seed, uint64(100+i)))
-		w.guards[i].Store(w.newGuard(rng))
+		w.guards[i].Store(w.newGuard(i, rng))
 		w.closing.Go(func() { w.callGuard(&w.guards[i], rng) })
 	}
+	w.startOutages()
 	return func() {
 		outage()
 		time.Sleep(history.CloseWithin + time.Millisecond) // requests that are still open then must be valid
@@ -129,7 +135,7 @@ func serveAdmitted(_ http.ResponseWriter, r *http.Request) {
 
 // send starts a request, and records the guard's decision like that of a node. A stream stays open.
 func (g *simGuard) send(c simCredential, stream bool) {
-	op := history.Op{Kind: history.Authenticate, Name: c.name, Key: c.secret, Node: g.wire.id}
+	op := history.Op{Kind: history.Authenticate, Name: c.name, Key: c.secret, Node: g.wire.id, Service: g.world.mayOutlast(g.service)}
 	call := g.world.history.Begin(op)
 	g.callers.waiting.Add(1)
 	decided := func(o history.Outcome) {
@@ -138,6 +144,7 @@ func (g *simGuard) send(c simCredential, stream bool) {
 			o = history.Unknown
 		}
 		call.Finish(o)
+		g.judgeOutlasting(call.Op)
 		if o != history.CannotKnow {
 			g.callers.note(c, o == history.OK)
 		}
@@ -176,6 +183,7 @@ func (g *simGuard) keepOpen(ctx context.Context, op history.Op) {
 	case <-ctx.Done():
 		if !g.stopping.Load() {
 			call.Finish(history.Refused)
+			g.judgeOutlasting(call.Op)
 		}
 	}
 }

@@ -24,6 +24,14 @@ var guardProfiles = []profile{
 // Guards admit requests from their caches, and keep some open. More runs: TestSimulation
 // -sim.profile=guards, or any other of guardProfiles.
 func TestSimulationOfGuards(t *testing.T) {
+	simulateGuards(t, guardProfiles, func(tally *guardTally) bool {
+		local := tally.local.Load()
+		return local >= 1000 && local >= tally.asked.Load()/2 && tally.aborted.Load() >= 50
+	})
+}
+
+// simulateGuards runs each profile twice. Without the overlay, it runs the test again with it.
+func simulateGuards(t *testing.T, profiles []profile, enough func(*guardTally) bool) {
 	testkit.Long(t)
 	withoutRaceDetector(t)
 	t.Parallel()
@@ -36,14 +44,14 @@ func TestSimulationOfGuards(t *testing.T) {
 		return
 	}
 	var tally guardTally
-	for i := range 2 * len(guardProfiles) {
-		seed, p := uint64(1+i), guardProfiles[i%len(guardProfiles)]
+	for i := range 2 * len(profiles) {
+		seed, p := uint64(1+i), profiles[i%len(profiles)]
 		failures, _ := simulate(t, seed, p, &tally)
 		for _, f := range failures {
 			t.Errorf("profile %s, seed %d: %s", p.name, seed, f)
 		}
 	}
-	if local := tally.local.Load(); local < 1000 || local < tally.asked.Load()/2 || tally.aborted.Load() < 50 {
+	if !enough(&tally) {
 		t.Error("hardly anything was tested")
 	}
 	t.Log(&tally)
@@ -120,8 +128,9 @@ func pauseGuard(w *simWorld, rng *rand.Rand, span time.Duration) {
 
 // replaceGuard starts a new guard in place of one that dies, or stops in order.
 func replaceGuard(w *simWorld, rng *rand.Rand, _ time.Duration) {
-	old := w.guards[rng.IntN(len(w.guards))].Swap(w.newGuard(rng))
-	if rng.IntN(2) == 0 {
+	slot := rng.IntN(len(w.guards))
+	old := w.guards[slot].Swap(w.newGuard(slot, rng))
+	if rng.IntN(2) == 0 && !w.healthy.Load() {
 		old.wire.kill()
 	}
 	old.stop()

@@ -35,8 +35,9 @@ type clientGuardStatus struct {
 // simGuard is a process with a real client.Guard, from its start to its end.
 type simGuard struct {
 	clientGuard
-	world *simWorld
-	wire  *simWire
+	world   *simWorld
+	wire    *simWire
+	service string
 	// stopping is set before Close, which aborts valid requests too.
 	stopping atomic.Bool
 	callers  simCallers
@@ -44,14 +45,17 @@ type simGuard struct {
 
 // newGuard starts a guard that prefers a random node. Each has its own namespace, so that the suspension
 // of one does not leave the others without leases.
-func (w *simWorld) newGuard(rng *rand.Rand) *simGuard {
+func (w *simWorld) newGuard(slot int, rng *rand.Rand) *simGuard {
 	if newClientGuard == nil {
 		panic("this profile needs go test -overlay " + guardOverlay)
 	}
 	g := &simGuard{world: w, wire: w.net.newWire(fmt.Sprint("g", w.serial.Add(1)))}
+	if g.service = g.wire.id + "/service"; w.profile.outage > 0 {
+		g.service = simService(slot)
+	}
 	rate, offset := (rng.Float64()-0.5)*0.02, time.Duration(rng.Int64N(int64(1000*time.Hour)))
 	clock := func() time.Duration { return offset + time.Duration(float64(w.elapsed())*(1+rate)) }
-	g.clientGuard = newClientGuard("http://"+strings.Join(w.ids(rng), ",http://"), g.wire.id+"/service", g, clock, http.HandlerFunc(serveAdmitted))
+	g.clientGuard = newClientGuard("http://"+strings.Join(w.ids(rng), ",http://"), g.service, g, clock, http.HandlerFunc(serveAdmitted))
 	return g
 }
 
@@ -102,7 +106,7 @@ func (g *simGuard) exchange(r *http.Request) *http.Response {
 	connection, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	arrives := func(from, to *simWire) bool {
-		return w.net.travel(from, to, connection.Done()) && (w.isOver() || w.profile.reachable || w.net.chance(400) != 0)
+		return w.net.travel(from, to, connection.Done()) && (w.isOver() || w.healthy.Load() || w.profile.reachable || w.net.chance(400) != 0)
 	}
 	if far := w.net.wire(node.id); arrives(g.wire, far) {
 		if at, ok := node.enter(); ok {

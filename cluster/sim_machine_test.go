@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -8,9 +9,11 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"jeton/fsm"
 	"jeton/internal/freshness"
 )
 
@@ -22,7 +25,9 @@ type simState struct {
 	Retired  map[string]bool   `json:"retired"`
 	Replicas map[string]bool   `json:"replicas"`
 	Fresh    Freshness         `json:"fresh"`
+	Real     []byte            `json:"real,omitempty"` // only in a snapshot: that of simMachine.real
 	epoch    uint64
+	real     *fsm.State
 }
 
 func (s *simState) Index() uint64        { return s.Idx }
@@ -38,6 +43,7 @@ type simCommand struct {
 	Lease  time.Duration `json:"lease,omitempty"`
 	Seen   uint64        `json:"seen,omitempty"` // version of the settings
 	Names  []string      `json:"names,omitempty"`
+	Real   []byte        `json:"real,omitempty"` // an entry for simMachine.real
 }
 
 const (
@@ -118,6 +124,11 @@ type simMachine struct {
 	slow    func() // before each Apply
 	apply   func(index uint64, id string)
 	image   atomic.Pointer[[]byte]
+
+	// real has the services and the rows of outages, in profiles with outages. It follows the same log.
+	real *fsm.Machine
+	// both is held while real and current differ in their index or epoch.
+	both sync.Mutex
 }
 
 func newSimMachine(lease time.Duration, slow func(), apply func(index uint64, id string)) *simMachine {
@@ -146,26 +157,47 @@ func (m *simMachine) Check(entry []byte) error {
 func (m *simMachine) Apply(index uint64, entries ...[]byte) error {
 	m.slow()
 	next, ids := m.current.Load(), ""
+	var realEntries [][]byte
 	for _, entry := range entries {
 		var c simCommand
 		if err := json.Unmarshal(entry, &c); err != nil {
 			return err
 		}
 		next, ids = next.do(index, c), ids+c.ID+";"
+		if c.Real != nil {
+			realEntries = append(realEntries, c.Real)
+		}
 	}
 	// The previous index reveals an entry that was skipped, or applied in place of a no-op.
 	m.apply(index, fmt.Sprint(ids, " after index ", m.current.Load().Idx))
-	m.publish(next)
+	return m.publish(next, func() error { return m.real.Apply(index, realEntries...) })
+}
+
+// publish makes a state the current one. If there is a real machine, follow changes it in the same step.
+func (m *simMachine) publish(s *simState, follow func() error) error {
+	m.both.Lock()
+	defer m.both.Unlock()
+	if m.real != nil {
+		if err := follow(); err != nil {
+			return err
+		}
+		s.real = m.real.Current()
+		s.epoch = s.real.Epoch()
+	}
+	m.current.Store(s)
+	m.changed.notify()
 	return nil
 }
 
-func (m *simMachine) publish(s *simState) {
-	m.current.Store(s)
-	m.changed.notify()
+// state returns the current state, which is not older than one that the real machine has shown.
+func (m *simMachine) state() *simState {
+	m.both.Lock()
+	defer m.both.Unlock()
+	return m.current.Load()
 }
 
 func (m *simMachine) Position() (index, epoch uint64) {
-	s := m.current.Load()
+	s := m.state()
 	return s.Idx, s.epoch
 }
 
@@ -189,7 +221,7 @@ func (m *simMachine) at(ctx context.Context, index uint64) (*simState, error) {
 }
 
 func (m *simMachine) Snapshot() io.WriterTo {
-	data, err := json.Marshal(m.current.Load())
+	data, err := json.Marshal(m.saved())
 	if err != nil {
 		panic(err)
 	}
@@ -197,14 +229,31 @@ func (m *simMachine) Snapshot() io.WriterTo {
 	return image(data)
 }
 
+// saved returns the current state with a snapshot of the real machine.
+func (m *simMachine) saved() simState {
+	s := *m.current.Load()
+	if m.real != nil {
+		var snapshot bytes.Buffer
+		if _, err := m.real.Snapshot().WriteTo(&snapshot); err != nil {
+			panic(err)
+		}
+		s.Real = snapshot.Bytes()
+	}
+	return s
+}
+
+func (m *simMachine) restore(s simState, epoch uint64) error {
+	snapshot := bytes.NewReader(s.Real)
+	s.Real, s.epoch = nil, epoch
+	return m.publish(&s, func() error { return m.real.Restore(snapshot) })
+}
+
 func (m *simMachine) Restore(r io.Reader) error {
 	var s simState
 	if err := json.NewDecoder(r).Decode(&s); err != nil {
 		return err
 	}
-	s.epoch = m.current.Load().epoch + 1
-	m.publish(&s)
-	return nil
+	return m.restore(s, m.current.Load().epoch+1)
 }
 
 // travel replaces the state by that of the latest snapshot for a while, as after the
@@ -216,10 +265,10 @@ func (m *simMachine) travel(d time.Duration) {
 	if data == nil || json.Unmarshal(*data, &old) != nil {
 		return
 	}
-	now := *m.current.Load()
-	old.epoch = now.epoch + 1
-	m.publish(&old)
+	now := m.saved()
+	err := m.restore(old, now.epoch+1)
 	time.Sleep(d)
-	now.epoch = old.epoch
-	m.publish(&now)
+	if err := errors.Join(err, m.restore(now, now.epoch+1)); err != nil {
+		panic(err)
+	}
 }

@@ -15,6 +15,7 @@ import (
 	"jeton/cluster/raftstore"
 	"jeton/internal/freshness"
 	"jeton/internal/lending"
+	"jeton/internal/outage"
 )
 
 // simNode is one node of a simulation. Its disk survives crashes.
@@ -45,6 +46,7 @@ type simLife struct {
 	cluster *Cluster
 	machine *simMachine
 	lender  *lending.Lender[*simState]
+	keeper  *outage.Keeper // nil unless the profile has outages
 	doing   sync.WaitGroup // requests at the node
 }
 
@@ -76,6 +78,7 @@ func (n *simNode) start() {
 	l := &simLife{node: n, wire: n.world.net.newWire(n.id)}
 	l.machine = newSimMachine(n.world.lease, l.delayApply, l.applied)
 	l.lender = l.newLender()
+	l.keeper = l.newKeeper()
 	c := newCluster(Config{
 		Self:     peer.Node{ID: n.id, Name: n.id},
 		Machine:  l.machine,
@@ -89,6 +92,7 @@ func (n *simNode) start() {
 		Removed: l.removed,
 		Fatal:   func(err error) { n.world.fail("node %s stopped: %v", n.id, err) },
 		Guards:  l.lender,
+		Topics:  map[string]Handler{simUninformed: l.uninformed},
 		Clock:   n.clock,
 		Pause:   l.pause,
 	})
@@ -115,6 +119,9 @@ func (n *simNode) start() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.life = l
+	if l.keeper != nil {
+		n.world.closing.Go(func() { l.keeper.Run(c.ctx) })
+	}
 }
 
 // failingLog sometimes fails a write. If it is a leader's, its followers may have the entries
@@ -128,7 +135,7 @@ var errDiskFull = errors.New("the disk is full")
 
 func (f failingLog) StoreLogs(entries []*raft.Log) error {
 	w := f.life.node.world
-	if len(w.profile.faults) > 0 && w.net.chance(200) == 0 {
+	if len(w.profile.faults) > 0 && !w.healthy.Load() && w.net.chance(200) == 0 {
 		return errDiskFull
 	}
 	var previous raft.Log
@@ -178,7 +185,7 @@ func (n *simNode) diskStalled() bool {
 // linger sometimes delays the node at a Pause point, and always while it is paused.
 func (l *simLife) linger() {
 	net := l.node.world.net
-	if net.chance(l.node.world.profile.holds) == 0 {
+	if net.chance(l.node.world.profile.holds) == 0 && !l.node.world.healthy.Load() {
 		sleepUntil(l.wire.ctx.Done(), net.chance(60*time.Millisecond))
 	}
 	l.wire.gate()
@@ -288,7 +295,7 @@ type simSource struct {
 }
 
 func (s simSource) Permit() freshness.Permit { return freshness.Permit(s.cluster.Permit()) }
-func (s simSource) Current() *simState       { return s.machine.current.Load() }
+func (s simSource) Current() *simState       { return s.machine.state() }
 
 func (s simSource) CatchUp(ctx context.Context) (*simState, error) {
 	index, err := s.cluster.ReadIndex(ctx)

@@ -104,6 +104,10 @@ type profile struct {
 	// reachable: at most one node at a time does not respond to a guard, so open requests are judged during
 	// the faults, and not only after them.
 	reachable bool
+	// outage is the outage time of all services but one; 0: all are strict.
+	outage time.Duration
+	// span is for how long clients send requests; 0: simSpan.
+	span time.Duration
 }
 
 // The seed chooses one of the profiles.
@@ -132,7 +136,7 @@ var apart = []profile{
 
 // profileNamed returns the profile with the name, or the seed's.
 func profileNamed(name string, seed uint64) profile {
-	for _, p := range slices.Concat(profiles, apart, guardProfiles) {
+	for _, p := range slices.Concat(profiles, apart, guardProfiles, outageProfiles) {
 		if p.name == name {
 			return p
 		}

@@ -37,6 +37,9 @@ type simWorld struct {
 	guardLease time.Duration
 	hangUp     chan struct{} // closed when callers end their open requests
 	tally      *guardTally
+	// healthy is set while nothing fails, so that no revocation may warn. outlasting is set while guards with
+	// an outage time must admit simLasting and keep its requests open.
+	healthy, outlasting atomic.Bool
 
 	mu       sync.Mutex
 	lost     string // the node that has lost its disk; "": none yet
@@ -165,7 +168,7 @@ func (w *simWorld) run() []string {
 	for i, kind := range w.profile.faults {
 		faults.Go(func() { w.disturb(rand.New(rand.NewPCG(w.seed, uint64(50+i))), kind) })
 	}
-	time.Sleep(simSpan)
+	time.Sleep(cmp.Or(w.profile.span, simSpan))
 	close(w.over)
 	faults.Wait()
 	clients.Wait()
@@ -176,7 +179,7 @@ func (w *simWorld) run() []string {
 	}
 	w.closing.Wait()
 	ops := w.history.Ops()
-	for _, v := range history.Check(history.Restored(ops, simBackups)) {
+	for _, v := range history.Check(history.Restored(w.withLateRequests(ops), simBackups)) {
 		w.fail("%v", v)
 	}
 	if len(w.failures) > 0 && *simTrace {
