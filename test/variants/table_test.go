@@ -173,7 +173,62 @@ var variants = []variant{
 		{"client/guard_cache.go", "y.session = nil\n", ""},
 	}},
 	{"the end of a session closes its open requests", "streams", []change{
-		{"client/guard_watch.go", "case age >= grace:", "case age >= grace || withdrawn:"},
+		{"client/guard_watch.go", "case left <= 0:", "case left <= 0 || withdrawn:"},
+	}},
+
+	// Outages.
+	{"a guard keeps a caller that was revoked while it moved to another node", "fallbacks", []change{
+		{"client/guard_outage.go", "if message == nil {",
+			`if message == nil {
+				message = &yesMessage{Loan: 1<<63 + callers[q][0].Loan, Sequence: s.sequence, Rules: callers[q][0].Rules}
+			}
+			if message == nil {`},
+	}},
+	{"a failed reconnect extends the outage time", "fallbacks", []change{
+		{"client/guard_session.go", "s, err := g.openSession(ctx, node)",
+			`s, err := g.openSession(ctx, node)
+			g.mu.Lock()
+			if f := g.fallback; err != nil && f != nil && !f.renounced {
+				outage := time.Duration(f.terms.Outage) * time.Millisecond
+				f.outageUntil, f.wallOutageUntil = g.now()+outage, time.Now().Add(outage)
+			}
+			g.mu.Unlock()`},
+	}},
+	{"a restarted node does not warn about the guards that it had", "fallbacks", []change{
+		{"internal/outage/keeper.go", "type Keeper struct {", "type Keeper struct {\n registered sync.Map"},
+		{"internal/outage/guards.go", "k.sessions[key] = &session{id: id}", "k.sessions[key] = &session{id: id}\n k.registered.Store(key, true)"},
+		{"internal/outage/guards.go", "keys = append(keys, row.Key)",
+			`if _, known := k.registered.Load(row.Key); known {
+				keys = append(keys, row.Key)
+			}`},
+	}},
+	{"a node gives a strict service the outage time of another", "minorities", []change{
+		{"internal/outage/keeper.go", "row, chosen := state.Outages().Service(service)",
+			`row, chosen := state.Outages().Service(service)
+			for other := range state.Outages().Services() {
+				if !chosen {
+					row, chosen = other, true
+				}
+			}`},
+	}},
+	{"the guard of a strict service keeps a fallback", "fallbacks", []change{
+		{"client/guard_outage.go", "case s.terms.Outage == 0:\n\t\tg.replaceFallback(nil)", "case s.terms.Outage == 0:\n s.terms.Outage = 1234\n g.replaceFallback(s)"},
+		{"client/guard_cache.go", "s.answered, s.refused =", "if s.terms.Outage == 1234 {\n r.Outage = 1234\n }\n s.answered, s.refused ="},
+	}},
+	{"a guard accepts the answer of a node that is older than its lease", "minorities", []change{
+		{"client/guard_messages.go", "g.floor.Store(r.Revocation)", ""},
+	}},
+	{"a node that does not answer causes no warning", "minorities", []change{
+		{"internal/outage/pending.go", "answered || node.Stopped", "answered || true"},
+	}},
+	{"a lower outage time counts before every node has it", "lowerings", []change{
+		{"internal/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
+	}},
+	{"a guard does not carry its callers to the next node", "blackouts", []change{
+		{"client/guard_outage.go", "!y.Pinned {", "false {"},
+	}},
+	{"a guard keeps its fallback when its terms change, so a healthy cluster warns", "calm", []change{
+		{"client/guard_session.go", "return r.Withdrawn, err", "return false, err"},
 	}},
 
 	// What hashicorp/raft does without our wrappers.
