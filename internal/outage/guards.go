@@ -32,9 +32,9 @@ var errSetBack = errors.New("a snapshot has replaced the state of this node by a
 // session is a guard's session at this node that has a row.
 type session struct {
 	id string
-	// renewed is set once the guard has shown that it knows the session. From then on, only the guard can
-	// say that it no longer relies on it.
-	renewed bool
+	// leased is set before the guard first gets an outage time. From then on, only the guard can say that
+	// it no longer relies on the session.
+	leased bool
 }
 
 // keyOf returns the key of a session's row. The id itself is a secret.
@@ -75,7 +75,6 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 	// The lease will come with the recalls of this state or a later one, so the time may count from them.
 	permit, before := k.cfg.Permit(), k.cfg.State.Current()
 	forgotten := k.release(before, service, r.Forget) // before End drops the session, or it would count as vanished
-	key, registered := k.noteRenewal(before, service, r.Session)
 	response := k.cfg.Lender.Renew(ctx, service, r)
 	if response.Ended {
 		return response
@@ -85,7 +84,11 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 	if after.Epoch() != before.Epoch() {
 		response.Revocation = math.MaxInt64 // the lease may cover a newer state than either
 	}
-	if !registered || response.Lease == 0 {
+	if response.Lease == 0 {
+		return response
+	}
+	key := k.noteLease(before, service, r.Session)
+	if key == "" {
 		return response
 	}
 	row, exists := before.Outages().Guard(key)
@@ -96,19 +99,25 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 	return response
 }
 
-// noteRenewal returns the key of a session's row, unless the session is strict.
-func (k *Keeper) noteRenewal(state *fsm.State, service, id string) (key string, registered bool) {
+// noteLease records that a session has been granted a lease, and returns the key of its row. It returns ""
+// if the lease must have no outage time.
+func (k *Keeper) noteLease(state *fsm.State, service, id string) (key string) {
 	if _, chosen := state.Outages().Service(service); !chosen {
-		return "", false
+		return ""
 	}
 	key = keyOf(service, id)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	s := k.sessions[key]
-	if s != nil {
-		s.renewed = true
+	if s == nil {
+		return ""
 	}
-	return key, s != nil
+	// Uninformed has left the session out until now, also for a revocation that its first lease lacks.
+	if index, epoch := k.cfg.State.Position(); !s.leased && (epoch != state.Epoch() || !k.cfg.Lender.Informed(id, index)) {
+		return ""
+	}
+	s.leased = true
+	return key
 }
 
 // release has the rows of sessions deleted. It reports whether they all are already.
@@ -139,7 +148,7 @@ func (k *Keeper) departures() (vanished, released []string) {
 		if k.cfg.Lender.Knows(s.id) {
 			continue
 		}
-		if delete(k.sessions, key); !s.renewed {
+		if delete(k.sessions, key); !s.leased {
 			k.released[key] = struct{}{}
 		}
 	}
@@ -172,7 +181,7 @@ func (k *Keeper) Uninformed(ctx context.Context, index uint64) (keys []string, e
 		if _, released := k.released[row.Key]; released || row.Node != node {
 			continue
 		}
-		if s := k.sessions[row.Key]; s == nil || s.renewed && !k.cfg.Lender.Informed(s.id, index) {
+		if s := k.sessions[row.Key]; s == nil || s.leased && !k.cfg.Lender.Informed(s.id, index) {
 			keys = append(keys, row.Key)
 		}
 	}
