@@ -130,7 +130,7 @@ func pauseGuard(w *simWorld, rng *rand.Rand, span time.Duration) {
 func replaceGuard(w *simWorld, rng *rand.Rand, _ time.Duration) {
 	slot := rng.IntN(len(w.guards))
 	old := w.guards[slot].Swap(w.newGuard(slot, rng))
-	if rng.IntN(2) == 0 && !w.healthy.Load() {
+	if rng.IntN(2) == 0 && !w.profile.healthy {
 		old.wire.kill()
 	}
 	old.stop()

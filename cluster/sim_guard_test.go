@@ -106,7 +106,7 @@ func (g *simGuard) exchange(r *http.Request) *http.Response {
 	connection, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 	defer cancel()
 	arrives := func(from, to *simWire) bool {
-		return w.net.travel(from, to, connection.Done()) && (w.isOver() || w.healthy.Load() || w.profile.reachable || w.net.chance(400) != 0)
+		return w.net.travel(from, to, connection.Done()) && (w.isOver() || w.profile.healthy || w.profile.reachable || w.net.chance(400) != 0)
 	}
 	if far := w.net.wire(node.id); arrives(g.wire, far) {
 		if at, ok := node.enter(); ok {

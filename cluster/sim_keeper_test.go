@@ -73,7 +73,6 @@ func (v *visit) revoke(ctx context.Context, c simCommand, command fsm.Command) (
 		_, err := l.cluster.Revoke(ctx, peer.AnyTerm, c.entry())
 		return nil, err
 	}
-	healthy := w.healthy.Load()
 	if _, err := l.cluster.Revoke(ctx, peer.AnyTerm, c.withReal(command).entry()); err != nil {
 		return nil, err
 	}
@@ -86,7 +85,7 @@ func (v *visit) revoke(ctx context.Context, c simCommand, command fsm.Command) (
 	for _, e := range outage.Exposures(state, l.askMembers(result.Index), time.Now()) {
 		pending[e.Service] = max(pending[e.Service], time.UnixMilli(e.Until).Sub(w.began))
 	}
-	w.judgeWarning(c.ID, pending, healthy)
+	w.judgeWarning(c.ID, pending)
 	return pending, nil
 }
 

@@ -86,7 +86,7 @@ func (n *simNode) start() {
 		Logger:   slog.New(slog.DiscardHandler),
 		Timing: Timing{
 			Heartbeat: n.heartbeat, Commit: 20 * time.Millisecond, Attempt: 400 * time.Millisecond, Tick: 30 * time.Millisecond,
-			Survey: 100 * time.Millisecond, Stabilization: 150 * time.Millisecond, Grain: 10 * time.Millisecond, SnapshotThreshold: 12, TrailingLogs: 3, SnapshotInterval: 150 * time.Millisecond,
+			Survey: 100 * time.Millisecond, Stabilization: 150 * time.Millisecond, Grain: 10 * time.Millisecond, SnapshotThreshold: 12, TrailingLogs: n.world.profile.trailingLogs(), SnapshotInterval: 150 * time.Millisecond,
 			Unreachable: 200 * time.Millisecond,
 		},
 		Removed: l.removed,
@@ -135,7 +135,7 @@ var errDiskFull = errors.New("the disk is full")
 
 func (f failingLog) StoreLogs(entries []*raft.Log) error {
 	w := f.life.node.world
-	if len(w.profile.faults) > 0 && !w.healthy.Load() && w.net.chance(200) == 0 {
+	if len(w.profile.faults) > 0 && !w.profile.healthy && w.net.chance(200) == 0 {
 		return errDiskFull
 	}
 	var previous raft.Log
@@ -185,7 +185,7 @@ func (n *simNode) diskStalled() bool {
 // linger sometimes delays the node at a Pause point, and always while it is paused.
 func (l *simLife) linger() {
 	net := l.node.world.net
-	if net.chance(l.node.world.profile.holds) == 0 && !l.node.world.healthy.Load() {
+	if net.chance(l.node.world.profile.holds) == 0 && !l.node.world.profile.healthy {
 		sleepUntil(l.wire.ctx.Done(), net.chance(60*time.Millisecond))
 	}
 	l.wire.gate()

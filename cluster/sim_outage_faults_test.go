@@ -19,11 +19,16 @@ var outageProfiles = []profile{
 	withOutages("minorities", 2*time.Second, minorityFaults),
 	withOutages("lowerings", time.Second, []fault{strandNode}, []fault{changeOutage}),
 	withOutages("blackouts", time.Hour, []fault{blackOut}),
-	withOutages("calm", time.Hour, []fault{whileHealthy(changeOutage, replaceGuard)}),
+	healthy(withOutages("calm", time.Hour, []fault{changeOutage, replaceGuard})),
 }
 
 func withOutages(name string, outage time.Duration, faults ...[]fault) profile {
 	return profile{name: name, guards: true, faults: faults, outage: outage, span: 8 * time.Second, beat: 100 * time.Millisecond, lease: 500 * time.Millisecond}
+}
+
+func healthy(p profile) profile {
+	p.healthy, p.span = true, simSpan
+	return p
 }
 
 // Two of three services outlast outages. More runs: TestSimulation -sim.profile=outages, or any other of
@@ -161,18 +166,13 @@ func changeOutage(w *simWorld, rng *rand.Rand, _ time.Duration) {
 	})
 }
 
-// whileHealthy returns one of some actions, none of which may make a revocation warn.
-func whileHealthy(actions ...fault) fault {
-	return func(w *simWorld, rng *rand.Rand, span time.Duration) {
-		w.healthy.Store(true)
-		actions[rng.IntN(len(actions))](w, rng, span)
-	}
-}
-
 // blackOut lets all nodes die, hang or lose the network, at once or one after another, and brings them back.
 func blackOut(w *simWorld, rng *rand.Rand, span time.Duration) {
 	w.settled()
-	w.outlasting.Store(!w.isOver())
+	if w.isOver() {
+		return
+	}
+	w.outlasting.Store(true)
 	var repairs []func()
 	for _, id := range w.ids(rng) {
 		switch n := w.byID(id); rng.IntN(4) {

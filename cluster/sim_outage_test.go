@@ -99,14 +99,14 @@ func (w *simWorld) withLateRequests(ops []history.Op) []history.Op {
 	return all
 }
 
-// judgeWarning fails the run if a revocation warns although the cluster was healthy from its start to its end.
-func (w *simWorld) judgeWarning(id string, pending map[string]time.Duration, wasHealthy bool) {
+// judgeWarning fails the run if a revocation warns although the cluster is healthy.
+func (w *simWorld) judgeWarning(id string, pending map[string]time.Duration) {
 	if len(pending) == 0 {
 		w.tally.unwarned.Add(1)
 		return
 	}
 	w.tally.warned.Add(1)
-	if wasHealthy && w.healthy.Load() {
+	if w.profile.healthy {
 		w.fail("%s warns at %v, although the cluster is healthy: %v", id, w.elapsed(), pending)
 	}
 }

@@ -106,6 +106,8 @@ type profile struct {
 	reachable bool
 	// outage is the outage time of all services but one; 0: all are strict.
 	outage time.Duration
+	// healthy: nothing fails or stalls, so no revocation may warn.
+	healthy bool
 	// span is for how long clients send requests; 0: simSpan.
 	span time.Duration
 }
@@ -142,6 +144,14 @@ func profileNamed(name string, seed uint64) profile {
 		}
 	}
 	return profiles[seed%uint64(len(profiles))]
+}
+
+// trailingLogs is so small that a follower often needs a snapshot, which ends its lease.
+func (p profile) trailingLogs() uint64 {
+	if p.healthy {
+		return 10_000
+	}
+	return 3
 }
 
 // heartbeat differs between nodes.

@@ -37,9 +37,8 @@ type simWorld struct {
 	guardLease time.Duration
 	hangUp     chan struct{} // closed when callers end their open requests
 	tally      *guardTally
-	// healthy is set while nothing fails, so that no revocation may warn. outlasting is set while guards with
-	// an outage time must admit simLasting and keep its requests open.
-	healthy, outlasting atomic.Bool
+	// outlasting is set once guards with an outage time must admit simLasting and keep its requests open.
+	outlasting atomic.Bool
 
 	mu       sync.Mutex
 	lost     string // the node that has lost its disk; "": none yet
