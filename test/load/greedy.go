@@ -55,6 +55,7 @@ func measureGreed(dir string) error {
 	if err := n.compare("nothing", quiet); err != nil {
 		return err
 	}
+	defer n.printTimes() // also after an error, which they may explain
 	before := e.peakMemory
 	for _, p := range e.nodes {
 		before = min(before, p.memory())
@@ -79,7 +80,6 @@ func measureGreed(dir string) error {
 		return err
 	}
 	atMost(256, float64(e.peakMemory-before), "  after a restart")
-	n.printTimes()
 	return nil
 }
 
@@ -89,14 +89,14 @@ func (n *neighbours) moveIn() error {
 	if err != nil {
 		return err
 	}
-	roles := shopRoles(mostRoles)
-	err = inParallel(len(roles), func(i int) error {
-		_, err := n.do(http.MethodPut, leader.url+"/_security/role/"+roles[i], `{}`)
-		return err
-	})
+	for _, role := range shopRoles(mostRoles) { // on one connection, because each takes memory at the node
+		if _, err := n.do(http.MethodPut, leader.url+"/_security/role/"+role, `{}`); err != nil {
+			return err
+		}
+	}
 	shop, err1 := n.delegate("shop", leader)
 	bank, err2 := n.delegate("bank", leader)
-	if err := errors.Join(err, err1, err2); err != nil {
+	if err := errors.Join(err1, err2); err != nil {
 		return err
 	}
 	n.shop = &greedyTeam{team: shop}

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"jeton/fsm"
+	"jeton/httpapi/response"
 	"jeton/internal/lending"
 	"jeton/security/keyfile"
 	"jeton/security/service"
@@ -221,7 +223,8 @@ func (g *greedyTeam) fillLoans() error {
 
 // expensiveRequests are the candidates for the one that costs the nodes most. None needs room in the budget.
 func (g *greedyTeam) expensiveRequests() []step {
-	large := "/_jeton/service/" + largeService(1)
+	settings := must(json.Marshal(service.Service{Mode: service.Enforce, Allow: largeRules()}))
+	plan := map[string][]response.Record{"changes": {{Kind: fsm.ServiceKind, Name: largeService(1), Body: settings}}}
 	return []step{
 		{"opens sessions with large terms", func() error {
 			b := &borrower{team: g.large, service: largeService(0)}
@@ -239,7 +242,7 @@ func (g *greedyTeam) expensiveRequests() []step {
 			_, checked := g.large.check(largeService(1), "")
 			return errors.Join(err, checked)
 		}},
-		{"plans a large service", g.sending(http.MethodPut, large+"?dry_run=true", service.Service{Mode: service.Enforce, Allow: largeRules()})},
+		{"plans a large service", g.sending(http.MethodPost, "/_jeton/config/_check", plan)},
 		{"rechecks a large service", func() error {
 			b := &borrower{team: g.large, service: largeService(0)}
 			_, err := b.recheck(slices.Repeat([]lending.OpenRequest{{Method: http.MethodGet, Target: strings.Repeat("/x", 240)}}, 1500))
