@@ -12,6 +12,29 @@ type GuardList struct {
 	Complete     bool
 	MissingNodes []string
 	Guards       []GuardSession
+	// Outages has the services that have chosen an outage time, or may still use an earlier one.
+	Outages []Outage
+}
+
+// An Outage says whether a service runs on its outage time.
+type Outage struct {
+	Service string
+	Length  time.Duration
+	// NodeUntil and GuardUntil are zero unless a node or a guard that is unreachable may admit callers by it.
+	NodeUntil, GuardUntil time.Time
+	// NoEffect is set while the cluster setting auth.consistency is quorum.
+	NoEffect bool
+}
+
+// UnmarshalJSON reads the form that Jeton sends.
+func (o *Outage) UnmarshalJSON(data []byte) error {
+	var millis int64
+	err := members{
+		"service": &o.Service, "length": &millis, "no_effect": &o.NoEffect,
+		"node_until": (*timestamp)(&o.NodeUntil), "guard_until": (*timestamp)(&o.GuardUntil),
+	}.decode(data)
+	o.Length = time.Duration(millis) * time.Millisecond
+	return err
 }
 
 // A GuardSession is what a node knows about one [Guard]. A node lists a guard for ten seconds after its
@@ -33,7 +56,7 @@ func (l *GuardList) complete() bool { return l.Guards != nil }
 
 // UnmarshalJSON reads the form that Jeton sends.
 func (l *GuardList) UnmarshalJSON(data []byte) error {
-	return members{"complete": &l.Complete, "missing_nodes": &l.MissingNodes, "guards": &l.Guards}.decode(data)
+	return members{"complete": &l.Complete, "missing_nodes": &l.MissingNodes, "guards": &l.Guards, "outages": &l.Outages}.decode(data)
 }
 
 // UnmarshalJSON reads the form that Jeton sends.

@@ -2,6 +2,7 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"sync"
@@ -22,6 +23,9 @@ const (
 // in the background, so a short outage of Jeton goes unnoticed. After a 401 it logs in again, at
 // most once in five seconds, and repeats the request if its body allows that.
 //
+// While no node can log it in, it keeps sending the last access token, even after its expiry. A service with an
+// outage time accepts that.
+//
 // Every server that you call through it receives the token. A redirect gets it only while scheme,
 // host and port stay the same.
 func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
@@ -38,6 +42,8 @@ type loginTransport struct {
 
 	mu        sync.Mutex
 	current   *AccessToken // nil if there is none
+	last      *AccessToken // the latest, even if it has expired or a service has refused it
+	outage    bool         // no node could decide about the latest login
 	renewAt   time.Time
 	discarded time.Time     // when a 401 last made it give up a token
 	pending   *pendingLogin // nil if no login is running
@@ -110,26 +116,34 @@ func leftOrigin(req *http.Request) bool {
 	return false
 }
 
-// token returns a valid access token. It waits for a login only if there is none.
+// token returns a valid access token, or in an outage the last one. It waits for a login only if there is none.
 func (t *loginTransport) token(ctx context.Context) (*AccessToken, error) {
 	t.mu.Lock()
-	now, token := time.Now(), t.current
-	valid := token != nil && now.Before(token.Expires)
-	if t.pending == nil && (!valid || !now.Before(t.renewAt)) {
+	now, last := time.Now(), t.last
+	usable := t.current != nil && now.Before(t.current.Expires) || t.outage && last != nil
+	if t.pending == nil && (!usable || !now.Before(t.renewAt)) {
 		t.pending = &pendingLogin{done: make(chan struct{})}
 		go t.renew(context.WithoutCancel(ctx), t.pending) // other requests may still need it
 	}
 	pending := t.pending
 	t.mu.Unlock()
-	if valid {
-		return token, nil
+	if usable {
+		return last, nil
 	}
 	select {
 	case <-pending.done:
+		if isOutage(pending.err) && last != nil {
+			return last, nil
+		}
 		return &pending.token, pending.err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
+}
+
+// isOutage reports whether a login has failed without a node's refusal.
+func isOutage(err error) bool {
+	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, context.DeadlineExceeded)
 }
 
 func (t *loginTransport) renew(ctx context.Context, p *pendingLogin) {
@@ -140,9 +154,9 @@ func (t *loginTransport) renew(ctx context.Context, p *pendingLogin) {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.pending, t.renewAt = nil, time.Now().Add(loginPause)
+	t.pending, t.renewAt, t.outage = nil, time.Now().Add(loginPause), isOutage(p.err)
 	if p.err == nil {
-		t.current, t.renewAt = &p.token, time.Now().Add(time.Until(p.token.Expires)*4/5)
+		t.current, t.last, t.renewAt = &p.token, &p.token, time.Now().Add(time.Until(p.token.Expires)*4/5)
 	}
 }
 
@@ -151,11 +165,11 @@ func (t *loginTransport) discard(refused *AccessToken) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.current != refused {
-		return true
+		return t.last != refused || !t.outage
 	}
 	if time.Since(t.discarded) < loginPause {
 		return false
 	}
-	t.current, t.discarded = nil, time.Now()
+	t.current, t.discarded, t.outage = nil, time.Now(), false // a node has decided, so a login may work again
 	return true
 }

@@ -19,6 +19,7 @@ type serviceRow struct {
 	Description string
 	Rules       int
 	Open        bool // all paths are public
+	Outage      string
 }
 
 // serviceRows returns the services that the caller may see, in the order of their names.
@@ -35,7 +36,7 @@ func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage
 	for _, rec := range records {
 		if t, exists := traffic[rec.Name]; exists {
 			settings := rec.Settings.(*service.Service)
-			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow), servicelint.OpenPath(*settings) != ""})
+			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow), servicelint.OpenPath(*settings) != "", settings.Outage})
 		}
 	}
 	return rows, summary.Coverage, err
@@ -105,6 +106,9 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		Charts: chartsOf(found.Callers, c.Now()), Guards: guards, pager: pagerOf(r, "service", "service"),
 	}
 	data.Warnings, data.Open = servicelint.Warnings(*data.Settings), servicelint.OpenPath(*data.Settings) != ""
+	for _, a := range aboutOutages(slices.DeleteFunc(slices.Clone(guards.Outages), func(o service.Outage) bool { return o.Service != rec.Name }), c.Now()) {
+		data.Warnings = append(data.Warnings, strings.TrimSuffix(a.Text, "."))
+	}
 	for _, rule := range found.UnusedRules {
 		data.Unused[rule] = true
 	}

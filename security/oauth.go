@@ -186,6 +186,8 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 // issueAs is issue for a caller that already has the result of ownerOf. If once is not nil, the
 // same log entry records that JWT as used; the error is errReplayed if it was.
 func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT) (IssuedToken, error) {
+	ctx, cancel := o.replica.WhileConfirmed(ctx) // in an outage, the caller keeps its last access token instead
+	defer cancel()
 	if err := o.checkOwner(ctx, kept); err != nil {
 		return IssuedToken{}, err
 	}

@@ -23,6 +23,8 @@ func (o *oauthServer) grantRefresh(ctx context.Context, who Identity, r TokenReq
 	if !ok || presented.Kind != token.RefreshToken {
 		return IssuedToken{}, &GrantError{invalidGrant, oauthledger.NotRefreshed}
 	}
+	ctx, cancel := o.replica.WhileConfirmed(ctx)
+	defer cancel()
 	// Another node may have just created the token, and a third one deleted its owner.
 	state, err := o.replica.Fresh(ctx)
 	if err != nil {

@@ -85,11 +85,7 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 	if what.nothing || !state.Outages().InUse() {
 		return nil
 	}
-	timeout := AskTimeout
-	if !allConfirmed {
-		timeout = unreachableTimeout
-	}
-	exposures := p.exposures(ctx, state, timeout, index)
+	exposures := p.exposures(ctx, state, index, allConfirmed)
 	who, _, _, _ := requestOf(ctx).allowed() // without one, the caller sees no service
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
 	sees := visible{who.May(get), who.delegate(get)}
@@ -114,7 +110,11 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 }
 
 // exposures asks the members which guards may lack the revocation at an index. The state has that index.
-func (p *proposer) exposures(ctx context.Context, state *fsm.State, timeout time.Duration, index uint64) []outage.Exposure {
+func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64, allReachable bool) []outage.Exposure {
+	timeout := AskTimeout
+	if !allReachable {
+		timeout = unreachableTimeout
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answers := outage.Answers{}

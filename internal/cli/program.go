@@ -18,6 +18,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	jetonclient "jeton/client"
 	"jeton/internal/localfile"
 )
 
@@ -54,7 +55,8 @@ func (p *Program) Execute(root *cobra.Command, args []string) int {
 	root.SetOut(help)
 	root.SetErr(p.Stderr)
 	checkBuiltInArgs(root, words)
-	cmd, err := root.ExecuteContextC(context.Background())
+	var pending pendingServices
+	cmd, err := root.ExecuteContextC(jetonclient.WithPending(context.Background(), pending.add))
 	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
 		p.Notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
 	}
@@ -62,6 +64,7 @@ func (p *Program) Execute(root *cobra.Command, args []string) int {
 		p.parsed, err = true, help.err
 	}
 	code := p.report(cmd, err)
+	pending.warn(p)
 	p.CloseLog()
 	return code
 }

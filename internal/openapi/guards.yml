@@ -34,6 +34,8 @@ paths:
               description: "Requests that the guard has admitted. Each entry has a loan, the position of a rule in the terms, and a count."
               items: {type: array, minItems: 3, maxItems: 3, items: {type: integer, format: int64}}
             end: {type: boolean, description: The guard has given up its lease and all of its loans.}
+            floor: &floor {type: integer, format: int64, description: "The latest `revocation` that the guard has learned of. Without it, a node answers only with a lease."}
+            forget: {$ref: Strings, description: Sessions whose callers the guard no longer admits in an outage.}
       responses:
         "200": {description: "A new session, a lease, or the end of the session.", schema: {$ref: GuardLease}}
   /_jeton/service/{namespace}/{name}/_recheck:
@@ -49,6 +51,7 @@ paths:
           type: object
           properties:
             session: {type: string, description: "The guard's session, if it has one."}
+            floor: *floor
             requests:
               type: array
               items:
@@ -59,6 +62,7 @@ paths:
                   target: {type: string, description: "The path and query, as the caller sent them."}
                   override: {type: string, description: "The method that the service may run in place of `method`."}
                   preflight: {type: boolean, description: The request is a CORS preflight.}
+                  carry: {type: boolean, description: "Asks about the caller alone, to keep it for outages in a new session."}
       responses:
         "200":
           description: A result for each request, in the same order.
@@ -67,6 +71,7 @@ paths:
             required: [requests]
             properties:
               requests: {type: array, items: {$ref: GuardYes}}
+              undecided: {type: array, description: The positions of the requests about which the node cannot decide., items: {type: integer}}
 
 components:
   schemas:
@@ -77,6 +82,18 @@ components:
         complete: {type: boolean, description: False if the `missing_nodes` did not report their guards.}
         missing_nodes: {$ref: Strings}
         guards: {type: array, items: {$ref: GuardSession}}
+        outages:
+          type: array
+          description: "The services that have chosen an outage time, or may still use an earlier one."
+          items:
+            type: object
+            required: [service, length]
+            properties:
+              service: {type: string}
+              length: {type: integer, format: int64, description: The outage time in milliseconds.}
+              node_until: {$ref: UnixMillis, description: Set while a node that is cut off may admit callers by it.}
+              guard_until: {$ref: UnixMillis, description: Set while a guard that is cut off may admit callers by it.}
+              no_effect: {type: boolean, description: "`auth.consistency` is `quorum`."}
     GuardSession:
       type: object
       description: "A node lists a guard for ten seconds after its last request, unless the guard has ended its session."
@@ -100,6 +117,10 @@ components:
         sequence: {type: integer, format: int64, description: The number of the latest recall.}
         lease: {type: integer, format: int64, description: Milliseconds from when the guard sent its request.}
         refusal: {type: string, description: Why there is no lease.}
+        withdrawn: {type: boolean, description: "With `ended`, the guard must not use the session in an outage."}
+        outage: {type: integer, format: int64, description: For how many milliseconds the guard may rely on its loans if no further lease comes.}
+        revocation: {type: integer, format: int64, description: An index at or after the last revocation that the response covers.}
+        forgotten: {type: boolean, description: The cluster has forgotten the sessions in `forget`.}
     GuardTerms:
       type: object
       description: What a guard knows about its service. The terms hold for a whole session.
@@ -117,6 +138,8 @@ components:
           type: array
           items: {type: object, description: A missing list allows everything., properties: {methods: {$ref: Strings}, paths: *paths}}
         grace: {type: integer, format: int64, description: For how many milliseconds an open request may continue while no node confirms it.}
+        outage: {type: integer, format: int64, description: The most outage time that a lease can come with.}
+        challenge: {type: string, description: For requests without a credential in an outage.}
     GuardYes:
       type: [object, "null"]
       description: What a guard learns about a request that may pass. With `null`, it must close the request.
@@ -127,3 +150,6 @@ components:
         rules: {type: array, description: The positions of the rules that name the caller., items: {type: integer}}
         expires: {type: integer, format: int64, description: Milliseconds until the credential stops admitting new requests.}
         ends: {type: integer, format: int64, description: Milliseconds until its open requests must be checked again.}
+        valid: {type: integer, format: int64, description: "Milliseconds until the credential expires, for an outage."}
+        extends: {type: boolean, description: An outage that begins before `valid` keeps the credential valid.}
+        pinned: {type: boolean, description: The caller cannot be carried to another session.}

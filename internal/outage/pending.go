@@ -66,6 +66,20 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 	return exposures
 }
 
+// Vanished returns the exposures of the guards that their nodes have reported as lost.
+func Vanished(state *fsm.State, now time.Time) []Exposure {
+	answers := Answers{}
+	for node := range state.Outages().Nodes() {
+		answers[node.ID] = nil
+	}
+	for guard := range state.Outages().Guards() {
+		if guard.Vanished != 0 {
+			answers[guard.Node] = append(answers[guard.Node], guard.Key)
+		}
+	}
+	return Exposures(state, answers, now)
+}
+
 // Pending has the latest time at which each service may still admit a revoked caller, in Unix milliseconds.
 type Pending map[string]int64
 

@@ -6,6 +6,19 @@ type Guards struct {
 	Complete     bool     `json:"complete"`
 	MissingNodes []string `json:"missing_nodes,omitempty"`
 	Guards       []Guard  `json:"guards"`
+	// Outages has the services that have chosen an outage time, or may still use an earlier one.
+	Outages []Outage `json:"outages,omitempty"`
+}
+
+// Outage says whether a service runs on its outage time.
+type Outage struct {
+	Service string `json:"service"`
+	Length  int64  `json:"length"` // milliseconds
+	// NodeUntil and GuardUntil are set while a node or a guard that is unreachable may admit callers by it.
+	NodeUntil  int64 `json:"node_until,omitempty"` // Unix milliseconds
+	GuardUntil int64 `json:"guard_until,omitempty"`
+	// NoEffect is set while auth.consistency is quorum.
+	NoEffect bool `json:"no_effect,omitempty"`
 }
 
 // Guard is the session of one guard.

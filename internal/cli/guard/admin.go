@@ -18,9 +18,18 @@ func (g *process) adminHandler() http.Handler {
 		s, number := g.guard.Status(), map[bool]int{true: 1}
 		w.Header().Set("Content-Type", "text/plain; version=0.0.4")
 		fmt.Fprintf(w, metrics, number[g.unready() == nil], number[s.Lease], s.Cached, s.Open, s.Local, s.Asked, s.Refused, s.Failed, s.Revoked, s.Dropped)
+		if s.Outage > 0 {
+			fmt.Fprintf(w, outageMetric, g.service, s.Outage.Seconds())
+		}
 	})
 	return mux
 }
+
+// outageMetric has the name of the nodes' metric, so that one alert covers both.
+const outageMetric = `# HELP jeton_outage_remaining_seconds The time that is left while a service runs on its outage time.
+# TYPE jeton_outage_remaining_seconds gauge
+jeton_outage_remaining_seconds{service=%q,at="guard"} %.0f
+`
 
 const metrics = `# HELP jeton_guard_ready Whether /readyz succeeds.
 # TYPE jeton_guard_ready gauge

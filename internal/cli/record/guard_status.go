@@ -12,6 +12,8 @@ type GuardCount struct {
 	Total        int      `json:"total"`
 	WithLease    int      `json:"with_lease"`
 	MissingNodes []string `json:"missing_nodes,omitempty"`
+	// Outages has the outage time of each service that has chosen one.
+	Outages map[string]string `json:"outages,omitempty"`
 }
 
 // String returns a line for jeton status.
@@ -34,6 +36,7 @@ func GuardStatus(ctx context.Context, c *cli.Client) (count *GuardCount, attenti
 		return nil, attention
 	}
 	count = &GuardCount{Total: len(list.Guards), MissingNodes: list.MissingNodes}
+	count.Outages, attention = outageStatus(list.Outages)
 	var suspended, without []string
 	for _, g := range list.Guards {
 		if g.HasLease {

@@ -52,6 +52,21 @@ func (r *Replica) AcceptsFor(ctx context.Context, look func(*fsm.State) (bool, e
 // InOutage reports whether the request of the context is decided by its service's outage time.
 func (r *Replica) InOutage(ctx context.Context) bool { return forRequest(ctx, r).Permit().Outage }
 
+// WhileConfirmed returns a context that ends when auth.timeout has passed and this node has lost its lease. A lease
+// outlasts an election, so the majority is then out of reach.
+func (r *Replica) WhileConfirmed(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	timer := time.AfterFunc(r.timeout, func() {
+		for ctx.Err() == nil {
+			if permit := r.Permit(); permit.Confirmed && !permit.Lease && r.Current().Mode() != freshness.Quorum {
+				cancel()
+			}
+			time.Sleep(r.timeout / 10)
+		}
+	})
+	return ctx, func() { timer.Stop(); cancel() }
+}
+
 // OutageBeganBefore reports whether the request's service is in an outage that began more than d ago. A lease
 // outlasts the majority by a few seconds, so a node that has one tries a round.
 func (r *Replica) OutageBeganBefore(ctx context.Context, d time.Duration) bool {

@@ -1,0 +1,43 @@
+package console
+
+import (
+	"strconv"
+	"strings"
+	"time"
+
+	"jeton/security/service"
+)
+
+// pendingNotice returns what the page says after a revocation that may not hold yet, given the value of the header
+// X-Jeton-Pending.
+func pendingNotice(pending string) (notice string) {
+	for entry := range strings.FieldsSeq(strings.ReplaceAll(pending, ",", " ")) {
+		name, until, _ := strings.Cut(entry, ";until=")
+		if name == "*" {
+			name = "another service"
+		}
+		millis, _ := strconv.ParseInt(until, 10, 64) // this node has written it
+		notice += " Warning: a node or a guard of " + name + " is unreachable, and may admit the caller until " +
+			time.UnixMilli(millis).UTC().Format("2006-01-02 15:04:05 UTC") + "."
+	}
+	return notice
+}
+
+// aboutOutages returns what needs attention among the outage times of services.
+func aboutOutages(outages []service.Outage, now time.Time) (list []attention) {
+	for _, o := range outages {
+		a := attention{Link: "service?service=" + o.Service, Button: "Review"}
+		switch until := max(o.NodeUntil, o.GuardUntil); {
+		case len(list) == pageSize:
+			return append(list, attention{Text: "The outage times of further services need attention too."})
+		case until != 0:
+			a.Text = o.Service + " may run on its outage time, because a node or one of its guards is unreachable. That time ends " + distance(now, time.UnixMilli(until)) + "."
+		case o.NoEffect:
+			a.Text = "The outage time of " + o.Service + " has no effect, because auth.consistency is quorum."
+		default:
+			continue
+		}
+		list = append(list, a)
+	}
+	return list
+}

@@ -1,0 +1,56 @@
+package security
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/internal/clustersettings"
+	"jeton/internal/outage"
+	"jeton/security/service"
+)
+
+// listOutages asks the members which services may run on their outage time. reachable says whether all of them
+// have just answered.
+func (s *Service) listOutages(ctx context.Context, visible visible, reachable bool) []service.Outage {
+	state := s.state.Current()
+	if !state.Outages().InUse() {
+		return nil
+	}
+	return s.outagesIn(state, visible, s.proposer.exposures(ctx, state, state.LastRevocation(), reachable))
+}
+
+// LocalOutages is the Outages of ListGuards as this node knows them without asking. It is for its metrics.
+func (s *Service) LocalOutages() []service.Outage {
+	state := s.state.Current()
+	return s.outagesIn(state, visible{all: true}, outage.Vanished(state, s.now()))
+}
+
+func (s *Service) outagesIn(state *fsm.State, visible visible, exposures []outage.Exposure) (list []service.Outage) {
+	nodes, guards := outage.Pending{}, outage.Pending{}
+	for _, e := range exposures {
+		if e.Guard {
+			guards.Add(e.Service, e.Until)
+		} else {
+			nodes.Add(e.Service, e.Until)
+		}
+	}
+	permit, quorum := s.replica.Permit(), clustersettings.AuthOf(state).Consistency == clustersettings.Quorum
+	for row := range state.Outages().Services() {
+		if left := s.outages.Left(permit, state, row.Name); left > 0 && !permit.Lease && !quorum {
+			nodes.Add(row.Name, s.now().Add(left).UnixMilli())
+		}
+		o := service.Outage{Service: row.Name, Length: row.Outage, NodeUntil: nodes[row.Name], GuardUntil: guards[row.Name], NoEffect: quorum}
+		if delete(guards, row.Name); max(o.Length, o.NodeUntil, o.GuardUntil) > 0 && visible.has(row.Name) {
+			list = append(list, o)
+		}
+	}
+	for name, until := range guards { // their services have no outage time any longer
+		if visible.has(name) {
+			list = append(list, service.Outage{Service: name, GuardUntil: until})
+		}
+	}
+	slices.SortFunc(list, func(a, b service.Outage) int { return strings.Compare(a.Service, b.Service) })
+	return list
+}
