@@ -192,6 +192,7 @@ type request struct {
 	who     security.Identity
 	session token.Secret
 	roles   []string // that the caller can choose from, sorted; see loadRoles
+	pending string   // the warning about its revocations, if any
 }
 
 // serve answers a request: it authenticates the session before it reads the form.
@@ -213,7 +214,10 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 		c.write(w, r, rt, view{}, err)
 		return
 	}
+	ctx, report := security.WithReport(hr.Context())
+	r.Request = r.WithContext(ctx)
 	d, err := c.carryOut(r, rt)
+	r.pending = pendingNotice(report.Pending())
 	switch {
 	case err != nil:
 		v, pageErr := rt.page(c, r)
@@ -222,7 +226,7 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 		}
 		c.write(w, r, rt, v, err)
 	case d.next != "":
-		setNotice(w, hr, d.notice)
+		setNotice(w, hr, d.notice+r.pending)
 		http.Redirect(w, hr, d.next, http.StatusSeeOther)
 	default:
 		c.write(w, r, rt, d.view, nil)
@@ -244,7 +248,7 @@ func (c *console) carryOut(r *request, rt *route) (done, error) {
 
 // write sends a page, or the error if there is no page to show it on.
 func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, err error) {
-	l := layout{Title: v.title, Data: v.data, Who: &r.who, CSRF: csrfOf(r.session), Static: staticPath, Notice: takeNotice(w, r.Request), c: c, r: r, route: rt}
+	l := layout{Title: v.title, Data: v.data, Who: &r.who, CSRF: csrfOf(r.session), Static: staticPath, Notice: takeNotice(w, r.Request) + r.pending, c: c, r: r, route: rt}
 	status := http.StatusOK
 	if err != nil {
 		status, l.Error = c.explain(r.Context(), err)

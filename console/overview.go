@@ -133,6 +133,7 @@ func (c *console) aboutServices(r *request, data *overviewData) error {
 	data.review(open, "service", "has only public paths, so it is not protected", "have only public paths, so they are not protected", "services?show=observed")
 	const refused = "called this week by an account without a rule for the call"
 	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
+	data.Attention = append(data.Attention, aboutOutages(guards.Outages, c.Now())...)
 	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})
 	if len(guards.Guards) > 0 {
 		data.Totals = append(data.Totals, total{"Guards", "services", len(guards.Guards)})

@@ -230,6 +230,11 @@ func everythingMeasured(t *testing.T) measurable {
 	if _, _, err := n.security.Propose(t.Context(), &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api"}}); err != nil {
 		t.Fatal(err)
 	}
+	now := time.Now().UnixMilli()
+	lost := &fsm.OutageGuard{Key: "shop/api/1", Service: "shop/api", Node: "gone", Outage: time.Hour.Milliseconds(), Vanished: now}
+	if _, _, err := n.security.Propose(t.Context(), &fsm.NoteOutages{Node: fsm.OutageNode{ID: "gone", Horizon: now}, Guard: lost}); err != nil {
+		t.Fatal(err)
+	}
 	m := n.metrics
 	for _, outcome := range []string{httpapi.OutcomeAccepted, httpapi.OutcomeRefused, httpapi.OutcomeUndecided} {
 		m.observe(httpapi.Observation{Method: "GET", Route: "/", Status: 200, Authentication: &httpapi.Authentication{Outcome: outcome}})

@@ -180,7 +180,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.adapter.security, n.adapter.admin = n.security, n.admin
 	n.metrics = newMetrics(n.opts.Version, newNodeCollector(n.reading), newCertCollector(n.certReading),
 		newAuditCollector(n.auditStats), newKeyCollector(n.security.FetchedKeys), newBudgetCollector(n.security.LocalBudgets),
-		newLogStoreCollector(n.adapter.logStore), raftMetrics())
+		newOutageCollector(n.security.LocalOutages), newLogStoreCollector(n.adapter.logStore), raftMetrics())
 	// Serve clients before joining, which may take long: /livez must answer, and
 	// file tokens work without a cluster.
 	handler := httpapi.New(httpapi.Config{

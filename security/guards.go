@@ -101,7 +101,11 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 		return lending.Response{}, err
 	}
 	s.audit.access(ctx, who, actionGuard, nil)
-	return lending.Response{Session: session, Terms: described, Revocation: state.LastRevocation()}, nil
+	response := lending.Response{Session: session, Terms: described}
+	if r.Floor != nil {
+		response.Revocation = state.LastRevocation()
+	}
+	return response, nil
 }
 
 // describe leaves out whom the rules name. A guard learns that only about the callers that it has seen.

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
+	"jeton/internal/clustersettings"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
 	"jeton/security/account"
@@ -71,6 +72,9 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 		known, _ := stored.Find(state, c.kind, c.name)
 		before, _ := known.Settings.(*service.Service)
 		c.warnings = servicelint.Change(before, *settings)
+		if outage, _ := service.ParseOutage(settings.Outage); outage > 0 && clustersettings.AuthOf(state).Consistency == clustersettings.Quorum {
+			c.warnings = append(c.warnings, "[outage] has no effect while the cluster setting auth.consistency is quorum")
+		}
 	}
 	fields, level := g.kind.Since(0, c.settings)
 	record := fsm.Record{Kind: g.kind.Name, Name: c.name.String(), Fields: stored.Encoded(fields, level), Created: c.s.now().UnixMilli(), Creator: c.who.Creator()}

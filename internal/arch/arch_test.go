@@ -45,7 +45,7 @@ var rules = []rule{
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/wildcard"),
 	commands("guard", "internal/connlimit"),
-	commands("record", "internal/bytesize", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("server", "node", "node/settings", "security/token"),
 	commands("status", "internal/cli/record", "internal/cli/tokens"),
 	commands("tokens", "security/keyfile", "security/token"),

@@ -76,7 +76,8 @@ components:
     MasterTimeout: {name: master_timeout, in: query, description: Has no effect., schema: {$ref: Duration}}
 
   headers:
-    Confirmed: {description: "After a revocation, how many members have applied it, such as `2/3`. The others refuse the credential too.", schema: {type: string}}
+    Confirmed: {description: "After a revocation, how many members have applied it, such as `2/3`. The others refuse the credential too, unless `X-Jeton-Pending` is set.", schema: {type: string}}
+    Pending: {description: "The services at which a revocation may not hold yet, such as `shop/catalog;until=1767225840000`, separated by commas. `*` stands for further ones.", schema: {type: string}}
     Challenge: {description: "With a 401, the schemes that the node accepts, and why it refused a JWT.", schema: {type: string}}
     RetryAfter: {description: "With a 503, the seconds to wait.", schema: {type: integer}}
 
@@ -93,10 +94,10 @@ components:
       headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}}
       schema: {$ref: Error}
     Stored: {description: The record is stored., schema: {$ref: Created}}
-    Deleted: {description: The record is deleted., headers: {X-Jeton-Confirmed: {$ref: Confirmed}}, schema: {$ref: Found}}
+    Deleted: {description: The record is deleted., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: Found}}
     NothingDeleted:
       description: There is no such record, and no node uses one any more.
-      headers: {X-Jeton-Confirmed: {$ref: Confirmed}}
+      headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
       schema: {$ref: Found}
     NoneFound: {description: None of the named records exists., schema: {$ref: Empty}}
     Done: {description: The change is in force., schema: {$ref: Empty}}

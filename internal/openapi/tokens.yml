@@ -29,7 +29,7 @@ paths:
       summary: Give a token a new secret
       requestBody: {schema: {$ref: Rotation}}
       responses:
-        "200": {description: The token. Its new value is never shown again., headers: {X-Jeton-Confirmed: {$ref: Confirmed}}, schema: {$ref: RotatedToken}}
+        "200": {description: The token. Its new value is never shown again., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: RotatedToken}}
   /_security/service/{namespace}/{service}/credential/token/{name}/_clear_cache:
     parameters: [$ref: Namespace, $ref: Service, $ref: Names]
     post:

@@ -76,7 +76,7 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 	permit, before := k.cfg.Permit(), k.cfg.State.Current()
 	forgotten := k.release(before, service, r.Forget) // before End drops the session, or it would count as vanished
 	response := k.cfg.Lender.Renew(ctx, service, r)
-	if response.Ended {
+	if response.Ended || r.Floor == nil {
 		return response
 	}
 	after := k.cfg.State.Current()

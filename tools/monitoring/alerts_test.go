@@ -64,6 +64,9 @@ func stories() []story {
 		{"none waits long", "JetonTakeAwaysWait", []string{`jeton_barriers_total` + node0 + ` 0+9x30`, `jeton_barrier_seconds_total` + node0 + ` 0+0.1x30`}, 12 * m, nil},
 		{"there are none", "JetonTakeAwaysWait", []string{`jeton_barriers_total` + node0 + ` 7x30`, `jeton_barrier_seconds_total` + node0 + ` 35x30`}, 12 * m, nil},
 
+		{"a guard is cut off", "JetonServiceOnOutageTime", []string{`jeton_outage_remaining_seconds{at="guard", job="jeton", service="shop/catalog"} 3600-60x20`}, 3 * m, []string{`{job="jeton", service="shop/catalog"}`}},
+		{"a service has only chosen one", "JetonServiceOnOutageTime", []string{`jeton_outage_seconds{job="jeton", service="shop/catalog"} 3600x20`}, 3 * m, nil},
+
 		{"a guard was late", "JetonGuardDelaysRevocations", []string{`jeton_guard_delays_total` + node0 + ` 0x5 1x30`, `jeton_guard_delays_total` + node1 + ` 0x30`}, 8 * m, []string{node0}},
 		{"it has been on time since", "JetonGuardDelaysRevocations", []string{`jeton_guard_delays_total` + node0 + ` 0x5 1x30`}, 25 * m, nil},
 

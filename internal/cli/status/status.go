@@ -147,6 +147,9 @@ func (s clusterStatus) write(w io.Writer) error {
 	if s.Guards != nil && s.Guards.Total > 0 {
 		fmt.Fprintf(w, "\n%s\n", s.Guards)
 	}
+	if s.Guards != nil && len(s.Guards.Outages) > 0 {
+		fmt.Fprintf(w, "\n%s\n", s.Guards.OutageLine())
+	}
 	noteAuditOff(w, s.Nodes)
 	if len(s.Attention) > 0 {
 		fmt.Fprint(w, "\nneeds attention:\n")

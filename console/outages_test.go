@@ -1,0 +1,30 @@
+package console_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"jeton/node/nodetest"
+)
+
+func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
+	s := newShop(t, `{"outage":"1h","allow":{"web":{"accounts":["shop/web"]}}}`)
+	mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
+	own := nodetest.Bearer(newToken(t, s.Node, "shop/orders", "t", ""))
+	s.kim.expect(200, "outage time 1h")(s.kim.open("services"))
+	if _, page := s.kim.open(""); strings.Contains(page, "may run on its outage time") {
+		t.Errorf("without a guard, the overview is\n%s", page)
+	}
+
+	// This guard takes a lease, and leaves without giving up its callers.
+	session := s.Do("POST", orders+"/_lease", `{"level":5,"floor":0}`, own).JSON(t)["session"]
+	for _, end := range []bool{false, true} {
+		s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"end":%t}`, session, end), own)
+	}
+
+	s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))
+	for _, page := range []string{"", ordersPage} {
+		s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(page))
+	}
+}
