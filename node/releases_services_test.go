@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/story"
 	"jeton/node/nodetest"
 	"jeton/security/service"
 )
@@ -49,7 +50,7 @@ func wantGoldenServices(t *testing.T, n *nodetest.Node, release string) {
 		}
 	}
 	for _, c := range golden.Checks {
-		wantStatus(t, c.Status, n.Do(c.Method, "/_jeton/check/"+c.Path, "", nodetest.Header("Authorization", c.Authorization)), c.Method+" "+c.Path)
+		story.WantStatus(t, c.Status, n.Do(c.Method, "/_jeton/check/"+c.Path, "", nodetest.Header("Authorization", c.Authorization)), c.Method+" "+c.Path)
 	}
 }
 
