@@ -92,7 +92,7 @@ func gitClient(t *testing.T) (string, func(address, token string) error) {
 	service := newService(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		// Git accepts a push only from a named user.
 		env := []string{"GIT_PROJECT_ROOT=" + root, "GIT_HTTP_EXPORT_ALL=1", "REMOTE_USER=" + r.Header.Get("Remote-User")}
-		(&cgi.Handler{Path: git, Args: []string{"http-backend"}, Env: env}).ServeHTTP(w, r)
+		(&cgi.Handler{Path: git, Args: []string{"http-backend"}, Env: env, Stderr: io.Discard}).ServeHTTP(w, r)
 	}))
 	return service, func(address, token string) error {
 		return run(t, t.TempDir(),
