@@ -51,25 +51,40 @@ const root = "/_console/"
 func New(cfg Config) http.Handler {
 	c := &console{Config: cfg, routes: withPlainRoutes(routes)}
 	c.pages = parsePages(c.Now)
-	mux := http.NewServeMux()
-	mux.Handle("GET /_console", http.RedirectHandler(root, http.StatusMovedPermanently))
-	mux.HandleFunc("GET /_console/static/{version}/{file}", static)
-	mux.HandleFunc("GET /_console/sign-in", c.signInPage)
-	mux.HandleFunc("POST /_console/sign-in", c.signIn)
+	mux := &router{ServeMux: http.NewServeMux()}
+	mux.handle("GET /_console", http.RedirectHandler(root, http.StatusMovedPermanently).ServeHTTP)
+	mux.handle("GET /_console/static/{version}/{file}", static)
+	mux.handle("GET /_console/sign-in", c.signInPage)
+	mux.handle("POST /_console/sign-in", c.signIn)
 	for i := range c.routes {
 		for _, pattern := range c.routes[i].patterns() {
-			mux.HandleFunc(pattern, func(w http.ResponseWriter, hr *http.Request) { c.serve(w, hr, &c.routes[i]) })
+			mux.handle(pattern, func(w http.ResponseWriter, hr *http.Request) { c.serve(w, hr, &c.routes[i]) })
 		}
 	}
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		setHeaders(w.Header())
-		// The mux would redirect to the clean path, and repeat the URL while doing so.
-		if path.Clean(r.URL.Path) != strings.TrimSuffix(r.URL.Path, "/") {
-			http.Redirect(w, r, root, http.StatusSeeOther)
-			return
-		}
-		mux.ServeHTTP(w, r)
-	})
+	return mux
+}
+
+// router remembers its patterns, so that tests can try every page and form.
+type router struct {
+	*http.ServeMux
+	patterns []string
+}
+
+func (m *router) handle(pattern string, handler http.HandlerFunc) {
+	m.patterns = append(m.patterns, pattern)
+	m.Handle(pattern, handler)
+}
+
+func (m *router) Patterns() []string { return m.patterns }
+
+func (m *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	setHeaders(w.Header())
+	// The mux would redirect to the clean path, and repeat the URL while doing so.
+	if path.Clean(r.URL.Path) != strings.TrimSuffix(r.URL.Path, "/") {
+		http.Redirect(w, r, root, http.StatusSeeOther)
+		return
+	}
+	m.ServeMux.ServeHTTP(w, r)
 }
 
 // setHeaders sets the headers that keep a page from doing, or being used for, anything else.
