@@ -9,7 +9,7 @@ const (
 	maxLoansOfSession = 40_000
 
 	// A budget gets no further loan beyond maxLoanBytes, and no further session beyond maxBudgetBytes.
-	maxLoanBytes   = 40 << 20
+	maxLoanBytes   = 32 << 20
 	maxBudgetBytes = maxLoanBytes + 8<<20
 	// maxForeignBytes is for the callers of one other budget, which must leave room for the rest.
 	maxForeignBytes = maxLoanBytes * 3 / 4

@@ -93,7 +93,7 @@ func TestLoansAreLimitedInBytes(t *testing.T) {
 	tell(t, func(s *story) {
 		shop := s.guard("shop/orders")
 		foreign := shop.fill("bank")
-		if own := shop.fill("shop"); len(foreign) != 29 || len(own) != 10 {
+		if own := shop.fill("shop"); len(foreign) != 23 || len(own) != 8 {
 			t.Errorf("the guard gets %d loans for another team's callers, and then %d for its own", len(foreign), len(own))
 		}
 		second := s.guard("shop/orders")
@@ -109,7 +109,7 @@ func TestLoansAreLimitedInBytes(t *testing.T) {
 		for _, budget := range []string{"a", "b", "c", "d", "e"} {
 			got = append(got, len(s.guard(budget+"/orders").fill(budget)))
 		}
-		if fmt.Sprint(got) != "[39 39 39 39 4]" {
+		if fmt.Sprint(got) != "[31 31 31 31 4]" {
 			t.Errorf("further budgets get %v loans", got)
 		}
 	})
@@ -126,7 +126,7 @@ func TestTermsAreLimitedInBytesAndShared(t *testing.T) {
 		for open(opened) == nil {
 			opened++
 		}
-		if err := open(0); opened != 47 || err != nil {
+		if err := open(0); opened != 39 || err != nil {
 			t.Errorf("%d services get a session, and a second guard of the first gets the error %v", opened, err)
 		}
 	})

@@ -22,11 +22,11 @@ import (
 
 const (
 	mostRoles = 1000
-	// The stored kinds compete for one budget. The rows of callers take their quarter, large services about
-	// as much, and imported keys the rest.
+	// The stored kinds compete for one budget. The rows of callers take their eighth, large services a
+	// quarter, and imported keys the rest.
 	largeServices = 7
 	firstKeys     = 30_000 // enough for all loans
-	manyCallers   = 70     // with a row for each rule
+	manyCallers   = 40     // with a row for each rule
 	hangingGuards = 12
 
 	openService  = "shop/open"  // admits every account

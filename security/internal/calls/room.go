@@ -10,7 +10,7 @@ import (
 )
 
 // maxPendingBytes bounds the counts that wait for a flush, for the services of one budget.
-const maxPendingBytes = 16 << 20
+const maxPendingBytes = 8 << 20
 
 // size is about the memory of a row, and what the state charges for it.
 func (k kind) size() int64 {
@@ -69,14 +69,14 @@ func newRoom(state *fsm.State, budgets *budget.Table) *room {
 	return &room{state: state, budgets: budgets, stored: ledger{}, free: map[string]int64{}, read: map[string]bool{}}
 }
 
-// admits reports whether the state has the row, or room for it. Rows take at most a quarter of a budget, and
+// admits reports whether the state has the row, or room for it. Rows take at most an eighth of a budget, and
 // never its last tenth, which the owner needs to change its rules.
 func (r *room) admits(k kind) bool {
 	if k.Account == service.OtherCallers || r.has(k) {
 		return true
 	}
 	whole, enforced := clustersettings.BudgetOf(r.state)
-	p, limit := partiesOf(r.budgets, k.service, k.Account), whole/4
+	p, limit := partiesOf(r.budgets, k.service, k.Account), whole/8
 	all := parties{p.owner, p.owner}
 	if _, known := r.free[p.owner]; !known {
 		r.stored[all] = r.budgets.UsedBy(r.state, k.service, fsm.UsageOfCallers)

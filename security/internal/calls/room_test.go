@@ -41,8 +41,8 @@ func TestPendingCallsAreBoundedForEachBudget(t *testing.T) {
 	}
 }
 
-func TestRowsTakeAQuarterOfABudgetAndKeepCounting(t *testing.T) {
-	const budget = 400_000
+func TestRowsTakeAnEighthOfABudgetAndKeepCounting(t *testing.T) {
+	const budget = 800_000
 	s, c := withBudget(t, budget)
 	first, second := s.service("shop-a/orders"), s.service("shop-b/orders")
 	for range 2 {
@@ -50,7 +50,7 @@ func TestRowsTakeAQuarterOfABudgetAndKeepCounting(t *testing.T) {
 		countAccounts(c, second, "shop-b", 300)
 		s.flush(c)
 	}
-	if used := s.Current().Usage(fsm.UsageOfCallers, "shop-"); used > budget/4 || used < budget/5 {
+	if used := s.Current().Usage(fsm.UsageOfCallers, "shop-"); used > budget/8 || used < budget/10 {
 		t.Errorf("the rows take %d bytes", used)
 	}
 	settings := service.Service{Allow: map[string]service.Rule{"rule": {}, "perhaps": {}}}
