@@ -37,7 +37,7 @@ func TestAChangeTouchesTheTestsThatDependOnIt(t *testing.T) {
 		"kit/kit.go":                 "node",
 		"console/pages/index.html":   "cmd/jeton node test/faults",
 		"docs/metrics.md":            "node",
-		"docs/other.md":              "",
+		"docs/raft.md":               "",
 		"README.md":                  "cmd/jeton",
 		"packaging/helm/values.yaml": "tools/chart",
 		"test/go.sum":                "test/faults",
