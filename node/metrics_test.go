@@ -206,7 +206,7 @@ func namesIn(expr string) (names []string) {
 	bare := exprGrouping.ReplaceAllString(exprBrackets.ReplaceAllString(expr, " "), " ")
 	for _, name := range exprName.FindAllString(bare, -1) {
 		name = strings.TrimSpace(name)
-		if !strings.HasSuffix(name, "(") && !slices.Contains([]string{"and", "or", "unless", "bool", "offset"}, name) {
+		if !strings.HasSuffix(name, "(") && !slices.Contains([]string{"and", "or", "unless", "bool", "offset", "group_left"}, name) {
 			names = append(names, name)
 		}
 	}

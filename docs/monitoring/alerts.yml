@@ -388,7 +388,7 @@ groups:
       - alert: JetonBudgetNearlyUsed
         expr: >-
           max by (job, budget, of) (jeton_budget_used_bytes)
-          / on (job, of) group_left () max by (job, of) (jeton_budget_limit_bytes) >= 0.8
+          / on (job, of) group_left max by (job, of) (jeton_budget_limit_bytes) >= 0.8
         for: 5m
         labels:
           severity: warning
