@@ -148,6 +148,9 @@ func (w *simWorld) delete(ctx context.Context, at *visit, name, secret string) h
 
 func (w *simWorld) authenticate(ctx context.Context, at *visit, name string, rng *rand.Rand) {
 	secret := w.used(name, rng)
+	if w.profile.outage > 0 && rng.IntN(2) == 0 {
+		secret = at.Current().Secrets[name] // a node that is cut off knows only secrets that clients have forgotten
+	}
 	if secret == "" {
 		return
 	}

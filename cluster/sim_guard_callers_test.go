@@ -35,6 +35,8 @@ func (t *guardTally) String() string {
 // simCallers is what the callers of one guard remember.
 type simCallers struct {
 	waiting atomic.Int32 // requests without a decision
+	// resting callers send nothing, so the guard learns nothing from a node's answers about them.
+	resting atomic.Bool
 
 	mu sync.Mutex
 	// admitted are the credentials that the guard may have cached. Callers present each until it is refused.
@@ -135,6 +137,9 @@ func serveAdmitted(_ http.ResponseWriter, r *http.Request) {
 
 // send starts a request, and records the guard's decision like that of a node. A stream stays open.
 func (g *simGuard) send(c simCredential, stream bool) {
+	if g.callers.resting.Load() {
+		return
+	}
 	op := history.Op{Kind: history.Authenticate, Name: c.name, Key: c.secret, Node: g.wire.id, Service: g.world.mayOutlast(g.service)}
 	call := g.world.history.Begin(op)
 	g.callers.waiting.Add(1)

@@ -16,6 +16,7 @@ var outageProfiles = []profile{
 	withOutages("outages", time.Second, slices.Concat(fallbackFaults, minorityFaults),
 		[]fault{changeOutage, changeOutage, crashNode, stopNode, pauseNode, lagBehind, travelInTime, pauseGuard, replaceGuard}),
 	withOutages("fallbacks", 1500*time.Millisecond, fallbackFaults),
+	withOutages("moves", 500*time.Millisecond, []fault{strandAfterMove}),
 	withOutages("minorities", 2*time.Second, minorityFaults),
 	withOutages("lowerings", time.Second, []fault{strandNode}, []fault{changeOutage}),
 	withOutages("blackouts", time.Hour, []fault{blackOut}),
@@ -80,11 +81,13 @@ func strandGuard(w *simWorld, rng *rand.Rand, _ time.Duration) {
 func strandAfterMove(w *simWorld, rng *rand.Rand, span time.Duration) {
 	g, lender := w.anyLender(rng)
 	w.cut([]string{g.wire.id}, []string{lender.id})
+	g.callers.resting.Store(rng.IntN(4) != 0)
 	for !w.isOver() && g.lender() == lender {
 		sleepUntil(w.over, time.Millisecond)
 	}
-	sleepUntil(w.over, []time.Duration{span / 100, w.guardLease + span}[rng.IntN(2)])
+	sleepUntil(w.over, []time.Duration{span / 100, w.guardLease + span, 2 * w.guardLease}[rng.IntN(3)])
 	w.cut([]string{g.wire.id}, w.ids(rng))
+	g.callers.resting.Store(false)
 	w.outlast(rng)
 }
 
@@ -173,6 +176,8 @@ func blackOut(w *simWorld, rng *rand.Rand, span time.Duration) {
 		return
 	}
 	w.outlasting.Store(true)
+	callers := &w.anyGuard(rng).callers
+	callers.resting.Store(true)
 	var repairs []func()
 	for _, id := range w.ids(rng) {
 		switch n := w.byID(id); rng.IntN(4) {
@@ -191,6 +196,7 @@ func blackOut(w *simWorld, rng *rand.Rand, span time.Duration) {
 		}
 		sleepUntil(w.over, span*time.Duration(rng.IntN(3)))
 	}
+	callers.resting.Store(false)
 	sleepUntil(w.over, simGrace+span)
 	w.net.heal()
 	for _, repair := range repairs {

@@ -177,7 +177,7 @@ var variants = []variant{
 	}},
 
 	// Outages.
-	{"a guard keeps a caller that was revoked while it moved to another node", "fallbacks", []change{
+	{"a guard keeps a caller that was revoked while it moved to another node", "moves", []change{
 		{"client/guard_outage.go", "if message == nil {",
 			`if message == nil {
 				message = &yesMessage{Loan: 1<<63 + callers[q][0].Loan, Sequence: s.sequence, Rules: callers[q][0].Rules}
