@@ -188,7 +188,6 @@ and services.
 
 The file holds no token, password or user, so it is not a backup: see 'jeton backup save'.`,
 	}
-	force := cmd.Flags().Bool("force", false, "print the file even if 'jeton apply' would refuse it, for example because it is too large")
 	cli.OutputFlag(cmd.Flags(), "yaml")
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, namespaces []string) error {
@@ -204,10 +203,8 @@ The file holds no token, password or user, so it is not a backup: see 'jeton bac
 		if err != nil {
 			return err
 		}
-		if !*force {
-			if err := apply.CheckExport(file, actual); err != nil {
-				return fmt.Errorf("%w\nExport fewer namespaces, upgrade jeton if the nodes are newer, or add --force to print the file anyway", err)
-			}
+		if err := apply.CheckExport(file, actual); err != nil {
+			p.Notef("warning: %v; export fewer namespaces, or upgrade jeton if the nodes are newer", err) // scripts may only keep or read the file
 		}
 		_, err = p.Stdout.Write(file)
 		return err
