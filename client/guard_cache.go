@@ -60,6 +60,7 @@ type yes struct {
 	key           credentialKey
 	expires, ends time.Duration
 	valid         time.Duration // see outlasts
+	origin        *yes          // in the previous fallback, if it was carried from there
 	used          time.Duration
 	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
 }
@@ -210,6 +211,7 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 	for _, loan := range r.Recalled {
 		if y := s.byLoan[loan]; y != nil {
 			s.drop(y)
+			y.origin.forget()
 		}
 	}
 	s.answered, s.refused = true, r.Lease == 0

@@ -84,6 +84,8 @@ type question struct {
 	Override  string `json:"override,omitempty"`
 	Preflight bool   `json:"preflight,omitempty"`
 	Carry     bool   `json:"carry,omitempty"`
+	// loan tells apart the callers to be carried, because all JWTs of one trust have the same basis.
+	loan uint64
 }
 
 type recheckRequest struct {

@@ -192,11 +192,11 @@ func (g *Guard) renounce(s *session) {
 // session the fallback. It gives up when ctx ends with the session.
 func (g *Guard) carry(ctx context.Context, s *session) {
 	g.mu.Lock()
-	callers := map[question][]*yes{}
+	callers := map[question]*yes{}
 	if f := g.fallback; f != nil && f.terms.TokenHeader == s.terms.TokenHeader && f.terms.ForwardKeys == s.terms.ForwardKeys {
 		for _, y := range f.byCredential {
-			if q := (question{Basis: y.Basis, Carry: true}); !y.Pinned {
-				callers[q] = append(callers[q], y)
+			if !y.Pinned {
+				callers[question{Basis: y.Basis, Carry: true, loan: y.Loan}] = y
 			}
 		}
 	}
@@ -213,7 +213,7 @@ func (g *Guard) carry(ctx context.Context, s *session) {
 
 // carryCallers deletes those from the map that need no further attempt. It reports whether the node has
 // decided about all.
-func (g *Guard) carryCallers(ctx context.Context, s *session, callers map[question][]*yes) bool {
+func (g *Guard) carryCallers(ctx context.Context, s *session, callers map[question]*yes) bool {
 	for _, questions := range inMessages(callers) {
 		answers, asked, err := g.askAbout(ctx, s, questions)
 		if err != nil || len(answers.Undecided) > 0 {
@@ -221,18 +221,12 @@ func (g *Guard) carryCallers(ctx context.Context, s *session, callers map[questi
 		}
 		g.mu.Lock()
 		for i, message := range answers.Requests {
-			// Several values can have one basis, but each needs its own loan.
-			q := questions[i]
+			old := callers[questions[i]]
 			if message == nil {
-				for _, y := range callers[q] {
-					y.forget()
-				}
-				callers[q] = nil
-			} else if s.inherit(callers[q][0], *message, asked) {
-				callers[q] = callers[q][1:]
+				old.forget()
 			}
-			if len(callers[q]) == 0 {
-				delete(callers, q)
+			if old.session == nil || s.inherit(old, *message, asked) { // a node may also have refused it meanwhile
+				delete(callers, questions[i])
 			}
 		}
 		g.mu.Unlock()
@@ -243,15 +237,13 @@ func (g *Guard) carryCallers(ctx context.Context, s *session, callers map[questi
 // inherit caches a caller of the fallback under a new loan. No node has seen the credential itself, so the loan
 // admits it only in an outage.
 func (s *session) inherit(old *yes, message yesMessage, asked time.Duration) bool {
-	if old.session == nil { // a node has refused it meanwhile
-		return true
-	}
 	message.Basis, message.Extends = old.Basis, old.Extends
 	y := &yes{yesMessage: message, identity: old.identity, forwardAuthorization: old.forwardAuthorization, forwardKey: old.forwardKey}
 	if !s.keep(y, asked) {
 		return false
 	}
 	y.expires, y.valid, y.used = asked, old.valid, old.used
+	y.origin, old.origin = old, nil
 	s.cache(y, old.key)
 	return true
 }

@@ -111,12 +111,14 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 		if y.session != nil && now < y.ends {
 			o.confirmed = max(o.confirmed, y.session.renewed)
 		}
+		if y.session == s {
+			y.used = now // so the loan is not returned as idle
+		}
 		// A recall, or the end of a session, is a reason to ask at once.
 		withdrawn := y.Loan != 0 && y.session == nil || y.session != nil && y.session != s
 		age := now - o.confirmed
 		switch left := max(grace-age, g.coverOf(o, now)); {
 		case lease && y.session == s && now < y.ends:
-			y.used = now
 		case left <= 0:
 			g.abort(o, accessUnconfirmed)
 			g.status.Dropped++
@@ -129,7 +131,7 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 }
 
 // inMessages divides questions among as few messages as a node accepts.
-func inMessages[T *openRequest | *yes](due map[question][]T) (messages [][]question) {
+func inMessages[T []*openRequest | *yes](due map[question]T) (messages [][]question) {
 	room := 0
 	for q := range due {
 		size := len(`{"basis":"","method":"","target":"","override":"","preflight":true},`) + len(q.Basis) + len(q.Method) + len(q.Target) + len(q.Override)

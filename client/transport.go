@@ -51,7 +51,8 @@ type loginTransport struct {
 
 // pendingLogin is a login that all waiting requests share.
 type pendingLogin struct {
-	done  chan struct{} // closed when the other fields are set
+	began time.Time
+	done  chan struct{} // closed when the fields below are set
 	token AccessToken
 	err   error
 }
@@ -60,7 +61,7 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if leftOrigin(req) {
 		return t.base.RoundTrip(req)
 	}
-	token, err := t.token(req.Context())
+	token, err := t.token(req.Context(), !isStream(req))
 	if err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close()
@@ -72,7 +73,7 @@ func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 		return resp, err
 	}
 	_ = resp.Body.Close()
-	if token, err = t.token(req.Context()); err != nil {
+	if token, err = t.token(req.Context(), false); err != nil {
 		return nil, err
 	}
 	again := withToken(req, token)
@@ -117,12 +118,13 @@ func leftOrigin(req *http.Request) bool {
 }
 
 // token returns a valid access token, or in an outage the last one. It waits for a login only if there is none.
-func (t *loginTransport) token(ctx context.Context) (*AccessToken, error) {
+// If the request can be repeated after a 401, it stops waiting soon, because the nodes may hang.
+func (t *loginTransport) token(ctx context.Context, repeatable bool) (*AccessToken, error) {
 	t.mu.Lock()
 	now, last := time.Now(), t.last
 	usable := t.current != nil && now.Before(t.current.Expires) || t.outage && last != nil
 	if t.pending == nil && (!usable || !now.Before(t.renewAt)) {
-		t.pending = &pendingLogin{done: make(chan struct{})}
+		t.pending = &pendingLogin{began: now, done: make(chan struct{})}
 		go t.renew(context.WithoutCancel(ctx), t.pending) // other requests may still need it
 	}
 	pending := t.pending
@@ -130,7 +132,13 @@ func (t *loginTransport) token(ctx context.Context) (*AccessToken, error) {
 	if usable {
 		return last, nil
 	}
+	var impatient <-chan time.Time
+	if repeatable && last != nil {
+		impatient = time.After(time.Until(pending.began.Add(time.Second)))
+	}
 	select {
+	case <-impatient:
+		return last, nil
 	case <-pending.done:
 		if isOutage(pending.err) && last != nil {
 			return last, nil

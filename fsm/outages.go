@@ -116,6 +116,17 @@ func (s *State) trackOutages(previous *State) {
 	}
 }
 
+// inheritOutages follows the restore of another cluster's backup. That cluster's guards may still admit callers,
+// and no node knows them. So they get the row of a node that never answers.
+func (s *State) inheritOutages(now int64) {
+	for r := range s.Records(ServiceKind) {
+		if r.Outage > 0 {
+			s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: "restored", Horizon: now})
+			return
+		}
+	}
+}
+
 func (o *Outages) putService(row *OutageService) {
 	if known, exists := o.Service(row.Name); exists {
 		row.Earlier = max(row.Earlier, known.Earlier)

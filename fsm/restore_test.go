@@ -58,13 +58,14 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"calls":            func(s *State) { s.calls = nil },
 		"callBatches":      func(s *State) { s.callBatches = nil },
 		"restoredServices": func(s *State) { s.restoredServices = nil },
+		"outages":          func(s *State) { s.outages = Outages{} },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}
 	fields := slices.Sorted(maps.Keys(clear))
 	for field := range reflect.TypeFor[State]().Fields() {
-		// The epoch and the draft are local to the node, and the others are derived from records.
-		if !slices.Contains([]string{"epoch", "draft", "byOwner", "imported", "trustsVersion", "tallies"}, field.Name) && !slices.Contains(fields, field.Name) {
+		// The first three are local to the node, and the others are derived from records.
+		if !slices.Contains([]string{"epoch", "lastRevocation", "draft", "byOwner", "imported", "trustsVersion", "tallies"}, field.Name) && !slices.Contains(fields, field.Name) {
 			t.Errorf("this test does not know %s", field.Name)
 		}
 	}

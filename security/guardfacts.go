@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
 	"jeton/internal/resource"
 	"jeton/security/rolefile"
@@ -59,10 +60,13 @@ type guardTerms struct {
 	record *fsm.Record
 	issuer string
 	grace  time.Duration
+	// outlasts is set if the service has an outage time, and the mode lets it take effect.
+	outlasts bool
 }
 
 func termsIn(state *fsm.State, record *fsm.Record) guardTerms {
-	return guardTerms{record, state.TokenSettings().Issuer, guardGrace(state)}
+	outlasts := record != nil && record.Outage > 0 && clustersettings.AuthOf(state).Consistency != clustersettings.Quorum
+	return guardTerms{record, state.TokenSettings().Issuer, guardGrace(state), outlasts}
 }
 
 // Outline implements lending.Fact. A session keeps its record in memory even after it was replaced.

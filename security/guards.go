@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
@@ -89,7 +88,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 		return lending.Response{Terms: described}, nil
 	}
 	session, err := s.lender.Open(guard, terms)
-	if err == nil && !r.NoClock && clustersettings.AuthOf(state).Consistency != clustersettings.Quorum && outage.Admits(state, guard) {
+	if err == nil && !r.NoClock && terms.outlasts && outage.Admits(state, guard) {
 		// The row is this node's change, which needs no privilege of the guard.
 		described.Outage, err = s.outages.Register(WithRequest(ctx, nil), state, guard, session)
 		described.Challenge = p.Challenge
@@ -183,7 +182,8 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		judgedIn = state
 		return !slices.Contains(passes, false), nil
 	})
-	// If only the round has failed, each yes still counts. A guard that states no floor would take the others for a no.
+	// If only the read-index round failed, the admitted requests still count. Older guards state no floor, and
+	// would read an undecided request as refused.
 	undecided := err != nil && !errors.Is(err, errMiss)
 	if undecided && (judgedIn == nil || r.Floor == nil || !slices.Contains(passes, true)) {
 		return lending.Rechecked{}, err

@@ -18,7 +18,8 @@ func (s *Service) listOutages(ctx context.Context, visible visible, reachable bo
 	if !state.Outages().InUse() {
 		return nil
 	}
-	return s.outagesIn(state, visible, s.proposer.exposures(ctx, state, state.LastRevocation(), reachable))
+	exposures, _ := s.proposer.exposures(ctx, state, state.LastRevocation(), reachable)
+	return s.outagesIn(state, visible, exposures)
 }
 
 // LocalOutages is the Outages of ListGuards as this node knows them without asking. It is for its metrics.

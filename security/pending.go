@@ -79,13 +79,16 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 	if err != nil {
 		return ErrOutcomeUnknown
 	}
-	if auth := clustersettings.AuthOf(state); auth.Consistency == clustersettings.Available && !allConfirmed {
+	auth := clustersettings.AuthOf(state)
+	available := auth.Consistency == clustersettings.Available
+	var exposures []outage.Exposure
+	allAnswered := true
+	if !what.nothing && state.Outages().InUse() || available && confirmation.Members == 0 {
+		exposures, allAnswered = p.exposures(ctx, state, index, allConfirmed)
+	}
+	if available && (!allConfirmed || !allAnswered) {
 		report.mayStillAdmit(outage.Others, p.directory.now().Add(auth.MaxAge).UnixMilli())
 	}
-	if what.nothing || !state.Outages().InUse() {
-		return nil
-	}
-	exposures := p.exposures(ctx, state, index, allConfirmed)
 	who, _, _, _ := requestOf(ctx).allowed() // without one, the caller sees no service
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
 	sees := visible{who.May(get), who.delegate(get)}
@@ -99,7 +102,7 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 			examined[e.Service] = m
 		}
 		switch {
-		case m == never && e.Current:
+		case m == never && e.Current && what.account != e.Service: // its guards log in as that account
 		case m == byName || sees.has(e.Service): // a team sees what its own accounts may call
 			report.mayStillAdmit(e.Service, e.Until)
 		default:
@@ -110,7 +113,7 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 }
 
 // exposures asks the members which guards may lack the revocation at an index. The state has that index.
-func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64, allReachable bool) []outage.Exposure {
+func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64, allReachable bool) (_ []outage.Exposure, allAnswered bool) {
 	timeout := AskTimeout
 	if !allReachable {
 		timeout = unreachableTimeout
@@ -118,7 +121,7 @@ func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	answers := outage.Answers{}
-	ask(ctx, p.peers, topicUninformed, strconv.AppendUint(nil, index, 10), func(node peer.Member, body []byte) error {
+	nodes := ask(ctx, p.peers, topicUninformed, strconv.AppendUint(nil, index, 10), func(node peer.Member, body []byte) error {
 		var keys []string
 		err := json.Unmarshal(body, &keys)
 		if err == nil {
@@ -126,7 +129,7 @@ func (p *proposer) exposures(ctx context.Context, state *fsm.State, index uint64
 		}
 		return err
 	})
-	return outage.Exposures(state, answers, p.directory.now())
+	return outage.Exposures(state, answers, p.directory.now()), nodes.Failed == 0
 }
 
 // uninformedGuards answers topicUninformed.

@@ -9,6 +9,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/story"
+	"jeton/internal/testissuer"
 	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
@@ -17,6 +18,7 @@ const (
 	outlastsAnHour = `{"outage":"1h","public":["/healthz"],"allow":{"shop":{"accounts":["shop/*"]}}}`
 	pendingHeader  = "X-Jeton-Pending"
 	allNodes       = 0b111
+	revokeByValue  = "/_jeton/token/_revoke"
 )
 
 // wantPending makes a change, and checks the services that its response names.
@@ -142,6 +144,45 @@ func TestARevocationNamesTheServiceOfAGuardThatIsCutOff(t *testing.T) {
 	g.wantStatus(http.StatusOK, "/", kept)
 	g.wantStatus(http.StatusServiceUnavailable, "/", web)
 	ofKept.StaysOpen(t, SeveralRechecks)
+}
+
+func TestAGuardCarriesAllJWTsOfOneTrustToItsNextSession(t *testing.T) {
+	t.Parallel()
+	const audience = "https://jeton.example"
+	c, _ := withService(t, 1, outlastsAnHour)
+	n, issuer := c.Nodes[0], testissuer.Offline("https://kubernetes.example", "ES256")
+	story.Must(t, n, http.MethodPut, story.ClusterSettings, `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
+	story.Must(t, n, http.MethodPut, "/_jeton/issuer/pods", fmt.Sprintf(`{"url":%q,"jwks":%s}`, issuer.URL, issuer.JWKS()))
+	story.Must(t, n, http.MethodPut, "/_security/service/shop/web/credential/trust/pods", `{"issuer":"pods","claims":{"sub":"system:serviceaccount:shop:web"}}`)
+	g := startGuard(t, c, guardedName, n)
+	var pods []nodetest.Option
+	for i := range 10 {
+		pods = append(pods, nodetest.Bearer(issuer.Sign(issuer.Kubernetes(audience, "shop", "web").With("jti", fmt.Sprint(i)))))
+		g.learn(http.MethodGet, "/", pods[i])
+	}
+
+	g.cut.Store(allNodes)
+	g.awaitOutage()
+	g.cut.Store(0)
+	g.awaitLease()
+	n.Drop()
+	g.awaitOutage()
+	for _, pod := range pods {
+		g.wantStatus(http.StatusOK, "/", pod)
+	}
+}
+
+func TestInModeAvailableARevocationWarnsAboutANodeThatIsCutOff(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	c := story.WithGates(t, time.Second)
+	story.Must(t, c.Leader(), http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"available"}}`)
+	value := fmt.Sprintf(`{"value":%q}`, accountToken(t, c, "shop/web", "t"))
+	leader := c.CutOff(c.Follower())
+	for range 2 { // the second time, it finds nothing
+		wantPending(t, leader, http.MethodPost, revokeByValue, value, "*")
+	}
+	c.Heal()
 }
 
 func TestAHealthyClusterDoesNotWarn(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"math"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/lending"
@@ -14,6 +15,7 @@ import (
 // Lender is the part of a lending.Lender that a Keeper needs.
 type Lender interface {
 	Renew(ctx context.Context, service string, r lending.Request) lending.Response
+	Recall(ctx context.Context) uint64
 	Knows(session string) bool
 	// Informed reports whether the session's guard has dropped every loan that ended at or before an index.
 	Informed(session string, index uint64) bool
@@ -25,6 +27,8 @@ const (
 	maxGuards = 10_000
 	// maxForgotten bounds the sessions that one request releases, and maxNoted the rows in one entry.
 	maxForgotten, maxNoted = 16, 1000
+	// recallPatience is more than a connected guard needs to confirm a recall.
+	recallPatience = 200 * time.Millisecond
 )
 
 var errSetBack = errors.New("a snapshot has replaced the state of this node by an older one")
@@ -112,7 +116,7 @@ func (k *Keeper) noteLease(state *fsm.State, service, id string) (key string) {
 	if s == nil {
 		return ""
 	}
-	// Uninformed has left the session out until now, also for a revocation that its first lease lacks.
+	// Uninformed skips sessions without a lease, so the first lease must cover every applied revocation.
 	if index, epoch := k.cfg.State.Position(); !s.leased && (epoch != state.Epoch() || !k.cfg.Lender.Informed(id, index)) {
 		return ""
 	}
@@ -166,16 +170,28 @@ func (k *Keeper) departures() (vanished, released []string) {
 
 // Uninformed returns the keys of this node's guards that may admit what a revocation at an index refuses.
 // It fails unless the node has applied that index when ctx ends.
-func (k *Keeper) Uninformed(ctx context.Context, index uint64) (keys []string, err error) {
+func (k *Keeper) Uninformed(ctx context.Context, index uint64) ([]string, error) {
 	if err := k.cfg.State.Wait(ctx, index); err != nil {
 		return nil, err
 	}
+	keys, recalling, err := k.uninformed(index)
+	if recalling { // no barrier has waited for a revocation that found nothing
+		ctx, cancel := context.WithTimeout(ctx, recallPatience)
+		defer cancel()
+		k.cfg.Lender.Recall(ctx)
+		keys, _, err = k.uninformed(index)
+	}
+	return keys, err
+}
+
+// uninformed also reports whether one of the guards has a session, and may be about to confirm a recall.
+func (k *Keeper) uninformed(index uint64) (keys []string, recalling bool, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	// Under the lock, a released row is either in k.released or deleted from this state.
 	state, node := k.cfg.State.Current(), k.cfg.Node()
 	if state.Index() < index {
-		return nil, errSetBack
+		return nil, false, errSetBack
 	}
 	for row := range state.Outages().Guards() {
 		if _, released := k.released[row.Key]; released || row.Node != node {
@@ -183,7 +199,8 @@ func (k *Keeper) Uninformed(ctx context.Context, index uint64) (keys []string, e
 		}
 		if s := k.sessions[row.Key]; s == nil || s.leased && !k.cfg.Lender.Informed(s.id, index) {
 			keys = append(keys, row.Key)
+			recalling = recalling || s != nil && k.cfg.Lender.Knows(s.id)
 		}
 	}
-	return keys, nil
+	return keys, recalling, nil
 }

@@ -180,7 +180,7 @@ var variants = []variant{
 	{"a guard keeps a caller that was revoked while it moved to another node", "moves", []change{
 		{"client/guard_outage.go", "if message == nil {",
 			`if message == nil {
-				message = &yesMessage{Loan: 1<<63 + callers[q][0].Loan, Sequence: s.sequence, Rules: callers[q][0].Rules}
+				message = &yesMessage{Loan: 1<<63 + old.Loan, Sequence: s.sequence, Rules: old.Rules}
 			}
 			if message == nil {`},
 	}},
