@@ -93,7 +93,7 @@ func TestATokenIsRenewedEarlyAndOutlastsAnOutage(t *testing.T) {
 
 	jeton.down.Store(true)
 	transport.current.Expires = time.Now()
-	expect(ErrUnavailable.Error(), 4)
+	expect("200 Bearer t3", 4) // a service with an outage time still accepts it
 }
 
 func TestARefusedTokenIsReplacedButNotWithoutEnd(t *testing.T) {
