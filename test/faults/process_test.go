@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -22,7 +23,7 @@ const (
 	publishPort   = "9400" // where the others connect: the proxy
 )
 
-// process is one node.
+// process is one node, or a guard or a gateway.
 type process struct {
 	name    string
 	ip      string
@@ -30,6 +31,7 @@ type process struct {
 	program string
 	env     []string
 	args    []string // after "start"
+	command []string // all arguments, if it is not a node
 	port    string   // a wrong transport.publish_port; "" = the proxy's
 	proxy   *proxy
 
@@ -77,7 +79,11 @@ func (p *process) start() error {
 	if err := os.MkdirAll(config, 0o700); err != nil {
 		return err
 	}
-	cmd := exec.Command(p.program, append([]string{"start", "--config", config}, append(p.settings(), p.args...)...)...)
+	args := p.command
+	if args == nil {
+		args = slices.Concat([]string{"start", "--config", config}, p.settings(), p.args)
+	}
+	cmd := exec.Command(p.program, args...)
 	cmd.Env = append(withoutOurs(os.Environ()), p.env...)
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}

@@ -25,15 +25,17 @@ type request struct {
 	method, path   string
 	body           any
 	raw            []byte // in place of body
+	contentType    string // of raw
 	bearer         string
 	user, password string
 }
 
 type answer struct {
-	status int
-	body   []byte
-	read   string // how the node looked up the credential
-	err    error
+	status  int
+	body    []byte
+	read    string // how the node looked up the credential
+	pending string // where a revocation may not hold yet
+	err     error
 }
 
 // client has no timeout: frozen nodes answer late, and those answers matter most.
@@ -59,6 +61,8 @@ func (r request) send(ctx context.Context) answer {
 	req.GetBody = nil
 	if r.body != nil {
 		req.Header.Set("Content-Type", "application/json")
+	} else if r.contentType != "" {
+		req.Header.Set("Content-Type", r.contentType)
 	}
 	switch {
 	case r.bearer != "":
@@ -72,7 +76,7 @@ func (r request) send(ctx context.Context) answer {
 	}
 	defer res.Body.Close()
 	data, err := io.ReadAll(res.Body)
-	return answer{status: res.StatusCode, body: data, read: res.Header.Get("X-Jeton-Read"), err: err}
+	return answer{status: res.StatusCode, body: data, read: res.Header.Get("X-Jeton-Read"), pending: res.Header.Get("X-Jeton-Pending"), err: err}
 }
 
 // outcome returns what the answer says about the request. known is false for an answer that no

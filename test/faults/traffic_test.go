@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -108,8 +110,26 @@ func (t *traffic) ask(op history.Op, r request, complete func(c *history.Call, a
 	if complete != nil && outcome == history.OK {
 		complete(c, a)
 	}
+	c.Pending = t.pendingIn(a)
 	c.Finish(outcome)
 	return outcome, a
+}
+
+// pendingIn returns the warning of a response, with its times on the history's clock.
+func (t *traffic) pendingIn(a answer) map[string]time.Duration {
+	if a.pending == "" {
+		return nil
+	}
+	pending := map[string]time.Duration{}
+	for entry := range strings.SplitSeq(a.pending, ",") {
+		service, until, _ := strings.Cut(strings.TrimSpace(entry), ";until=")
+		millis, err := strconv.ParseInt(until, 10, 64)
+		if err != nil {
+			t.note("X-Jeton-Pending: " + a.pending)
+		}
+		pending[service] = time.UnixMilli(millis).Sub(t.began)
+	}
+	return pending
 }
 
 // outcomeOf returns the outcome of an answer. It notes one that no node should give.
