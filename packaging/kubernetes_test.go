@@ -103,6 +103,19 @@ func TestNodesFindEachOtherBeforeTheyAreReady(t *testing.T) {
 	}
 }
 
+// Without a majority no node is ready. nginx looks a name up only once, so a pod's own address would not do.
+func TestGatewaysHaveAFixedAddressOfEachNodeThatIsNotReady(t *testing.T) {
+	replicas, _ := manifest(t, "StatefulSet", "jeton").at("spec", "replicas").(int)
+	for i := range replicas {
+		pod := fmt.Sprintf("jeton-%d", i)
+		service := manifest(t, "Service", pod)
+		if service.at("spec", "clusterIP") != nil || service.at("spec", "publishNotReadyAddresses") != true ||
+			service.at("spec", "selector", "statefulset.kubernetes.io/pod-name") != pod {
+			t.Errorf("the service of %s: %v", pod, service["spec"])
+		}
+	}
+}
+
 func TestOnlyNodesReachTheClusterPort(t *testing.T) {
 	s := loadSettings(t, "", environment(t, 0))
 	nodes := manifest(t, "StatefulSet", "jeton").at("spec", "selector")

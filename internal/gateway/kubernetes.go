@@ -35,6 +35,9 @@ func (v values) Jeton() object {
 	return object{"jeton", "jeton"}
 }
 
+// CAConfigMap returns the name of the chart's ConfigMap with the CA, for its main Service and for its headless one.
+func (v values) CAConfigMap() string { return strings.TrimSuffix(v.Jeton().Name, "-nodes") + "-ca" }
+
 // RouteName is readable, and its digest sets shop/a-b apart from shop-a/b.
 func (s site) RouteName() string {
 	name := s.ServiceName()

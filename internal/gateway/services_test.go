@@ -91,6 +91,17 @@ func TestTheStepsSayWhatAConfigurationNeeds(t *testing.T) {
 	}
 }
 
+func TestRoutesCanAskTheNodesThatAreNotReady(t *testing.T) {
+	o := withServices(service("shop/orders", "https://orders.example", "http://orders.shop.svc:8080"))
+	o.Nodes = []string{"https://jeton-nodes.auth.svc:9200"}
+	routes := generate(t, GatewayAPI, o)
+	for _, want := range []string{`backendRef: {name: "jeton-nodes", namespace: "auth"`, `kind: ConfigMap, name: "jeton-ca"`} {
+		if !strings.Contains(routes, want) {
+			t.Errorf("%s is not in\n%s", want, routes)
+		}
+	}
+}
+
 func TestNginxKeepsMoreIdleConnectionsIfNoOtherOutputNeedsRoom(t *testing.T) {
 	for _, c := range []struct {
 		pattern         string

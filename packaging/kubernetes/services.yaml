@@ -36,3 +36,51 @@ spec:
     - name: https
       port: 9200
       targetPort: https
+---
+# For gateways: a fixed address of one node, also while it is not ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jeton-0
+  labels:
+    app.kubernetes.io/name: jeton
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: jeton-0
+  ports:
+    - name: https
+      port: 9200
+      targetPort: https
+---
+# For gateways: a fixed address of one node, also while it is not ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jeton-1
+  labels:
+    app.kubernetes.io/name: jeton
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: jeton-1
+  ports:
+    - name: https
+      port: 9200
+      targetPort: https
+---
+# For gateways: a fixed address of one node, also while it is not ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: jeton-2
+  labels:
+    app.kubernetes.io/name: jeton
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: jeton-2
+  ports:
+    - name: https
+      port: 9200
+      targetPort: https

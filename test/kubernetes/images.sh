@@ -1,12 +1,12 @@
 #!/bin/sh
 # Saves the images of the tests in bin/kubernetes/images.tar, and leaves none in Docker:
 # images.sh RELEASE, from the root of the repository. Nothing is pulled. The manifests of that
-# release go to bin/kubernetes/release.
+# release go to bin/kubernetes/release. Without RELEASE, only the test of its upgrade cannot run.
 set -eu
 for program in docker nginx curl; do
 	command -v $program >/dev/null || { echo "No images were made: $program is not installed." >&2; exit 1; }
 done
-images="jeton-test:release jeton-test:current jeton-test:next jeton-test:orders jeton-test-tools:latest"
+images="${1:+jeton-test:release} jeton-test:current jeton-test:next jeton-test:orders jeton-test-tools:latest"
 work=$(mktemp -d)
 # shellcheck disable=SC2064,SC2086 # expanded now, and split into words
 trap "rm -rf '$work'; docker image rm $images >/dev/null 2>&1 || true" EXIT
@@ -15,11 +15,13 @@ trap "rm -rf '$work'; docker image rm $images >/dev/null 2>&1 || true" EXIT
 sh packaging/scripts/image.sh docker jeton-test:current current >/dev/null
 docker tag jeton-test:current jeton-test:next
 
-mkdir "$work/release"
-git archive "$1" | tar -x -C "$work/release"
-(cd "$work/release" && sh packaging/scripts/image.sh docker jeton-test:release release >/dev/null)
-rm -rf bin/kubernetes/release
-cp -r "$work/release/packaging/kubernetes" bin/kubernetes/release
+if [ -n "${1:-}" ]; then
+	mkdir "$work/release"
+	git archive "$1" | tar -x -C "$work/release"
+	(cd "$work/release" && sh packaging/scripts/image.sh docker jeton-test:release release >/dev/null)
+	rm -rf bin/kubernetes/release
+	cp -r "$work/release/packaging/kubernetes" bin/kubernetes/release
+fi
 
 # The service behind a guard.
 mkdir "$work/orders"

@@ -46,17 +46,34 @@ func TestAClientLeavesAPodThatIsCutOff(t *testing.T) {
 	pod, _, _ = strings.Cut(pod, `"`)
 
 	// The client's connection stays intact: only the cluster port is blocked.
-	address := r.get("pod/"+pod, ".status.podIP")
-	run(t, fmt.Sprintf(`table bridge partition {
+	r.cutOff(pod)
+	eventually(t, "the client has reached another pod", func() error { return c.check(http.StatusOK, token) })
+}
+
+// cutOff drops the TCP packets between these pods and all other pods until the test ends, and waits until they are
+// not ready.
+func (r release) cutOff(pods ...string) {
+	r.t.Helper()
+	var addresses []string
+	for _, pod := range pods {
+		addresses = append(addresses, r.get("pod/"+pod, ".status.podIP"))
+	}
+	run(r.t, fmt.Sprintf(`table bridge partition {
 		chain forward {
 			type filter hook forward priority 0
-			ip saddr %[1]s meta l4proto tcp drop
-			ip daddr %[1]s meta l4proto tcp drop
+			ip saddr { %[1]s } meta l4proto tcp drop
+			ip daddr { %[1]s } meta l4proto tcp drop
 		}
-	}`, address), "nft", "--file", "-")
-	t.Cleanup(func() { run(t, "", "nft", "delete", "table", "bridge", "partition") })
+	}`, strings.Join(addresses, ", ")), "nft", "--file", "-")
+	r.t.Cleanup(func() { run(r.t, "", "nft", "delete", "table", "bridge", "partition") })
+	for _, pod := range pods {
+		r.awaitUnready(pod)
+	}
+}
+
+func (r release) awaitUnready(pod string) {
+	r.t.Helper()
 	r.kubectl("wait", "--for", "condition=Ready=false", "pod/"+pod, "--timeout", patience.String())
-	eventually(t, "the client has reached another pod", func() error { return c.check(http.StatusOK, token) })
 }
 
 func TestALostPasswordIsResetAndABackupRestored(t *testing.T) {

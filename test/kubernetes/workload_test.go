@@ -23,7 +23,7 @@ accounts:
         issuer: kubernetes
         claims: {sub: "system:serviceaccount:`+shop.name+`:checkout"}
 `))
-	r.startOrders("account=shop/checkout")
+	r.startOrders("--require", "account=shop/checkout", "--service", "http://127.0.0.1:8080", "--node", "https://"+r.host()+":9200")
 
 	orders := "http://orders." + r.name + ".svc:8000"
 	first := r.startCaller(shop, "first", orders)
@@ -69,10 +69,9 @@ accounts:
 
 // startOrders starts the Service orders: nginx with the configuration of `jeton gateway`, in
 // front of a server that answers with the caller's name.
-func (r release) startOrders(requirement string) {
+func (r release) startOrders(flags ...string) {
 	r.t.Helper()
-	gateway := r.jeton("gateway", "nginx", "--require", requirement, "--service", "http://127.0.0.1:8080", "--listen", "8000",
-		"--node", "https://"+r.host()+":9200", "--ca-file", "/etc/jeton/ca.crt")
+	gateway := r.jeton(append([]string{"gateway", "nginx", "--listen", "8000", "--ca-file", "/etc/jeton/ca.crt"}, flags...)...)
 	r.kubectl("create", "configmap", "orders", "--from-literal", `nginx.conf=daemon off; pid /tmp/pid; events {}
 		http { access_log off; server { listen 127.0.0.1:8080; return 200 $http_remote_user; }`+"\n"+gateway+"\n}")
 	r.apply(`{apiVersion: v1, kind: Pod, metadata: {name: orders, labels: {app.kubernetes.io/name: orders}}, spec: {

@@ -39,3 +39,21 @@ spec:
     - name: https
       port: 9200
       targetPort: https
+{{- range until (int .Values.replicas) }}
+---
+# For gateways: a fixed address of one node, also while it is not ready.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ include "jeton.name" $ }}-{{ . }}
+  labels:
+    {{- include "jeton.label" $ | nindent 4 }}
+spec:
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: {{ include "jeton.name" $ }}-{{ . }}
+  ports:
+    - name: https
+      port: 9200
+      targetPort: https
+{{- end }}
