@@ -46,6 +46,15 @@ type values struct {
 	Parent object
 }
 
+// NginxPatience is for how many seconds nginx tries further nodes. A service with an outage time needs only one, but
+// each node that hangs can cost a second twice: as a server, and as a backup.
+func (v values) NginxPatience() int {
+	if !v.Services {
+		return 3
+	}
+	return max(3, 2*len(v.Nodes)-1)
+}
+
 // Quiet is how many seconds a response may pause, or 0 for the gateway's default.
 func (v values) Quiet() int {
 	if v.Timeout == 0 && (v.GRPC || v.WebSocket) {

@@ -243,3 +243,27 @@ func signal(t *testing.T, p *os.Process, s syscall.Signal) {
 		t.Error(err)
 	}
 }
+
+// No node is ready, so each gateway must find the one that still runs.
+func TestAServiceWithAnOutageTimeNeedsOnlyOneNode(t *testing.T) {
+	slow(t)
+	s := newSite(t, 3, withTLS)
+	s.must(t, "PUT", "/_jeton/service/apps/catalog", `{"outage":"1h","allow":{"ci":{"accounts":["apps/ci"]}}}`)
+	gateways := startAll(t, func(p program) *gateway {
+		return s.start(t, p, generator.Options{Require: []string{"service=apps/catalog"}})
+	})
+	askEveryNode(t, gateways, s.ci)
+	s.Nodes[0].Drop()
+	s.Nodes[2].Drop()
+	s.Eventually("the last node to lose its lease", func() error {
+		if a, _ := s.Nodes[1].Try("GET", "/_jeton/auth?account=*", "", nodetest.Bearer(s.ci)); a.Status != http.StatusServiceUnavailable {
+			return fmt.Errorf("it answers %d", a.Status)
+		}
+		return nil
+	})
+	var callers sync.WaitGroup
+	for range 16 {
+		callers.Go(func() { askEveryNode(t, gateways, s.ci) })
+	}
+	callers.Wait()
+}
