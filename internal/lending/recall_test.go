@@ -47,7 +47,7 @@ func TestNobodyWaitsForAReleasedLoanOrAnExpiredLease(t *testing.T) {
 		if waited := <-s.revoke("alice"); waited != 0 {
 			t.Errorf("a released loan delays a revocation by %v", waited)
 		}
-		time.Sleep(length)
+		time.Sleep(length + time.Millisecond)
 		if waited := <-s.revoke("bob"); waited != 0 || s.Status().Delays != 0 {
 			t.Errorf("a guard without a lease delays a revocation by %v: %+v", waited, s.Status())
 		}

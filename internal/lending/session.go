@@ -178,9 +178,14 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 	case s.ended || len(s.recalls) > 0:
 		hold = 0
 	case now < s.until:
-		hold = min(hold, max((s.until-now)/3, hold/10))
+		// The response must reach the guard well before its lease ends. A distant guard asks later, and so is
+		// held for less.
+		left, reserve := s.until-now, l.cfg.Length*2/5
+		hold = max(left-reserve, left/3, hold/10)
+		// Holds end together, because waking a thread for each would cost more than the renewal.
+		hold -= (now + hold) % (l.cfg.Length / 50)
 	default:
-		if _, refusal := l.offer(s, r, now); refusal == "" {
+		if _, refusal := l.offer(s, r); refusal == "" {
 			hold = 0
 		}
 	}
@@ -189,7 +194,7 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 
 // offer returns until when the guard can have a lease, or else why it cannot. It sweeps the state that
 // goes with the node's lease.
-func (l *Lender[S]) offer(s *session[S], r Request, arrived time.Duration) (until time.Duration, refusal string) {
+func (l *Lender[S]) offer(s *session[S], r Request) (until time.Duration, refusal string) {
 	now := l.cfg.Clock()
 	left, epoch := l.cfg.Lease() // before the state, as for the node's own answers
 	state := l.cfg.State()
@@ -204,13 +209,13 @@ func (l *Lender[S]) offer(s *session[S], r Request, arrived time.Duration) (unti
 	case left < l.cfg.Length/8 || state.Epoch() != epoch:
 		return 0, "the node has no lease: auth.consistency is quorum, or the node cannot reach a leader"
 	}
-	return min(arrived+l.cfg.Length, now+left), ""
+	return now + min(l.cfg.Length, left), ""
 }
 
 func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Response {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	until, refusal := l.offer(s, r, arrived)
+	until, refusal := l.offer(s, r)
 	if s.ended {
 		return l.ended(s.id)
 	}
@@ -220,7 +225,7 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 	for _, recalled := range s.recalls {
 		response.Recalled = append(response.Recalled, recalled.loans...)
 	}
-	// The guard counts from when it asked, on a clock that may be slower.
+	// The guard counts from when it asked, so the length includes the hold. Its clock may be slower.
 	length := until - arrived
 	response.Lease = max(0, Shortened(length)-l.cfg.Grain.Milliseconds())
 	return response

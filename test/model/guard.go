@@ -115,7 +115,7 @@ func (m *model) admit(s *state) {
 func (g *guard) elapse(own, lenders, longest byte) {
 	g.lease = countDown(g.lease, own)
 	if g.renewal.stage != idle {
-		g.renewal.age = min(g.renewal.age+own, longest)
+		g.renewal.age = min(g.renewal.age+own, 2*longest) // a lease includes the hold
 	}
 	if g.renewal.stage == waiting {
 		g.renewal.held = min(g.renewal.held+lenders, longest)

@@ -58,9 +58,9 @@ func (m *model) renew(s state, v int) {
 	if srv.lease.epoch != srv.epoch {
 		own = 0
 	}
-	until := min(m.guardLease-r.held, own)
+	until := min(m.guardLease, own)
 	if m.wrong == outlastsLender && own > 0 {
-		until = m.guardLease - r.held
+		until = m.guardLease
 	}
 	// The guard keeps its previous lease if this response is lost.
 	if until > se.until || m.wrong == untilShrinks {

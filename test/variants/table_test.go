@@ -139,7 +139,7 @@ var variants = []variant{
 		{"internal/lending/session.go", "length := until - arrived", "l.settle(s, s.sequence)\n length := until - arrived"},
 	}},
 	{"a guard's lease is longer than its node's", "lenders", []change{
-		{"internal/lending/session.go", "min(arrived+l.cfg.Length, now+left)", "arrived + l.cfg.Length"},
+		{"internal/lending/session.go", "min(l.cfg.Length, left)", "l.cfg.Length"},
 	}},
 	{"a guard's lease begins when the response arrives", "recalls", []change{
 		{"client/guard_session.go", "s.renew(r, asked, wallAsked, g.now())", "asked, wallAsked = g.now(), time.Now()\n s.renew(r, asked, wallAsked, g.now())"},
