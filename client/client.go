@@ -17,7 +17,8 @@ import (
 // Config says where a cluster is, and who manages it.
 type Config struct {
 	// URL is the address of a node, such as https://node0.example:9200, or of several nodes,
-	// separated by commas. The first is preferred until it fails.
+	// separated by commas. The first is preferred until it fails. A [Guard] ignores the order, and
+	// picks one of the nearest nodes at random.
 	URL string
 
 	// CAFile names a file with the CA certificates to trust instead of the system's. It is read

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 )
 
@@ -29,18 +30,33 @@ func separate(transport http.RoundTripper) http.RoundTripper {
 // errNoMajority is the result of asking a node that answers checks, but opens no session.
 var errNoMajority = errors.New("jeton: a node decides without a majority, and opens no session")
 
+// errMoved ends a session because a better node is ready.
+var errMoved = errors.New("jeton: the guard moves to another node")
+
 // borrow keeps a session with some node until ctx ends.
 func (g *Guard) borrow(ctx context.Context) {
-	c := g.checker.client
+	c, compass := g.checker.client, newCompass(g.lender)
 	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
 	defer g.leave()
-	var failures []error // since the last renewal
-	for node := 0; ctx.Err() == nil; {
+	var (
+		failed   []int   // the nodes that have failed since the last renewal
+		failures []error // their errors
+	)
+	for ctx.Err() == nil {
+		node := compass.choose(ctx, failed)
 		s, err := g.openSession(ctx, node)
 		if err == nil {
-			err = g.useSession(ctx, s)
+			err = g.useSession(ctx, s, compass)
 			if s.answered {
-				failures = nil
+				failed, failures, compass.lost = nil, nil, false
+			}
+			// A move does not shorten the interval, because a node that is ready may still refuse the session.
+			if errors.Is(err, errMoved) {
+				g.lender.hangUp()
+				continue
+			}
+			if s.answered {
+				compass.interval = firstSurvey
 			}
 		}
 		if err == nil && s.renewed == 0 { // a proxy may send each request to a different node
@@ -59,19 +75,23 @@ func (g *Guard) borrow(ctx context.Context) {
 		} else {
 			c.current.CompareAndSwap(int32(node), int32((node+1)%len(c.nodes)))
 		}
-		node = (node + 1) % len(c.nodes)
-		if failures = append(failures, err); len(failures) >= len(c.nodes) {
+		if failed, failures = append(failed, node), append(failures, err); len(failed) == len(c.nodes) {
 			g.noteNoSession(errors.Join(failures...))
-			failures = nil
+			failed, failures, compass.lost = nil, nil, true
 			pause(ctx)
 		}
 	}
 }
 
-func pause(ctx context.Context) {
+func pause(ctx context.Context) { sleep(ctx, retryPause) }
+
+// sleep reports false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
 	select {
-	case <-time.After(retryPause):
+	case <-time.After(d):
+		return true
 	case <-ctx.Done():
+		return false
 	}
 }
 
@@ -121,22 +141,31 @@ func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 	}
 	g.session, g.failure = newSession(r.Session, node, r.Terms), ""
 	g.adopt(g.session)
+	g.checker.client.current.Store(int32(node))
 	return g.session, nil
 }
 
-// useSession keeps the session for as long as it can, and then ends it.
-func (g *Guard) useSession(ctx context.Context, s *session) error {
+// useSession keeps the session for as long as it can, or until a better node is ready, and then ends it.
+func (g *Guard) useSession(ctx context.Context, s *session, compass *compass) error {
 	lasting, cancel := context.WithCancel(ctx)
-	withdrawn, err := g.keepLease(lasting, s)
+	var move atomic.Bool
+	looked := make(chan struct{})
+	go func() {
+		defer close(looked)
+		move.Store(compass.awaitBetter(lasting, s.node))
+	}()
+	withdrawn, err := g.keepLease(lasting, s, &move)
 	cancel()
-	closing := ctx.Err() != nil
-	g.endSession(s, withdrawn || closing || refusesGuard(err), err == nil || closing)
+	// A fallback without a session would make revocations warn. Its callers are still carried to the next node.
+	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
+	g.endSession(s, withdrawn || leaving || refusesGuard(err), err == nil || leaving)
+	<-looked
 	return err
 }
 
-// keepLease renews the lease until the node ends the session, or a request fails. The node holds each
-// request until it has a recall, and the next request confirms that.
-func (g *Guard) keepLease(ctx context.Context, s *session) (withdrawn bool, err error) {
+// keepLease renews the lease until the node ends the session, a request fails, or move is set. The node holds
+// each request until it has a recall, and the next request confirms that.
+func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool) (withdrawn bool, err error) {
 	mustCarry := s.carrying
 	for refusal := ""; ; {
 		g.mu.Lock()
@@ -160,7 +189,11 @@ func (g *Guard) keepLease(ctx context.Context, s *session) (withdrawn bool, err 
 		if r.Forgotten {
 			g.renounced = slices.DeleteFunc(g.renounced, func(id string) bool { return slices.Contains(message.Forget, id) })
 		}
+		carrying := s.carrying
 		g.mu.Unlock()
+		if move.Load() && !carrying {
+			return false, errMoved
+		}
 		if len(r.Recalled) > 0 {
 			g.wakeWatch()
 		}

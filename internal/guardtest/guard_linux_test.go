@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"jeton/client"
 	"jeton/internal/story"
@@ -61,6 +62,9 @@ func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nod
 	}
 	g := startGuardWith(t, c, service, client.Config{URL: strings.Join(transport.urls, ","), Transport: transport})
 	g.cut = &transport.cut
+	if len(nodes) > 1 { // on a busy machine, the first measurement may be wrong
+		g.await("a session at the nearest node", func(s client.GuardStatus) bool { return s.Node == nodes[0].URL() })
+	}
 	return g
 }
 
@@ -98,7 +102,7 @@ func guardWith(t *testing.T, c *nodetest.Cluster, cluster *client.Client, servic
 	return g
 }
 
-// lossyTransport loses the requests to some nodes, and their responses.
+// lossyTransport loses the requests to some nodes, and their responses. It makes the first node the nearest.
 type lossyTransport struct {
 	*http.Transport
 	urls []string
@@ -117,6 +121,9 @@ func (l *lossyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if lost() {
 		return nil, r.Context().Err()
+	}
+	if r.URL.Path == "/readyz" && !strings.HasPrefix(r.URL.String(), l.urls[0]+"/") {
+		time.Sleep(50 * time.Millisecond)
 	}
 	response, err := l.Transport.RoundTrip(r)
 	if err == nil && lost() {

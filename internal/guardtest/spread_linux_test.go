@@ -1,0 +1,135 @@
+package guardtest
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"jeton/client"
+	"jeton/internal/testkit"
+	"jeton/node/nodetest"
+)
+
+// startGuards starts so many guards that chance leaves none of three nodes without one.
+func startGuards(t *testing.T, c *nodetest.Cluster, transport http.RoundTripper) (guards []*guarded) {
+	t.Helper()
+	var urls []string
+	for _, n := range c.Nodes {
+		urls = append(urls, n.URL())
+	}
+	cluster, err := client.New(client.Config{URL: strings.Join(urls, ","), Transport: transport, Token: client.Static(accountToken(t, c, guardedName, "many"))})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 40 {
+		guards = append(guards, guardWith(t, c, cluster, guardedName))
+	}
+	return guards
+}
+
+// awaitLenders waits until each guard has a session, and exactly these nodes have guards.
+func awaitLenders(c *nodetest.Cluster, guards []*guarded, nodes ...*nodetest.Node) {
+	c.Eventually("the guards spread", func() error {
+		at := map[string]int{}
+		for _, g := range guards {
+			at[g.Status().Node]++
+		}
+		if len(at) != len(nodes) || slices.ContainsFunc(nodes, func(n *nodetest.Node) bool { return at[n.URL()] == 0 }) {
+			return fmt.Errorf("they are at %q", slices.Sorted(maps.Keys(at)))
+		}
+		return nil
+	})
+}
+
+// network calls itself with the URL of a request's node, and then sends the request.
+type network func(node string, r *http.Request)
+
+func (before network) RoundTrip(r *http.Request) (*http.Response, error) {
+	before(r.URL.Scheme+"://"+r.URL.Host, r)
+	return http.DefaultTransport.RoundTrip(r)
+}
+
+func TestGuardsSpreadOverTheNodesAndReturnToOneThatHasRestarted(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	c, _ := withService(t, 3, admitsEveryAccount)
+	guards := startGuards(t, c, nil)
+	awaitLenders(c, guards, c.Nodes...)
+
+	restarted := c.Follower()
+	restarted.Stop()
+	awaitLenders(c, guards, c.Running()...)
+	restarted.RestartAtSameAddress()
+	awaitLenders(c, guards, c.Nodes...)
+}
+
+func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
+	t.Parallel()
+	c, _ := withService(t, 3, admitsEveryAccount)
+	distant := c.Nodes[0].URL()
+	guards := startGuards(t, c, network(func(node string, _ *http.Request) {
+		if node == distant {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}))
+	awaitLenders(c, guards, c.Nodes[1:]...)
+}
+
+func TestAGuardAsksANodeThatHangsForNoSession(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	c, _ := withService(t, 3, admitsEveryAccount)
+	urls := []string{c.Nodes[0].URL(), c.Nodes[1].URL(), c.Nodes[2].URL()}
+	var hangs, asked atomic.Bool
+	g := startGuardWith(t, c, guardedName, client.Config{URL: strings.Join(urls, ","), Transport: network(func(node string, r *http.Request) {
+		switch {
+		case node != urls[2] && hangs.Load():
+			asked.CompareAndSwap(false, node == urls[1] && r.Method == http.MethodPost)
+			<-r.Context().Done()
+		case r.URL.Path == "/readyz":
+			time.Sleep(time.Duration(slices.Index(urls, node)) * 200 * time.Millisecond)
+		}
+	})})
+	g.await("a lease from the nearest node", func(s client.GuardStatus) bool { return s.Lease && s.Node == urls[0] })
+
+	hangs.Store(true)
+	g.await("a session at the last node", func(s client.GuardStatus) bool { return s.Node == urls[2] })
+	if asked.Load() {
+		t.Error("the guard has waited for a session at the second node")
+	}
+}
+
+func TestAMoveToABetterNodeKeepsCallersAndStreamsAndCausesNoWarning(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	c, web := withService(t, 2, outlastsAnHour)
+	near, far := c.Nodes[0].URL(), c.Nodes[1].URL()
+	var hidden, cut atomic.Bool
+	hidden.Store(true)
+	g := startGuardWith(t, c, guardedName, client.Config{URL: near + "," + far, Transport: network(func(node string, r *http.Request) {
+		switch {
+		case cut.Load() || node == near && hidden.Load():
+			<-r.Context().Done()
+		case node == far && r.URL.Path == "/readyz":
+			time.Sleep(50 * time.Millisecond)
+		}
+	})})
+	hourly := nodetest.Bearer(accountToken(t, c, "shop/hourly", "t"))
+	g.learn(http.MethodGet, "/", hourly)
+	open := g.Stream(http.MethodGet, "", web)
+
+	hidden.Store(false)
+	g.await("a lease from the near node", func(s client.GuardStatus) bool {
+		wantPending(t, c.Leader(), http.MethodDelete, tokenPathOf("shop/web", "never-created"), "")
+		return s.Lease && s.Node == near
+	})
+	cut.Store(true)
+	g.awaitOutage()
+	g.wantStatus(http.StatusOK, "/", hourly)
+	open.StaysOpen(t, SeveralRechecks)
+}
