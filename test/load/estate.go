@@ -48,6 +48,15 @@ func newEstate(program, dir string, settings ...string) (*estate, error) {
 
 // startEstate returns a cluster that must be stopped, also with an error.
 func startEstate(program, dir string, settings ...string) (*estate, error) {
+	e, err := startEmptyEstate(program, dir, settings...)
+	if err != nil {
+		return e, err
+	}
+	return e, e.addTokens(*fill)
+}
+
+// startEmptyEstate is startEstate without the tokens.
+func startEmptyEstate(program, dir string, settings ...string) (*estate, error) {
 	e, err := newEstate(program, dir, settings...)
 	if err != nil {
 		return e, err
@@ -55,15 +64,16 @@ func startEstate(program, dir string, settings ...string) (*estate, error) {
 	if err := e.start(); err != nil {
 		return e, err
 	}
-	if err := e.addAccounts(); err != nil {
-		return e, err
-	}
-	tokens, err := e.newTokens(*fill, func(i int) string { return accountPath(i) + "/credential/token/" })
+	return e, e.addAccounts()
+}
+
+func (e *estate) addTokens(n int) error {
+	tokens, err := e.newTokens(n, func(i int) string { return accountPath(i) + "/credential/token/" })
 	for _, value := range tokens {
 		e.bearers = append(e.bearers, "Bearer "+value)
 		e.passwords = append(e.passwords, "Basic "+base64.StdEncoding.EncodeToString([]byte("git:"+value)))
 	}
-	return e, err
+	return err
 }
 
 func accountPath(i int) string { return fmt.Sprintf("/_security/service/apps/service-%d", i%accounts) }

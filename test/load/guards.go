@@ -69,6 +69,11 @@ func measureGuards(dir string) error {
 // addService stores a service and its account, and returns the file with the account's token. Each
 // rule admits some of the accounts in apps, and one more admits those in batch.
 func (s *shop) addService(name string) (tokenFile string, err error) {
+	return s.addServiceWith(name, "")
+}
+
+// addServiceWith is addService with an outage time.
+func (s *shop) addServiceWith(name, outage string) (tokenFile string, err error) {
 	rules := map[string]service.Rule{"batch": {Accounts: []string{"batch/*"}}}
 	for i := range accounts {
 		part := i % rulesPerService
@@ -80,7 +85,7 @@ func (s *shop) addService(name string) (tokenFile string, err error) {
 		}
 	}
 	body, _ := json.Marshal(service.Service{
-		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{"/healthz"}, Allow: rules,
+		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{"/healthz"}, Allow: rules, Outage: outage,
 	})
 	if _, err := s.do(http.MethodPut, s.nodes[0].url+"/_jeton/service/"+name, string(body)); err != nil {
 		return "", err

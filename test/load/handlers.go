@@ -33,6 +33,7 @@ const (
 	protectedHandler = "protect" // NODES CA-FILE
 	guardedHandler   = "guard"   // NODES CA-FILE TOKEN-FILE ADMIN-ADDRESS
 	crowdOfGuards    = "crowd"   // NODES CA-FILE TOKEN-FILE NUMBER
+	herdOfGuards     = "herd"    // NODES CA-FILE TOKEN-FILE SERVICE NUMBER
 )
 
 var sayOK = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
@@ -54,6 +55,8 @@ func newHandler(kind string, args []string) http.Handler {
 		return guard
 	case crowdOfGuards:
 		return newCrowd(args[0], args[1], args[2], args[3])
+	case herdOfGuards:
+		return newHerd(args[0], args[1], args[2], args[3], args[4])
 	}
 	return sayOK
 }

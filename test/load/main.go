@@ -19,8 +19,8 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first six and the last on one cluster.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "greedy", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, all but the first seven and the last on one cluster.
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "greedy", "outages", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -45,6 +45,9 @@ var (
 
 	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
 	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
+
+	herdSize = flag.Int("herd", 3000, "how many idle guards the part outages has")
+	release  = flag.String("release", "", "compare guards and their nodes with this `program` of the latest release")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
 )
@@ -98,7 +101,12 @@ func measure(dir string) error {
 			return fmt.Errorf("greedy: %w", err)
 		}
 	}
-	if slices.ContainsFunc(parts[6:len(parts)-1], wanted) {
+	if wanted("outages") {
+		if err := measureOutages(filepath.Join(dir, "outages")); err != nil {
+			return fmt.Errorf("outages: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[7:len(parts)-1], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}
@@ -164,7 +172,7 @@ func checkFlags() error {
 			return fmt.Errorf("-only: there is no part %q; choose from %s", part, strings.Join(parts, ","))
 		}
 	}
-	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd) < 1 || min(*idle, *lasts) <= 0 {
+	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd, *herdSize) < 1 || min(*idle, *lasts) <= 0 {
 		return errors.New("numbers and times must be positive; use -only to leave parts out")
 	}
 	return nil

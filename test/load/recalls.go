@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -80,13 +79,12 @@ func (s *shop) revokeDuring(g *guard, bare *subject) (check func() error, err er
 	}, nil
 }
 
-// newCrowd starts guards that each have their own connections, and are spread over the nodes. It responds
-// to a request when each guard has admitted it from its cache.
+// newCrowd starts guards that each have their own connections. It responds to a request
+// when each guard has admitted it from its cache.
 func newCrowd(nodes, caFile, tokenFile, number string) http.Handler {
-	urls, guards := strings.Split(nodes, ","), make([]*jeton.Guard, must(strconv.Atoi(number)))
+	guards := make([]*jeton.Guard, must(strconv.Atoi(number)))
 	for i := range guards {
-		first := i % len(urls)
-		guards[i] = newGuard(crowded, strings.Join(slices.Concat(urls[first:], urls[:first]), ","), caFile, tokenFile)
+		guards[i] = newGuard(crowded, nodes, caFile, tokenFile)
 		for guards[i].Status().Err != nil { // one at a time, or the handshakes of so many would time out
 			time.Sleep(time.Millisecond)
 		}

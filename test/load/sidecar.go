@@ -53,13 +53,20 @@ func (s *shop) measureProxies() error {
 }
 
 func (s *shop) startSidecar(limit *subject) (g *guard, pid int, err error) {
+	if g, pid, err = s.startSidecarOf("jeton guard", *program, orders, s.tokenFile); err == nil {
+		g.limit = limit
+	}
+	return g, pid, err
+}
+
+func (s *shop) startSidecarOf(name, program, service, tokenFile string) (g *guard, pid int, err error) {
 	address, admin := freeAddress(), freeAddress()
-	pid, err = s.start(address, *program, "guard", orders, "--listen", address, "--admin-listen", admin,
-		"--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile, "--token-file", s.tokenFile)
+	pid, err = s.start(address, program, "guard", service, "--listen", address, "--admin-listen", admin,
+		"--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile, "--token-file", tokenFile)
 	if err != nil {
 		return nil, 0, err
 	}
-	g = &guard{subject: s.subject("jeton guard", limit, address, s.callers, pid), url: address}
+	g = &guard{subject: s.subject(name, nil, address, s.callers, pid), url: address}
 	g.status = func() (guardStatus, error) {
 		text, err := s.do(http.MethodGet, "http://"+admin+"/metrics", "")
 		lease, err1 := metricIn(text, "jeton_guard_has_lease")

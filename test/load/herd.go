@@ -1,0 +1,210 @@
+//go:build linux
+
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	jeton "jeton/client"
+)
+
+const (
+	// herdSettles is how long guards get to even out, and nodes to collect the garbage of their arrival.
+	herdSettles = 20 * time.Second
+	// nodesApart is the time between the returns of two nodes.
+	nodesApart = 2 * time.Second
+)
+
+// herdServices are in two namespaces, because a node takes only 2,000 guards of one.
+var herdServices = [2]string{"east/depot", "west/store"}
+
+// newHerd starts idle guards that all have the same list of nodes. It responds with the node of each guard
+// that has a lease, and "" for the others.
+func newHerd(nodes, caFile, tokenFile, service, number string) http.Handler {
+	guards := make([]*jeton.Guard, must(strconv.Atoi(number)))
+	for i := range guards {
+		c := must(jeton.New(jeton.Config{URL: nodes, CAFile: caFile, Token: jeton.File(tokenFile)}))
+		guards[i] = must(c.Guard(service, sayOK, jeton.GuardOptions{Logger: slog.New(slog.DiscardHandler)}))
+		time.Sleep(5 * time.Millisecond)
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		lenders := make([]string, len(guards))
+		for i, g := range guards {
+			if status := g.Status(); status.Lease {
+				lenders[i] = status.Node
+			}
+		}
+		_ = json.NewEncoder(w).Encode(lenders)
+	})
+}
+
+// herd is a cluster with idle guards.
+type herd struct {
+	*shop
+	urls []string // of the processes with the guards
+}
+
+// idleCost is what one guard costs its node.
+type idleCost struct {
+	processor float64 // milliseconds each second
+	memory    float64 // KiB
+}
+
+// measureHerds compares what idle guards cost the nodes of this program and of the release. The guards are
+// the same.
+func measureHerds(dir string) error {
+	var now, released idleCost
+	fmt.Printf("\n%-34s %12s %8s   %s\n", fmt.Sprint("one of ", *herdSize, " idle guards"), "CPU ms/s", "KiB", "% at the busiest node")
+	if *release != "" {
+		if err := inShop(*release, filepath.Join(dir, "released"), func(s *shop) (err error) {
+			released, _, err = (&herd{shop: s}).start("nodes of the latest release", "")
+			return err
+		}); err != nil {
+			return err
+		}
+	}
+	return inShop(*program, filepath.Join(dir, "herd"), func(s *shop) (err error) {
+		h := &herd{shop: s}
+		var share float64
+		if now, share, err = h.start("these nodes", "1h"); err != nil {
+			return err
+		}
+		if *release != "" {
+			atMost(0.5, now.processor/released.processor, "an idle guard's CPU time at its node / at one of the latest release")
+			atMost(0.5, now.memory/released.memory, "  its memory")
+		}
+		atMost(40, share, "%d guards: %% at the busiest node", *herdSize)
+		return h.measureReturn()
+	})
+}
+
+// start starts the guards, half of them with the outage time, and measures them once they have settled.
+func (h *herd) start(name, outage string) (cost idleCost, share float64, err error) {
+	strictToken, err1 := h.addService(herdServices[0])
+	lastingToken, err2 := h.addServiceWith(herdServices[1], outage)
+	if err := errors.Join(err1, err2); err != nil {
+		return cost, 0, err
+	}
+	processorWithout, memoryWithout := h.idleUse(*idle / 4)
+	for i, tokenFile := range []string{strictToken, lastingToken} {
+		url, _, err := h.serve(herdOfGuards, strings.Join(h.authorizer().urls, ","), h.caFile, tokenFile, herdServices[i], strconv.Itoa((*herdSize+i)/2))
+		if err != nil {
+			return cost, 0, err
+		}
+		h.urls = append(h.urls, url)
+	}
+	if err := h.waitForLeases(); err != nil {
+		return cost, 0, err
+	}
+	time.Sleep(herdSettles)
+	processor, memory := h.idleUse(*idle / 2)
+	cost = idleCost{(processor - processorWithout) / float64(*herdSize), (memory - memoryWithout) / float64(*herdSize)}
+	share, err = h.busiestShare()
+	fmt.Printf("%-34s %12.3f %8.0f   %.0f\n", name, cost.processor, cost.memory, share)
+	return cost, share, err
+}
+
+// idleUse watches the nodes for a while. It returns their milliseconds of processor time each second, and their
+// average memory in KiB.
+func (h *herd) idleUse(lasts time.Duration) (processor, memory float64) {
+	const samples = 10
+	before, began := processorTime(h.pids()), time.Now()
+	for range samples {
+		time.Sleep(lasts / samples)
+		for _, p := range h.nodes {
+			memory += float64(p.memory()<<10) / samples
+		}
+	}
+	return 1000 * (processorTime(h.pids()) - before).Seconds() / time.Since(began).Seconds(), memory
+}
+
+// measureReturn kills all nodes, and starts them again one after another.
+func (h *herd) measureReturn() error {
+	h.stop(syscall.SIGKILL)
+	time.Sleep(5 * time.Second) // every guard has tried every node
+	for i := range h.nodes {
+		if i > 0 {
+			time.Sleep(nodesApart)
+		}
+		if err := (&cluster{program: h.program, nodes: h.nodes[i : i+1]}).launch(); err != nil {
+			return err
+		}
+	}
+	if err := h.waitReady(); err != nil {
+		return err
+	}
+	returned := time.Now()
+	if err := h.waitForLeases(); err != nil {
+		return err
+	}
+	leased := time.Since(returned)
+	fmt.Printf("\n%-34s %12s   %s\n", "after the last node is ready", "seconds", "% at the busiest node")
+	var share float64
+	for _, moment := range []struct {
+		name  string
+		after time.Duration
+	}{{"each guard has had a lease", leased}, {"later", max(leased, 10*time.Second)}, {"settled", max(leased, herdSettles)}} {
+		time.Sleep(time.Until(returned.Add(moment.after)))
+		var err error
+		if share, err = h.busiestShare(); err != nil {
+			return err
+		}
+		fmt.Printf("%-34s %12.1f   %.0f\n", moment.name, moment.after.Seconds(), share)
+	}
+	atMost(10, leased.Seconds(), "  after all nodes return: seconds until each has had a lease")
+	atMost(40, share, "  %% at the busiest node once they have settled")
+	return nil
+}
+
+// lenders returns the node of each guard, or "" if it has no lease.
+func (h *herd) lenders() (all []string, err error) {
+	for _, url := range h.urls {
+		var some []string
+		body, err := h.do(http.MethodGet, url, "")
+		if err == nil {
+			err = json.Unmarshal(body, &some)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, some...)
+	}
+	return all, nil
+}
+
+// waitForLeases returns when each guard was seen with a lease. Some may be moving to another node by then.
+func (h *herd) waitForLeases() error {
+	seen := make([]bool, *herdSize)
+	return eventually(func() error {
+		lenders, err := h.lenders()
+		for i, node := range lenders {
+			seen[i] = seen[i] || node != ""
+		}
+		if err == nil && slices.Contains(seen, false) {
+			err = errors.New("some guards get no lease")
+		}
+		return err
+	})
+}
+
+// busiestShare returns the percentage of the leases that come from the node with the most.
+func (h *herd) busiestShare() (float64, error) {
+	lenders, err := h.lenders()
+	lenders = slices.DeleteFunc(lenders, func(node string) bool { return node == "" })
+	guards, most := map[string]int{}, 0
+	for _, node := range lenders {
+		guards[node]++
+		most = max(most, guards[node])
+	}
+	return 100 * float64(most) / float64(len(lenders)), err
+}
