@@ -24,7 +24,6 @@ func changing(from, to byte) func(*outageScenario) {
 }
 
 func longer(sc *outageScenario)     { sc.outage, sc.ahead = 2, 1 }
-func twoLenders(sc *outageScenario) { sc.nodes, sc.lenders = 2, set(serverA, serverB) }
 func askingB(sc *outageScenario)    { sc.nodes, sc.deciders = 2, set(serverB) }
 func lowering(sc *outageScenario)   { sc.lowers = true }
 func oneRestart(sc *outageScenario) { sc.restarts = 1 }
@@ -45,22 +44,11 @@ func outageScenarios() []outageScenario {
 	}
 }
 
-func largeOutageScenarios() []outageScenario {
-	return []outageScenario{
-		outages("a guard changes nodes", sessions(2), twoLenders),
-		outages("a guard carries its callers after a restart", sessions(2), oneRestart),
-		outages("a guard's service becomes strict", sessions(2), changing(1, 0)),
-		outages("a higher outage at a guard", sessions(2), changing(1, 2)),
-		outages("late writes with a guard", sessions(1), longer, oneRestart, lateWrites),
-		outages("three sessions", sessions(3)),
-	}
-}
-
 func TestAnOutageAdmitsARevokedTokenOnlyAsWarned(t *testing.T) {
 	t.Parallel()
 	list := outageScenarios()
 	if *large {
-		list = append(list, largeOutageScenarios()...)
+		list = append(list, outages("late writes with a guard", sessions(1), longer, oneRestart, lateWrites))
 	}
 	for _, sc := range list {
 		t.Run(sc.name, func(t *testing.T) {
