@@ -103,7 +103,8 @@ func (a answer) outcome() (o history.Outcome, known bool) {
 	case http.StatusServiceUnavailable:
 		return history.CannotKnow, true
 	case http.StatusInternalServerError:
-		return history.Unknown, strings.Contains(string(a.body), "outcome_unknown_exception")
+		text := string(a.body) // of a node, or of a guard that has aborted the request
+		return history.Unknown, strings.Contains(text, "outcome_unknown_exception") || strings.Contains(text, "may have been carried out")
 	}
 	return history.Unknown, false
 }
