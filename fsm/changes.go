@@ -106,7 +106,8 @@ func recordKeys[T keyed](records []T) []string {
 // difference returns the records that are only in a, and those that are only in b. It does not look
 // into the nodes that both trees share, so its cost follows the size of the change.
 func difference[T comparableKeyed](a, b *tree[T]) (onlyA, onlyB []T) {
-	// descend collects the records of the leaves, and returns the children of the other nodes.
+	// descend collects the records of the leaves, and returns the children of the other nodes. All
+	// leaves of a tree have the same depth, so the records stay in order.
 	descend := func(nodes []*tree[T], records *[]T) (children []*tree[T]) {
 		for _, n := range nodes {
 			if n != nil {
@@ -119,7 +120,23 @@ func difference[T comparableKeyed](a, b *tree[T]) (onlyA, onlyB []T) {
 		as, bs = withoutShared(as, bs)
 		as, bs = descend(as, &onlyA), descend(bs, &onlyB)
 	}
-	return withoutShared(onlyA, onlyB)
+	return withoutEqual(onlyA, onlyB)
+}
+
+// withoutEqual is withoutShared for records in the order of their keys. It hashes none, because one import
+// changes hundreds of leaves, and revocations wait for the comparison.
+func withoutEqual[T comparableKeyed](a, b []T) (onlyA, onlyB []T) {
+	for len(a) > 0 && len(b) > 0 {
+		switch {
+		case a[0] == b[0]:
+			a, b = a[1:], b[1:]
+		case a[0].key() < b[0].key():
+			onlyA, a = append(onlyA, a[0]), a[1:]
+		default:
+			onlyB, b = append(onlyB, b[0]), b[1:]
+		}
+	}
+	return append(onlyA, a...), append(onlyB, b...)
 }
 
 // withoutShared removes the elements that both lists have. Neither may repeat an element.
