@@ -59,7 +59,7 @@ func Warnings(s service.Service) (warnings []string) {
 		if denial.MatchString(name) {
 			warnings = append(warnings, rule+" admits its callers, whatever its name says: "+spelling.NoNegations)
 		}
-		if i := slices.IndexFunc(parsed(r.Paths), public.cover); i >= 0 && open == "" {
+		if i := slices.IndexFunc(r.Paths, public.coverText); i >= 0 && open == "" {
 			warnings = append(warnings, rule+" does not protect "+shown(r.Paths[i])+", because that path is public")
 		}
 		warnings = slices.Concat(warnings,
@@ -109,4 +109,9 @@ func parsed(texts []string) paths {
 func (patterns paths) cover(other service.Path) bool {
 	const maxCompared = 100
 	return slices.ContainsFunc(patterns[:min(len(patterns), maxCompared)], func(pattern service.Path) bool { return pattern.Covers(other) })
+}
+
+// coverText is cover for a path that is not parsed yet. Without patterns, it need not be.
+func (patterns paths) coverText(text string) bool {
+	return len(patterns) > 0 && patterns.cover(parsed([]string{text})[0])
 }

@@ -27,6 +27,9 @@ var (
 
 // Path returns advice about a path of a rule, or a public path.
 func Path(value string) string {
+	if strings.HasPrefix(value, "/") && strings.Trim(value, literal) == "" {
+		return "" // the patterns below would take most of a second for the paths of a large service
+	}
 	path := unescape.Replace(suffix.ReplaceAllString(prefix.ReplaceAllString(value, ""), ""))
 	switch {
 	case IsNegated(value) || strings.Contains(path, "[^"):
@@ -52,3 +55,6 @@ func Path(value string) string {
 		return "Jeton's closest spelling is " + spelled + ", where " + syntax
 	}
 }
+
+// literal has the characters that mean nothing special in the paths of any product. Underscores do in __ID__.
+const literal = "/-0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"

@@ -182,6 +182,9 @@ func isPlaceholder(segment string) bool {
 }
 
 func hasQuery(segment string) bool {
+	if isWord(segment) {
+		return false
+	}
 	first, _ := url.PathUnescape(segment)
 	final, _ := fullyDecoded(first)
 	return strings.ContainsAny(final, "?#")

@@ -28,6 +28,9 @@ func ParsePath(target string) (Path, bool) {
 	path := Path(strings.Split(strings.TrimSuffix(raw, "/"), "/"))
 	certain := len(path)
 	for i, segment := range path {
+		if isWord(segment) {
+			continue
+		}
 		decoded, err := url.PathUnescape(segment)
 		final, plain := fullyDecoded(decoded)
 		if err != nil || !plain {
@@ -45,6 +48,17 @@ func ParsePath(target string) (Path, bool) {
 		}
 	}
 	return path[:certain], true
+}
+
+// isWord reports whether a segment has only letters, digits, hyphens and underscores. Most do, and no
+// decoding changes them.
+func isWord(segment string) bool {
+	for _, c := range []byte(segment) {
+		if (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') && (c < '0' || c > '9') && c != '-' && c != '_' {
+			return false
+		}
+	}
+	return segment != ""
 }
 
 // maxEncodings is how many further layers of encoding a segment may have.
