@@ -81,6 +81,10 @@ func accountPath(i int) string { return fmt.Sprintf("/_security/service/apps/ser
 // addAccounts creates the accounts, which meet the gateways' requirement.
 func (c *cluster) addAccounts() error {
 	address := c.nodes[0].url
+	// All accounts share one namespace, whose logins would reach their default limit within seconds.
+	if _, err := c.do(http.MethodPut, address+"/_cluster/settings", `{"persistent":{"namespace.budget":"16gb"}}`); err != nil {
+		return err
+	}
 	_, err := c.do(http.MethodPut, address+"/_security/role/reader", `{"cluster":["monitor"]}`)
 	for i := 0; i < accounts && err == nil; i++ {
 		_, err = c.do(http.MethodPut, address+accountPath(i), `{"roles":["reader"]}`)
