@@ -1,10 +1,20 @@
 package httpapi
 
-import "context"
+import (
+	"context"
 
+	"jeton/security/service"
+)
+
+// serviceCallers sends a service.Callers while it is written, because it may have megabytes.
 func (s *server) serviceCallers(ctx context.Context, r *request) (answer, error) {
-	callers, err := s.security.Callers(ctx, r.who, r.segment("namespace")+"/"+r.segment("name"))
-	return ok(callers), err
+	all, list, err := s.security.CallersSeq(ctx, r.who, r.segment("namespace")+"/"+r.segment("name"))
+	body := object{{"since", all.Since}, {"complete", all.Complete}}
+	if len(all.MissingNodes) > 0 {
+		body = append(body, member{"missing_nodes", all.MissingNodes})
+	}
+	callers := arrayOf(list, func(c service.Calls) service.Calls { return c })
+	return long(append(body, object{{"mode", all.Mode}, {"callers", callers}, {"unused_rules", all.UnusedRules}}...)), err
 }
 
 func (s *server) accountCalls(ctx context.Context, r *request) (answer, error) {

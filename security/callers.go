@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"strings"
 
@@ -104,19 +105,29 @@ func (s *Service) policiesIn(state *fsm.State) calls.Policies {
 
 // Callers says who has called a service, NAMESPACE/NAME. Errors include *NotFoundError.
 func (s *Service) Callers(ctx context.Context, who Identity, name string) (service.Callers, error) {
+	all, list, err := s.CallersSeq(ctx, who, name)
+	if err == nil {
+		all.Callers = slices.AppendSeq([]service.Calls{}, list)
+	}
+	return all, err
+}
+
+// CallersSeq is like Callers, but yields the list, so that its memory does not grow with the callers.
+func (s *Service) CallersSeq(ctx context.Context, who Identity, name string) (service.Callers, iter.Seq[service.Calls], error) {
 	ctx, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
 	if err != nil {
-		return service.Callers{}, err
+		return service.Callers{}, nil, err
 	}
 	report, err := s.callReport(ctx, name)
 	if err != nil {
-		return service.Callers{}, err
+		return service.Callers{}, nil, err
 	}
 	p := s.directory.policies.named(report.State, name)
 	if p == nil {
-		return service.Callers{}, &NotFoundError{resource.Services.Name, name}
+		return service.Callers{}, nil, &NotFoundError{resource.Services.Name, name}
 	}
-	return report.Callers(p.record, p.Service), nil
+	all, list := report.Callers(p.record, p.Service)
+	return all, list, nil
 }
 
 // AccountCalls says which services an account may call, and which it did call. The calls of a deleted

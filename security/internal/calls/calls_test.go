@@ -86,7 +86,8 @@ func TestNoCallIsLostWhileBatchesAreSent(t *testing.T) {
 	s.flush(c)
 
 	var total int64
-	for _, calls := range s.report().Callers(orders, service.Service{}).Callers {
+	_, list := s.report().Callers(orders, service.Service{})
+	for calls := range list {
 		total += calls.Count
 	}
 	if total != 20_000 {

@@ -37,10 +37,10 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 	if before == nil || !exists {
 		return impact
 	}
-	callers := r.Callers(record, before.Service)
+	callers, list := r.Callers(record, before.Service)
 	if next.Mode != service.Observe {
 		lost, m := cutOffs{}, new(comparison)
-		for _, c := range callers.Callers {
+		for c := range list {
 			who := accounts(c.Account)
 			if c.Account != service.OtherCallers && (!who.Gone || before.Mode == service.Observe) {
 				lost.judge(m, c, m.boundsOf(c, before.Service, who), next, who)

@@ -1,6 +1,7 @@
 package calls
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -64,23 +65,28 @@ func (r Report) calls(row *fsm.CallRow) (service.Calls, bool) {
 	return c, c.Count > 0
 }
 
-// Callers says who has called the service with this record and these settings.
-func (r Report) Callers(record *fsm.Record, settings service.Service) service.Callers {
-	all := service.Callers{Coverage: r.coverage(r.State.CountedSince(record)), Mode: settings.Mode, Callers: []service.Calls{}}
-	unused := maps.Clone(settings.Allow)
-	for row := range r.State.Callers(record.Name) {
-		if c, recent := r.calls(row); recent {
-			all.Callers = append(all.Callers, c)
-			delete(unused, c.Rule)
-			all.Complete = all.Complete && c.Account != service.OtherCallers
-			if c.Rule == service.OtherCallers {
-				clear(unused) // any rule may have admitted these calls
+// Callers says who has called the service with this record and these settings. It yields the list instead
+// of returning it in the field Callers, because it takes several times the memory of its rows.
+func (r Report) Callers(record *fsm.Record, settings service.Service) (service.Callers, iter.Seq[service.Calls]) {
+	list := func(yield func(service.Calls) bool) {
+		for row := range r.State.Callers(record.Name) {
+			if c, recent := r.calls(row); recent && !yield(c) {
+				return
 			}
+		}
+	}
+	all := service.Callers{Coverage: r.coverage(r.State.CountedSince(record)), Mode: settings.Mode}
+	unused := maps.Clone(settings.Allow)
+	for c := range list {
+		delete(unused, c.Rule)
+		all.Complete = all.Complete && c.Account != service.OtherCallers
+		if c.Rule == service.OtherCallers {
+			clear(unused) // any rule may have admitted these calls
 		}
 	}
 	all.UnusedRules = slices.AppendSeq([]string{}, maps.Keys(unused))
 	slices.Sort(all.UnusedRules)
-	return all
+	return all, list
 }
 
 // HasOtherCallers reports whether a service has counted calls without their callers.

@@ -3,6 +3,7 @@ package calls
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -41,6 +42,11 @@ func TestPendingCallsAreBoundedForEachBudget(t *testing.T) {
 	}
 }
 
+func collected(all service.Callers, list iter.Seq[service.Calls]) service.Callers {
+	all.Callers = slices.Collect(list)
+	return all
+}
+
 func TestRowsTakeAnEighthOfABudgetAndKeepCounting(t *testing.T) {
 	const budget = 800_000
 	s, c := withBudget(t, budget)
@@ -54,10 +60,10 @@ func TestRowsTakeAnEighthOfABudgetAndKeepCounting(t *testing.T) {
 		t.Errorf("the rows take %d bytes", used)
 	}
 	settings := service.Service{Allow: map[string]service.Rule{"rule": {}, "perhaps": {}}}
-	if all := s.report().Callers(first, settings); !all.Complete || all.Callers[0].Count != 2 || len(all.UnusedRules) != 1 {
+	if all := collected(s.report().Callers(first, settings)); !all.Complete || all.Callers[0].Count != 2 || len(all.UnusedRules) != 1 {
 		t.Errorf("the first service has %+v, %+v and the unused rules %v", all.Coverage, all.Callers[0], all.UnusedRules)
 	}
-	all := s.report().Callers(second, settings)
+	all := collected(s.report().Callers(second, settings))
 	if others := all.Callers[0]; all.Complete || others.Account != "*" || others.Count != int64(2*(301-len(all.Callers))) || len(all.UnusedRules) != 0 {
 		t.Errorf("the second service has %+v, %+v and the unused rules %v", all.Coverage, others, all.UnusedRules)
 	}
