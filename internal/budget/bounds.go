@@ -81,7 +81,7 @@ func (t *Table) Check(before, after *fsm.State, c Change) error {
 
 // LoginLimit returns how many bytes the OAuth tokens and used JWTs of one budget may take. They are
 // bounded separately, so that stored data never makes a login fail.
-func LoginLimit(budget int64) int64 { return max(budget/2, 1<<20) }
+func LoginLimit(budget int64) int64 { return max(budget/4, 1<<20) }
 
 // CheckLogin returns an error, in words for the team, if the account's budget has no room for another OAuth token.
 func (t *Table) CheckLogin(state *fsm.State, principal string) error {

@@ -23,7 +23,7 @@ const (
 	// A change that takes access away may pass the budget by an eighth.
 	mostStored = budget + budget/8
 	// The login that reaches the limit may pass it.
-	mostLogins = budget/2 + 64<<10
+	mostLogins = budget/4 + 64<<10
 	// A node keeps 16 MiB of the latest log entries, whoever wrote them.
 	mostRetained = 4*budget + 16<<20
 	// Guards have a bound of their own, which does not follow the budget.
