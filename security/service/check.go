@@ -162,7 +162,7 @@ func checkMethod(method string) string {
 func checkPath(pattern string) string {
 	path, plain := ParsePath(pattern)
 	switch {
-	case !plain || slices.ContainsFunc(strings.Split(pattern, "/"), hasQuery):
+	case !plain || hasQuery(pattern):
 		return `begin with /, and have no space, dot segment, //, ?, #, ; or \`
 	case strings.Contains(strings.ToUpper(pattern), "%2A"):
 		return "have no encoded *"
@@ -181,13 +181,17 @@ func isPlaceholder(segment string) bool {
 	return strings.HasPrefix(segment, ":") || strings.HasPrefix(segment, "{") && strings.HasSuffix(segment, "}")
 }
 
-func hasQuery(segment string) bool {
-	if isWord(segment) {
-		return false
+func hasQuery(pattern string) bool {
+	for segment := range strings.SplitSeq(pattern, "/") {
+		if isWord(segment) {
+			continue
+		}
+		first, _ := url.PathUnescape(segment)
+		if final, _ := fullyDecoded(first); strings.ContainsAny(final, "?#") {
+			return true
+		}
 	}
-	first, _ := url.PathUnescape(segment)
-	final, _ := fullyDecoded(first)
-	return strings.ContainsAny(final, "?#")
+	return false
 }
 
 // addressPattern allows only characters that mean nothing in any gateway's configuration.
