@@ -111,6 +111,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"CallersSeq", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.CallersSeq(ctx, who, "_bad name")
+			return err
+		},
+	},
+	{
 		"ExplainService", resource.Services.Actions().Get,
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
