@@ -165,15 +165,20 @@ func (s *Service) CallSummary(ctx context.Context, who Identity) (service.Summar
 		if err != nil {
 			return service.Summary{}, err
 		}
-		for record := range state.Records(fsm.ServiceKind) {
-			if visible.has(record.Name) {
-				services = append(services, record.Name)
-			}
-		}
+		services = visible.services(state)
 	}
 	report, err := s.callReport(ctx, s.callScope(services...))
 	if err != nil {
 		return service.Summary{}, err
 	}
 	return report.Summary(visible.has, s.policiesIn(report.State)), nil
+}
+
+func (v visible) services(state *fsm.State) (names []string) {
+	for record := range state.Records(fsm.ServiceKind) {
+		if v.has(record.Name) {
+			names = append(names, record.Name)
+		}
+	}
+	return names
 }

@@ -22,7 +22,11 @@ func (s *Service) ListGuards(ctx context.Context, who Identity) (service.Guards,
 	if !s.state.Current().HasRecords(resource.Services.Name) {
 		return list, nil // without waiting for nodes that are down
 	}
-	nodes := ask(ctx, s.peers, topicGuards, nil, func(node peer.Member, body []byte) error {
+	var scope string // a team does not wait while the nodes list the guards of others
+	if !visible.all {
+		scope = s.callScope(visible.services(s.state.Current())...)
+	}
+	nodes := ask(ctx, s.peers, topicGuards, []byte(scope), func(node peer.Member, body []byte) error {
 		var guards []service.Guard
 		if err := json.Unmarshal(body, &guards); err != nil {
 			return err
@@ -47,10 +51,17 @@ func (s *Service) ListGuards(ctx context.Context, who Identity) (service.Guards,
 	return list, nil
 }
 
-// localGuards answers topicGuards.
-func (s *Service) localGuards(context.Context, []byte) ([]byte, error) {
+// localGuards answers topicGuards. The scope has namespaces such as "shop/ bank/", or is empty for all.
+func (s *Service) localGuards(_ context.Context, scope []byte) ([]byte, error) {
+	namespaces := map[string]bool{}
+	for namespace := range strings.FieldsSeq(string(scope)) {
+		namespaces[namespace] = true
+	}
 	var guards []service.Guard
 	for _, session := range s.lender.Status().Sessions {
+		if len(scope) > 0 && !namespaces[session.Service[:strings.IndexByte(session.Service, '/')+1]] {
+			continue
+		}
 		g := service.Guard{
 			Service: session.Service, Name: session.Name, Address: session.Address,
 			Since: session.Since.UnixMilli(), HasLease: session.HasLease, CachedCredentials: session.Loans,
