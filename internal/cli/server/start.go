@@ -75,15 +75,15 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 	return cmd
 }
 
-// tuneGC lets the heap grow by 50 % of its size and of untouched before it is collected. By
+// tuneGC lets the heap grow by a third of its size and of untouched before it is collected. By
 // default it may double. Then a node with a million tokens needs far more memory, and one with
 // few tokens collects its heap after every few hundred requests.
 //
 // The caller must keep untouched. It counts as heap, but nobody writes to it, so the system
 // never provides it.
 func tuneGC() (untouched []byte) {
-	debug.SetGCPercent(50)
-	untouched = make([]byte, 32<<20)
+	debug.SetGCPercent(33)
+	untouched = make([]byte, 48<<20)
 	release(untouched)
 	return untouched
 }
