@@ -152,11 +152,11 @@ func (g *Guard) useSession(ctx context.Context, s *session, compass *compass) er
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
-		move.Store(compass.awaitBetter(lasting, s.node))
+		// Between two sessions, a guard must either give up its outage time or make revocations warn.
+		move.Store(s.terms.Outage == 0 && compass.awaitBetter(lasting, s.node))
 	}()
 	withdrawn, err := g.keepLease(lasting, s, &move)
 	cancel()
-	// A fallback without a session would make revocations warn. Its callers are still carried to the next node.
 	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
 	g.endSession(s, withdrawn || leaving || refusesGuard(err), err == nil || leaving)
 	<-looked

@@ -104,7 +104,8 @@ func TestAGuardAsksANodeThatHangsForNoSession(t *testing.T) {
 	}
 }
 
-func TestAMoveToABetterNodeKeepsCallersAndStreamsAndCausesNoWarning(t *testing.T) {
+// The outage begins at the worst moment: when the guard asks the better node for a session, if it ever does.
+func TestABetterNodeCostsNoGuardItsOutageTime(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	c, web := withService(t, 2, outlastsAnHour)
@@ -112,6 +113,9 @@ func TestAMoveToABetterNodeKeepsCallersAndStreamsAndCausesNoWarning(t *testing.T
 	var hidden, cut atomic.Bool
 	hidden.Store(true)
 	g := startGuardWith(t, c, guardedName, client.Config{URL: near + "," + far, Transport: network(func(node string, r *http.Request) {
+		if node == near && !hidden.Load() && r.Method == http.MethodPost {
+			cut.Store(true)
+		}
 		switch {
 		case cut.Load() || node == near && hidden.Load():
 			<-r.Context().Done()
@@ -124,10 +128,7 @@ func TestAMoveToABetterNodeKeepsCallersAndStreamsAndCausesNoWarning(t *testing.T
 	open := g.Stream(http.MethodGet, "", web)
 
 	hidden.Store(false)
-	g.await("a lease from the near node", func(s client.GuardStatus) bool {
-		wantPending(t, c.Leader(), http.MethodDelete, tokenPathOf("shop/web", "never-created"), "")
-		return s.Lease && s.Node == near
-	})
+	open.StaysOpen(t, 10*time.Second) // long enough for two surveys
 	cut.Store(true)
 	g.awaitOutage()
 	g.wantStatus(http.StatusOK, "/", hourly)

@@ -97,6 +97,7 @@ type outageStory struct {
 	known         credential   // is never revoked
 	doomed        []credential // are known too, and will be revoked
 	streams       map[*service]<-chan struct{}
+	failures      atomic.Int64
 	noNodeAnswers atomic.Bool // set before the last node is lost, and never cleared
 }
 
@@ -151,12 +152,19 @@ func (o *outageStory) callAsKnown(s *service) {
 		return
 	}
 	if a.status != http.StatusOK && (s.guarded || !o.noNodeAnswers.Load()) {
-		o.c.t.Errorf("[%v .. %v] %s has lost a request: %d %.100q %v", began, o.now(), s.name, a.status, a.body, a.err)
+		o.fail("[%v .. %v] %s has lost a request: %d %.100q %v", began, o.now(), s.name, a.status, a.body, a.err)
 	}
 	if s.guarded {
 		if _, err := s.admin(o.ctx, "/readyz"); err != nil && o.ctx.Err() == nil {
-			o.c.t.Errorf("%v: %v", o.now(), err)
+			o.fail("%v: %v", o.now(), err)
 		}
+	}
+}
+
+// fail reports only the first failures of the traffic, because they repeat.
+func (o *outageStory) fail(format string, args ...any) {
+	if o.failures.Add(1) <= 20 {
+		o.c.t.Errorf(format, args...)
 	}
 }
 
