@@ -84,6 +84,25 @@ func TestAFullNamespaceRefusesOnlyItsTeamsAdditions(t *testing.T) {
 		second(n.DeleteServiceAccount(ctx, ann, "shop", "api", true)))
 }
 
+func TestAFullNamespaceCanNarrowARuleButNotWidenIt(t *testing.T) {
+	n, ann := shop(t)
+	expectPermitted(t, n.putAs(ann, "shop/api"), n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"]}}}`))
+	n.setBudget(32 << 10)
+	n.fillWithTokens(t, ann, "shop/api")
+
+	paths := `"paths": ["/` + strings.Repeat("p", 400) + `"]` // needs more room than a token
+	for _, wider := range []string{
+		`{"allow": {"a": {"accounts": ["shop/api", "shop/web"], ` + paths + `}}}`,
+		`{"allow": {"b": {"accounts": ["shop/api"], ` + paths + `}}}`,
+		`{"allow": {"a": {"accounts": ["shop/api"], ` + paths + `}}, "public": ["/healthz"]}`,
+		`{"allow": {"a": {"accounts": ["shop/api"], ` + paths + `}}, "mode": "observe"}`,
+		`{"allow": {"a": {"accounts": ["shop/api"], ` + paths + `}}, "cors_preflight": true}`,
+	} {
+		expectErrorWith(t, n.serviceAs(ann, ordersName, wider), "[namespace.budget]")
+	}
+	expectPermitted(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"], `+paths+`}}}`))
+}
+
 func TestNarrowingTrustsCannotMultiplyTheBudget(t *testing.T) {
 	n, ann := shop(t)
 	n.withIssuer()

@@ -10,7 +10,9 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
+	"jeton/security/service"
 )
 
 // Put creates or replaces a record. Once it returns, no node decides by the previous one. IfMatch
@@ -127,6 +129,9 @@ func (c *change) put(ctx context.Context) (created bool, err error) {
 // reduces reports whether the change is a reduction of the previous settings. A store judges only
 // the fields that it knows, so the others must stay as they are.
 func (c *change) reduces(previous resource.Settings) bool {
+	if settings, isService := c.settings.(*service.Service); isService { // its store knows no field
+		return reduction.NarrowsService(*previous.(*service.Service), *settings)
+	}
 	return storeOf(c.kind).reduces(c.settings, previous) && bytes.Equal(stored.Added(c.kind, c.settings).JSON, stored.Added(c.kind, previous).JSON)
 }
 

@@ -166,7 +166,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/reduction",
-		ours: []string{"security/trust", "internal/wildcard", "security/workload"},
+		ours: []string{"security/service", "security/trust", "internal/wildcard", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/keyimport",
