@@ -24,8 +24,8 @@ type serviceRow struct {
 
 // serviceRows returns the services that the caller may see, in the order of their names.
 func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage, _ error) {
-	records, err := c.Security.Records(r.Context(), r.who, resource.Services, nil)
-	if err != nil || len(records) == 0 {
+	count, records, err := c.Security.RecordsSeq(r.Context(), r.who, resource.Services, nil)
+	if err != nil || count == 0 {
 		return nil, service.Coverage{}, err
 	}
 	summary, err := c.Security.CallSummary(r.Context(), r.who)
@@ -33,7 +33,7 @@ func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage
 	for _, t := range summary.Services {
 		traffic[t.Service] = t
 	}
-	for _, rec := range records {
+	for rec := range records {
 		if t, exists := traffic[rec.Name]; exists {
 			settings := rec.Settings.(*service.Service)
 			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow), servicelint.OpenPath(*settings) != "", settings.Outage})
