@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -31,12 +32,13 @@ func (c credentials) Credentials() (names []string) {
 }
 
 // AtNode is the name under which a service's TokenHeader travels to a node and back. Only the
-// token_header of a record keeps its own name.
+// token_header of a record keeps its own name. It is in canonical case, because Caddy finds a header of
+// the response under no other.
 func (c credentials) AtNode() string {
 	if c.Bearer {
 		return keyHeader
 	}
-	return c.TokenHeader
+	return http.CanonicalHeaderKey(c.TokenHeader)
 }
 
 // CredentialsID is the same for all sites that take tokens in the same headers.

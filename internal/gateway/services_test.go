@@ -65,6 +65,15 @@ func TestNoServiceCanChangeTheSyntaxOfAConfiguration(t *testing.T) {
 	}
 }
 
+// Caddy would send the service the text of a placeholder that it does not know.
+func TestCaddyFindsATokenHeaderInAnyCase(t *testing.T) {
+	keyed := orders
+	keyed.TokenHeader = "X-API-Key"
+	if text := generate(t, "caddy", withServices(keyed)); !strings.Contains(text, " X-API-Key {rp.header.X-Api-Key}\n") {
+		t.Errorf("the header is not taken from the node's response:\n%s", text)
+	}
+}
+
 func TestTheStepsSayWhatAConfigurationNeeds(t *testing.T) {
 	named, behindBalancer := withServices(service("shop/stock", "http://stock.example", "http://stock.internal")), withServices(orders)
 	withResolver := named

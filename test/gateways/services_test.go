@@ -106,10 +106,10 @@ func TestServicesOfOneHostHaveTheirOwnTokenHeadersAndSchemes(t *testing.T) {
 	const old = "a-key-that-only-the-service-knows"
 	o := services(
 		s.putService(t, "shop/web", "http://api.example", upstream, allowCI),
-		s.putService(t, "shop/git", "https://api.example/git", upstream, `"token_header":"Private-Token","mode":"observe","forward_keys":true,`+allowCI),
+		s.putService(t, "shop/git", "https://api.example/git", upstream, `"token_header":"PRIVATE-TOKEN","mode":"observe","forward_keys":true,`+allowCI),
 		s.putService(t, "shop/wiki", "http://api.example/git/wiki", upstream, allowCI),
 	)
-	o.Services[1].TokenHeader = "Private-Token"
+	o.Services[1].TokenHeader = "PRIVATE-TOKEN" // not the case in which a node responds
 	eachProgram(t, func(t *testing.T, p program) {
 		g := s.start(t, p, o).at("api.example")
 		for _, c := range []struct {
