@@ -44,8 +44,9 @@ func hyphenate(r rune) rune {
 }
 
 var (
-	// portable excludes underscores and dots, because some gateways drop such headers.
-	portable = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,63}$`)
+	// portable excludes underscores and dots, because some gateways drop such headers. With its default
+	// settings, nginx refuses a whole configuration that sets a header with more than 46 characters.
+	portable = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,45}$`)
 	// reserved matches the headers that HTTP, browsers, proxies or Jeton set, act on or log.
 	reserved = regexp.MustCompile(`(?i)^(` +
 		`authorization|www-authenticate|(set-)?cookie|host|connection|upgrade|te|trailer|expect|keep-alive|transfer-encoding|http2-settings|` +

@@ -6,6 +6,7 @@ import (
 	"go/token"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 )
 
@@ -29,6 +30,12 @@ func TestTheClientHasTheSameLists(t *testing.T) {
 		if !slices.Equal(copies[name], want) {
 			t.Errorf("client.%s is %q, want %q", name, copies[name], want)
 		}
+	}
+}
+
+func TestATokenHeaderMustFitIntoNginx(t *testing.T) {
+	if longest := strings.Repeat("k", 46); !CanHoldToken(longest) || CanHoldToken(longest+"k") {
+		t.Error("the limit is not 46 characters")
 	}
 }
 
