@@ -53,23 +53,30 @@ func (s *server) config(ctx context.Context, r *request) (answer, error) {
 			return answer{}, err
 		}
 	}
-	roles, records, err := s.security.Configured(ctx, r.who, name)
-	body := response.Config{Records: []response.Record{}}
-	if r.who.ServiceAccount {
-		body.Account = r.who.Username
-	}
-	add := func(kind response.RecordKind, name, etag string, value any) {
-		body.Records = append(body.Records, response.Record{Kind: kind, Name: name, ETag: etag, Body: rawJSON(value)})
-	}
-	for _, role := range roles {
-		add(response.RoleRecord, role.Name, role.ETag, role.Value)
-	}
-	for _, kind := range resource.Kinds {
-		for _, record := range records[kind] {
-			add(response.RecordKind(kind.Name), record.Name, record.ETag, record.Settings)
+	roles, records, err := s.security.ConfiguredSeq(ctx, r.who, name)
+	all := func(yield func(response.Record) bool) {
+		for _, role := range roles {
+			if !yield(response.Record{Kind: response.RoleRecord, Name: role.Name, ETag: role.ETag, Body: rawJSON(role.Value)}) {
+				return
+			}
+		}
+		for _, kind := range resource.Kinds {
+			if records[kind] == nil {
+				continue
+			}
+			for record := range records[kind] {
+				if !yield(response.Record{Kind: response.RecordKind(kind.Name), Name: record.Name, ETag: record.ETag, Body: rawJSON(record.Settings)}) {
+					return
+				}
+			}
 		}
 	}
-	return ok(body), err
+	// This is a response.Config, which may be too large for the memory.
+	var body object
+	if r.who.ServiceAccount {
+		body = object{{"account", r.who.Username}}
+	}
+	return long(append(body, member{"records", arrayOf(all, func(r response.Record) response.Record { return r })})), err
 }
 
 func rawJSON(record any) json.RawMessage {

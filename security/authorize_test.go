@@ -72,6 +72,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"ConfiguredSeq", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, _, err := s.ConfiguredSeq(ctx, who, "")
+			return err
+		},
+	},
+	{
 		"Configured", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

@@ -2,6 +2,7 @@ package security
 
 import (
 	"context"
+	"iter"
 	"slices"
 
 	"jeton/fsm"
@@ -51,6 +52,19 @@ func tagged[T any, S interface {
 // is built in, and what is in a node's files. Unless only is empty, it returns just those with that
 // name.
 func (s *Service) Configured(ctx context.Context, who Identity, only string) (roles []Tagged[account.Descriptor], records map[*resource.Kind][]Record, err error) {
+	roles, kinds, err := s.ConfiguredSeq(ctx, who, only)
+	if err != nil {
+		return nil, nil, err
+	}
+	records = map[*resource.Kind][]Record{}
+	for kind, some := range kinds {
+		records[kind] = slices.Collect(some)
+	}
+	return roles, records, nil
+}
+
+// ConfiguredSeq is like Configured, but decodes each record when it is yielded.
+func (s *Service) ConfiguredSeq(ctx context.Context, who Identity, only string) (roles []Tagged[account.Descriptor], records map[*resource.Kind]iter.Seq[Record], err error) {
 	if _, err := s.authorizeList(ctx, who, account.ActionGetServiceAccounts); err != nil {
 		return nil, nil, err
 	}
@@ -61,7 +75,7 @@ func (s *Service) Configured(ctx context.Context, who Identity, only string) (ro
 	if err != nil {
 		return nil, nil, err
 	}
-	who, records = who.reloadedIn(state), map[*resource.Kind][]Record{}
+	who, records = who.reloadedIn(state), map[*resource.Kind]iter.Seq[Record]{}
 	if who.May(account.ActionGetRole) {
 		roles = s.configuredRoles(state, only)
 	}
@@ -75,8 +89,7 @@ func (s *Service) Configured(ctx context.Context, who Identity, only string) (ro
 		case !v.all && (v.delegate == nil || !kind.Owned()): // a delegate can list issuers, but they are not its configuration
 		case name != nil && kind.Parent != nil && builtInAccount(kind.Owner(name)) != nil:
 		default:
-			_, some := v.records(state, kind, name)
-			records[kind] = slices.Collect(some)
+			_, records[kind] = v.records(state, kind, name)
 		}
 	}
 	return roles, records, nil

@@ -26,6 +26,12 @@ func (r *Rehearsal) verdictOn(ctx context.Context, c *change, before *fsm.State)
 
 func (r *Rehearsal) impactOf(ctx context.Context, c *change, before *fsm.State) (calls.Impact, error) {
 	name := c.name.String()
+	// A service can have tens of thousands of callers, so a request must not have them read again for each of its changes.
+	ref := resource.Ref{Kind: c.kind, Name: name}
+	if r.examined[ref] {
+		return calls.Impact{Warnings: []string{"an earlier change in this plan concerns the same record, so its callers were not examined again"}}, nil
+	}
+	r.examined[ref] = c.kind == resource.Services
 	switch c.kind {
 	case resource.Services:
 		if err := r.gatherCalls(ctx, name); err != nil {
@@ -69,8 +75,11 @@ func (r *Rehearsal) gatherCalls(ctx context.Context, name string) (err error) {
 	if !r.who.May(resource.Services.Actions().Get) {
 		scope = r.s.callScope(name)
 	}
-	if r.calls.State == nil || r.calls.Scope != scope {
-		r.calls, err = r.s.callReport(ctx, scope)
+	if r.calls = r.gathered[scope]; r.calls.State != nil {
+		return nil
+	}
+	if r.calls, err = r.s.callReport(ctx, scope); err == nil {
+		r.gathered[scope] = r.calls
 	}
 	return err
 }

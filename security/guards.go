@@ -145,6 +145,7 @@ func (s *Service) yesFor(session string, v *serviceVerdict, caller Identity) *le
 // The limits of a Recheck. No guard sends that many requests in one message, or waits that long.
 const (
 	maxRechecked   = 3000
+	maxPositions   = 100_000 // of rules, in the response
 	recheckTimeout = 3 * time.Second
 )
 
@@ -189,6 +190,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		return lending.Rechecked{}, err
 	}
 	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
+	positions := 0
 	for i, caller := range callers {
 		switch {
 		case !passes[i] && undecided:
@@ -197,7 +199,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			result.Requests[i] = new(lending.Yes)
 		case passes[i]:
 			s.openTokens.noteRecheck(judgedIn, caller.Access, s.now())
-			if working.Err() != nil {
+			if working.Err() != nil || positions > maxPositions {
 				r.Session = "" // the remaining requests continue without a loan
 			}
 			p := s.directory.policies.named(judgedIn, name)
@@ -205,6 +207,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 			if r.Requests[i].Carry && yes.ID != 0 {
 				who, _ := caller.identify(s.directory, judgedIn)
 				yes.Rules = p.Positions(service.Caller{Account: who.Username, Roles: who.existingRoles()})
+				positions += len(yes.Rules)
 			}
 			result.Requests[i] = &yes
 		}

@@ -58,7 +58,7 @@ func refusalInOutage(err error, observed bool) error {
 // the roles that it has learned, so they must be the same.
 func (s *Service) mayCarry(state *fsm.State, name string, admitted *admission) bool {
 	p := s.directory.policies.named(state, name)
-	if admitted == nil || p == nil {
+	if admitted == nil || p == nil || p.record.Outage == 0 {
 		return false
 	}
 	who, err := s.directory.identify(&admitted.basis, state)

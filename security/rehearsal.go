@@ -25,7 +25,9 @@ type Rehearsal struct {
 	verdicts map[resource.Ref]Verdict // of the puts so far
 	denied   error                    // of the change in progress
 	bounded  budget.Change            // of the change in progress
-	calls    calls.Report             // see gatherCalls
+	calls    calls.Report             // for the change in progress
+	gathered map[string]calls.Report  // by their scopes; see gatherCalls
+	examined map[resource.Ref]bool    // records whose callers a change has been compared with
 }
 
 // Verdict is what would happen to a change.
@@ -62,7 +64,10 @@ func (s *Service) Rehearse(ctx context.Context, who Identity) (*Rehearsal, error
 	if err != nil {
 		return nil, err
 	}
-	return &Rehearsal{s: s, who: who.reloadedIn(state), state: state, verdicts: map[resource.Ref]Verdict{}}, nil
+	return &Rehearsal{
+		s: s, who: who.reloadedIn(state), state: state,
+		verdicts: map[resource.Ref]Verdict{}, gathered: map[string]calls.Report{}, examined: map[resource.Ref]bool{},
+	}, nil
 }
 
 // judge begins a verdict. read is the action that shows the record.
