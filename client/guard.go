@@ -78,7 +78,7 @@ type Guard struct {
 	renounced []string // sessions that the cluster may still take for fallbacks
 	served    bool     // when the Guard last tried all nodes, one answered without opening a session
 	failure   string   // as last logged
-	inOutage  bool     // when that was logged
+	inOutage  bool     // when that was logged; only borrow uses it
 }
 
 // GuardStatus is the condition of a [Guard].

@@ -109,7 +109,7 @@ func (g *Guard) noteNoSession(err error) {
 	switch {
 	case repeated && !outageEnded:
 	case left > 0:
-		g.options.Logger.Error("this guard has no session at any node, so it admits the callers that it knows until the service's outage time ends", "left", left.Round(time.Second), "error", err)
+		g.options.Logger.Error("this guard has no session at any node, so it admits the callers that it knows until the service's outage time ends", "left", left.Round(time.Second).String(), "error", err)
 	default:
 		g.options.Logger.Error("this guard has no session at any node, so it needs a node for every request, and closes those that stay open", "error", err)
 	}
@@ -207,6 +207,10 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool) (w
 					g.carry(ctx, s)
 				}()
 			}
+		}
+		if r.Lease > 0 && g.inOutage {
+			g.inOutage = false
+			g.options.Logger.Info("this guard has a lease again, so it no longer runs on the service's outage time")
 		}
 		if r.Refusal != refusal && r.Refusal != "" {
 			g.options.Logger.Warn("this guard has no lease, so it asks a node about every request", "reason", r.Refusal)

@@ -81,11 +81,11 @@ func (r Report) warnings(b Budget, u *Usage) (warnings []string) {
 	}
 	if percent := 100 * u.Bytes / r.Budget; percent >= warnAt {
 		warnings = append(warnings, fmt.Sprintf("%s uses %d%% of its budget of %s, most of it for %s; beyond it, the team's additions %s: "+
-			"delete what is no longer needed, or raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest, refused))
+			"delete what is no longer needed, or ask an administrator to raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest, refused))
 	}
 	if percent := 100 * u.Logins / r.LoginLimit; percent >= warnAt {
 		warnings = append(warnings, fmt.Sprintf("the access tokens of %s take %d%% of their limit of %s; beyond it, logins %s: "+
-			"let clients reuse their access tokens, or raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Rounded(r.LoginLimit), refused))
+			"let clients reuse their access tokens, or ask an administrator to raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Rounded(r.LoginLimit), refused))
 	}
 	return warnings
 }

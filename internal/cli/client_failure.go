@@ -60,6 +60,11 @@ func (c *Client) Explained(err error) error {
 	if errors.Is(err, jetonclient.ErrUnavailable) && errors.As(err, &each) {
 		failures = each.Unwrap()
 		err = failures[len(failures)-1]
+		for _, failure := range failures { // a node that runs says more than one that is down
+			if _, responded := errors.AsType[*jetonclient.Error](failure); responded {
+				err = failure
+			}
+		}
 	}
 	refused, responded := errors.AsType[*jetonclient.Error](err)
 	failed, unreachable := errors.AsType[*url.Error](err)

@@ -85,12 +85,14 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	if h.Jeton.Reason != "" {
 		s.Attention = append(s.Attention, h.Jeton.Reason)
 	}
-	if err := tokenStatus(ctx, c, &s, limit); err != nil {
-		s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
+	if h.Status == "red" { // each list would wait for a leader until its request times out
+		s.Attention = append(s.Attention, "the tokens are not shown, nor trusts, services and budgets, because the cluster has no leader")
+	} else {
+		if err := tokenStatus(ctx, c, &s, limit); err != nil {
+			s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
+		}
+		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.BudgetStatus(ctx, c))...)
 	}
-	s.Attention = append(s.Attention, record.TrustStatus(ctx, c)...)
-	s.Attention = append(s.Attention, record.ServiceStatus(ctx, c)...)
-	s.Attention = append(s.Attention, record.BudgetStatus(ctx, c)...)
 	guards, aboutGuards := record.GuardStatus(ctx, c)
 	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)
 	return s, nil
