@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -19,9 +20,11 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 
 	// This guard takes a lease, and leaves without giving up its callers.
 	session := s.Do("POST", orders+"/_lease", `{"level":5,"floor":0}`, own).JSON(t)["session"]
-	for _, end := range []bool{false, true} {
-		s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"end":%t}`, session, end), own)
+	renew := func(end bool) nodetest.Answer {
+		return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t}`, session, end), own)
 	}
+	testkit.Eventually(t, nodetest.Patience, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
+	renew(true)
 
 	s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))
 	for _, page := range []string{"", ordersPage} {

@@ -133,6 +133,19 @@ groups:
             shows it: start it, fix its network, or remove it with "jeton node
             remove". If all members are well, see JetonGuardDelaysRevocations.
 
+      - alert: JetonServiceOnOutageTime
+        expr: min by (job, service) (jeton_outage_remaining_seconds)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.service }} may run on its outage time, which ends in {{ $value | humanizeDuration }}"
+          description: >-
+            A node or a guard reaches no majority, or a guard has crashed. Until
+            that time ends, known callers pass there, even if they are revoked
+            meanwhile. Afterwards they get a 503. "jeton status" names the nodes
+            that are missing: start them, or repair the network.
+
       - alert: JetonGuardDelaysRevocations
         expr: increase(jeton_guard_delays_total[15m]) > 0
         for: 1m
