@@ -266,7 +266,11 @@ func (g *Guard) carryRequests(ctx context.Context, s *session) bool {
 func (g *Guard) promote(s *session) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.session != s || g.now() >= s.until {
+	now := g.now()
+	if g.session != s || now >= s.until {
+		return false
+	}
+	if s.outageLeft(now) == 0 && g.fallback.outageLeft(now) > 0 { // a first lease may come without outage time
 		return false
 	}
 	s.carrying = false
