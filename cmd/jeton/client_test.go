@@ -228,7 +228,8 @@ func TestTheNextNodeIsAskedIfOneDoesNotAnswer(t *testing.T) {
 	}
 	run(down, busy.URL, good.URL).expect(t, exitOK, "leadership was transferred\n", "")
 	run(down, busy.URL).expect(t, exitFailed, "", "no leader (HTTP 503)")
-	run(busy.URL, down).expect(t, exitFailed, "", "none of the 2 nodes can answer; the last one: cannot reach "+down)
+	run(busy.URL, down).expect(t, exitFailed, "", "no leader (HTTP 503)")
+	run(down, down).expect(t, exitFailed, "", "none of the 2 nodes can answer; the last one: cannot reach "+down)
 	run(good.URL, "x").expect(t, exitUsage, "", "http://host:port")
 
 	before := len(good.requests)

@@ -16,7 +16,7 @@ type TrustedProxies []netip.Prefix
 
 // Register adds the flag --trusted-proxies.
 func (t *TrustedProxies) Register(flags *pflag.FlagSet) {
-	flags.Var(t, "trusted-proxies", "`CIDR,…` of the load balancers whose X-Forwarded-For, -Proto and -Host are believed, such as 10.0.0.0/8; can be repeated")
+	flags.Var(t, "trusted-proxies", "`CIDR,...` of the load balancers whose X-Forwarded-For, -Proto and -Host are believed, such as 10.0.0.0/8; can be repeated")
 }
 
 // Contains reports whether the address belongs to a trusted proxy.

@@ -24,4 +24,7 @@ func Negations(name string) (n int) {
 
 // Opposes reports whether a word may mean the opposite of a similar one. Suggesting that one would
 // grant what the user meant to forbid.
-func Opposes(word, similar string) bool { return Negations(word) > Negations(similar) }
+func Opposes(word, similar string) bool {
+	joined := strings.NewReplacer("_", "", ".", "") // NODENAME begins like a negation, but only lacks a separator
+	return Negations(word) > Negations(similar) && !strings.EqualFold(joined.Replace(word), joined.Replace(similar))
+}
