@@ -96,7 +96,7 @@ func (l *simLife) askMembers(index uint64) outage.Answers {
 	for _, answer := range l.cluster.Ask(ctx, simUninformed, strconv.AppendUint(nil, index, 10)) {
 		var keys []string
 		if answer.Err == nil && json.Unmarshal(answer.Body, &keys) == nil {
-			answers[answer.Member.ID] = keys
+			answers[answer.ID] = keys
 		}
 	}
 	return answers

@@ -90,7 +90,7 @@ func (c *cluster) await(status int, r request) {
 	c.t.Helper()
 	c.eventually(fmt.Sprintf("%s answers %d for %s", r.node.name, status, r.path), func(ctx context.Context) error {
 		if a := r.send(ctx); a.status != status {
-			return fmt.Errorf("%d %s %v", a.status, a.body, a.err)
+			return fmt.Errorf("%d %s %w", a.status, a.body, a.err)
 		}
 		return nil
 	})
@@ -215,7 +215,7 @@ func (e *estate) introduce(s *service, token credential) {
 	var before string
 	e.c.eventually(s.entrance.name+" knows "+token.Name, func(ctx context.Context) error {
 		if a := e.call(s, token); a.status != http.StatusOK {
-			return fmt.Errorf("%d %s %v", a.status, a.body, a.err)
+			return fmt.Errorf("%d %s %w", a.status, a.body, a.err)
 		}
 		metrics, err := s.admin(ctx, "/metrics")
 		_, rest, _ := strings.Cut(metrics, `jeton_guard_requests_total{result="local"} `)

@@ -51,7 +51,7 @@ func tellOutage(t *testing.T, lose func(*cluster, *process), lostNodesAnswer boo
 
 	o.c.eventually("a healthy cluster revokes without a warning", func(context.Context) error {
 		if a := o.revoke(last, o.doomed[0]); !a.acknowledged() || a.pending != "" {
-			return fmt.Errorf("%d %v, pending at %q", a.status, a.err, a.pending)
+			return fmt.Errorf("%d %w, pending at %q", a.status, a.err, a.pending)
 		}
 		return nil
 	})
@@ -59,7 +59,7 @@ func tellOutage(t *testing.T, lose func(*cluster, *process), lostNodesAnswer boo
 	loseWhileRevoking(nodes[0], o.doomed[1])
 	o.c.eventually("the majority revokes with a warning", func(context.Context) error {
 		if a := o.revoke(last, o.doomed[2]); !a.acknowledged() || a.pending == "" {
-			return fmt.Errorf("%d %v, pending at %q", a.status, a.err, a.pending)
+			return fmt.Errorf("%d %w, pending at %q", a.status, a.err, a.pending)
 		}
 		return nil
 	})
