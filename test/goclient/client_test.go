@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"jeton/client"
+	"jeton/internal/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -169,7 +170,12 @@ func TestATokenPassesUntilItIsRevoked(t *testing.T) {
 
 	second := must(jeton.RotateToken(ctx, "apps/ci", "build", client.RotateOptions{Grace: time.Minute, Lifetime: 48 * time.Hour}))
 	expectCall(t, bearer(first.Value), service, "apps/ci [read] build")
-	tokens := collect(jeton.Tokens(ctx, "apps/ci"))
+	var tokens []client.Token
+	// The first use of an old value is recorded in the background, which changes the list.
+	testkit.Eventually(t, nodetest.Patience, "the use of the old value is recorded", func() bool {
+		tokens = collect(jeton.Tokens(ctx, "apps/ci"))
+		return !tokens[0].PreviousLastUsed.IsZero()
+	})
 	if b := tokens[0]; len(tokens) != 2 || b.Name != "build" || string(b.Metadata) != `{"a":1}` || b.CreatedBy.Username != "elastic" ||
 		time.Until(b.Expires) < 47*time.Hour || b.PreviousUntil.IsZero() || !b.PreviousUntil.Equal(second.PreviousUntil) || tokens[1].Roles == nil {
 		t.Errorf("%+v", tokens)

@@ -18,6 +18,14 @@ import (
 
 // claimCalls returns how many calls of a caller a guard can report by a loan for the caller's basis.
 func (g *greedyTeam) claimCalls(caller team) (claimed int64, err error) {
+	g.endSessions() // their loans have used up the namespace's share
+	if err := g.open.open(); err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, g.open.end()) }()
+	if response, err := g.open.renew(lending.Request{}); err != nil || response.Lease == 0 {
+		return 0, errors.Join(err, errors.New("the guard gets no lease: "+response.Refusal))
+	}
 	yes, err := g.open.borrow(caller)
 	if err != nil {
 		return 0, err
