@@ -95,7 +95,7 @@ cross: ## build the program for every platform of PLATFORMS
 
 # The packages that take longest begin first. -vet=off, here and below: `make vet` has run, and
 # go test would analyse all dependencies a second time.
-test: ## all package tests, in four minutes; seeds of fuzz tests included
+test: ## all package tests, in eight minutes; seeds of fuzz tests included
 	$(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/story/... ./... jeton/client
 
 # With Go's own limit of ten minutes for each package.
@@ -112,7 +112,7 @@ model: ## every state of the small model of docs/consistency.md
 simulate: ## the cluster over a simulated network: RUNS=1000 runs from SEED=1; docs/testing.md
 	$(GO) test -run '^TestSimulation$$' -v -count 1 -timeout 24h ./cluster -sim.seed $(or $(filter-out 0,$(SEED)),1) -sim.runs $(or $(filter-out 0,$(RUNS)),1000)
 
-variants: ## the simulation with each known way of getting the protocol wrong: it must find them all, in two minutes
+variants: ## the simulation with each known way of getting the protocol wrong: it must find them all
 	cd test && $(GO) test -v -count 1 -timeout $(TIMEOUT) ./variants
 
 powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each story

@@ -166,7 +166,7 @@ type Report struct {
 	mu           sync.Mutex
 	read         string
 	confirmation *peer.Confirmation
-	pending      outage.Pending
+	pending      *outage.Pending // a pointer, so that Report stays comparable
 	tokenInBasic atomic.Bool
 }
 
@@ -235,7 +235,7 @@ func (r *Report) mayStillAdmit(service string, until int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.pending == nil {
-		r.pending = outage.Pending{}
+		r.pending = &outage.Pending{}
 	}
 	r.pending.Add(service, until)
 }
