@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/cluster/raftstore"
 	"jeton/internal/testkit"
 )
 
@@ -244,8 +245,18 @@ func TestARefusedEntryIsNotLogged(t *testing.T) {
 		if err := leader.store.Log.GetLog(i, &l); err != nil {
 			t.Fatal(err)
 		}
-		if l.Type == raft.LogCommand && newMachine().Check(l.Data) != nil {
-			t.Errorf("the log has %q", l.Data)
+		if l.Type != raft.LogCommand {
+			continue
+		}
+		// Entries that were proposed at the same time share a record.
+		entries, err := raftstore.Unpack(l.Data)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, entry := range entries {
+			if newMachine().Check(entry) != nil {
+				t.Errorf("the log has %q", entry)
+			}
 		}
 	}
 	follower.commit(command{ID: "known"})
