@@ -31,13 +31,14 @@ PLATFORM  =
 # this machine has. RELEASE_GO=local takes this machine's.
 RELEASE_GO ?= $(shell sed -n 's/^toolchain //p' go.mod)
 STORY     ?= .
+RACED     ?= ./cmd/jeton ./node ./internal/story/... ./... jeton/client
 CADDY     ?= v2.11.9
 BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Benchmark' . | xargs -r -n 1 dirname | sort -u)
 
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test busy race check quick generate format vet lint api exported staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install test busy race check quick generate format vet lint api exported staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -51,6 +52,10 @@ install: ## build and install the program into PREFIX, and as root its systemd s
 
 check: SHORT = -short
 check: PLATFORMS = windows/amd64
+# All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
+# their whole nodes run the rest.
+check: RACED = ./security/... ./node ./cluster/... ./internal/guardtest ./internal/lending ./internal/localfile ./internal/oidc ./internal/outage \
+	./internal/story/consistency ./internal/story/proxy ./internal/story/renewal ./internal/story/signin jeton/client
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 quick: format exported ## lint and test only what differs from main, or from SINCE=commit
@@ -103,8 +108,8 @@ busy: ## go test ./... beside four busy loops, never from the cache
 	sh tools/lint/busy.sh $(GO) test -count 1 ./...
 
 # With more stories at a time, nodes under the race detector miss their heartbeats on two cores.
-race: ## all package tests with the race detector, in 12 minutes; a check runs the short ones
-	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/story/... ./... jeton/client
+race: ## all package tests with the race detector; a check runs the short ones of the concurrent packages
+	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) $(RACED)
 
 model: ## every state of the small model of docs/consistency.md
 	cd test && $(GO) test -timeout $(TIMEOUT) ./model
@@ -167,6 +172,10 @@ examples: ## the programs in examples/, by the commands of their README
 # Chromium comes from the system's packages. With -v, so that a skip is seen.
 console: ## the browser console, in Chromium
 	cd test && $(GO) test ./console -v -count 1 -timeout $(TIMEOUT)
+
+# On Debian: apt install chromium nginx glewlwyd sqlite3. With -v, so that a skip is seen.
+signin: ## people sign in at Glewlwyd and zitadel/oidc, in Chromium and with jeton login, behind nginx
+	cd test/signin && $(GO) vet . && $(GO) test -v -count 1 -timeout $(TIMEOUT) .
 
 # RUNS=100 SEED=1 TIME=20s adds runs of the random mixture, each of half a minute with the
 # next seed.

@@ -10,6 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
+	"jeton/internal/person"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -67,6 +68,8 @@ type NodeStats struct {
 	CertificateExpires int64 `json:"certificate_expires,omitempty"`
 	// AuditEnabled is nil if the node does not answer, or runs a release that does not report it.
 	AuditEnabled *bool `json:"audit_enabled,omitempty"`
+	// Provider is nil if the node has no OpenID Connect provider, or does not answer.
+	Provider *person.ProviderStatus `json:"provider,omitempty"`
 }
 
 // nodeInfo is a node's answer to security.TopicInfo.

@@ -14,6 +14,8 @@ type AuditQuery struct {
 	Action       string // events whose action contains this text
 	Only         string // changes, refusals or unknown
 	Since, Until string // an age such as 2h, or a time in RFC 3339
+	Service      string // events about calls or changes of this service; it may have * and ?
+	RequestID    string // the X-Request-Id of a response
 	Limit        int    // zero leaves it to the node
 }
 
@@ -23,6 +25,8 @@ type AuditResult struct {
 	Complete *bool        `json:"complete,omitempty"` // nil from an older release
 	More     bool         `json:"more"`               // older events match too
 	Events   []AuditEvent `json:"events"`
+	// Notes are sentences about what only the access logs of guards have.
+	Notes []string `json:"notes,omitempty"`
 }
 
 // An AuditEvent is one line of a node's audit log.
@@ -36,6 +40,17 @@ type AuditEvent struct {
 	Claimed  string          `json:"claimed_address,omitempty"`
 	Sentence string          `json:"sentence"`
 	Event    json.RawMessage `json:"event"`
+
+	RequestID   string `json:"request_id,omitempty"`
+	Service     string `json:"service,omitempty"`
+	Rule        string `json:"rule,omitempty"`
+	Reason      string `json:"reason,omitempty"` // of a refusal, such as expired
+	TokenName   string `json:"token_name,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"` // of an unknown credential
+	// NameClaimed is set if the caller has only stated User and TokenName, without their secret.
+	NameClaimed bool `json:"name_claimed,omitempty"`
+	// Count is set if the event sums up requests that guards have admitted.
+	Count int64 `json:"count,omitempty"`
 }
 
 // An AuditNode says whether a node's log was searched, and what it may lack.
@@ -48,7 +63,10 @@ type AuditNode struct {
 
 // SearchAudit searches the audit logs of all nodes.
 func (c *Client) SearchAudit(ctx context.Context, q AuditQuery) (AuditResult, error) {
-	query := nonEmpty(map[string]string{"account": q.Account, "token_name": q.TokenName, "action": q.Action, "only": q.Only, "since": q.Since, "until": q.Until})
+	query := nonEmpty(map[string]string{
+		"account": q.Account, "token_name": q.TokenName, "service": q.Service, "request_id": q.RequestID,
+		"action": q.Action, "only": q.Only, "since": q.Since, "until": q.Until,
+	})
 	if q.Limit != 0 {
 		query.Set("limit", strconv.Itoa(q.Limit))
 	}

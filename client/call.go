@@ -96,12 +96,18 @@ func (c *Client) probe(ctx context.Context, path string) (*http.Response, error)
 type putResponse struct {
 	Created  *bool
 	Warnings []string
-	Role     struct{ Created *bool } // a role's response is nested
+	// Elasticsearch nests the responses for these kinds.
+	Role        struct{ Created *bool }
+	RoleMapping struct{ Created *bool } `json:"role_mapping"`
 }
 
-func (r *putResponse) complete() bool { return r.Created != nil || r.Role.Created != nil }
+func (r *putResponse) complete() bool {
+	return cmp.Or(r.Created, r.Role.Created, r.RoleMapping.Created) != nil
+}
 
-func (r *putResponse) created() bool { return *cmp.Or(r.Created, r.Role.Created) }
+func (r *putResponse) created() bool {
+	return *cmp.Or(r.Created, r.Role.Created, r.RoleMapping.Created)
+}
 
 // found is the response to a DELETE.
 type found struct{ Found bool }

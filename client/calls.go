@@ -37,9 +37,15 @@ type Calls struct {
 	// first segment, such as /orders.
 	Method, Path string
 	Token        string // narrow or bound, if the calls were refused and their token was
-	Count        int64
-	LastSeen     time.Time
-	Days         []int64 // 30 daily counts; the last is today, in UTC
+	// Reason says why the calls were refused, such as expired. If their secret was right, they have an
+	// Account and a TokenName.
+	Reason, TokenName string
+	// Fingerprint tells unknown credentials apart. Claimed is the ACCOUNT/TOKEN that such a value names,
+	// which proves nothing.
+	Fingerprint, Claimed string
+	Count                int64
+	LastSeen             time.Time
+	Days                 []int64 // 30 daily counts; the last is today, in UTC
 }
 
 // UnmarshalJSON reads the form that Jeton sends.
@@ -47,6 +53,7 @@ func (c *Calls) UnmarshalJSON(data []byte) error {
 	return members{
 		"service": &c.Service, "account": &c.Account, "address": &c.Address, "outcome": &c.Outcome, "rule": &c.Rule, "method": &c.Method,
 		"path": &c.Path, "token": &c.Token, "count": &c.Count, "last_seen": (*timestamp)(&c.LastSeen), "days": &c.Days,
+		"reason": &c.Reason, "token_name": &c.TokenName, "fingerprint": &c.Fingerprint, "claimed": &c.Claimed,
 	}.decode(data)
 }
 

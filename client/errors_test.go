@@ -40,7 +40,7 @@ func TestAnErrorNamesWhatIsMissingOrTaken(t *testing.T) {
 
 	c = connect(t, serve(t, respond(409, `{"error":{"type":"version_conflict_engine_exception","reason":"version conflict"}}`)).url)
 	_, err := c.CreateToken(ctx, "apps/ci", "build", TokenOptions{})
-	if !errors.Is(err, ErrExists) || err.Error() != "jeton: token apps/ci/build already exists; rotate it to get a new value (HTTP 409)" {
+	if !errors.Is(err, ErrExists) || err.Error() != "jeton: token apps/ci/build already exists; rotate it to get a new value, with a Lifetime if it has expired (HTTP 409)" {
 		t.Error(err)
 	}
 }

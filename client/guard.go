@@ -3,6 +3,7 @@ package client
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -29,6 +30,8 @@ type GuardOptions struct {
 	// not. On Linux the default is CLOCK_BOOTTIME. Elsewhere there is no default, and without a clock the
 	// Guard asks a node about every request.
 	Clock func() time.Duration
+	// AccessLog, if set, is called at the end of each request that the Guard has refused or passed on.
+	AccessLog func(*http.Request, Decision)
 }
 
 // A Guard is an [http.Handler] that passes on only the requests that the rules of one service admit.
@@ -62,6 +65,8 @@ type Guard struct {
 	// floor is the index of the last revocation that the Guard has learned of. Nodes without a lease do not
 	// answer from an older state.
 	floor atomic.Uint64
+	// ticket makes nodes explain their decisions. It is nil without an AccessLog.
+	ticket atomic.Pointer[string]
 
 	asking     chan struct{} // limits the checks in progress
 	wake       chan struct{} // makes watch look at the open requests
@@ -73,6 +78,8 @@ type Guard struct {
 	terms   *terms   // of the latest session; nil before the first
 	open    map[*openRequest]struct{}
 	status  GuardStatus // without what Status computes
+
+	unreported unreported
 
 	fallback  *session // admits callers in an outage; it may be the current session, or nil
 	renounced []string // sessions that the cluster may still take for fallbacks
@@ -199,6 +206,10 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	ctx, cancel := context.WithCancel(r.Context())
 	defer cancel()
 	o := &openRequest{method: r.Method, path: pathOf(r), writer: abortableWriter{ResponseWriter: w, ctx: ctx, cancel: cancel, http1: r.ProtoMajor == 1, grpc: isGRPC(r)}}
+	if g.options.AccessLog != nil {
+		o.writer.decision = &Decision{RequestID: rand.Text()}
+		defer g.logDecision(o, r)
+	}
 	o.inspect(r)
 	o.tokenHeader = *g.tokenHeader.Load()
 	key, single := credentialKeyOf(r.Header, o.tokenHeader)
@@ -208,9 +219,11 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		var err error
 		if y, err = g.askOrFallBack(o, r, session, key, single); err != nil {
 			g.refuse(w, r, err)
+			o.writer.decision.noteRefusal(err, w.Header().Get(requestIDHeader))
 			return
 		}
 	}
+	o.writer.decision.noteCaller(&y.identity)
 	identity := y.identity // a copy, because the handler may change its headers
 	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
 	r.Header = y.headers(o, r.Header, &identity)
@@ -271,6 +284,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 	y := &yes{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
 	o.anyPath = response.Get(anyPathHeader) == "true"
 	y.identity.read(response)
+	o.writer.decision.readCheck(response)
 	// A node of an older release names no basis, so no node can confirm the request later.
 	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y.yesMessage) != nil
 	g.mu.Lock()
@@ -292,6 +306,9 @@ func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *s
 	check, header := *g.checker.url, forwarded(r, nil, o.path)
 	header.Set(guardHeader, s.idOrNone())
 	header.Set(floorHeader, strconv.FormatUint(g.floor.Load(), 10))
+	if ticket := g.ticket.Load(); ticket != nil {
+		header.Set(ticketHeader, *ticket)
+	}
 	if o.tokenHeader == "" {
 		header["Authorization"], header[keyHeader] = r.Header["Authorization"], r.Header[keyHeader]
 	} else {
@@ -347,6 +364,9 @@ func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		g.status.Failed++
 	}
 	g.mu.Unlock()
+	if !isRefusal(err) { // unlike after a 503 of the service, the caller can safely repeat the request
+		w.Header().Set("X-Jeton-Undecided", "true")
+	}
 	g.nameMetadata(err)
 	g.checker.refuse(w, r, err)
 }

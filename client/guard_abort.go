@@ -1,6 +1,7 @@
 package client
 
 import (
+	"crypto/rand"
 	"errors"
 	"net"
 	"net/http"
@@ -57,6 +58,7 @@ func (w *abortableWriter) sendStatus() bool {
 			if w.http1 {
 				w.ResponseWriter.Header().Set("Connection", "close")
 			}
+			w.setRequestID()
 			w.aborted.Load().writeText(w.ResponseWriter)
 		}
 		sent <- http.NewResponseController(w.ResponseWriter).Flush() == nil && w.explained
@@ -69,6 +71,15 @@ func (w *abortableWriter) sendStatus() bool {
 		<-sent
 		return false
 	}
+}
+
+// setRequestID gives a ruling the id that the access log has.
+func (w *abortableWriter) setRequestID() {
+	id := rand.Text()
+	if w.decision != nil {
+		id = w.decision.RequestID
+	}
+	w.ResponseWriter.Header().Set(requestIDHeader, id)
 }
 
 // awaitHandler resets an HTTP/2 stream unless its handler returns soon. net/http has no other way to end one.
@@ -97,6 +108,7 @@ func (w *abortableWriter) endGRPC(why *ruling) {
 	if w.begun {
 		why.setGRPCStatus(w.ResponseWriter.Header(), http.TrailerPrefix)
 	} else if !w.explained {
+		w.setRequestID()
 		why.writeGRPC(w.ResponseWriter)
 	}
 	w.explained = true

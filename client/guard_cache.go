@@ -47,6 +47,7 @@ type session struct {
 	used     []*yes        // those with uses
 	dueUses  [][3]uint64   // for the next request
 	reported time.Duration // when all uses were last due
+	poll     uint64        // the node's request for all uses, until they are due
 }
 
 // yes is a node's decision that a request may pass.
@@ -144,6 +145,7 @@ func (s *session) decide(o *openRequest, h http.Header, key credentialKey, singl
 	}
 	y.used = now
 	y.uses[rule]++
+	o.writer.decision.noteRule(s.terms, y.Rules[rule])
 	return y, false
 }
 
@@ -214,6 +216,7 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 			y.origin.forget()
 		}
 	}
+	s.poll = max(s.poll, r.Poll)
 	s.answered, s.refused = true, r.Lease == 0
 	length := time.Duration(r.Lease) * time.Millisecond
 	s.sequence, s.until, s.wallUntil = r.Sequence, asked+length, wallAsked.Round(0).Add(length)
@@ -241,7 +244,7 @@ func (s *session) takeUses(y *yes) (taken bool) {
 
 // report returns the next request for the node.
 func (s *session) report(now time.Duration, last bool) leaseRequest {
-	if last || now-s.reported >= reportEvery {
+	if last || s.poll != 0 || now-s.reported >= reportEvery {
 		maxIdle := idleLoan + time.Duration(s.terms.Outage)*time.Millisecond*21/20 // the terms have a margin
 		for _, y := range s.byLoan {
 			if idle := now - y.used; idle > maxIdle || idle > reportEvery && now >= y.expires && !s.outlasts(y, now) {
@@ -257,5 +260,8 @@ func (s *session) report(now time.Duration, last bool) leaseRequest {
 	}
 	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released, Uses: s.dueUses, End: last}
 	s.released, s.dueUses = nil, nil
+	if len(s.used) == 0 {
+		r.Polled, s.poll = s.poll, 0
+	}
 	return r
 }

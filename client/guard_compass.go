@@ -35,6 +35,7 @@ type compass struct {
 	distances []time.Duration
 	interval  time.Duration // until the next survey
 	lost      bool          // all nodes have failed since one last renewed a session
+	backoff   backoff
 }
 
 func newCompass(lender *Client) *compass {
@@ -66,9 +67,6 @@ func (c *compass) choose(ctx context.Context, failed []int) int {
 	if len(c.lots) == 1 {
 		return 0
 	}
-	if c.lost && len(failed) == 0 {
-		sleep(ctx, rand.N(2*retryPause)) // so that the guards do not all return at once
-	}
 	if len(failed) == 0 && slices.Min(c.distances) == unmeasured {
 		c.survey(ctx, c.lots)
 	}
@@ -83,7 +81,7 @@ func (c *compass) choose(ctx context.Context, failed []int) int {
 // responds finds out that a node hangs much sooner than a request for a session, which may take a commit.
 func (c *compass) responds(ctx context.Context, node int) bool {
 	const roundTrips = 3 // of a request on a new connection
-	ctx, cancel := context.WithTimeout(ctx, hedgeDelay+min(roundTrips*c.distances[node], hedgeDelay))
+	ctx, cancel := context.WithTimeout(ctx, c.backoff.extend(hedgeDelay+min(roundTrips*c.distances[node], hedgeDelay)))
 	defer cancel()
 	return c.lender.answers(ctx, node, "/livez")
 }
@@ -96,7 +94,7 @@ func (c *compass) awaitBetter(ctx context.Context, current int) bool {
 		if c.distances[current] <= nearby {
 			rivals = c.lots[:slices.Index(c.lots, current)]
 		}
-		if len(c.lots) == 1 || len(rivals) == 0 || !sleep(ctx, c.interval/2+rand.N(c.interval)) {
+		if len(c.lots) == 1 || len(rivals) == 0 || !sleep(ctx, c.backoff.extend(c.interval/2)+rand.N(c.backoff.extend(c.interval))) {
 			return false
 		}
 		c.interval = min(2*c.interval, lastSurvey)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 )
 
@@ -32,6 +33,11 @@ type leaseRequest struct {
 	End       bool        `json:"end,omitempty"`
 	Floor     uint64      `json:"floor"`
 	Forget    []string    `json:"forget,omitempty"`
+
+	Polled        uint64 `json:"polled,omitempty"`
+	Unreported    int64  `json:"unreported,omitempty"`
+	UnreportedAge int64  `json:"unreported_age,omitempty"`
+	WantsTicket   bool   `json:"wants_ticket,omitempty"`
 }
 
 type leaseResponse struct {
@@ -45,7 +51,8 @@ type leaseResponse struct {
 
 	Withdrawn, Forgotten bool
 	Outage               int64
-	Revocation           uint64
+	Revocation, Poll     uint64
+	Ticket               string
 }
 
 func (r *leaseResponse) complete() bool {
@@ -61,6 +68,7 @@ type terms struct {
 	Observed              bool
 	Public                [][]string
 	Rules                 []struct {
+		Name    string
 		Methods []string
 		Paths   [][]string
 	}
@@ -104,7 +112,13 @@ func (r *recheckResponse) complete() bool { return r.Requests != nil }
 // exchange sends a message to one node only, because a session exists only there.
 func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
 	c := g.lender
-	message.Floor = g.floor.Load()
+	message.Floor, message.WantsTicket = g.floor.Load(), g.options.AccessLog != nil
+	g.addUnreported(&message)
+	sent, stopped := g.now(), ctx.Err() != nil
+	defer func() {
+		held := !stopped && errors.Is(err, context.Canceled) // a Guard that stops cancels the request that its node holds
+		g.settleReport(message, sent, held || err == nil)
+	}()
 	body, _ := json.Marshal(message) // numbers and strings cannot fail
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
 	if err != nil {
@@ -125,6 +139,9 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 		return r, a.err
 	}
 	err = c.newResponse(req, a.resp).whole(&r)
+	if ticket := r.Ticket; ticket != "" {
+		g.ticket.Store(&ticket)
+	}
 	if r.Session != "" || r.Lease > 0 { // only then is the node's state up to date
 		g.floor.Store(r.Revocation)
 	}

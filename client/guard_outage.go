@@ -80,6 +80,11 @@ func (g *Guard) byFallback(o *openRequest, key credentialKey, single, asked bool
 	}
 	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, now, struct{}{}
 	g.status.Local++
+	if y != f.public {
+		g.unreported.add(1, now)
+		rule, _ := f.terms.admit(y.Rules, o, &requestPath{text: o.path})
+		o.writer.decision.noteRule(f.terms, y.Rules[rule])
+	}
 	return y, 0
 }
 
@@ -130,7 +135,8 @@ func (g *Guard) challengeInOutage(o *openRequest, r *http.Request, failure error
 	if f.outageLeft(g.now()) == 0 || f.terms.Challenge == "" || o.tokenHeader != "" || r.Header["Authorization"] != nil || r.Header[keyHeader] != nil {
 		return failure
 	}
-	return &Error{Status: http.StatusUnauthorized, Response: &http.Response{Header: http.Header{"Www-Authenticate": {f.terms.Challenge}}}}
+	header := http.Header{"Www-Authenticate": {f.terms.Challenge}, decisionHeader: {decidedNoCredential}}
+	return &Error{Status: http.StatusUnauthorized, Response: &http.Response{Header: header}, kind: ErrUnauthenticated}
 }
 
 // coverOf returns how much longer the fallback keeps a request open. The caller holds g.mu.
@@ -201,7 +207,7 @@ func (g *Guard) carry(ctx context.Context, s *session) {
 		}
 	}
 	g.mu.Unlock()
-	for attempts := 0; ctx.Err() == nil; pause(ctx) {
+	for attempts := 0; ctx.Err() == nil; sleep(ctx, retryPause) {
 		if !g.carryCallers(ctx, s, callers) || !g.carryRequests(ctx, s) {
 			continue
 		}

@@ -44,9 +44,12 @@ func (g *Guard) borrow(ctx context.Context) {
 	)
 	for ctx.Err() == nil {
 		node := compass.choose(ctx, failed)
-		s, err := g.openSession(ctx, node)
+		s, err := g.openSession(ctx, node, compass.backoff)
 		if err == nil {
-			err = g.useSession(ctx, s, compass)
+			calm := g.now() + calmAfter
+			if err = g.useSession(ctx, s, compass, calm); g.now() > calm {
+				compass.backoff = 0
+			}
 			if s.answered {
 				failed, failures, compass.lost = nil, nil, false
 			}
@@ -60,10 +63,13 @@ func (g *Guard) borrow(ctx context.Context) {
 			}
 		}
 		if err == nil && s.renewed == 0 { // a proxy may send each request to a different node
-			pause(ctx)
+			compass.backoff.pause(ctx)
 		}
 		if err == nil || ctx.Err() != nil {
 			continue // the service has changed, or the node is about to stop
+		}
+		if errors.Is(err, context.DeadlineExceeded) {
+			compass.backoff = compass.backoff.afterTimeout()
 		}
 		if refusesGuard(err) {
 			g.mu.Lock()
@@ -78,12 +84,11 @@ func (g *Guard) borrow(ctx context.Context) {
 		if failed, failures = append(failed, node), append(failures, err); len(failed) == len(c.nodes) {
 			g.noteNoSession(errors.Join(failures...))
 			failed, failures, compass.lost = nil, nil, true
-			pause(ctx)
+			compass.backoff.pause(ctx)
+			compass.backoff = compass.backoff.doubled()
 		}
 	}
 }
-
-func pause(ctx context.Context) { sleep(ctx, retryPause) }
 
 // sleep reports false if ctx ends first.
 func sleep(ctx context.Context, d time.Duration) bool {
@@ -115,8 +120,8 @@ func (g *Guard) noteNoSession(err error) {
 	}
 }
 
-func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
-	ctx, cancel := context.WithTimeout(ctx, exchangeTimeout)
+func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session, error) {
+	ctx, cancel := context.WithTimeout(ctx, b.extend(exchangeTimeout))
 	defer cancel()
 	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, Level: guardLevel, NoClock: g.options.Clock == nil})
 	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
@@ -146,7 +151,8 @@ func (g *Guard) openSession(ctx context.Context, node int) (*session, error) {
 }
 
 // useSession keeps the session for as long as it can, or until a better node is ready, and then ends it.
-func (g *Guard) useSession(ctx context.Context, s *session, compass *compass) error {
+// The backoff applies until the time calm.
+func (g *Guard) useSession(ctx context.Context, s *session, compass *compass, calm time.Duration) error {
 	lasting, cancel := context.WithCancel(ctx)
 	var move atomic.Bool
 	looked := make(chan struct{})
@@ -155,7 +161,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, compass *compass) er
 		// Between two sessions, a guard must either give up its outage time or make revocations warn.
 		move.Store(s.terms.Outage == 0 && compass.awaitBetter(lasting, s.node))
 	}()
-	withdrawn, err := g.keepLease(lasting, s, &move)
+	withdrawn, err := g.keepLease(lasting, s, &move, compass.backoff, calm)
 	cancel()
 	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
 	g.endSession(s, withdrawn || leaving || refusesGuard(err), err == nil || leaving)
@@ -165,7 +171,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, compass *compass) er
 
 // keepLease renews the lease until the node ends the session, a request fails, or move is set. The node holds
 // each request until it has a recall, and the next request confirms that.
-func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool) (withdrawn bool, err error) {
+func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b backoff, calm time.Duration) (withdrawn bool, err error) {
 	mustCarry := s.carrying
 	for refusal := ""; ; {
 		g.mu.Lock()
@@ -173,6 +179,9 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool) (w
 		message, timeout := s.report(asked, false), exchangeTimeout
 		if asked < s.until {
 			timeout = s.until - asked // then another node is of more use than this one
+		}
+		if asked < calm {
+			timeout = b.extend(timeout)
 		}
 		message.Forget = slices.Clone(g.renounced)
 		g.mu.Unlock()

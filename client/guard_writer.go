@@ -37,6 +37,7 @@ type abortableWriter struct {
 	aborted     atomic.Pointer[ruling]
 	hijacked    atomic.Pointer[hijackedConn]
 	written     atomic.Int64 // bytes of the body
+	decision    *Decision    // nil without an AccessLog
 
 	// using is held during each call of the ResponseWriter, which is not safe for concurrent use. It also
 	// guards the next three fields.

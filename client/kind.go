@@ -35,6 +35,8 @@ var specialRoutes = map[string]route{
 	"role":    {path: rolePath, keyed: true},
 	"account": {path: accountPath, keyed: true, query: url.Values{"type": {"built_in,user_managed"}}},
 	"trust":   {path: trustPath, list: accountsPath + "/_trusts"},
+
+	"role_mapping": {keyed: true},
 }
 
 func accountPath(name string) (string, error) {

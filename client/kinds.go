@@ -12,11 +12,12 @@ import (
 
 // readOnly has the keys that Jeton sets, by kind. Those of "" are in the records of newer kinds.
 var readOnly = map[string][]string{
-	"":        {"name", "creation", "creator"},
-	"issuer":  {"name", "creation", "creator", "last_used", "expected_audience", "keys", "trusts"},
-	"account": {"name", "role_descriptor", "type", "created_at", "updated_at", "created_by", "updated_by"},
-	"trust":   {"name", "service_account", "creation", "creator", "last_used", "warnings"},
-	"service": {"name", "creation", "creator"},
+	"":             {"name", "creation", "creator"},
+	"issuer":       {"name", "creation", "creator", "last_used", "expected_audience", "keys", "trusts"},
+	"account":      {"name", "role_descriptor", "type", "created_at", "updated_at", "created_by", "updated_by"},
+	"trust":        {"name", "service_account", "creation", "creator", "last_used", "warnings"},
+	"service":      {"name", "creation", "creator"},
+	"role_mapping": {"name"},
 }
 
 // IssuerKind is the kind of [Issuer].
@@ -318,4 +319,59 @@ func (c *Client) PutService(ctx context.Context, v Service) (created bool, warni
 // DeleteService deletes one service.
 func (c *Client) DeleteService(ctx context.Context, name string) error {
 	return c.DeleteRecord(ctx, ServiceKind, name, DeleteOptions{})
+}
+
+// RoleMappingKind is the kind of [RoleMapping].
+var RoleMappingKind = Kind{"role_mapping", "/_security/role_mapping/:name"}
+
+// A role mapping gives roles to the people who sign in through the identity provider and match its
+// rules.
+type RoleMapping struct {
+	Name string
+
+	Enabled  *bool           // While it is false, the mapping gives no roles. Nil means true.
+	Roles    []string        // The roles that it gives, which need not exist yet.
+	Rules    json.RawMessage // Who gets the roles: one of Elasticsearch's rules any, all and field, with except inside all.
+	Metadata json.RawMessage // Any notes. They decide nothing, and no key may begin with an underscore.
+
+	// Other has the fields of a newer release, so that putting the record back loses none.
+	Other Fields `json:",omitempty"`
+}
+
+type wireRoleMapping struct {
+	names
+	Enabled  *bool           `json:"enabled,omitzero"`
+	Roles    []string        `json:"roles"`
+	Rules    json.RawMessage `json:"rules,omitzero"`
+	Metadata json.RawMessage `json:"metadata,omitzero"`
+}
+
+func (w wireRoleMapping) record(key string, other Fields) RoleMapping {
+	return RoleMapping{
+		Name: cmp.Or(key, w.Name), Other: other,
+		Enabled: w.Enabled, Roles: w.Roles, Rules: w.Rules, Metadata: w.Metadata,
+	}
+}
+
+// RoleMapping returns one role mapping, or [ErrNotFound].
+func (c *Client) RoleMapping(ctx context.Context, name string) (RoleMapping, error) {
+	return getTyped[RoleMapping, wireRoleMapping](ctx, c, RoleMappingKind, name)
+}
+
+// RoleMappings lists all role mappings. An error ends the list.
+func (c *Client) RoleMappings(ctx context.Context) iter.Seq2[RoleMapping, error] {
+	return listTyped[RoleMapping, wireRoleMapping](ctx, c, RoleMappingKind, Filter{})
+}
+
+// PutRoleMapping creates the role mapping, or replaces all of its settings, and reports whether it is
+// new. Show the warnings to a person. It applies at once to people who are signed in.
+func (c *Client) PutRoleMapping(ctx context.Context, v RoleMapping) (created bool, warnings []string, err error) {
+	settings := wireRoleMapping{Enabled: v.Enabled, Roles: append([]string{}, v.Roles...), Rules: v.Rules, Metadata: v.Metadata}
+	result, err := putTyped(ctx, c, RoleMappingKind, v.Name, settings, v.Other)
+	return result.Created, result.Warnings, err
+}
+
+// DeleteRoleMapping deletes one role mapping. Then no node gives anybody a role because of it.
+func (c *Client) DeleteRoleMapping(ctx context.Context, name string) error {
+	return c.DeleteRecord(ctx, RoleMappingKind, name, DeleteOptions{})
 }

@@ -28,6 +28,9 @@ type Login struct {
 	// Audience binds the access token to a service, by its url or an entry of the cluster setting
 	// oauth.audiences. While that is empty, Jeton ignores other values: see [AccessToken].Audiences.
 	Audience string
+	// Service, as NAMESPACE/NAME, confines the access token to that service. Every other service
+	// refuses it, and so does Jeton's API.
+	Service string
 }
 
 // An AccessToken is a short-lived bearer token.
@@ -37,6 +40,12 @@ type AccessToken struct {
 	Expires time.Time
 	// Audiences are the services to which it is bound; none if every service may accept it.
 	Audiences []string
+
+	// Service is the service to which it is confined, if any.
+	Service string
+	// ServiceURL and TokenHeader are the url and the token_header of that service. Jeton tells them
+	// only to an account that the service admits.
+	ServiceURL, TokenHeader string
 }
 
 type accessTokenResponse struct {
@@ -44,6 +53,10 @@ type accessTokenResponse struct {
 	ExpiresIn int64  `json:"expires_in"` // seconds
 	Scope     string
 	Audiences []string `json:"aud"`
+
+	Service     string
+	ServiceURL  string `json:"service_url"`
+	TokenHeader string `json:"token_header"`
 }
 
 func (r *accessTokenResponse) complete() bool { return r.Value != "" }
@@ -59,7 +72,7 @@ func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
 		return AccessToken{}, err
 	}
 	for giveUp := time.Now().Add(5 * time.Second); ; {
-		token, err := c.login(ctx, form, l.Roles)
+		token, err := c.login(ctx, form, l)
 		var busy *Error
 		if !errors.As(err, &busy) || !errors.Is(busy, ErrUnavailable) || busy.Response.Header.Get("Retry-After") == "" || time.Now().After(giveUp) {
 			return token, err
@@ -72,7 +85,7 @@ func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
 	}
 }
 
-func (c *Client) login(ctx context.Context, form url.Values, roles []string) (AccessToken, error) {
+func (c *Client) login(ctx context.Context, form url.Values, l Login) (AccessToken, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/oauth2/token", strings.NewReader(form.Encode()))
 	if err != nil {
 		return AccessToken{}, err
@@ -87,9 +100,16 @@ func (c *Client) login(ctx context.Context, form url.Values, roles []string) (Ac
 	if err := c.newResponse(req, resp).whole(&r); err != nil {
 		return AccessToken{}, err
 	}
-	token := AccessToken{r.Value, strings.Fields(r.Scope), start.Add(time.Duration(r.ExpiresIn) * time.Second), r.Audiences}
-	if roles != nil && slices.ContainsFunc(token.Roles, func(role string) bool { return !slices.Contains(roles, role) }) {
+	token := AccessToken{
+		Value: r.Value, Roles: strings.Fields(r.Scope), Expires: start.Add(time.Duration(r.ExpiresIn) * time.Second), Audiences: r.Audiences,
+		Service: r.Service, ServiceURL: r.ServiceURL, TokenHeader: r.TokenHeader,
+	}
+	// An older node ignores what it does not know, and issues a token that is wider than requested.
+	switch {
+	case l.Roles != nil && slices.ContainsFunc(token.Roles, func(role string) bool { return !slices.Contains(l.Roles, role) }):
 		return AccessToken{}, errors.New("jeton: the cluster cannot limit an access token to some roles yet: upgrade all of its nodes")
+	case token.Service != l.Service:
+		return AccessToken{}, errors.New("jeton: the cluster cannot confine an access token to a service yet: upgrade all of its nodes")
 	}
 	return token, nil
 }
@@ -112,6 +132,9 @@ func (l Login) form(ctx context.Context) (url.Values, error) {
 	}
 	if l.Audience != "" {
 		form.Set("audience", l.Audience)
+	}
+	if l.Service != "" {
+		form.Set("service", l.Service)
 	}
 	source, parameter := l.Token, "client_secret"
 	if l.JWT != nil {

@@ -200,7 +200,8 @@ func (g *guard) noCaller() error {
 }
 
 func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
-	status := http.StatusServiceUnavailable
+	status, id := http.StatusServiceUnavailable, requestIDOf(err)
+	w.Header().Set(requestIDHeader, id)
 	var e *Error
 	if errors.As(err, &e) && isRefusal(e) {
 		status = e.Status
@@ -208,7 +209,7 @@ func (g *guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 			w.Header().Add("WWW-Authenticate", challenge)
 		}
 	} else if now := time.Now().Unix(); r.Context().Err() == nil && g.logged.Swap(now) != now {
-		cmp.Or(g.log, slog.Default()).ErrorContext(r.Context(), "cannot check a request's credential, responding with 503", "error", err)
+		cmp.Or(g.log, slog.Default()).ErrorContext(r.Context(), "cannot check a request's credential, responding with 503", "error", err, "request_id", id)
 	}
 	writeRefusal(w, r, status)
 }

@@ -28,6 +28,8 @@ type Member struct {
 	LastContactMillis  *int64  `json:"last_contact_in_millis"` // since its last answer to the leader
 	CertificateExpires *string `json:"certificate_expires"`
 	AuditEnabled       *bool   `json:"audit_enabled,omitempty"` // nil: unknown
+
+	Provider *ProviderStatus `json:"provider,omitempty"` // nil: it has none, or does not answer
 }
 
 // CA is the response of GET /_jeton/ca.
@@ -93,6 +95,7 @@ type Counts struct {
 	Trusts                int `json:"trusts,omitempty"`
 	UsedJWTs              int `json:"used_jwts,omitempty"`
 	Records               int `json:"records,omitempty"` // of all other kinds
+	People                int `json:"people,omitempty"`
 }
 
 // RestoredRecords are records of one kind with the same outcome.
@@ -101,6 +104,65 @@ type RestoredRecords struct {
 	What  string   `json:"what"` // the outcome
 	Total int      `json:"total"`
 	Names []string `json:"names"` // may be fewer than Total
+}
+
+// Person describes somebody who has signed in through the OpenID Connect provider.
+type Person struct {
+	Username string `json:"username"` // oidc:NAME#ID, which no user or account can have
+	Name     string `json:"name"`     // two people can have the same one
+	Issuer   string `json:"issuer,omitempty"`
+	Subject  string `json:"subject,omitempty"`
+	// Groups are those of the last sign-in. They are nil if the provider did not send them.
+	Groups []string `json:"groups,omitzero"`
+	Roles  []string `json:"roles"`
+	// Mappings has, for each role, the names of the role mappings that give it.
+	Mappings   map[string][]string `json:"mappings"`
+	LastSignIn int64               `json:"last_sign_in,omitempty"` // Unix milliseconds
+	Enabled    bool                `json:"enabled"`
+	// Deleted is set for somebody who was deleted while disabled, and stays disabled.
+	Deleted bool `json:"deleted,omitempty"`
+}
+
+// WhoAmI describes the credential of a request.
+type WhoAmI struct {
+	Username string   `json:"username"`
+	Type     string   `json:"type"` // person, user or service_account
+	Roles    []string `json:"roles"`
+	// MissingRoles are those of Roles that do not exist, and so grant nothing.
+	MissingRoles []string `json:"missing_roles,omitempty"`
+	Token        string   `json:"token,omitempty"`      // the name of a service token or a trust
+	Expiration   int64    `json:"expiration,omitempty"` // Unix milliseconds; 0 is never
+	Person       *Person  `json:"person,omitempty"`
+}
+
+// ProviderStatus is what a node reports about the OpenID Connect provider at which people sign in.
+type ProviderStatus struct {
+	Settings    map[string]string `json:"settings"`               // those that must be the same at all nodes
+	RedirectURI string            `json:"redirect_uri,omitempty"` // empty while oauth.issuer is not set
+	Problem     string            `json:"problem,omitempty"`      // why the node cannot use the provider
+}
+
+// LeftBehind lists the credentials that outlive the access of a user or a person.
+type LeftBehind struct {
+	Credentials []LeftCredential `json:"credentials"`
+	// Incomplete has a sentence for each reason why credentials may be missing.
+	Incomplete []string `json:"incomplete"`
+}
+
+// LeftCredential is a service token whose value somebody was given, or a trust, a user or a join token
+// that they have created.
+type LeftCredential struct {
+	Kind   string `json:"kind"` // service_token, trust, user or join_token
+	Name   string `json:"name"`
+	Note   string `json:"note,omitempty"`
+	Remedy Remedy `json:"remedy,omitzero"` // replaces or removes it; zero for a join token
+}
+
+// Remedy is a command line in parts, so that the jeton command can add the flags that name the cluster.
+type Remedy struct {
+	Command  string   `json:"command"`
+	Flags    string   `json:"flags,omitempty"`
+	Operands []string `json:"operands"`
 }
 
 // Finding is what a cluster knows about a token's value. It has no secret. Times are Unix
@@ -115,6 +177,8 @@ type Finding struct {
 	Name string `json:"name,omitempty"`
 	// Previous is true for the value that the token had before its last rotation.
 	Previous bool `json:"previous,omitempty"`
+	// RenewedFrom is the address from which the value has renewed itself. That holder has the current value.
+	RenewedFrom string `json:"renewed_from,omitempty"`
 	// Active is true if the value is accepted now.
 	Active   bool  `json:"active"`
 	Created  int64 `json:"creation,omitempty"`
@@ -127,6 +191,8 @@ type Finding struct {
 	Unanswered []string `json:"unanswered_nodes,omitempty"`
 	// Revoked is true if this request has revoked the value on all nodes.
 	Revoked bool `json:"revoked"`
+	// Fingerprint is that of a value that is not accepted, as a refusal of an unknown credential shows it.
+	Fingerprint string `json:"fingerprint,omitempty"`
 	// Advice says what to do if Jeton cannot revoke the value everywhere.
 	Advice string `json:"advice,omitempty"`
 }

@@ -119,6 +119,8 @@ type RoleHolders struct {
 	Accounts  []string `json:"service_accounts"`
 	Users     []string `json:"users"`
 	FileUsers []string `json:"file_users"`
+	// RoleMappings give the role to people.
+	RoleMappings []string `json:"role_mappings,omitempty"`
 }
 
 // RoleHolders returns who has a role, which need not exist.

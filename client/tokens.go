@@ -28,6 +28,25 @@ type Token struct {
 	PreviousLastUsed time.Time
 	// PreviousInUse is true if a caller will probably fail at PreviousUntil.
 	PreviousInUse bool
+	// ExpiredInUse is true if the token has expired, and a caller has sent it in the last 26 hours. Only lists
+	// of the tokens of all accounts have it.
+	ExpiredInUse bool
+
+	// Renewable is true if its holder may replace its value. RenewalOverdue is true if that has not
+	// happened, and less than a quarter of its lifetime is left.
+	Renewable, RenewalOverdue bool
+	// SecondHolder is zero unless two holders have tried to renew it since its last rotation.
+	SecondHolder SecondHolder
+
+	// GivenTo was given the current value, by creating or rotating the token, and PreviousGivenTo the one in
+	// its grace period. Each is zero if Jeton did not record that yet.
+	GivenTo, PreviousGivenTo Author
+}
+
+// SecondHolder describes a renewal that was refused because another holder had renewed the same value.
+type SecondHolder struct {
+	Time                     time.Time
+	RenewedFrom, RefusedFrom string // addresses
 }
 
 // An IssuedToken is a token that was just created or rotated.
@@ -36,6 +55,7 @@ type IssuedToken struct {
 	Value         Secret // the bearer token
 	Expires       time.Time
 	PreviousUntil time.Time // until when the value before a rotation works
+	Renewable     bool
 
 	// RevokedOldest is true if the rotation cut short the grace period of an earlier one.
 	RevokedOldest bool
@@ -53,6 +73,8 @@ type TokenOptions struct {
 	Roles []string
 	// Metadata is a JSON object that Jeton stores with the token.
 	Metadata json.RawMessage
+	// Renewable lets the token replace itself, as "jeton token renew" does. It must then expire.
+	Renewable bool
 }
 
 // RotateOptions are the optional settings of a rotation.
@@ -60,8 +82,11 @@ type RotateOptions struct {
 	// Grace is how long the old value still works. Zero means 24 hours, and a negative value,
 	// such as NoGrace, revokes it at once.
 	Grace time.Duration
-	// Lifetime is the time until the new value expires. Zero keeps the token's expiry.
+	// Lifetime is the time until the new value expires. Zero keeps the token's expiry, or gives a
+	// renewable token its whole lifetime again.
 	Lifetime time.Duration
+	// Renewable, if not nil, changes whether the token is renewable.
+	Renewable *bool
 }
 
 // NoGrace, as [RotateOptions.Grace], revokes the old value at once.
@@ -82,13 +107,27 @@ type wireToken struct {
 
 	PreviousLastUsed millis `json:"previous_secret_last_used"`
 	PreviousInUse    bool   `json:"previous_secret_in_use"`
+	ExpiredInUse     bool   `json:"expired_in_use"`
+
+	Renewable      bool
+	RenewalOverdue bool `json:"renewal_overdue"`
+	SecondHolder   struct {
+		Time        millis
+		RenewedFrom string `json:"renewed_from"`
+		RefusedFrom string `json:"refused_from"`
+	} `json:"second_holder"`
+
+	GivenTo         wireCreator `json:"given_to"`
+	PreviousGivenTo wireCreator `json:"previous_secret_given_to"`
 }
 
 func (w wireToken) token(account, name string) Token {
 	return Token{
 		Account: account, Name: name, Roles: w.Roles, Metadata: w.Metadata, CreatedBy: w.Creator.author(), Imported: w.Imported, KeyLastUsed: w.KeyLastUsed.time(),
 		Created: w.Creation.time(), Expires: w.Expiration.time(), LastUsed: w.LastUsed.time(), PreviousUntil: w.PreviousUntil.time(),
-		PreviousLastUsed: w.PreviousLastUsed.time(), PreviousInUse: w.PreviousInUse,
+		PreviousLastUsed: w.PreviousLastUsed.time(), PreviousInUse: w.PreviousInUse, ExpiredInUse: w.ExpiredInUse, Renewable: w.Renewable, RenewalOverdue: w.RenewalOverdue,
+		SecondHolder: SecondHolder{w.SecondHolder.Time.time(), w.SecondHolder.RenewedFrom, w.SecondHolder.RefusedFrom},
+		GivenTo:      w.GivenTo.author(), PreviousGivenTo: w.PreviousGivenTo.author(),
 	}
 }
 
@@ -97,6 +136,7 @@ type issueRequest struct {
 	Grace      string          `json:"grace_period,omitzero"`
 	Roles      []string        `json:"roles,omitzero"`
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
+	Renewable  *bool           `json:"renewable,omitzero"`
 }
 
 type issueResponse struct {
@@ -104,6 +144,7 @@ type issueResponse struct {
 		Name       string
 		Value      Secret
 		Expiration millis
+		Renewable  bool
 	}
 	PreviousUntil millis `json:"previous_secret_valid_until"`
 	Revoked       *struct {
@@ -134,8 +175,12 @@ func (c *Client) CreateToken(ctx context.Context, account, name string, o TokenO
 	if path += "/credential/token"; name != "" {
 		path += "/" + segment(name)
 	}
-	token, err := c.issue(ctx, path, o.Lifetime, issueRequest{Roles: o.Roles, Metadata: o.Metadata})
-	return token, reworded(err, ErrExists, "token "+account+"/"+name+" already exists; rotate it to get a new value")
+	body := issueRequest{Roles: o.Roles, Metadata: o.Metadata}
+	if o.Renewable {
+		body.Renewable = &o.Renewable
+	}
+	token, err := c.issue(ctx, path, o.Lifetime, body)
+	return token, reworded(err, ErrExists, "token "+account+"/"+name+" already exists; rotate it to get a new value, with a Lifetime if it has expired")
 }
 
 // RotateToken gives a token a new value. At most two values work at a time, so rotating again
@@ -145,7 +190,7 @@ func (c *Client) RotateToken(ctx context.Context, account, name string, o Rotate
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	var body issueRequest
+	body := issueRequest{Renewable: o.Renewable}
 	switch {
 	case o.Grace < 0:
 		body.Grace = "0"
@@ -163,14 +208,14 @@ func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration,
 		body.Expiration = timeValue(lifetime)
 	}
 	var options any // Elasticsearch's form of the request has no body
-	if body.Expiration != "" || body.Grace != "" || body.Roles != nil || len(body.Metadata) > 0 {
+	if body.Expiration != "" || body.Grace != "" || body.Roles != nil || len(body.Metadata) > 0 || body.Renewable != nil {
 		options = body
 	}
 	var r issueResponse
 	if err := c.call(ctx, http.MethodPost, path, options, &r); err != nil {
 		return IssuedToken{}, err
 	}
-	issued := IssuedToken{Name: r.Token.Name, Value: r.Token.Value, Expires: r.Token.Expiration.time(), PreviousUntil: r.PreviousUntil.time()}
+	issued := IssuedToken{Name: r.Token.Name, Value: r.Token.Value, Expires: r.Token.Expiration.time(), PreviousUntil: r.PreviousUntil.time(), Renewable: r.Token.Renewable}
 	if r.Revoked != nil {
 		issued.RevokedOldest, issued.OldestLastUsed = true, r.Revoked.LastUsed.time()
 	}
@@ -213,6 +258,7 @@ type TokenReport struct {
 	Node            string // the name of the node that responded
 	Files           FileTokens
 	UsesMissingFrom []string // the nodes that did not report their uses of the last minute
+	Incomplete      []string // the reasons why a list by creator may lack tokens
 }
 
 // FileTokens are the tokens of an account in the nodes' files.

@@ -19,12 +19,14 @@ const (
 // Transport returns an [http.RoundTripper] that adds an access token to each request, and sends
 // it with base, or with [http.DefaultTransport] if base is nil.
 //
-// It logs in on the first request. After four fifths of the token's lifetime, a request renews it
+// It logs in on the first request. After half of the token's lifetime, a request renews it
 // in the background, so a short outage of Jeton goes unnoticed. After a 401 it logs in again, at
 // most once in five seconds, and repeats the request if its body allows that.
 //
 // While no node can log it in, it keeps sending the last access token, even after its expiry. A service with an
 // outage time accepts that.
+//
+// With [Login].Service, it sends the token in that service's token_header, if there is one.
 //
 // Every server that you call through it receives the token. A redirect gets it only while scheme,
 // host and port stay the same.
@@ -100,7 +102,11 @@ func withToken(req *http.Request, token *AccessToken) *http.Request {
 	if req.Header == nil {
 		req.Header = http.Header{}
 	}
-	req.Header.Set("Authorization", "Bearer "+token.Value.Reveal())
+	if token.TokenHeader != "" {
+		req.Header.Set(token.TokenHeader, token.Value.Reveal())
+	} else {
+		req.Header.Set("Authorization", "Bearer "+token.Value.Reveal())
+	}
 	return req
 }
 
@@ -121,7 +127,7 @@ func leftOrigin(req *http.Request) bool {
 // If the request can be repeated after a 401, it stops waiting soon, because the nodes may hang.
 func (t *loginTransport) token(ctx context.Context, repeatable bool) (*AccessToken, error) {
 	t.mu.Lock()
-	now, last := time.Now(), t.last
+	now, last := time.Now().Round(0), t.last // the monotonic clock may stand still while the machine sleeps
 	usable := t.current != nil && now.Before(t.current.Expires) || t.outage && last != nil
 	if t.pending == nil && (!usable || !now.Before(t.renewAt)) {
 		t.pending = &pendingLogin{began: now, done: make(chan struct{})}
@@ -164,7 +170,7 @@ func (t *loginTransport) renew(ctx context.Context, p *pendingLogin) {
 	defer t.mu.Unlock()
 	t.pending, t.renewAt, t.outage = nil, time.Now().Add(loginPause), isOutage(p.err)
 	if p.err == nil {
-		t.current, t.last, t.renewAt = &p.token, &p.token, time.Now().Add(time.Until(p.token.Expires)*4/5)
+		t.current, t.last, t.renewAt = &p.token, &p.token, time.Now().Add(time.Until(p.token.Expires)/2)
 	}
 }
 

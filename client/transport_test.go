@@ -77,7 +77,7 @@ func TestATokenIsRenewedEarlyAndOutlastsAnOutage(t *testing.T) {
 		}
 	}
 	expect("200 Bearer t1", 1)
-	if left := time.Until(transport.renewAt); left < 40*time.Minute || left > 48*time.Minute {
+	if left := time.Until(transport.renewAt); left < 25*time.Minute || left > 30*time.Minute {
 		t.Errorf("a token of an hour is renewed in %s", left)
 	}
 
@@ -118,6 +118,14 @@ func TestARefusedTokenIsReplacedButNotWithoutEnd(t *testing.T) {
 	}
 	if jeton.logins.Load() != 2 {
 		t.Errorf("%d logins", jeton.logins.Load())
+	}
+}
+
+func TestATokenGoesIntoTheHeaderOfItsService(t *testing.T) {
+	req := &http.Request{Header: http.Header{"Authorization": {"an end user's"}}}
+	sent := withToken(req, &AccessToken{Value: "t1", TokenHeader: "api-token"}).Header
+	if sent.Get("Api-Token") != "t1" || sent.Get("Authorization") != "an end user's" {
+		t.Error(sent)
 	}
 }
 

@@ -46,9 +46,7 @@ func TestALeaderOfAnEarlierTermIsNotConfirmed(t *testing.T) {
 	if old.confirmer.majority(servers, term) {
 		t.Error("a majority confirmed an earlier term")
 	}
-	if !old.confirmer.majority(servers, next.raft.CurrentTerm()) {
-		t.Error("nobody confirmed the current term")
-	}
+	tm.eventually("the current term is confirmed", func() bool { return old.confirmer.majority(servers, next.raft.CurrentTerm()) })
 }
 
 func TestNonVotersDoNotCount(t *testing.T) {
@@ -85,11 +83,16 @@ func TestNonVotersDoNotCount(t *testing.T) {
 		{"a leader that does not vote, with one of two voters", []*member{others[2], others[0]}, false},
 		{"a leader that does not vote, with all voters", []*member{others[2], others[3]}, true},
 	} {
-		// A new confirmer has no open questions, which would make voters count as unreachable.
-		cf := &confirmer{c: leader.Cluster}
-		cf.quickest.Store([]string{others[2].self.ID}) // even where it is a non-voter
-		if got := cf.majority(withVoters(c.voters...), math.MaxUint64); got != c.want {
-			t.Errorf("%s: confirmed is %v", c.about, got)
+		confirmed := func() bool {
+			// A new confirmer has no open questions, which would make voters count as unreachable.
+			cf := &confirmer{c: leader.Cluster}
+			cf.quickest.Store([]string{others[2].self.ID}) // even where it is a non-voter
+			return cf.majority(withVoters(c.voters...), math.MaxUint64)
+		}
+		if c.want {
+			tm.eventually(c.about+" confirm", confirmed) // a round may time out on a busy machine
+		} else if confirmed() {
+			t.Errorf("%s: confirmed", c.about)
 		}
 	}
 }

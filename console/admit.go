@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"net/url"
 	"slices"
@@ -19,14 +20,15 @@ type refusedAccount struct {
 	Count, LastSeen int64
 }
 
-// refusedAccounts returns at most a page of accounts, in the order of the calls.
-func refusedAccounts(policy *service.Policy, calls []service.Calls) (accounts []refusedAccount) {
-	for _, c := range calls {
+// refusedAccounts returns at most a page of accounts, the busiest of them first, and whether there are more.
+func refusedAccounts(policy *service.Policy, calls iter.Seq[service.Calls]) (accounts []refusedAccount, more bool) {
+	for c := range calls {
 		if !policy.LacksRuleFor(c) {
 			continue
 		}
 		i := slices.IndexFunc(accounts, func(a refusedAccount) bool { return a.Account == c.Account })
 		if i < 0 && len(accounts) == pageSize {
+			more = true
 			continue
 		} else if i < 0 {
 			i, accounts = len(accounts), append(accounts, refusedAccount{Account: c.Account, Methods: []string{}, Paths: []string{}})
@@ -35,7 +37,8 @@ func refusedAccounts(policy *service.Policy, calls []service.Calls) (accounts []
 		a.Methods, a.Paths = widened(a.Methods, c.Method), widened(a.Paths, c.Path)
 		a.Count, a.LastSeen = a.Count+c.Count, max(a.LastSeen, c.LastSeen)
 	}
-	return accounts
+	slices.SortStableFunc(accounts, func(a, b refusedAccount) int { return cmp.Compare(b.Count, a.Count) })
+	return accounts, more
 }
 
 // widened returns a list of a rule that also covers the value. nil covers everything.

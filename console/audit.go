@@ -27,18 +27,22 @@ var auditClasses = []auditClass{
 const maxAuditEvents = 5000
 
 type auditData struct {
-	Rows     []audit.Record
+	Rows     []auditRow
 	Filter   form
 	Classes  []auditClass
 	Searched []string // the nodes that have contributed
 	Problems []string // about the others
-	Off      bool     // no node has an audit log
-	CutOff   bool     // older events match, but no further page has them
+	Notes    []string
+	Off      bool // no node has an audit log
+	CutOff   bool // older events match, but no further page has them
 	pager
 }
 
 func (c *console) audit(r *request) (view, error) {
-	data := auditData{Classes: auditClasses, pager: pagerOf(r, "audit", "about", "name", "action", "since", "until")}
+	if strings.TrimSpace(r.FormValue("request")) != "" { // whoever has an id does not know the kind of its event
+		r.Form.Set("show", "all")
+	}
+	data := auditData{Classes: auditClasses, pager: pagerOf(r, "audit", "about", "name", "action", "called", "request", "since", "until")}
 	data.Filter = form{Again: true, values: r.Form}
 	q, err := auditQuery(r)
 	if err != nil {
@@ -59,7 +63,10 @@ func (c *console) audit(r *request) (view, error) {
 		}
 	}
 	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool { return n.Status != security.AuditOff })
-	data.Rows, data.Total = found.Records[min(data.from(), len(found.Records)):], len(found.Records)
+	data.Total, data.Notes = len(found.Records), found.Notes
+	for _, record := range found.Records[min(data.from(), data.Total):] {
+		data.Rows = append(data.Rows, c.auditRow(r, record))
+	}
 	if data.CutOff = found.More && q.Limit == maxAuditEvents; found.More && !data.CutOff {
 		data.Total++ // enough for a link to the next page
 	}
@@ -68,7 +75,7 @@ func (c *console) audit(r *request) (view, error) {
 
 func auditQuery(r *request) (q audit.Query, err error) {
 	text := func(field string) string { return strings.TrimSpace(r.FormValue(field)) }
-	q = audit.Query{Account: text("about"), Token: text("name"), Action: text("action"), Only: audit.Changes}
+	q = audit.Query{Account: text("about"), Token: text("name"), Action: text("action"), Service: text("called"), RequestID: text("request"), Only: audit.Changes}
 	for _, class := range auditClasses {
 		if class.Name == text("show") {
 			q.Only = class.only

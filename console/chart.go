@@ -1,40 +1,59 @@
 package console
 
 import (
+	"iter"
 	"strconv"
 	"time"
 
 	"jeton/security/service"
 )
 
-// chart has the daily calls with one outcome. Each chart has its own scale, so that a few refusals
-// remain visible beside many calls.
+// chart has the calls with one outcome, by the day or by the minute. Each chart has its own scale, so that
+// a few refusals remain visible beside many calls.
 type chart struct {
-	Outcome     string
-	Total, Peak int64
-	Days        [service.ChartDays]chartDay
+	Outcome           string
+	Period, Unit, End string // such as "30 days", "day" and "today"
+	Total, Peak       int64
+	Bars              []bar
 }
 
-type chartDay struct {
-	Date  string
+type bar struct {
+	Label string
 	Calls int64
 }
 
-func chartsOf(calls []service.Calls, now time.Time) []chart {
-	charts := []chart{{Outcome: service.Allowed}, {Outcome: service.Refused}}
-	for i := range charts {
-		ch := &charts[i]
-		for d := range ch.Days {
-			day := chartDay{Date: now.UTC().AddDate(0, 0, d+1-len(ch.Days)).Format("Jan 2")}
-			for _, c := range calls {
-				if c.Outcome == ch.Outcome {
-					day.Calls += c.Days[d]
-				}
-			}
-			ch.Days[d], ch.Total, ch.Peak = day, ch.Total+day.Calls, max(ch.Peak, day.Calls)
+// newCharts returns an empty chart for allowed calls, and one for refused calls.
+func newCharts(like chart, bars int, label func(i int) string) (charts []chart) {
+	for _, like.Outcome = range []string{service.Allowed, service.Refused} {
+		like.Bars = make([]bar, bars)
+		for i := range like.Bars {
+			like.Bars[i].Label = label(i)
 		}
+		charts = append(charts, like)
 	}
 	return charts
+}
+
+func (ch *chart) add(calls []int64) {
+	for i, n := range calls {
+		ch.Bars[i].Calls += n
+		ch.Total, ch.Peak = ch.Total+n, max(ch.Peak, ch.Bars[i].Calls)
+	}
+}
+
+// chartsOf returns the daily calls, and whether there are any rows, even older ones.
+func chartsOf(calls iter.Seq[service.Calls], now time.Time) (charts []chart, called bool) {
+	charts = newCharts(chart{Period: "30 days", Unit: "day", End: "today"}, service.ChartDays, func(i int) string {
+		return now.UTC().AddDate(0, 0, i+1-service.ChartDays).Format("Jan 2")
+	})
+	for c := range calls {
+		if called = true; c.Outcome == service.Allowed {
+			charts[0].add(c.Days)
+		} else {
+			charts[1].add(c.Days)
+		}
+	}
+	return charts, called
 }
 
 // Height returns the height of a bar, out of 100. A single call is still visible.

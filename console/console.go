@@ -21,6 +21,7 @@ import (
 	"time"
 
 	"jeton/admin"
+	"jeton/internal/oidc"
 	"jeton/internal/resource"
 	"jeton/internal/safetext"
 	"jeton/security"
@@ -28,7 +29,7 @@ import (
 	"jeton/security/token"
 )
 
-// Config is what New needs; all fields are required.
+// Config is what New needs; all fields but Provider are required.
 type Config struct {
 	Security *security.Service
 	Admin    *admin.Service
@@ -36,6 +37,7 @@ type Config struct {
 	URL      string // of this node, for the commands that pages show
 	Logger   *slog.Logger
 	Now      func() time.Time
+	Provider *oidc.Provider // nil: there are only local users
 }
 
 type console struct {
@@ -147,6 +149,10 @@ var routes = []route{
 	{name: "issuer", action: account.ActionGetIssuers, page: (*console).issuer},
 	{name: "users", title: "Users", action: account.ActionGetUser, page: (*console).users, search: true},
 	{name: "user", action: account.ActionGetUser, page: (*console).user},
+	{name: "people", action: account.ActionGetUser, page: (*console).people, search: true},
+	{name: "person", action: account.ActionGetUser, page: (*console).person},
+	{name: "whoami", page: (*console).whoAmI},
+	{name: "left-behind", action: account.ActionAllCredentials, page: (*console).leftBehind},
 	{name: "roles", title: "Roles", action: account.ActionGetRole, page: (*console).roles, search: true},
 	{name: "role", action: account.ActionGetRole, page: (*console).role},
 	{name: "audit", title: "Audit", action: account.ActionGetAuditEvents, page: (*console).audit, search: true},
@@ -179,6 +185,8 @@ var routes = []route{
 	{name: "change-password", action: account.ActionChangePassword, page: (*console).user, do: (*console).changePassword},
 	{name: "enable-user", action: account.ActionSetEnabled, page: (*console).user, do: (*console).enableUser},
 	{name: "delete-user", action: account.ActionDeleteUser, page: (*console).user, do: (*console).deleteUser, ask: (*console).askDeleteUser},
+	{name: "enable-person", action: account.ActionSetEnabled, page: (*console).person, do: (*console).enablePerson},
+	{name: "delete-person", action: account.ActionDeleteUser, page: (*console).person, do: (*console).deletePerson, ask: (*console).askDeletePerson},
 	{name: "create-role", action: account.ActionPutRole, page: (*console).roles, do: (*console).createRole},
 	{name: "change-role", action: account.ActionPutRole, page: (*console).role, do: (*console).changeRole},
 	{name: "delete-role", action: account.ActionDeleteRole, page: (*console).role, do: (*console).deleteRole, ask: (*console).askDeleteRole},
@@ -232,7 +240,7 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 	ctx, report := security.WithReport(hr.Context())
 	r.Request = r.WithContext(ctx)
 	d, err := c.carryOut(r, rt)
-	r.pending = pendingNotice(report.Pending())
+	r.pending = pendingNotice(report.PendingUntil())
 	switch {
 	case err != nil:
 		v, pageErr := rt.page(c, r)

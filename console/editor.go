@@ -28,7 +28,7 @@ type editor struct {
 }
 
 func editorOf(kind *resource.Kind) *editor {
-	for _, e := range []*editor{accountEditor, issuerEditor, trustEditor, serviceEditor} {
+	for _, e := range []*editor{accountEditor, issuerEditor, trustEditor, serviceEditor, roleMappingEditor} {
 		if e.Kind == kind {
 			return e
 		}
@@ -36,7 +36,7 @@ func editorOf(kind *resource.Kind) *editor {
 	return &editor{Kind: kind}
 }
 
-func (e *editor) changeForm() string { return cmp.Or(e.form, "change-"+e.Name) }
+func (e *editor) changeForm() string { return cmp.Or(e.form, "change-"+e.Command()) }
 
 // identity returns the parameters that name a record: one that is called like its kind, and one for
 // its parent.
@@ -57,17 +57,19 @@ func (e *editor) nameIn(r *request) resource.Name {
 }
 
 // link is the page of a record.
-func (e *editor) link(name string) string { return root + e.Name + "?" + e.identity(name).Encode() }
+func (e *editor) link(name string) string {
+	return root + e.Command() + "?" + e.identity(name).Encode()
+}
 
 // stored returns the record that a request names. That of another team does not exist.
 func (e *editor) stored(c *console, r *request) (record, error) {
 	name := e.nameIn(r)
 	if e.Owned() && !r.who.MayOn(e.Actions().Get, e.Owner(name)) {
-		return record{}, absent(e.Name, name.String())
+		return record{}, absent(e.Noun(), name.String())
 	}
 	found, err := c.Security.Records(r.Context(), r.who, e.Kind, name)
 	if as[*security.NotFoundError](err) != nil {
-		err = absent(e.Name, name.String())
+		err = absent(e.Noun(), name.String())
 	}
 	if err != nil {
 		return record{}, err
@@ -97,8 +99,8 @@ func (e *editor) entered(r *request, body resource.Body) (resource.Settings, err
 func (e *editor) save(ctx context.Context, c *console, r *request, settings resource.Settings, result string) (done, error) {
 	name := e.nameIn(r)
 	_, warnings, err := c.Security.Put(ctx, r.who, e.Kind, name, settings)
-	notice := capital(e.Name) + " " + name.String() + " was " + result + "."
-	if e.Kind != resource.Trusts { // a trust's page always shows its warnings
+	notice := capital(e.Noun()) + " " + name.String() + " was " + result + "."
+	if _, warns := settings.(resource.Warner); !warns && e.Kind != resource.Trusts { // their pages always show the warnings
 		for _, warning := range warnings {
 			notice += " Warning: " + warning + "."
 		}
@@ -113,7 +115,7 @@ func (e *editor) create(c *console, r *request) (done, error) {
 	}
 	d, err := e.save(security.IfAbsent(r.Context()), c, r, settings, "created")
 	if errors.Is(err, security.ErrPreconditionFailed) {
-		err = exists(e.Name, e.nameIn(r).String())
+		err = exists(e.Noun(), e.nameIn(r).String())
 	}
 	return d, err
 }
@@ -121,7 +123,7 @@ func (e *editor) create(c *console, r *request) (done, error) {
 // change saves a form if the record still has the ETag that it had when the page was opened.
 func (e *editor) change(c *console, r *request) (done, error) {
 	rec, err := e.stored(c, r)
-	if err = cmp.Or(err, r.checkShown("the "+e.Name, rec.ETag)); err != nil {
+	if err = cmp.Or(err, r.checkShown("the "+e.Noun(), rec.ETag)); err != nil {
 		return done{}, err
 	}
 	settings, err := e.entered(r, resource.BodyOf(rec.Settings))
@@ -137,8 +139,8 @@ func (e *editor) change(c *console, r *request) (done, error) {
 // question asks whether to delete a record.
 func (e *editor) question(name string) question {
 	return question{
-		Text: "Delete " + e.Name + " " + name + "?", Detail: strings.TrimSpace(e.deleting + " This cannot be undone."),
-		Button: "Delete " + e.Name, Cancel: e.link(name), Form: e.identity(name),
+		Text: "Delete " + e.Noun() + " " + name + "?", Detail: strings.TrimSpace(e.deleting + " This cannot be undone."),
+		Button: "Delete " + e.Noun(), Cancel: e.link(name), Form: e.identity(name),
 	}
 }
 
@@ -159,9 +161,9 @@ func (e *editor) remove(c *console, r *request, force bool) (done, error) {
 	name := e.nameIn(r)
 	found, err := c.Security.Delete(r.Context(), r.who, e.Kind, name, force)
 	if err == nil && !found {
-		err = absent(e.Name, name.String())
+		err = absent(e.Noun(), name.String())
 	}
-	d := done{next: root + e.Plural(), notice: strings.TrimSpace(capital(e.Name) + " " + name.String() + " was deleted. " + e.deleted)}
+	d := done{next: root + e.Command() + "s", notice: strings.TrimSpace(capital(e.Noun()) + " " + name.String() + " was deleted. " + e.deleted)}
 	if e.Parent != nil {
 		d.next = editorOf(e.Parent).link(path.Dir(name.String()))
 	}

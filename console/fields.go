@@ -52,6 +52,7 @@ func (f field) Control() string {
 	return map[resource.Type]string{
 		resource.Word: "word", resource.Prose: "prose", resource.Bool: "box", resource.Names: "names", resource.Limit: "limit",
 		resource.Claims: "claims", resource.KeySet: "pasted", resource.Certificates: "pasted", resource.Rules: "rules",
+		resource.Object: "object",
 	}[f.Type]
 }
 
@@ -65,6 +66,10 @@ func (f field) show(stored resource.Body, values url.Values) {
 	case resource.KeySet:
 		if !f.IsDefault(string(stored[f.Key])) {
 			values.Set(f.Name(), string(stored[f.Key]))
+		}
+	case resource.Object:
+		if !f.IsDefault(string(stored[f.Key])) {
+			values.Set(f.Name(), resource.Readable(stored[f.Key], "  "))
 		}
 	case resource.Claims:
 		values.Set(f.Name(), formatClaims(resource.Value[map[string]string](stored, f.Key)))
@@ -94,14 +99,14 @@ func (f field) read(r *request, body resource.Body) error {
 		if text := r.edited(name, stored); text != stored && r.PostForm.Has(name) {
 			resource.Set(body, f.Key, text)
 		}
-	case resource.KeySet:
+	case resource.KeySet, resource.Object:
 		switch text := strings.TrimPrefix(r.text(name), "\ufeff"); { // a byte order mark may be pasted too
 		case text == "":
 			delete(body, f.Key)
 		case json.Valid([]byte(text)):
 			body[f.Key] = json.RawMessage(text)
 		default:
-			resource.Set(body, f.Key, text) // CheckForm says what a key set must look like
+			resource.Set(body, f.Key, text) // CheckForm says what the value must look like
 		}
 	case resource.Claims:
 		claims, err := parseClaims(r.text(name), resource.Value[map[string]string](body, f.Key))

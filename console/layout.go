@@ -3,6 +3,7 @@ package console
 import (
 	"strings"
 
+	"jeton/internal/person"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -39,11 +40,19 @@ func (l layout) Nav() []navigation {
 	return nav
 }
 
+// Caller returns the name of whoever has signed in, without a person's ID.
+func (l layout) Caller() string {
+	if l.Who.Realm.Name == person.Realm {
+		return person.Plain(l.Who.Username)
+	}
+	return l.Who.Username
+}
+
 // belongsTo reports whether a page or a form belongs to a page in the navigation, as user and
 // delete-user do to users.
 func (rt *route) belongsTo(list string) bool {
-	noun := rt.name[strings.LastIndex(rt.name, "-")+1:]
-	return noun == list || noun+"s" == list
+	about := func(noun string) bool { return strings.HasSuffix("-"+rt.name, "-"+noun) }
+	return about(list) || about(strings.TrimSuffix(list, "s")) || list == "users" && (about("people") || about("person"))
 }
 
 // routeNamed returns the first route with the name, or nil.

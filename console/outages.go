@@ -1,24 +1,21 @@
 package console
 
 import (
-	"strconv"
-	"strings"
+	"maps"
+	"slices"
 	"time"
 
 	"jeton/security/service"
 )
 
-// pendingNotice returns what the page says after a revocation that may not hold yet, given the value of the header
-// X-Jeton-Pending.
-func pendingNotice(pending string) (notice string) {
-	for entry := range strings.FieldsSeq(strings.ReplaceAll(pending, ",", " ")) {
-		name, until, _ := strings.Cut(entry, ";until=")
+// pendingNotice returns what the page says after a revocation that may not hold yet at some services.
+func pendingNotice(pending map[string]time.Time) (notice string) {
+	for _, name := range slices.Sorted(maps.Keys(pending)) {
+		until := pending[name].UTC().Format("2006-01-02 15:04:05 UTC")
 		if name == "*" {
 			name = "another service"
 		}
-		millis, _ := strconv.ParseInt(until, 10, 64) // this node has written it
-		notice += " Warning: a node or a guard of " + name + " is unreachable, and may admit the caller until " +
-			time.UnixMilli(millis).UTC().Format("2006-01-02 15:04:05 UTC") + "."
+		notice += " Warning: a node or a guard of " + name + " is unreachable, and may admit the caller until " + until + "."
 	}
 	return notice
 }

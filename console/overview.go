@@ -71,6 +71,7 @@ func (c *console) overview(r *request) (view, error) {
 		{"tokens", account.ActionAllCredentials, c.aboutTokens},
 		{"issuers", account.ActionGetIssuers, c.aboutIssuers},
 		{"trusts", account.ActionGetTrusts, c.aboutTrusts},
+		{"role mappings", account.ActionGetRoleMappings, c.aboutRoleMappings},
 	} {
 		if !r.may(part.action) {
 			continue
@@ -112,18 +113,18 @@ func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []
 }
 
 func (c *console) aboutServices(r *request, data *overviewData) error {
-	awaitGuards := c.askForGuards(r)
-	rows, coverage, err := c.serviceRows(r)
-	guards, guardsErr := awaitGuards()
-	if err = cmp.Or(err, guardsErr); err != nil {
+	rows, coverage, guards, err := c.serviceRows(r)
+	if err != nil {
 		return err
 	}
-	observed, open, refusing := 0, 0, 0
+	observed, open, unasked, refusing := 0, 0, 0, 0
 	for _, s := range rows {
 		if s.Mode == service.Observe {
 			observed++
 		} else if s.Open {
 			open++
+		} else if s.Unasked {
+			unasked++
 		}
 		if s.RefusesAccounts {
 			refusing++
@@ -131,6 +132,8 @@ func (c *console) aboutServices(r *request, data *overviewData) error {
 	}
 	data.review(observed, "service", "is only observed, so it is not protected", "are only observed, so they are not protected", "services?show=observed")
 	data.review(open, "service", "has only public paths, so it is not protected", "have only public paths, so they are not protected", "services?show=observed")
+	const unseen = " no guard and no known call, so perhaps nothing enforces "
+	data.review(unasked, "service", "has"+unseen+"its rules", "have"+unseen+"their rules", "services?show=unasked")
 	const refused = "called this week by an account without a rule for the call"
 	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
 	data.Attention = append(data.Attention, aboutOutages(guards.Outages, c.Now())...)
@@ -163,6 +166,7 @@ func (c *console) aboutTokens(r *request, data *overviewData) error {
 		security.TokenSearch
 		one, many, show string
 	}{
+		{security.TokenSearch{SecondHolder: true}, "has two holders, so it was copied or stolen", "have two holders, so they were copied or stolen", "holders"},
 		{security.TokenSearch{OldValueInUse: true}, "is still used with its previous secret, which will expire", "are still used with their previous secrets, which will expire", "previous"},
 		{security.TokenSearch{ExpiresWithin: soon}, "expires within 7 days", "expire within 7 days", "expiring-7"},
 		{security.TokenSearch{UnusedFor: 90 * day}, "was not used for 90 days", "were not used for 90 days", "unused-90"},

@@ -17,7 +17,7 @@ const pageSize = 50
 
 // textParameters are typed by users, so they may hold a secret. They get into a URL only if
 // they have matched something.
-var textParameters = []string{"q", "about", "name", "action"}
+var textParameters = []string{"q", "about", "name", "action", "called", "request"}
 
 // listParameters select the rows of a list and their order.
 var listParameters = append([]string{"account", "issuer", "show", "sort", "since", "until"}, textParameters...)

@@ -23,11 +23,11 @@ func withPlainRoutes(table []route) []route {
 	}
 	for _, kind := range resource.Kinds {
 		e, may := editorOf(kind), kind.Actions()
-		list := add(route{name: kind.Plural(), title: capital(kind.Plural()), action: may.Get, page: e.list, search: true})
-		page := add(route{name: kind.Name, action: may.Get, page: e.page})
-		add(route{name: "create-" + kind.Name, action: may.Put, page: list, do: e.create})
+		list := add(route{name: kind.Command() + "s", title: capital(kind.Nouns()), action: may.Get, page: e.list, search: true})
+		page := add(route{name: kind.Command(), action: may.Get, page: e.page})
+		add(route{name: "create-" + kind.Command(), action: may.Put, page: list, do: e.create})
 		add(route{name: e.changeForm(), action: may.Put, page: page, do: e.change})
-		add(route{name: "delete-" + kind.Name, action: may.Delete, page: page, do: e.delete, ask: e.askDelete})
+		add(route{name: "delete-" + kind.Command(), action: may.Delete, page: page, do: e.delete, ask: e.askDelete})
 	}
 	return table
 }
@@ -67,13 +67,22 @@ func (rec record) Identity() url.Values { return rec.editor.identity(rec.Name) }
 // Action is the name of the form that saves the record.
 func (rec record) Action() string {
 	if rec.Name == "" {
-		return "create-" + rec.Kind.Name
+		return "create-" + rec.Kind.Command()
 	}
 	return rec.editor.changeForm()
 }
 
 // Owner is what a team's delegation must cover; "" if the kind is not Owned.
 func (rec record) Owner() string { return rec.Kind.Owner(rec.Kind.Split(rec.Name)) }
+
+// Warnings returns what the stored settings give reason to warn about.
+func (rec record) Warnings() []string { return resource.Warnings(rec.Settings) }
+
+// Roles returns those that the record grants.
+func (rec record) Roles() []string { return rec.Kind.GrantedRoles(rec.Settings) }
+
+// Disabled reports whether the record has the field enabled, and it is false.
+func (rec record) Disabled() bool { return string(resource.BodyOf(rec.Settings)["enabled"]) == "false" }
 
 // Fields returns the fields with these keys, with the values that a form has.
 func (rec record) Fields(in form, keys ...string) (fields []field) {
@@ -121,11 +130,11 @@ func (e *editor) list(c *console, r *request) (view, error) {
 		Rows   []record
 		Record record
 		pager
-	}{Record: e.blank(), pager: pagerOf(r, e.Plural())}
+	}{Record: e.blank(), pager: pagerOf(r, e.Command()+"s")}
 	found, err := c.Security.Records(r.Context(), r.who, e.Kind, nil)
 	found = slices.DeleteFunc(found, func(rec security.Record) bool { return !strings.Contains(rec.Name, data.Text) })
 	for _, rec := range pageOf(&data.pager, found, orders[security.Record]{"created": by(func(rec security.Record) int64 { return rec.Created })}) {
 		data.Rows = append(data.Rows, e.record(rec))
 	}
-	return view{"records", capital(e.Plural()), data}, err
+	return view{"records", capital(e.Nouns()), data}, err
 }

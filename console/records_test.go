@@ -32,7 +32,7 @@ func withQueues(t *testing.T, path string) *nodetest.Node {
 	known := resource.Kinds
 	t.Cleanup(func() { resource.Kinds = known })
 	resource.Kinds = append(slices.Clone(known), &resource.Kind{
-		Name: "queue", Help: "A queue holds messages.", Path: path, Level: 4,
+		Name: "queue", Help: "A queue holds messages.", Path: path, Teams: strings.Contains(path, ":namespace"), Level: 4,
 		New: func() resource.Settings { return new(queue) },
 		Fields: []resource.Field{
 			{Key: "description", Type: resource.Prose, Help: "What the queue is for."},

@@ -13,6 +13,8 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/reason"
+	"jeton/internal/remedy"
 	"jeton/internal/safetext"
 	"jeton/internal/shell"
 )
@@ -57,6 +59,7 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		"entered":      entered,
 		"escaped":      escaped,
 		"thousands":    thousands,
+		"phrase":       reason.Phrase,
 		"capital":      capital,
 		"count":        count,
 		"claim":        claimName,
@@ -67,6 +70,7 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		"limited":      func(roles []string) bool { return roles != nil },
 		"sentence":     func(text string) string { return sentence(errors.New(text)) },
 		"command":      shell.Command,
+		"repair":       remedy.Repair,
 		"quote":        shell.Quote,
 		// Long lists are folded.
 		"first": func(n int, names []string) []string { return names[:min(n, len(names))] },

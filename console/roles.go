@@ -22,7 +22,7 @@ func (r roleRow) Held() int {
 	if r.Holders == nil {
 		return 0
 	}
-	return len(r.Holders.Accounts) + len(r.Holders.Users) + len(r.Holders.FileUsers)
+	return len(r.Holders.Accounts) + len(r.Holders.Users) + len(r.Holders.FileUsers) + len(r.Holders.RoleMappings)
 }
 
 // Delegation returns the accounts that the role's holders manage; nil if there are none.
@@ -53,6 +53,7 @@ type privilege struct{ Name, Grants string }
 var usefulPrivileges = []privilege{
 	{"monitor", "see the nodes and the metrics"},
 	{"read_security", "see users, roles, accounts and tokens"},
+	{"read_audit", "search the audit log"},
 	{"manage_service_account", "manage the tokens of built-in service accounts"},
 	{"manage_token", "create and revoke OAuth tokens"},
 	{"manage", "change the cluster's settings and nodes"},
@@ -267,7 +268,7 @@ func (c *console) askDeleteRole(r *request) (question, error) {
 	switch h := role.Holders; {
 	case role.Held() > 0:
 		q.Detail = "It has " + count(role.Held(), "holder") + ", who will lose what it grants at once. This cannot be undone."
-		q.Items = slices.Concat(labelled("account ", h.Accounts), labelled("user ", h.Users), labelled("file user ", h.FileUsers))
+		q.Items = slices.Concat(labelled("account ", h.Accounts), labelled("user ", h.Users), labelled("file user ", h.FileUsers), labelled("role mapping ", h.RoleMappings))
 	case h != nil:
 		q.Detail = "No service account or user has it. This cannot be undone."
 	}

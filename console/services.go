@@ -19,27 +19,36 @@ type serviceRow struct {
 	Description string
 	Rules       int
 	Open        bool // all paths are public
+	Unasked     bool // it has neither a guard nor a known call, so perhaps nothing enforces its rules
 	Outage      string
 }
 
-// serviceRows returns the services that the caller may see, in the order of their names.
-func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage, _ error) {
+// serviceRows returns the services that the caller may see, in the order of their names, and their guards.
+func (c *console) serviceRows(r *request) (rows []serviceRow, _ service.Coverage, _ service.Guards, _ error) {
 	count, records, err := c.Security.RecordsSeq(r.Context(), r.who, resource.Services, nil)
-	if err != nil || count == 0 {
-		return nil, service.Coverage{}, err
+	if err != nil {
+		return nil, service.Coverage{}, service.Guards{}, err
 	}
-	summary, err := c.Security.CallSummary(r.Context(), r.who)
-	traffic := map[string]service.Traffic{}
+	awaitGuards := c.askForGuards(r)
+	var summary service.Summary
+	if count > 0 {
+		summary, err = c.Security.CallSummary(r.Context(), r.who)
+	}
+	guards, guardsErr := awaitGuards()
+	traffic, guarded := map[string]service.Traffic{}, map[string]bool{}
 	for _, t := range summary.Services {
 		traffic[t.Service] = t
 	}
+	for _, g := range guards.Guards {
+		guarded[g.Service] = true
+	}
 	for rec := range records {
 		if t, exists := traffic[rec.Name]; exists {
-			settings := rec.Settings.(*service.Service)
-			rows = append(rows, serviceRow{t, settings.Description, len(settings.Allow), servicelint.OpenPath(*settings) != "", settings.Outage})
+			s := rec.Settings.(*service.Service)
+			rows = append(rows, serviceRow{t, s.Description, len(s.Allow), servicelint.OpenPath(*s) != "", t.LastSeen == 0 && !guarded[rec.Name], s.Outage})
 		}
 	}
-	return rows, summary.Coverage, err
+	return rows, summary.Coverage, guards, cmp.Or(err, guardsErr)
 }
 
 // serviceTable is a page of the list of services.
@@ -52,17 +61,18 @@ type serviceTable struct {
 }
 
 func (c *console) services(r *request) (view, error) {
-	rows, coverage, err := c.serviceRows(r)
+	rows, coverage, _, err := c.serviceRows(r)
 	data, show := serviceTable{Coverage: coverage, Record: serviceEditor.blank(), pager: pagerOf(r, "services")}, r.FormValue("show")
 	rows = slices.DeleteFunc(rows, func(s serviceRow) bool {
-		return !strings.Contains(s.Service, data.Text) || show == "observed" && s.Mode != service.Observe && !s.Open || show == "refusing" && !s.RefusesAccounts
+		return !strings.Contains(s.Service, data.Text) || show == "observed" && s.Mode != service.Observe && !s.Open ||
+			show == "refusing" && !s.RefusesAccounts || show == "unasked" && !s.Unasked
 	})
 	data.Rows = pageOf(&data.pager, rows, orders[serviceRow]{
 		"allowed": by(func(s serviceRow) int64 { return s.Allowed }),
 		"refused": by(func(s serviceRow) int64 { return s.Refused }),
 		"used":    by(func(s serviceRow) int64 { return s.LastSeen }),
 	})
-	data.Filters = []filter{data.filter("", "All"), data.filter("observed", "Not protected"), data.filter("refusing", "With refused accounts")}
+	data.Filters = []filter{data.filter("", "All"), data.filter("observed", "Not protected"), data.filter("unasked", "No request seen"), data.filter("refusing", "With refused accounts")}
 	return view{"services", "Services", data}, err
 }
 
@@ -74,11 +84,14 @@ type servicePage struct {
 	Open     bool // all paths are public
 	Coverage service.Coverage
 	Unused   map[string]bool // rules
-	Charts   []chart
-	Refused  []refusedAccount
 	Guards   service.Guards
-	Rows     []service.Calls
-	pager
+
+	Hour        lastHour
+	Called      bool // in the time of Coverage
+	Charts      []chart
+	Callers     callerTable
+	Refused     []refusedAccount
+	MoreRefused bool
 
 	Question    form
 	Explanation *service.Explanation
@@ -86,6 +99,9 @@ type servicePage struct {
 
 // Mode lets the page share a template with the rows of the list.
 func (p servicePage) Mode() string { return p.Settings.Mode }
+
+// Unasked reports whether the service has neither a guard nor a known call.
+func (p servicePage) Unasked() bool { return !p.Called && len(p.Guards.Guards) == 0 }
 
 func (c *console) service(r *request) (view, error) {
 	data, err := c.servicePage(r)
@@ -98,12 +114,17 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		return servicePage{}, err
 	}
 	awaitGuards := c.askForGuards(r)
-	found, err := c.Security.Callers(r.Context(), r.who, rec.Name)
+	awaitHour := inBackground(func() (service.Hour, error) { return c.Security.LastHour(r.Context(), r.who, rec.Name) })
+	found, calls, err := c.Security.CallersSeq(r.Context(), r.who, rec.Name)
 	guards, guardsErr := awaitGuards()
+	hour, hourErr := awaitHour()
+	if err = cmp.Or(err, guardsErr, hourErr); err != nil {
+		return servicePage{}, err
+	}
 	guards.Guards = slices.DeleteFunc(guards.Guards, func(g service.Guard) bool { return g.Service != rec.Name })
 	data := servicePage{
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
-		Charts: chartsOf(found.Callers, c.Now()), Guards: guards, pager: pagerOf(r, "service", "service"),
+		Guards: guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
 	data.Warnings, data.Open = servicelint.Warnings(*data.Settings), servicelint.OpenPath(*data.Settings) != ""
 	for _, a := range aboutOutages(slices.DeleteFunc(slices.Clone(guards.Outages), func(o service.Outage) bool { return o.Service != rec.Name }), c.Now()) {
@@ -112,21 +133,20 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	for _, rule := range found.UnusedRules {
 		data.Unused[rule] = true
 	}
-	// Accounts come first, so that strangers cannot push them off the page.
-	isStranger := func(c service.Calls) int { return 1 - min(1, len(c.Account)) }
-	slices.SortStableFunc(found.Callers, func(a, b service.Calls) int {
-		return cmp.Or(isStranger(a)-isStranger(b), cmp.Compare(b.Count, a.Count))
-	})
-	data.Refused = refusedAccounts(service.Compile(*data.Settings), found.Callers)
-	data.Rows = pageOf(&data.pager, found.Callers, nil)
-	return data, cmp.Or(err, guardsErr)
+	data.Charts, data.Called = chartsOf(calls, c.Now())
+	data.Refused, data.MoreRefused = refusedAccounts(service.Compile(*data.Settings), calls)
+	return data, nil
 }
 
-// askForGuards lists the guards in the background, so that a page waits only once for a node that is down.
-func (c *console) askForGuards(r *request) (await func() (service.Guards, error)) {
-	await = sync.OnceValues(func() (service.Guards, error) { return c.Security.ListGuards(r.Context(), r.who) })
+// inBackground starts a request to all nodes, so that a page waits only once for a node that is down.
+func inBackground[T any](ask func() (T, error)) (await func() (T, error)) {
+	await = sync.OnceValues(ask)
 	go func() { _, _ = await() }() // the page gets the result from its own call
 	return await
+}
+
+func (c *console) askForGuards(r *request) (await func() (service.Guards, error)) {
+	return inBackground(func() (service.Guards, error) { return c.Security.ListGuards(r.Context(), r.who) })
 }
 
 func (c *console) explainRequest(r *request) (done, error) {

@@ -122,10 +122,17 @@ func tokenIn(field string) error {
 }
 
 // signInData is the data of the page sign-in.
-type signInData struct{ Next, Username string }
+type signInData struct {
+	Next, Username string
+	Provider       *providerLink
+}
+
+func (c *console) signInData(next, username string) signInData {
+	return signInData{next, username, c.providerLink(purpose{next: next}.values())}
+}
 
 func (c *console) signInPage(w http.ResponseWriter, r *http.Request) {
-	c.render(w, http.StatusOK, "sign-in", layout{Title: "Sign in", Notice: takeNotice(w, r), Static: staticPath, Data: signInData{Next: c.pageLink(r.FormValue("next"))}})
+	c.render(w, http.StatusOK, "sign-in", layout{Title: "Sign in", Notice: takeNotice(w, r), Static: staticPath, Data: c.signInData(c.pageLink(r.FormValue("next")), "")})
 }
 
 // signIn starts a session for a username and a password or for a service token. An access token is a
@@ -141,7 +148,13 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, next, http.StatusSeeOther)
 		return
 	}
-	status, text := http.StatusUnauthorized, "The username or the password is wrong."
+	status, text := c.explainSignIn(r, err)
+	c.render(w, status, "sign-in", layout{Title: "Sign in", Error: text, Static: staticPath, Data: c.signInData(next, r.PostFormValue("username"))})
+}
+
+// explainSignIn is explain for a form with a credential.
+func (c *console) explainSignIn(r *http.Request, err error) (status int, text string) {
+	status, text = http.StatusUnauthorized, "The username or the password is wrong."
 	if refused, ok := errors.AsType[*security.AuthenticationError](err); !ok {
 		status, text = c.explain(r.Context(), err)
 	} else if refused.Kind == security.NotTried {
@@ -149,7 +162,7 @@ func (c *console) signIn(w http.ResponseWriter, r *http.Request) {
 	} else if r.PostFormValue("token") != "" {
 		text = "This token is not valid."
 	}
-	c.render(w, status, "sign-in", layout{Title: "Sign in", Error: text, Static: staticPath, Data: signInData{next, r.PostFormValue("username")}})
+	return status, text
 }
 
 // pageLink returns the link with only the parameters that pages take, or root if it does not lead

@@ -36,6 +36,7 @@ var tokenFilters = []tokenFilter{
 	{"expiring-7", "Expiring in 7 days", security.TokenSearch{ExpiresWithin: 7 * day}},
 	{"expiring-30", "Expiring in 30 days", security.TokenSearch{ExpiresWithin: 30 * day}},
 	{"previous", "Previous secret in use", security.TokenSearch{OldValueInUse: true}},
+	{"holders", "Two holders", security.TokenSearch{SecondHolder: true}},
 	{"imported", "Imported keys", security.TokenSearch{Imported: true}},
 }
 
@@ -129,7 +130,7 @@ func (c *console) createToken(r *request) (done, error) {
 		return done{}, err
 	}
 	created, err := c.Security.CreateServiceToken(r.Context(), r.who, namespace, service, strings.TrimSpace(r.PostForm.Get("token")),
-		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit()})
+		security.TokenOptions{Expiration: lifetime, Roles: r.chosenLimit(), Renewable: r.text("renewable") == "true"})
 	return done{view: view{"secret", "New token", c.secret(created, principal)}}, err
 }
 
@@ -165,7 +166,7 @@ func (c *console) rotateToken(r *request) (done, error) {
 		return done{}, err
 	}
 	rotated, err := c.Security.RenewServiceToken(r.Context(), r.who, namespace, service, r.PostForm.Get("token"),
-		security.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime})
+		security.Rotation{Grace: new(time.Duration(hours) * time.Hour), Expiration: lifetime, Renewable: new(r.text("renewable") == "true")})
 	return done{view: view{"secret", "New secret", c.secret(rotated, principal)}}, err
 }
 

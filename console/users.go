@@ -114,11 +114,13 @@ func (c *console) enableUser(r *request) (done, error) {
 	if err != nil {
 		return done{}, errForm
 	}
-	notice := "User " + name + " is disabled. No node accepts the password."
-	if enabled {
-		notice = "User " + name + " is enabled."
+	if err := c.Security.SetUserEnabled(r.Context(), r.who, name, enabled); err != nil {
+		return done{}, err
 	}
-	return done{next: userLink(name), notice: notice}, c.Security.SetUserEnabled(r.Context(), r.who, name, enabled)
+	if enabled {
+		return done{next: userLink(name), notice: "User " + name + " is enabled."}, nil
+	}
+	return c.afterLeaving(r, name, done{next: userLink(name), notice: "User " + name + " is disabled. No node accepts the password."}), nil
 }
 
 func (c *console) askDeleteUser(r *request) (question, error) {
@@ -135,5 +137,8 @@ func (c *console) deleteUser(r *request) (done, error) {
 	if err == nil && !found {
 		err = absent("user", name)
 	}
-	return done{next: root + "users", notice: "User " + name + " was deleted."}, err
+	if err != nil {
+		return done{}, err
+	}
+	return c.afterLeaving(r, name, done{next: root + "users", notice: "User " + name + " was deleted."}), nil
 }

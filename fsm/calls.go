@@ -25,10 +25,21 @@ type CallKey struct {
 	Path    string `json:"path,omitempty"`
 	Address string `json:"address,omitempty"`
 	Token   string `json:"token,omitempty"`
+
+	// These describe refused calls, and need ReasonsLevel. The others are set only together with Reason.
+	Reason      string `json:"reason,omitempty"`
+	TokenName   string `json:"token_name,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"`
+	Claimed     string `json:"claimed,omitempty"`
 }
 
-// Detailed reports whether the key describes refused calls by more than their account.
-func (k CallKey) Detailed() bool { return k != CallKey{Account: k.Account, Rule: k.Rule} }
+// Detailed reports whether the key describes refused calls by more than their account and reason.
+func (k CallKey) Detailed() bool { return k != k.WithoutDetails() }
+
+// WithoutDetails returns the key under which the calls are counted if there is no room for their details.
+func (k CallKey) WithoutDetails() CallKey {
+	return CallKey{Account: k.Account, Rule: k.Rule, Reason: k.Reason}
+}
 
 // The groups of a service's rows. Each is a range of the tree, so a limit is checked without reading the others.
 const (
@@ -46,7 +57,11 @@ func (k CallKey) id(service string) string {
 	} else if k.Detailed() {
 		group = detailedCalls
 	}
-	return strings.Join([]string{service, group, k.Account, k.Rule, k.Method, k.Path, k.Address, k.Token}, "\x00")
+	fields := []string{service, group, k.Account, k.Rule, k.Method, k.Path, k.Address, k.Token}
+	if k.Reason != "" { // other rows keep the size with which earlier releases charge them
+		fields = append(fields, k.Reason, k.TokenName, k.Fingerprint, k.Claimed)
+	}
+	return strings.Join(fields, "\x00")
 }
 
 // CallCount is a number of calls, as commands and snapshots have it.
@@ -78,7 +93,7 @@ func newCallRow(id string, last int64, days []int64) *CallRow {
 func (r *CallRow) Key() (service string, k CallKey) {
 	var group string
 	rest := r.id
-	for _, field := range []*string{&service, &group, &k.Account, &k.Rule, &k.Method, &k.Path, &k.Address, &k.Token} {
+	for _, field := range []*string{&service, &group, &k.Account, &k.Rule, &k.Method, &k.Path, &k.Address, &k.Token, &k.Reason, &k.TokenName, &k.Fingerprint, &k.Claimed} {
 		*field, rest, _ = strings.Cut(rest, "\x00")
 	}
 	return service, k

@@ -1,7 +1,9 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -38,5 +40,32 @@ func TestChangedSinceNamesWhatCanTakeAccessAway(t *testing.T) {
 		if names, all := after.ChangedSince(before); !slices.Equal(names, c.names) || all != c.all {
 			t.Errorf("after %s: %q and %t", what, names, all)
 		}
+	}
+}
+
+// The lender reads all loans that rest on a name each time that it gets the name, and holds its lock meanwhile.
+func TestChangedSinceNamesAnAccountOnceForAllItsTrusts(t *testing.T) {
+	before := &State{serviceAccounts: put(nil, &ServiceAccount{Name: "shop/web"})}
+	for i := range 1000 {
+		before.setTrusts(put(before.trusts, &Trust{Account: "shop/web", Name: fmt.Sprint(i)}))
+	}
+	after, _ := before.Try(&DeleteServiceAccount{Name: "shop/web", Force: true})
+	if names, all := after.ChangedSince(before); all || !slices.Equal(names, []string{"shop/web"}) {
+		t.Errorf("got %d names, and %t", len(names), all)
+	}
+}
+
+func TestChangedSinceDoesNotCopyLargeTokens(t *testing.T) {
+	const tokens = 100
+	stateWithUses := func(at int64) *State {
+		s := new(State)
+		for i := range tokens {
+			s.putServiceToken(&ServiceToken{Account: "shop/web", Name: fmt.Sprint(i), LastUsed: at, Metadata: []byte(strings.Repeat("m", 16<<10))})
+		}
+		return s
+	}
+	before, after := stateWithUses(1), stateWithUses(2)
+	if allocations := testing.AllocsPerRun(1, func() { after.ChangedSince(before) }); allocations >= tokens {
+		t.Errorf("the uses of %d tokens take %.0f allocations", tokens, allocations)
 	}
 }

@@ -36,10 +36,14 @@ func (s *State) RolesVersion() RolesVersion { return RolesVersion{s.roles} }
 // AnyIssuer stands for all issuers in the result of ChangedSince.
 const AnyIssuer = "\x00issuer"
 
+// maxComparedToken is the size of the largest token that ChangedSince copies to find out whether only its
+// uses differ. Revocations wait for that.
+const maxComparedToken = 1024
+
 // ChangedSince returns the names of the records that can decide about a service account's request, and
 // differ from an earlier state. A token is named ACCOUNT/NAME, an OAuth token by its id, and a trust by its
-// account. New tokens and recorded uses are left out. Instead of names, it reports all if anything differs
-// that it does not look into.
+// account. New tokens are left out, and so are recorded uses unless the token is large. Instead of names, it
+// reports all if anything differs that it does not look into.
 func (s *State) ChangedSince(before *State) (names []string, all bool) {
 	if s.unexamined() != before.unexamined() {
 		return nil, true
@@ -47,7 +51,7 @@ func (s *State) ChangedSince(before *State) (names []string, all bool) {
 	tokens, _ := difference(before.tokens, s.tokens)
 	tokens = slices.DeleteFunc(tokens, func(old PackedToken) bool {
 		now, exists := get(s.tokens, old.key())
-		return exists && old.withoutUses() == now.withoutUses()
+		return exists && len(old.Fields) <= maxComparedToken && old.withoutUses() == now.withoutUses()
 	})
 	oauthTokens, _ := difference(before.oauthTokens, s.oauthTokens)
 	accounts, _ := difference(before.serviceAccounts, s.serviceAccounts)
@@ -63,7 +67,8 @@ func (s *State) ChangedSince(before *State) (names []string, all bool) {
 	if removed, added := difference(before.issuers, s.issuers); !slices.EqualFunc(removed, added, onlyConfirmed) {
 		names = append(names, AnyIssuer)
 	}
-	return names, false
+	// An account can lose thousands of trusts at once, and a sweep reads all its loans for each name.
+	return slices.Compact(names), false
 }
 
 func (p PackedToken) withoutUses() PackedToken {
@@ -90,7 +95,7 @@ func (s *State) unexamined() State {
 
 	rest.index, rest.users, rest.privileges, rest.members, rest.joinTokens = 0, nil, nil, nil, nil
 	rest.byOwner, rest.replacementPairs, rest.usedJWTs, rest.calls, rest.callBatches, rest.stage = nil, nil, nil, nil, nil, nil
-	rest.tallies, rest.budget = nil, budgetSetting{}
+	rest.tallies, rest.budget, rest.people = nil, budgetSetting{}, nil
 	rest.lastRevocation, rest.outages = 0, Outages{}
 	return rest
 }

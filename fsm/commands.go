@@ -79,6 +79,14 @@ var commands = []command{
 	{"prune_calls", 4, false, func() Command { return new(PruneCalls) }},
 
 	{"note_outages", 5, false, func() Command { return new(NoteOutages) }},
+
+	{"renew_service_token", renewalLevel, false, func() Command { return new(RenewServiceToken) }},
+	{"report_second_holder", renewalLevel, false, func() Command { return new(ReportSecondHolder) }},
+
+	{"sign_in_person", PeopleLevel, true, func() Command { return new(SignInPerson) }},
+	{"set_person_enabled", PeopleLevel, true, func() Command { return new(SetPersonEnabled) }},
+	{"delete_person", PeopleLevel, true, func() Command { return new(DeletePerson) }},
+	{"redeem_login_code", PeopleLevel, false, func() Command { return new(RedeemLoginCode) }},
 }
 
 var (

@@ -11,9 +11,22 @@ const (
 	maxUnknownDetails   = 100
 	maxAccountDetails   = 20
 	maxNamespaceDetails = 500
+	// Rows with a fingerprint leave room for the addresses of other unknown callers.
+	maxFingerprints = maxUnknownDetails / 2
+	// MaxFingerprintsOfAddress is how many of those rows one address has.
+	MaxFingerprintsOfAddress = 20
 	// idleDetails is how long a row must have had no call before a new one may take its place.
 	idleDetails = 2 * DayMillis
 )
+
+// ReasonsLevel is the feature level that CallKey.Reason needs.
+const ReasonsLevel = 6
+
+func (c *RecordCalls) hasReasons() bool {
+	return slices.ContainsFunc(c.Services, func(s ServiceCalls) bool {
+		return slices.ContainsFunc(s.Calls, func(count CallCount) bool { return count.Reason != "" })
+	})
+}
 
 // MaxDetails is how many rows with details a service keeps about the key's account.
 func (k CallKey) MaxDetails() int {
@@ -58,6 +71,9 @@ func (c *RecordCalls) apply(next *State) Code {
 			continue
 		}
 		for _, count := range some.Calls {
+			if count.Fingerprint != "" && !next.hasRoomForFingerprint(some.Service, count) {
+				count.Fingerprint, count.Claimed = "", ""
+			}
 			row := count.row(some.Service)
 			if count.Detailed() && !next.makeRoom(row) {
 				row = row.withoutDetails()
@@ -79,7 +95,23 @@ func (s *State) addCalls(row *CallRow) {
 
 func (r *CallRow) withoutDetails() *CallRow {
 	service, key := r.Key()
-	return &CallRow{CallKey{Account: key.Account}.id(service), r.last, r.latest, r.earlier}
+	return &CallRow{key.WithoutDetails().id(service), r.last, r.latest, r.earlier}
+}
+
+// hasRoomForFingerprint keeps a caller that sends many values from hiding all other unknown callers.
+func (s *State) hasRoomForFingerprint(service string, count CallCount) bool {
+	if _, there := get(s.calls, count.id(service)); there {
+		return true
+	}
+	all, ofAddress := 0, 0
+	for row := range walk(s.calls, callsPrefix(service, detailedCalls)+"\x00") {
+		if _, key := row.Key(); key.Fingerprint != "" && row.last >= count.Last-idleDetails {
+			if all++; key.Address == count.Address {
+				ofAddress++
+			}
+		}
+	}
+	return all < maxFingerprints && ofAddress < MaxFingerprintsOfAddress
 }
 
 // makeRoom reports whether the state can have a row with details. Such a row displaces only an idle one

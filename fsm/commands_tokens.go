@@ -23,7 +23,7 @@ func (c *CreateServiceToken) apply(next *State) Code {
 	if _, imported := c.Token.ImportedSum(); imported {
 		return Incomplete // only ImportServiceTokens keeps such keys unique
 	}
-	next.addServiceToken(&c.Token)
+	next.addServiceToken(next.tracked(c.Token))
 	return OK
 }
 
@@ -55,6 +55,10 @@ type RotateServiceToken struct {
 	// Expires, if not nil, is the token's new expiration; 0 is never. It does not extend the life
 	// of the previous secret.
 	Expires *int64 `json:"expires,omitempty"`
+	// Lifetime, in milliseconds, makes the new secret renewable. The previous secret never is.
+	Lifetime int64 `json:"lifetime,omitempty"`
+	// GivenTo gets the new secret. It is zero if the proposer was below PeopleLevel.
+	GivenTo Creator `json:"given_to,omitzero"`
 
 	// With UserManaged, the account must still exist and have these Roles. Only the first
 	// release wrote the two fields, and the second cannot read them.
@@ -77,9 +81,13 @@ func (c *RotateServiceToken) apply(next *State) Code {
 		return Incomplete // as in CreateServiceToken
 	}
 	rotated := *t
-	rotated.Hash, rotated.Previous = c.Hash, nil
+	rotated.Hash, rotated.Previous, rotated.Renewal = c.Hash, nil, nil
+	rotated.GivenTo, rotated.Tracked = c.GivenTo, t.Tracked && c.GivenTo != Creator{}
+	if c.Lifetime != 0 {
+		rotated.Renewal = &Renewal{Lifetime: c.Lifetime}
+	}
 	if c.PreviousUntil != 0 {
-		rotated.Previous = &PreviousSecret{Hash: t.Hash, Until: c.PreviousUntil}
+		rotated.Previous = &PreviousSecret{Hash: t.Hash, Until: c.PreviousUntil, GivenTo: t.GivenTo}
 	}
 	if c.Expires != nil {
 		rotated.Expires = *c.Expires

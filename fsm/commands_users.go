@@ -3,13 +3,13 @@ package fsm
 // PutUser adds or replaces a user. If it has no password, the user must exist and keeps
 // the present one.
 type PutUser struct {
-	User User `json:"user"` // ID is ignored if the user exists
+	User User `json:"user"` // ID and Creator are ignored if the user exists
 }
 
 func (c *PutUser) apply(next *State) Code {
 	user, code := c.User, OK
 	if known, there := next.User(user.Name); there {
-		code, user.ID = Replaced, known.ID
+		code, user.ID, user.Creator = Replaced, known.ID, known.Creator
 		if user.Password == "" {
 			user.Password = known.Password
 		}

@@ -19,7 +19,7 @@ var rareInCreate = fieldsExcept[CreateServiceToken]("Token", "UserManaged")
 // the format, because markFirstRelease depends on it: only a new field may make it decline more.
 func appendCompact(b []byte, p Proposal) []byte {
 	c, ok := p.Command.(*CreateServiceToken)
-	if !ok || rareInCreate.anySet(c) || rareInToken.anySet(&c.Token) {
+	if !ok || rareInCreate.anySet(c) || rareInToken.anySet(&c.Token) || c.Token.Tracked {
 		return nil
 	}
 	t, userManaged := &c.Token, int64(0)

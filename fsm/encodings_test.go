@@ -13,7 +13,7 @@ import (
 // make the fast encodings decline the token, and hide that they lose this one.
 func TestNoEncodingLosesAFieldOfAServiceToken(t *testing.T) {
 	random, compact, fast := rand.New(rand.NewPCG(1, 2)), 0, 0
-	for range 400 {
+	for range 2400 {
 		var create CreateServiceToken
 		fill(t, random, reflect.ValueOf(&create).Elem())
 		token := &create.Token

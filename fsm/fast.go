@@ -14,7 +14,7 @@ import (
 
 // rareInToken has the fields for which this file and compact.go have no place. They leave a token
 // that has one to encoding/json. A new field is rare without being named here.
-var rareInToken = fieldsExcept[ServiceToken]("Account", "Name", "ID", "Hash", "Created", "Creator", "Expires", "LastUsed")
+var rareInToken = fieldsExcept[ServiceToken]("Account", "Name", "ID", "Hash", "Created", "Creator", "Expires", "LastUsed", "Tracked")
 
 // fieldSet has the positions of some fields of the struct T.
 type fieldSet[T any] []int
@@ -118,6 +118,7 @@ func (s *scanner) serviceToken() (t ServiceToken) {
 	if s.skip(`,"last_used":`) {
 		t.LastUsed = s.number()
 	}
+	t.Tracked = s.skip(`,"tracked":true`)
 	s.expect(`}`)
 	return t
 }
@@ -166,6 +167,9 @@ func appendServiceToken(b []byte, t *ServiceToken) []byte {
 	}
 	if t.LastUsed != 0 {
 		b = strconv.AppendInt(append(b, `,"last_used":`...), t.LastUsed, 10)
+	}
+	if t.Tracked {
+		b = append(b, `,"tracked":true`...)
 	}
 	return append(b, '}')
 }

@@ -79,7 +79,11 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-level4.txt":  goldenLevel4Snapshot,
 	"testdata/snapshot/v1-calls.txt":   goldenCallsSnapshot,
 	"testdata/snapshot/v1-budgets.txt": goldenBudgetsSnapshot,
-	"testdata/snapshot/v1-outages.txt": goldenSnapshot,
+	"testdata/snapshot/v1-outages.txt": goldenOutagesSnapshot,
+	"testdata/snapshot/v1-renewal.txt": goldenRenewalSnapshot,
+	"testdata/snapshot/v1-reasons.txt": goldenReasonsSnapshot,
+	"testdata/snapshot/v1-people.txt":  goldenPeopleSnapshot,
+	"testdata/snapshot/v1-given.txt":   goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

@@ -217,6 +217,32 @@ var (
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenPeopleSnapshot()
+	addRecipients(golden)
+	return golden
+}
+
+func goldenPeopleSnapshot() *snapshot {
+	golden := goldenReasonsSnapshot()
+	addPeople(golden)
+	return golden
+}
+
+func goldenReasonsSnapshot() *snapshot {
+	golden := goldenRenewalSnapshot()
+	for _, count := range goldenReasons {
+		golden.state.addCalls(count.row(orders))
+	}
+	return golden
+}
+
+func goldenRenewalSnapshot() *snapshot {
+	golden := goldenOutagesSnapshot()
+	addRenewal(golden)
+	return golden
+}
+
+func goldenOutagesSnapshot() *snapshot {
 	golden := goldenBudgetsSnapshot()
 	addOutages(golden)
 	return golden

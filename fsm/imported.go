@@ -128,7 +128,7 @@ func (c *ImportServiceTokens) apply(next *State) Code {
 			if sum, _ := ImportedSum(c.Tokens[i].Hash); c.Receipts && !c.Revive && next.WasImported(sum) {
 				return Exists
 			}
-			after.addServiceToken(&c.Tokens[i])
+			after.addServiceToken(next.tracked(c.Tokens[i]))
 			outcome = OK
 		case Unchanged:
 		default:

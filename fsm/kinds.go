@@ -60,6 +60,9 @@ var laterKinds = []kind{
 	kindOf("", func(c *Counts) *int { return &c.Records },
 		func(s *State) **tree[*Record] { return &s.records },
 		func(r *Restorable) **Record { return &r.Record }),
+	kindOf("people", func(c *Counts) *int { return &c.People },
+		func(s *State) **tree[*Person] { return &s.people },
+		func(r *Restorable) **Person { return &r.Person }),
 }
 
 // kind connects a tree of State with its fields in Restorable and Counts.

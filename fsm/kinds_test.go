@@ -62,13 +62,13 @@ func TestEveryTreeIsInBackupsAndRestores(t *testing.T) {
 		wantTrees(t, when, &present, backup, notInBackups...)
 	}
 	restore("after a restore into an empty cluster", *empty, full)
-	full.usedJWTs, full.records = nil, nil // an empty backup drops neither
+	full.usedJWTs, full.records, full.people = nil, nil, remove(full.people, goldenDeletedPerson.ID) // an empty backup keeps these
 	restore("after a restore of an empty backup", *full, empty)
 }
 
 func TestEveryKindHasACountOfItsOwn(t *testing.T) {
 	var counts Counts
-	for _, r := range append(goldenRecords(), Restorable{Issuer: &goldenIssuer}, Restorable{Trust: &goldenTrust}, Restorable{UsedJWT: &goldenUsedJWT}, Restorable{Record: &goldenRecord}) {
+	for _, r := range append(goldenRecords(), Restorable{Issuer: &goldenIssuer}, Restorable{Trust: &goldenTrust}, Restorable{UsedJWT: &goldenUsedJWT}, Restorable{Record: &goldenRecord}, Restorable{Person: &goldenPerson}) {
 		want(t, "counted", counts.Add(&r), r.OAuthSince == 0)
 	}
 	for field, n := range reflect.ValueOf(counts).Fields() {

@@ -10,7 +10,10 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 5
+const Level = 7
+
+// PeopleLevel is the feature level of people, role mappings and the holders of token values.
+const PeopleLevel = 7
 
 // LimitsLevel is the feature level that PutIssuer.Limit needs.
 const LimitsLevel = 4
@@ -20,9 +23,18 @@ var ErrAboveLevel = errors.New("not every member of the cluster runs a release t
 
 // LevelOf is the level that a cluster must have reached for the command, with the fields that
 // it has.
-func LevelOf(c Command) int { return max(levelOfCommand(c), levelOfFields(c)) }
+func LevelOf(c Command) int { return max(levelOfCommand(c), levelOfFields(c), levelOfRecipients(c)) }
 
 func levelOfCommand(c Command) int {
+	if restoresPeople(c) {
+		return PeopleLevel
+	}
+	if usesRenewalLevel(c) {
+		return renewalLevel
+	}
+	if calls, ok := c.(*RecordCalls); ok && calls.hasReasons() {
+		return ReasonsLevel
+	}
 	if usesBudgets(c) {
 		return BudgetLevel
 	}

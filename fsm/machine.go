@@ -19,9 +19,10 @@ type Machine struct {
 	current atomic.Pointer[State]
 	level   int // the newest that it knows
 
-	mu      sync.RWMutex // guards memory and waiters
+	mu      sync.RWMutex // guards the fields below
 	memory  *memory
 	waiters []*waiter
+	watches map[string]func(before *State) // by the id of a proposal
 }
 
 // waiter waits until the state has reached an index.
@@ -36,7 +37,7 @@ func New() *Machine { return NewOfLevel(Level) }
 // NewOfLevel returns a machine that supports only the feature levels up to this one, as
 // an older release does.
 func NewOfLevel(level int) *Machine {
-	m := &Machine{level: level, memory: newMemory()}
+	m := &Machine{level: level, memory: newMemory(), watches: map[string]func(*State){}}
 	m.current.Store(new(State))
 	return m
 }
@@ -85,6 +86,7 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 		}
 		code := Forgotten
 		if p.Seen >= m.memory.horizon {
+			m.show(p.ID, &next)
 			code = p.applyTo(&next)
 		}
 		if Revokes(p.Command) {
@@ -96,6 +98,28 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 	next.draft = nil
 	m.publish(&next)
 	return nil
+}
+
+// Watch calls see with the state to which a proposal is about to be applied, until stop is called. That
+// never happens if a snapshot brings the proposal. see must not use the machine.
+func (m *Machine) Watch(id string, see func(before *State)) (stop func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.watches[id] = see
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		delete(m.watches, id)
+	}
+}
+
+// show passes a copy of the unfinished state to a proposal's watcher. A new draft leaves that copy alone.
+func (m *Machine) show(id string, next *State) {
+	if see := m.watches[id]; see != nil {
+		before := *next
+		before.draft, next.draft = nil, new(draft)
+		see(&before)
+	}
 }
 
 // Outcome returns the outcome of a proposal, unless this machine has not applied it or

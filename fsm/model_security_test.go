@@ -15,7 +15,9 @@ func (m *model) applyToken(c Command) Code {
 		if _, taken := m.tokens[key]; taken {
 			return Exists
 		}
-		m.tokens[key] = c.Token
+		t := c.Token
+		t.Tracked = m.level >= PeopleLevel
+		m.tokens[key] = t
 	case *DeleteServiceToken:
 		key := [2]string{c.Account, c.Name}
 		t, there := m.tokens[key]
@@ -36,7 +38,7 @@ func (m *model) applyToken(c Command) Code {
 		if c.PreviousUntil == 0 {
 			t.Previous = nil
 		}
-		t.Hash = c.Hash
+		t.Hash, t.Tracked = c.Hash, false // these rotations name no recipient
 		m.tokens[key] = t
 	case *NoteTokenUses:
 		for _, u := range c.Uses {

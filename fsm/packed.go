@@ -18,13 +18,17 @@ func pack(t *ServiceToken) PackedToken {
 	for _, text := range []string{t.ID, string(t.Hash), t.Creator.Principal, t.Creator.Realm, string(t.Metadata)} {
 		b = appendText(b, text)
 	}
-	for _, n := range []int64{int64(len(t.Account)), t.Created, t.Expires, t.LastUsed} {
+	var tracked int64
+	if t.Tracked {
+		tracked = 1
+	}
+	for _, n := range []int64{int64(len(t.Account)), t.Created, t.Expires, t.LastUsed, tracked} {
 		b = appendNumber(b, n)
 	}
-	b = appendList(b, t.Roles)
+	b = appendCreator(appendRenewal(appendList(b, t.Roles), t.Renewal), t.GivenTo)
 	if t.Previous != nil {
 		b = appendNumber(appendText(b, string(t.Previous.Hash)), t.Previous.Until)
-		b = appendNumber(b, t.Previous.LastUsed)
+		b = appendCreator(appendNumber(b, t.Previous.LastUsed), t.Previous.GivenTo)
 	}
 	return PackedToken{Sensitive(b)}
 }
@@ -43,10 +47,10 @@ func (p PackedToken) unpack() (t ServiceToken) {
 	t.Metadata = f.raw()
 	slash := f.number()
 	t.Account, t.Name = key[:slash], key[slash+1:]
-	t.Created, t.Expires, t.LastUsed = f.number(), f.number(), f.number()
-	t.Roles = f.list()
+	t.Created, t.Expires, t.LastUsed, t.Tracked = f.number(), f.number(), f.number(), f.number() != 0
+	t.Roles, t.Renewal, t.GivenTo = f.list(), f.renewal(), f.creator()
 	if f != "" {
-		t.Previous = &PreviousSecret{Hash: Sensitive(f.text()), Until: f.number(), LastUsed: f.number()}
+		t.Previous = &PreviousSecret{Hash: Sensitive(f.text()), Until: f.number(), LastUsed: f.number(), GivenTo: f.creator()}
 	}
 	return t
 }
@@ -80,6 +84,14 @@ func appendList(b []byte, list []string) []byte {
 		b = appendText(b, text)
 	}
 	return b
+}
+
+// appendCreator appends the packed form of a creator. Most are empty, and take one byte.
+func appendCreator(b []byte, c Creator) []byte {
+	if c == (Creator{}) {
+		return appendNumber(b, 0)
+	}
+	return appendText(appendText(appendNumber(b, 1), c.Principal), c.Realm)
 }
 
 // fields is what is left to read of texts and numbers. If it is damaged, the results mean nothing.
@@ -119,4 +131,11 @@ func (f *fields) list() []string {
 		list[i] = f.text()
 	}
 	return list
+}
+
+func (f *fields) creator() Creator {
+	if f.number() == 0 {
+		return Creator{}
+	}
+	return Creator{Principal: f.text(), Realm: f.text()}
 }

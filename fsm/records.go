@@ -41,6 +41,14 @@ type ServiceToken struct {
 	// Roles narrows the token to those of its account's roles. nil is all of them, whereas an
 	// empty list is none.
 	Roles []string `json:"roles,omitzero"`
+	// Renewal is nil unless the token is renewable.
+	Renewal *Renewal `json:"renewal,omitempty"`
+
+	// GivenTo was given the current value: whoever last rotated the token, or ran as its creator. A
+	// renewal keeps it. Read it with Recipient, because it is zero for most tokens.
+	GivenTo Creator `json:"given_to,omitzero"`
+	// Tracked is set if the token was created at PeopleLevel or later, so that every rotation was recorded.
+	Tracked bool `json:"tracked,omitempty"`
 }
 
 // PreviousSecret is the previous secret of a rotated token.
@@ -50,6 +58,8 @@ type PreviousSecret struct {
 	// LastUsed is the hour of its last use since the rotation. Below OldValuesLevel, it is recorded
 	// only for an imported key.
 	LastUsed int64 `json:"last_used,omitempty"`
+	// GivenTo is what the token had before the rotation. Read it with PreviousRecipient.
+	GivenTo Creator `json:"given_to,omitzero"`
 }
 
 // Format implements fmt.Formatter for every verb: a token has a pointer to it, and fmt
@@ -75,6 +85,8 @@ type User struct {
 	Email    *string         `json:"email,omitempty"`
 	Metadata json.RawMessage `json:"metadata,omitempty"` // an object
 	Disabled bool            `json:"disabled,omitempty"`
+	// Creator chose the first password. It is recorded from PeopleLevel on.
+	Creator Creator `json:"creator,omitzero"`
 }
 
 // Member is a node that was admitted. Only Raft's configuration says which nodes are in
@@ -156,6 +168,8 @@ type OAuthToken struct {
 	// Audiences are the services to which the token is bound; without any it is not bound. A first
 	// one that is empty makes it valid wherever no audience is stated.
 	Audiences []string `json:"audiences,omitempty"`
+	// Service, if set, is the only service at which the token is valid.
+	Service string `json:"service,omitempty"`
 }
 
 // Owner is the user or service account that a token authenticates.
@@ -256,6 +270,7 @@ type Restorable struct {
 	UsedJWT       *UsedJWT       `json:"used_jwt,omitempty"`
 
 	Record *Record `json:"record,omitempty"`
+	Person *Person `json:"person,omitempty"`
 }
 
 // Format implements fmt.Formatter for every verb: fmt would not call the Format methods
@@ -290,6 +305,7 @@ type Counts struct {
 	Trusts                int `json:"trusts,omitempty"`
 	UsedJWTs              int `json:"used_jwts,omitempty"`
 	Records               int `json:"records,omitempty"` // of the kinds that are stored as a Record
+	People                int `json:"people,omitempty"`
 }
 
 // Restored is the report of the last restore.

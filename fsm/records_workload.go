@@ -72,6 +72,8 @@ type Trust struct {
 	Created  int64   `json:"created"` // of this ID, in Unix milliseconds
 	Creator  Creator `json:"creator"`
 	LastUsed int64   `json:"last_used,omitempty"`
+	// RunBy is the user who ran as the creator. It is recorded from PeopleLevel on.
+	RunBy Creator `json:"run_by,omitzero"`
 
 	Added Fields `json:"added,omitzero"` // the settings of GenericLevel and later levels
 }

@@ -42,6 +42,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	p.contents(&after)
 	p.workloads(&after)
 	p.records(&after)
+	p.people(&after)
 	p.calls(&after)
 	p.tokenSettings(&after)
 	if !known {

@@ -55,6 +55,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"trusts":           func(s *State) { s.trusts = empty.trusts },
 		"usedJWTs":         func(s *State) { s.usedJWTs = empty.usedJWTs },
 		"records":          func(s *State) { s.records = empty.records },
+		"people":           func(s *State) { s.people = nil },
 		"calls":            func(s *State) { s.calls = nil },
 		"callBatches":      func(s *State) { s.callBatches = nil },
 		"restoredServices": func(s *State) { s.restoredServices = nil },

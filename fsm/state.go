@@ -41,6 +41,7 @@ type State struct {
 	tokenSettings *TokenSettings // nil while all are unset
 
 	records *tree[*Record]
+	people  *tree[*Person]
 
 	calls            *tree[*CallRow]
 	callBatches      *tree[*CallBatch] // the last of each node
@@ -249,6 +250,9 @@ func (s *State) RemovedMembers() (ids []string) {
 
 // JoinToken returns the join token of that id.
 func (s *State) JoinToken(id string) (*JoinToken, bool) { return get(s.joinTokens, id) }
+
+// JoinTokens yields all join tokens, including used and expired ones that have not been dropped yet.
+func (s *State) JoinTokens() iter.Seq[*JoinToken] { return walk(s.joinTokens, "") }
 
 // putServiceToken may modify the tree in place during Machine.Apply. So a command must not call it
 // while it walks the tokens, and cannot undo it with an earlier copy of the state.

@@ -107,6 +107,7 @@ type contents struct {
 	UsedJWTs      []UsedJWT
 	TokenSettings TokenSettings
 	Records       []Record
+	People        []Person
 
 	Calls            []CallRow
 	CallBatches      []CallBatch
@@ -143,6 +144,7 @@ func contentsOf(s *State) contents {
 		UsedJWTs:      values(s.usedJWTs),
 		TokenSettings: s.TokenSettings(),
 		Records:       values(s.records),
+		People:        values(s.people),
 
 		Calls:            values(s.calls),
 		CallBatches:      values(s.callBatches),

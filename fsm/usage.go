@@ -147,7 +147,7 @@ func addCharges[T charged](t *tree[T], add func(charge)) {
 const (
 	// An account's overhead includes the author of its last change, so that disabling it adds nothing.
 	accountOverhead = 512
-	// A token's overhead includes both of its hashes, so that rotating it adds nothing.
+	// A token's overhead includes both of its hashes, so that rotating it adds only the names of its recipients.
 	tokenOverhead       = 288
 	importedKeyOverhead = 64
 	receiptOverhead     = 64
@@ -185,7 +185,10 @@ func (a *ServiceAccount) charge() charge {
 
 func (t *ServiceToken) charge() charge {
 	name := len(t.Account) + len(t.Name)
-	size := tokenOverhead + name + len(t.Creator.Principal) + len(t.Metadata) + listBytes(t.Roles, 1)
+	size := tokenOverhead + name + len(t.Creator.Principal) + len(t.GivenTo.Principal) + len(t.Metadata) + listBytes(t.Roles, 1)
+	if t.Previous != nil {
+		size += len(t.Previous.GivenTo.Principal)
+	}
 	if _, imported := t.ImportedSum(); imported {
 		size += importedKeyOverhead + name
 	}
@@ -194,7 +197,7 @@ func (t *ServiceToken) charge() charge {
 
 func (t *Trust) charge() charge {
 	size := trustOverhead + len(t.Account) + len(t.Name) + len(t.Issuer) + len(t.Description) + len(t.Creator.Principal) +
-		listBytes(t.Roles, stringOverhead) + t.Added.bytes()
+		len(t.RunBy.Principal) + listBytes(t.Roles, stringOverhead) + t.Added.bytes()
 	for name, pattern := range t.Claims {
 		size += claimOverhead + 2*len(name) + len(pattern) // the index has the name as a JSON pointer
 	}
@@ -225,6 +228,6 @@ func (t *OAuthToken) charge() charge {
 	if t.Owner.Realm != "_service_account" {
 		return charge{}
 	}
-	size := oauthTokenOverhead + 3*len(t.Owner.Username) + len(t.Owner.Details) + listBytes(t.Roles, stringOverhead) + listBytes(t.Audiences, stringOverhead)
+	size := oauthTokenOverhead + 3*len(t.Owner.Username) + len(t.Service) + len(t.Owner.Details) + listBytes(t.Roles, stringOverhead) + listBytes(t.Audiences, stringOverhead)
 	return charge{UsageOfLogins, t.Owner.Username, size}
 }

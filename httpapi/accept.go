@@ -42,7 +42,9 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 		case asksForGateway(hr):
 			answer, fail = s.answerGateway, s.failGateway
 		case s.asksForConsole(hr):
-			answer, fail = s.answerConsole, s.failConsole
+			answer, fail = func(c echo.Context) error { return s.answerPage(c, s.console) }, s.failConsole
+		case s.asksForLoginPage(hr):
+			answer, fail = func(c echo.Context) error { return s.answerPage(c, s.login) }, s.failConsole
 		}
 		if err := contain(answer, c); err != nil {
 			fail(err, c)

@@ -39,6 +39,7 @@ func memberOf(n admin.Node) response.Member {
 		Level:            n.Level,
 		State:            string(n.State),
 		AuditEnabled:     n.AuditEnabled,
+		Provider:         n.Provider,
 	}
 	if n.Lag >= 0 {
 		body.Lag = &n.Lag

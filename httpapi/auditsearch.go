@@ -11,7 +11,7 @@ import (
 )
 
 var auditParams = params{
-	"account": anything, "token_name": anything, "action": anything,
+	"account": anything, "token_name": anything, "action": anything, "service": anything, "request_id": anything,
 	"only":  oneOf(string(audit.Changes), string(audit.Refusals), string(audit.UnknownOutcomes)),
 	"since": moment, "until": moment, "limit": positive,
 }
@@ -50,11 +50,21 @@ type auditEvent struct {
 	Claimed  string          `json:"claimed_address,omitempty"`
 	Sentence string          `json:"sentence"`
 	Event    json.RawMessage `json:"event"`
+
+	RequestID   string `json:"request_id,omitempty"`
+	Service     string `json:"service,omitempty"`
+	Rule        string `json:"rule,omitempty"`
+	Reason      string `json:"reason,omitempty"`
+	TokenName   string `json:"token_name,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"`
+	NameClaimed bool   `json:"name_claimed,omitempty"`
+	Count       int64  `json:"count,omitempty"`
 }
 
 // searchAudit returns the events of all nodes, the newest first.
 func (s *server) searchAudit(ctx context.Context, r *request) (answer, error) {
 	q := audit.Query{Account: r.params["account"], Token: r.params["token_name"], Action: r.params["action"], Only: audit.Class(r.choice("only"))}
+	q.Service, q.RequestID = r.params["service"], r.params["request_id"]
 	// checkParams has accepted the values, so an error means that a parameter is absent.
 	q.Limit, _ = strconv.Atoi(r.params["limit"])
 	q.Since, _ = parseMoment("since", r.params["since"])
@@ -62,7 +72,15 @@ func (s *server) searchAudit(ctx context.Context, r *request) (answer, error) {
 	result, err := s.security.SearchAudit(ctx, r.who, q)
 	events := make([]auditEvent, len(result.Records))
 	for i, e := range result.Records {
-		events[i] = auditEvent{e.Time.UnixMilli(), e.Node, e.Action, e.Outcome, e.User, e.Address, e.ClaimedAddress(), e.Sentence(), e.Line}
+		d := e.Decision()
+		events[i] = auditEvent{
+			e.Time.UnixMilli(), e.Node, e.Action, e.Outcome, e.User, e.Address, e.ClaimedAddress(), e.Sentence(), e.Line,
+			d.RequestID, d.Service, d.Rule, d.Reason, d.TokenName, d.Fingerprint, d.Claimed, e.Count(),
+		}
 	}
-	return ok(object{{"nodes", result.Nodes}, {"complete", result.Complete()}, {"more", result.More}, {"events", events}}), err
+	body := object{{"nodes", result.Nodes}, {"complete", result.Complete()}, {"more", result.More}, {"events", events}}
+	if result.Notes != nil {
+		body = append(body, member{"notes", result.Notes})
+	}
+	return ok(body), err
 }

@@ -62,7 +62,7 @@ func (s *server) readBody(ctx context.Context, c echo.Context, r *request) error
 		return s.bodyFault(err)
 	}
 	body, err := io.ReadAll(io.LimitReader(from, smallBody))
-	if err == nil && len(body) == smallBody && r.route.body != noBody {
+	if err == nil && len(body) == smallBody && r.route.body != noBody && !r.route.open { // strangers get no place for a large body
 		var rest []byte
 		rest, err = s.readLarge(ctx, c, r.who.Username, from)
 		body = append(body, rest...)

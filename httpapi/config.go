@@ -142,7 +142,7 @@ func rehearse(ctx context.Context, rehearsal *security.Rehearsal, c response.Rec
 			return security.Verdict{Err: err}
 		}
 		return rehearsal.Put(ctx, kind, kind.Split(c.Name), settings)
-	case kind != nil && kind.Owned():
+	case kind != nil && kind.Prunable():
 		return rehearsal.Delete(ctx, kind, kind.Split(c.Name))
 	}
 	return security.Verdict{Err: illegalArgument("a change must put a role, an issuer, an account or a trust, or delete an account or a trust")}

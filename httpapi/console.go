@@ -25,7 +25,7 @@ func (s *server) asksForConsole(hr *http.Request) bool {
 	return s.console != nil && "/"+first == consolePath
 }
 
-func (s *server) answerConsole(c echo.Context) error {
+func (s *server) answerPage(c echo.Context, pages http.Handler) error {
 	r := requestOf(c)
 	r.route = &route{path: consolePath, open: true}
 	about := &security.Request{HasBody: c.Request().ContentLength != 0}
@@ -36,11 +36,11 @@ func (s *server) answerConsole(c echo.Context) error {
 	// Only the console's own router knows the page.
 	defer func() { r.route.path, _ = about.URL.AuditedURL() }()
 	limit := s.maxContentLength
-	if hr.URL.Path == consoleSignIn { // the only form that is read before its sender is known
+	if hr.URL.Path == consoleSignIn || s.asksForLoginPage(hr) { // these forms are read before their sender is known
 		limit = smallBody
 	}
 	hr.Body = http.MaxBytesReader(c.Response(), hr.Body, limit)
-	crossOrigin.Handler(s.console).ServeHTTP(c.Response(), hr)
+	crossOrigin.Handler(pages).ServeHTTP(c.Response(), hr)
 	return nil
 }
 

@@ -57,6 +57,7 @@ var errorTable = []errorRow{
 	forError(func(_ *request, e *security.EmptyPathError) *fault { return validationFailed(e.Error()) }),
 	forError(func(_ *request, e *security.UnknownAccountError) *fault { return illegalArgument("%s", e.Error()) }),
 	forError(tokenExists),
+	forError(func(_ *request, e *security.EarlyRenewalError) *fault { return conflict(e) }),
 	forSentinel(security.ErrPreconditionFailed, func(_ *request, err error) *fault {
 		return &fault{status: http.StatusPreconditionFailed, kind: "version_conflict_engine_exception", reason: err.Error()}
 	}),
@@ -146,7 +147,7 @@ func outcomeUnknown(r *request, err error) *fault {
 	reason := err.Error() + ": it may or may not have happened"
 	if r.route != nil && r.route.findOut != "" {
 		reason += ". To find out, " + r.route.findOut
-		if !slices.Contains([]string{findCreated, findGranted, findJoinTokens}, r.route.findOut) {
+		if !slices.Contains([]string{findCreated, findGranted, findRenewed, findJoinTokens}, r.route.findOut) {
 			reason += ". Whatever that shows, a node may still use the previous state until this request succeeds: send it again"
 		}
 	}

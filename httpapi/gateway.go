@@ -53,12 +53,15 @@ func (s *server) answerGateway(c echo.Context) error {
 		h.Set("Connection", "close")
 	}
 	want, err := requirementOf(hr)
-	if err != nil {
-		return err
-	}
 	claims := gatewayClaims{hr, want}
 	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: claims})
 	defer cancel()
+	if e, ok := errors.AsType[*requirementError](err); ok {
+		s.security.AuditMisconfigured(ctx, e.why+": "+e.todo)
+	}
+	if err != nil {
+		return err
+	}
 	var who security.Identity
 	if want.service != "" {
 		var passage security.Passage

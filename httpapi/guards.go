@@ -20,6 +20,9 @@ const (
 	floorHeader = "X-Jeton-Guard-Floor"
 	// yesHeader answers it with a lending.Yes.
 	yesHeader = "X-Jeton-Yes"
+	// ticketHeader has the guard's lending.Response.Ticket, and decisionHeader answers it with a lending.Decision.
+	ticketHeader   = "X-Jeton-Guard-Ticket"
+	decisionHeader = "X-Jeton-Decision"
 )
 
 // answerGuard completes the response to a check that lets a request pass.

@@ -35,6 +35,10 @@ type standardToken struct {
 	Scope       string `json:"scope,omitempty"`
 	// Audiences lets a client see that the token is bound, because its request may be ignored.
 	Audiences []string `json:"aud,omitempty"`
+	// Service confirms that the token is confined, because an older node ignores that parameter.
+	Service     string `json:"service,omitempty"`
+	ServiceURL  string `json:"service_url,omitempty"`
+	TokenHeader string `json:"token_header,omitempty"`
 	// IssuedTokenType is for a token exchange: RFC 8693, section 2.2.1.
 	IssuedTokenType string `json:"issued_token_type,omitempty"`
 }
@@ -43,6 +47,7 @@ func standardTokenOf(t security.IssuedToken) standardToken {
 	return standardToken{
 		AccessToken: t.AccessToken, TokenType: "Bearer", ExpiresIn: int64(t.ExpiresIn / time.Second),
 		Scope: t.Scope, Audiences: t.Authentication.Audiences,
+		Service: t.Authentication.Service, ServiceURL: t.ServiceURL, TokenHeader: t.TokenHeader,
 	}
 }
 
@@ -54,6 +59,10 @@ func (s *server) createAccessToken(ctx context.Context, r *request) (answer, err
 	default:
 		return answer{}, &security.GrantError{Code: "unsupported_grant_type", Description: "only client_credentials, and a JWT grant or a token exchange with a platform's JWT, are supported here"}
 	}
+	// An unset variable must not result in a token that is valid everywhere.
+	if slices.ContainsFunc(r.form["service"], func(name string) bool { return name == "" || name != r.form.Get("service") }) {
+		return answer{}, badForm("the parameter service must name one service, such as shop/orders")
+	}
 	if r.assertion != nil {
 		return s.exchangeJWT(ctx, r)
 	}
@@ -62,11 +71,12 @@ func (s *server) createAccessToken(ctx context.Context, r *request) (answer, err
 	return ok(standardTokenOf(t)), err
 }
 
-// accessRequest reads how the client wants its token to be limited. Each parameter may be repeated.
+// accessRequest reads how the client wants its token to be limited. Each parameter but service may be repeated.
 func (r *request) accessRequest() security.AccessRequest {
 	return security.AccessRequest{
 		Scope:     strings.Fields(strings.Join(r.form["scope"], " ")),
 		Audiences: slices.Concat(r.form["resource"], r.form["audience"]),
+		Service:   r.form.Get("service"),
 	}
 }
 
@@ -99,6 +109,7 @@ type introspection struct {
 	Issuer    string   `json:"iss,omitempty"`
 	Issued    int64    `json:"iat,omitempty"` // Unix seconds
 	Audiences []string `json:"aud,omitempty"`
+	Service   string   `json:"service,omitempty"` // to which the token is confined
 	// TokenName names the service token, or the one with which the access token was created.
 	TokenName string `json:"token_name,omitempty"`
 	// Trust has admitted the JWT whose sub is WorkloadSubject.
@@ -118,7 +129,7 @@ func (s *server) introspectToken(ctx context.Context, r *request) (answer, error
 	body := introspection{
 		Active: true, Scope: owner.Scope(), Username: owner.Username, TokenType: "Bearer",
 		Expires: owner.Expires / 1000, Subject: owner.Username, Issuer: s.oauthIssuer(), Issued: owner.Issued / 1000,
-		Audiences: owner.Audiences,
+		Audiences: owner.Audiences, Service: owner.Service,
 	}
 	if owner.Token != nil {
 		body.TokenName = owner.Token.Name

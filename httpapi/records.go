@@ -16,12 +16,18 @@ type recordAPI struct {
 	findOut  string // see route
 	// required is a field whose absence is an error of the parser, as in Elasticsearch.
 	required string
+	// These are for a kind whose routes are Elasticsearch's.
+	alsoPost bool                             // POST is the same as PUT
+	read     handler                          // replaces both GET handlers
+	stored   func(createdWithWarnings) answer // replaces the response to a PUT
 }
 
 var specialAPIs = map[*resource.Kind]recordAPI{
 	resource.Accounts: {ownReads: true, findOut: "look at GET " + servicePath + "/{namespace}/{service}?type=user_managed", required: "roles"},
 	resource.Issuers:  {ownReads: true},
 	resource.Trusts:   {ownReads: true},
+
+	resource.RoleMappings: {alsoPost: true, read: (*server).roleMappings, stored: storedRoleMapping},
 }
 
 // recordRoutes returns the routes that follow from the kinds of records.
@@ -32,11 +38,18 @@ func recordRoutes() (all []route) {
 			deleteParams = forceParams
 		}
 		findOut := cmp.Or(special.findOut, "look at GET "+kind.Template()+"; sending the same request again is safe")
+		putMethods, get, list := "PUT", handler(h.get), handler(h.list)
+		if special.alsoPost {
+			putMethods = "PUT POST"
+		}
+		if special.read != nil {
+			get, list = special.read, special.read
+		}
 		all = append(all,
-			route{methods: "PUT", path: kind.Path, handler: conditional(h.put), params: withConditions(writeParams), body: requiredBody, action: kind.Actions().Put, findOut: findOut},
+			route{methods: putMethods, path: kind.Path, handler: conditional(h.put), params: withConditions(writeParams), body: requiredBody, action: kind.Actions().Put, findOut: findOut},
 			route{methods: "DELETE", path: kind.Path, handler: conditional(h.delete), params: withConditions(deleteParams), findOut: findOut})
 		if !special.ownReads {
-			all = append(all, route{methods: "GET", path: kind.Path, handler: h.get}, route{methods: "GET", path: kind.ListPath(), handler: h.list})
+			all = append(all, route{methods: "GET", path: kind.Path, handler: get}, route{methods: "GET", path: kind.ListPath(), handler: list})
 		}
 	}
 	return all
@@ -65,6 +78,9 @@ func (h recordHandlers) put(s *server, ctx context.Context, r *request) (answer,
 		return answer{}, err
 	}
 	isNew, warnings, err := s.security.Put(ctx, r.who, h.kind, h.name(r), settings)
+	if stored := specialAPIs[h.kind].stored; stored != nil {
+		return stored(createdWithWarnings{isNew, warnings}), err
+	}
 	return ok(createdWithWarnings{isNew, warnings}), err
 }
 
@@ -103,7 +119,11 @@ func recordNotFound(_ *request, e *security.NotFoundError) *fault {
 // decodeRecord reads the body of a PUT.
 func decodeRecord(kind *resource.Kind, text []byte) (resource.Settings, error) {
 	p, body := newParser(kind.Operation("put")+"_request", text), resource.Body{}
-	if err := p.document(p.recordFields(kind.Fields, body)); err != nil {
+	fields := p.recordFields(kind.Fields, body)
+	if kind == resource.RoleMappings {
+		fields = p.withoutTemplates(fields)
+	}
+	if err := p.document(fields); err != nil {
 		return nil, err
 	}
 	if key := specialAPIs[kind].required; key != "" && body[key] == nil {
@@ -142,7 +162,7 @@ func (p *parser) recordField(f resource.Field, body resource.Body) (err error) {
 		var claims map[string]string
 		err = p.claims(&claims)()
 		resource.Set(body, f.Key, claims)
-	case resource.KeySet:
+	case resource.KeySet, resource.Object:
 		var set json.RawMessage
 		err = p.anyObject(&set)()
 		body[f.Key] = set

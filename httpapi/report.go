@@ -14,6 +14,7 @@ const (
 	readHeader      = "X-Jeton-Read"
 	confirmedHeader = "X-Jeton-Confirmed"
 	pendingHeader   = "X-Jeton-Pending"
+	warningHeader   = "X-Jeton-Warning"
 )
 
 // setReportHeaders runs when the status is known and nothing has been sent. It reports how many
@@ -29,6 +30,9 @@ func setReportHeaders(response *echo.Response, r *request, report *security.Repo
 	// Also with an error: a request that revokes several things may have made some of its changes.
 	if pending := report.Pending(); pending != "" {
 		response.Header().Set(pendingHeader, pending)
+	}
+	if warning := report.Warning(); warning != "" {
+		response.Header().Set(warningHeader, warning)
 	}
 }
 

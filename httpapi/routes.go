@@ -58,6 +58,7 @@ const (
 	tokenServicePath = "/_security/oauth2/token"
 
 	findRotated     = "look at previous_secret_valid_until in GET " + servicePath + "/{namespace}/{service}/credential?detail=true, and try the old secret; if the token was rotated, rotate it once more, which revokes the old secret at once"
+	findRenewed     = "keep the new secret, and send the same request again: it is safe"
 	findGranted     = "nothing needs to be undone: a token that was not received expires by itself. Send the request again; a refresh token that was used returns the same new pair for 30s"
 	findInvalidated = "send the same request again: it is safe, and invalidates what is still valid"
 
@@ -98,10 +99,13 @@ var routes = []route{
 	{methods: "POST PUT", path: tokenPath, handler: (*server).createToken, params: writeParams, body: optionalBody, action: account.ActionCreateServiceToken, findOut: findCreated},
 	{methods: "POST", path: tokensPath, handler: (*server).createToken, params: writeParams, body: optionalBody, action: account.ActionCreateServiceToken, findOut: findCreated},
 	{methods: "POST", path: tokenPath + "/_rotate", handler: (*server).rotateToken, params: writeParams, body: optionalBody, action: account.ActionRotateServiceToken, findOut: findRotated},
+	{methods: "GET", path: renewalPath, handler: (*server).renewal},
+	{methods: "POST", path: renewalPath, handler: (*server).renewToken, body: requiredBody, findOut: findRenewed},
 	{methods: "DELETE", path: tokenPath, handler: (*server).deleteToken, params: writeParams, findOut: findToken},
 	{methods: "POST", path: tokenPath + "/_clear_cache", handler: (*server).clearTokenCache, reads: true, bareNameError: true},
 	{methods: "GET", path: credentialPath, handler: (*server).credentials, params: detailParams},
-	{methods: "GET", path: servicePath + "/_credentials", handler: (*server).allCredentials, params: params{"unused_for": timeValue, "imported": boolean}},
+	{methods: "GET", path: servicePath + "/_credentials", handler: (*server).allCredentials, params: params{"unused_for": timeValue, "imported": boolean, "created_by": anything}},
+	{methods: "GET", path: "/_jeton/left_behind", handler: (*server).leftBehind, params: params{"name": anything}},
 	{methods: "POST", path: importPath, handler: (*server).importKeys, body: requiredBody, action: account.ActionImportTokens, findOut: findImport},
 	{methods: "POST", path: inspectValuePath, handler: (*server).inspectValue, body: requiredBody, action: account.ActionAllCredentials, reads: true},
 	{methods: "POST", path: revokeValuePath, handler: (*server).revokeValue, body: requiredBody, action: account.ActionAllCredentials, findOut: findInvalidated},
@@ -132,6 +136,10 @@ var routes = []route{
 	{methods: "POST", path: introspectPath, handler: (*server).introspectToken, body: formBody, reads: true},
 	{methods: "GET", path: serverMetadataPath, handler: (*server).serverMetadata, open: true},
 
+	{methods: "GET", path: loginInfoPath, handler: (*server).loginInfo, open: true},
+	{methods: "POST", path: loginTokenPath, handler: (*server).redeemLoginCode, body: requiredBody, open: true, findOut: findSession},
+	{methods: "POST", path: logoutPath, handler: (*server).logout, findOut: findInvalidated},
+
 	{methods: "GET", path: "/_security/_authenticate", handler: (*server).authenticate},
 
 	{methods: "GET", path: usersPath, handler: (*server).users, params: userParams},
@@ -146,6 +154,12 @@ var routes = []route{
 	{methods: "GET POST", path: userPath + "/_has_privileges", handler: (*server).hasPrivileges, params: sourceParams, body: requiredBody, action: account.ActionHasPrivileges, reads: true},
 	{methods: "GET", path: usersPath + "/_privileges", handler: (*server).userPrivileges},
 	{methods: "GET POST", path: queryPath + "/user", handler: (*server).queryUsers, params: userQueryParams, body: optionalBody, action: account.ActionQueryUser, reads: true},
+
+	{methods: "GET", path: "/_jeton/whoami", handler: (*server).whoAmI},
+	{methods: "GET", path: peoplePath, handler: (*server).people, params: params{"name": anything}},
+	{methods: "DELETE", path: personPath, handler: (*server).deletePerson, findOut: findPerson},
+	{methods: "PUT POST", path: personPath + "/_enable", handler: (*server).enablePerson, findOut: findPerson},
+	{methods: "PUT POST", path: personPath + "/_disable", handler: (*server).disablePerson, findOut: findPerson},
 
 	{methods: "GET", path: rolesPath, handler: (*server).roles},
 	{methods: "POST", path: rolesPath, handler: (*server).putRoles, params: writeParams, body: requiredBody, action: account.ActionBulkPutRole, findOut: findRole},

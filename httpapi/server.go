@@ -27,6 +27,8 @@ type Config struct {
 	URL              string        // of this node, for clients
 	// Console serves the pages under /_console. Default: there are none.
 	Console http.Handler
+	// Login serves the pages under /_jeton/login. Default: there are none.
+	Login http.Handler
 	// Metrics returns the node's metrics in a format that the Accept header names, or in a
 	// default format. Default: no metrics.
 	Metrics func(accept string) (contentType string, body []byte, err error)
@@ -52,6 +54,7 @@ type server struct {
 	tokenService     bool
 	url              string
 	console          http.Handler // nil: there is no console
+	login            http.Handler // nil: there are no pages for signing in
 	expose           func(accept string) (contentType string, body []byte, err error)
 	observe          func(Observation)
 	stopping         func() bool
@@ -90,6 +93,7 @@ func newServer(cfg Config) *server {
 		tokenService:     cfg.TokenService,
 		url:              cfg.URL,
 		console:          cfg.Console,
+		login:            cfg.Login,
 		expose:           cfg.Metrics,
 		observe:          cfg.Observe,
 		stopping:         cfg.Stopping,

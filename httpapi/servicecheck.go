@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
 	"strings"
@@ -98,12 +99,18 @@ func (s *server) checkService(ctx context.Context, r *request, claims gatewayCla
 		Service: want.service, Request: want.request,
 		Authorizations: h["Authorization"], Keys: h[keyHeader], Header: h,
 		TokenHeader: want.tokenHeader, AnyTokenHeader: want.anyTokenHeader,
-		Address: claims.address(), Guard: guard, GuardFloor: guardFloor(h),
+		Address: claims.address(), Guard: guard, GuardFloor: guardFloor(h), GuardTicket: h.Get(ticketHeader),
 	})
 	r.who, r.read = passage.Caller, r.report.Read()
+	if passage.Decision != nil {
+		text, _ := json.Marshal(passage.Decision) // strings cannot fail
+		response.Set(decisionHeader, string(text))
+	}
 	if e, ok := errors.AsType[*security.TokenHeaderError](err); ok {
-		if guard != "" {
+		if guard != "" { // it asks again, so the caller is not refused
 			response.Set(tokenHeaderHeader, e.TokenHeader)
+		} else {
+			s.security.AuditMisconfigured(ctx, "the gateway's configuration is outdated: "+e.Error())
 		}
 		err = &requirementError{e.Error(), "generate the gateway's configuration again, or upgrade the guard"}
 	}

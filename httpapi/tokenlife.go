@@ -21,7 +21,7 @@ func (r *request) decodeTokenOptions() (security.TokenOptions, error) {
 	}
 	var expiration *string
 	p := newParser("create_service_token_request", r.body)
-	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata), "roles": &texts{into: &o.Roles}}
+	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata), "roles": &texts{into: &o.Roles}, "renewable": &o.Renewable}
 	err := p.document(func(key string) any { return fields[key] })
 	if err == nil {
 		o.Expiration, err = parseExpiration(expiration, "for a token that never expires")
@@ -62,7 +62,7 @@ func (s *server) rotateToken(ctx context.Context, r *request) (answer, error) {
 
 func (r *request) decodeRotation() (rotation security.Rotation, err error) {
 	var text, expiration *string
-	if err := r.decodeBody("rotate_service_token_request", map[string]any{"grace_period": &text, "expiration": &expiration}); err != nil {
+	if err := r.decodeBody("rotate_service_token_request", map[string]any{"grace_period": &text, "expiration": &expiration, "renewable": &rotation.Renewable}); err != nil {
 		return rotation, err
 	}
 	if rotation.Expiration, err = parseExpiration(expiration, "to keep the token's"); err != nil || text == nil {
@@ -88,6 +88,9 @@ func (s *server) allCredentials(ctx context.Context, r *request) (answer, error)
 	unusedFor, err := r.unusedFor()
 	if err != nil {
 		return answer{}, err
+	}
+	if name, given := r.params["created_by"]; given {
+		return s.credentialsCreatedBy(ctx, r, name, unusedFor)
 	}
 	if r.flag("imported") {
 		list, err := s.security.ListImported(ctx, r.who, unusedFor)

@@ -164,7 +164,7 @@ func emptyWorld(change ...func(*security.Config)) *world {
 	files := node0()
 	config := security.Config{
 		Log: &w.log, Peers: members{w}, State: w.log.state, Files: files.tokens, FileUsers: files.users, FileRoles: files.roles, PasswordHashing: hashing,
-		Tokens: security.TokenService{Enabled: true, Timeout: 20 * time.Minute}, AuthTimeout: time.Second,
+		Tokens: security.TokenService{Enabled: true, Timeout: 20 * time.Minute, LoginLifetime: 8 * time.Hour}, AuthTimeout: time.Second,
 		Now: func() time.Time { return worldTime },
 	}
 	for _, c := range change {

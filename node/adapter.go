@@ -9,6 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"jeton/admin"
 	"jeton/cluster"
 	"jeton/cluster/peer"
@@ -33,6 +35,7 @@ type adapter struct {
 	leaving     atomic.Bool                         // this node asked to be removed
 	waiting     atomic.Pointer[string]              // what the node waits for while it has no cluster
 	others      atomic.Pointer[[]string]            // members of other clusters at discovery.seed_hosts, as text
+	holders     atomic.Pointer[[]prometheus.Metric] // the second holders, as of the last upkeep
 	expiring    atomic.Pointer[expiringTokens]      // as of the last upkeep
 	unprotected atomic.Pointer[unprotectedServices] // likewise
 	opened      chan struct{}                       // closed once the cluster is open

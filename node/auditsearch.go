@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -23,7 +24,7 @@ func (l auditLog) Search(ctx context.Context, q audit.Query) (audit.Found, error
 		searching.Go(func() {
 			found[i], errs[i] = f.Search(ctx, q)
 			for j := range found[i].Gaps {
-				found[i].Gaps[j].Events = f.events
+				found[i].Gaps[j].Events = cmp.Or(found[i].Gaps[j].Events, f.events)
 			}
 		})
 	}
@@ -34,6 +35,15 @@ func (l auditLog) Search(ctx context.Context, q audit.Query) (audit.Found, error
 		all.Gaps = append(all.Gaps, audit.Gap{Events: strings.Join(missing.Names(), ", "), Cause: audit.Excluded})
 	}
 	return all, errors.Join(errs...)
+}
+
+// Drain waits until the recorded events can be found, or ctx ends. Those in a pipe never can.
+func (l auditLog) Drain(ctx context.Context) {
+	for _, f := range l {
+		if !f.pipe {
+			f.Drain(ctx)
+		}
+	}
 }
 
 // excluded returns the kinds that the query asks for and the settings leave out.

@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"jeton/httpapi"
-	"jeton/internal/fastpath"
 	"jeton/node/settings"
 )
 
@@ -64,7 +63,6 @@ func (p *clientPort) serve(handler *httpapi.Handler, own *certificates, log *slo
 		ConnState:   p.drain.track,
 		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
-	fastpath.Install(p.server, httpapi.IsGatewayCheck)
 	listener := limitedListener{p.listener, p.limits.connections}
 	if !p.settings.HTTPTLS() {
 		go func() { _ = p.server.Serve(listener) }()

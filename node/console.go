@@ -10,12 +10,24 @@ import (
 
 // console returns the handler of the browser console; nil if the settings switch it off.
 func (n *Node) console() http.Handler {
-	if on := n.opts.Settings.ConsoleEnabled; on == nil || !*on {
+	if !n.hasConsole() {
 		return nil
 	}
-	return console.New(console.Config{
-		Security: n.security, Admin: n.admin, Rates: &n.rates, URL: n.client.url(), Logger: n.log, Now: time.Now,
-	})
+	return console.New(n.consoleConfig())
+}
+
+// loginPages returns the handler of the pages for signing in through the provider, or for the command line.
+func (n *Node) loginPages() http.Handler { return console.NewLogin(n.consoleConfig(), n.hasConsole()) }
+
+func (n *Node) hasConsole() bool {
+	on := n.opts.Settings.ConsoleEnabled
+	return on != nil && *on
+}
+
+func (n *Node) consoleConfig() console.Config {
+	return console.Config{
+		Security: n.security, Admin: n.admin, Rates: &n.rates, URL: n.client.url(), Logger: n.log, Now: time.Now, Provider: n.provider,
+	}
 }
 
 // observe counts a request for the metrics, and its authentication for the console.

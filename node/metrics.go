@@ -20,8 +20,8 @@ import (
 // metrics are the numbers of GET /metrics. Only the metrics*.go files use Prometheus. They
 // count requests, and read all other numbers from other packages on each scrape.
 //
-// Label values come from a small fixed set. They are never names that a client or an
-// administrator has chosen, and never secrets.
+// Label values come from a small fixed set, or name a record that exists. They are never
+// chosen by a stranger, and never secrets.
 type metrics struct {
 	registry        *prometheus.Registry
 	requests        *prometheus.CounterVec

@@ -23,6 +23,7 @@ type reading struct {
 	backups     backupStats
 	clients     clientStats
 	expiring    expiringTokens
+	holders     []prometheus.Metric
 	unprotected unprotectedServices
 	guards      lending.Status
 	// Requests that were refused because too many secrets were waiting to be hashed.
@@ -64,6 +65,9 @@ func (a *adapter) reading() reading {
 	if counted := a.expiring.Load(); counted != nil {
 		r.expiring = *counted
 	}
+	if found := a.holders.Load(); found != nil {
+		r.holders = *found
+	}
 	if counted := a.unprotected.Load(); counted != nil {
 		r.unprotected = *counted
 	}
@@ -90,6 +94,9 @@ func (n *Node) reading() reading {
 func (n *Node) stats() admin.NodeStats {
 	s := machineStats(n.opts.Version)
 	s.AuditEnabled = new(n.audit != nil)
+	if n.provider != nil {
+		s.Provider = n.provider.Status(n.security.OAuthIssuer())
+	}
 	if c := n.adapter.cluster.Load(); c != nil {
 		s.LeaseMillis = c.Stats().Lease.Milliseconds()
 		s.CertificateExpires = n.certs.certificate().Leaf.NotAfter.UnixMilli()
@@ -241,11 +248,15 @@ func (c *nodeCollector) Describe(out chan<- *prometheus.Desc) {
 	for _, n := range c.numbers {
 		out <- n.desc
 	}
+	out <- secondHolderDesc
 }
 
 // Collect implements prometheus.Collector.
 func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	now := c.read()
+	for _, holder := range now.holders {
+		out <- holder
+	}
 	for _, n := range c.numbers {
 		if (n.always || now.open) && (!n.fromLeader || now.leaderReports) {
 			out <- prometheus.MustNewConstMetric(n.desc, n.kind, n.of(now))

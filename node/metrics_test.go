@@ -19,6 +19,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"jeton/admin"
 	"jeton/cluster"
 	"jeton/cluster/peer"
@@ -29,6 +31,7 @@ import (
 	"jeton/internal/lending"
 	"jeton/node/settings"
 	"jeton/security/audit"
+	"jeton/security/service"
 )
 
 // measured returns readings in which all numbers differ.
@@ -40,6 +43,7 @@ func measured() *metrics {
 			backups:  backupStats{interval: 114 * time.Second, last: time.UnixMilli(115500), failures: 116, size: 117, took: 1180 * time.Millisecond},
 			clients:  clientStats{connections: 119, requests: 120, evictedConnections: 121, evictedRequests: 122},
 			expiring: expiringTokens{day: 131, week: 132, month: 133, oldValues: struct{ day, week, month int }{141, 142, 143}},
+			holders:  []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
 			settings: clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			guards:   lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
 			open:     true,
@@ -69,8 +73,13 @@ func measured() *metrics {
 			Writes: 124, WriteTime: 12500 * time.Millisecond, SpillTime: 12600 * time.Millisecond, RebalanceTime: 12700 * time.Millisecond,
 			PagesTaken: 128, BytesTaken: 129,
 		}, true
-	}))
+	}), newCallCollector(someCalls))
 }
+
+var someCalls = slices.Values([]service.Calls{
+	{Service: "shop/orders", Outcome: service.Allowed, Count: 161},
+	{Service: "shop/orders", Outcome: service.Refused, Reason: "expired", Count: 162},
+})
 
 func exposed(t *testing.T, m *metrics, accept string) (contentType, text string) {
 	t.Helper()
@@ -240,6 +249,11 @@ func everythingMeasured(t *testing.T) measurable {
 		m.observe(httpapi.Observation{Method: "GET", Route: "/", Status: 200, Authentication: &httpapi.Authentication{Outcome: outcome}})
 	}
 	m.observe(httpapi.Observation{Method: "GET", Route: "/", Status: 503})
+	m.registry.Unregister(newCallCollector(nil)) // this node has had no calls
+	m.registry.MustRegister(newCallCollector(someCalls))
+	m.registry.Unregister(expiredCollector(nil))
+	m.registry.MustRegister(expiredCollector(func() []fsm.TokenKey { return []fsm.TokenKey{{Account: "shop/api", Name: "nightly"}} }))
+	n.adapter.holders.Store(&[]prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/api/host1", "192.0.2.1:50001", "192.0.2.2:50002")})
 	families, err := m.registry.Gather()
 	if err != nil {
 		t.Fatal(err)
@@ -257,6 +271,14 @@ func everythingMeasured(t *testing.T) measurable {
 				a.labels["quantile"] = append(a.labels["quantile"], fmt.Sprint(q.GetQuantile()))
 			}
 		}
+	}
+	// Guards have metrics of their own, which their command writes from a template.
+	template, err := os.ReadFile("../internal/cli/guard/admin.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, sample := range regexp.MustCompile(`(?m)^(jeton_guard_\w+)(?:\{(\w+)="(\w+)"\})? %d`).FindAllStringSubmatch(string(template), -1) {
+		a.names[sample[1]], a.labels[sample[2]] = true, append(a.labels[sample[2]], sample[3])
 	}
 	return a
 }

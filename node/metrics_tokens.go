@@ -37,7 +37,7 @@ func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
 	}
 	usedSince := now.Add(-inUseFor).UnixMilli()
 	for t := range state.AllServiceTokens() {
-		if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince { // 0 is never
+		if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince && !state.RenewsInTime(&t, now.UnixMilli()) { // 0 is never
 			count(t.Account, t.Expires, &n.day, &n.week, &n.month)
 		}
 		if security.OldValueInUse(&t, now) {

@@ -27,6 +27,7 @@ import (
 	"jeton/fsm"
 	"jeton/httpapi"
 	"jeton/internal/localfile"
+	"jeton/internal/oidc"
 	"jeton/node/settings"
 	"jeton/security"
 	"jeton/security/rolefile"
@@ -88,6 +89,7 @@ type Node struct {
 	client   *clientPort // nil until it listens
 	metrics  *metrics
 	rates    console.Rates
+	provider *oidc.Provider // nil: the settings name none
 	backups  *backups
 	audit    auditLog // nil if the audit log is off
 	pod      *pod     // nil outside of a StatefulSet
@@ -180,7 +182,8 @@ func (n *Node) start(ctx context.Context) error {
 	n.adapter.security, n.adapter.admin = n.security, n.admin
 	n.metrics = newMetrics(n.opts.Version, newNodeCollector(n.reading), newCertCollector(n.certReading),
 		newAuditCollector(n.auditStats), newKeyCollector(n.security.FetchedKeys), newBudgetCollector(n.security.LocalBudgets),
-		newOutageCollector(n.security.LocalOutages), newLogStoreCollector(n.adapter.logStore), raftMetrics())
+		newOutageCollector(n.security.LocalOutages), expiredCollector(n.security.ExpiredTokensInUse),
+		newCallCollector(n.security.LocalCalls()), newLogStoreCollector(n.adapter.logStore), raftMetrics())
 	// Serve clients before joining, which may take long: /livez must answer, and
 	// file tokens work without a cluster.
 	handler := httpapi.New(httpapi.Config{
@@ -194,6 +197,7 @@ func (n *Node) start(ctx context.Context) error {
 		Metrics:          n.metrics.expose,
 		Observe:          n.observe,
 		Console:          n.console(),
+		Login:            n.loginPages(),
 		Stopping:         n.client.drain.stopping.Load,
 	})
 	if err := n.client.serve(handler, n.certs, n.log); err != nil {
@@ -206,6 +210,9 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(n.keepTokens)
 	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
 	n.background.Go(n.keepKeys)
+	if n.provider != nil {
+		n.background.Go(func() { n.provider.Watch(n.ctx, n.log) })
+	}
 	if s.BackupInterval > 0 {
 		n.background.Go(n.backups.keep)
 	}
@@ -223,6 +230,9 @@ func (n *Node) openServices() error {
 	if err != nil {
 		return err
 	}
+	if cfg, ok := s.Provider(); ok {
+		n.provider = oidc.New(cfg)
+	}
 	var auditor security.Auditor
 	if n.audit != nil {
 		auditor = n.audit // a nil auditLog in the interface would not be nil
@@ -235,7 +245,7 @@ func (n *Node) openServices() error {
 		FileUsers:       n.users,
 		FileRoles:       n.roles,
 		PasswordHashing: hashing,
-		Tokens:          security.TokenService{Enabled: s.TokenService(), Timeout: s.TokenTimeout},
+		Tokens:          security.TokenService{Enabled: s.TokenService(), Timeout: s.TokenTimeout, LoginLifetime: s.LoginLifetime},
 		RequireTLS:      s.ProductionWithoutTLS(),
 		AuthTimeout:     s.AuthTimeout,
 		DefaultIssuer:   n.opts.DefaultIssuer,

@@ -144,7 +144,7 @@ func authorOf(c *fsm.Creator) *Author {
 }
 
 func realmType(name string) string {
-	for _, r := range []Realm{realmReserved, realmFile, realmNative, realmServiceAccount} {
+	for _, r := range []Realm{realmReserved, realmFile, realmNative, realmServiceAccount, realmPeople} {
 		if r.Name == name {
 			return r.Type
 		}

@@ -344,7 +344,7 @@ func TestServiceAccountsNeedTLSInProduction(t *testing.T) {
 // expectSame is expectError for a wanted error whose type is not known.
 func expectSame(t testing.TB, err, want error) {
 	t.Helper()
-	if !reflect.DeepEqual(err, want) {
+	if !reflect.DeepEqual(asTold(err), asTold(want)) {
 		t.Errorf("error %#v, want %#v", err, want)
 	}
 }

@@ -49,16 +49,18 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicFileTokens: func(_ context.Context, account []byte) ([]byte, error) {
 			return json.Marshal(s.files.Current().Names(string(account)))
 		},
-		topicFileValue:   s.hasFileValue,
-		topicNoteUses:    s.noteUsesNow,
-		topicNoteCalls:   s.noteCallsNow,
-		topicOpenTokens:  s.listOpenTokens,
-		topicGuards:      s.localGuards,
-		topicUninformed:  s.uninformedGuards,
-		topicAudit:       s.searchLocalAudit,
-		topicFetchKeys:   s.keys.Receive,
-		topicClearCache:  func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },
-		topicClearRealms: func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalRealms(body) },
+		topicFileValue:     s.hasFileValue,
+		topicNoteUses:      s.noteUsesNow,
+		topicNoteCalls:     s.noteCallsNow,
+		topicOpenTokens:    s.listOpenTokens,
+		topicGuards:        s.localGuards,
+		topicLastHour:      s.localHour,
+		topicUninformed:    s.uninformedGuards,
+		topicExpiredTokens: s.listExpiredTokens,
+		topicAudit:         s.searchLocalAudit,
+		topicFetchKeys:     s.keys.Receive,
+		topicClearCache:    func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalCache(body) },
+		topicClearRealms:   func(_ context.Context, body []byte) ([]byte, error) { return nil, s.clearLocalRealms(body) },
 	}
 }
 

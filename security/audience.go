@@ -62,7 +62,9 @@ func (id Identity) storedAudiences() []string {
 }
 
 // confined reports whether the caller's token is valid only at its services.
-func (id Identity) confined() bool { return len(id.Audiences) > 0 && !id.alsoUnnamed }
+func (id Identity) confined() bool {
+	return id.Service != "" || len(id.Audiences) > 0 && !id.alsoUnnamed
+}
 
 // validFor reports whether the caller's token may pass a gateway that states this audience.
 func (id Identity) validFor(audience string) bool {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/security/account"
 	"jeton/security/audit"
 	"jeton/security/internal/auditevent"
@@ -30,7 +31,9 @@ func (t *auditTrail) authentication(ctx context.Context, who Identity, err error
 		return
 	}
 	refused, ok := errors.AsType[*AuthenticationError](err)
-	if !ok {
+	if errors.Is(err, errOnlyAccounts) { // its name is left out, because that may be a key
+		refused = &AuthenticationError{Kind: BadUser, cause: causeOf(err)}
+	} else if !ok {
 		return
 	}
 	kind, form := audit.AuthenticationFailed, ""
@@ -42,19 +45,30 @@ func (t *auditTrail) authentication(ctx context.Context, who Identity, err error
 	case BadServiceToken, BadBearer, TokenExpired, BadJWT:
 		form = "TOKEN"
 	}
-	t.record(ctx, kind, Identity{Username: refused.Principal}, func(e *audit.Event) {
-		e.Authentication = audit.Authentication{Type: form, TokenName: refused.TokenName, Subject: refused.Subject}
-		e.Authentication.Failure = cmp.Or(refused.Reason, failures[refused.Kind])
-		e.Action = refused.Action
+	c := causeOf(refused)
+	t.record(ctx, kind, Identity{Username: cmp.Or(c.owner, refused.Principal)}, func(e *audit.Event) {
+		e.Authentication = audit.Authentication{
+			Type: form, TokenName: cmp.Or(c.tokenName, refused.TokenName), Subject: refused.Subject,
+			Failure: failureOf(refused, c), Claimed: c.owner == "" && refused.Principal != "", Fingerprint: c.fingerprint,
+		}
+		e.Action, e.Reason = refused.Action, c.reason
 	})
 }
 
-// failures are the reasons for refused credentials whose error has none of its own.
-var failures = map[AuthenticationKind]string{
-	BadServiceToken: "the token is unknown, wrong, expired or revoked, or its account is disabled",
-	BadBearer:       "the value is no known token or key",
-	TokenExpired:    "the token has expired or was revoked",
-	BadAPIKey:       "the value is no known key",
+// failureOf says in words why a token or a JWT was refused. What the caller was told may be vague on purpose.
+func failureOf(refused *AuthenticationError, c cause) string {
+	switch {
+	case refused.Kind == MissingCredentials, refused.Kind == BadUser && c.reason == reason.UnknownCredential:
+		return ""
+	case refused.Kind == BadJWT, c.reason == reason.MalformedCredential, c.reason == reason.WrongAudience, c.reason == reason.Misconfigured:
+		return cmp.Or(refused.Reason, reason.Phrase(c.reason))
+	}
+	return reason.Phrase(c.reason)
+}
+
+// AuditMisconfigured records that a gateway's request was refused because of its configuration.
+func (s *Service) AuditMisconfigured(ctx context.Context, why string) {
+	s.audit.authentication(ctx, Identity{}, &AuthenticationError{Kind: NotTried, Reason: why})
 }
 
 // runAs records whether a caller may run as another user.
@@ -62,7 +76,7 @@ func (t *auditTrail) runAs(ctx context.Context, who, acting Identity, err error)
 	switch {
 	case err != nil:
 	case acting.deniedRunAs != "":
-		t.record(ctx, audit.RunAsDenied, who, func(e *audit.Event) { e.RunAs.Name = acting.deniedRunAs })
+		t.record(ctx, audit.RunAsDenied, who, func(e *audit.Event) { e.RunAs.Name, e.Reason = acting.deniedRunAs, reason.NoPrivilege })
 	case acting.RunBy != nil && acting.RunBy != who.RunBy:
 		t.record(ctx, audit.RunAsGranted, who, func(e *audit.Event) {
 			e.RunAs = audit.User{Name: acting.Username, Realm: acting.Realm.Name}
@@ -76,18 +90,18 @@ func (t *auditTrail) access(ctx context.Context, who Identity, action string, er
 	if t.auditor == nil {
 		return
 	}
-	kind, unmet := audit.AccessGranted, ""
+	kind, unmet, why := audit.AccessGranted, "", ""
 	if err != nil {
 		refused, ok := errors.AsType[*PermissionError](err)
 		if !ok || refused.RunAs != "" {
 			return
 		}
-		kind, who, unmet = audit.AccessDenied, refused.Caller, refused.Unmet
+		kind, who, unmet, why = audit.AccessDenied, refused.Caller, refused.Unmet, causeOf(refused).reason
 	}
 	if !requestOf(ctx).noteDecision(who, action, err == nil) {
 		return
 	}
-	t.record(ctx, kind, who, func(e *audit.Event) { e.Action, e.Unmet = action, unmet })
+	t.record(ctx, kind, who, func(e *audit.Event) { e.Action, e.Unmet, e.Reason = action, unmet, why })
 }
 
 // refusedFor adds the action to the error of a refused credential, and records it.
@@ -105,7 +119,7 @@ func (t *auditTrail) refusedFor(ctx context.Context, action string, err error) e
 // revokedMeanwhile refuses a user whose password was changed since the request was
 // authenticated.
 func (t *auditTrail) revokedMeanwhile(ctx context.Context, who Identity, action string) error {
-	return t.refusedFor(ctx, action, &AuthenticationError{Kind: BadUser, Principal: who.Username})
+	return t.refusedFor(ctx, action, &AuthenticationError{Kind: BadUser, Principal: who.Username, cause: causeFor(reason.Revoked, who)})
 }
 
 // AuditEvents returns the latest events of this node's audit log, the newest first; on is false if
@@ -124,7 +138,7 @@ func (s *Service) AuditEvents(ctx context.Context, who Identity) (events []audit
 func (s *Service) AuditWrongJoinToken(ctx context.Context, node string) {
 	s.audit.record(ctx, audit.AuthenticationFailed, Identity{Username: node}, func(e *audit.Event) {
 		e.Authentication.Type = "TOKEN"
-		e.Realm = realmJoinToken
+		e.Realm, e.Reason = realmJoinToken, reason.UnknownCredential
 	})
 }
 
@@ -137,7 +151,7 @@ const (
 // AuditWrongSecret records a wrong join secret at the cluster port.
 func (s *Service) AuditWrongSecret(address string) {
 	ctx := WithRequest(context.Background(), &Request{Address: address})
-	s.audit.record(ctx, audit.AuthenticationFailed, Identity{}, func(e *audit.Event) { e.Realm = realmJoinSecret })
+	s.audit.record(ctx, audit.AuthenticationFailed, Identity{}, func(e *audit.Event) { e.Realm, e.Reason = realmJoinSecret, reason.UnknownCredential })
 }
 
 // AuditProposal records a change that another member has proposed to this node, the
@@ -149,7 +163,7 @@ func (s *Service) AuditProposal(ctx context.Context, entry []byte, err error) {
 	}
 	if p, broken := fsm.Decode(entry); broken == nil {
 		outcome, _ := s.state.Outcome(p.ID)
-		s.audit.command(ctx, p.Command, outcome.Code, false, err)
+		s.audit.command(ctx, p.Command, nil, outcome.Code, false, err)
 	}
 }
 
@@ -199,8 +213,9 @@ func (t *auditTrail) record(ctx context.Context, kind audit.Kind, who Identity, 
 	t.auditor.Record(e)
 }
 
-// command records a command that has changed something, or may have.
-func (t *auditTrail) command(ctx context.Context, c fsm.Command, code fsm.Code, again bool, err error) {
+// command records a command that has changed something, or may have. before is the state to which it was
+// applied, or nil.
+func (t *auditTrail) command(ctx context.Context, c fsm.Command, before *fsm.State, code fsm.Code, again bool, err error) {
 	if !t.wants(audit.SecurityConfigChange) {
 		return
 	}
@@ -210,7 +225,7 @@ func (t *auditTrail) command(ctx context.Context, c fsm.Command, code fsm.Code, 
 	}
 	if change := auditevent.ChangeBy(c); change.Name != "" {
 		change.Outcome = outcome
-		t.change(ctx, change, partyOf(requestOf(ctx), c, change))
+		t.change(ctx, change, partyOf(requestOf(ctx), c, change), auditevent.Differences(before, c)...)
 	}
 }
 
@@ -223,10 +238,15 @@ func partyOf(r *Request, c fsm.Command, change audit.Change) string {
 		}
 	case *fsm.InvalidateOAuthTokens: // it takes the same privilege as obtaining a token
 		return "user " + r.lastCaller().Username
-	case *fsm.CreateOAuthToken, *fsm.RefreshOAuthToken, *fsm.InvalidateOAuthToken:
-		if who := r.lastCaller(); who.May(account.ActionGetAuditEvents) { // an administrator's are evidence
+	case *fsm.SignInPerson: // people may sign in as often as they like
+		return "user " + c.Claims.Principal()
+	case *fsm.CreateOAuthToken, *fsm.RefreshOAuthToken, *fsm.InvalidateOAuthToken, *fsm.RedeemLoginCode:
+		if who := r.lastCaller(); who.May(account.ActionPutRole) { // an administrator's are evidence
 			return "user " + who.Username
 		}
+	case *fsm.RenewServiceToken, *fsm.ReportSecondHolder:
+		namespace, _ := auditevent.NamespaceOf(change)
+		return "renewals of " + namespace
 	case *fsm.SetIssuerKeys:
 		return "issuer " + c.Name
 	}
@@ -241,8 +261,10 @@ func partyOf(r *Request, c fsm.Command, change audit.Change) string {
 // a saved backup.
 func (s *Service) AuditChange(ctx context.Context, c audit.Change) { s.audit.change(ctx, c, "") }
 
-func (t *auditTrail) change(ctx context.Context, c audit.Change, party string) {
-	t.record(ctx, audit.SecurityConfigChange, requestOf(ctx).lastCaller(), func(e *audit.Event) { e.Change, e.Party = c, party })
+func (t *auditTrail) change(ctx context.Context, c audit.Change, party string, differences ...string) {
+	t.record(ctx, audit.SecurityConfigChange, requestOf(ctx).lastCaller(), func(e *audit.Event) {
+		e.Change, e.Party, e.Differences = c, party, differences
+	})
 }
 
 // recordsSuccess reports whether requests with valid credentials are audited.

@@ -21,6 +21,8 @@ type AuditResult struct {
 	Records []audit.Record // the newest first
 	More    bool           // older events match too
 	Nodes   []AuditNode    // all members, by name
+	// Notes are sentences about what only the access logs of guards have.
+	Notes []string
 }
 
 // AuditNode says what a node has contributed to an AuditResult.
@@ -70,6 +72,12 @@ func (s *Service) SearchAudit(ctx context.Context, who Identity, q audit.Query) 
 	for _, n := range nodes {
 		result.Nodes = append(result.Nodes, AuditNode{n.Name, AuditStatus(n.Status), n.Problem, n.CompleteSince})
 	}
+	if slices.ContainsFunc(result.Records, func(r audit.Record) bool { return r.Count() > 0 }) {
+		result.Notes = append(result.Notes, "requests that guards admit by themselves are shown in summary; each single one is only in the guard's access log")
+	}
+	if q.RequestID != "" && len(result.Records) == 0 {
+		result.Notes = append(result.Notes, "a request that got a 503, or that a guard decided or aborted by itself, is only in the access log of its guard or gateway")
+	}
 	return result, nil
 }
 
@@ -80,6 +88,8 @@ func (r AuditResult) Complete() bool {
 
 // searchLocalAudit answers topicAudit.
 func (s *Service) searchLocalAudit(ctx context.Context, body []byte) ([]byte, error) {
-	searcher, _ := s.audit.auditor.(AuditSearcher)
-	return auditsearch.Answer(ctx, searcher, body)
+	if searcher, ok := s.audit.auditor.(AuditSearcher); ok {
+		return auditsearch.Answer(ctx, guardedAudit{searcher, s}, body)
+	}
+	return auditsearch.Answer(ctx, nil, body)
 }

@@ -6,8 +6,15 @@ import (
 	"testing"
 
 	"jeton/cluster/peer"
+	"jeton/security/account"
 	"jeton/security/audit"
 )
+
+func TestARoleWithReadAuditWaitsUntilEveryNodeCanReadIt(t *testing.T) {
+	first, _, _ := mixed(t)
+	_, err := first.PutRole(t.Context(), elastic, "oncall", account.Descriptor{Cluster: []string{"monitor", "read_audit"}})
+	expectError(t, err, &UpgradeError{Older: []string{"node-1"}})
+}
 
 func TestASearchOfTheAuditLogNamesTheNodesThatItMisses(t *testing.T) {
 	here, older, dead := threeNodes(t)

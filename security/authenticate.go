@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/internal/safetext"
 	"jeton/security/account"
 	"jeton/security/internal/lastuse"
@@ -42,6 +43,7 @@ func (s *Service) AuthenticateClient(ctx context.Context, c OAuthClient, runAs s
 
 func (s *Service) authenticateAs(ctx context.Context, p presentation, runAs string) (Identity, error) {
 	who, err := refuseBound(s.recognize(ctx, &p))
+	err = s.withCause(&p, err)
 	s.audit.authentication(ctx, who, err)
 	if err != nil || runAs == "" {
 		return who, err
@@ -70,11 +72,12 @@ func (s *Service) AuthenticateFor(ctx context.Context, want GatewayRequirement, 
 	}
 	p.use.gateway = want.Conditions
 	who, err := s.recognize(ctx, &p)
+	err = s.withCause(&p, err)
 	s.audit.authentication(ctx, who, err)
 	return who, err
 }
 
-var errOnlyAccounts = &PermissionError{Unmet: UnmetServiceAccount}
+var errOnlyAccounts = &PermissionError{Unmet: UnmetServiceAccount, reason: reason.NotAnAccount}
 
 // AuthenticatePassword is Authenticate for a form. Unlike the scheme Basic, it allows a colon in the
 // name.

@@ -119,6 +119,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"LastHour", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.LastHour(ctx, who, "_bad name")
+			return err
+		},
+	},
+	{
 		"CallersSeq", resource.Services.Actions().Get,
 		[]string{"read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -228,6 +236,22 @@ var useCases = []struct {
 		},
 	},
 	{
+		"TokensCreatedBy", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.TokensCreatedBy(ctx, who, "local:ann", 0)
+			return err
+		},
+	},
+	{
+		"LeftBehind", "cluster:admin/xpack/security/service_account/credential/list",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			_, err := s.LeftBehind(ctx, who, "local:ann")
+			return err
+		},
+	},
+	{
 		"InspectValue", "cluster:admin/xpack/security/service_account/credential/list",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -324,7 +348,7 @@ var useCases = []struct {
 	},
 	{
 		"SearchAudit", "cluster:admin/xpack/security/audit/get",
-		[]string{"manage_security", "all"},
+		[]string{"read_audit", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, err := s.SearchAudit(ctx, who, audit.Query{Limit: -1})
 			return err
@@ -356,7 +380,7 @@ var useCases = []struct {
 	},
 	{
 		"AuditEvents", "cluster:admin/xpack/security/audit/get",
-		[]string{"manage_security", "all"},
+		[]string{"read_audit", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
 			_, _, err := s.AuditEvents(ctx, who)
 			return err
@@ -568,6 +592,23 @@ var useCases = []struct {
 			return err
 		},
 	},
+	{
+		"People", account.ActionGetUser,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.People(ctx, who, "")) },
+	},
+	{
+		"SetPersonEnabled", account.ActionSetEnabled,
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.SetPersonEnabled(ctx, who, "", false))
+		},
+	},
+	{
+		"DeletePerson", account.ActionDeleteUser,
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.DeletePerson(ctx, who, "")) },
+	},
 }
 
 func TestAuthorisationComesFirst(t *testing.T) {
@@ -618,6 +659,10 @@ var withoutIdentity = map[string]string{
 	"SessionOfToken":        "the token is the caller's credential",
 	"Spelling":              "a step of authentication, whose result no client sees",
 	"ExchangeJWT":           "the JWT is the caller's credential",
+	"SignIn":                "the provider's claims are the caller's credential",
+	"RedeemLoginCode":       "the code is the caller's credential",
+	"Logout":                "the session is the caller's credential",
+	"AuditRefusedSignIn":    "the node records a refused sign-in",
 	"OAuthIssuer":           "discovery publishes it",
 	"AuthenticateSession":   "creates the identity",
 	"AuthenticatePassword":  "creates the identity",
@@ -639,10 +684,13 @@ var withoutIdentity = map[string]string{
 	"KeepOutages":           "the program that runs the node",
 	"StopOutages":           "the program that runs the node",
 	"LocalOutages":          "the node's metrics, which need their own privilege",
+	"LocalCalls":            "the node's metrics, which need their own privilege",
 	"LocalBudgets":          "the node's metrics, which need their own privilege",
 	"FetchedKeys":           "the node's metrics, which need their own privilege",
 	"Purge":                 "the leader drops expired records",
 	"AuditProposal":         "the node records what a member has proposed",
+	"ExpiredTokensInUse":    "the node's metrics, which need their own privilege",
+	"AuditMisconfigured":    "the node records a refused gateway",
 	"AuditWrongSecret":      "the node records a refused node",
 	"AuditWrongJoinToken":   "package admin records a refused node",
 	"AuditChange":           "a step of operations of package admin, which have authorized the caller",
@@ -655,7 +703,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck"}
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

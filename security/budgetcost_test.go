@@ -4,7 +4,9 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -68,6 +70,45 @@ func TestReadsCompileNoServiceThatTheyDoNotNeed(t *testing.T) {
 	}
 }
 
+func TestAnAccountsViewCompilesOnlyTheServicesThatNameIt(t *testing.T) {
+	const oddRole = `r&d "reader"`
+	n := oneNode(t)
+	n.putRole("reader", `{}`)
+	n.putRole(oddRole, `{}`)
+	expectPermitted(t, n.putAs(elastic, "ads/api", "reader", oddRole))
+	for name, rule := range map[string]string{
+		"own-team":     `"accounts": ["shop/*"], "paths": ["/*/api"]`,
+		"other-role":   `"roles": ["readers"]`,
+		"longer-name":  `"accounts": ["ads/api-2"]`,
+		"yes-name":     `"accounts": ["ads/api"]`,
+		"yes-odd-role": fmt.Sprintf(`"roles": [%q]`, oddRole),
+		"yes-pattern":  `"accounts": ["shop/*", "*/a*"]`,
+		"yes-role":     `"roles": ["reader"]`,
+	} {
+		n.putService("shop/"+name, `{"allow": {"a": {`+rule+`}}}`)
+	}
+	clear(n.directory.policies.known)
+	view, err := n.AccountCalls(t.Context(), elastic, "ads/api")
+	expectPermitted(t, err)
+	compiled, want := slices.Sorted(maps.Keys(n.directory.policies.known)), []string{"shop/yes-name", "shop/yes-odd-role", "shop/yes-pattern", "shop/yes-role"}
+	if len(view.MayCall) != len(want) || !slices.Equal(compiled, want) {
+		t.Errorf("the account may call %v, and the node has compiled %v", view.MayCall, compiled)
+	}
+}
+
+func TestAnAccountsViewStopsSearchingAnotherTeamsRulesAndSaysSo(t *testing.T) {
+	n := withAccounts(t, "ads/api")
+	for i := range 30 {
+		n.storeService(fmt.Sprint("shop/s", i), longPaths("shop/*"))
+	}
+	n.putService("wiki/pages", `{"allow": {"ads": {"accounts": ["ads/*"]}}}`)
+	view, err := n.AccountCalls(t.Context(), elastic, "ads/api")
+	expectPermitted(t, err)
+	if len(view.MayCall) != 1 || !slices.Equal(view.Truncated, []string{"shop"}) {
+		t.Errorf("got %+v", view)
+	}
+}
+
 func TestAnotherTeamsRulesDoNotMakeAnAccountsResponseLarge(t *testing.T) {
 	n := withAccounts(t, "ads/api")
 	for i := range 20 {
@@ -79,6 +120,30 @@ func TestAnotherTeamsRulesDoNotMakeAnAccountsResponseLarge(t *testing.T) {
 	response, _ := json.Marshal(calls)
 	if len(response) > 300_000 || !strings.Contains(string(response), `"wiki/pages"`) || !strings.Contains(string(response), `"truncated":["shop"]`) {
 		t.Errorf("the response has %d bytes, and ends with %s", len(response), response[len(response)-200:])
+	}
+}
+
+// loseGuards records that this node has lost the sessions of guards with an outage time.
+func (n *node) loseGuards(service string, count int) {
+	now, id := n.now().UnixMilli(), n.Member.ID
+	for i := range count {
+		guard := fsm.OutageGuard{Key: fmt.Sprintf("%s/%020d", service, i), Service: service, Node: id, Outage: time.Hour.Milliseconds(), Vanished: now}
+		n.propose(&fsm.NoteOutages{Node: fsm.OutageNode{ID: id, Horizon: now}, Now: now, Guard: &guard})
+	}
+}
+
+func TestTheLongNamesOfVanishedGuardsAreNotSentWithEachRevocation(t *testing.T) {
+	const guards = 100
+	n, name := withAccounts(t, "ads/api"), "shop/"+strings.Repeat("s", 128)
+	n.loseGuards(name, guards)
+	if response, err := n.uninformedGuards(t.Context(), []byte("1")); err != nil || len(response) > 25*guards {
+		t.Errorf("the response about %d guards has %d bytes: %v", guards, len(response), err)
+	}
+	expectPermitted(t, n.tokenAs(elastic, "ads/api", "t"))
+	ctx, report := WithReport(WithRequest(t.Context(), new(Request)))
+	expectPermitted(t, second(n.DeleteServiceToken(ctx, elastic, "ads", "api", "t")))
+	if !strings.HasPrefix(report.Pending(), name+";until=") {
+		t.Errorf("the revocation reports %q", report.Pending())
 	}
 }
 

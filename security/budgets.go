@@ -45,6 +45,9 @@ func (d *directory) budgets(state *fsm.State) *budget.Table {
 func delegated(who Identity, claims ...claim) (change budget.Change) {
 	change.Reduces = true
 	for _, c := range claims {
+		if c.action == account.TokenAction("", account.ActionRotateServiceToken) {
+			continue // a leaked token must always be replaceable, and rotations add at most two names to it
+		}
 		if !who.May(c.action) && who.MayOn(c.action, "") && len(c.accounts) > 0 {
 			change.Owners, change.Reduces = append(change.Owners, c.accounts...), change.Reduces && c.reduces
 		}
@@ -58,6 +61,16 @@ func (d *directory) checkBudget(before, after *fsm.State, change budget.Change) 
 		return &ArgumentError{err.Error()}
 	}
 	return nil
+}
+
+// warnAboutBudget adds a warning to the request's report if the change adds to a budget that is nearly used up.
+func (d *directory) warnAboutBudget(ctx context.Context, before, after *fsm.State, change budget.Change) {
+	if change.Owners == nil {
+		return
+	}
+	if warning := d.budgets(after).Warning(before, after, change); warning != "" {
+		reportOf(ctx).warn(warning)
+	}
 }
 
 // Budgets says how much of their budgets the namespaces use in which the caller may see an account or a service.

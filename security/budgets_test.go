@@ -101,6 +101,21 @@ func TestAFullNamespaceCanNarrowARuleButNotWidenIt(t *testing.T) {
 		expectErrorWith(t, n.serviceAs(ann, ordersName, wider), "[namespace.budget]")
 	}
 	expectPermitted(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"], `+paths+`}}}`))
+	expectPermitted(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"], `+strings.Replace(paths, `"]`, `/open"]`, 1)+`}}}`))
+}
+
+func TestFarBeyondItsBudgetATeamIsToldHowToTakeAccessAway(t *testing.T) {
+	n, ann := shop(t)
+	n.withIssuer()
+	ci := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42"}}
+	expectPermitted(t, n.putAs(ann, "shop/api"), n.putTrustAs(ann, "shop/api/ci", ci),
+		n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"]}}}`))
+	n.setBudget(1 << 10)
+
+	expectErrorWith(t, n.serviceAs(ann, ordersName, `{"allow": {"a": {"accounts": ["shop/api"], "methods": ["GET"]}}}`), "to take access away, remove a rule")
+	ci.Claims["ref"], ci.Claims["environment"] = strings.Repeat("r", 1000), strings.Repeat("e", 1000)
+	expectErrorWith(t, n.putTrustAs(ann, "shop/api/ci", ci), "to take access away, delete the trust")
+	expectPermitted(t, n.serviceAs(ann, ordersName, `{}`), second(n.Delete(t.Context(), ann, resource.Trusts, resource.Trusts.Split("shop/api/ci"), false)))
 }
 
 func TestNarrowingTrustsCannotMultiplyTheBudget(t *testing.T) {
@@ -179,6 +194,9 @@ func TestImportingAndDeletingKeysFillsTheBudgetWithReceipts(t *testing.T) {
 	if u := n.usages(ann)[0]; u.Largest != "receipts" {
 		t.Errorf("got %+v", u)
 	}
+	expectErrorWith(t, n.putAs(ann, "shop/web"), "the receipts of imported keys cannot be deleted")
+	n.setBudget(8 << 10)
+	expectPermitted(t, n.putAs(ann, "shop/web"))
 }
 
 func TestTheAccessTokensOfANamespaceAreBounded(t *testing.T) {

@@ -33,6 +33,9 @@ func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Se
 		f, err = s.findValue(ctx, visible, value)
 		f.UsesMissingFrom = missing
 	}
+	if !f.Active && err == nil {
+		f.Fingerprint = fingerprint(s.state.Current(), value.Reveal())
+	}
 	if f.isCopy {
 		f.Advice = "this imported key is never accepted, because its value is an access token, a JWT of an issuer that is or was configured, or a different service token: " +
 			"give its caller a token with `jeton token rotate`"
@@ -163,6 +166,9 @@ func (s *Service) foundIn(state *fsm.State, t *fsm.ServiceToken, kind token.Kind
 			return found{}
 		}
 		f.Previous, f.Expires = true, t.Previous.Until
+		if t.Renewal != nil {
+			f.RenewedFrom = t.Renewal.Address
+		}
 		c = &fsm.RevokePreviousSecret{Account: t.Account, Name: t.Name, Hash: t.Previous.Hash}
 	}
 	f.revoke = func(ctx context.Context, who Identity) error {
@@ -193,7 +199,7 @@ func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
 	if named.Kind == token.RefreshToken {
 		f.Kind, f.Expires, f.LastUsed = token.KindRefresh, t.Until, t.Refreshed
 		usable = t.RefreshInvalidatedBy == "" && (t.Refreshed == 0 || s.now().Add(-oauthledger.RefreshWindow).UnixMilli() < t.Refreshed)
-	} else if isSession(t) {
+	} else if isSession(t) || isLogin(t) {
 		f.Kind = token.KindSession
 	}
 	owner, valid := s.directory.identityOf(state, t.Owner)

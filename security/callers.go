@@ -25,10 +25,12 @@ func (s *Service) countCall(r ServiceRequest, v *serviceVerdict) {
 		if len(key.Path) > 1 && r.presents(key.Path[1:]) {
 			key.Path = ""
 		}
-		switch {
+		c := causeOf(v.refusal)
+		key.Reason, key.Fingerprint, key.Claimed = c.reason, c.fingerprint, c.claimed
+		switch key.Account, key.TokenName = c.account(); {
 		case !v.caller.ServiceAccount:
-			key.Account, key.Address = "", calls.Address(r.Address)
-		case len(v.caller.Audiences) > 0 && !v.caller.boundToURL(v.policy.URL):
+			key.Address = calls.Address(r.Address)
+		case !v.caller.validAt(v.policy):
 			key.Token = service.BoundToken
 		case v.caller.limit != nil:
 			key.Token = service.NarrowToken
@@ -45,6 +47,8 @@ func (r ServiceRequest) presents(value string) bool {
 
 // NoteCalls replicates the calls that this node has counted. After an error, the next call does.
 func (s *Service) NoteCalls(ctx context.Context) error {
+	s.calls.SweepMeters(s.now())
+	s.flushGuardUses() // the node calls this once a minute, and when it stops
 	return s.calls.Flush(ctx, s.peers.Self().ID, "", s.proposer.outcomeOf)
 }
 

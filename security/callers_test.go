@@ -148,13 +148,15 @@ func TestAPlanSaysWhomItWouldCutOff(t *testing.T) {
 	worker := n.workerWith("reader")
 	n.putOrders(t, `{"allow": {"readers": {"roles": ["reader"]}, "old": {"accounts": ["shop/web"]}}}`)
 	since := n.world.Now.UTC().Format("2006-01-02 15:04")
+	put := func(text string) []string {
+		return n.rehearse(elastic).Put(t.Context(), resource.Services, shopOrders, ordersWith(t, text)).Warnings
+	}
+	expectLines(t, put(`{"allow": {"old": {"accounts": ["shop/web"]}}}`)) // the rules of a new service are not yet unused
+	n.world.Later(time.Hour)
 	for range 4120 {
 		n.callOrders(t, worker, "/orders")
 	}
 	n.world.Later(2 * time.Minute)
-	put := func(text string) []string {
-		return n.rehearse(elastic).Put(t.Context(), resource.Services, shopOrders, ordersWith(t, text)).Warnings
-	}
 	putWorker := func(enabled bool, roles ...string) []string {
 		return n.rehearse(elastic).PutServiceAccount("apps/worker", AccountSettings{Enabled: enabled, Roles: roles}).Warnings
 	}

@@ -41,7 +41,7 @@ func (c *accessTokenCredential) identify(d *directory, state *fsm.State) (Identi
 		who.Expires = record.Expires
 	}
 	who.Issued = record.Created
-	return d.narrowed(state, who.boundTo(record.Audiences), record.Roles), nil
+	return d.narrowed(state, who.limitedBy(record), record.Roles), nil
 }
 
 // byAccessToken returns the identity for an access token that accepts returns true for.
@@ -80,6 +80,8 @@ func explained(err error) error {
 		return &AuthenticationError{Kind: TokenExpired}
 	case errors.Is(err, errDisabled):
 		return &AuthenticationError{Kind: TokenExpired, Reason: "the service account or user of the token is disabled"}
+	case errors.Is(err, errNoRole):
+		return &AuthenticationError{Kind: TokenExpired, Reason: "no role mapping gives the person a role any longer"}
 	case errors.Is(err, errMiss):
 		return &AuthenticationError{Kind: TokenExpired, Reason: "the token or password with which the token was created is no longer valid"}
 	}

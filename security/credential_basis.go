@@ -89,7 +89,7 @@ func (b *basis) identify(d *directory, state *fsm.State) (Identity, error) {
 		if err != nil || !who.ServiceAccount {
 			return Identity{}, errInvalid
 		}
-		return d.narrowed(state, who.boundTo(record.Audiences), record.Roles), nil
+		return d.narrowed(state, who.limitedBy(record), record.Roles), nil
 	case b.Trust != nil:
 		who, err := b.Trust.identify(d, state)
 		if err != nil || audienceOf(state, who.Workload.record) != b.Audience {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/trustindex"
 )
@@ -35,6 +36,7 @@ type jwtUse struct {
 type jwtRefusal struct {
 	reason string
 	final  bool // no newer state can accept the token
+	cause  cause
 }
 
 func (r *jwtRefusal) Error() string { return r.reason }
@@ -43,16 +45,15 @@ func (r *jwtRefusal) Error() string { return r.reason }
 func (r *jwtRefusal) Is(target error) bool { return target == errMiss && !r.final }
 
 var (
-	errKeyWithdrawn  = &jwtRefusal{reason: "the key that signed the JWT was withdrawn, or its issuer was removed"}
-	errSingleUse     = &jwtRefusal{reason: "the JWT matches a single-use trust, so it is not a bearer token: exchange it at /oauth2/token, for example with `jeton login`"}
-	errAmbiguousJWT  = &jwtRefusal{reason: "the JWT matches trusts of several service accounts: exchange it at /oauth2/token, and name the account in client_id"}
-	errJWTOfDisabled = &jwtRefusal{reason: "the JWT's service account is disabled"}
+	errKeyWithdrawn = &jwtRefusal{reason: "the key that signed the JWT was withdrawn, or its issuer was removed"}
+	errSingleUse    = &jwtRefusal{reason: "the JWT matches a single-use trust, so it is not a bearer token: exchange it at /oauth2/token, for example with `jeton login`"}
+	errAmbiguousJWT = &jwtRefusal{reason: "the JWT matches trusts of several service accounts: exchange it at /oauth2/token, and name the account in client_id"}
 )
 
 func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, error) {
 	now := d.now()
 	if err := c.jwt.CheckTime(now); err != nil {
-		return Identity{}, &jwtRefusal{err.Error(), true}
+		return Identity{}, &jwtRefusal{reason: err.Error(), final: true}
 	}
 	trust, err := c.trust(d, state, now)
 	if err != nil {
@@ -66,7 +67,8 @@ func (c *jwtCredential) identify(d *directory, state *fsm.State) (Identity, erro
 	admission := trustCredential{trust.Account, trust.Name, trust.ID, issuer.ID, key.Thumbprint, key.Added, c.jwt.Subject, c.jwt.Digest}
 	who, err := admission.identify(d, state)
 	if err != nil {
-		return Identity{}, errJWTOfDisabled
+		disabled := cause{reason: reason.AccountDisabled, owner: trust.Account, tokenName: trust.Name, isAccount: true}
+		return Identity{}, &jwtRefusal{reason: "the JWT's service account is disabled", cause: disabled}
 	}
 	who.Expires = c.jwt.Expires.UnixMilli()
 	if !c.jwt.IssuedAt.IsZero() {
@@ -89,7 +91,7 @@ func (s *Service) byJWT(ctx context.Context, jwt string, use jwtUse) (Identity, 
 	}
 	who, err := s.authenticator.accept(ctx, &jwtCredential{verified, use})
 	if refusal, ok := errors.AsType[*jwtRefusal](err); ok {
-		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.reason, Principal: use.account, Subject: verified.Subject}
+		err = &AuthenticationError{Kind: BadJWT, Reason: refusal.reason, Principal: use.account, Subject: verified.Subject, cause: refusal.cause}
 	}
 	if err == nil {
 		s.jwts.Assign(verified, func() string { return s.directory.budgets(s.state.Current()).Of(who.Username).Name })

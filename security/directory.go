@@ -26,6 +26,7 @@ type directory struct {
 	issuers   jwtverify.IssuerIndex
 	trusts    *trustindex.Index
 	policies  policyCache
+	mappings  mappingCache
 
 	budgetCache atomic.Pointer[cachedBudgets]
 	now         func() time.Time

@@ -62,6 +62,8 @@ type AuthenticationError struct {
 	Subject string
 	// Temporary: the keys of a BadJWT's issuer are being fetched, so a retry may succeed.
 	Temporary bool
+
+	cause cause
 }
 
 // Unwrap returns the cause.
@@ -125,6 +127,8 @@ type PermissionError struct {
 	Unmet string
 	// Outside says why the caller's delegation does not cover the request; "" for any other refusal.
 	Outside string
+
+	reason string // from package reason; "" is reason.NoPrivilege
 }
 
 func (e *PermissionError) Error() string {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/internal/wildcard"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
@@ -78,10 +79,10 @@ func (s *Service) AuthorizeGateway(ctx context.Context, who Identity, want Gatew
 		}
 	}
 	if refusal != nil {
-		return Identity{}, s.audit.refusedFor(ctx, actionGateway, &AuthenticationError{Kind: TokenExpired, Principal: who.Username})
+		return Identity{}, s.audit.refusedFor(ctx, actionGateway, noLongerValid(who))
 	}
 	if unmet != "" {
-		err := &PermissionError{Action: actionGateway, Caller: now, MissingRoles: missing, Unmet: unmet}
+		err := &PermissionError{Action: actionGateway, Caller: now, MissingRoles: missing, Unmet: unmet, reason: want.reasonFor(now, unmet)}
 		s.audit.access(ctx, now, actionGateway, err)
 		return Identity{}, err
 	}
@@ -110,6 +111,8 @@ func (r GatewayRequirement) refusesKind(who Identity) string {
 		return "a credential"
 	case len(r.Conditions) == 0:
 		return "a requirement"
+	case who.Service != "":
+		return "a token that is not confined to a service: the gateway must state service=" + who.Service
 	case !who.validFor(r.Audience):
 		return "a token that is not bound to another service: the gateway must state audience=" + strings.Join(who.Audiences, " or ")
 	case who.ServiceAccount:
@@ -120,6 +123,19 @@ func (r GatewayRequirement) refusesKind(who Identity) string {
 		return "a username that does not look like a service account"
 	}
 	return ""
+}
+
+// reasonFor returns the reason for refusing a caller that lacks something.
+func (r GatewayRequirement) reasonFor(who Identity, unmet string) string {
+	switch {
+	case len(r.Conditions) == 0:
+		return reason.Misconfigured
+	case unmet != r.refusesKind(who):
+		return reason.UnmetRequirement
+	case who.ServiceAccount || !who.validFor(r.Audience):
+		return reason.WrongAudience
+	}
+	return reason.NotAnAccount
 }
 
 // unmetBy returns the first condition that does not hold, or "".

@@ -16,6 +16,8 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
 	"jeton/internal/resource"
+	"jeton/security/audit"
+	"jeton/security/internal/guarduses"
 	"jeton/security/rolefile"
 	"jeton/security/service"
 )
@@ -93,6 +95,9 @@ type guardYes struct {
 	outline lending.Outline
 
 	account string
+	token   TokenRef
+	// previous is set if the credential is the value from before the token's last rotation.
+	previous bool
 	// caller is the callerDigest of the credential's identity.
 	caller [sha256.Size]byte
 	// unchecked is set if the check of the credential can take too long for a sweep.
@@ -140,6 +145,8 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 	fact := &guardYes{
 		service: s, record: p.record, basis: b, account: who.Username, caller: callerDigest(who),
 		unchecked: imported || isJWT || max(len(who.Roles), len(who.limit)) > fewRoles,
+		token:     TokenRef{strings.Clone(who.Token.Name), who.Token.Type},
+		previous:  who.serviceToken != nil && who.secret != &who.serviceToken.Hash,
 		ownTeam:   budget == s.budgetOf(state, p.record.Name),
 	}
 	yes := lending.Yes{Ends: s.timeLeft(who.Expires)}
@@ -201,9 +208,9 @@ func (y *guardYes) describe(who Identity, budget string, likeJWT bool) {
 		restsOn = append(restsOn, fsm.AnyIssuer)
 	}
 	basis, _ := json.Marshal(y.basis) // strings and numbers cannot fail
-	key := sha256.Sum256(fmt.Appendf(basis, "%x %q %d %d %t %t", y.caller, restsOn, len(y.rules), y.until, y.unchecked, y.ownTeam))
-	const structBytes, ruleBytes = 400, 64
-	bytes := structBytes + len(basis)
+	key := sha256.Sum256(fmt.Appendf(basis, "%x %q %d %d %t %t %t", y.caller, restsOn, len(y.rules), y.until, y.unchecked, y.ownTeam, y.previous))
+	const structBytes, ruleBytes = 440, 64
+	bytes := structBytes + len(basis) + len(y.token.Name)
 	for _, name := range restsOn {
 		bytes += len(name)
 	}
@@ -245,6 +252,10 @@ func (y *guardYes) Used(position int, count int64) {
 		return
 	}
 	s.calls.CountMany(y.record, fsm.CallKey{Account: y.account, Rule: y.rules[i].name}, count, now)
+	if s.audit.wants(audit.AccessGranted) {
+		key := guarduses.Key{Service: y.record.Name, Rule: y.rules[i].name, Account: y.account, TokenName: y.token.Name, TokenType: y.token.Type, Previous: y.previous}
+		s.guardUses.Add(key, s.budgetOf(s.state.Current(), key.Service), count, now)
+	}
 	if hour := now.Truncate(time.Hour).Unix(); !y.ownTeam || y.notedHour.Swap(hour) == hour {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -43,7 +44,7 @@ func (s *Service) AuthenticateGuard(ctx context.Context, name, authorization str
 
 // authorizeGuard audits only refusals, because each guard sends several requests a second.
 func (s *Service) authorizeGuard(ctx context.Context, who Identity, name string) error {
-	if who.ServiceAccount && who.Username == name && len(who.Audiences) == 0 {
+	if who.ServiceAccount && who.Username == name && len(who.Audiences) == 0 && who.Service == "" {
 		return nil
 	}
 	err := &PermissionError{Action: actionGuard, Caller: who, Outside: "a guard must log in as the service account [" + name + "], with a token that is not bound to a service"}
@@ -62,6 +63,14 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Response{}, err
 	}
+	response, err := s.renewSession(ctx, who, name, r)
+	if r.WantsTicket {
+		response.Ticket = ticketFor(s.state.Current(), name, s.now())
+	}
+	return response, err
+}
+
+func (s *Service) renewSession(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.Session == "" {
 		return s.openSession(ctx, who, name, r)
 	}
@@ -84,6 +93,11 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 	guard.Budget = s.budgetOf(state, name)
 	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
 	described := terms.describe(p)
+	if r.WantsTicket {
+		for i, rule := range slices.Sorted(maps.Keys(p.Allow)) { // the order of Rules
+			described.Rules[i].Name = rule
+		}
+	}
 	if !fresh {
 		return lending.Response{Terms: described}, nil
 	}

@@ -62,6 +62,8 @@ type Identity struct {
 	Issued int64
 	// Audiences are the services to which that token is bound. Without any, it is not bound.
 	Audiences []string
+	// Service is the only service at which that token is valid; "": it is not confined.
+	Service string
 	// Workload is set if a trust has admitted the caller.
 	Workload *Workload
 
@@ -91,7 +93,7 @@ type Identity struct {
 	// token. It is a pointer because fmt then prints an address.
 	secret *fsm.Sensitive
 	// userID is the id of the native or reserved user's record. It distinguishes the user from a
-	// later one with the same name.
+	// later one with the same name. For a person, it is the generation of their sessions.
 	userID string
 	// serviceToken is the record of the index-backed token that the caller presented. It is nil
 	// for every other credential, also for an access token that was created with one.

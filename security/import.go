@@ -93,17 +93,18 @@ func (s *Service) importSteps(state *fsm.State, who Identity, planned *fsm.Impor
 
 // planImport checks every key, and returns the command for those that are new.
 func (s *Service) planImport(ctx context.Context, state *fsm.State, who Identity, r keyfile.Request) (*fsm.ImportServiceTokens, keyfile.Result) {
-	now := who.reloadedIn(state)
+	now, allowed := who.reloadedIn(state), map[string]bool{}
 	return keyimport.Plan(state, r, s.now(), func(k keyfile.Key) (fsm.ServiceToken, fsm.KeySum, error) {
-		return s.tokenOfKey(ctx, state, who, k)
+		return s.tokenOfKey(ctx, state, who, now, k, allowed)
 	}, func(previous string) bool {
 		return now.May(account.ActionImportTokens) || previous != "" && now.MayOn(account.ActionImportTokens, previous)
 	})
 }
 
 // tokenOfKey returns the record for a key that the caller may import. Its errors quote nothing but
-// existing accounts, because the key may be in the wrong column.
-func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who Identity, k keyfile.Key) (t fsm.ServiceToken, sum fsm.KeySum, err error) {
+// existing accounts, because the key may be in the wrong column. now is the caller as this state has
+// them. allowed collects the accounts that have been judged, because that reads all of an account's roles.
+func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who, now Identity, k keyfile.Key, allowed map[string]bool) (t fsm.ServiceToken, sum fsm.KeySum, err error) {
 	const action = account.ActionImportTokens
 	if err := k.CheckNames(); err != nil {
 		return t, sum, err
@@ -119,13 +120,15 @@ func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who Identity
 	if builtInAccount(k.Account) != nil {
 		return t, sum, errors.New("keys cannot be imported into a built-in account: create one with `jeton account create`")
 	}
-	now := who.reloadedIn(state)
 	if _, exists := state.ServiceAccount(k.Account); !exists || !now.MayOn(action, k.Account) {
 		return t, sum, errors.New("the account does not exist, or is not delegated to you: create it first, with `jeton account create` or `jeton apply`")
 	}
-	if err := s.directory.judge(state, now, claim{action: action, accounts: []string{k.Account}}); err != nil {
-		s.audit.access(ctx, who, action, err)
-		return t, sum, err
+	if !allowed[k.Account] {
+		if err := s.directory.judge(state, now, claim{action: action, accounts: []string{k.Account}}); err != nil {
+			s.audit.access(ctx, who, action, err)
+			return t, sum, err
+		}
+		allowed[k.Account] = true
 	}
 	roles := roleLimit(k.RoleList())
 	if faults := checkRoleLimit(k.Account, roles); faults != nil {
@@ -137,7 +140,7 @@ func (s *Service) tokenOfKey(ctx context.Context, state *fsm.State, who Identity
 	if err := s.checkNotWider(ctx, who, action, k.Account, roles); err != nil {
 		return t, sum, err
 	}
-	t = fsm.ServiceToken{Account: k.Account, Name: k.Name, ID: rand.Text(), Created: s.now().UnixMilli(), Creator: who.Creator(), Roles: roles}
+	t = fsm.ServiceToken{Account: k.Account, Name: k.Name, ID: rand.Text(), Created: s.now().UnixMilli(), Creator: who.Creator(), GivenTo: s.runBy(who), Roles: roles}
 	t.Hash = fsm.ImportedHash(sum, t.ID)
 	return t, sum, nil
 }

@@ -372,12 +372,12 @@ func TestTheUseOfATrustIsRecordedAndAudited(t *testing.T) {
 	p.n.audit.auditor = recorded
 	job := p.job().With("sub", "the job")
 	p.n.admits(p.Sign(job), asDeploy)
-	mismatch := p.n.turnsAway(p.Sign(job.With("repository_id", "43")), "[repository_id]")
-	forged := p.n.turnsAway(p.SignWithOtherKey(job), "signature")
+	other, unsigned, state := p.Sign(job.With("repository_id", "43")), p.SignWithOtherKey(job), p.n.state.Current()
+	mismatch, forged := p.n.turnsAway(other, "[repository_id]"), p.n.turnsAway(unsigned, "signature")
 	if want := []audit.Authentication{
 		{Type: "TOKEN", TokenName: "main", TokenType: TokenTypeTrust, Subject: "the job"},
-		{Type: "TOKEN", Subject: "the job", Failure: mismatch},
-		{Type: "TOKEN", Failure: forged}, // anybody can have written its subject
+		{Type: "TOKEN", Subject: "the job", Failure: mismatch, Fingerprint: fingerprint(state, other)},
+		{Type: "TOKEN", Failure: forged, Fingerprint: fingerprint(state, unsigned)}, // anybody can have written its subject
 	}; !slices.Equal(recorded.list, want) {
 		t.Errorf("recorded %+v, want %+v", recorded.list, want)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -63,7 +64,7 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 	t, err := s.oauth.createForWorkload(ctx, who, r, once)
 	if errors.Is(err, errReplayed) {
 		err = s.audit.refusedFor(ctx, account.ActionCreateToken,
-			&AuthenticationError{Kind: BadJWT, Reason: err.Error(), Principal: who.Username, TokenName: w.Trust, Subject: w.Subject})
+			&AuthenticationError{Kind: BadJWT, Reason: err.Error(), Principal: who.Username, TokenName: w.Trust, Subject: w.Subject, cause: causeFor(reason.UntrustedJWT, who)})
 	}
 	return t, err
 }

@@ -54,10 +54,14 @@ var kinds = []*kind{{
 	name: token.KindAccess, // also refresh tokens, and the console's sessions
 	is:   func(_ *directory, _ *fsm.State, v value) bool { return v.oauth.ID != "" && v.account == "" },
 	authenticate: func(s *Service, ctx context.Context, v value, _ jwtUse) (Identity, error) {
-		if !s.oauth.settings.Enabled {
-			return Identity{}, &AuthenticationError{Kind: BadBearer}
+		if s.oauth.settings.Enabled {
+			return s.oauth.byAccessToken(ctx, v, isNoSession)
 		}
-		return s.oauth.byAccessToken(ctx, v, isNoSession)
+		who, err := s.oauth.byAccessToken(ctx, v, isLogin)
+		if isRefusal(err) {
+			err = &AuthenticationError{Kind: BadBearer}
+		}
+		return who, err
 	},
 	find: (*Service).findOAuthToken,
 }, {

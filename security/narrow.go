@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"jeton/fsm"
+	"jeton/internal/reason"
 	"jeton/security/account"
 	"jeton/security/internal/reduction"
 )
@@ -92,12 +93,18 @@ func widening(who Identity, action, principal string, roles []string) error {
 type AccessRequest struct {
 	Scope     []string // roles
 	Audiences []string // services: the values of resource (RFC 8707) and audience (RFC 8693)
+	Service   string   // NAMESPACE/NAME: the only service at which it is valid
 }
 
 // narrow returns the owner as an access token for the request will authenticate it; issue stores
 // that. It refuses only by an up-to-date state. Errors: *GrantError, and those of decide.
 func (o *oauthServer) narrow(ctx context.Context, owner Identity, r AccessRequest) (Identity, error) {
-	if len(r.Scope) == 0 && len(r.Audiences) == 0 {
+	if r.Service != "" {
+		if err := checkServiceName(r.Service); err != nil {
+			return Identity{}, err
+		}
+	}
+	if len(r.Scope) == 0 && len(r.Audiences) == 0 && r.Service == "" {
 		return owner, nil
 	}
 	var granted Identity
@@ -138,6 +145,7 @@ func (d *directory) granted(state *fsm.State, owner Identity, r AccessRequest) (
 	if audiences != nil {
 		owner = owner.boundTo(audiences)
 	}
+	owner.Service = r.Service
 	return owner, nil
 }
 
@@ -188,8 +196,8 @@ func refuseBound(who Identity, err error) (Identity, error) {
 	if err != nil || !who.confined() {
 		return who, err
 	}
-	return Identity{}, &AuthenticationError{Kind: TokenExpired, Principal: who.Username,
-		Reason: "the access token is bound to a service, so Jeton's API does not accept it: request one without resource and audience"}
+	return Identity{}, &AuthenticationError{Kind: TokenExpired, Principal: who.Username, cause: causeFor(reason.WrongAudience, who),
+		Reason: "the access token is bound to a service, so Jeton's API does not accept it: request one without service, resource and audience"}
 }
 
 // OAuthIssuer returns the cluster setting oauth.issuer as this node knows it, or "". It is public.

@@ -38,6 +38,8 @@ type IssuedToken struct {
 	Scope        string // the roles; in Elasticsearch's grants, "full" or "" for a token that is not narrow
 	// Authentication is the identity that the token authenticates.
 	Authentication Identity
+	// ServiceURL and TokenHeader are those of the service to which it is confined, if that admits its owner.
+	ServiceURL, TokenHeader string
 }
 
 // Format implements fmt.Formatter for every verb; the tokens are left out.
@@ -196,7 +198,7 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 		life = sessionLife
 	}
 	record := o.ledger.RecordOf(pair, kept, client, life)
-	record.Roles, record.Audiences = owner.limit, owner.storedAudiences()
+	record.Roles, record.Audiences, record.Service = owner.limit, owner.storedAudiences(), owner.Service
 	if owner.Expires != 0 {
 		record.Expires = min(record.Expires, owner.Expires)
 		if owner.Expires-record.Created < time.Second.Milliseconds() {
@@ -226,7 +228,11 @@ func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Iden
 	if now.Expires != 0 {
 		end = min(end, now.Expires) // the secret may have been rotated meanwhile
 	}
-	return issued(pair, owner, time.Duration(end-record.Created)*time.Millisecond), nil
+	t := issued(pair, owner, time.Duration(end-record.Created)*time.Millisecond)
+	if owner.Service != "" {
+		t.ServiceURL, t.TokenHeader = o.directory.destination(o.state.Current(), owner)
+	}
+	return t, nil
 }
 
 func clientOf(who Identity) fsm.Client {

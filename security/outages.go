@@ -47,7 +47,7 @@ func refusalInOutage(err error, observed bool) error {
 	refusal, decided := errors.AsType[*AuthenticationError](err)
 	switch {
 	case observed && !decided:
-		return &AuthenticationError{Kind: BadBearer}
+		return &AuthenticationError{Kind: BadBearer, cause: causeOf(err)}
 	case observed || !decided || refusal.Kind == MissingCredentials || refusal.Kind == TokenExpired || refusal.Kind == BadJWT:
 		return err
 	}
@@ -62,7 +62,7 @@ func (s *Service) mayCarry(state *fsm.State, name string, admitted *admission) b
 		return false
 	}
 	who, err := s.directory.identify(&admitted.basis, state)
-	return err == nil && (len(who.Audiences) == 0 || who.boundToURL(p.URL)) && slices.Equal(admitted.Roles, who.existingRoles())
+	return err == nil && who.validAt(p) && slices.Equal(admitted.Roles, who.existingRoles())
 }
 
 // stateForSession returns the state from which a guard gets its terms. Unless it is fresh, the node can

@@ -100,6 +100,8 @@ func parentOf(owner fsm.Owner) *parent {
 		p.credential = &userCredential{owner.Username, d.UserID, proof}
 	case owner.Realm == realmFile.Name:
 		p.credential = &fileUserCredential{owner.Username, proof}
+	case owner.Realm == realmPeople.Name:
+		p.credential = personCredentialOf(owner.Username, d.UserID)
 	case d.Trust != nil:
 		d.Trust.account = owner.Username
 		p.credential = d.Trust
@@ -121,14 +123,14 @@ func serviceTokenIn(details []byte) (name, digest string, ok bool) {
 	return name, digest, begins && ends && found && token.ValidName(name) && token.ValidName(digest)
 }
 
-// owner returns the current identity of the token's owner. Errors: errDisabled, errParentInvalid.
+// owner returns the current identity of the token's owner. Errors: errDisabled, errNoRole, errParentInvalid.
 func (p *parent) owner(d *directory, state *fsm.State) (Identity, error) {
 	if p.credential == nil {
 		return Identity{}, errParentInvalid
 	}
 	who, err := p.credential.identify(d, state)
 	switch {
-	case errors.Is(err, errDisabled):
+	case errors.Is(err, errDisabled), errors.Is(err, errNoRole):
 		return Identity{}, err
 	case err != nil || who.Realm.Name != p.realm || who.userID != p.userID:
 		return Identity{}, errParentInvalid
@@ -179,6 +181,8 @@ func (d *directory) creatorMay(state *fsm.State, creator fsm.Creator, userID str
 		who = d.userIdentity(state, u)
 	case realmServiceAccount.Name:
 		who, _ = d.serviceAccount(state, creator.Principal, builtInAccount(creator.Principal), TokenRef{})
+	case realmPeople.Name:
+		who, _ = personCredentialOf(creator.Principal, userID).identify(d, state)
 	case realmFile.Name, RealmLocal:
 		return true
 	default:

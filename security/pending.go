@@ -55,13 +55,16 @@ func revokedBy(state *fsm.State, c fsm.Command, code fsm.Code) revoked {
 		if c.Record.Kind == fsm.ServiceKind {
 			return revoked{service: c.Record.Name, nothing: created}
 		}
+		return revoked{nothing: c.Record.Kind == resource.RoleMappings.Name}
 	case *fsm.DeleteRecord:
 		if c.Kind == fsm.ServiceKind {
 			return revoked{service: c.Name}
 		}
+		return revoked{nothing: c.Kind == resource.RoleMappings.Name}
 	case *fsm.PutRole:
 		return revoked{nothing: true} // rules match the names of roles, not what they grant
 	case *fsm.PutUser, *fsm.DeleteUser, *fsm.SetPassword, *fsm.SetUserEnabled, *fsm.DeleteJoinToken,
+		*fsm.SignInPerson, *fsm.SetPersonEnabled, *fsm.DeletePerson,
 		*fsm.PutApplicationPrivilege, *fsm.DeleteApplicationPrivilege:
 		return revoked{nothing: true}
 	}

@@ -8,10 +8,13 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/budget"
+	"jeton/security/audit"
+	"jeton/security/internal/auditevent"
 	"jeton/security/internal/replica"
 )
 
@@ -52,12 +55,20 @@ func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (cod
 	if err := addCondition(ctx, c); err != nil {
 		return "", false, err
 	}
+	// This node's state may lag, so only the log knows what a command has replaced.
+	var replaced *fsm.State
+	var see func(*fsm.State)
+	if p.audit.wants(audit.SecurityConfigChange) && auditevent.Replaces(c) {
+		see = func(state *fsm.State) { replaced = state }
+	}
 	for {
+		replaced = nil
 		guard, change, err := p.authorizeAgain(ctx)
 		if err != nil {
 			return "", false, err
 		}
-		code, again, err = p.carryOut(ctx, term, c, guard)
+		before := p.state.Current()
+		code, again, err = p.carryOut(ctx, term, c, guard, see)
 		switch {
 		case (code == fsm.Outdated || code == fsm.OverBudget) && again:
 			code, err = "", ErrOutcomeUnknown
@@ -70,8 +81,10 @@ func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (cod
 				return "", false, err
 			}
 			continue // there is room by now
+		case err == nil:
+			p.directory.warnAboutBudget(ctx, before, p.state.Current(), change)
 		}
-		p.audit.command(ctx, c, code, again, err)
+		p.audit.command(ctx, c, replaced, code, again, err)
 		return code, again, err
 	}
 }
@@ -113,7 +126,8 @@ func (p *proposer) authorizeAgain(ctx context.Context) (guard *fsm.Guard, change
 	return guard, change, nil
 }
 
-func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, guard *fsm.Guard) (code fsm.Code, again bool, err error) {
+// carryOut commits a command. see, if not nil, gets the state to which it is applied.
+func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, guard *fsm.Guard, see func(*fsm.State)) (code fsm.Code, again bool, err error) {
 	needed := fsm.LevelOf(c)
 	if guard != nil {
 		needed = max(needed, fsm.GuardLevel)
@@ -129,6 +143,9 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 		}
 		if err != nil {
 			return "", again, err
+		}
+		if see != nil {
+			defer p.state.Watch(proposal.ID, see)()
 		}
 		confirmation, err := p.commit(ctx, term, c, entry)
 		if err != nil {
@@ -199,7 +216,30 @@ func (p *proposer) requireLevel(ctx context.Context, needed int) error {
 	if state, err := p.replica.Fresh(ctx); err != nil || needed <= state.Level() {
 		return err
 	}
-	return olderThan(ctx, p.peers, needed)
+	refusal := olderThan(ctx, p.peers, needed)
+	if len(refusal.Older)+len(refusal.Unreachable) == 0 && p.reaches(ctx, needed) {
+		return nil
+	}
+	return refusal
+}
+
+// levelPatience is how long a change waits for the leader to record a level that all
+// members support. That follows within moments of a bootstrap or of the last upgrade.
+const levelPatience = 3 * time.Second
+
+// reaches reports whether the cluster rises to the level in time.
+func (p *proposer) reaches(ctx context.Context, level int) bool {
+	ctx, cancel := context.WithTimeout(ctx, levelPatience)
+	defer cancel()
+	for {
+		state := p.state.Current()
+		if level <= state.Level() {
+			return true
+		}
+		if p.state.Wait(ctx, state.Index()+1) != nil {
+			return false
+		}
+	}
 }
 
 func olderThan(ctx context.Context, peers Peers, level int) *UpgradeError {

@@ -3,6 +3,7 @@ package security
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/servicetest"
@@ -106,6 +107,21 @@ func TestALaggingNodeDoesNotRefuseASupportedChange(t *testing.T) {
 		t.Fatal("the third node has heard of it")
 	}
 	if err := third.CheckLevel(t.Context(), later); err != nil {
+		t.Error(err)
+	}
+}
+
+// A new cluster answers before its level is recorded, and so does the last upgraded node.
+func TestAChangeWaitsForALevelThatAllMembersSupport(t *testing.T) {
+	w := newWorld(t)
+	n := w.node()
+	n.bootstrapAtFirstLevel(w.Secret(password))
+	raised := make(chan error, 1)
+	time.AfterFunc(200*time.Millisecond, func() {
+		_, _, err := n.Propose(t.Context(), &fsm.RaiseLevel{Level: fsm.Level, Members: []string{"id-0"}})
+		raised <- err
+	})
+	if err := errors.Join(n.CheckLevel(t.Context(), later), <-raised); err != nil {
 		t.Error(err)
 	}
 }

@@ -111,6 +111,7 @@ func (r *Rehearsal) propose(ctx context.Context, command fsm.Command) (code fsm.
 	if err := r.s.directory.checkBudget(r.state, after, r.bounded); err != nil {
 		return "", false, err
 	}
+	r.s.directory.warnAboutBudget(ctx, r.state, after, r.bounded)
 	if r.state = after; code == fsm.PreconditionFailed {
 		err = ErrPreconditionFailed
 	}
@@ -126,7 +127,7 @@ func (r *Rehearsal) Put(ctx context.Context, kind *resource.Kind, name resource.
 	if err == nil {
 		v = r.verdictOn(ctx, c, before)
 	}
-	if v.Err == nil && kind == resource.Accounts && r.mayGive(c) { // a delegate must not learn about the roles of others
+	if v.Err == nil && kind.GrantsRoles() && r.mayGive(c) { // a delegate must not learn about the roles of others
 		v.MissingRoles = r.missingRoles(storeOf(kind).roles(settings))
 	}
 	if s, isService := settings.(*service.Service); isService && v.Err == nil {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/internal/freshness"
@@ -167,6 +168,7 @@ type Report struct {
 	read         string
 	confirmation *peer.Confirmation
 	pending      *outage.Pending // a pointer, so that Report stays comparable
+	warning      string
 	tokenInBasic atomic.Bool
 }
 
@@ -249,6 +251,36 @@ func (r *Report) Pending() string {
 		return ""
 	}
 	return r.pending.String()
+}
+
+func (r *Report) warn(warning string) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.warning = warning
+}
+
+// Warning is a sentence for a team whose change adds to a budget that is nearly used up, or else "".
+func (r *Report) Warning() string {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.warning
+}
+
+// PendingUntil has the entries of Pending: the time for each service, and for "*".
+func (r *Report) PendingUntil() map[string]time.Time {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.pending == nil {
+		return nil
+	}
+	until := map[string]time.Time{}
+	for _, e := range r.pending.Named() {
+		until[e.Service] = time.UnixMilli(e.Until)
+	}
+	return until
 }
 
 // Read is "lease", "round", "stale" or "file"; "" if nothing was looked up.

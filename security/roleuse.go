@@ -12,6 +12,8 @@ type Holders struct {
 	Accounts  []string `json:"service_accounts"`
 	Users     []string `json:"users"`
 	FileUsers []string `json:"file_users"` // of this node only
+	// RoleMappings give the role to people.
+	RoleMappings []string `json:"role_mappings,omitempty"`
 }
 
 // RoleHolders returns the holders of each of these roles, which need not exist.
@@ -29,7 +31,7 @@ func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string)
 	}
 	holders := make(map[string]*Holders, len(roles))
 	for _, role := range roles {
-		holders[role] = &Holders{[]string{}, []string{}, []string{}}
+		holders[role] = &Holders{Accounts: []string{}, Users: []string{}, FileUsers: []string{}}
 	}
 	add := func(name string, held []string, list func(*Holders) *[]string) {
 		for _, role := range held {
@@ -54,6 +56,11 @@ func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string)
 	for _, name := range files.Names() {
 		u, _ := files.Lookup(name)
 		add(name, u.Roles, func(h *Holders) *[]string { return &h.FileUsers })
+	}
+	if who.May(account.ActionGetRoleMappings) {
+		for _, m := range s.directory.mappings.of(state) {
+			add(m.record.Name, m.roles, func(h *Holders) *[]string { return &h.RoleMappings })
+		}
 	}
 	return holders, nil
 }

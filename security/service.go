@@ -12,6 +12,7 @@ import (
 	"jeton/internal/outage"
 	"jeton/security/audit"
 	"jeton/security/internal/calls"
+	"jeton/security/internal/guarduses"
 	"jeton/security/internal/issuerkeys"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/internal/lastuse"
@@ -57,6 +58,8 @@ type Config struct {
 type TokenService struct {
 	Enabled bool
 	Timeout time.Duration // the lifetime of an access token
+	// LoginLifetime is that of a session of the command line, also if the service is off.
+	LoginLifetime time.Duration
 }
 
 // Service has one method for each operation; see the package comment.
@@ -82,7 +85,10 @@ type Service struct {
 	lender        *lending.Lender[guardState]
 	outages       *outage.Keeper
 	openTokens    openTokens
+	guardUses     *guarduses.Log
+	expiredUses   lastuse.Expired
 	defaultIssuer string
+	started       time.Time
 	now           func() time.Time
 }
 
@@ -103,16 +109,19 @@ func New(c Config) (*Service, error) {
 		hashing:       c.PasswordHashing,
 		requireTLS:    c.RequireTLS,
 		defaultIssuer: c.DefaultIssuer,
+		started:       c.Now(),
 		now:           c.Now,
 	}
 	s.uses = lastuse.New(func(account string) string { return s.budgetOf(c.State.Current(), account) })
 	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets)
 	s.directory.policies = policyCache{state: c.State, known: map[string]*policy{}}
 	s.lender = lending.New(lending.Config[guardState]{
-		Node:    c.Lending,
-		State:   func() guardState { return guardState{c.State.Current(), c.FileRoles.Current()} },
-		Changes: guardChanges,
+		Node:       c.Lending,
+		State:      func() guardState { return guardState{c.State.Current(), c.FileRoles.Current()} },
+		Changes:    guardChanges,
+		Unreported: s.noteUnreported,
 	})
+	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,

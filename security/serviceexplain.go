@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"jeton/internal/headers"
@@ -58,6 +59,12 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	e := rules.Explain(caller, request, sees)
 	if note != "" && e.Outcome != service.OutcomePublic {
 		e.Reasons = append(e.Reasons, note)
+	}
+	if e.Outcome == service.OutcomeAllowed && who.MayOn(account.ActionGetServiceCredentials, q.Account) && builtInAccount(q.Account) == nil {
+		if t := lastToExpire(state, q.Account, s.now()); t != nil {
+			e.Outcome = service.OutcomeRefused
+			e.Reasons = slices.Insert(e.Reasons, 0, "All tokens of ["+q.Account+"] have expired. Renew the last one with: "+renewedBy(t))
+		}
 	}
 	if request.Preflight = q.Method == http.MethodOptions; e.Outcome != service.OutcomePublic && rules.IsPublic(request) {
 		e.Reasons = append(e.Reasons, "A CORS preflight, which has the headers Origin and Access-Control-Request-Method, needs no credential.")

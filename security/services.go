@@ -8,6 +8,8 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/lending"
+	"jeton/internal/reason"
+	"jeton/internal/safetext"
 	"jeton/security/audit"
 	"jeton/security/service"
 	"jeton/security/token"
@@ -33,6 +35,8 @@ type ServiceRequest struct {
 	// GuardFloor is the index of the last revocation that the guard has learned of. A node whose state is older,
 	// or to which a guard states none, answers only with a lease.
 	GuardFloor *uint64
+	// GuardTicket proves that one of the service's guards asks, and that it wants the Decision.
+	GuardTicket string
 }
 
 // Passage says how a request reaches its service.
@@ -48,6 +52,8 @@ type Passage struct {
 	AnyPath bool
 	// Yes is set if a guard has asked.
 	Yes *lending.Yes
+	// Decision is set, also for a refusal, if the request has a valid GuardTicket.
+	Decision *lending.Decision
 }
 
 // serviceVerdict is what one state says about a request, as mode enforce would decide.
@@ -112,7 +118,7 @@ func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passag
 		s.audit.access(ctx, v.caller, actionGateway, v.refusal)
 	}
 	if v.refusal != nil && !v.observed() {
-		p := Passage{Caller: who}
+		p := Passage{Caller: who, Decision: s.decisionFor(r, &v)}
 		if v.policy != nil {
 			p.Challenge = v.policy.Challenge
 		}
@@ -127,17 +133,29 @@ func (s *Service) checkService(ctx context.Context, sent ServiceRequest) (Passag
 func (s *Service) authenticateCaller(ctx context.Context, r ServiceRequest, known *policy) (Identity, error) {
 	credentials := r.credentials()
 	if known.observes() && len(credentials) == 1 {
-		v := inHeader(credentials[0], true).value
+		p := inHeader(credentials[0], true)
+		v := p.value
 		if s.replica.AcceptsFor(ctx, func(state *fsm.State) (bool, error) {
 			k := s.directory.kindOf(state, v)
 			return k.name != token.KindImported && !s.directory.isOwn(state, k, v) && s.directory.policies.named(state, r.Service).observes(), nil
 		}) {
-			refused := &AuthenticationError{Kind: BadBearer}
+			refused := s.withCause(&p, observedRefusal(&p))
 			s.audit.authentication(ctx, Identity{}, refused)
 			return Identity{}, refused
 		}
 	}
 	return s.AuthenticateFor(ctx, known.requirement(), credentials...)
+}
+
+// observedRefusal refuses a value that Jeton does not know, for the reason that mode enforce would give.
+func observedRefusal(p *presentation) error {
+	switch {
+	case p.scheme == schemeBasic:
+		return &AuthenticationError{Kind: BadBearer, cause: causeOf(errOnlyAccounts)}
+	case p.unknown != nil:
+		return p.unknown
+	}
+	return &AuthenticationError{Kind: BadBearer}
 }
 
 // credentials returns the request's credential as values of the header Authorization.
@@ -185,26 +203,26 @@ func (s *Service) judgeRequest(ctx context.Context, r ServiceRequest, who Identi
 func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
 	now, err := who.in(v.state)
 	if err != nil {
-		v.caller, v.refusal = Identity{}, &AuthenticationError{Kind: TokenExpired, Principal: who.Username}
+		v.caller, v.refusal = Identity{}, noLongerValid(who)
 		return
 	}
 	now.Roles = now.existingRoles()
 	v.caller = now
-	unmet, admitted := "", false
+	unmet, why, admitted := "", reason.NoRule, false
 	switch {
 	case v.policy == nil:
-		unmet = "a rule of the service " + r.Service + ", which does not exist"
+		unmet, why = "a rule of the service "+r.Service+", which does not exist", reason.UnknownService
 	case !now.ServiceAccount:
-		unmet = UnmetServiceAccount
-	case len(now.Audiences) > 0 && !now.boundToURL(v.policy.URL):
-		unmet = "a token that is not bound to another service"
+		unmet, why = UnmetServiceAccount, reason.NotAnAccount
+	case !now.validAt(v.policy):
+		unmet, why = "a token that is not bound to another service", reason.WrongAudience
 	default:
 		if v.rule, admitted = v.policy.Admits(service.Caller{Account: now.Username, Roles: now.Roles}, r.Request); admitted {
 			return
 		}
 		unmet = "a rule of the service " + r.Service
 	}
-	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.missing, Unmet: unmet}
+	v.refusal = &PermissionError{Action: actionGateway, Caller: now, MissingRoles: now.missing, Unmet: unmet, reason: why}
 }
 
 func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
@@ -212,7 +230,7 @@ func (s *Service) passage(r ServiceRequest, v *serviceVerdict) (p Passage) {
 		p.Caller = v.caller
 	}
 	if r.Guard != "" {
-		p.Yes = s.yesFor(r.Guard, v, p.Caller)
+		p.Yes, p.Decision = s.yesFor(r.Guard, v, p.Caller), s.decisionFor(r, v)
 	}
 	p.TokenHeader, p.Challenge, p.AnyPath = v.policy.TokenHeader, v.policy.Challenge, v.holdsForAnyPath(r.Request)
 	if v.policy.ForwardKeys {
@@ -250,5 +268,8 @@ type auditedService struct {
 func (a auditedService) Audited() audit.Gateway {
 	g := a.gateway.Audited()
 	g.Service, g.Rule, g.Observed = a.name, a.verdict.rule, a.verdict.observed()
+	if a.verdict.policy == nil && token.HasSecret(g.Service+g.Path) { // a token with slashes may span both
+		g.Requirement, g.Service, g.Path = safetext.Redacted, safetext.Redacted, safetext.Redacted
+	}
 	return g
 }

@@ -60,10 +60,15 @@ type genericStore struct {
 	kind *resource.Kind
 }
 
+func (g genericStore) roles(settings resource.Settings) []string {
+	return g.kind.GrantedRoles(settings)
+}
+
 func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	if err := c.checkForm(g.checkName(c.name)...); err != nil {
 		return nil, err
 	}
+	c.warnings = resource.Warnings(c.settings)
 	if settings, isService := c.settings.(*service.Service); isService {
 		state, err := c.target.fresh(ctx)
 		if err != nil {
@@ -102,15 +107,18 @@ func (g genericStore) delete(_ context.Context, c *change) (fsm.Conditional, err
 }
 
 func (g genericStore) checkName(name resource.Name) (faults []string) {
+	if g.kind.CheckName != nil {
+		return g.kind.CheckName(name.String())
+	}
 	if g.kind.Owned() {
 		for _, fault := range account.CheckServiceName(name[0], name[1]) {
-			faults = append(faults, "the "+g.kind.Name+" must be named like a service account: "+fault)
+			faults = append(faults, "the "+g.kind.Noun()+" must be named like a service account: "+fault)
 		}
 		name = name[2:]
 	}
 	for _, part := range name {
 		if !token.ValidName(part) {
-			faults = append(faults, fmt.Sprintf("the name of the %s must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore", g.kind.Name))
+			faults = append(faults, fmt.Sprintf("the name of the %s must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore", g.kind.Noun()))
 		}
 	}
 	return faults
@@ -118,12 +126,12 @@ func (g genericStore) checkName(name resource.Name) (faults []string) {
 
 func (g genericStore) refusal(_ *change, code fsm.Code) error {
 	if f, has := g.uniqueField(); has && code == fsm.Exists {
-		return &ArgumentError{fmt.Sprintf("another %s has the same [%s]: change or delete that one first", g.kind.Name, f.Key)}
+		return &ArgumentError{fmt.Sprintf("another %s has the same [%s]: change or delete that one first", g.kind.Noun(), f.Key)}
 	}
 	return nil
 }
 
-func (g genericStore) feature(*change) string { return g.kind.Plural() }
+func (g genericStore) feature(*change) string { return g.kind.Nouns() }
 
 // Records returns the records of a kind that the caller may see, in the order of their names. Unless
 // name is nil, it returns only that one, or a *NotFoundError.
@@ -156,7 +164,7 @@ func (s *Service) RecordsSeq(ctx context.Context, who Identity, kind *resource.K
 	}
 	count, records = visible.records(state, kind, name)
 	if name != nil && count == 0 {
-		return 0, nil, &NotFoundError{kind.Name, name.String()}
+		return 0, nil, &NotFoundError{kind.Noun(), name.String()}
 	}
 	return count, records, nil
 }

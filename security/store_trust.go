@@ -46,7 +46,7 @@ func (trustStore) put(ctx context.Context, c *change) (fsm.Conditional, error) {
 	return &fsm.PutTrust{BuiltIn: builtIn, IssuerIf: fsm.Condition(issuer.ETag()), Trust: fsm.Trust{
 		Account: principal, Name: c.name.Last(), ID: rand.Text(),
 		Issuer: t.Issuer, Claims: t.Claims, Roles: roleLimit(t.Roles), SingleUse: t.SingleUse, Description: t.Description,
-		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), Added: stored.Added(c.kind, t),
+		Created: c.s.now().UnixMilli(), Creator: c.who.Creator(), RunBy: c.s.runBy(c.who), Added: stored.Added(c.kind, t),
 	}}, nameCluster(ctx, c, state)
 }
 

@@ -16,6 +16,7 @@ type TokenOptions struct {
 	Expiration time.Duration   // 0 is never, or as long as the cluster allows
 	Metadata   json.RawMessage // an object; nil is none
 	Roles      []string        // the token has only those of its account's roles; nil is all
+	Renewable  bool            // its holder may replace its value; it must expire
 }
 
 const maxTokenMetadata = 16 << 10 // bytes, without whitespace
@@ -49,6 +50,9 @@ type Rotation struct {
 	// Expiration is the lifetime of the new secret, from now. With 0, the token expires when it
 	// would have, unless the cluster allows less.
 	Expiration time.Duration
+	// Renewable, if not nil, changes whether the token is renewable. Without an Expiration, a token that
+	// was renewable gets its whole lifetime again.
+	Renewable *bool
 }
 
 // RotateServiceToken is RenewServiceToken without a new expiration.
@@ -83,30 +87,62 @@ func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace
 	if err := s.checkNotWider(ctx, who, action, record.Account, record.Roles); err != nil {
 		return CreatedToken{}, err
 	}
-	return s.rotate(ctx, record, token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}, r)
+	if lifetime.HasExpired(record, s.now()) {
+		if r.Expiration == 0 && (record.Renewal == nil || r.Renewable != nil && !*r.Renewable) {
+			return CreatedToken{}, &ArgumentError{"service account token [" + record.Account + "/" + name + "] has expired, so its new value needs an expiration: " + renewedBy(record)}
+		}
+		// The command that messages name must work under any service_token.max_lifetime.
+		if longest := s.state.Current().TokenSettings().MaxLifetime; longest != 0 {
+			r.Expiration = min(r.Expiration, time.Duration(longest)*time.Millisecond)
+		}
+	}
+	return s.rotate(ctx, who, record, token.Bearer{Namespace: namespace, Service: service, Name: name, Secret: token.NewSecret()}, r)
 }
 
 // rotate proposes the new secret.
-func (s *Service) rotate(ctx context.Context, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
-	now := s.now()
+func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceToken, b token.Bearer, r Rotation) (CreatedToken, error) {
+	now, renewable := s.now(), record.Renewal != nil
+	if r.Renewable != nil {
+		renewable = *r.Renewable
+	}
+	if record.Renewal != nil && r.Expiration == 0 {
+		r.Expiration = time.Duration(s.state.Current().NextLifetime(record)) * time.Millisecond
+	}
 	expires, err := lifetime.RenewedExpiry(s.state.Current(), record, now.UnixMilli(), r.Expiration)
 	if err != nil {
 		return CreatedToken{}, &ArgumentError{err.Error()}
 	}
 	c := &fsm.RotateServiceToken{
-		Account: record.Account, Name: record.Name, ID: record.ID,
+		Account: record.Account, Name: record.Name, ID: record.ID, GivenTo: s.recipient(who),
 		Hash: fsm.Sensitive(token.HashFast(b.Secret).Text()), PreviousUntil: lifetime.PreviousUntil(record, now, r.Grace),
 	}
 	if r.Expiration > 0 || expires != record.Expires {
 		c.Expires, c.PreviousUntil = &expires, min(c.PreviousUntil, expires)
+	}
+	if lifetime.HasExpired(record, now) {
+		c.PreviousUntil = 0
+	}
+	if record.Renewal != nil {
+		c.Expires = &expires // a concurrent renewal must not change it
+	}
+	if renewable {
+		renewal, err := lifetime.RenewalOf(now.UnixMilli(), expires)
+		if err != nil {
+			return CreatedToken{}, &ArgumentError{err.Error()}
+		}
+		// The grace period ends before the first renewal, which would cut it short.
+		c.Lifetime, c.PreviousUntil = renewal.Lifetime, min(c.PreviousUntil, lifetime.Due(expires, renewal.Lifetime))
 	}
 	code, again, err := s.Propose(ctx, c)
 	switch {
 	case err != nil:
 		return CreatedToken{}, err
 	case code == fsm.OK:
-		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, PreviousUntil: c.PreviousUntil}
-		if before := tokenInfo(record, now); before.PreviousUntil != 0 {
+		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, Renewable: renewable, PreviousUntil: c.PreviousUntil}
+		if lifetime.HasExpired(record, now) { // the old value is kept only so that its refusals name the token
+			rotated.PreviousUntil = 0
+		}
+		if before := tokenInfo(s.state.Current(), record, now); before.PreviousUntil != 0 {
 			rotated.Revoked = &RevokedSecret{before.PreviousLastUsed}
 		}
 		return rotated, nil
@@ -130,9 +166,6 @@ func (s *Service) tokenToRotate(ctx context.Context, namespace, service, name st
 	record, ok := state.ServiceToken(principal, name)
 	if !ok {
 		return nil, &TokenUnknownError{Principal: principal, Name: name}
-	}
-	if lifetime.HasExpired(record, s.now()) {
-		return nil, &ArgumentError{"service account token [" + principal + "/" + name + "] has expired; create another one"}
 	}
 	return record, nil
 }

@@ -62,6 +62,7 @@ func TestATokenStopsWhenItExpiresAndStaysListed(t *testing.T) {
 	want := TokenInfo{
 		Account: fleet, Name: "token1", Created: ends.Add(-time.Hour).UnixMilli(), Creator: fsm.Creator{Principal: "elastic", Realm: "reserved"},
 		Expires: ends.UnixMilli(), LastUsed: ends.Add(-time.Hour).UnixMilli(), Metadata: json.RawMessage(`{"team":"search","n":12345678901234567890}`),
+		GivenTo: fsm.Creator{Principal: "elastic", Realm: "reserved"},
 	}
 	if got, want := asJSON(t, info), asJSON(t, want); got != want {
 		t.Errorf("listed as %s, want %s", got, want)
@@ -271,7 +272,7 @@ func TestARotationDoesNotExtendTheExpiration(t *testing.T) {
 	n.world.Now = ends
 	n.expectRefused(presented(b), badToken(fleet, "token1"))
 	_, err := n.RotateServiceToken(t.Context(), elastic, "elastic", "fleet-server", "token1", nil)
-	expectError(t, err, &ArgumentError{"service account token [elastic/fleet-server/token1] has expired; create another one"})
+	expectError(t, err, &ArgumentError{"service account token [elastic/fleet-server/token1] has expired, so its new value needs an expiration: jeton token rotate elastic/fleet-server token1 --expires 90d"})
 }
 
 func TestARotationIsCheckedFromTheNamespaceToTheToken(t *testing.T) {

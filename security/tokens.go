@@ -25,7 +25,8 @@ type CreatedToken struct {
 	Name          string `json:"name"`
 	Value         string `json:"value"`                // the bearer value; never logged
 	Expires       int64  `json:"expiration,omitempty"` // Unix milliseconds; 0: never
-	PreviousUntil int64  `json:"-"`                    // until when the secret before the rotation is valid; 0: it is not
+	Renewable     bool   `json:"renewable,omitempty"`
+	PreviousUntil int64  `json:"-"` // until when the secret before the rotation is valid; 0: it is not
 
 	Revoked *RevokedSecret `json:"-"` // nil unless the rotation cut short the grace period of an earlier one
 }
@@ -75,6 +76,7 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 		Hash:     fsm.Sensitive(token.HashFast(bearer.Secret).Text()),
 		Created:  s.now().UnixMilli(),
 		Creator:  who.Creator(),
+		GivenTo:  s.runBy(who),
 		Metadata: metadata,
 		Roles:    roleLimit(o.Roles),
 	}
@@ -84,10 +86,15 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 	if record.Expires, err = lifetime.LimitExpiry(s.state.Current(), record.Created, record.Expires); err != nil {
 		return CreatedToken{}, &ArgumentError{err.Error()}
 	}
+	if o.Renewable {
+		if record.Renewal, err = lifetime.RenewalOf(record.Created, record.Expires); err != nil {
+			return CreatedToken{}, &ArgumentError{err.Error()}
+		}
+	}
 	if err := s.create(ctx, namespace, service, record); err != nil {
 		return CreatedToken{}, err
 	}
-	return CreatedToken{Name: name, Value: bearer.Encode(), Expires: record.Expires}, nil
+	return CreatedToken{Name: name, Value: bearer.Encode(), Expires: record.Expires, Renewable: o.Renewable}, nil
 }
 
 // create proposes the token. Its account must exist, but may be disabled.
@@ -200,6 +207,17 @@ type TokenInfo struct {
 	// While the previous secret is valid: the hour of its last recorded use since the rotation, and OldValueInUse.
 	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
 	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
+	// ExpiredInUse is set if callers still send the expired token. Only lists of all accounts' tokens have it.
+	ExpiredInUse bool `json:"expired_in_use,omitempty"`
+
+	Renewable      bool             `json:"renewable,omitempty"`
+	RenewalOverdue bool             `json:"renewal_overdue,omitempty"` // less than a quarter of its lifetime is left
+	SecondHolder   fsm.SecondHolder `json:"second_holder,omitzero"`
+
+	// GivenTo was given the current value, and PreviousGivenTo the one in its grace period. Each is zero
+	// if that was not recorded.
+	GivenTo         fsm.Creator `json:"given_to,omitzero"`
+	PreviousGivenTo fsm.Creator `json:"previous_secret_given_to,omitzero"`
 }
 
 // Credentials lists the tokens of an account: the index-backed ones, and the file-backed
@@ -223,7 +241,7 @@ func (s *Service) Credentials(ctx context.Context, who Identity, namespace, serv
 	now := s.now()
 	c.Tokens = func(yield func(TokenInfo) bool) {
 		for t := range state.ServiceTokens(principal) {
-			if !yield(tokenInfo(&t, now)) {
+			if !yield(tokenInfo(state, &t, now)) {
 				return
 			}
 		}
@@ -240,14 +258,18 @@ func (s *Service) Credentials(ctx context.Context, who Identity, namespace, serv
 }
 
 // tokenInfo returns what listings show of a record.
-func tokenInfo(t *fsm.ServiceToken, now time.Time) TokenInfo {
+func tokenInfo(state *fsm.State, t *fsm.ServiceToken, now time.Time) TokenInfo {
 	info := TokenInfo{
 		Account: t.Account, Name: t.Name, Created: t.Created, Creator: t.Creator,
 		Expires: t.Expires, LastUsed: t.LastUsed, Metadata: shownMetadata(t.Metadata), Roles: t.Roles,
-		Imported: lifetime.HasImportedKey(t, now),
+		Imported: lifetime.HasImportedKey(t, now), GivenTo: ifRecorded(t.Recipient()),
 	}
 	if t.Previous != nil && t.Previous.Until > now.UnixMilli() {
 		info.PreviousUntil, info.PreviousLastUsed, info.PreviousInUse = t.Previous.Until, t.Previous.LastUsed, OldValueInUse(t, now)
+		info.PreviousGivenTo = ifRecorded(t.PreviousRecipient())
+	}
+	if t.Renewal != nil {
+		info.Renewable, info.RenewalOverdue, info.SecondHolder = true, !state.RenewsInTime(t, now.UnixMilli()), t.Renewal.SecondHolder
 	}
 	if info.Imported {
 		info.KeyLastUsed = lifetime.KeyLastUsed(t)
@@ -338,11 +360,16 @@ func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFo
 			accounts = append(accounts, t.Account)
 		}
 	}
+	stillSent := s.stillSent(ctx, now)
 	slices.Sort(accounts) // the state has apps/ci-2/NAME before apps/ci/NAME
 	return count, func(yield func(TokenInfo) bool) {
 		for _, principal := range accounts {
 			for t := range state.ServiceTokens(principal) {
-				if listed(&t) && !yield(tokenInfo(&t, now)) {
+				if !listed(&t) {
+					continue
+				}
+				info := tokenInfo(state, &t, now)
+				if info.ExpiredInUse = stillSent(&t); !yield(info) {
 					return
 				}
 			}

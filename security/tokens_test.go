@@ -38,7 +38,7 @@ func TestACreatedTokenIsRecordedCompletely(t *testing.T) {
 	shown.ID, shown.Hash = "", ""
 	want := fsm.ServiceToken{
 		Account: fleet, Name: "token1", Created: n.world.Now.UnixMilli(),
-		Creator: fsm.Creator{Principal: "elastic", Realm: "reserved"},
+		Creator: fsm.Creator{Principal: "elastic", Realm: "reserved"}, Tracked: true,
 	}
 	if !reflect.DeepEqual(shown, want) {
 		t.Errorf("the record is %+v, want %+v", shown, want)
@@ -203,7 +203,7 @@ func twoNodes(t *testing.T) (here, there *node) {
 func (w *world) fleetTokens(names ...string) []TokenInfo {
 	var list []TokenInfo
 	for _, name := range names {
-		list = append(list, TokenInfo{Account: fleet, Name: name, Created: w.Now.UnixMilli(), Creator: fsm.Creator{Principal: "elastic", Realm: "reserved"}, Metadata: json.RawMessage("{}")})
+		list = append(list, TokenInfo{Account: fleet, Name: name, Created: w.Now.UnixMilli(), Creator: fsm.Creator{Principal: "elastic", Realm: "reserved"}, GivenTo: fsm.Creator{Principal: "elastic", Realm: "reserved"}, Metadata: json.RawMessage("{}")})
 	}
 	return list
 }

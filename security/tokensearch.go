@@ -20,6 +20,7 @@ type TokenSearch struct {
 	ExpiresWithin time.Duration // only valid tokens, the next to expire first; 0: all
 	Imported      bool          // only tokens for which an imported key is still valid
 	OldValueInUse bool          // only tokens for which the function of that name is true
+	SecondHolder  bool          // only tokens that two holders have tried to renew
 	Offset, Limit int
 	Order         TokenOrder
 	Descending    bool
@@ -63,7 +64,7 @@ type TokenPage struct {
 }
 
 func (p *TokenPage) add(state *fsm.State, t *fsm.ServiceToken, now time.Time) {
-	if p.Tokens = append(p.Tokens, tokenInfo(t, now)); p.Disabled == nil {
+	if p.Tokens = append(p.Tokens, tokenInfo(state, t, now)); p.Disabled == nil {
 		p.Disabled, p.Deleted = map[string]bool{}, map[string]bool{}
 	}
 	a, exists := state.ServiceAccount(t.Account)
@@ -102,7 +103,7 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		found = found[:min(len(found), end)]
 	}
 	for t := range visible.tokens(state, q.Account) {
-		if !q.selects(&t, now) {
+		if !q.selects(state, &t, now) {
 			continue
 		}
 		page.Total++
@@ -118,11 +119,13 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 	return page, nil
 }
 
-func (q TokenSearch) selects(t *fsm.ServiceToken, now time.Time) bool {
+func (q TokenSearch) selects(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
 	switch {
 	case q.Imported && !lifetime.HasImportedKey(t, now):
 		return false
 	case q.OldValueInUse && !OldValueInUse(t, now):
+		return false
+	case q.SecondHolder && (t.Renewal == nil || t.Renewal.SecondHolder.At == 0), q.ExpiresWithin > 0 && state.RenewsInTime(t, now.UnixMilli()):
 		return false
 	case (q.UnusedFor > 0 || q.ExpiresWithin > 0) && lifetime.HasExpired(t, now):
 		return false

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/fsm"
+	"jeton/internal/person"
 	"jeton/security/account"
 	"jeton/security/internal/listing"
 	"jeton/security/query"
@@ -50,13 +51,16 @@ func (s *Service) PutUser(ctx context.Context, who Identity, u UserChange) (crea
 	if err != nil {
 		return false, err
 	}
+	if _, _, reserved := person.Parse(strings.ToLower(u.Username)); reserved && !s.isUser(s.state.Current(), u.Username) {
+		return false, invalid("names of the form [oidc:NAME#ID] are reserved for people who sign in through the provider")
+	}
 	password, err := s.newPassword(ctx, u.Username, u.Password, false)
 	if err != nil {
 		return false, err
 	}
 	user := fsm.User{
 		Name: u.Username, ID: rand.Text(), Password: password, Roles: u.Roles,
-		FullName: u.FullName, Email: u.Email, Metadata: metadata, Disabled: !u.Enabled,
+		FullName: u.FullName, Email: u.Email, Metadata: metadata, Disabled: !u.Enabled, Creator: s.recipient(who),
 	}
 	code, again, err := s.Propose(ctx, &fsm.PutUser{User: user})
 	switch {

@@ -58,7 +58,7 @@ func (w *world) node(fileLines ...string) *node {
 		FileUsers:       fileUsers,
 		FileRoles:       fileRoles,
 		PasswordHashing: cheapest(w.T),
-		Tokens:          TokenService{Enabled: true, Timeout: 20 * time.Minute},
+		Tokens:          TokenService{Enabled: true, Timeout: 20 * time.Minute, LoginLifetime: 8 * time.Hour},
 		AuthTimeout:     time.Second,
 		Now:             w.Clock,
 		Lending: lending.Node{
@@ -239,9 +239,20 @@ func expectError[E error](t testing.TB, err error, want E) {
 		t.Errorf("error %v (%T), want %v (%T)", err, err, want, want)
 		return
 	}
-	if !reflect.DeepEqual(got, want) {
+	if !reflect.DeepEqual(asTold(got), want) {
 		t.Errorf("error %#v, want %#v", got, want)
 	}
+}
+
+// asTold returns an error without the cause that its caller does not learn.
+func asTold(err error) error {
+	var refused *AuthenticationError
+	if reflect.TypeOf(err) != reflect.TypeOf(refused) || !errors.As(err, &refused) {
+		return err
+	}
+	told := *refused
+	told.cause = cause{}
+	return &told
 }
 
 // WithSource is WithRequest for a request that has only a Source.

@@ -156,7 +156,11 @@ func TestAnUnreachableNodeDoesNotBootstrap(t *testing.T) {
 	reachable := candidate.Self.TransportAddress
 	candidate.Self.TransportAddress = testkit.FreeAddress(t)
 	ctx, cancel := context.WithCancel(testkit.Within(t, 30*time.Second))
-	candidate.Waiting = func(string) { cancel() }
+	candidate.Waiting = func(why string) {
+		if strings.Contains(why, "cannot connect") { // on a busy machine, the first probe may time out
+			cancel()
+		}
+	}
 	if _, err := Run(ctx, candidate); err == nil {
 		t.Fatal("it was chosen")
 	} else {

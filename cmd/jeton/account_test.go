@@ -67,7 +67,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 	mustClient(t, url, "token", "rotate", "apps/ci", "build", "--grace", "0")
 	expectStatus(http.StatusUnauthorized, bearer)
 	fails("token apps/ci/gone does not exist; create it with: jeton token create apps/ci gone", "token", "rotate", "apps/ci", "gone")
-	done("NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL\n", "token", "list", "--unused", "90d")
+	done("NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
 
 	fails("account apps/ci has the tokens build; to delete it with them: jeton account delete apps/ci --force", "account", "delete", "apps/ci")
 	done("apps/ci was deleted\n", "account", "delete", "apps/ci", "--force")

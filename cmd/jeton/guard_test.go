@@ -255,7 +255,7 @@ func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 	s.jeton("service", "create", "shop/stock")
 	s.jeton("account", "create", "ops/admin", "--role", "superuser")
 	stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("token", "create", "ops/admin", "a")
-	const advice = "run 'jeton token create shop/orders guard --output-file guard.token', and give --token-file guard.token"
+	const advice = "run 'jeton token create shop/orders --output-file guard.token', and give --token-file guard.token"
 	for name, c := range map[string]struct {
 		args []string
 		code int
@@ -292,7 +292,7 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 	answers(t, g.admin+"/livez", "", http.StatusOK, "")
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "no node accepts")
 	answers(t, service, s.web, http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("give another address with --url") })
+	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("the node is down, or its address in --url") })
 
 	s.node.Start()
 	answers(t, g.admin+"/readyz", "", http.StatusOK, "")

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -17,7 +18,7 @@ import (
 	"jeton/node/nodetest"
 )
 
-// sticker is the struct of two kinds that only this test has. They show that a row is all it takes.
+// sticker is the struct of the kinds that only this test has. They show that a row is all it takes.
 type sticker struct {
 	Text   string   `json:"text,omitempty"`
 	Pinned bool     `json:"pinned"`
@@ -43,7 +44,11 @@ func stickerKind(name, path string) *resource.Kind {
 func TestEveryKindOfRecordBehavesAlike(t *testing.T) {
 	shipped := resource.Kinds
 	t.Cleanup(func() { resource.Kinds = shipped })
-	resource.Kinds = append(slices.Clip(shipped), stickerKind("sticker", "/_jeton/sticker/:name"), stickerKind("label", "/_jeton/label/:namespace/:name"))
+	labels := stickerKind("label", "/_jeton/label/:namespace/:name")
+	labels.Teams = true
+	// Its name has a namespace, but its row does not open it to teams.
+	closed := stickerKind("price_tag", "/_jeton/price_tag/:namespace/:name")
+	resource.Kinds = append(slices.Clip(shipped), stickerKind("sticker", "/_jeton/sticker/:name"), labels, closed)
 
 	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
 	admin := operator{t: t}.at(c.Nodes[0])
@@ -159,7 +164,7 @@ func (s subject) expectETag(when, want string) {
 
 func (s subject) livesAndDies() {
 	for i, example := range s.kind.Examples {
-		if got := s.put(i, "", http.StatusOK).JSON(s.t); got["created"] != (i == 0) {
+		if got := s.put(i, "", http.StatusOK).Body; !strings.Contains(got, `"created":`+strconv.FormatBool(i == 0)) {
 			s.t.Errorf("example %d: %v", i, got)
 		}
 		var sent, stored resource.Body
@@ -223,7 +228,7 @@ func (s subject) isJudgedAlikeInADryRun() {
 		allowed bool
 	}{
 		{"another team", []nodetest.Option{s.teams["strangers"]}, false},
-		{"the owners", []nodetest.Option{s.teams["owners"]}, s.kind.Owned()},
+		{"the owners", []nodetest.Option{s.teams["owners"]}, s.kind.Teams},
 		{"an administrator", nil, true},
 	} {
 		s.put(0, "", http.StatusOK)
@@ -231,7 +236,7 @@ func (s subject) isJudgedAlikeInADryRun() {
 			s.t.Errorf("%s sees the record: %v", caller.name, visible)
 		}
 		bodies := []string{`{"unheard_of": true}`, s.kind.Examples[1]}
-		if s.kind.Owned() { // files never delete the others, so their deletion has no dry run
+		if s.kind.Prunable() { // files never delete the others, so their deletion has no dry run
 			bodies = append(bodies, "")
 		}
 		for i, body := range bodies {
@@ -304,4 +309,24 @@ func (s subject) wasAudited() {
 		}
 		return nil
 	})
+}
+
+func TestATeamGrantsOnlyItsRolesThroughANewKind(t *testing.T) {
+	shipped, passes := resource.Kinds, stickerKind("door_pass", "/_jeton/door_pass/:namespace/:name")
+	t.Cleanup(func() { resource.Kinds = shipped })
+	passes.Teams, passes.Fields[2].GrantsRoles = true, true
+	resource.Kinds = append(slices.Clip(shipped), passes)
+
+	c := nodetest.Start(t, 1)
+	admin := operator{t: t}.at(c.Nodes[0])
+	admin.must("role", "create", "owners", "--manage", "shop/*", "--may-grant", "read")
+	admin.must("account", "create", "teams/shop", "--role", "owners")
+	team := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/shop", "ci")))
+
+	s := subject{t: t, cluster: c, kind: passes, name: resource.Name{"shop", "front"}}
+	s.expect("a role of the delegation", s.send(http.MethodPut, "", `{"tags": ["read"]}`, team), http.StatusOK)
+	s.expect("another role", s.send(http.MethodPut, "", `{"tags": ["read", "superuser"]}`, team), http.StatusForbidden)
+	if shown := admin.must("door-pass", "show", "shop/front"); !strings.Contains(shown, "read") || strings.Contains(shown, "superuser") {
+		t.Errorf("the pass is:\n%s", shown)
+	}
 }

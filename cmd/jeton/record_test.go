@@ -32,7 +32,7 @@ func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
 	released := resource.Kinds
 	t.Cleanup(func() { resource.Kinds = released })
 	doors := &resource.Kind{
-		Name: "door", Help: "A door admits guests.", Path: "/_jeton/door/:namespace/:name", Level: 4,
+		Name: "door", Help: "A door admits guests.", Path: "/_jeton/door/:namespace/:name", Teams: true, Level: 4,
 		New: func() resource.Settings { return new(door) },
 		Fields: []resource.Field{
 			{Key: "description", Type: resource.Prose, Help: "What the door is for."},

@@ -101,7 +101,7 @@ func TestAuditShowsTheCallerBehindAGatewayAndWhatIsMissing(t *testing.T) {
 	c.Nodes[0].Do("GET", "/_jeton/auth?account=apps/ci", "", nodetest.Bearer("made-up"), nodetest.Header("X-Forwarded-For", "203.0.113.9"))
 	c.Eventually("the refusal is written", func() error {
 		got := o.run("audit", "--since", "30d")
-		if !strings.Contains(got.stdout, "203.0.113.9 (claimed by 127.0.0.1)") || !strings.Contains(got.stdout, "no known token or key") ||
+		if !strings.Contains(got.stdout, "203.0.113.9 (claimed by 127.0.0.1)") || !strings.Contains(got.stdout, "is wrong, or was deleted") ||
 			!strings.Contains(got.stderr, "node0 may lack access_granted") || !strings.Contains(got.stderr, "incomplete") {
 			return fmt.Errorf("%+v", got)
 		}

@@ -87,10 +87,10 @@ func TestRolesNarrowANewToken(t *testing.T) {
 func TestTokenListShowsTheRolesOfNarrowTokens(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET " + credentialURL: `{"tokens":{"a":{},"b":{"roles":["read","x,y"]},"c":{"roles":[]}}}`})
 	a.run(t, "token", "list", "elastic/fleet-server").expect(t, exitOK, ""+
-		"NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  ONLY ROLES\n"+
-		"a     all    -        -          -\n"+
-		"b     all    -        -          -                read,\"x,y\"\n"+
-		"c     all    -        -          -                (none)\n", "")
+		"NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO  ONLY ROLES\n"+
+		"a     all    -        -          -                -\n"+
+		"b     all    -        -          -                -         read,\"x,y\"\n"+
+		"c     all    -        -          -                -         (none)\n", "")
 	o := a.run(t, "token", "list", "elastic/fleet-server", "-o", "json")
 	if got := strings.Join(strings.Fields(o.stdout), ""); strings.Count(got, `"roles"`) != 2 || !strings.Contains(got, `"roles":[]`) {
 		t.Errorf("JSON %s", got)

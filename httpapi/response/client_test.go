@@ -15,6 +15,8 @@ var update = flag.Bool("update", false, "write client/responses.go")
 // NAME=OTHER gives a type another name there.
 var copiedTypes = []struct{ file, names string }{
 	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore Backup Counts RestoredRecords"},
+	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
+	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
 	{"security/token/finding.go", "Finding Kind=TokenKind"},
 	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
 }
@@ -33,10 +35,10 @@ func TestTheClientHasTheTypesOfTheServer(t *testing.T) {
 		}
 		for _, entry := range strings.Fields(from.names) {
 			if name, other, renamed := strings.Cut(entry, "="); renamed { // but not a field of that name
-				copied = regexp.MustCompile(`([ \]])`+name+`\b`).ReplaceAllString(copied, "${1}"+other)
+				copied = regexp.MustCompile(`([ \]*])`+name+`\b`).ReplaceAllString(copied, "${1}"+other)
 			}
 		}
-		source += copied
+		source += strings.ReplaceAll(copied, "*person.", "*")
 	}
 	want, err := format.Source([]byte(source))
 	if err != nil {

@@ -3,7 +3,11 @@
 // RFC 3339, UTC.
 package response
 
-import "time"
+import (
+	"time"
+
+	"jeton/internal/person"
+)
 
 // Members is the response of GET /_jeton/nodes.
 type Members struct {
@@ -31,6 +35,8 @@ type Member struct {
 	LastContactMillis  *int64  `json:"last_contact_in_millis"` // since its last answer to the leader
 	CertificateExpires *string `json:"certificate_expires"`
 	AuditEnabled       *bool   `json:"audit_enabled,omitempty"` // nil: unknown
+
+	Provider *person.ProviderStatus `json:"provider,omitempty"` // nil: it has none, or does not answer
 }
 
 // JoinToken is the response of POST /_jeton/join_token.
@@ -102,6 +108,7 @@ type Counts struct {
 	Trusts                int `json:"trusts,omitempty"`
 	UsedJWTs              int `json:"used_jwts,omitempty"`
 	Records               int `json:"records,omitempty"` // of all other kinds
+	People                int `json:"people,omitempty"`
 }
 
 // RestoredRecords are records of one kind with the same outcome.

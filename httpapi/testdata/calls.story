@@ -40,13 +40,13 @@ Authorization: none
 GET /_jeton/service/shop/orders/_callers
 --- 200
 
-{"since":1767222000000,"complete":false,"missing_nodes":["node3"],"mode":"observe","callers":[{"account":"apps/worker","rule":"read","outcome":"allowed","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]},{"address":"192.0.2.7","outcome":"refused","method":"GET","path":"/export","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]},{"account":"apps/worker","outcome":"refused","method":"DELETE","path":"/orders","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]}],"unused_rules":["old"]}
+{"since":1767222000000,"complete":false,"missing_nodes":["node3"],"mode":"observe","callers":[{"account":"apps/worker","rule":"read","outcome":"allowed","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]},{"address":"192.0.2.7","outcome":"refused","method":"GET","path":"/export","reason":"no_credential","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]},{"account":"apps/worker","outcome":"refused","method":"DELETE","path":"/orders","reason":"no_rule","token_name":"…","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]}],"unused_rules":["old"]}
 
 === the account's view
 GET /_jeton/calls/apps/worker
 --- 200
 
-{"since":1767222000000,"complete":false,"missing_nodes":["node3"],"may_call":[{"service":"shop/orders","rule":"read","methods":["GET"]}],"calls":[{"service":"shop/orders","account":"apps/worker","rule":"read","outcome":"allowed","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]},{"service":"shop/orders","account":"apps/worker","outcome":"refused","method":"DELETE","path":"/orders","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]}]}
+{"since":1767222000000,"complete":false,"missing_nodes":["node3"],"may_call":[{"service":"shop/orders","rule":"read","methods":["GET"]}],"calls":[{"service":"shop/orders","account":"apps/worker","rule":"read","outcome":"allowed","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]},{"service":"shop/orders","account":"apps/worker","outcome":"refused","method":"DELETE","path":"/orders","reason":"no_rule","token_name":"…","count":1,"last_seen":1767222000000,"days":[0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,0,1]}]}
 
 === the summary
 GET /_jeton/calls

@@ -20,6 +20,8 @@ const (
 	Account = "account"
 	Trust   = "trust"
 	Token   = "token"
+
+	RoleMapping = "role_mapping"
 )
 
 // rowOf returns a kind's row. It is empty for roles, tokens and the kinds of later releases.
@@ -87,7 +89,7 @@ type ID struct {
 
 func idOf(r client.Record) ID { return ID{r.Kind, r.Name} }
 
-func (id ID) String() string { return id.Kind + " " + id.Name }
+func (id ID) String() string { return cmp.Or(rowOf(id.Kind).Noun(), id.Kind) + " " + id.Name }
 
 // Split returns the account that the record is or belongs to, if any, and the rest of its name.
 func (id ID) Split() (account, name string) {

@@ -16,7 +16,7 @@ func addKinds(t *testing.T) {
 	before := resource.Kinds
 	t.Cleanup(func() { resource.Kinds = before })
 	zones := &resource.Kind{Name: "zone", Path: "/_jeton/zone/:name", Fields: []resource.Field{{Key: "url", Type: resource.Word}}}
-	badges := &resource.Kind{Name: "badge", Path: "/_jeton/badge/:namespace/:name", Fields: []resource.Field{
+	badges := &resource.Kind{Name: "badge", Path: "/_jeton/badge/:namespace/:name", Teams: true, Fields: []resource.Field{
 		{Key: "zone", Type: resource.Word, Refers: zones, Revokes: "its passes"},
 		{Key: "active", Type: resource.Bool, Default: "true"},
 		{Key: "doors", Type: resource.Limit},

@@ -55,9 +55,9 @@ func accessOf(account json.RawMessage) (a access) {
 
 func (a access) disabled() bool { return a.Enabled != nil && !*a.Enabled }
 
-// enables reports whether the step enables a disabled account.
+// enables reports whether the step enables a disabled account or role mapping.
 func (s Step) enables() bool {
-	return s.Action == Update && s.Kind == Account && accessOf(s.Before).disabled() && !accessOf(s.After).disabled()
+	return s.Action == Update && (s.Kind == Account || s.Kind == RoleMapping) && accessOf(s.Before).disabled() && !accessOf(s.After).disabled()
 }
 
 // serviceOf returns zero settings unless the record is a service.
@@ -68,15 +68,26 @@ func serviceOf(kind Kind, body json.RawMessage) (s service.Service) {
 	return s
 }
 
-// warnAboutUnchanged repeats the warnings about a service, because the cluster warns only about steps.
+// warnAboutUnchanged repeats the warnings about a record, because the cluster warns only about steps.
 func (p *Plan) warnAboutUnchanged(id ID, want wanted) {
 	s := serviceOf(id.Kind, want.stored)
 	if s.Mode == service.Observe {
 		p.warn(want.at, "%s is only observed, so it is not protected", id)
 	}
-	for _, warning := range servicelint.Warnings(s) {
+	for _, warning := range append(servicelint.Warnings(s), mappingWarnings(id.Kind, want.stored)...) {
 		p.warn(want.about(warning), "%s: %s", id, warning)
 	}
+}
+
+// mappingWarnings returns nil unless the record is a role mapping.
+func mappingWarnings(kind Kind, text json.RawMessage) []string {
+	var body resource.Body
+	if kind == RoleMapping && json.Unmarshal(text, &body) == nil {
+		if settings, err := resource.RoleMappings.Decode(body); err == nil {
+			return resource.Warnings(settings)
+		}
+	}
+	return nil
 }
 
 // takesAway reports whether an update disables an account, or removes one of its roles.
@@ -105,7 +116,8 @@ type Plan struct {
 //
 // An account that lists its trusts loses the others. With prune, a namespace loses the records that
 // are not wanted, but only of the kinds of which the files have a record there. Records without a
-// namespace, such as roles and issuers, are never deleted.
+// namespace, such as roles and issuers, are never deleted, unless their kind is Pruned and the files
+// have its section.
 func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 	p := &Plan{Steps: []Step{}, caller: actual.Account, order: creationOrder()}
 	existing, managed := byID(actual), map[scope]bool{}
@@ -131,6 +143,9 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 		default:
 			p.warnAboutUnchanged(id, want)
 		}
+	}
+	for _, kind := range w.pruned {
+		managed[scope{kind: kind}] = true
 	}
 	for _, have := range actual.Records {
 		id := idOf(have)
@@ -215,14 +230,15 @@ func (p *Plan) warn(at Position, format string, args ...any) {
 
 // phase orders the steps. Those of one phase do not depend on each other. A record is created
 // before those that refer to it, and deleted after them. The caller's own account comes last,
-// because a change to it can revoke the credential that the other steps need.
+// because a change to it can revoke the credential that the other steps need. So do changes
+// of existing role mappings, which can take away the caller's roles.
 func (p *Plan) phase(s Step) int {
 	phase, last := slices.Index(p.order, s.Kind), 2*len(p.order)
 	if s.Action == Delete {
 		phase = last - 1 - phase
 	}
 	switch {
-	case s.last:
+	case s.last, s.Kind == RoleMapping && s.Action != Create:
 		phase = last
 	case p.caller != "" && s.account() == p.caller:
 		phase += last + 1
@@ -244,7 +260,7 @@ func (p *Plan) Deletions() string {
 	for _, row := range resource.Kinds {
 		n := p.Count(Delete, row.Name)
 		if total += n; n > 0 || row == resource.Accounts || row == resource.Trusts {
-			counts = append(counts, fmt.Sprintf("%s (%d)", row.Plural(), n))
+			counts = append(counts, fmt.Sprintf("%s (%d)", row.Nouns(), n))
 		}
 	}
 	if total == 0 {

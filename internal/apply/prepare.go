@@ -77,7 +77,7 @@ func Prepare(ctx context.Context, c Cluster, w *Wanted, o Options) (*Plan, error
 	limitIssuers(actual, draft.Steps, checked)
 	// The cluster has added defaults, such as the URL of a preset. Records that seemed to differ
 	// may now be equal.
-	w = &Wanted{records: maps.Clone(w.records)}
+	w = &Wanted{records: maps.Clone(w.records), pruned: w.pruned}
 	for id, result := range checked {
 		if want, ok := w.records[id]; ok && result.Body != nil {
 			want.stored = result.Body

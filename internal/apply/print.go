@@ -53,6 +53,8 @@ func (s Step) consequence() string {
 	switch {
 	case s.Kind == Token:
 		return " (is revoked)"
+	case s.enables() && s.Kind == RoleMapping:
+		return " (ENABLES it: people get its roles again)"
 	case s.enables():
 		return " (ENABLES it: its tokens and trusts work again)"
 	case s.Kind == Account && changes("enabled") && after["enabled"] == false:

@@ -24,6 +24,8 @@ type Wanted struct {
 	empty Problems
 	// blankSections has an error for each key without a value whose records can be pruned.
 	blankSections Problems
+	// pruned has the Pruned kinds whose sections the files have.
+	pruned []Kind
 }
 
 // wanted is a record of the files.
@@ -138,8 +140,10 @@ func (r *reader) document(n *yaml.Node) (content bool) {
 			continue
 		}
 		content = content || !yamltext.IsNull(section)
-		if rowOf(kind).Owned() && yamltext.IsNull(section) {
+		if rowOf(kind).Prunable() && yamltext.IsNull(section) {
 			r.blankSections = append(r.blankSections, Problem{Position{r.file, key.Line}, fmt.Sprintf("%s has no value; if that is intended, write `%[1]s: {}`", key.Value)})
+		} else if rowOf(kind).Pruned {
+			r.pruned = append(r.pruned, kind)
 		}
 		for name, value := range r.members(key.Value, section) {
 			r.record(ID{kind, r.word("a name", name)}, name, value)

@@ -10,8 +10,8 @@ import (
 	"jeton/internal/localfile"
 )
 
-// nameKey finds the last two parts of a name that is a key.
-var nameKey = regexp.MustCompile(`([\w-]+/[\w-]+)["']?\s*:`)
+// nameKey finds the last two parts of a name that is a key, or the section of role mappings.
+var nameKey = regexp.MustCompile(`([\w-]+/[\w-]+|role_mappings)["']?\s*:`)
 
 // doubtsIn returns the reasons to think that the skipped files and directories should have defined
 // one of the records, which are given by the last two parts of their names.
@@ -64,6 +64,8 @@ func (w *Wanted) checkPruning(p *Plan, found Found) error {
 		if row := rowOf(s.Kind); s.Action == Delete && row.Owned() && row.Parent == nil {
 			name := row.Split(s.Name)
 			records[name[len(name)-2:].String()], section = true, row.Plural()
+		} else if s.Action == Delete && row.Pruned {
+			records[row.Plural()], section = true, row.Nouns()
 		}
 	}
 	if len(records) == 0 {

@@ -81,6 +81,8 @@ func (r *reader) field(f resource.Field, n *yaml.Node) any {
 		return r.keySet(f.Key, n)
 	case resource.Rules:
 		return r.rules(f, n)
+	case resource.Object:
+		return r.object(f, n)
 	}
 	r.fail(n, "%s has a type that files cannot hold", f.Key)
 	return nil
@@ -178,28 +180,57 @@ func (r *reader) keySet(name string, n *yaml.Node) any {
 		r.fail(n, `%s must be a key set, such as {"keys": [...]}`, name)
 		return nil
 	}
-	return r.tree(name, n, 0)
+	const maxDepth = 8
+	return r.tree(name, n, maxDepth, func(leaf *yaml.Node) any { return r.word(name, leaf) }) // a key set has no numbers
 }
 
-// tree reads a part of a key set, which has no numbers.
-func (r *reader) tree(name string, n *yaml.Node, depth int) any {
-	const maxDepth = 8
+// object reads any JSON object, written as YAML.
+func (r *reader) object(f resource.Field, n *yaml.Node) any {
+	if n.Kind != yaml.MappingNode {
+		if f.Required || !yamltext.IsNull(n) {
+			r.fail(n, "%s must be a map, with lines of the form `key: value`", f.Key)
+		}
+		return nil
+	}
+	const maxDepth = 50 // as in a request
+	return r.tree(f.Key, n, maxDepth, func(leaf *yaml.Node) any { return r.scalar(f.Key, leaf) })
+}
+
+// scalar reads a value of an object. What JSON would not write as a number, such as 042, is a string. A
+// missing value may be an unset variable, so it is not null, which a rule can match.
+func (r *reader) scalar(name string, n *yaml.Node) any {
+	switch tag := n.ShortTag(); {
+	case tag == "!!null" && n.Value == "":
+		r.fail(n, "a value in %s is missing: write null if that is intended", name)
+		return nil
+	case tag == "!!null":
+		return nil
+	case tag == "!!bool":
+		return r.boolean(name, n)
+	case (tag == "!!int" || tag == "!!float") && json.Valid([]byte(n.Value)):
+		return json.RawMessage(n.Value)
+	}
+	return r.word("a value in "+name, n)
+}
+
+// tree reads maps and lists that are nested up to depth levels.
+func (r *reader) tree(name string, n *yaml.Node, depth int, leaf func(*yaml.Node) any) any {
 	switch {
-	case depth > maxDepth:
+	case depth < 0:
 		r.fail(n, "%s is nested too deeply", name)
 		return nil
 	case n.Kind == yaml.MappingNode:
 		o := object{}
 		for key, value := range r.members(name, n) {
-			o[key.Value] = r.tree(name, value, depth+1)
+			o[key.Value] = r.tree(name, value, depth-1, leaf)
 		}
 		return o
 	case n.Kind == yaml.SequenceNode:
 		items := []any{}
 		for _, item := range n.Content {
-			items = append(items, r.tree(name, item, depth+1))
+			items = append(items, r.tree(name, item, depth-1, leaf))
 		}
 		return items
 	}
-	return r.word(name, n)
+	return leaf(n)
 }

@@ -37,26 +37,37 @@ var rules = []rule{
 		ours:    []string{"client", "httpapi/response", "internal/levenshtein", "internal/localfile", "internal/shell", "internal/timevalue", "node/settings"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
-	commands("access", "internal/cli/record", "security/account"),
+	commands("access", "internal/cli/record", "internal/person", "security/account"),
 	commands("apply", "internal/apply", "internal/resource"),
 	commands("audit", "internal/timevalue", "security/token"),
 	commands("backup", "admin/backup"),
 	commands("cluster", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/wildcard"),
-	commands("guard", "internal/connlimit"),
-	commands("record", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("guard", "internal/cli/renewal", "internal/connlimit", "internal/forward"),
+	{
+		pkg:     "internal/cli/proxy",
+		ours:    []string{"client", "internal/cli", "internal/cli/renewal", "internal/forward", "internal/logthrottle"},
+		foreign: []string{"github.com/spf13", "golang.org/x/sys"},
+	},
+	commands("record", "internal/rolemapping", "internal/wildcard", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("renewal", "security/token"),
 	commands("server", "node", "node/settings", "security/token"),
+	{
+		pkg:     "internal/cli/signin",
+		ours:    []string{"client", "internal/cli", "internal/localfile", "internal/person"},
+		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
+	},
 	commands("status", "internal/cli/record", "internal/cli/tokens"),
-	commands("tokens", "security/keyfile", "security/token"),
+	commands("tokens", "internal/cli/signin", "internal/remedy", "internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/fastpath", "internal/rawconn", "internal/shell", "internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/budget", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/shell", "internal/yamltext"},
+		ours:    []string{"internal/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/oidc", "internal/shell", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -65,27 +76,42 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "internal/headers", "internal/openapi", "security/service", "internal/resource", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust", "internal/lending"},
+		ours:    []string{"httpapi/response", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
-		pkg: "httpapi/response",
+		pkg:  "httpapi/response",
+		ours: []string{"internal/person"},
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/bytesize", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
+		ours: []string{"internal/remedy", "internal/connlimit", "internal/oidc", "internal/bytesize", "internal/person", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/memory", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
+		ours: []string{"admin/backup", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/servicelint", "internal/budget", "security/service", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
+		ours:    []string{"internal/remedy", "internal/person", "internal/servicelint", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
 		pkg: "internal/lending",
+	},
+	{
+		pkg:     "internal/oidc",
+		ours:    []string{"internal/connlimit", "internal/localfile", "internal/person", "security/token", "security/trust", "security/workload"},
+		foreign: []string{"golang.org/x/oauth2", "golang.org/x/sync/singleflight"},
+	},
+	{
+		pkg:     "internal/signintest",
+		ours:    []string{"internal/testissuer", "node/nodetest"},
+		foreign: []string{"golang.org/x/oauth2"},
+	},
+	{
+		pkg:  "internal/person",
+		ours: []string{"internal/levenshtein"},
 	},
 	{
 		pkg:  "internal/outage",
@@ -141,6 +167,10 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/wildcard", "security/trust", "security/workload"},
 	},
 	{
+		pkg:  "security/internal/guarduses",
+		ours: []string{"security/audit"},
+	},
+	{
 		pkg:  "security/internal/lastuse",
 		ours: []string{"fsm"},
 	},
@@ -183,7 +213,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/audit",
-		ours: []string{"internal/localfile", "internal/wildcard", "security/token"},
+		ours: []string{"internal/localfile", "internal/person", "internal/wildcard", "security/token"},
 	},
 	{
 		pkg:  "security/userfile",
@@ -234,6 +264,7 @@ var rules = []rule{
 	},
 	{
 		pkg:      "fsm",
+		ours:     []string{"internal/person"},
 		noStdlib: []string{"time", "math/rand", "crypto/rand", "os", "net"},
 	},
 	{
@@ -253,7 +284,11 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/resource",
-		ours: []string{"security/account", "security/service", "security/trust"},
+		ours: []string{"internal/rolemapping", "security/account", "security/service", "security/trust"},
+	},
+	{
+		pkg:  "internal/rolemapping",
+		ours: []string{"internal/person", "internal/strictjson", "internal/wildcard", "security/account"},
 	},
 	{
 		pkg:     "security/service",
@@ -289,8 +324,7 @@ var rules = []rule{
 		pkg: "internal/connlimit",
 	},
 	{
-		pkg:     "internal/fastpath",
-		foreign: []string{"golang.org/x/net"},
+		pkg: "internal/forward",
 	},
 	{
 		pkg: "internal/rawconn",
@@ -343,10 +377,17 @@ var rules = []rule{
 		pkg: "internal/logthrottle",
 	},
 	{
+		pkg:  "internal/remedy",
+		ours: []string{"internal/shell"},
+	},
+	{
 		pkg: "internal/shell",
 	},
 	{
 		pkg: "internal/safetext",
+	},
+	{
+		pkg: "internal/reason",
 	},
 	{
 		pkg: "internal/wildcard",
@@ -431,8 +472,8 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
-		// Every package that shows text to people needs safetext. The state shows none.
-		if pkg == "internal/safetext" {
+		// Every package that shows text to people needs safetext and the reasons. The state shows none.
+		if pkg == "internal/safetext" || pkg == "internal/reason" {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {

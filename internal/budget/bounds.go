@@ -73,10 +73,23 @@ func (t *Table) Check(before, after *fsm.State, c Change) error {
 			largest = fmt.Sprintf(", most of it for %s (%s)", u.Largest, bytesize.Rounded(u.Kinds[u.Largest]))
 		}
 		return fmt.Errorf("%s uses %s of its budget of %s%s, and this change needs %s more; nothing was changed: "+
-			"delete what is no longer needed, or ask an administrator to raise the cluster setting [namespace.budget]",
-			b.subject(), bytesize.Rounded(u.Bytes), bytesize.Text(limit), largest, bytesize.Rounded(after.Stored(b.prefix)-before.Stored(b.prefix)))
+			"%s, or ask an administrator to raise the cluster setting [namespace.budget]%s",
+			b.subject(), bytesize.Rounded(u.Bytes), bytesize.Text(limit), largest, bytesize.Rounded(after.Stored(b.prefix)-before.Stored(b.prefix)),
+			u.remedy(), insteadOfNarrowing(before, after, b))
 	}
 	return nil
+}
+
+// insteadOfNarrowing advises a team whose refused change may have been meant to take access away.
+func insteadOfNarrowing(before, after *fsm.State, b Budget) string {
+	grows := func(kind fsm.Usage) bool { return after.Usage(kind, b.prefix) > before.Usage(kind, b.prefix) }
+	switch {
+	case grows(fsm.UsageOfServices):
+		return "; to take access away, remove a rule or a public path, which always works"
+	case grows(fsm.UsageOfTrusts):
+		return "; to take access away, delete the trust, which always works"
+	}
+	return ""
 }
 
 // LoginLimit returns how many bytes the OAuth tokens and used JWTs of one budget may take. They are

@@ -44,6 +44,14 @@ func (u *Usage) add(kind string, bytes int64) {
 	}
 }
 
+// remedy says how the team can make room.
+func (u *Usage) remedy() string {
+	if u.Largest == kindNames[fsm.UsageOfReceipts] {
+		return "the receipts of imported keys cannot be deleted, so delete other records"
+	}
+	return "delete what is no longer needed"
+}
+
 // Report lists the budgets that have a visible owner.
 func (t *Table) Report(state *fsm.State, visible func(owner string) bool) Report {
 	usages, shown := map[Budget]*Usage{}, map[Budget]bool{}
@@ -74,6 +82,24 @@ func (t *Table) Report(state *fsm.State, visible func(owner string) bool) Report
 	return r
 }
 
+// Warning returns a warning if the change from one state to the other adds to a budget that is nearly used up,
+// or else "". It does not state the usage, so that a command with many changes can print it once.
+func (t *Table) Warning(before, after *fsm.State, c Change) string {
+	limit, _ := clustersettings.BudgetOf(after)
+	nearlyFull := func(bytes int64) bool { return 100*bytes/limit >= warnAt }
+	seen := map[Budget]bool{}
+	for _, owner := range c.Owners {
+		b := t.Of(owner)
+		// The sum of the prefix comes first, because that of a shared budget may read many tallies.
+		if all := after.Stored(b.prefix); !seen[b] && all > before.Stored(b.prefix) && nearlyFull(all) && nearlyFull(t.stored(after, b)) {
+			return fmt.Sprintf("with this change, %s uses %d%% or more of its budget of %s; `jeton budget` shows the usage and what to do",
+				b.subject(), warnAt, bytesize.Text(limit))
+		}
+		seen[b] = true
+	}
+	return ""
+}
+
 func (r Report) warnings(b Budget, u *Usage) (warnings []string) {
 	refused := "are refused"
 	if !r.Enforced {
@@ -81,7 +107,7 @@ func (r Report) warnings(b Budget, u *Usage) (warnings []string) {
 	}
 	if percent := 100 * u.Bytes / r.Budget; percent >= warnAt {
 		warnings = append(warnings, fmt.Sprintf("%s uses %d%% of its budget of %s, most of it for %s; beyond it, the team's additions %s: "+
-			"delete what is no longer needed, or ask an administrator to raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest, refused))
+			"%s, or ask an administrator to raise the cluster setting namespace.budget", b.subject(), percent, bytesize.Text(r.Budget), u.Largest, refused, u.remedy()))
 	}
 	if percent := 100 * u.Logins / r.LoginLimit; percent >= warnAt {
 		warnings = append(warnings, fmt.Sprintf("the access tokens of %s take %d%% of their limit of %s; beyond it, logins %s: "+

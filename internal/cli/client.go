@@ -25,9 +25,11 @@ type Client struct {
 	API           *jetonclient.Client // pass its errors to Explained
 	Nodes         []*url.URL
 	HTTP          *http.Client
-	Authorization string // header; "" for none
-	NoCA          bool   // the node on this machine has no CA yet
-	flags         string // by which the user chose the cluster and the credentials
+	Authorization string        // header; "" for none
+	NoCA          bool          // the node on this machine has no CA yet
+	Unattended    bool          // errors go to a server's log or its callers, who would not start a node
+	flags         string        // by which the user chose the cluster and the credentials
+	warnings      *nodeWarnings // nil: they are not printed
 }
 
 // to returns a copy of c for other nodes.
@@ -74,7 +76,11 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	if req.Context().Value(streamingKey{}) != nil {
 		h.Timeout = streamTimeout
 	}
-	return h.Do(req)
+	response, err := h.Do(req)
+	if err == nil && c.warnings != nil {
+		c.warnings.print(response.Header.Get("X-Jeton-Warning"))
+	}
+	return response, err
 }
 
 // Command returns a command for copying that reaches the same cluster as this client.

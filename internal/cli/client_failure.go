@@ -24,6 +24,8 @@ var ErrNotExpected = errors.New("is not the expected JSON: is it a Jeton node?")
 type Place struct {
 	node  *url.URL
 	proxy string // without its credentials; "" for none
+
+	unattended bool // see Client.Unattended
 }
 
 func (at Place) String() string {
@@ -35,7 +37,7 @@ func (at Place) String() string {
 
 // Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
 func (c *Client) Where(err error) Place {
-	at := Place{node: c.Base()}
+	at := Place{node: c.Base(), unattended: c.Unattended}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
 			at.node = c.Nodes[i]
@@ -109,6 +111,8 @@ func (at Place) refusal(e *jetonclient.Error) error {
 		reason = advice
 	case e.Type == "response_too_large":
 		return errors.New(reason)
+	case e.Status/100 == 2 && e.Response.Header.Get("X-Elastic-Product") != "": // an old node can take a new route for another
+		return fmt.Errorf("the response of %s %w (%s)", at, ErrNotExpected, UpgradeAdvice)
 	case e.Status/100 == 2:
 		return fmt.Errorf("the response of %s %w", at, ErrNotExpected)
 	case isInvalid && !strings.Contains(invalid, ";2: "): // the only error needs no number
@@ -151,6 +155,8 @@ func (at Place) explain(err *url.Error) error {
 	switch {
 	case errors.As(err, &network) && network.Op == "proxyconnect":
 		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
+	case errors.Is(err, syscall.ECONNREFUSED) && at.unattended:
+		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL", at)
 	case errors.As(err, &unknownAuthority):

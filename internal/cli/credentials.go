@@ -99,22 +99,40 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: h, flags: f.Words()}.to(nodes...)
+	return Client{HTTP: h, flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
 }
 
-// WithClient is the RunE of a command that begins with a client.
+// WithClient is the RunE of a command that begins with a client. Without credentials in the flags or
+// the environment, the client has the session of `jeton login`.
 func (p *Program) WithClient(f *ClientFlags, run func(ctx context.Context, c *Client, args []string) error) func(*cobra.Command, []string) error {
+	return p.WithWaitingClient(f, func(ctx context.Context, c *Client, args []string) error {
+		if err := p.UseSession(ctx, c); err != nil {
+			return err
+		}
+		return run(ctx, c, args)
+	})
+}
+
+// WithWaitingClient is WithClient for a command that waits until a node answers. It must call UseSession
+// itself, because that needs an answer too.
+func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context, c *Client, args []string) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		c, err := p.NewClient(*f)
 		if err != nil {
 			return err
 		}
+		given := c.Authorization != ""
 		err = run(cmd.Context(), c, args)
 		switch {
 		case !IsStatus(err, http.StatusUnauthorized):
 			return err
+		case c.Authorization == "" && p.hasSomeSession(c):
+			return &explainedError{"your stored sign-in is for other addresses, so it was not sent; sign in for these with: " + c.Command("jeton login", ""), err}
 		case c.Authorization == "":
-			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints", err)
+			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints, or sign in with 'jeton login'", err)
+		case !given:
+			return &explainedError{fmt.Sprintf("your sign-in to %s has ended, or no role mapping gives you a role any longer; "+
+				"to sign in again, or to see why you cannot, run: %s", c.Base(), c.Command("jeton login", "")), err}
 		}
 		p.warnRefusedPassword(c.Authorization)
 		return fmt.Errorf("%w; check the credentials for %s in your flags, or in JETON_USER, JETON_PASSWORD and JETON_TOKEN", err, c.Base())

@@ -60,16 +60,21 @@ func (t *tableWriter) Flush() error {
 	return t.w.Flush()
 }
 
-// Listing prints a list while it arrives: as a table, or as an array in a JSON object.
+// Listing prints a list while it arrives: as a table, as CSV, or as an array in a JSON object.
 type Listing[T any] struct {
-	JSON  *JSONWriter // nil for a table
+	JSON  *JSONWriter // nil unless the output is JSON
+	csv   *csvWriter
 	table *tableWriter
 	row   func(T) []string
 	Count int
 }
 
-// NewListing begins a list. key names the array, and head has the keys and values before it.
+// NewListing begins a list. key names the array, and head has the keys and values before it. For
+// CSV, T must be a CSVRow.
 func NewListing[T any](w io.Writer, output *Choice, key string, header []string, row func(T) []string, head ...[2]string) *Listing[T] {
+	if output.Value == "csv" {
+		return &Listing[T]{csv: newCSVWriter(w, any(*new(T)).(CSVRow))}
+	}
 	if output.Value != "json" {
 		return &Listing[T]{table: NewTableWriter(w, header), row: row}
 	}
@@ -86,6 +91,9 @@ func (l *Listing[T]) Add(v T) error {
 	if l.Count++; l.JSON != nil {
 		return l.JSON.Value("", v)
 	}
+	if l.csv != nil {
+		return l.csv.add(any(v).(CSVRow))
+	}
 	return l.table.Add(l.row(v))
 }
 
@@ -96,6 +104,8 @@ func (l *Listing[T]) Finish(err error) error {
 		return err
 	case l.JSON != nil:
 		return l.JSON.Finish()
+	case l.csv != nil:
+		return l.csv.flush()
 	}
 	return l.table.Flush()
 }

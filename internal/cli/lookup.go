@@ -56,7 +56,7 @@ func (c *Client) Missing(kind, name string) error {
 	if kind == "account" && strings.HasPrefix(name, "elastic/") { // reserved for built-in accounts
 		return &MissingError{kind, name, "list those that do with: " + c.Command("jeton account list", "--all")}
 	}
-	return &MissingError{kind, name, "create it with: " + c.Command("jeton "+kind+" create", "", name)}
+	return &MissingError{kind, name, "create it with: " + c.Command("jeton "+strings.ReplaceAll(kind, " ", "-")+" create", "", name)}
 }
 
 // MissingOr returns the *MissingError of the lookup if err, from a request about the same name,

@@ -38,13 +38,15 @@ type Program struct {
 	Environ []string // as os.Environ returns it
 	Version string
 
-	parsed bool // the command line was parsed without an error
+	args   []string // as they were given
+	parsed bool     // the command line was parsed without an error
 }
 
 // Execute runs the command that args name, and returns the exit code.
 func (p *Program) Execute(root *cobra.Command, args []string) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.PersistentPreRun = func(*cobra.Command, []string) { p.parsed = true }
+	p.args = args
 	words := []string{}
 	for _, word := range args {
 		words = append(words, localfile.Text(word)) // Kubernetes can put a secret's value, with its line break, into an argument
@@ -68,6 +70,10 @@ func (p *Program) Execute(root *cobra.Command, args []string) int {
 	p.CloseLog()
 	return code
 }
+
+// LastArgs returns the last n arguments unchanged, for another program. Commands get theirs without final line
+// breaks.
+func (p *Program) LastArgs(n int) []string { return p.args[len(p.args)-n:] }
 
 // checkBuiltInArgs makes cobra's own commands fail for an unknown shell or topic. By default
 // they print their help and succeed.
@@ -126,15 +132,29 @@ func UsageErrorf(format string, a ...any) error {
 	return &usageError{fmt.Sprintf(format, a...)}
 }
 
+// ExitError ends a command with the exit code of a program that it has run.
+type ExitError struct {
+	Code    int
+	Message string // empty if that program has spoken for itself
+}
+
+func (e *ExitError) Error() string { return e.Message }
+
 // report prints why a command failed, and returns the exit code.
 func (p *Program) report(cmd *cobra.Command, err error) int {
 	var usage *usageError
 	var tool *ToolError
+	var exit *ExitError
 	switch {
 	case err == nil:
 		return exitOK
 	case errors.Is(err, ErrDrift): // the plan has been printed
 		return exitDrift
+	case errors.As(err, &exit):
+		if exit.Message != "" {
+			fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, exit.Message))
+		}
+		return exit.Code
 	case errors.As(err, &tool):
 		tool.Message = p.errorText(cmd, tool.Message)
 		return tool.report(p.Stderr)

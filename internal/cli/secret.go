@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"golang.org/x/term"
 
+	jetonclient "jeton/client"
 	"jeton/internal/localfile"
 )
 
@@ -63,6 +65,29 @@ func (p *Program) ReadSecret(path string) (string, error) {
 // ReadToken reads a file that holds one token, or stdin for "-".
 func (p *Program) ReadToken(path string) (string, error) {
 	return p.ReadWith(localfile.Token, path, MaxSecretFile)
+}
+
+// FollowToken returns a Source that reads the token or JWT in the file of a flag each time. It fails if it
+// cannot read the file now.
+func (p *Program) FollowToken(flag, path string) (jetonclient.Source, error) {
+	read := func(context.Context) (jetonclient.Secret, error) {
+		token, err := p.ReadToken(path)
+		if err == nil {
+			err = CheckToken(token)
+		}
+		if err != nil {
+			return "", fmt.Errorf("%s: %w", flag, err)
+		}
+		return jetonclient.Secret(token), nil
+	}
+	token, err := read(context.Background())
+	if err != nil {
+		return nil, err
+	}
+	if info, err := os.Stat(path); err != nil || path == "-" || !info.Mode().IsRegular() {
+		return jetonclient.Static(token.Reveal()), nil // a pipe can be read only once
+	}
+	return read, nil
 }
 
 // ReadPassphrase reads the file of --passphrase-file, and warns if it has more than it seems to.
@@ -135,6 +160,16 @@ func (p *Program) newPasswordFromStdin() (string, error) {
 // askPassword asks on the terminal; ok is false without one.
 func (p *Program) askPassword(user string) (password string, ok bool, err error) {
 	return p.ask(fmt.Sprintf("password of %s: ", user))
+}
+
+// AskSecret asks on the terminal without showing the answer, or else reads a line from stdin.
+func (p *Program) AskSecret(prompt string) (string, error) {
+	answer, asked, err := p.ask(prompt)
+	if !asked {
+		fmt.Fprintln(p.Stderr, prompt)
+		answer, err = p.readAnswer()
+	}
+	return localfile.Text(answer), err
 }
 
 // ask asks on the terminal, without showing the answer; ok is false without a terminal.

@@ -323,3 +323,24 @@ func TestAnObservedServiceAdmitsEverybodyInAnOutage(t *testing.T) {
 	g.wantStatus(http.StatusOK, "/")
 	g.wantStatus(http.StatusOK, "/", nodetest.Bearer("an old key"))
 }
+
+// git sends its credential only after a challenge.
+func TestAGuardStillChallengesInAnOutage(t *testing.T) {
+	t.Parallel()
+	c, web := withService(t, 1, `{"outage":"1h","challenge":"basic","allow":{"shop":{"accounts":["shop/*"]}}}`)
+	g := startGuard(t, c, guardedName, c.Nodes...)
+	g.learn(http.MethodGet, "/", web)
+
+	c.Nodes[0].Drop()
+	g.awaitOutage()
+	response, err := http.Get(g.URL)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if challenge := response.Header.Get("WWW-Authenticate"); response.StatusCode != http.StatusUnauthorized || !strings.HasPrefix(challenge, "Basic ") {
+		t.Errorf("a request without a credential gets status %d and the challenge %q", response.StatusCode, challenge)
+	}
+	g.wantStatus(http.StatusOK, "/", web)
+	g.wantStatus(http.StatusServiceUnavailable, "/", nodetest.Bearer("a-key-that-nobody-has-seen"))
+}

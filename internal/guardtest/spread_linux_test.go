@@ -1,6 +1,7 @@
 package guardtest
 
 import (
+	"encoding/json"
 	"fmt"
 	"maps"
 	"net/http"
@@ -133,4 +134,26 @@ func TestABetterNodeCostsNoGuardItsOutageTime(t *testing.T) {
 	g.awaitOutage()
 	g.wantStatus(http.StatusOK, "/", hourly)
 	open.StaysOpen(t, SeveralRechecks)
+}
+
+// A guard that left a slow node would add handshakes to its load, and so would every other guard.
+func TestAGuardStaysAtANodeThatIsOnlySlow(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	c, _ := withService(t, 1, admitsEveryAccount)
+	var slow atomic.Bool
+	var renewals atomic.Int32 // slow ones, in the current session
+	g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: network(func(_ string, r *http.Request) {
+		var message struct{ Session string }
+		if body, err := r.GetBody(); err != nil || json.NewDecoder(body).Decode(&message) != nil || message.Session == "" {
+			renewals.Store(0)
+		} else if slow.Load() {
+			renewals.Add(1)
+			time.Sleep(2 * time.Second) // longer than what is left of a lease
+		}
+	})})
+	g.awaitLease()
+
+	slow.Store(true)
+	g.await("a session that outlasts slow renewals", func(client.GuardStatus) bool { return renewals.Load() >= 4 })
 }

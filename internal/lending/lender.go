@@ -63,6 +63,9 @@ type Config[S State] struct {
 	// Length is that of a guard's lease, and the unit of all other times; default 2 s. Grain is the
 	// part of its margin that is for timers; default 100 ms.
 	Length, Grain time.Duration
+	// Unreported learns that a guard has admitted requests, up to this age, whose uses no Fact will get. A count
+	// of 0 is unknown. It runs under the lender's lock, and may be nil.
+	Unreported func(g Guard, count int64, age time.Duration)
 }
 
 // Lender has the sessions of all guards at one node.
@@ -86,12 +89,16 @@ type Lender[S State] struct {
 	dismissed   bool
 	penalties   penalties
 	delays      uint64 // see Status
+	polls       uint64 // the number of the latest Poll
 }
 
 // New returns a Lender without sessions.
 func New[S State](cfg Config[S]) *Lender[S] {
 	cfg.Length, cfg.Grain = cmp.Or(cfg.Length, 2*time.Second), cmp.Or(cfg.Grain, 100*time.Millisecond)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
+	if cfg.Unreported == nil {
+		cfg.Unreported = func(Guard, int64, time.Duration) {}
+	}
 	if cfg.Lease == nil {
 		start := time.Now()
 		cfg.Clock = func() time.Duration { return time.Since(start) }

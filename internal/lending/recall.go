@@ -69,10 +69,7 @@ func (l *Lender[S]) recall(s *session[S], loans []uint64, before uint64) {
 	s.ended = slices.Contains(loans, termsLoan)
 	r := &recall[S]{s, s.sequence, loans, before, l.cfg.Clock(), s.until, make(chan struct{})}
 	s.recalls, l.unconfirmed[r] = append(s.recalls, r), struct{}{}
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	s.wakeUp()
 }
 
 // settle ends the wait for a session's recalls up to a sequence number.
@@ -148,8 +145,10 @@ func (l *Lender[S]) dropIfOverdue(s *session[S]) {
 	switch {
 	case len(s.recalls) == 0 || now <= s.recalls[0].deadline:
 	case now > s.until:
+		l.noteSilence(s)
 		l.drop(s)
 	default:
+		l.noteSilence(s)
 		l.settle(s, s.recalls[0].sequence)
 		l.end(s)
 	}

@@ -36,6 +36,9 @@ type session[S State] struct {
 	ended    bool         // the terms are recalled, so it gets no further lease or loan
 	wake     chan struct{}
 	idle     *time.Timer
+	heard    time.Duration // when its latest request arrived
+	// pollDue is the Poll that its next response carries, if any, and polled the latest that it has answered.
+	pollDue, polled uint64
 }
 
 // ErrRefused means that this node opens no session at the moment. Another one may.
@@ -77,6 +80,7 @@ func (l *Lender[S]) Open(g Guard, terms Fact[S]) (id string, err error) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		if l.cfg.Clock() > s.until { // or else a request has just arrived
+			l.noteSilence(s)
 			l.drop(s)
 		}
 	})
@@ -120,6 +124,9 @@ func (l *Lender[S]) Renew(ctx context.Context, service string, r Request) Respon
 		defer l.mu.Unlock()
 		return l.ended(r.Session)
 	}
+	if r.Polled != 0 {
+		l.notePolled(s, r.Polled)
+	}
 	select {
 	case <-s.wake:
 	case <-time.After(hold):
@@ -153,9 +160,11 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if s = l.sessions[r.Session]; s == nil || s.Service != service {
+		l.noteDiscarded(service, r)
 		return nil, nil, 0
 	}
-	used = s.credit(r.Uses)
+	used, s.heard = s.credit(r.Uses), now
+	l.noteUnreported(s.Guard, r)
 	if r.End {
 		l.drop(s)
 	}
@@ -175,7 +184,7 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 	default:
 	}
 	switch hold = l.cfg.Length / 4; {
-	case s.ended || len(s.recalls) > 0:
+	case s.ended || len(s.recalls) > 0 || s.pollDue != 0:
 		hold = 0
 	case now < s.until:
 		// The response must reach the guard well before its lease ends. A distant guard asks later, and so is
@@ -221,7 +230,8 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 	}
 	s.unreported = min(s.unreported+max(0, until-max(s.until, arrived)), l.idleLimit())
 	s.until = max(s.until, until)
-	response := Response{Sequence: s.sequence, Refusal: refusal}
+	response := Response{Sequence: s.sequence, Refusal: refusal, Poll: s.pollDue}
+	s.pollDue = 0
 	for _, recalled := range s.recalls {
 		response.Recalled = append(response.Recalled, recalled.loans...)
 	}

@@ -23,6 +23,14 @@ type Request struct {
 	Floor *uint64 `json:"floor"`
 	// Forget has sessions, at any node, whose callers the guard no longer admits in an outage.
 	Forget []string `json:"forget"`
+	// Polled is the latest Poll, once the guard has reported all uses that it had then.
+	Polled uint64 `json:"polled"`
+	// Unreported counts requests that the guard has admitted without a lease, or whose report may be lost. The
+	// first of them is UnreportedAge old.
+	Unreported    int64 `json:"unreported"`
+	UnreportedAge int64 `json:"unreported_age"`
+	// WantsTicket is set by a guard that logs its decisions.
+	WantsTicket bool `json:"wants_ticket"`
 }
 
 // Response answers a Request.
@@ -46,6 +54,20 @@ type Response struct {
 	Revocation uint64 `json:"revocation,omitempty"`
 	// Forgotten says that the cluster has forgotten the sessions in the request's Forget.
 	Forgotten bool `json:"forgotten,omitempty"`
+	// Poll asks the guard to report all its uses at once.
+	Poll uint64 `json:"poll,omitempty"`
+	// Ticket makes any node answer the guard's checks with a Decision.
+	Ticket string `json:"ticket,omitempty"`
+}
+
+// Decision explains the answer to a check. Its fields are those of a service's callers.
+type Decision struct {
+	Account     string `json:"account,omitempty"`
+	TokenName   string `json:"token_name,omitempty"`
+	Rule        string `json:"rule,omitempty"`
+	Reason      string `json:"reason,omitempty"`
+	Fingerprint string `json:"fingerprint,omitempty"`
+	Claimed     string `json:"claimed,omitempty"`
 }
 
 // Terms are what a guard knows about its service. They hold for a whole session.
@@ -68,6 +90,7 @@ type Terms struct {
 
 // Rule is the part of a service's rule that depends on the request. A nil list allows everything.
 type Rule struct {
+	Name    string     `json:"name,omitempty"` // only for a guard that WantsTicket
 	Methods []string   `json:"methods,omitzero"`
 	Paths   [][]string `json:"paths,omitzero"`
 }

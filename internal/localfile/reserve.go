@@ -36,7 +36,8 @@ func Reserve(path string) (*Reserved, error) {
 	if err != nil {
 		return nil, cause(err)
 	}
-	f, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp") // exclusive, 0600, random
+	// Not .tmp, which other writers remove as leftovers.
+	f, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.new") // exclusive, 0600, random
 	if err != nil {
 		return nil, fmt.Errorf("no file can be created in %s: %w", filepath.Dir(target), cause(err))
 	}
@@ -68,6 +69,10 @@ func (r *Reserved) Commit(data []byte) (savedIn string, err error) {
 		return "", cause(err)
 	}
 	r.keep = true
+	// A renewal in progress must not overwrite the data. Without the lock, saving it still matters more.
+	if unlock, err := Lock(r.target); err == nil {
+		defer unlock()
+	}
 	if err := os.Rename(f.Name(), r.target); err != nil {
 		return f.Name(), errors.Unwrap(err) // the cause of the *os.LinkError
 	}

@@ -18,7 +18,7 @@ import (
 //
 // A file that cannot be replaced is overwritten: see Overwrite.
 func Write(path string, data []byte) error {
-	_, err := replace(path, data, func(*os.File, string) error { return nil })
+	_, err := replace(path, data, true, func(*os.File, string) error { return nil })
 	return err
 }
 
@@ -32,7 +32,7 @@ func Write(path string, data []byte) error {
 //
 // The warnings are sentences that say which access rights could not be kept.
 func WriteShared(path string, data []byte) (warnings []string, err error) {
-	replaced, err := replace(path, data, func(f *os.File, target string) error {
+	replaced, err := replace(path, data, true, func(f *os.File, target string) error {
 		var err error
 		warnings, err = share(f, target)
 		return err
@@ -40,23 +40,59 @@ func WriteShared(path string, data []byte) (warnings []string, err error) {
 	if !replaced { // then it is the same file, with the same access
 		return nil, err
 	}
-	if target, err := resolve(path); err == nil {
-		_ = removeTemporary(filepath.Dir(target), "."+filepath.Base(target)+".") // tried again by the next write
-	}
+	removeLeftovers(path)
 	return warnings, err
 }
 
+// WriteLike replaces or creates the file with the owner and the mode of the model, which may be the
+// file itself, and with its group if the mode depends on that. Unlike WriteShared, it fails if that is
+// impossible, and never writes in place.
+func WriteLike(path, model string, data []byte) error {
+	want, err := os.Stat(model)
+	if err != nil {
+		return err
+	}
+	_, err = replace(path, data, false, func(f *os.File, _ string) error {
+		if err := keepOwner(f, want); err != nil {
+			return err
+		}
+		if _, err := share(f, model); err != nil {
+			return err
+		}
+		got, err := f.Stat()
+		if err == nil && got.Mode().Perm() != want.Mode().Perm() {
+			err = errors.New("its group or its mode would change: run the command as a member of that group or as root")
+		}
+		return err
+	})
+	if err == nil {
+		removeLeftovers(path)
+	}
+	return err
+}
+
+// removeLeftovers removes the temporary files of writes that were killed. The next write tries again.
+func removeLeftovers(path string) {
+	if target, err := resolve(path); err == nil {
+		_ = removeTemporary(filepath.Dir(target), "."+filepath.Base(target)+".")
+	}
+}
+
 // replace writes a temporary file next to the target, calls prepare to set its access rights,
-// and renames it over the target. replaced is false if it overwrote the target instead.
-func replace(path string, data []byte, prepare func(f *os.File, target string) error) (replaced bool, err error) {
+// and renames it over the target. replaced is false if it overwrote the target instead, which
+// it does only with orInPlace.
+func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, target string) error) (replaced bool, err error) {
 	target, err := resolve(path)
 	if err != nil {
 		return false, err
 	}
 	dir, name := filepath.Dir(target), filepath.Base(target)
 	f, err := os.CreateTemp(dir, "."+name+".*.tmp") // exclusive, 0600, random
-	if err != nil {
+	if err != nil && orInPlace {
 		return false, overwriteUnlessNew(target, data, err)
+	}
+	if err != nil {
+		return false, fmt.Errorf("no file can be created in %s: %w", dir, cause(err))
 	}
 	defer func() {
 		if !replaced {
@@ -78,6 +114,9 @@ func replace(path string, data []byte, prepare func(f *os.File, target string) e
 	}
 	err = os.Rename(f.Name(), target)
 	if errors.Is(err, syscall.EBUSY) { // the file itself is a mount point
+		if !orInPlace {
+			return false, errors.New("it is a mount point: mount its directory instead")
+		}
 		return false, Overwrite(target, bytes.NewReader(data))
 	}
 	if err != nil {

@@ -76,12 +76,16 @@ components:
       properties:
         service: {type: string, description: Only in an account's view.}
         account: {type: string, description: Missing for an unknown caller.}
-        address: {type: string, description: What the gateway claims about an unknown caller.}
+        address: {type: string, description: What the gateway claims about a caller without a valid credential.}
         rule: {type: string, description: The rule that has admitted the calls.}
         outcome: {type: string, description: "`allowed` or `refused`, as mode `enforce` would decide."}
         method: {type: string, description: "Of refused calls, if it is known."}
         path: {type: string, description: "The first segment of refused calls, such as `/orders`, if it is known."}
         token: {type: string, description: "Of refused calls: `narrow`, or `bound` to a different service."}
+        reason: {type: string, description: "Why the calls were refused, such as `expired`."}
+        token_name: {type: string, description: Of refused calls whose secret was right.}
+        fingerprint: {type: string, description: Tells unknown credentials apart.}
+        claimed: {type: string, description: "The `ACCOUNT/TOKEN` that an unknown credential names, which proves nothing."}
         count: {type: integer, format: int64}
         last_seen: {$ref: UnixMillis}
         days: {type: array, description: "30 daily counts. The last is today, in UTC.", items: {type: integer, format: int64}}

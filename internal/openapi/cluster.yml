@@ -118,6 +118,15 @@ components:
         last_contact_in_millis: {type: [integer, "null"], format: int64}
         certificate_expires: {type: [string, "null"], format: date-time}
         audit_enabled: {type: boolean, description: It is absent if the node does not answer or runs an older release.}
+        provider: {$ref: ProviderStatus}
+    ProviderStatus:
+      type: object
+      description: A node's OpenID Connect provider. It is absent if the node has none, or does not answer.
+      required: [settings]
+      properties:
+        settings: {type: object, additionalProperties: {type: string}, description: Those that must be the same at all nodes.}
+        redirect_uri: {type: string, description: The address to register at the provider. It is absent while `oauth.issuer` is not set.}
+        problem: {type: string, description: Why the node cannot use the provider.}
     JoinToken:
       type: object
       required: [join_token, expires]

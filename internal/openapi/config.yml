@@ -65,10 +65,12 @@ paths:
     get:
       operationId: searchAudit
       summary: Search the audit logs of all nodes
-      x-privileges: [manage_security]
+      x-privileges: [read_audit]
       parameters:
         - {name: account, in: query, description: "Events by or about an account or a user. The name may have `*` and `?`.", schema: {type: string}}
         - {name: token_name, in: query, description: Events by or about a service token., schema: {type: string}}
+        - {name: service, in: query, description: "Calls and changes of a service. The name may have `*` and `?`.", schema: {type: string}}
+        - {name: request_id, in: query, description: The `X-Request-Id` of a response., schema: {type: string}}
         - {name: action, in: query, description: A part of `event.action` or `action`., schema: {type: string}}
         - {name: only, in: query, description: "`unknown` selects changes whose outcome is unknown.", schema: {type: string, enum: [changes, refusals, unknown]}}
         - {name: since, in: query, description: "An age such as `2h`, or a time in RFC 3339.", schema: {type: string}}
@@ -125,6 +127,7 @@ components:
         complete: {type: boolean, description: No node may lack events that match.}
         more: {type: boolean, description: Older events match too.}
         events: {type: array, items: {$ref: AuditEvent}}
+        notes: {$ref: Strings, description: Sentences about what only the access logs of guards have.}
     AuditNode:
       type: object
       required: [name, status]
@@ -146,3 +149,11 @@ components:
         claimed_address: {type: string, description: "The caller's address, as a gateway claims it."}
         sentence: {type: string, description: The event in plain words.}
         event: {type: object, additionalProperties: true, description: Its line in the log.}
+        request_id: {type: string}
+        service: {type: string, description: The service that was called.}
+        rule: {type: string, description: The rule that admitted the request.}
+        reason: {type: string, description: "Why the request was refused, such as `expired`."}
+        token_name: {type: string}
+        fingerprint: {type: string, description: Tells unknown credentials apart.}
+        name_claimed: {type: boolean, description: "The caller only stated `user` and `token_name`, without their secret."}
+        count: {type: integer, format: int64, description: The requests in a summary of what guards admitted.}

@@ -36,6 +36,10 @@ paths:
             end: {type: boolean, description: The guard has given up its lease and all of its loans.}
             floor: &floor {type: integer, format: int64, description: "The latest `revocation` that the guard has learned of. Without it, a node answers only with a lease."}
             forget: {$ref: Strings, description: Sessions whose callers the guard no longer admits in an outage.}
+            polled: {type: integer, format: int64, description: "The latest `poll`, once all uses are reported."}
+            unreported: {type: integer, format: int64, description: Admitted requests that no report may have.}
+            unreported_age: {type: integer, format: int64, description: Milliseconds since the first of them.}
+            wants_ticket: {type: boolean, description: The guard logs its decisions.}
       responses:
         "200": {description: "A new session, a lease, or the end of the session.", schema: {$ref: GuardLease}}
   /_jeton/service/{namespace}/{name}/_recheck:
@@ -120,6 +124,8 @@ components:
         withdrawn: {type: boolean, description: "With `ended`, the guard must not use the session in an outage."}
         outage: {type: integer, format: int64, description: For how many milliseconds the guard may rely on its loans if no further lease comes.}
         revocation: {type: integer, format: int64, description: An index at or after the last revocation that the response covers.}
+        poll: {type: integer, format: int64, description: Asks the guard to report all its uses at once.}
+        ticket: {type: string, description: Makes nodes explain their answers to the guard's checks.}
         forgotten: {type: boolean, description: The cluster has forgotten the sessions in `forget`.}
     GuardTerms:
       type: object

@@ -37,6 +37,33 @@ paths:
       security: []
       responses:
         "200": {description: The metadata of RFC 8414., schema: {$ref: OAuthMetadata}}
+  /_jeton/login/info:
+    get:
+      operationId: getLoginInfo
+      summary: Ask whether people can sign in, and at which cluster
+      description: A command asks this before it sends a stored session, so that no other cluster gets it.
+      security: []
+      responses:
+        "200": {description: The cluster., schema: {$ref: LoginInfo}}
+  /_jeton/login/token:
+    post:
+      operationId: redeemLoginCode
+      summary: Exchange the one-time code of a sign-in for a session
+      description: >-
+        Open `/_jeton/login?challenge=CHALLENGE` in a browser, with a PKCE challenge of the method S256. After the
+        sign-in, the page shows the code. With `&port=PORT&state=STATE`, the browser takes the code and the state to
+        `http://127.0.0.1:PORT/` instead. A code works once, within five minutes.
+      security: []
+      requestBody: {required: true, schema: {$ref: LoginCode}}
+      responses:
+        "200": {description: The session., schema: {$ref: Session}}
+        default: {$ref: GrantFailure}
+  /_jeton/logout:
+    post:
+      operationId: logout
+      summary: Revoke the session or access token of this request
+      responses:
+        "200": {description: No node accepts it., schema: {type: object}}
   /_security/oauth2/token:
     post: &grant
       operationId: grantTokens
@@ -69,6 +96,23 @@ components:
       schema: {anyOf: [$ref: OAuthError, $ref: Error]}
 
   schemas:
+    LoginInfo:
+      type: object
+      required: [cluster_uuid, available]
+      properties:
+        cluster_uuid: {type: string}
+        available: {type: boolean, description: It is false until all nodes run a release that has sign-ins.}
+    LoginCode:
+      type: object
+      required: [code, code_verifier]
+      properties: {code: {type: string}, code_verifier: {type: string}}
+    Session:
+      type: object
+      required: [access_token, username, expires_in]
+      properties:
+        access_token: {type: string}
+        username: {type: string}
+        expires_in: {type: integer, format: int64, description: The session's lifetime in seconds.}
     OAuthError:
       type: object
       required: [error, error_description]
@@ -99,6 +143,7 @@ components:
         # As a list, oapi-codegen would send resource[0], which binds nothing.
         resource: {type: string, description: Binds the token to this service of `oauth.audiences`. It may be repeated.}
         audience: {type: string, description: The same as `resource`.}
+        service: {type: string, description: "Confines the token to this service, such as `shop/orders`."}
         assertion: {type: string, description: The JWT of the grant `jwt-bearer`.}
         subject_token: {type: string, description: The JWT of the grant `token-exchange`.}
         subject_token_type: {type: string, examples: ["urn:ietf:params:oauth:token-type:jwt"]}
@@ -112,6 +157,9 @@ components:
         expires_in: {type: integer, description: In seconds.}
         scope: {type: string, description: The token's roles.}
         aud: {type: array, items: {type: string}, description: The services to which the token is bound.}
+        service: {type: string, description: "The service to which the token is confined. If it is absent, the token is not."}
+        service_url: {type: string, description: "That service's `url`, if it admits the account."}
+        token_header: {type: string, description: "That service's `token_header`, if it admits the account."}
         issued_token_type: {type: string, description: Only for a token exchange.}
     Introspection:
       type: object
@@ -128,6 +176,7 @@ components:
         iat: {type: integer, format: int64, description: In seconds since 1970.}
         exp: {type: integer, format: int64, description: In seconds since 1970. Absent if the token never expires.}
         aud: {$ref: Strings, description: The services to which the token is bound.}
+        service: {type: string, description: The service to which the token is confined.}
         trust: {type: string, description: The trust that admitted the JWT.}
         workload_subject: {type: string, description: The JWT's `sub`.}
     OAuthMetadata:

@@ -32,6 +32,7 @@ tags:
   - {name: calls, x-displayName: Callers of services, description: Nodes count who calls which service.}
   - {name: guards, x-displayName: Guards, description: A guard decides the requests of one service under a lease from a node.}
   - {name: users, x-displayName: Users, description: A user logs in with a password.}
+  - {name: people, x-displayName: People, description: A person signs in through the OpenID Connect provider.}
   - {name: roles, x-displayName: Roles and privileges, description: A role grants privileges on Jeton and on your applications.}
   - {name: config, x-displayName: Configuration and audit log, description: "These routes show how the cluster is configured, and who did what."}
   - {name: cluster, x-displayName: Cluster, description: "Operators manage members, certificates and backups."}
@@ -78,6 +79,7 @@ components:
   headers:
     Confirmed: {description: "After a revocation, how many members have applied it, such as `2/3`. The others refuse the credential too, unless `X-Jeton-Pending` is set.", schema: {type: string}}
     Pending: {description: "The services at which a revocation may not hold yet, such as `shop/catalog;until=1767225840000`, separated by commas. `*` stands for further ones.", schema: {type: string}}
+    Warning: {description: "A sentence for a team whose change adds to a budget that is 80% full.", schema: {type: string}}
     Challenge: {description: "With a 401, the schemes that the node accepts, and why it refused a JWT.", schema: {type: string}}
     RetryAfter: {description: "With a 503, the seconds to wait.", schema: {type: integer}}
 
@@ -93,7 +95,7 @@ components:
         may have happened. 503: nothing has happened, so try again.
       headers: {WWW-Authenticate: {$ref: Challenge}, Retry-After: {$ref: RetryAfter}}
       schema: {$ref: Error}
-    Stored: {description: The record is stored., schema: {$ref: Created}}
+    Stored: {description: The record is stored., headers: {X-Jeton-Warning: {$ref: Warning}}, schema: {$ref: Created}}
     Deleted: {description: The record is deleted., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: Found}}
     NothingDeleted:
       description: There is no such record, and no node uses one any more.

@@ -39,7 +39,7 @@ func addKind(doc object, areas map[string]object, kind *resource.Kind) error {
 	}
 	if areas[tag] == nil {
 		areas[tag] = object{}
-		doc["tags"] = append(list(doc["tags"]), object{"name": tag, "x-displayName": title(tag), "description": kind.Help})
+		doc["tags"] = append(list(doc["tags"]), object{"name": tag, "x-displayName": title(kind.Nouns()), "description": kind.Help})
 	}
 	area := areas[tag]
 	r.Reads = child(child(area["paths"], r.Template()), "get") == nil
@@ -60,7 +60,7 @@ func addKind(doc object, areas map[string]object, kind *resource.Kind) error {
 
 func (r record) describe() (area object, err error) {
 	const name = "record.yml.tmpl"
-	t, err := template.New(name).Funcs(template.FuncMap{"title": title}).ParseFS(files, name)
+	t, err := template.New(name).ParseFS(files, name)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +113,7 @@ func schemaOf(t resource.Type) object {
 		return object{"$ref": "Strings"}
 	case resource.Claims:
 		return object{"type": "object", "additionalProperties": object{"type": "string"}}
-	case resource.KeySet, resource.Rules:
+	case resource.KeySet, resource.Rules, resource.Object:
 		return object{"type": "object", "additionalProperties": true}
 	case resource.Word, resource.Prose, resource.Certificates:
 	}

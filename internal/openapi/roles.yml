@@ -81,6 +81,31 @@ paths:
       responses:
         "200": {description: Their names., schema: {$ref: RoleHolders}}
 
+  /_security/role_mapping:
+    get: &listMappings
+      operationId: listRoleMappings
+      summary: List role mappings
+      x-privileges: [read_security]
+      responses:
+        "200": &mappings {description: The role mappings that exist., schema: {$ref: RoleMappingsByName}}
+  /_security/role_mapping/{name}:
+    parameters: [$ref: Name]
+    get:
+      <<: *listMappings
+      operationId: getRoleMappings
+      summary: Get role mappings by name
+      description: Commas separate several names.
+      responses: {"200": *mappings, "404": {$ref: NoneFound}}
+    put: &putMapping
+      operationId: putRoleMapping
+      summary: Create or replace a role mapping
+      description: It applies at once to people who are signed in. `role_templates` are refused.
+      x-privileges: [manage_security]
+      parameters: [$ref: IfMatch, $ref: IfNoneMatch, $ref: Refresh]
+      requestBody: {required: true, schema: {$ref: RoleMappingSettings}}
+      responses: {"200": {$ref: RoleMappingStored}}
+    post: {<<: *putMapping, operationId: putRoleMappingByPost}
+
   /_security/privilege:
     get: &privileges
       operationId: listPrivileges
@@ -135,6 +160,10 @@ paths:
     post: {<<: *clear, operationId: clearPrivilegeCache}
 
 components:
+  responses:
+    RoleMappingStored:
+      description: The role mapping is stored.
+      schema: {type: object, required: [role_mapping], properties: {role_mapping: {$ref: Created}, warnings: {$ref: Strings}}}
   parameters:
     Application: {name: application, in: path, required: true, description: The application's name., schema: {type: string}}
 
@@ -206,6 +235,10 @@ components:
         count: {type: integer}
         roles: {type: array, items: {$ref: RoleHit}}
     RoleHit: {type: object, required: [name], properties: {<<: *role, name: {type: string}, _sort: {$ref: SortValues}}}
+    RoleMappingSettings:
+      properties:
+        role_templates: {type: array, maxItems: 0, items: {type: object}, description: Only an empty list is accepted.}
+    RoleMappingsByName: {type: object, additionalProperties: {$ref: RoleMappingSettings}}
     RoleHolders:
       type: object
       required: [service_accounts, users, file_users]
@@ -213,6 +246,7 @@ components:
         service_accounts: {$ref: Strings}
         users: {$ref: Strings}
         file_users: {$ref: Strings, description: Only those of this node.}
+        role_mappings: {$ref: Strings, description: Those that give the role to people. It is left out if there are none.}
     ApplicationPrivilege:
       type: object
       required: [actions]

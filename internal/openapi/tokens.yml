@@ -9,7 +9,7 @@ paths:
       parameters: [$ref: Refresh]
       requestBody: {schema: {$ref: TokenOptions}}
       responses:
-        "200": {description: The token. Its value is never shown again., schema: {$ref: CreatedToken}}
+        "200": {description: The token. Its value is never shown again., headers: {X-Jeton-Warning: {$ref: Warning}}, schema: {$ref: CreatedToken}}
     put: {<<: *create, operationId: createTokenByPut}
     delete:
       operationId: revokeToken
@@ -30,6 +30,20 @@ paths:
       requestBody: {schema: {$ref: Rotation}}
       responses:
         "200": {description: The token. Its new value is never shown again., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: RotatedToken}}
+  /_jeton/renewal:
+    get:
+      operationId: getRenewal
+      summary: Ask whether and when the caller's token may renew itself
+      responses: {"200": {description: The status of the value that was presented., schema: {$ref: Renewal}}}
+    post:
+      operationId: renewToken
+      summary: Replace the caller's renewable token
+      description: >-
+        Make a random secret, and save it before you send its hash. The new value is the old one with that secret
+        after the colon in its base64. Repeating the request with the same hash is safe. The status is 409 in
+        the first half of a value's life, and 403 after a rotation or another holder's renewal.
+      requestBody: {required: true, schema: {$ref: NextValue}}
+      responses: {"200": {description: The status of the new value., schema: {$ref: Renewal}}}
   /_security/service/{namespace}/{service}/credential/token/{name}/_clear_cache:
     parameters: [$ref: Namespace, $ref: Service, $ref: Names]
     post:
@@ -58,8 +72,26 @@ paths:
       parameters:
         - $ref: UnusedFor
         - {name: imported, in: query, description: Lists only the tokens whose imported key still works., schema: {type: boolean}}
+        - name: created_by
+          in: query
+          description: Lists only the tokens whose secret, or whose old secret in its grace period, was given to this user or person. It excludes `imported`.
+          schema: {type: string}
       responses:
         "200": {description: The tokens without their values., schema: {$ref: TokenList}}
+  /_jeton/left_behind:
+    get:
+      operationId: listLeftBehind
+      summary: List the credentials that outlive the access of a user or a person
+      description: It also works after they were deleted. A team sees the tokens and trusts of its accounts.
+      x-privileges: [read_security]
+      parameters:
+        - name: name
+          in: query
+          required: true
+          description: "A user, a person or a service account. An ambiguous or unknown name is refused; `oidc:NAME#ID` and `local:NAME` never are."
+          schema: {type: string}
+      responses:
+        "200": {description: "Up to 1,000 tokens, then the trusts, users and join tokens.", schema: {$ref: LeftBehind}}
   /_security/service/_import:
     post:
       operationId: importKeys
@@ -68,7 +100,7 @@ paths:
       x-privileges: [manage_security]
       requestBody: {required: true, schema: {$ref: KeyImport}}
       responses:
-        "200": {description: "What the import did, or would do.", schema: {$ref: ImportedKeys}}
+        "200": {description: "What the import did, or would do.", headers: {X-Jeton-Warning: {$ref: Warning}}, schema: {$ref: ImportedKeys}}
   /_jeton/token/_inspect:
     post: &byValue
       operationId: inspectValue
@@ -94,11 +126,26 @@ components:
         expiration: {$ref: Duration, description: "From `1ms` to `3650d`. Without it, the token lasts as long as `service_token.max_lifetime` allows."}
         roles: {$ref: Strings, description: "Narrows the token. Without it, the token has all roles of its account; with an empty list, none."}
         metadata: {$ref: Metadata, description: At most 16 KiB.}
+        renewable: {type: boolean, description: Lets the token replace itself. It must then expire.}
+    NextValue:
+      type: object
+      required: [hash]
+      properties:
+        hash: {type: string, description: "`{SSHA256}`, the base64 of a salt of 8 bytes, and the base64 of the SHA-256 of the new secret and that salt."}
+    Renewal:
+      type: object
+      required: [renewable, due_in_millis]
+      properties:
+        renewable: {type: boolean}
+        reason: {type: string, description: Why it is not renewable.}
+        expiration: {$ref: UnixMillis}
+        due_in_millis: {type: integer, format: int64, description: The time until it may renew.}
     Rotation:
       type: object
       properties:
         grace_period: {$ref: Duration, description: "How long the old secret stays valid, from `0` to `30d`. The default is `24h`."}
         expiration: {$ref: Duration, description: "A new lifetime, counted from now."}
+        renewable: {type: boolean, description: "Changes whether the token is renewable. One that stays so gets its whole lifetime again."}
     TokenValue:
       type: object
       required: [name, value]
@@ -106,6 +153,7 @@ components:
         name: {type: string}
         value: {type: string, description: "The secret to send as `Authorization: Bearer`."}
         expiration: {$ref: UnixMillis, description: Absent if the token never expires.}
+        renewable: {type: boolean}
     CreatedToken:
       type: object
       required: [created, token]
@@ -127,11 +175,23 @@ components:
       properties: &details
         creation: {$ref: UnixMillis}
         creator: {$ref: Creator}
+        given_to: {$ref: Creator, description: Who was given its secret by creating or rotating it. Absent if that was not recorded.}
+        previous_secret_given_to: {$ref: Creator, description: The same for the old secret in its grace period.}
         expiration: {$ref: UnixMillis, description: Absent if the token never expires.}
         last_used: {$ref: UnixMillis, description: The hour of its last use. Absent if there was none.}
         previous_secret_valid_until: {$ref: UnixMillis, description: The end of a rotation's grace period.}
         previous_secret_last_used: {$ref: UnixMillis, description: The hour of the old secret's last recorded use since the rotation.}
         previous_secret_in_use: {type: boolean, description: A caller will probably fail when the grace period ends.}
+        renewable: {type: boolean}
+        renewal_overdue: {type: boolean, description: "It is renewable, and less than a quarter of its lifetime is left."}
+        second_holder:
+          type: object
+          description: Present if two holders have tried to renew it since its last rotation.
+          properties:
+            time: {$ref: UnixMillis}
+            renewed_from: {type: string, description: The address of the holder that has renewed it.}
+            refused_from: {type: string, description: The address of the other one.}
+        expired_in_use: {type: boolean, description: "A caller has sent the expired token in the last 26 hours. Only the list of all tokens has it."}
         roles: {$ref: Strings, description: Absent unless the token is narrowed.}
         imported: {type: boolean, description: "Its secret is an imported key, or its previous one is and still works."}
         imported_key_last_used: {$ref: UnixMillis, description: The hour in which the imported key itself was last used.}
@@ -147,6 +207,25 @@ components:
         count: {type: integer}
         credentials: {type: array, items: {$ref: Token}}
         uses_missing_from: {$ref: Strings, description: "With `imported`, the nodes that did not report their uses of the last minute."}
+        incomplete: {$ref: Strings, description: "With `created_by`, the reasons why tokens may be missing."}
+    LeftBehind:
+      type: object
+      required: [credentials, incomplete]
+      properties:
+        credentials: {type: array, items: {$ref: LeftCredential}}
+        incomplete: {$ref: Strings, description: The reasons why credentials may be missing.}
+    LeftCredential:
+      type: object
+      required: [kind, name]
+      properties:
+        kind: {type: string, enum: [service_token, trust, user, join_token]}
+        name: {type: string}
+        note: {type: string}
+        remedy:
+          type: object
+          description: The command that replaces or removes it. A join token has none.
+          required: [command, operands]
+          properties: {command: {type: string}, flags: {type: string}, operands: {$ref: Strings}}
     AccountTokens:
       type: object
       description: Elasticsearch's media type with `compatible-with=8` or `9` selects `nodes_credentials` in place of `node_name` and `file_tokens`.
@@ -210,6 +289,7 @@ components:
         owner: {type: string, description: An account or a user. A join token's owner is its creator.}
         name: {type: string, description: "The service token or trust, also for an access token that was made from one."}
         previous: {type: boolean, description: The token had this value before its last rotation.}
+        renewed_from: {type: string, description: The address from which this value has renewed itself.}
         active: {type: boolean, description: The value is accepted now.}
         creation: {$ref: UnixMillis}
         expiration: {$ref: UnixMillis}
@@ -218,4 +298,5 @@ components:
         nodes: {$ref: Strings, description: The nodes that have the file token.}
         unanswered_nodes: {$ref: Strings, description: The nodes that may have it.}
         revoked: {type: boolean, description: This request has revoked the value.}
+        fingerprint: {type: string, description: "Of a value that is not accepted, as refusals show it. Only an inspection has it."}
         advice: {type: string, description: What to do if Jeton cannot revoke the value everywhere.}

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"math"
+	"strings"
 	"time"
 
 	"jeton/fsm"
@@ -29,6 +30,8 @@ const (
 	maxForgotten, maxNoted = 16, 1000
 	// recallPatience is more than a connected guard needs to confirm a recall.
 	recallPatience = 200 * time.Millisecond
+	// digestsLevel is the feature level whose nodes understand a digest in place of a row's key.
+	digestsLevel = 6
 )
 
 var errSetBack = errors.New("a snapshot has replaced the state of this node by an older one")
@@ -46,6 +49,9 @@ func keyOf(service, session string) string {
 	digest := sha256.Sum256([]byte(session))
 	return service + "/" + base64.RawURLEncoding.EncodeToString(digest[:15])
 }
+
+// digestOf returns the end of a row's key, which alone identifies the row. It leaves a digest as it is.
+func digestOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
 
 // Admits reports whether a new session of the guard may have an outage time.
 func Admits(state *fsm.State, guard lending.Guard) bool {
@@ -168,8 +174,8 @@ func (k *Keeper) departures() (vanished, released []string) {
 	return vanished[:min(len(vanished), maxNoted)], released[:min(len(released), maxNoted)]
 }
 
-// Uninformed returns the keys of this node's guards that may admit what a revocation at an index refuses.
-// It fails unless the node has applied that index when ctx ends.
+// Uninformed returns the keys or digests of this node's guards that may admit what a revocation at an index
+// refuses. It fails unless the node has applied that index when ctx ends.
 func (k *Keeper) Uninformed(ctx context.Context, index uint64) ([]string, error) {
 	if err := k.cfg.State.Wait(ctx, index); err != nil {
 		return nil, err
@@ -180,6 +186,12 @@ func (k *Keeper) Uninformed(ctx context.Context, index uint64) ([]string, error)
 		defer cancel()
 		k.cfg.Lender.Recall(ctx)
 		keys, _, err = k.uninformed(index)
+	}
+	// Every revocation waits for this list, which one team can fill with vanished guards of long names.
+	if k.cfg.State.Current().Level() >= digestsLevel {
+		for i, key := range keys {
+			keys[i] = digestOf(key)
+		}
 	}
 	return keys, err
 }

@@ -35,7 +35,7 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 	rows, uninformed := state.Outages(), map[string]bool{}
 	for _, keys := range answers {
 		for _, key := range keys {
-			uninformed[key] = true
+			uninformed[digestOf(key)] = true
 		}
 	}
 	// A lease that is granted from now on covers the revocation.
@@ -45,7 +45,7 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 		}
 	}
 	for guard := range rows.Guards() {
-		if _, answered := answers[guard.Node]; answered && !uninformed[guard.Key] {
+		if _, answered := answers[guard.Node]; answered && !uninformed[digestOf(guard.Key)] {
 			continue
 		}
 		service, exists := rows.Service(guard.Service)
@@ -86,8 +86,8 @@ type Pending map[string]int64
 // Add extends the time of a service.
 func (p Pending) Add(service string, until int64) { p[service] = max(p[service], until) }
 
-// String returns the value of the header X-Jeton-Pending, such as "shop/catalog;until=1767225600000".
-func (p Pending) String() string {
+// Named returns the entries that a warning has, in order. The last may be Others.
+func (p Pending) Named() (entries []Exposure) {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(p)), func(name string) bool { return name == Others })
 	others := p[Others]
 	if len(p) > maxNamed {
@@ -96,12 +96,20 @@ func (p Pending) String() string {
 		}
 		names = names[:maxNamed-1]
 	}
-	var entries []string
 	for _, name := range names {
-		entries = append(entries, fmt.Sprintf("%s;until=%d", name, p[name]))
+		entries = append(entries, Exposure{Service: name, Until: p[name]})
 	}
 	if others != 0 {
-		entries = append(entries, fmt.Sprintf("%s;until=%d", Others, others))
+		entries = append(entries, Exposure{Service: Others, Until: others})
+	}
+	return entries
+}
+
+// String returns the value of the header X-Jeton-Pending, such as "shop/catalog;until=1767225600000".
+func (p Pending) String() string {
+	var entries []string
+	for _, e := range p.Named() {
+		entries = append(entries, fmt.Sprintf("%s;until=%d", e.Service, e.Until))
 	}
 	return strings.Join(entries, ", ")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Body has the JSON of a record's fields, by their keys. It is the form in which code that serves
@@ -45,7 +46,7 @@ func (k *Kind) Decode(b Body) (Settings, error) {
 		err = json.Unmarshal(text, settings)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the settings of the %s: %w", k.Name, err)
+		return nil, fmt.Errorf("cannot read the settings of the %s: %w", k.Noun(), err)
 	}
 	return settings, nil
 }
@@ -90,9 +91,28 @@ func (f Field) canonical(value json.RawMessage) json.RawMessage {
 			}
 		}
 		value, _ = json.Marshal(rules)
+	case Object:
+		value = json.RawMessage(Readable(value, ""))
 	case Word, Prose, Bool, Claims, KeySet, Certificates:
 	}
 	return value
+}
+
+// Readable returns a valid Object with its keys in order, and without escapes such as \u0026 for &. It
+// has one line unless indent is set.
+func Readable(value json.RawMessage, indent string) string {
+	var object any
+	d := json.NewDecoder(bytes.NewReader(value))
+	d.UseNumber()
+	if d.Decode(&object) != nil {
+		return ""
+	}
+	var text strings.Builder
+	e := json.NewEncoder(&text)
+	e.SetEscapeHTML(false)
+	e.SetIndent("", indent)
+	_ = e.Encode(object) // it was decoded from JSON
+	return strings.TrimSpace(text.String())
 }
 
 // AdminOnly returns the keys of the fields in which the settings differ although no team may change

@@ -40,7 +40,7 @@ func (*gate) CheckForm(string) []string { return nil }
 
 func TestANewKindGetsClientTypesFromItsRow(t *testing.T) {
 	source := strings.Join(strings.Fields(string(clientSource(t, []*Kind{{
-		Name: "gate", Path: "/_jeton/gate/:namespace/:name", New: func() Settings { return new(gate) },
+		Name: "gate", Path: "/_jeton/gate/:namespace/:name", Teams: true, New: func() Settings { return new(gate) },
 		Fields: []Field{{Key: "open", Type: Bool, Default: "true"}, {Key: "rules"}},
 	}}))), " ")
 	for _, want := range []string{"Name string // NAMESPACE/NAME", "Open *bool", "Rules json.RawMessage", ") PutGate(", ") Gates(", ") DeleteGate("} {
@@ -136,6 +136,11 @@ var clientOverrides = map[*Kind]clientOverride{
 		Put:    "A real change revokes the access tokens that were obtained through it.",
 		Delete: "Then no node accepts a JWT because of it, or any access token that was obtained through it.",
 	},
+	RoleMappings: {
+		Status: []clientField{}, // Elasticsearch's responses have none
+		Put:    "It applies at once to people who are signed in.",
+		Delete: "Then no node gives anybody a role because of it.",
+	},
 	Services: {
 		Settings: []clientField{{"allow", "Allow", "map[string]Rule", "", "The rules, by their names. A request passes if one of them admits it."}},
 	},
@@ -151,7 +156,7 @@ type clientKind struct {
 
 func clientKindOf(kind *Kind) clientKind {
 	special := clientOverrides[kind]
-	c := clientKind{kind, special, title(kind.Name), append([]string{"name"}, special.Hidden...)}
+	c := clientKind{kind, special, kind.Type(), append([]string{"name"}, special.Hidden...)}
 	if c.Settings = nil; c.Status == nil {
 		c.Status = creation
 	}
@@ -262,9 +267,10 @@ type {{.Type}} struct {
 
 	// Other has the fields of a newer release, so that putting the record back loses none.
 	Other Fields ` + "`json:\",omitempty\"`" + `
+	{{- with .Status}}
 
 	// Jeton sets these fields.
-	{{- template "fields" .Status}}
+	{{- template "fields" .}}{{end}}
 }
 
 type wire{{.Type}} struct {
@@ -286,7 +292,7 @@ func (w wire{{.Type}}) record(key string, other Fields) {{.Type}} {
 	}
 }
 
-// {{.Type}} returns one {{.Name}}, or [ErrNotFound].
+// {{.Type}} returns one {{.Noun}}, or [ErrNotFound].
 func (c *Client) {{.Type}}(ctx context.Context, {{$parent}}name string) ({{.Type}}, error) {
 	{{- if .Parent}}
 	if _, err := {{title .Parent.Name}}Kind.path({{.Parent.Name}}); err != nil {
@@ -301,14 +307,14 @@ func (c *Client) {{title .Plural}}(ctx context.Context, {{.Parent.Name}} string)
 	if _, err := {{title .Parent.Name}}Kind.path({{.Parent.Name}}); err != nil {
 		return failed[{{.Type}}](err)
 	}
-{{- else}}{{doc (title .Plural) " lists all " .Plural ". An error ends the list. " .List}}
-func (c *Client) {{title .Plural}}(ctx context.Context) iter.Seq2[{{.Type}}, error] {
+{{- else}}{{doc .Type "s lists all " .Nouns ". An error ends the list. " .List}}
+func (c *Client) {{.Type}}s(ctx context.Context) iter.Seq2[{{.Type}}, error] {
 {{- end}}
 	return listTyped[{{.Type}}, wire{{.Type}}](ctx, c, {{.Type}}Kind, Filter{ {{with .Parent}}Parent: {{.Name}}{{end}} })
 }
 
 {{$warn := "Show the warnings to a person. "}}{{if .NoWarnings}}{{$warn = ""}}{{end -}}
-{{doc "Put" .Type " creates the " .Name ", or replaces all of its settings, and reports whether it is new. " $warn .Put}}
+{{doc "Put" .Type " creates the " .Noun ", or replaces all of its settings, and reports whether it is new. " $warn .Put}}
 func (c *Client) Put{{.Type}}(ctx context.Context, v {{.Type}}) (created bool, {{if $warn}}warnings []string, {{end}}err error) {
 	{{- if .Parent}}
 	if _, err := {{title .Parent.Name}}Kind.path(v.{{title .Parent.Name}}); err != nil {
@@ -320,7 +326,7 @@ func (c *Client) Put{{.Type}}(ctx context.Context, v {{.Type}}) (created bool, {
 	return result.Created, {{if $warn}}result.Warnings, {{end}}err
 }
 
-{{doc "Delete" .Type " deletes one " .Name ". " .Delete}}
+{{doc "Delete" .Type " deletes one " .Noun ". " .Delete}}
 func (c *Client) Delete{{.Type}}(ctx context.Context, {{$parent}}name string) error {
 	{{- if .Parent}}
 	if _, err := {{title .Parent.Name}}Kind.path({{.Parent.Name}}); err != nil {

@@ -23,6 +23,9 @@ type Field struct {
 	Refers *Kind
 	// Fields describes each of the Rules.
 	Fields []Field
+	// GrantsRoles says that somebody gets the roles in these Names. A team may then name only those that
+	// its delegation grants, and no team may grant a role that can put such a record anywhere.
+	GrantsRoles bool
 	// AdminOnly fields cannot be set or changed by a team.
 	AdminOnly bool
 	// Unique, if set, returns the normal form of a Word that no two records may share. A kind has at
@@ -55,6 +58,7 @@ const (
 	KeySet                   // json.RawMessage: a JWK set
 	Certificates             // string: PEM
 	Rules                    // map[string]STRUCT: objects with the same Fields, by their names
+	Object                   // json.RawMessage: any object, which CheckForm judges
 )
 
 // Lookup returns the field with this key.
@@ -82,7 +86,7 @@ func (f Field) IsDefault(value string) bool {
 }
 
 // zeros has the JSON of the zero values that are not null.
-var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]", Claims: "{}", Rules: "{}"}
+var zeros = map[Type]string{Word: `""`, Prose: `""`, Certificates: `""`, Bool: "false", Names: "[]", Claims: "{}", Rules: "{}", Object: "{}"}
 
 // Describe returns one of the Rules on a line, such as "web: accounts=shop/web methods=GET,POST".
 func (f Field) Describe(name string, rule Body) string {

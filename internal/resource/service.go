@@ -7,6 +7,7 @@ var Services = &Kind{
 	Name:  "service",
 	Help:  "A service is something that accounts call. Its rules say who may.",
 	Path:  "/_jeton/service/:namespace/:name",
+	Teams: true,
 	Level: 4,
 	New:   func() Settings { return new(service.Service) },
 	Fields: []Field{

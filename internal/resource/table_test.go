@@ -9,6 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/security/account"
 )
 
 // goTypes has the Go types that a field of each type may have.
@@ -16,6 +17,7 @@ var goTypes = map[resource.Type][]string{
 	resource.Word: {"string"}, resource.Prose: {"string", "*string"}, resource.Certificates: {"string"},
 	resource.Bool: {"bool"}, resource.Names: {"[]string"}, resource.Limit: {"[]string"},
 	resource.Claims: {"map[string]string"}, resource.KeySet: {"json.RawMessage"}, resource.Rules: {"map[string]service.Rule"},
+	resource.Object: {"json.RawMessage"},
 }
 
 // A field that only the struct has would be stored by nobody, and one that only the row has would be
@@ -95,6 +97,33 @@ func TestEveryKindHasTwoValidExamplesThatDiffer(t *testing.T) {
 			if f.Level > kind.Level && !f.AdminOnly && later[f.Key] == nil {
 				t.Errorf("set the new field %s in the second example of %s, so that the conformance test covers it", f.Key, kind.Plural())
 			}
+		}
+	}
+}
+
+func TestARowThatOpensAKindToTeamsHasANamespace(t *testing.T) {
+	for _, kind := range resource.Kinds {
+		if parameters := kind.Parameters(); kind.Teams && (len(parameters) < 2 || parameters[0] != "namespace") {
+			t.Errorf("teams manage %s, so their path needs :namespace and a name", kind.Nouns())
+		}
+	}
+}
+
+// Whoever can put a record that grants roles can get any role, so a team must not hand that out.
+func TestNoTeamMayGrantARoleThatPutsRecordsWhichGrantRoles(t *testing.T) {
+	granting := []resource.Field{{Key: "roles", Type: resource.Names, GrantsRoles: true}}
+	kinds := append(slices.Clip(resource.Kinds), &resource.Kind{Name: "pass", Fields: granting}, &resource.Kind{Name: "key", Teams: true, Fields: granting})
+	team, err := account.ParseDescriptor(nil, []byte(`{"global": {"service_account": {"manage": {"names": ["shop/*"], "roles": ["*"]}}}}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range kinds {
+		role := &account.Descriptor{Cluster: []string{kind.Actions().Put}}
+		if kind.GrantsRoles() && !(account.Roles{&team}).Delegate().ExceededBy(role) {
+			t.Errorf("a team may grant a role that puts %s", kind.Nouns())
+		}
+		if delegable := account.EffectOf(kind.Actions().Put) != account.NotDelegable; delegable != kind.Teams {
+			t.Errorf("putting %s can be delegated: %v", kind.Nouns(), delegable)
 		}
 	}
 }

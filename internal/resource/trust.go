@@ -10,6 +10,7 @@ var Trusts = &Kind{
 	Name:   "trust",
 	Help:   "A trust lets workloads act as an account, with the JWTs that their platform gives them.",
 	Path:   Accounts.Path + "/credential/trust/:name",
+	Teams:  true,
 	Parent: Accounts,
 	Level:  3,
 	New:    func() Settings { return new(trust.Trust) },

@@ -42,11 +42,15 @@ func New(t testing.TB) *Issuer {
 		i.serve(w, must(json.Marshal(map[string]string{"issuer": i.URL, "jwks_uri": i.JWKSURL()})), 0)
 	})
 	mux.HandleFunc("GET /keys", func(w http.ResponseWriter, _ *http.Request) { i.serve(w, i.JWKS(), 1) })
-	i.server = httptest.NewUnstartedServer(mux)
+	i.start(t, mux)
+	return i
+}
+
+func (i *Issuer) start(t testing.TB, handler http.Handler) {
+	i.server = httptest.NewUnstartedServer(handler)
 	i.URL = "https://" + i.server.Listener.Addr().String()
 	i.server.StartTLS()
 	t.Cleanup(i.server.Close)
-	return i
 }
 
 // Offline returns an issuer without a server, whose keys a test pastes. The algorithm is one of

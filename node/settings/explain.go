@@ -14,8 +14,13 @@ func unknownSetting(name, origin string) error {
 	if meant := withoutValue(name); meant != name && isSetting(meant) {
 		return fmt.Errorf("setting [%s] in %s must be written as name: value, with a space after the colon", meant, origin)
 	}
+	if providerIn(name) != "" && strings.HasSuffix(name, ".rp.client_secret") {
+		return fmt.Errorf("setting [%s] in %s cannot be used: put the secret in a file, and name that in [%s_file]", name, origin, name)
+	}
 	unknown := fmt.Sprintf("unknown setting [%s] in %s: ", strings.Trim(quoted(name), `"`), origin)
-	switch meant := levenshtein.Meant(name, append(allNames(), clustersettings.Names()...)); {
+	switch meant := levenshtein.Meant(name, append(namesLike(name), clustersettings.Names()...)); {
+	case meant == "" && strings.Contains(name, ".oidc"):
+		return fmt.Errorf("%sa provider's settings have the form [%s]; look them up in docs/providers.md", unknown, new(provider).setting("op.issuer"))
 	case meant == "":
 		return fmt.Errorf("%sremove it, or look up its name in docs/settings.md", unknown)
 	case isSetting(meant):

@@ -38,6 +38,26 @@ func into[T any](field *T, allowed string, read func(string) (T, bool)) format {
 	}}
 }
 
+// listFormat is into for a comma-separated list, which may also be written as in the file: [a, "b"].
+func listFormat(field *[]string, allowed string, read func(string) ([]string, bool)) format {
+	return into(field, allowed, func(text string) ([]string, bool) { return read(withoutBrackets(text)) })
+}
+
+// withoutBrackets turns [a, "b"] into a,b. The brackets of an IPv6 address stay.
+func withoutBrackets(text string) string {
+	inner, opens := strings.CutPrefix(strings.TrimSpace(text), "[")
+	inner, closes := strings.CutSuffix(inner, "]")
+	first, _, _ := strings.Cut(inner, "]")
+	if _, err := netip.ParseAddr(first); !opens || !closes || err == nil {
+		return text
+	}
+	var items []string
+	for item := range strings.SplitSeq(inner, ",") {
+		items = append(items, strings.Trim(strings.TrimSpace(item), `"'`))
+	}
+	return strings.Join(items, ",")
+}
+
 func nameFormat(field *string) format {
 	return into(field, "1 to 255 visible characters without spaces", func(text string) (string, bool) {
 		return text, text != "" && utf8.ValidString(text) && utf8.RuneCountInString(text) <= 255 &&
@@ -52,7 +72,7 @@ func pathFormat(field *string) format {
 }
 
 func pathsFormat(field *[]string) format {
-	return into(field, "a list of paths", func(text string) ([]string, bool) {
+	return listFormat(field, "a list of paths", func(text string) ([]string, bool) {
 		var list []string
 		for p := range strings.SplitSeq(text, ",") {
 			list = append(list, strings.TrimSpace(p))
@@ -181,7 +201,7 @@ func quantity(text string, units map[string]int64, limit int64) (int64, bool) {
 
 // eventsFormat is a list of events of the audit log.
 func eventsFormat(field *[]string) format {
-	return into(field, "a list of "+audit.KindNames(), func(text string) ([]string, bool) {
+	return listFormat(field, "a list of "+audit.KindNames(), func(text string) ([]string, bool) {
 		var names []string
 		for name := range strings.SplitSeq(text, ",") {
 			names = append(names, strings.TrimSpace(name))
@@ -216,19 +236,19 @@ func listOf(text string, one func(string) (string, bool)) ([]string, bool) {
 }
 
 func nodeNamesFormat(field *[]string) format {
-	return into(field, "a list of node names, each once", func(text string) ([]string, bool) {
+	return listFormat(field, "a list of node names, each once", func(text string) ([]string, bool) {
 		return listOf(text, func(item string) (string, bool) { return item, nameFormat(new(string)).parse(item) })
 	})
 }
 
 func certificateNamesFormat(field *[]string) format {
-	return into(field, "a list of host names or IP addresses, each once", func(text string) ([]string, bool) {
+	return listFormat(field, "a list of host names or IP addresses, each once", func(text string) ([]string, bool) {
 		return listOf(text, func(item string) (string, bool) { return item, isAddress(item) || hostName.MatchString(item) })
 	})
 }
 
 func seedHostsFormat(field *[]string) format {
-	return into(field, "a list of host or host:port, each once", func(text string) ([]string, bool) {
+	return listFormat(field, "a list of host or host:port, each once", func(text string) ([]string, bool) {
 		return listOf(text, seedHost)
 	})
 }

@@ -80,6 +80,9 @@ type Settings struct {
 	ServiceTokenHashing string // as token.ParseAlgorithm takes it
 	PasswordHashing     string // likewise
 
+	LoginLifetime time.Duration // of a session of jeton login
+
+	provider        provider
 	http, transport listenAddress
 }
 

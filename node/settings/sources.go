@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -29,11 +30,11 @@ func readSources(configDir string, overrides, environ []string, hostname func() 
 	if err != nil {
 		return nil, err
 	}
-	variables, unknown := readEnvironment(environ)
 	flags, err := readOverrides(overrides)
 	if err != nil {
 		return nil, err
 	}
+	variables, unknown := readEnvironment(environ, file, flags)
 	all := &sources{values: map[string]string{}, origin: map[string]string{}}
 	for _, s := range []source{defaults(), file, variables, flags} {
 		all.add(s)
@@ -72,6 +73,10 @@ func (all *sources) isSet(name string) bool {
 // directory.
 func (all *sources) settings(configDir string) (Settings, error) {
 	var s Settings
+	var err error
+	if s.provider.Name, err = all.providerName(); err != nil {
+		return Settings{}, err
+	}
 	for _, row := range s.table() {
 		if !all.isSet(row.name) {
 			continue
@@ -92,7 +97,7 @@ func (all *sources) settings(configDir string) (Settings, error) {
 		s.HTTPSSLCertificateAuthorities[i] = relativeTo(configDir, p)
 	}
 	s.completeSeedHosts()
-	return s, errors.Join(s.checkCertificate(), s.checkFormation())
+	return s, errors.Join(s.checkCertificate(), s.checkFormation(), s.provider.complete(configDir))
 }
 
 // invalid is the error about the effective value of a setting.
@@ -155,7 +160,7 @@ func readOverrides(overrides []string) (source, error) {
 const variablePrefix = "JETON_"
 
 // readEnvironment reads JETON_… variables, and returns the unknown ones that look like settings.
-func readEnvironment(environ []string) (variables source, unknown []string) {
+func readEnvironment(environ []string, others ...source) (variables source, unknown []string) {
 	settings := map[string]string{} // variable → setting
 	for _, name := range allNames() {
 		settings[variableOf(name)] = name
@@ -164,9 +169,9 @@ func readEnvironment(environ []string) (variables source, unknown []string) {
 	for _, e := range environ {
 		name, text, _ := strings.Cut(e, "=")
 		text = localfile.Text(text)
-		switch setting, ok := settings[name]; {
+		switch setting := cmp.Or(providerSettingOf(name, others), settings[name]); {
 		case text == "" || reservedVariable(name):
-		case ok:
+		case setting != "":
 			values[setting] = text
 		default:
 			if _, looks := looksLikeSetting(name); looks {

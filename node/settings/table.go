@@ -18,7 +18,7 @@ type setting struct {
 
 // table lists every setting, bound to the fields of s. Other names are errors.
 func (s *Settings) table() []setting {
-	return []setting{
+	return append([]setting{
 		{"cluster.name", "jeton", nameFormat(&s.ClusterName)},
 		{"node.name", "", nameFormat(&s.NodeName)}, // the host's name: defaultNodeName
 		{"path.data", "data", pathFormat(&s.PathData)},
@@ -74,21 +74,17 @@ func (s *Settings) table() []setting {
 		{"xpack.security.authc.token.timeout", "20m", durationBetween(&s.TokenTimeout, time.Second, time.Hour)},
 		{"xpack.security.authc.password_hashing.algorithm", "bcrypt", hashingFormat(&s.PasswordHashing)},
 		{"xpack.security.authc.service_token_hashing.algorithm", "pbkdf2_stretch", hashingFormat(&s.ServiceTokenHashing)},
-	}
+
+		{"login.lifetime", "8h", durationBetween(&s.LoginLifetime, time.Minute, 7*24*time.Hour)},
+	}, s.provider.table()...)
 }
 
 // allNames returns the names of all settings of a node.
-func allNames() []string {
-	var names []string
-	for _, row := range new(Settings).table() {
-		names = append(names, row.name)
-	}
-	return names
-}
+func allNames() []string { return namesLike("") }
 
-func isSetting(name string) bool { return slices.Contains(allNames(), name) }
+func isSetting(name string) bool { return slices.Contains(namesLike(name), name) }
 
 // isGroup reports whether name is the prefix of settings: name.something.
 func isGroup(name string) bool {
-	return slices.ContainsFunc(allNames(), func(s string) bool { return strings.HasPrefix(s, name+".") })
+	return slices.ContainsFunc(namesLike(name), func(s string) bool { return strings.HasPrefix(s, name+".") })
 }

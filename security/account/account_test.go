@@ -194,7 +194,7 @@ func TestListsOfPrivilegesAreCompleteAndSorted(t *testing.T) {
 			t.Errorf("no cluster privilege %s", name)
 		}
 	}
-	if n := len(account.ClusterPrivileges()); n != 64 {
+	if n := len(account.ClusterPrivileges()); n != 65 {
 		t.Errorf("%d cluster privileges", n)
 	}
 	if n := len(account.IndexPrivilegeNames()); n != 24 {

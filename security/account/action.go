@@ -70,7 +70,7 @@ const (
 	// does not cover it.
 	ActionClearCache = "cluster:admin/xpack/security/cache/clear"
 
-	// ActionGetAuditEvents is not granted by read_security: the log says what everybody does.
+	// ActionGetAuditEvents needs read_audit, not read_security: the log says what everybody does.
 	ActionGetAuditEvents = "cluster:admin/xpack/security/audit/get"
 
 	ActionGetCA   = "cluster:monitor/jeton/ca"
@@ -109,6 +109,13 @@ func AlsoNeeds(action string) string {
 	return ""
 }
 
+// The actions on role mappings.
+const (
+	ActionGetRoleMappings   = "cluster:admin/xpack/security/role_mapping/get"
+	ActionPutRoleMapping    = "cluster:admin/xpack/security/role_mapping/put"
+	ActionDeleteRoleMapping = "cluster:admin/xpack/security/role_mapping/delete"
+)
+
 // The actions on the kinds of records that have no constants above begin with these prefixes.
 const (
 	recordActions     = "cluster:admin/xpack/security/record/"
@@ -123,3 +130,7 @@ func RecordAction(kind, verb string, ofTeams bool) string {
 	}
 	return recordActions + verb + "/" + kind
 }
+
+// GrantAction returns the action that puts a record which grants roles. All such kinds share it, so that
+// the checks of delegations cover a new kind without knowing its name.
+func GrantAction(ofTeams bool) string { return RecordAction("roles", "grant", ofTeams) }

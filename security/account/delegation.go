@@ -88,6 +88,8 @@ var delegable = map[string]Effect{
 	ActionPutTrust:              GivesCredentials,
 	ActionImportTokens:          GivesCredentials,
 
+	GrantAction(true): GivesRoles,
+
 	TokenAction("", ActionDeleteServiceToken): GivesNothing,
 	TokenAction("", ActionCreateServiceToken): GivesCredentials,
 	TokenAction("", ActionRotateServiceToken): GivesCredentials,
@@ -95,7 +97,7 @@ var delegable = map[string]Effect{
 
 // EffectOf returns the effect of an action.
 func EffectOf(action string) Effect {
-	if strings.HasPrefix(action, teamRecordActions) {
+	if strings.HasPrefix(action, teamRecordActions) && action != GrantAction(true) {
 		return GivesNothing // such a record gives its owner's account no role and no credential
 	}
 	return delegable[action]
@@ -105,7 +107,7 @@ func EffectOf(action string) Effect {
 // caller can become somebody else or change what a role grants.
 var takeovers = []string{
 	ActionPutUser, ActionChangePassword, ActionSetEnabled, ActionPutRole, ActionBulkPutRole, ActionPutPrivileges, ActionPutIssuer,
-	ActionCreateServiceToken, ActionRotateServiceToken,
+	ActionCreateServiceToken, ActionRotateServiceToken, ActionPutRoleMapping, GrantAction(false),
 	AlsoNeeds(ActionSaveBackup), AlsoNeeds(ActionRestoreBackup), AlsoNeeds(ActionCreateJoinToken), AlsoNeeds(ActionRotateCA),
 	AlsoNeeds(ActionPutTokenSettings),
 }

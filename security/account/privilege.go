@@ -94,6 +94,7 @@ var clusterPrivileges = [...]privilege{
 	{name: "monitor_text_structure", allow: []string{"cluster:monitor/text_structure/*"}},
 	{name: "monitor_watcher", allow: []string{"cluster:monitor/xpack/watcher/*"}},
 	{name: "post_behavioral_analytics_event", allow: []string{"cluster:admin/xpack/application/analytics/post_event"}},
+	{name: "read_audit", allow: []string{ActionGetAuditEvents}}, // Jeton's own
 	{name: "read_ccr", allow: []string{
 		"cluster:monitor/state",
 		"cluster:admin/xpack/security/user/has_privileges",

@@ -30,7 +30,7 @@ func TestOnlySecurityPrivilegesGrantSecurityActions(t *testing.T) {
 	inSecurity := []string{
 		"all", "delegate_pki", "grant_api_key", "manage_api_key", "manage_ccr", "manage_oidc", "manage_own_api_key",
 		"manage_saml", "manage_security", "manage_service_account", "manage_token", "manage_user_profile", "read_ccr",
-		"read_security",
+		"read_audit", "read_security",
 	}
 	const security = "cluster:admin/xpack/security/*"
 	for _, p := range clusterPrivileges {

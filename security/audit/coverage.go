@@ -28,6 +28,11 @@ const (
 	RolledAway Cause = "older files were deleted"
 	Dropped    Cause = "some could not be written in time"
 	Excluded   Cause = "xpack.security.audit.logfile.events leaves them out"
+
+	NoSummaries Cause = "an older release did not record what guards admitted"
+	NotReported Cause = "their reports may be lost, and only their access logs have them"
+	NotPolled   Cause = "one has not sent its last reports: it is slow, gone or of an older release"
+	InOutage    Cause = "they may be running on the service's outage time"
 )
 
 // coverage is what the log's files cannot tell: whether a time without lines had no events. It is
@@ -37,6 +42,10 @@ type coverage struct {
 	Since time.Time `json:"since"`          // from when Kinds were recorded without a break
 	Cause Cause     `json:"cause"`          // why not earlier
 	First time.Time `json:"first,omitzero"` // of the first line that was written
+	// Summaries is from when the requests that guards admit were recorded, if that is later than Since.
+	Summaries time.Time `json:"summaries,omitzero"`
+	// HasSummaries is false in the file of a release that did not record them.
+	HasSummaries bool `json:"has_summaries,omitempty"`
 }
 
 func (l *Log) coveragePath() string { return filepath.Join(l.o.CoverageDir, l.o.Name+".json") }
@@ -50,8 +59,10 @@ func (l *Log) resumeCoverage() {
 		if l.o.NewNode {
 			c.Cause = NewNode
 		}
+	} else if !c.HasSummaries {
+		c.Summaries = time.Now()
 	}
-	c.Kinds = l.o.Kinds
+	c.Kinds, c.HasSummaries = l.o.Kinds, true
 	l.setCoverage(c)
 }
 
@@ -70,18 +81,22 @@ func (l *Log) setCoverage(c coverage) {
 // noteWritten records the time of the first line.
 func (l *Log) noteWritten(lines []byte) {
 	if c := l.coverage.Load(); c != nil && c.First.IsZero() {
-		first, _ := timeOf(lines)
-		l.setCoverage(coverage{c.Kinds, c.Since, c.Cause, first})
+		written := *c
+		written.First, _ = timeOf(lines)
+		l.setCoverage(written)
 	}
 }
 
 // gaps returns what the files lack at their beginning.
-func (l *Log) gaps() []Gap {
+func (l *Log) gaps(q Query) []Gap {
 	c := l.coverage.Load()
 	if c == nil {
 		return nil
 	}
 	gaps := []Gap{{Cause: c.Cause, Before: c.Since}}
+	if !c.Summaries.IsZero() && c.Kinds.Has(AccessGranted) && q.CoversGuardsOf("") {
+		gaps = append(gaps, Gap{Cause: NoSummaries, Before: c.Summaries})
+	}
 	if oldest := l.oldest(); !c.First.IsZero() && oldest.After(c.First) {
 		gaps = append(gaps, Gap{Cause: RolledAway, Before: oldest})
 	}
@@ -102,11 +117,18 @@ func (l *Log) oldest() time.Time {
 	return time.Now()
 }
 
-// droppedFrom returns the beginning of the time that an events_dropped line is about. It looks only
-// at the end of a line, because it runs for each one.
-func droppedFrom(line []byte) (time.Time, bool) {
-	const field, rest = `"dropped.from":"`, `","dropped.to":""}`
-	tail, ok := bytes.CutPrefix(line[max(0, len(line)-len(field+rest)-2*len(timestamp)):], []byte(field))
+// A span is the pair of fields that ends a line about a period of time, without their values.
+type span struct{ from, rest string }
+
+var (
+	droppedSpan = span{`"dropped.from":"`, `","dropped.to":""}`}
+	summarySpan = span{`"guard.from":"`, `","guard.to":""}`}
+)
+
+// beginning returns the start of the line's period. It looks only at the end of a line, because it runs for
+// each one.
+func (s span) beginning(line []byte) (time.Time, bool) {
+	tail, ok := bytes.CutPrefix(line[max(0, len(line)-len(s.from)-len(s.rest)-2*len(timestamp)):], []byte(s.from))
 	if !ok || len(tail) < len(timestamp) {
 		return time.Time{}, false
 	}

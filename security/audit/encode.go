@@ -127,6 +127,9 @@ func (s Source) encode(text []byte, e Event) []byte {
 	if e.Kind == SecurityConfigChange {
 		kind, action = action, e.Change.Name
 	}
+	if e.Summary != nil && e.Summary.Missing {
+		action = reportsMissing
+	}
 	s.begin(l, e.Time, kind, action)
 	l.string("event.outcome", string(e.Change.Outcome))
 	l.string("authentication.type", e.Authentication.Type)
@@ -147,6 +150,11 @@ func (s Source) encode(text []byte, e Event) []byte {
 	}
 	l.string("authentication.token.subject", e.Authentication.Subject)
 	l.string("authentication.failure", e.Authentication.Failure)
+	if e.Authentication.Claimed {
+		l.value("authentication.claimed", true)
+	}
+	l.string("authentication.fingerprint", e.Authentication.Fingerprint)
+	l.string("reason", e.Reason)
 	l.string("origin.type", e.Origin.Type)
 	l.string("origin.address", e.Origin.Address)
 	l.string("origin.node.id", e.Origin.Member)
@@ -164,6 +172,8 @@ func (s Source) encode(text []byte, e Event) []byte {
 	l.string("action", e.Action)
 	l.string("opaque_id", e.OpaqueID)
 	l.change(e.Change)
+	l.differences(e.Differences)
+	l.summary(e.Summary)
 	return append(l.text, "}\n"...)
 }
 
@@ -187,6 +197,16 @@ func (l *line) gateway(g Gateway) {
 	l.string("gateway.claimed.host", g.Host)
 	l.string("gateway.claimed.method", g.Method)
 	l.string("gateway.claimed.path", g.Path)
+}
+
+func (l *line) differences(phrases []string) {
+	var clipped []string
+	for _, phrase := range phrases {
+		clipped = append(clipped, clip(phrase, maxText))
+	}
+	if clipped != nil {
+		l.value("differences", clipped)
+	}
 }
 
 func (l *line) change(c Change) {

@@ -25,6 +25,11 @@ type Event struct {
 	Action         string // cluster:…, allowed or denied
 	Change         Change // of a SecurityConfigChange
 	Unmet          string // what a caller lacks that a gateway has refused
+	Reason         string // of a refusal, from the list in docs/diagnosis.md
+	// Differences say what the Change has changed, such as "removed the rule reports".
+	Differences []string
+	// Summary is set if the event stands for requests that guards have admitted by themselves.
+	Summary *Summary
 	// Party, such as a team, is set for a change that may be evidence but may also be routine. The
 	// change then counts against that party's share of the log. Party is not written.
 	Party string
@@ -38,6 +43,9 @@ type Authentication struct {
 	Previous  bool   // the caller sent the value from before the token's last rotation
 	Subject   string // of a JWT
 	Failure   string // why a token or a JWT was refused
+	// Claimed is set if the caller has only stated the user's and the token's name, without their secret.
+	Claimed     bool
+	Fingerprint string // of an unknown credential
 }
 
 // User is a caller.

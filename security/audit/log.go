@@ -44,7 +44,7 @@ type Stats struct {
 }
 
 // Log is an open audit log. Its methods are safe for concurrent use, and all except Close
-// return at once.
+// and Drain return at once.
 type Log struct {
 	o      Options
 	queue  *queue
@@ -56,9 +56,9 @@ type Log struct {
 
 	coverage atomic.Pointer[coverage] // nil without a CoverageDir
 
-	written, dropped, failures atomic.Uint64
-	writing                    atomic.Int64 // taken from the queue, and not yet written
-	failing                    bool         // used only by the writer: the last attempt failed
+	queued, written, dropped, failures atomic.Uint64
+	writing                            atomic.Int64 // taken from the queue, and not yet written
+	failing                            bool         // used only by the writer: the last attempt failed
 }
 
 // Open opens the log and appends to an existing file. It fails if the directory is not
@@ -102,6 +102,15 @@ func (l *Log) Record(e Event) {
 	}
 	if l.closed.Load() || !l.queue.put(l.o.Source.encode(make([]byte, 0, usualLine), e), e.Time) {
 		l.dropped.Add(1)
+	} else {
+		l.queued.Add(1)
+	}
+}
+
+// Drain waits until the events that were recorded before are written, or ctx ends.
+func (l *Log) Drain(ctx context.Context) {
+	for queued := l.queued.Load(); l.written.Load() < queued && ctx.Err() == nil; {
+		time.Sleep(time.Millisecond)
 	}
 }
 

@@ -2,19 +2,26 @@ package audit
 
 import (
 	"bytes"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
 
+	"jeton/internal/person"
 	"jeton/internal/wildcard"
 )
 
 // Query selects events. Its zero fields select everything.
 type Query struct {
-	// Account is the caller, or the account or user that was changed. It may have * and ?.
+	// Account is the caller, or the account or user that was changed. It may have * and ?. A person is
+	// also selected by their name alone.
 	Account string `json:"account,omitempty"`
 	// Token is the name of the caller's service token, or of the one that was changed.
 	Token string `json:"token,omitempty"`
+	// Service is the one that was called or changed. It may have * and ?.
+	Service string `json:"service,omitempty"`
+	// RequestID is the X-Request-Id of a response.
+	RequestID string `json:"request_id,omitempty"`
 	// Action is part of event.action, or of the action that was allowed or refused.
 	Action string    `json:"action,omitempty"`
 	Only   Class     `json:"only,omitempty"`
@@ -55,11 +62,14 @@ func (q Query) Kinds() Kinds {
 	return 1<<kinds - 1
 }
 
-func (q Query) selects(r Record) bool {
+// Selects reports whether the query selects the event, whatever its time.
+func (q Query) Selects(r Record) bool {
 	switch {
 	case q.OnlyChanges() && !r.IsChange(),
 		q.Only == Refusals && r.Outcome != Refused,
 		q.Only == UnknownOutcomes && r.Outcome != Unknown,
+		q.RequestID != "" && q.RequestID != r.fields.RequestID,
+		!q.hasService(r.service()),
 		!strings.Contains(r.Action, q.Action) && !strings.Contains(r.fields.Action, q.Action):
 		return false
 	}
@@ -67,18 +77,29 @@ func (q Query) selects(r Record) bool {
 	return slices.ContainsFunc(append(callers, r.subjects()...), q.isAbout)
 }
 
+func (q Query) hasService(name string) bool {
+	return q.Service == "" || name != "" && wildcard.Match(q.Service, name)
+}
+
 func (q Query) isAbout(s subject) bool {
-	return (q.Token == "" || q.Token == s.token) &&
-		(q.Account == "" || q.Account == s.account || s.account != "" && wildcard.Match(q.Account, s.account))
+	return (q.Token == "" || q.Token == s.token) && (q.Account == "" || q.hasAccount(s.account))
+}
+
+func (q Query) hasAccount(principal string) bool {
+	if q.Account == principal || principal != "" && wildcard.Match(q.Account, principal) {
+		return true
+	}
+	name, _, isPerson := person.Parse(principal)
+	return isPerson && name == q.Account
 }
 
 // sieve returns a test that is much cheaper than parsing a line, and false only for lines that
 // the query does not select.
 func (q Query) sieve() func(line []byte) bool {
 	// A line may have a name in parts, or with escapes. Runs of other characters are in it as they are.
-	special := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`/*?\"<>&%`, r) }
+	special := func(r rune) bool { return r == '&' || url.PathEscape(string(r)) != string(r) }
 	var needles [][]byte
-	for _, text := range []string{q.Token, q.Account, q.Action} {
+	for _, text := range []string{q.Token, q.Account, q.Action, q.Service, q.RequestID} {
 		for _, run := range strings.FieldsFunc(text, special) {
 			needles = append(needles, []byte(run))
 		}

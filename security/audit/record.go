@@ -24,6 +24,10 @@ type Record struct {
 		Previous    bool   `json:"authentication.token.previous"`
 		Subject     string `json:"authentication.token.subject"`
 		Failure     string `json:"authentication.failure"`
+		Claimed     bool   `json:"authentication.claimed"`
+		Fingerprint string `json:"authentication.fingerprint"`
+		Reason      string `json:"reason"`
+		RequestID   string `json:"request.id"`
 		RunAs       string `json:"user.run_as.name"`
 		Realm       string `json:"realm"`
 		Member      string `json:"origin.node.id"`
@@ -40,6 +44,10 @@ type Record struct {
 		ClientPath  string `json:"gateway.claimed.path"`
 		ClientVerb  string `json:"gateway.claimed.method"`
 		Dropped     uint64 `json:"dropped.count"`
+		Count       int64  `json:"guard.count"`
+		From        string `json:"guard.from"`
+
+		Differences []string `json:"differences"`
 
 		Put, Create, Change, Delete, Invalidate map[string]any
 	}
@@ -77,6 +85,23 @@ func (r Record) IsChange() bool { return r.fields.Type == SecurityConfigChange.S
 // ClaimedAddress returns the caller's address as a gateway claims it, or "". Address is then the
 // gateway's.
 func (r Record) ClaimedAddress() string { return r.fields.Client }
+
+// Decision is what an event says about a request, apart from its Entry. Any field may be empty.
+type Decision struct {
+	RequestID     string
+	Service, Rule string
+	Reason        string // of a refusal
+	TokenName     string
+	Fingerprint   string // of an unknown credential
+	// Claimed is set if the caller has only stated User and TokenName, without their secret.
+	Claimed bool
+}
+
+// Decision returns what the event says about its request.
+func (r Record) Decision() Decision {
+	f := &r.fields
+	return Decision{f.RequestID, f.Service, f.Rule, f.Reason, f.Token, f.Fingerprint, f.Claimed}
+}
 
 // text returns a field of the changed object.
 func (r Record) text(name string) string {
@@ -116,3 +141,11 @@ func (r Record) subjects() (all []subject) {
 
 // account returns the account of a changed token or trust.
 func (r Record) account() string { return r.text("namespace") + "/" + r.text("service") }
+
+// service returns the service that was called or changed, or "".
+func (r Record) service() string {
+	if r.kind == "service" {
+		return r.text("name")
+	}
+	return r.fields.Service
+}

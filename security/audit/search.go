@@ -36,7 +36,7 @@ func (l *Log) Search(ctx context.Context, q Query) (Found, error) {
 		return Found{}, ErrPipe
 	}
 	found, err := l.searchFiles(ctx, q)
-	found.Gaps = append(found.Gaps, l.gaps()...) // last, because files may be deleted during the search
+	found.Gaps = append(found.Gaps, l.gaps(q)...) // last, because files may be deleted during the search
 	return found, err
 }
 
@@ -64,11 +64,12 @@ func (l *Log) searchFiles(ctx context.Context, q Query) (Found, error) {
 // search reads files from the newest line to the oldest.
 type search struct {
 	Found
-	query Query
-	sieve func([]byte) bool
-	size  int           // of the records' lines
-	read  []fs.FileInfo // the files so far; one of them may come again under its rolled-over name
-	done  bool
+	query   Query
+	sieve   func([]byte) bool
+	size    int           // of the records' lines
+	read    []fs.FileInfo // the files so far; one of them may come again under its rolled-over name
+	done    bool
+	dropped bool // Gaps has the latest dropped events
 }
 
 // disorder is how much older than an earlier line a line may be. An event gets its time before it
@@ -108,8 +109,14 @@ func (s *search) tooNew(t time.Time) bool { return !s.query.Until.IsZero() && t.
 
 func (s *search) line(ctx context.Context, line []byte) {
 	at, ok := timeOf(line)
-	if from, dropped := droppedFrom(line); dropped && s.Gaps == nil && !s.tooNew(from) {
-		s.Gaps = []Gap{{Cause: Dropped, Before: at}}
+	if from, dropped := droppedSpan.beginning(line); dropped && !s.dropped && !s.tooNew(from) {
+		s.Gaps, s.dropped = append(s.Gaps, Gap{Cause: Dropped, Before: at}), true
+	}
+	began := at
+	if from, isSummary := summarySpan.beginning(line); isSummary {
+		if began = from; !s.tooNew(from) && bytes.Contains(line, []byte(reportsMissing)) {
+			s.noteMissingReports(line)
+		}
 	}
 	switch {
 	case !ok:
@@ -117,10 +124,10 @@ func (s *search) line(ctx context.Context, line []byte) {
 		s.done = true
 	case ctx.Err() != nil:
 		s.done, s.Unsearched = true, at
-	case at.Before(s.query.Since) || s.tooNew(at) || !s.sieve(line):
+	case at.Before(s.query.Since) || s.tooNew(began) || !s.sieve(line):
 	default:
 		r, ok := ParseRecord(line)
-		if !ok || !s.query.selects(r) {
+		if !ok || !s.query.Selects(r) {
 			return
 		}
 		if s.done = len(s.Records) >= s.query.Limit || s.size > maxFound; s.done {

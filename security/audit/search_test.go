@@ -205,7 +205,7 @@ func TestASearchForAnActionFindsItsRefusalsToo(t *testing.T) {
 		`"user.name":"ann","action":"cluster:admin/xpack/security/user/change_password"}`
 	r, ok := ParseRecord([]byte(line))
 	for _, only := range []Class{"", Refusals} {
-		if q := (Query{Action: "change_password", Only: only}); !ok || !q.selects(r) {
+		if q := (Query{Action: "change_password", Only: only}); !ok || !q.Selects(r) {
 			t.Errorf("%+v does not select %+v", q, r)
 		}
 	}

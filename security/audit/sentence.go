@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"jeton/internal/reason"
 )
 
 // Sentence says in plain words what happened. It has no full stop, because it may end with a
@@ -20,10 +22,16 @@ func (r Record) Sentence() string {
 
 func (r Record) sentence() string {
 	f := &r.fields
+	if f.From != "" {
+		return r.summarySentence()
+	}
 	switch r.Action {
 	case "access_granted":
 		return r.actor() + " was allowed " + r.request()
 	case "access_denied":
+		if f.Reason == reason.NoRule {
+			return r.actor() + " was refused " + r.request() + ": no rule admits it"
+		}
 		if f.Unmet != "" {
 			return r.actor() + " was refused " + r.request() + ": it requires " + f.Unmet
 		}
@@ -31,10 +39,7 @@ func (r Record) sentence() string {
 	case "authentication_success":
 		return r.actor() + " authenticated"
 	case "authentication_failed":
-		if f.Failure != "" {
-			return r.failure() + ": " + f.Failure
-		}
-		return r.failure()
+		return strings.TrimSuffix(r.failure()+": "+f.Failure, ": ") + r.fingerprint()
 	case "anonymous_access_denied":
 		return "A caller without credentials was refused " + r.request()
 	case "run_as_granted":
@@ -47,6 +52,9 @@ func (r Record) sentence() string {
 	if r.Outcome == Unknown {
 		return r.actor() + " " + r.deed() + ", or tried to: the outcome is unknown"
 	}
+	if f.Differences != nil {
+		return r.actor() + " " + r.deed() + ": " + strings.Join(f.Differences, "; ")
+	}
 	return r.actor() + " " + r.deed()
 }
 
@@ -56,10 +64,19 @@ func (r Record) actor() string {
 		return "A request through another node"
 	case r.User == "":
 		return "The cluster"
+	case r.fields.Claimed:
+		return "A caller that claims to be " + word(r.User) + r.credential()
 	case r.RunBy != "":
 		return word(r.RunBy) + ", as " + word(r.User) + ","
 	}
 	return word(r.User) + r.credential()
+}
+
+func (r Record) fingerprint() string {
+	if r.fields.Fingerprint == "" {
+		return ""
+	}
+	return " (fingerprint " + r.fields.Fingerprint + ")"
 }
 
 // trustType is the authentication.token.type of a caller that a trust has admitted.
@@ -110,6 +127,8 @@ func (r Record) failure() string {
 	switch {
 	case strings.HasPrefix(r.fields.Realm, "_join_"):
 		return "A node failed to join: its token or secret is wrong"
+	case r.fields.Reason == reason.Misconfigured && r.User == "":
+		return "A caller was refused " + r.request()
 	case r.User == "" && r.fields.Subject != "":
 		return "A workload" + r.credential() + " was refused " + r.request()
 	case r.User == "":
@@ -132,17 +151,24 @@ var deeds = map[string]string{
 	"change_password":     "changed the password of {name}",
 	"change_enable_user":  "enabled the user {name}",
 	"change_disable_user": "disabled the user {name}",
+	"sign_in_person":      "was identified by the provider {issuer}",
+	"redeem_login_code":   "logged in on the command line",
 
 	"put_role":          "saved the role {name}",
 	"delete_role":       "deleted the role {name}",
 	"put_privileges":    "saved the privilege {name} of the application {application}",
 	"delete_privileges": "deleted the privilege {privileges} of the application {application}",
 
+	"put_role_mapping":    "saved the role mapping {name} with the roles {roles}",
+	"delete_role_mapping": "deleted the role mapping {name}",
+
 	"put_user_managed_service_account":    "saved the account {name} with the roles {roles}",
 	"delete_user_managed_service_account": "deleted the account {name}",
 	"create_service_token":                "created the token {name} of {account}",
 	"delete_service_token":                "revoked the token {name} of {account}",
 	"rotate_service_token":                "rotated the token {name} of {account}",
+	"renew_service_token":                 "renewed the token {name} of {account}",
+	"report_second_holder":                "tried from {refused_from} to renew the token {name} of {account}, which another holder had renewed from {renewed_from}",
 	"revoke_previous_secret":              "revoked the previous value of the token {name} of {account}",
 	"import_service_tokens":               "imported {tokens}",
 

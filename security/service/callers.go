@@ -1,5 +1,9 @@
 package service
 
+import (
+	"jeton/internal/reason"
+)
+
 // Coverage says how much a response about calls knows.
 type Coverage struct {
 	// Since is when the counts begin, in Unix milliseconds.
@@ -42,6 +46,14 @@ type Calls struct {
 	Method string `json:"method,omitempty"`
 	Path   string `json:"path,omitempty"`
 	Token  string `json:"token,omitempty"` // of refused calls: NarrowToken, BoundToken or empty
+	// Reason says why the calls were refused, such as expired. It is empty for calls that an earlier release
+	// has counted. If their secret was right, refused calls have an Account and a TokenName.
+	Reason    string `json:"reason,omitempty"`
+	TokenName string `json:"token_name,omitempty"`
+	// Fingerprint tells unknown credentials apart. Claimed is the ACCOUNT/TOKEN that such a value names,
+	// which proves nothing.
+	Fingerprint string `json:"fingerprint,omitempty"`
+	Claimed     string `json:"claimed,omitempty"`
 
 	Count    int64   `json:"count"`
 	LastSeen int64   `json:"last_seen"` // Unix milliseconds
@@ -94,7 +106,7 @@ type Traffic struct {
 // LacksRuleFor reports whether these are refused calls of an account that a new rule would admit. It
 // ignores rules with roles, because a service's owner may not know the roles of its callers.
 func (p *Policy) LacksRuleFor(c Calls) bool {
-	if c.Account == "" || c.Account == OtherCallers || c.Rule != "" || c.Token == BoundToken {
+	if c.Account == "" || c.Account == OtherCallers || c.Rule != "" || c.Token == BoundToken || !reason.RuleCanHelp(c.Reason) {
 		return false
 	}
 	r := Request{Method: c.Method, Target: c.Path}

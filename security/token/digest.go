@@ -74,8 +74,16 @@ func (digestHash) algorithm() Algorithm { return Algorithm{} }
 
 // HashFast returns the {SSHA256} of a secret with a random salt. It is for secrets of 128
 // random bits, which cannot be guessed. A password needs an Algorithm.
-func HashFast(secret Secret) Hash {
-	salt := random(ssha256Salt)
+func HashFast(secret Secret) Hash { return hashSalted(secret, random(ssha256Salt)) }
+
+// HashRepeatably is like HashFast, but derives the salt from the secret. A holder that repeats the
+// renewal of its token must send the same hash.
+func HashRepeatably(secret Secret) Hash {
+	salt := sha256.Sum256([]byte("salt of " + secret.Reveal()))
+	return hashSalted(secret, salt[:ssha256Salt])
+}
+
+func hashSalted(secret Secret, salt []byte) Hash {
 	sum := sha256.Sum256(append([]byte(secret.Reveal()), salt...))
 	text := base64.StdEncoding.AppendEncode(append(make([]byte, 0, 80), prefixSSHA256...), salt)
 	parts := stored(digestHash{prefixSSHA256, salt, sum[:]})

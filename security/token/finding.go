@@ -27,6 +27,8 @@ type Finding struct {
 	Name string `json:"name,omitempty"`
 	// Previous is true for the value that the token had before its last rotation.
 	Previous bool `json:"previous,omitempty"`
+	// RenewedFrom is the address from which the value has renewed itself. That holder has the current value.
+	RenewedFrom string `json:"renewed_from,omitempty"`
 	// Active is true if the value is accepted now.
 	Active   bool  `json:"active"`
 	Created  int64 `json:"creation,omitempty"`
@@ -39,6 +41,8 @@ type Finding struct {
 	Unanswered []string `json:"unanswered_nodes,omitempty"`
 	// Revoked is true if this request has revoked the value on all nodes.
 	Revoked bool `json:"revoked"`
+	// Fingerprint is that of a value that is not accepted, as a refusal of an unknown credential shows it.
+	Fingerprint string `json:"fingerprint,omitempty"`
 	// Advice says what to do if Jeton cannot revoke the value everywhere.
 	Advice string `json:"advice,omitempty"`
 }

@@ -8,8 +8,9 @@ linter=$("$go" -C tools/lint tool -n golangci-lint)
 changed=$(git diff --name-only --diff-filter=d "$since" -- '*.go' && git ls-files --others --exclude-standard '*.go')
 status=0
 # The types of Envoy, Kubernetes' gateways and CoreDNS take minutes to compile. `make gateways` vets
-# the first two modules, and the third has only a list of imports.
-for module in $(git ls-files --cached --others --exclude-standard 'go.mod' '*/go.mod' | grep -v -e gateways/envoy -e gateways/kubernetes -e kubernetes/programs); do
+# the first two modules, and the third has only a list of imports. `make signin` vets its module,
+# which has a whole OpenID Connect provider.
+for module in $(git ls-files --cached --others --exclude-standard 'go.mod' '*/go.mod' | grep -v -e gateways/envoy -e gateways/kubernetes -e kubernetes/programs -e test/signin); do
 	cd "$root/$(dirname "$module")"
 	packages=
 	for directory in $("$go" list -e -find -f '{{.Dir}}' ./... 2>/dev/null | sed "s|^$root/*||"); do

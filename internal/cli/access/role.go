@@ -1,4 +1,4 @@
-// Package access has the commands role and user.
+// Package access has the commands role, user and whoami.
 package access
 
 import (
@@ -18,6 +18,8 @@ import (
 	"jeton/internal/cli/record"
 	"jeton/security/account"
 )
+
+const maxRoleFile = 16 << 20
 
 // roleInfo is a role in the output of -o json.
 type roleInfo struct {
@@ -102,7 +104,10 @@ For all other privileges, such as those in the cluster itself, write the role as
 		role, err := roleOfFlags(args[0], applications, delegation)
 		settings := role.Settings()
 		if err == nil && file != "" {
-			settings, err = readRoleFile(p, file) // sent as it was written, so that the node finds its mistakes
+			// It is sent as it was written, so that the node finds its mistakes.
+			if settings, err = p.ReadJSONObject(file, maxRoleFile, `{"cluster":["monitor"]}`); err != nil {
+				err = fmt.Errorf("--file: %w", err)
+			}
 		}
 		if err != nil {
 			return err
@@ -237,7 +242,7 @@ func noteHolders(ctx context.Context, p *cli.Program, c *cli.Client, role string
 	for _, g := range []struct {
 		kind  string
 		names []string
-	}{{"account", h.Accounts}, {"user", h.Users}, {"file user", h.FileUsers}} {
+	}{{"account", h.Accounts}, {"user", h.Users}, {"file user", h.FileUsers}, {"role mapping", h.RoleMappings}} {
 		const shown = 20
 		switch n := len(g.names); {
 		case n == 1:

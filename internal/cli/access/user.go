@@ -1,8 +1,10 @@
 package access
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -18,15 +20,18 @@ func UserCommand(p *cli.Program) *cobra.Command {
 	cmd := p.Group(&cobra.Command{
 		Use:   "user",
 		Short: "Create, list, disable and delete the cluster's users",
-		Long: `Create, list, disable and delete the cluster's users: people, whom every node accepts. For
-machines and programs use service accounts: 'jeton account'.`,
+		Long: `Create, list, disable and delete the cluster's users, whom every node accepts. These commands also
+manage the people who sign in through an identity provider. For machines and programs use
+service accounts: 'jeton account'.`,
 	},
 		userCreateCommand(p, &f),
 		userListCommand(p, &f),
+		userShowCommand(p, &f),
 		userPasswordCommand(p, &f),
-		userChangeCommand(p, &f, "enable", "Enable a user", (*jetonclient.Client).EnableUser),
-		userChangeCommand(p, &f, "disable", "Disable a user: no node accepts the password until the user is enabled", (*jetonclient.Client).DisableUser),
-		userChangeCommand(p, &f, "delete", "Delete a user", (*jetonclient.Client).DeleteUser),
+		userChangeCommand(p, &f, enableUser),
+		userChangeCommand(p, &f, disableUser),
+		userChangeCommand(p, &f, deleteUser),
+		userLeftBehindCommand(p, &f),
 	)
 	f.Register(cmd.PersistentFlags())
 	return cmd
@@ -127,18 +132,58 @@ func userCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	return cmd
 }
 
+// listedUser is a local user, or a person in the same form.
+type listedUser struct {
+	jetonclient.User
+	Person *jetonclient.Person `json:"person,omitempty"`
+}
+
+func listedPerson(p jetonclient.Person) listedUser {
+	return listedUser{jetonclient.User{Username: p.Username, Roles: p.Roles, FullName: &p.Name, Enabled: p.Enabled}, &p}
+}
+
+func (u listedUser) row() []string {
+	row := []string{u.Username, cli.YesNo(u.Enabled), cli.RoleList(u.Roles)}
+	if u.Person != nil {
+		row = append(row, cli.Minute(u.Person.LastSignIn))
+	}
+	return row
+}
+
+// Cells implements cli.CSVRow.
+func (u listedUser) Cells() cli.Cells {
+	person := cmp.Or(u.Person, new(jetonclient.Person))
+	return cli.Cells{
+		{"username", u.Username}, {"enabled", strconv.FormatBool(u.Enabled)}, {"roles", cli.RoleList(u.Roles)},
+		{"full_name", *cmp.Or(u.FullName, new(string))}, {"email", *cmp.Or(u.Email, new(string))},
+		{"groups", strings.Join(person.Groups, "\n")}, {"last_sign_in", cli.CSVTime(person.LastSignIn)},
+	}
+}
+
 func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list",
-		Short: "List the users",
+		Short: "List the users, and the people who have signed in",
 		Args:  cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES"}, func(u jetonclient.User) []string {
-			return []string{u.Username, cli.YesNo(u.Enabled), cli.RoleList(u.Roles)}
-		})
-		return list.Finish(cli.EachSorted(ctx, c, c.API.Users, func(u jetonclient.User) string { return u.Username }, list.Add))
+		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES", "LAST SIGN-IN" + cli.OptionalColumn}, listedUser.row)
+		if output.Value == "csv" {
+			p.Notef("the users in the nodes' files are not in this list; 'jeton users list' shows them on each node")
+		}
+		add := func(u jetonclient.User) error { return list.Add(listedUser{User: u}) }
+		if err := cli.EachSorted(ctx, c, c.API.Users, func(u jetonclient.User) string { return u.Username }, add); err != nil {
+			return err
+		}
+		err := cli.Each(ctx, c, c.API.People, func(p jetonclient.Person) error { return list.Add(listedPerson(p)) })
+		if peopleHidden(err) {
+			p.Notef("warning: people are not in this list: %v", err)
+		}
+		if withoutPeople(err) || peopleHidden(err) {
+			err = nil
+		}
+		return list.Finish(err)
 	})
 	return cmd
 }
@@ -165,11 +210,24 @@ If you do not know any password, use 'jeton reset-password' on a node's machine.
 	return cmd
 }
 
-func userChangeCommand(p *cli.Program, f *cli.ClientFlags, verb, short string, change func(*jetonclient.Client, context.Context, string) error) *cobra.Command {
-	cmd := &cobra.Command{Use: verb + " NAME", Short: short, Args: cobra.ExactArgs(1)}
+func userChangeCommand(p *cli.Program, f *cli.ClientFlags, change userChange) *cobra.Command {
+	cmd := &cobra.Command{Use: change.verb + " NAME", Short: change.short, Long: change.short + ".\n" + change.long + "\n\n" + nameHelp, Args: cobra.ExactArgs(1)}
+	local := localFlag(cmd)
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		return changed(ctx, p, c, output, args[0], verb+"d", change(c.API, ctx, args[0]))
+		principal := args[0]
+		person, err := findPerson(ctx, c, "jeton user "+change.verb, principal, *local)
+		switch {
+		case err != nil:
+		case person != nil:
+			principal, err = person.Username, change.changePerson(ctx, p, c, output, person)
+		default:
+			err = changed(ctx, p, c, output, principal, change.verb+"d", change.user(c.API, ctx, principal))
+		}
+		if err == nil && change.verb != enableUser.verb {
+			noteLeftBehind(ctx, p, c, principal)
+		}
+		return suggestPerson(ctx, c, args[0], *local, err)
 	})
 	return cmd
 }

@@ -34,8 +34,9 @@ func ApplyCommand(p *cli.Program) *cobra.Command {
 	var o applyOptions
 	cmd := &cobra.Command{
 		Use:   "apply -f FILE|DIR",
-		Short: "Make roles, issuers, accounts, trusts and services match YAML files",
-		Long: `Make roles, issuers, accounts, trusts and services match YAML files, which hold no secret:
+		Short: "Make roles, role mappings, issuers, accounts, trusts and services match YAML files",
+		Long: `Make roles, role mappings, issuers, accounts, trusts and services match YAML files, which
+hold no secret:
 
     roles:
       shop-read: {}
@@ -51,7 +52,8 @@ The command checks everything, prints its plan, and then makes the changes. It i
 repeat. 'jeton export' writes such a file for what the cluster has.
 
 An account that has the key trusts loses the trusts that it does not list. Nothing else is
-deleted without --prune. Roles and issuers are never deleted.`,
+deleted without --prune. Roles and issuers are never deleted, and role mappings only if the
+files have the section role_mappings.`,
 		PreRunE: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 { // also what a shell makes of -f *.yml
 				return cli.UsageErrorf("put -f before each file, or name their directory with -f")
@@ -66,7 +68,7 @@ deleted without --prune. Roles and issuers are never deleted.`,
 	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml, .yaml and .json files, or - for stdin; repeat it for several")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
 	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
-	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens; in those of the files' services, delete all other services")
+	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens; in those of the files' services, delete all other services; if the files have role_mappings, delete all other role mappings")
 	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning, or before cutting off a recent caller")
 	o.output = cli.OutputFlag(flags, "text", "json")
 	f.Register(flags)
@@ -137,7 +139,30 @@ func makePlan(ctx context.Context, p *cli.Program, cluster configAPI, o applyOpt
 	if err != nil {
 		return nil, err
 	}
-	return apply.Prepare(ctx, cluster, wanted, options)
+	plan, err := apply.Prepare(ctx, cluster, wanted, options)
+	if err == nil && !o.check {
+		err = checkOwnRoles(ctx, cluster.client, plan)
+	}
+	return plan, err
+}
+
+// checkOwnRoles refuses a plan that prunes all mappings that give the caller one of their roles.
+func checkOwnRoles(ctx context.Context, c *cli.Client, plan *apply.Plan) error {
+	var pruned []string
+	for _, s := range plan.Steps {
+		if s.Action == apply.Delete && s.Kind == apply.RoleMapping {
+			pruned = append(pruned, s.Name)
+		}
+	}
+	if pruned == nil {
+		return nil
+	}
+	roles, through, err := c.RolesLostWithout(ctx, pruned...)
+	if err != nil || roles == nil {
+		return err
+	}
+	return fmt.Errorf("--prune would delete the role mapping %s, which gives you the role %s: add it to the files, "+
+		"or apply them without --prune first if another mapping replaces it; nothing was changed", cli.Visible(through[0]), cli.Visible(roles[0]))
 }
 
 func inputFiles(p *cli.Program, path string) (apply.Found, error) {
@@ -181,10 +206,10 @@ func ExportCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	cmd := &cobra.Command{
 		Use:   "export [NAMESPACE...]",
-		Short: "Print roles, issuers, accounts, trusts and services as a file for 'jeton apply'",
-		Long: `Print the roles, issuers, accounts, trusts and services that you may see, as a file that
-'jeton apply' applies without a change. With namespaces, print only their accounts, trusts
-and services.
+		Short: "Print the cluster's configuration as a file for 'jeton apply'",
+		Long: `Print the roles, role mappings, issuers, accounts, trusts and services that you may see, as
+a file that 'jeton apply' applies without a change. With namespaces, print only their
+accounts, trusts and services.
 
 The file holds no token, password or user, so it is not a backup: see 'jeton backup save'.`,
 	}

@@ -18,7 +18,7 @@ import (
 
 func AuditCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
-	var account, tokenName, action string
+	var account, tokenName, service, requestID, action string
 	var since, until moment
 	var limit int
 	only := &cli.Choice{Choices: []string{"changes", "refusals", "unknown"}}
@@ -29,13 +29,16 @@ func AuditCommand(p *cli.Program) *cobra.Command {
 each node that may lack events, and says before which time.
 
     jeton audit --only changes --since 24h
-    jeton audit --account apps/ci --token-name build`,
+    jeton audit --account apps/ci --token-name build
+    jeton audit --service shop/orders --only refusals`,
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
 	f.Register(flags)
 	flags.StringVar(&account, "account", "", "events by or about this account or user; the `name` may have * and ?")
 	flags.StringVar(&tokenName, "token-name", "", "events by or about the service token with this `name`")
+	flags.StringVar(&service, "service", "", "calls and changes of this service; the `name` may have * and ?")
+	flags.StringVar(&requestID, "request", "", "events of the request whose response had this `id` in X-Request-Id")
 	flags.StringVar(&action, "action", "", "events whose action contains this `text`, such as delete_service_token")
 	flags.Var(only, "only", "only changes, refusals, or changes whose outcome is unknown")
 	flags.Var(&since, "since", "events from this time on: an age such as 2h, or '2026-05-04 13:00' in local time")
@@ -47,7 +50,7 @@ each node that may lack events, and says before which time.
 		if own := flags.Lookup("token"); own != nil && own.Changed && len(own.Value.String()) < 20 {
 			return cli.UsageErrorf("--token is your own credential; to see the events of a token, give --token-name")
 		}
-		if slices.ContainsFunc([]string{account, tokenName, action}, token.HasSecret) {
+		if slices.ContainsFunc([]string{account, tokenName, service, requestID, action}, token.HasSecret) {
 			return cli.UsageErrorf("a filter has the value of a token, and takes only names; find them with: jeton token inspect --value-file -")
 		}
 		if limit < 1 {
@@ -58,6 +61,7 @@ each node that may lack events, and says before which time.
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		result, err := c.API.SearchAudit(ctx, jetonclient.AuditQuery{
 			Account: account, TokenName: tokenName, Action: action, Only: only.Value, Since: string(since), Until: string(until), Limit: limit,
+			Service: service, RequestID: strings.TrimSpace(requestID),
 		})
 		if err != nil {
 			return c.Explained(err)
@@ -69,13 +73,17 @@ each node that may lack events, and says before which time.
 
 func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResult) error {
 	searched := slices.ContainsFunc(result.Nodes, func(n jetonclient.AuditNode) bool { return n.Status == "searched" || n.Status == "partial" })
-	t := cli.Table{Header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT"}}
+	t := cli.Table{Header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT", "REASON" + cli.OptionalColumn}}
 	for _, e := range result.Events {
 		from := e.Address
 		if e.Claimed != "" {
 			from = e.Claimed + " (claimed by " + e.Address + ")"
 		}
-		t.Rows = append(t.Rows, []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, from, e.Action, e.Sentence})
+		row := []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, from, e.Action, e.Sentence}
+		if e.Reason != "" {
+			row = append(row, e.Reason)
+		}
+		t.Rows = append(t.Rows, row)
 	}
 	if searched || output.Value == "json" {
 		if err := p.Print(output, result, t.Write); err != nil {
@@ -86,6 +94,9 @@ func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResu
 		if n.Problem != "" {
 			p.Notef("warning: %s", n.Problem)
 		}
+	}
+	for _, note := range result.Notes {
+		p.Notef("note: %s", note)
 	}
 	if searched && result.Complete != nil && !*result.Complete {
 		p.Notef("warning: the result is incomplete, so a missing event may still have happened")

@@ -84,9 +84,9 @@ func backupSaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "save FILE|-",
 		Short: "Save a backup of the cluster's state to a file, or to stdout",
-		Long: `Save a backup of the cluster's state: users, roles, service accounts, tokens, issuers,
-trusts, services and settings. Any node can make it, and asks the leader for the latest state
-first.
+		Long: `Save a backup of the cluster's state: users, people, roles, role mappings, service accounts,
+tokens, issuers, trusts, services and settings. Any node can make it, and asks the leader for
+the latest state first.
 
 Only you can read the file: it contains hashes of passwords and tokens. It contains
 the key of the cluster's CA only with --passphrase-file, encrypted. An incomplete or

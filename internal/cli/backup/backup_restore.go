@@ -26,12 +26,12 @@ func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "restore FILE|-",
 		Short: "Restore a backup from a file or stdin",
-		Long: `Replace the cluster's users, roles, service accounts, tokens, issuers, trusts and
-services with those of a backup, on all nodes at once. What this cluster has revoked since the
-backup stays revoked. What was created since is deleted. The output lists both. The
-members and the cluster settings that are set stay as they are, and so does the CA
-unless you give the backup's passphrase. Existing trusts and services keep their settings
-unless you give --bring-back. Try it with --dry-run first.`,
+		Long: `Replace the cluster's users, people, roles, role mappings, service accounts, tokens, issuers,
+trusts and services with those of a backup, on all nodes at once. What this cluster has
+revoked since the backup stays revoked. What was created since is deleted. The output lists
+both. The members and the cluster settings that are set stay as they are, and so does the CA
+unless you give the backup's passphrase. Existing trusts, services and role mappings keep
+their settings unless you give --bring-back. Try it with --dry-run first.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)

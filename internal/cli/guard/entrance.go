@@ -3,6 +3,7 @@ package guard
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"net/http"
 	"net/netip"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"jeton/client"
 	"jeton/internal/cli"
 	"jeton/internal/connlimit"
+	"jeton/internal/forward"
 )
 
 // statusHungUp is nginx's status, only for the access log, of a request whose caller has left before the response.
@@ -45,26 +47,18 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer x.cancel()
 		x.countIn(e.undecided)
 		defer func() { x.place.Leave() }()
-	} else {
-		x.conn.mayUpload.Store(r.ContentLength != 0)
 	}
+	x.conn.Received(r)
 	inner := r.WithContext(ctx)
 	if caller := x.origin.caller; caller.IsValid() {
 		inner.RemoteAddr = netip.AddrPortFrom(caller, 0).String() // the Guard tells the node
 	}
-	if r.ProtoMajor == 1 && r.ContentLength < 0 {
-		x.upload = &upload{ReadCloser: r.Body}
-		inner.Body = x.upload
-	}
 	if e.accessLog != nil {
 		defer e.log(x, time.Now())
 	}
-	switch {
-	case r.Method == http.MethodConnect:
-		http.Error(x, "a guard opens no tunnels", http.StatusMethodNotAllowed)
-	case !canForward(r.URL):
-		http.Error(x, "the request's path is invalid", http.StatusBadRequest)
-	default:
+	if status, message := forward.Check(r); status != 0 {
+		http.Error(x, message, status)
+	} else {
 		e.guard.ServeHTTP(x, inner)
 	}
 	if x.returned = true; x.hasBody && x.caller == "" && r.ProtoMajor > 1 {
@@ -79,8 +73,21 @@ func (e *entrance) log(x *exchange, start time.Time) {
 	if caller := x.origin.caller; caller.IsValid() {
 		address = caller.String()
 	}
-	e.accessLog.Info("request", "caller", x.caller, "address", address, "method", secrets.redact(r.Method), "path", secrets.redact(r.URL.EscapedPath()),
-		"status", cmp.Or(x.status.Load(), statusHungUp), "aborted", x.unfinished || !x.returned, "duration_ms", float64(time.Since(start).Microseconds())/1000)
+	d := cmp.Or(x.decision, new(client.Decision)) // the Guard decides nothing about a malformed request
+	attrs := append(make([]slog.Attr, 0, 13),
+		slog.String("caller", d.Account), slog.String("address", address),
+		slog.String("method", secrets.redact(r.Method)), slog.String("path", secrets.redact(r.URL.EscapedPath())),
+		slog.Int("status", int(cmp.Or(x.status.Load(), statusHungUp))), slog.Bool("aborted", x.unfinished || !x.returned),
+		slog.Float64("duration_ms", float64(time.Since(start).Microseconds())/1000))
+	for _, field := range [][2]string{
+		{"request_id", d.RequestID}, {"token_name", d.TokenName}, {"rule", d.Rule},
+		{"reason", d.Reason}, {"fingerprint", d.Fingerprint}, {"claimed", d.Claimed},
+	} {
+		if field[1] != "" {
+			attrs = append(attrs, slog.String(field[0], field[1]))
+		}
+	}
+	e.accessLog.LogAttrs(context.Background(), slog.LevelInfo, "request", attrs...)
 }
 
 type exchangeKey struct{}
@@ -94,13 +101,13 @@ type exchange struct {
 	request  *http.Request // as it has arrived
 	conn     *conn
 	origin   origin
-	upload   *upload // nil unless the body is chunked
 
 	place  *connlimit.Place   // nil with HTTP/1
 	cancel context.CancelFunc // likewise
 
 	caller     string
-	status     atomic.Int32 // the Guard may write a response from another goroutine
+	decision   *client.Decision // only for the access log
+	status     atomic.Int32     // the Guard may write a response from another goroutine
 	hasBody    bool
 	unfinished bool // the proxy has not passed on the whole response
 	returned   bool // the Guard has not cut the request off with a panic
@@ -138,9 +145,6 @@ func (x *exchange) WriteHeader(status int) {
 	hungUp := status == http.StatusServiceUnavailable && x.request.Context().Err() != nil
 	if status >= http.StatusOK && !hungUp {
 		x.status.Store(int32(status))
-	}
-	if x.upload != nil && status >= http.StatusOK && !x.upload.complete.Load() {
-		x.Header().Set("Connection", "close") // the rest of the body may never be read
 	}
 	x.ResponseWriter.WriteHeader(status)
 }

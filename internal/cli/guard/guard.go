@@ -4,18 +4,15 @@ package guard
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
-	"net"
-	"os"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/forward"
 	"jeton/internal/shell"
 )
 
@@ -24,7 +21,7 @@ type options struct {
 	nodes               cli.ClientFlags
 	caCert              string
 	token, tokenFile    string
-	listen, adminListen address
+	listen, adminListen forward.Address
 	upstream            string
 	trusted             cli.TrustedProxies
 	tlsCert, tlsKey     string
@@ -43,7 +40,8 @@ before it is acknowledged, and also ends the caller's open requests.
 
 The guard logs in as the account with the service's name, and ignores JETON_USER
 and JETON_PASSWORD. It exits if the cluster refuses its first login. If no node
-can be reached, it answers 503 and keeps trying.
+can be reached, it answers 503 and keeps trying. It renews a renewable token in
+--token-file by itself.
 
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,
@@ -77,72 +75,23 @@ the access log.`,
 	return cmd
 }
 
-// address is a flag with a host and a port.
-type address string
-
-func (a *address) String() string { return string(*a) }
-func (a *address) Type() string   { return "[ADDRESS:]PORT" }
-
-func (a *address) Set(value string) error {
-	if !strings.Contains(value, ":") {
-		value = "127.0.0.1:" + value
-	}
-	_, port, _ := net.SplitHostPort(value)
-	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
-		return errors.New("write it like 8000 or 0.0.0.0:8000")
-	}
-	*a = address(value)
-	return nil
-}
-
-// accepts reports whether a connection from this process has arrived at the address.
-func (a *address) accepts(c net.Conn) bool {
-	from, to := c.LocalAddr().(*net.TCPAddr), c.RemoteAddr().(*net.TCPAddr)
-	own, err := net.ResolveTCPAddr("tcp", string(*a))
-	if err != nil || own.Port != to.Port {
-		return false
-	}
-	everywhere := own.IP == nil || own.IP.IsUnspecified()
-	return own.IP.Equal(to.IP) || everywhere && (to.IP.IsLoopback() || to.IP.Equal(from.IP))
-}
-
 // credential returns the guard's own credential, after it has read it once.
-func (o options) credential(ctx context.Context, p *cli.Program) (client.Source, error) {
+func (o options) credential(p *cli.Program) (client.Source, error) {
 	token := strings.TrimSpace(cmp.Or(o.token, p.Getenv("JETON_TOKEN")))
 	switch {
 	case o.token != "" && o.tokenFile != "":
 		return nil, cli.UsageErrorf("--token and --token-file exclude each other")
 	case o.tokenFile != "":
-		return o.followTokenFile(ctx, p)
+		return p.FollowToken("--token-file", o.tokenFile)
 	case token == "":
 		return nil, cli.UsageErrorf("a guard logs in with a token of the account %s, never with a user's password; %s", o.service, o.tokenAdvice())
 	}
 	return client.Static(token), cli.CheckToken(token)
 }
 
-func (o options) followTokenFile(ctx context.Context, p *cli.Program) (client.Source, error) {
-	read := func(context.Context) (client.Secret, error) {
-		token, err := p.ReadToken(o.tokenFile)
-		if err == nil {
-			err = cli.CheckToken(token)
-		}
-		if err != nil {
-			return "", fmt.Errorf("--token-file: %w", err)
-		}
-		return client.Secret(token), nil
-	}
-	token, err := read(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if info, err := os.Stat(o.tokenFile); err != nil || o.tokenFile == "-" || !info.Mode().IsRegular() {
-		return client.Static(token.Reveal()), nil // a pipe can be read only once
-	}
-	return read, nil
-}
-
+// tokenAdvice gives the new token no name, because a refused token may still exist under the usual one.
 func (o options) tokenAdvice() string {
-	return fmt.Sprintf("run '%s', and give --token-file guard.token", shell.CommandWithFlags("jeton token create", "--output-file guard.token", o.service, "guard"))
+	return fmt.Sprintf("run '%s', and give --token-file guard.token", shell.CommandWithFlags("jeton token create", "--output-file guard.token", o.service))
 }
 
 // refusal returns an error with advice if err is the cluster's refusal of the guard, and otherwise nil.

@@ -17,6 +17,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/cli/renewal"
 )
 
 const (
@@ -44,14 +45,13 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	ctx, restoreSignals := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer restoreSignals()
 	g := &process{options: o, log: p.ServerLogger(slog.LevelInfo, "")}
-	g.proxy = newProxy(o.listen, g.log)
+	var given *upstream
 	if o.upstream != "" {
-		upstream, err := parseUpstreamFlag(o.upstream)
-		if err != nil {
+		if given, err = parseUpstreamFlag(o.upstream); err != nil {
 			return err
 		}
-		g.proxy.upstream.Store(upstream)
 	}
+	g.proxy = newProxy(o.listen, given, g.log)
 	if err := g.connect(ctx, p); err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 
 // connect starts the Guard, which logs in in the background.
 func (g *process) connect(ctx context.Context, p *cli.Program) error {
-	credential, err := g.credential(ctx, p)
+	credential, err := g.credential(p)
 	if err != nil {
 		return err
 	}
@@ -106,13 +106,19 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
+	nodes.Unattended = true
 	jeton, err := client.New(client.Config{URL: strings.Join(p.Addresses(g.nodes), ","), CAFile: g.caCert, Token: credential})
 	if err != nil {
 		return nodes.Explained(err)
 	}
+	renewal.Start(ctx, nodes.API, g.tokenFile, g.log) // the Guard reads the file for each request to a node
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
-	g.guard, err = jeton.Guard(g.service, g.proxy, client.GuardOptions{Name: host + ":" + port, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes})})
+	options := client.GuardOptions{Name: host + ":" + port, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes})}
+	if g.accessLog != "" {
+		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
+	}
+	g.guard, err = jeton.Guard(g.service, g.proxy, options)
 	return nodes.Explained(err)
 }
 

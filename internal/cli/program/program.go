@@ -22,8 +22,10 @@ import (
 	"jeton/internal/cli/filetools"
 	"jeton/internal/cli/gateway"
 	"jeton/internal/cli/guard"
+	"jeton/internal/cli/proxy"
 	"jeton/internal/cli/record"
 	"jeton/internal/cli/server"
+	"jeton/internal/cli/signin"
 	"jeton/internal/cli/status"
 	"jeton/internal/cli/tokens"
 	"jeton/node"
@@ -49,9 +51,14 @@ func Run(version string, args []string, stdin io.Reader, stdout, stderr io.Write
 func Root(p *cli.Program) *cobra.Command {
 	root := p.Group(&cobra.Command{
 		Use:   "jeton",
-		Short: "A clustered store for service account and OAuth 2.0 tokens, with Elasticsearch's security API",
-		Long: `Jeton issues, lists, authenticates and revokes machine credentials: service
-account tokens and OAuth 2.0 tokens, with the users and roles behind them.
+		Short: "Control which program may call which service, and revoke that at once",
+		Long: `Jeton controls which program may call which service. Each program has an account,
+and each service has rules. A guard or a gateway in front of the service enforces
+them, and 'jeton proxy' adds the tokens for a caller. When you revoke a token,
+it stops working on every machine before the command returns.
+
+People sign in with 'jeton login', through your company's identity provider or as
+local users. Role mappings turn their groups into roles.
 
 To try it, run 'jeton dev': it starts a whole cluster on this machine.
 
@@ -75,14 +82,18 @@ they copy.`,
 		status.ReadyCommand(p),
 		audit.AuditCommand(p),
 	)
-	addGroup(root, "Manage credentials", append(record.Commands(p), tokens.TokenCommand(p), tokens.LoginCommand(p), record.BudgetCommand(p))...)
+	addGroup(root, "Manage credentials", append(record.Commands(p), tokens.TokenCommand(p), tokens.LoginCommand(p), signin.LogoutCommand(p), record.BudgetCommand(p))...)
 	addGroup(root, "Manage access",
 		access.RoleCommand(p),
 		access.UserCommand(p),
+		access.WhoAmICommand(p),
 		apply.ApplyCommand(p),
 		apply.ExportCommand(p),
+	)
+	addGroup(root, "Protect and call services",
 		gateway.GatewayCommand(p),
 		guard.Command(p),
+		proxy.Command(p),
 	)
 	addGroup(root, "Edit a node's files",
 		filetools.ResetPasswordCommand(p),

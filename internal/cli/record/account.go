@@ -9,6 +9,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -83,6 +84,16 @@ var accountHeader = []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}
 
 func (a accountInfo) row() []string {
 	return []string{a.Name, cli.YesNo(a.Enabled), cli.RoleList(a.Roles), *cmp.Or(a.Description, new(string))}
+}
+
+// Cells implements cli.CSVRow.
+func (a accountInfo) Cells() cli.Cells {
+	return cli.Cells{
+		{"name", a.Name}, {"type", a.Type}, {"enabled", strconv.FormatBool(a.Enabled)}, {"roles", cli.RoleList(a.Roles)},
+		{"description", *cmp.Or(a.Description, new(string))},
+		{"created_at", cli.CSVTime(a.CreatedAt)}, {"created_by", a.CreatedBy.Username},
+		{"updated_at", cli.CSVTime(a.UpdatedAt)}, {"updated_by", a.UpdatedBy.Username},
+	}
 }
 
 func accountListCommand(g *group) *cobra.Command {

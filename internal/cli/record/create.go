@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,6 +20,8 @@ import (
 type creation struct {
 	replaceUsage string
 	withoutFlag  string // the key of a field that other commands set
+	// complete may add to the fields of the flags, before the command has a client.
+	complete func(given resource.Body, replace bool) error
 	// before may change the current settings before the flags do. They are empty for a new record.
 	before func(ctx context.Context, c *cli.Client, name string, current resource.Body) error
 	// rehearse reports whether the change needs confirmChange. current is empty for a new record.
@@ -63,7 +66,10 @@ func (g *group) create(special creation) *cobra.Command {
 	flags = addFieldFlags(cmd.Flags(), g.kind, special.withoutFlag)
 	cmd.Flags().BoolVar(&replace, "replace", false, cmp.Or(special.replaceUsage, "change "+g.kind.WithArticle()+" that exists, in what you give"))
 	return preceded(cmd, func() (err error) {
-		if given, err = flags.read(g.p); err != nil || replace {
+		if given, err = flags.read(g.p); err == nil && special.complete != nil {
+			err = special.complete(given, replace)
+		}
+		if err != nil || replace {
 			return err
 		}
 		return checkRequired(g.kind, given)
@@ -120,9 +126,9 @@ func (g *group) put(ctx context.Context, c *cli.Client, kind jetonclient.Kind, n
 	put, err := update(ctx, c, kind, name, func(current jetonclient.Fields) (json.Marshaler, error) {
 		var lookup error
 		if current == nil {
-			lookup = c.Missing(kind.Name, name)
+			lookup = c.Missing(noun(kind), name)
 		}
-		if result, err = CreatedOrReplaced(kind.Name, name, replace, lookup); err != nil {
+		if result, err = CreatedOrReplaced(noun(kind), name, replace, lookup); err != nil {
 			return nil, err
 		}
 		return settings(current)
@@ -133,6 +139,9 @@ func (g *group) put(ctx context.Context, c *cli.Client, kind jetonclient.Kind, n
 	g.warn(put.Warnings)
 	return PutResult(put.Created, result)
 }
+
+// noun is resource.Kind.Noun for a kind that may have no row.
+func noun(kind jetonclient.Kind) string { return strings.ReplaceAll(kind.Name, "_", " ") }
 
 // update is UpdateRecord with the errors of a command. change may be called several times.
 func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name string, change func(current jetonclient.Fields) (json.Marshaler, error)) (jetonclient.PutResult, error) {
@@ -145,7 +154,7 @@ func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name stri
 	case refused != nil:
 		return result, refused
 	case errors.Is(err, jetonclient.ErrConflict):
-		return result, fmt.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", kind.Name, cli.Visible(name))
+		return result, fmt.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
 	}
 	return result, c.Explained(err)
 }

@@ -59,7 +59,7 @@ func usageOf(f resource.Field) string {
 		return usage
 	case resource.Names, resource.Limit:
 		return usage + "; repeat it for each `value`"
-	case resource.KeySet, resource.Certificates:
+	case resource.KeySet, resource.Certificates, resource.Object:
 		return usage + "; give a `file`"
 	default:
 		return usage + "; give `JSON`"
@@ -90,6 +90,8 @@ func (flags fieldFlags) read(p *cli.Program) (resource.Body, error) {
 			resource.Set(given, f.Key, text)
 		case f.Type == resource.KeySet:
 			given[f.Key], err = readKeySet(p, text)
+		case f.Type == resource.Object:
+			given[f.Key], err = p.ReadJSONObject(text, maxObjectFile, `{"key":"value"}`)
 		case f.Type == resource.Certificates:
 			text, err = readCertificates(text)
 			resource.Set(given, f.Key, text)
@@ -139,6 +141,8 @@ func readKeySet(p *cli.Program, file string) (json.RawMessage, error) {
 	}
 	return json.RawMessage(text), nil
 }
+
+const maxObjectFile = 512 << 10
 
 func readCertificates(file string) (string, error) {
 	pem, err := localfile.ReadPEM(file)

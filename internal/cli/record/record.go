@@ -20,6 +20,8 @@ var special = map[*resource.Kind]func(*group) *cobra.Command{
 	resource.Issuers:  issuerCommand,
 	resource.Trusts:   trustCommand,
 	resource.Services: serviceCommand,
+
+	resource.RoleMappings: roleMappingCommand,
 }
 
 // Commands returns a command for each kind.
@@ -37,7 +39,7 @@ func Commands(p *cli.Program) (all []*cobra.Command) {
 }
 
 func plainCommand(g *group) *cobra.Command {
-	short := "Create, list and delete " + g.kind.Plural()
+	short := "Create, list and delete " + g.kind.Nouns()
 	return g.command(short, short+". "+g.kind.Help, g.create(creation{}), g.plainList(), g.plainShow(), g.delete("", nil))
 }
 
@@ -51,7 +53,7 @@ type group struct {
 }
 
 func (g *group) command(short, long string, commands ...*cobra.Command) *cobra.Command {
-	return g.p.Group(&cobra.Command{Use: g.kind.Name, Short: short, Long: long}, commands...)
+	return g.p.Group(&cobra.Command{Use: g.kind.Command(), Short: short, Long: long}, commands...)
 }
 
 // described replaces the help of a command.
@@ -75,7 +77,7 @@ func (g *group) onRecord(verb, short string, run func(ctx context.Context, c *cl
 			case first == resource.Accounts:
 				return err
 			case err != nil && form == "NAMESPACE/NAME":
-				return cli.UsageErrorf("the %s must have the form %s", first.Name, form)
+				return cli.UsageErrorf("the %s must have the form %s", first.Noun(), form)
 			}
 			return nil
 		}),
@@ -130,7 +132,7 @@ func unlisted(c *cli.Client, kind *resource.Kind, name string) error {
 	if kind.Parent != nil {
 		parent = []string{kind.Owner(kind.Split(name))}
 	}
-	return &cli.MissingError{Kind: kind.Name, Name: name, Advice: "list those that do with: " + c.Command("jeton "+kind.Name+" list", "", parent...)}
+	return &cli.MissingError{Kind: kind.Noun(), Name: name, Advice: "list those that do with: " + c.Command("jeton "+kind.Command()+" list", "", parent...)}
 }
 
 // clientKind returns a kind as package client takes it. It needs no generated code.

@@ -154,20 +154,27 @@ func serviceListCommand(g *group) *cobra.Command {
 
 func serviceShowCommand(g *group) *cobra.Command {
 	var output *cli.Choice
-	cmd := g.onRecord("show", "Show a service and its rules", func(ctx context.Context, c *cli.Client, name string) error {
+	cmd := g.onRecord("show", "Show a service, its rules and its guards", func(ctx context.Context, c *cli.Client, name string) error {
 		s, err := describe[service.Service](ctx, c, g.kind, name)
 		if err != nil {
 			return err
 		}
 		g.warn(servicelint.Warnings(s.value))
-		return g.p.Print(output, s, func(w io.Writer) error {
+		guards, err := guardsOf(ctx, c, name)
+		if err != nil {
+			g.p.Notef("warning: the guards are not shown: %v", err)
+		} else if guards != nil && !guards.Complete {
+			g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", cli.Visible(someOf(guards.MissingNodes)))
+		}
+		guarded := guardedService{s, guards}
+		return g.p.Print(output, guarded, func(w io.Writer) error {
 			lines := details{{"name", name}, {"mode", s.value.Mode}}
 			if s.value.Mode == service.Observe {
 				lines[1][1] += ": not protected, every request passes"
 			} else if path := servicelint.OpenPath(s.value); path != "" {
 				lines[1][1] += ": not protected, the public path " + path + " covers everything below it"
 			}
-			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).write(w), writeRules(w, s.value.Allow))
+			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).write(w), writeRules(w, s.value.Allow), guarded.writeGuards(w))
 		})
 	})
 	output = cli.OutputFlag(cmd.Flags(), "text", "json")
@@ -204,6 +211,9 @@ func serviceExplainCommand(g *group) *cobra.Command {
 		}
 		if err := g.p.Print(output, e, cli.Text(text)); err != nil || e.Outcome == "allowed" || e.Outcome == "public" {
 			return err
+		}
+		if e.Outcome == "refused" {
+			return errors.New("this request would be refused")
 		}
 		return errors.New("no rule is known to admit this request")
 	})

@@ -19,6 +19,9 @@ import (
 func serviceCallersCommand(g *group) *cobra.Command {
 	var output *cli.Choice
 	cmd := g.onRecord("callers", "Show who called a service, who is refused, and which rules are unused", func(ctx context.Context, c *cli.Client, name string) error {
+		if output.Value == "csv" || strings.ContainsAny(name, "*?") {
+			return reviewCallers(ctx, g, c, output, name)
+		}
 		all, err := callersOf(ctx, c, name)
 		if err != nil {
 			return err
@@ -42,7 +45,12 @@ func serviceCallersCommand(g *group) *cobra.Command {
 			return err
 		})
 	})
-	output = cli.OutputFlag(cmd.Flags(), "table", "json")
+	cmd.Long = `Show who called a service, who is refused, and which rules are unused. With * or ? in the name,
+it lists the callers of all matching services that you may see.
+
+    jeton service callers shop/orders
+    jeton service callers '*/*' -o csv > review.csv`
+	output = cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
 	return cmd
 }
 
@@ -64,6 +72,7 @@ func callsOf(all []jetonclient.Calls) []service.Calls {
 		calls[i] = service.Calls{
 			Service: c.Service, Account: c.Account, Address: c.Address, Rule: c.Rule, Outcome: c.Outcome,
 			Method: c.Method, Path: c.Path, Token: c.Token, Count: c.Count, LastSeen: cli.UnixMilli(c.LastSeen), Days: c.Days,
+			Reason: c.Reason, TokenName: c.TokenName, Fingerprint: c.Fingerprint, Claimed: c.Claimed,
 		}
 	}
 	return calls
@@ -72,7 +81,7 @@ func callsOf(all []jetonclient.Calls) []service.Calls {
 func coverageText(c service.Coverage) string {
 	text := "The counts begin at " + cli.Minute(c.Since)
 	if c.Complete {
-		return text + ", and are complete, except for the last minute of a node that has crashed."
+		return text + ", and are complete, except for the last minute of a node that has crashed, and what a guard admits in an outage."
 	}
 	if len(c.MissingNodes) == 0 {
 		return text + ". They are INCOMPLETE: a service has more callers than its namespace's budget can list, and counts the others as *."
@@ -86,15 +95,32 @@ func callerName(c service.Calls) string {
 
 // callsTable has a first column with this heading and the names of the rows.
 func callsTable(heading string, name func(service.Calls) string, calls []service.Calls) cli.Table {
-	t := cli.Table{Header: []string{heading, "OUTCOME", "RULE", "CALLS", "LAST CALL", "REFUSED REQUEST"}}
+	t := cli.Table{Header: []string{heading, "OUTCOME", "RULE", "CALLS", "LAST CALL", "REFUSED REQUEST", "REASON" + cli.OptionalColumn}}
 	for _, c := range calls {
 		request := c.Method + " " + c.Path
 		if c.Token != "" {
 			request += " (" + c.Token + " token)"
 		}
-		t.Rows = append(t.Rows, []string{name(c), c.Outcome, c.Rule, strconv.FormatInt(c.Count, 10), cli.Minute(c.LastSeen), strings.TrimSpace(request)})
+		row := []string{name(c), c.Outcome, c.Rule, strconv.FormatInt(c.Count, 10), cli.Minute(c.LastSeen), strings.TrimSpace(request)}
+		if c.Reason != "" {
+			row = append(row, reasonText(c))
+		}
+		t.Rows = append(t.Rows, row)
 	}
 	return t
+}
+
+// reasonText says why calls were refused, and which credential they had.
+func reasonText(c service.Calls) string {
+	switch {
+	case c.TokenName != "":
+		return c.Reason + " (token " + c.TokenName + ")"
+	case c.Claimed != "":
+		return c.Reason + " (fingerprint " + c.Fingerprint + ", claims to be " + c.Claimed + ")"
+	case c.Fingerprint != "":
+		return c.Reason + " (fingerprint " + c.Fingerprint + ")"
+	}
+	return c.Reason
 }
 
 // accountCalls is the part of account show about services.

@@ -7,6 +7,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/reason"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
 	"jeton/security/service"
@@ -68,6 +69,9 @@ func refusingServices(ctx context.Context, c *cli.Client, services map[string]se
 		var refused []string
 		policy := service.Compile(settings)
 		for _, calls := range all.Callers {
+			if !reason.RuleCanHelp(calls.Reason) && calls.Token != service.BoundToken {
+				continue // its credential is refused, not its account
+			}
 			if _, admitted := admittingRule(policy, calls); !admitted && calls.Account != "" && calls.Outcome == service.Refused && calls.LastSeen >= summary.Since.UnixMilli() {
 				refused = append(refused, calls.Account)
 			}

@@ -14,6 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/internal/apply"
 	"jeton/internal/cli"
+	"jeton/internal/reason"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
 	"jeton/security/service"
@@ -22,13 +23,13 @@ import (
 func serviceSuggestCommand(g *group) *cobra.Command {
 	var output *cli.Choice
 	cmd := g.onRecord("suggest", "Print a file for 'jeton apply' that admits exactly the accounts that called", func(ctx context.Context, c *cli.Client, name string) error {
+		callers, err := callersOf(ctx, c, name) // first, because only its refusal shows that a node has no services
+		if err != nil {
+			return err
+		}
 		record, err := c.API.Record(ctx, jetonclient.ServiceKind, name)
 		if err != nil {
 			return serviceError(c, name, err)
-		}
-		callers, err := callersOf(ctx, c, name)
-		if err != nil {
-			return err
 		}
 		var body resource.Body
 		var present service.Service
@@ -61,7 +62,7 @@ with other calls gets a new rule for all methods and paths. Review the file befo
 // the rules of the policy, with the conditions that this release does not know.
 func suggest(policy *service.Policy, present map[string]resource.Body, callers service.Callers) (rules map[string]resource.Body, notes []string) {
 	rules = map[string]resource.Body{}
-	var added, bound, unknown []string
+	var added, bound, invalid, unknown []string
 	for _, c := range callers.Callers {
 		switch name, admitted := admittingRule(policy, c); {
 		case c.Account == service.OtherCallers: // the first note says that callers are missing
@@ -70,6 +71,8 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 			unknown = append(unknown, cmp.Or(c.Address, "an unknown address"))
 		case c.Token == service.BoundToken:
 			bound = append(bound, c.Account)
+		case !reason.RuleCanHelp(c.Reason):
+			invalid = append(invalid, c.Account+" ("+c.Reason+")")
 		case admitted:
 			rule := maps.Clone(present[name])
 			resource.Set(rule, "accounts", sortedSet(append(resource.Value[[]string](rules[name], "accounts"), c.Account)))
@@ -93,6 +96,7 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 	note("These accounts made calls that no rule admits now, and get all methods and paths: ", added)
 	note("NOT ADMITTED: callers without a valid credential of a service account, from ", unknown)
 	note("NOT ADMITTED: calls with a token that is bound to a different service, by ", bound)
+	note("NOT ADMITTED: calls with a credential that is no longer valid, by ", invalid)
 	switch {
 	case len(rules) == 0:
 		notes = append(notes, "No account can be admitted, so these settings refuse every request whose path is not public.")

@@ -43,7 +43,7 @@ func describe[T any](ctx context.Context, c *cli.Client, kind *resource.Kind, na
 	case cli.IsNotFound(err) && kind.Parent != nil:
 		err = unlisted(c, kind, name)
 	case cli.IsNotFound(err):
-		err = c.Missing(kind.Name, name)
+		err = c.Missing(kind.Noun(), name)
 	}
 	return shown[T]{}, err
 }
@@ -64,8 +64,11 @@ func each[T any](ctx context.Context, c *cli.Client, kind *resource.Kind, filter
 
 // listCommand returns the command list. fill adds the records.
 func listCommand[T any](g *group, header []string, row func(T) []string, fill func(ctx context.Context, c *cli.Client, args []string, add func(T) error) error) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the " + g.kind.Plural(), Args: cobra.NoArgs}
+	cmd := &cobra.Command{Use: "list", Short: "List the " + g.kind.Nouns(), Args: cobra.NoArgs}
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	if _, offered := any(*new(T)).(cli.CSVRow); offered {
+		output.Choices = append(output.Choices, "csv")
+	}
 	cmd.RunE = g.p.WithClient(&g.flags, func(ctx context.Context, c *cli.Client, args []string) error {
 		list := cli.NewListing(g.p.Stdout, output, g.kind.Plural(), header, row)
 		return list.Finish(fill(ctx, c, args, list.Add))
@@ -97,7 +100,7 @@ func (g *group) plainList() *cobra.Command {
 // the keys of the fields among them. The other fields follow.
 func showCommand[T any](g *group, lines func(T) details, covered ...string) *cobra.Command {
 	var output *cli.Choice
-	cmd := g.onRecord("show", "Show one "+g.kind.Name, func(ctx context.Context, c *cli.Client, name string) error {
+	cmd := g.onRecord("show", "Show one "+g.kind.Noun(), func(ctx context.Context, c *cli.Client, name string) error {
 		s, err := describe[T](ctx, c, g.kind, name)
 		if err != nil {
 			return err
@@ -147,6 +150,11 @@ func fieldText(f resource.Field, body resource.Body) string {
 		return cli.RoleList(resource.Value[[]string](body, f.Key))
 	case resource.Limit:
 		return limitText(resource.Value[[]string](body, f.Key))
+	case resource.Object:
+		if f.IsDefault(string(body[f.Key])) {
+			return ""
+		}
+		return resource.Readable(body[f.Key], "")
 	default:
 		return string(body[f.Key])
 	}

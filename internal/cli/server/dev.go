@@ -60,7 +60,21 @@ cluster port.
 
 -E gives every node a setting, for this run:
 
-    jeton dev -E xpack.security.audit.enabled=true`,
+    jeton dev -E xpack.security.audit.enabled=true
+
+To let people sign in, register http://127.0.0.1:9200/_jeton/login/callback at your OpenID
+Connect provider, and put the client's secret into a file with mode 0600:
+
+    oidc=xpack.security.authc.realms.oidc.company
+    jeton dev -E $oidc.op.issuer=https://id.example.com -E $oidc.rp.client_id=jeton \
+        -E "$oidc.rp.client_secret_file=$PWD/client_secret"
+
+Then, in another terminal with the export line that it prints:
+
+    jeton settings set oauth.issuer=http://127.0.0.1:9200
+    jeton role-mapping create platform --group platform-team --role superuser
+    unset JETON_USER JETON_PASSWORD
+    jeton login`,
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
@@ -314,12 +328,19 @@ In another terminal, enter this line, so that jeton commands find the cluster:
 
   {{.Export}}
 
-Create a service account and a token, use the token at another node, and revoke it everywhere:
+Create a service account, let it call a service, ask another node as a gateway would,
+see who called, and revoke the token everywhere:
 
   jeton account create apps/ci
+  jeton service create apps/api --rule 'ci: accounts=apps/ci'
   TOKEN=$(jeton token create apps/ci build)
   {{.Curl}} -H "Authorization: Bearer $TOKEN" '{{.URL 1}}/_security/_authenticate?pretty'
+  {{.Curl}} -H "Authorization: Bearer $TOKEN" -i '{{.URL 1}}/_jeton/check/apps/api'
+  jeton service callers apps/api
   jeton token revoke apps/ci build
+
+To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
+To let people sign in with your identity provider, see 'jeton dev --help'.
 `))
 
 // URL is the address of node i, or of an earlier one in a smaller cluster.

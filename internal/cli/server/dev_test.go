@@ -189,12 +189,19 @@ In another terminal, enter this line, so that jeton commands find the cluster:
 
   export JETON_URL=http://127.0.0.1:9200
 
-Create a service account and a token, use the token at another node, and revoke it everywhere:
+Create a service account, let it call a service, ask another node as a gateway would,
+see who called, and revoke the token everywhere:
 
   jeton account create apps/ci
+  jeton service create apps/api --rule 'ci: accounts=apps/ci'
   TOKEN=$(jeton token create apps/ci build)
   curl -H "Authorization: Bearer $TOKEN" 'http://127.0.0.1:9201/_security/_authenticate?pretty'
+  curl -H "Authorization: Bearer $TOKEN" -i 'http://127.0.0.1:9201/_jeton/check/apps/api'
+  jeton service callers apps/api
   jeton token revoke apps/ci build
+
+To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
+To let people sign in with your identity provider, see 'jeton dev --help'.
 `
 	if out.String() != want {
 		t.Errorf("got\n%s", out.String())

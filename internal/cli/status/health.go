@@ -102,8 +102,8 @@ three:
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait")
 	output := cli.OutputFlag(cmd.Flags(), "table", "json")
 	f.Register(cmd.Flags())
-	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		h, err := waitHealth(ctx, c, waitFor{status.Value, nodes}, timeout)
+	cmd.RunE = p.WithWaitingClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		h, err := waitHealth(ctx, p, c, waitFor{status.Value, nodes}, timeout)
 		if h.Status != "" {
 			err = errors.Join(err, printHealth(p, output, h))
 		}
@@ -114,12 +114,15 @@ three:
 
 // waitHealth returns the last known health, also with an error. Its status is "" if there
 // is none.
-func waitHealth(ctx context.Context, c *cli.Client, want waitFor, timeout time.Duration) (last jetonclient.Health, err error) {
+func waitHealth(ctx context.Context, p *cli.Program, c *cli.Client, want waitFor, timeout time.Duration) (last jetonclient.Health, err error) {
 	ctx, stop := context.WithTimeout(ctx, timeout)
 	defer stop()
 	for deadline := time.Now().Add(timeout); ; {
-		h, err := c.API.Health(ctx, jetonclient.HealthOptions{Status: want.status, Nodes: want.nodes, Timeout: min(healthRound, time.Until(deadline))})
-		err = c.Explained(err)
+		var h jetonclient.Health
+		if err = p.UseSession(ctx, c); err == nil {
+			h, err = c.API.Health(ctx, jetonclient.HealthOptions{Status: want.status, Nodes: want.nodes, Timeout: min(healthRound, time.Until(deadline))})
+			err = c.Explained(err)
+		}
 		if h.Status != "" {
 			last = h
 		}
@@ -140,7 +143,7 @@ func isTemporary(err error) bool {
 	if status := cli.Status(err); status != 0 {
 		return status >= 500 || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 	}
-	return !errors.As(err, &untrusted)
+	return !errors.As(err, &untrusted) && !errors.Is(err, cli.ErrOtherCluster)
 }
 
 func healthTimeoutError(want waitFor, timeout time.Duration, last jetonclient.Health, err error) error {

@@ -36,6 +36,8 @@ const (
 	// How many expiring tokens are shown: a table is for people, JSON for programs.
 	maxExpiringRows = 1000
 	maxExpiring     = 150_000
+	// maxExpiredNamed is how many expired tokens get a warning of their own.
+	maxExpiredNamed = 10
 )
 
 func StatusCommand(p *cli.Program) *cobra.Command {
@@ -85,13 +87,14 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	if h.Jeton.Reason != "" {
 		s.Attention = append(s.Attention, h.Jeton.Reason)
 	}
+	s.Attention = append(s.Attention, providerStatus(c, list.Nodes)...)
 	if h.Status == "red" { // each list would wait for a leader until its request times out
 		s.Attention = append(s.Attention, "the tokens are not shown, nor trusts, services and budgets, because the cluster has no leader")
 	} else {
 		if err := tokenStatus(ctx, c, &s, limit); err != nil {
 			s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
 		}
-		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.BudgetStatus(ctx, c))...)
+		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.RoleMappingStatus(ctx, c), record.BudgetStatus(ctx, c))...)
 	}
 	guards, aboutGuards := record.GuardStatus(ctx, c)
 	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)
@@ -107,9 +110,14 @@ func tokenStatus(ctx context.Context, c *cli.Client, s *clusterStatus, limit int
 		})
 		s.Expiring = s.Expiring[:min(len(s.Expiring), limit)]
 	}
-	now, unused := time.Now(), 0
+	now, unused, expired := time.Now(), 0, 0
 	var old tokens.OldValues
 	err := tokens.IndexTokens(ctx, c, "", func(t tokens.TokenInfo) error {
+		if t.ExpiredInUse {
+			if expired++; expired <= maxExpiredNamed {
+				s.Attention = append(s.Attention, t.ExpiredWarning(c))
+			}
+		}
 		if t.Expired {
 			return nil
 		}
@@ -126,6 +134,9 @@ func tokenStatus(ctx context.Context, c *cli.Client, s *clusterStatus, limit int
 		return nil
 	})
 	keepNext()
+	if expired > maxExpiredNamed {
+		s.Attention = append(s.Attention, fmt.Sprintf("more expired tokens that are still being sent: %d; they are marked in: %s", expired-maxExpiredNamed, c.Command("jeton token list", "")))
+	}
 	s.Attention = append(s.Attention, old.Warnings(c)...)
 	if unused > 0 {
 		days := fmt.Sprint(cli.UnusedDays, "d")

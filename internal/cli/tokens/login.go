@@ -13,6 +13,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/cli/signin"
 )
 
 type loginOptions struct {
@@ -22,15 +23,24 @@ type loginOptions struct {
 	roles       []string
 	scope       string
 	audience    string
+	service     string
+	noBrowser   bool
 }
 
 func LoginCommand(p *cli.Program) *cobra.Command {
 	var o loginOptions
 	cmd := &cobra.Command{
-		Use:   "login NAMESPACE/SERVICE",
-		Short: "Exchange the JWT of a CI job or a pod for an access token, and print it",
-		Long: `Exchange the JWT of a CI job or a pod for an access token of a service account that
-trusts it. Only the access token is printed to stdout, and nothing is stored:
+		Use:   "login [NAMESPACE/SERVICE]",
+		Short: "Sign in with your browser, or exchange the JWT of a job for an access token",
+		Long: `Without an account, sign in with your browser: through the cluster's identity provider,
+or as a local user. Later commands use that session unless flags or the environment give
+them credentials. It is stored for this cluster only, in jeton/logins below your
+configuration directory, and lasts eight hours by default. 'jeton logout' ends it.
+The variable BROWSER names the program that opens the page.
+
+With an account, exchange the JWT of a CI job or a pod for an access token of that service
+account, which must trust it. Only the access token is printed to stdout, and nothing is
+stored:
 
     curl -H "Authorization: Bearer $(jeton login apps/deploy)" https://api.example/deploy
 
@@ -43,7 +53,12 @@ The JWT comes from the first of these that is present:
 
 The JWT's audience must be the cluster setting oauth.issuer, unless its issuer in Jeton
 names another.`,
-		Args: cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg)(cmd, args)
+		},
 	}
 	flags := cmd.Flags()
 	o.cluster.RegisterAddress(flags)
@@ -53,13 +68,21 @@ names another.`,
 	flags.StringSliceVar(&o.roles, "role", nil, "limit the access token to this `role`; repeat it, or separate several by commas")
 	flags.StringVar(&o.scope, "scope", "", "like --role, with the `roles` separated by spaces")
 	flags.StringVar(&o.audience, "audience", "", "bind the access token to this `service` of the setting oauth.audiences")
+	flags.StringVar(&o.service, "service", "", "confine the access token to this service, `NAMESPACE/NAME`; nothing else accepts it")
+	flags.BoolVar(&o.noBrowser, "no-browser", false, "without an account: print the address to open on any machine, and ask for the code that its page shows")
 	output := cli.OutputFlag(flags, "value", "json")
-	cmd.PreRunE = func(*cobra.Command, []string) error {
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		// An unset variable must not result in a wider token, or in another identity.
-		for _, name := range []string{"jwt-file", "jwt-audience", "token-file", "role", "scope", "audience"} {
+		for _, name := range []string{"jwt-file", "jwt-audience", "token-file", "role", "scope", "audience", "service"} {
 			if flags.Changed(name) && strings.Trim(flags.Lookup(name).Value.String(), "[] ") == "" {
 				return cli.UsageErrorf("the value of --%s is empty", name)
 			}
+			if flags.Changed(name) && len(args) == 0 {
+				return cli.UsageErrorf("--%s needs an account: jeton login NAMESPACE/SERVICE", name)
+			}
+		}
+		if o.noBrowser && len(args) > 0 {
+			return cli.UsageErrorf("--no-browser is for a person's sign-in: leave out the account")
 		}
 		if o.cluster.TokenFile != "" && o.jwtFile+o.jwtAudience != "" {
 			return cli.UsageErrorf("give --token-file or a JWT, not both")
@@ -67,6 +90,9 @@ names another.`,
 		return nil
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return signin.Login(cmd.Context(), p, o.cluster, o.noBrowser, output)
+		}
 		token, err := login(cmd.Context(), p, args[0], o)
 		if refused, ok := errors.AsType[*jetonclient.Error](err); ok && strings.Contains(refused.Reason, "security tokens are not enabled") {
 			return fmt.Errorf("%w; an administrator must set xpack.security.authc.token.enabled: true on every node", err)
@@ -95,7 +121,7 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 	if err != nil {
 		return none, err
 	}
-	l := jetonclient.Login{Account: account, Roles: append(o.roles, strings.Fields(o.scope)...), Audience: o.audience}
+	l := jetonclient.Login{Account: account, Roles: append(o.roles, strings.Fields(o.scope)...), Audience: o.audience, Service: o.service}
 	if o.cluster.TokenFile != "" {
 		token, err := p.ReadToken(o.cluster.TokenFile)
 		if err != nil {

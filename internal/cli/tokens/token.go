@@ -22,6 +22,7 @@ func TokenCommand(p *cli.Program) *cobra.Command {
 		tokenCreateCommand(p, &f),
 		tokenListCommand(p, &f),
 		tokenRotateCommand(p, &f),
+		tokenRenewCommand(p, &f),
 		orByValue(p, &f, tokenRevokeCommand(p, &f)),
 		orByValue(p, &f, tokenInspectCommand(p, &f)),
 		tokenImportCommand(p, &f),
@@ -43,10 +44,11 @@ only while the account has them; --role '' gives it none.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), cli.AccountArg),
 	}
 	cmd.Flags().Var(&expires, "expires", "`time` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
+	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
 	output := tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
-		var o jetonclient.TokenOptions
+		o := jetonclient.TokenOptions{Renewable: *renewable}
 		if o.Lifetime, err = lifetime(expires); err != nil {
 			return err
 		}
@@ -57,7 +59,7 @@ only while the account has them; --role '' gives it none.`,
 		}
 		token, err := c.API.CreateToken(ctx, args[0], strings.Join(args[1:], ""), o)
 		if err = c.Explained(err); errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
-			err = fmt.Errorf("token %s/%s already exists; give it a new value with: %s", args[0], args[1], c.Command("jeton token rotate", "", args...))
+			err = fmt.Errorf("token %s/%s already exists; give it a new value with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c))
 		}
 		if err != nil {
 			return cli.MissingOr(ctx, err, c.Account, args[0])
@@ -99,15 +101,23 @@ is not shown again.
 The old value works until the end of --grace: replace it everywhere before. If the output
 is lost, rotate again. That revokes the oldest value at once; on a terminal, the command
 asks first if that value is in use. The token keeps its roles. Without --expires it also
-keeps the time at which it expires.`,
+keeps the time at which it expires.
+
+A renewable token stays renewable, and gets its whole lifetime again. Its old value never
+renews, and works for at most half of that lifetime. Give --expires with --renewable,
+or the time that the token has left becomes the lifetime of all its values.`,
 		Args: cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg),
 	}
 	cmd.Flags().Var(&grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
 	cmd.Flags().Var(&expires, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
+	renewable := cmd.Flags().Bool("renewable", false, "let the new value replace itself with 'jeton token renew'; --renewable=false ends that")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking an old value that is in use")
 	output := tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.Duration()}
+		if cmd.Flags().Changed("renewable") {
+			o.Renewable = renewable
+		}
 		switch {
 		case o.Grace < 0:
 			return errors.New("--grace must not be negative: 0 revokes the old value at once")
@@ -133,7 +143,7 @@ keeps the time at which it expires.`,
 		if err := printToken(p, c, output, "rotated", args[0], token); err != nil {
 			return err
 		}
-		if expires == "" && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
+		if expires == "" && !token.Renewable && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
 			p.Notef("warning: the new value expires %s; to renew the token, rotate it with --expires once its callers have this value, because that revokes the old one", cli.Minute(cli.UnixMilli(token.Expires)))
 		}
 		return nil

@@ -7,6 +7,7 @@ import (
 	"iter"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,6 +36,15 @@ type tokenRecord struct {
 
 	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
 	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
+	ExpiredInUse     bool  `json:"expired_in_use,omitempty"`
+
+	Renewable      bool         `json:"renewable,omitempty"`
+	RenewalOverdue bool         `json:"renewal_overdue,omitempty"`
+	SecondHolder   secondHolder `json:"second_holder,omitzero"`
+
+	CreatedBy       string `json:"created_by,omitempty"`
+	GivenTo         string `json:"given_to,omitempty"` // "": it was not recorded
+	PreviousGivenTo string `json:"previous_secret_given_to,omitempty"`
 }
 
 // tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
@@ -49,12 +59,20 @@ func indexToken(t jetonclient.Token) TokenInfo {
 	times := tokenTimes{cli.UnixMilli(t.Created), cli.UnixMilli(t.Expires), cli.UnixMilli(t.LastUsed), cli.UnixMilli(t.PreviousUntil)}
 	expired := times.Expires != 0 && times.Expires <= time.Now().UnixMilli()
 	return TokenInfo{t.Account, t.Name, "index", []string{}, expired,
-		tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse}}
+		tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse, t.ExpiredInUse,
+			t.Renewable, t.RenewalOverdue, secondHolder{cli.UnixMilli(t.SecondHolder.Time), t.SecondHolder.RenewedFrom, t.SecondHolder.RefusedFrom},
+			t.CreatedBy.Username, t.GivenTo.Username, t.PreviousGivenTo.Username}}
 }
+
+var (
+	errUnusedTooShort   = errors.New("--unused must be at least 1h: uses are recorded by the hour")
+	errExpiringTooShort = cli.UsageErrorf("--expiring must be greater than zero: give a time such as 30d")
+)
 
 func tokenListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	var unused, expiring cli.APITime
 	var imported bool
+	var createdBy string
 	cmd := &cobra.Command{
 		Use:   "list [NAMESPACE/SERVICE]",
 		Short: "List the tokens of a service account, or of all accounts",
@@ -65,23 +83,34 @@ which nodes have them in their file. ONLY ROLES appears if a token was created w
 
 Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
 not recorded. An expired token stays in the list for a week. A warning names each old
-value of a rotation that is still in use.`,
+value of a rotation that is still in use.
+
+GIVEN TO is who has seen the token's value, by creating or last rotating it. A question
+mark follows the creator of a token whose rotations Jeton did not record yet.`,
 		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg),
 	}
 	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
 	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the old value of a rotation")
-	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `time`, such as 30d")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `time`, such as 30d; renewable ones only if they are overdue")
+	cmd.Flags().StringVar(&createdBy, "created-by", "", "list only tokens whose value, or old value, was given to the user or person with this `name`")
+	output := cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		switch {
 		case imported && expiring != "":
 			return cli.UsageErrorf("give either --imported or --expiring")
+		case imported && cmd.Flags().Changed("created-by"):
+			return cli.UsageErrorf("give either --imported or --created-by")
+		case cmd.Flags().Changed("created-by"):
+			return listCreatedBy(ctx, p, c, output, creatorFilter{createdBy, strings.Join(args, ""), unused, expiring})
 		case imported:
 			return listImported(ctx, p, c, output, strings.Join(args, ""), string(unused))
 		case expiring != "":
 			return listExpiring(ctx, p, c, output, strings.Join(args, ""), string(unused), expiring.Duration())
 		}
 		if len(args) == 0 {
+			if output.Value == "csv" {
+				p.Notef("file tokens are not in this list; name an account to see its file tokens")
+			}
 			list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
 			return list.finish(IndexTokens(ctx, c, string(unused), list.add))
 		}
@@ -119,7 +148,7 @@ func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 // listExpiring lists the tokens that expire within a time: those of the account, or all for "".
 func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string, within time.Duration) error {
 	if within <= 0 {
-		return cli.UsageErrorf("--expiring must be greater than zero: give a time such as 30d")
+		return errExpiringTooShort
 	}
 	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
 	err := IndexTokens(ctx, c, unused, func(t TokenInfo) error {
@@ -138,8 +167,9 @@ func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 	return list.finish(err)
 }
 
+// ExpiresWithin is false for a renewable token unless its renewal is overdue.
 func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
-	return t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
+	return (!t.Renewable || t.RenewalOverdue) && t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
 }
 
 // listImported lists the tokens with an imported key: those of the account, or all for "".
@@ -191,7 +221,7 @@ func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(Tok
 // yields only those that nobody has used for it.
 func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
 	if unused != "" && cli.APITime(unused).Duration() == 0 { // to the client, 0 means all tokens
-		return errors.New("--unused must be at least 1h: uses are recorded by the hour")
+		return errUnusedTooShort
 	}
 	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
 		return c.API.AllTokens(ctx, cli.APITime(unused).Duration())
@@ -199,7 +229,7 @@ func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(T
 	return cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
 }
 
-var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "ONLY ROLES" + cli.OptionalColumn}
+var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "GIVEN TO", "ONLY ROLES" + cli.OptionalColumn}
 
 func (t TokenInfo) row() []string {
 	nodes, expires, used, old := "all", "", cli.UsedHour(t.LastUsed), ""
@@ -209,8 +239,15 @@ func (t TokenInfo) row() []string {
 	if t.Expires != 0 {
 		expires = cli.Minute(t.Expires)
 	}
-	if t.Expired {
+	switch {
+	case t.ExpiredInUse:
+		expires = "expired " + expires + " (still sent)"
+	case t.Expired:
 		expires = "expired " + expires
+	case t.RenewalOverdue:
+		expires += " (renewal overdue)"
+	case t.Renewable:
+		expires += " (renewable)"
 	}
 	if t.PreviousUntil != 0 {
 		old = cli.Minute(t.PreviousUntil)
@@ -221,11 +258,27 @@ func (t TokenInfo) row() []string {
 	case t.PreviousLastUsed != 0:
 		old += " (last used " + cli.UsedHour(t.PreviousLastUsed) + ")"
 	}
-	row := []string{t.Name, nodes, expires, used, old}
+	row := []string{t.Name, nodes, expires, used, old, t.givenTo()}
 	if t.Roles != nil {
 		row = append(row, cmp.Or(cli.RoleList(t.Roles), "(none)"))
 	}
 	return row
+}
+
+// Cells implements cli.CSVRow.
+func (t TokenInfo) Cells() cli.Cells {
+	roles := ""
+	if t.Roles != nil {
+		roles = cmp.Or(cli.RoleList(t.Roles), "(none)")
+	}
+	return cli.Cells{
+		{"service_account", t.ServiceAccount}, {"name", t.Name}, {"type", t.Type}, {"nodes", strings.Join(t.Nodes, ",")}, {"only_roles", roles},
+		{"creation", cli.CSVTime(t.Created)}, {"expiration", cli.CSVTime(t.Expires)}, {"expired", strconv.FormatBool(t.Expired)},
+		{"expired_in_use", strconv.FormatBool(t.ExpiredInUse)}, {"renewable", strconv.FormatBool(t.Renewable)}, {"last_used", cli.CSVTime(t.LastUsed)},
+		{"previous_secret_valid_until", cli.CSVTime(t.PreviousUntil)}, {"previous_secret_last_used", cli.CSVTime(t.PreviousLastUsed)},
+		{"imported", strconv.FormatBool(t.Imported)}, {"imported_key_last_used", cli.CSVTime(t.KeyLastUsed)},
+		{"created_by", t.CreatedBy}, {"given_to", t.GivenTo}, {"previous_secret_given_to", t.PreviousGivenTo},
+	}
 }
 
 var importedHeader = []string{"NAME", "KEY LAST USED", "ROTATED", "KEY VALID UNTIL"}

@@ -3,6 +3,7 @@ package tokens
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"jeton/internal/cli"
 )
@@ -10,13 +11,22 @@ import (
 // maxOldValues is how many old values get a warning of their own.
 const maxOldValues = 10
 
-// OldValues collects warnings about old values of rotations that are still in use.
+// OldValues collects warnings about old values of rotations that are still in use, and about those
+// that a second holder has tried to renew.
 type OldValues struct {
 	named []string
 	count int
+
+	secondHolders     []string
+	secondHolderCount int
 }
 
 func (o *OldValues) Add(t TokenInfo) {
+	if t.SecondHolder.At != 0 && !t.Expired {
+		if o.secondHolderCount++; o.secondHolderCount <= maxOldValues {
+			o.secondHolders = append(o.secondHolders, t.SecondHolder.warning(t))
+		}
+	}
 	if !t.PreviousInUse {
 		return
 	}
@@ -27,10 +37,14 @@ func (o *OldValues) Add(t TokenInfo) {
 }
 
 func (o *OldValues) Warnings(c *cli.Client) []string {
-	if o.count <= maxOldValues {
-		return o.named
+	all := slices.Concat(o.secondHolders, o.named)
+	if more := o.secondHolderCount - maxOldValues; more > 0 {
+		all = append(all, fmt.Sprintf("more tokens that have two holders: %d; they have second_holder in: %s", more, c.Command("jeton token list", "-o json")))
 	}
-	return append(o.named, fmt.Sprintf("more old values that are still in use: %d; they are marked in: %s", o.count-maxOldValues, c.Command("jeton token list", "")))
+	if o.count <= maxOldValues {
+		return all
+	}
+	return append(all, fmt.Sprintf("more old values that are still in use: %d; they are marked in: %s", o.count-maxOldValues, c.Command("jeton token list", "")))
 }
 
 // tokenListing is a list of tokens that ends with warnings about their old values.
@@ -64,14 +78,8 @@ func confirmRotation(ctx context.Context, p *cli.Program, c *cli.Client, account
 	if !cli.IsTerminalIn(p.Stdin) || !cli.IsTerminal(p.Stderr) {
 		return nil
 	}
-	var token TokenInfo
-	_, err := tokensOf(ctx, c, account, func(t TokenInfo) error {
-		if t.Name == name && t.Type == "index" {
-			token = t
-		}
-		return nil
-	})
-	if inUse := err == nil && token.PreviousInUse; !inUse {
+	token := findToken(ctx, c, account, name)
+	if !token.PreviousInUse {
 		return nil // after an error, the rotation reports the cause or what it has revoked
 	}
 	question := fmt.Sprintf("The old value of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue?", cli.UsedHour(token.PreviousLastUsed))

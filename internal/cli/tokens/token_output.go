@@ -52,6 +52,8 @@ type issuedToken struct {
 		Name    string `json:"name"`
 		Value   string `json:"value"`
 		Expires int64  `json:"expiration,omitempty"`
+
+		Renewable bool `json:"renewable,omitempty"`
 	} `json:"token"`
 	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
 
@@ -71,6 +73,9 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	done := verb + " " + name
 	if at := response.Token.Expires; at != 0 {
 		done += ", which expires " + cli.Minute(at)
+	}
+	if response.Token.Renewable = token.Renewable; token.Renewable {
+		done += " unless it is renewed"
 	}
 	replaced := "the old value"
 	if token.RevokedOldest {

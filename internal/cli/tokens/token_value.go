@@ -69,6 +69,9 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 		return err
 	}
 	noteMissingUses(p, f.UsesMissingFrom)
+	if f.RenewedFrom != "" {
+		p.Notef("warning: this value was renewed from %s, which has the token's current value; unless that is its owner, rotate the token with --grace 0", cli.Visible(f.RenewedFrom))
+	}
 	switch {
 	case !f.Found && f.Advice != "":
 		return fmt.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
@@ -84,14 +87,15 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 
 // findingText describes a finding. With gathered, the nodes were asked for their latest uses.
 func findingText(f jetonclient.Finding, gathered bool) string {
-	if !f.Found {
-		return ""
-	}
 	var b strings.Builder
 	line := func(label, value string) {
 		if value != "" {
-			fmt.Fprintf(&b, "%-11s%s\n", label+":", cli.Visible(value))
+			fmt.Fprintf(&b, "%-10s %s\n", label+":", cli.Visible(value))
 		}
+	}
+	if !f.Found {
+		line("Fingerprint", f.Fingerprint)
+		return b.String()
 	}
 	at := func(millis int64) string {
 		if millis == 0 {
@@ -129,5 +133,6 @@ func findingText(f jetonclient.Finding, gathered bool) string {
 	line("Expires", at(f.Expires))
 	line("Last used", used)
 	line("State", state)
+	line("Fingerprint", f.Fingerprint)
 	return b.String()
 }

@@ -144,6 +144,7 @@ function check(r)
     local status, headers = decide(r, table.concat(request, "\r\n") .. "\r\n\r\n")
     if status ~= 200 then
         r.err_headers_out["WWW-Authenticate"] = headers["www-authenticate"]
+        r.err_headers_out["X-Request-Id"] = headers["x-request-id"]
         return status
     end
     for _, name in ipairs {"Remote-User", "Remote-Groups", "X-Jeton-Token", "X-Jeton-Trust", "X-Jeton-Subject"} do

@@ -56,6 +56,7 @@ core.register_action("jeton", {"http-req"}, function(txn, proxy)
             txn:set_var("txn.jeton_key", headers[txn:get_var("txn.jeton_token_header") or "x-api-key"] or "")
             txn:set_var("txn.jeton_any_path", headers["x-jeton-any-path"] or "")
             txn:set_var("txn.jeton_challenge", headers["www-authenticate"] or "")
+            if status ~= "200" then txn:set_var("txn.jeton_id", headers["x-request-id"] or "") end
             return txn:set_var("txn.jeton", status)
         end
     until not reused

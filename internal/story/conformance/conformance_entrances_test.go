@@ -46,6 +46,9 @@ func (s *stage) hasExpired() bool { return !s.expires.IsZero() && time.Now().Aft
 
 // usesOf returns all entrances that take the credential, or something that was created with it.
 func (s *stage) usesOf(h held) []attempt {
+	if h.uses != nil {
+		return h.uses
+	}
 	if h.session != nil {
 		return []attempt{s.useOf(h.session)}
 	}

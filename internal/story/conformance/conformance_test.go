@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"jeton/internal/guardtest"
+	"jeton/internal/signintest"
 	"jeton/internal/story"
 	"jeton/internal/testkit"
 	"jeton/node/nodetest"
@@ -49,6 +50,16 @@ var endings = map[string]map[string]ending{
 			return s.serviceToken(`{"roles":[]}`), func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
 		},
 		"renewed": onServiceToken(http.MethodPost, "/credential/token/t/_rotate", `{"grace_period":"0","expiration":"90d"}`),
+		"renewed by itself, and deleted": func(s *stage) (held, func()) {
+			s.expires = time.Now().Add(8 * time.Second)
+			h := s.serviceToken(`{"expiration":"6s","renewable":true}`)
+			next, _ := token.ParseBearer(h.token)
+			next.Secret = token.NewSecret()
+			time.Sleep(3 * time.Second) // the condition is the time itself
+			s.change(http.MethodPost, "/_jeton/renewal", `{"hash":"`+token.HashFast(next.Secret).Text()+`"}`, nodetest.Bearer(h.token))
+			h.token = next.Encode()
+			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
+		},
 		"deleted by itself": func(s *stage) (held, func()) {
 			h := s.serviceToken("")
 			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "", nodetest.Bearer(h.token)) }
@@ -73,6 +84,7 @@ var endings = map[string]map[string]ending{
 	"importedKeyCredential": importedKeyEndings,
 	"jwtCredential":         jwtEndings,
 	"trustCredential":       trustEndings,
+	"personCredential":      personEndings,
 	"userCredential": {
 		"password changed": onUser(http.MethodPut, "/_password", `{"password":"another-password"}`),
 		"overwritten":      onUser(http.MethodPut, "", `{"password":"another-password","roles":["superuser"]}`),
@@ -146,7 +158,8 @@ var endings = map[string]map[string]ending{
 func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.TokenServiceOn}})
+	provider := signintest.NewProvider(t)
+	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: append(provider.Settings, story.TokenServiceOn)})
 	story.Leased(t, c)
 	story.Must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
 	guards, count := guardEachNode(t, c, openService), 0
@@ -154,7 +167,7 @@ func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 		for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
 			count++
 			t.Run(kind+"/"+how, func(t *testing.T) {
-				s := &stage{t: t, c: c, guards: guards, name: fmt.Sprint("caller", count), turn: count}
+				s := &stage{t: t, c: c, provider: provider, guards: guards, name: fmt.Sprint("caller", count), turn: count}
 				h, end := endings[kind][how](s)
 				uses := s.usesOf(h)
 				s.expect(uses, true)
@@ -196,6 +209,8 @@ type stage struct {
 	name    string    // of everything that the ending creates
 	turn    int       // selects the next node
 	expires time.Time // after it, a slow test no longer expects the credential to be valid
+
+	provider *signintest.Provider
 
 	guards  map[*nodetest.Node]guardtest.Site // each borrows from its node
 	streams []guardtest.Stream                // open at the guards
@@ -308,7 +323,8 @@ type held struct {
 	session               []*http.Cookie // of the console, instead of a token or a password
 	imported              bool
 	inFile, isJWT         bool
-	derived               bool // an access token, with which nothing can be created
+	derived               bool      // an access token, with which nothing can be created
+	uses                  []attempt // replaces the usual entrances
 }
 
 func (h held) isAccount() bool { return strings.Contains(h.user, "/") }

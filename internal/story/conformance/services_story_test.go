@@ -13,7 +13,7 @@ import (
 
 const servicesPath = "/_jeton/service/"
 
-// A connection changes to the fast path after a few checks, and HTTP/2 has its own parser.
+// HTTP/2 has its own parser.
 func TestACheckReadsTheTargetAsItWasSentOverEveryProtocol(t *testing.T) {
 	t.Parallel()
 	c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}})

@@ -99,11 +99,12 @@ func TestATeamCanHarmOnlyItself(t *testing.T) {
 				continue
 			}
 			t.Run(route, func(t *testing.T) {
-				g := full
+				g, as := full, full.user
 				if fresh {
 					g = w.newTeam(t)
+					as = g.member
 				}
-				p, before := g.at(t, route, g.user), g.usage(t)
+				p, before := g.at(t, route, as), g.usage(t)
 				row.play(p)
 				if p.accepted == 0 {
 					t.Error("the node has accepted no request of this row")

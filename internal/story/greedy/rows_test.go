@@ -37,6 +37,9 @@ var rows = map[string]row{
 	"PUT,POST /_security/user/_password":            changesItsPassword,
 	"PUT,POST /_security/user/{username}/_password": changesItsPassword,
 
+	"GET /_jeton/renewal":  reads,
+	"POST /_jeton/renewal": {play: renewsAndCopies},
+
 	// Gateways and guards.
 	"GET /_jeton/auth":                            {play: borrowEveryKey, fresh: true, lent: mostLent},
 	"GET /_jeton/auth/{path}":                     {play: callEverything(asEnvoy), fresh: true},
@@ -48,6 +51,11 @@ var rows = map[string]row{
 	"POST /oauth2/token":      {play: logInWithSecretsAndJWTs, fresh: true},
 	"POST /oauth2/revoke":     {play: logInAndRevoke, fresh: true},
 	"POST /oauth2/introspect": repeats(func(p *player) request { return asClient(p, url.Values{"token": {p.token}}) }),
+
+	// The command line's sign-in.
+	"GET /_jeton/login/info":   reads,
+	"POST /_jeton/login/token": repeats((*player).loginCode),
+	"POST /_jeton/logout":      repeats(logsOut),
 
 	// Questions.
 	"POST /_jeton/token/_inspect": repeats(func(p *player) request { return request{body: encode(object{"value": p.token})} }),
@@ -76,6 +84,8 @@ var rows = map[string]row{
 	"GET /_jeton/calls":                           reads,
 	"GET /_jeton/calls/{namespace}/{service}":     reads,
 	"GET /_jeton/guards":                          reads,
+	"GET /_jeton/left_behind":                     repeats(func(p *player) request { return request{query: "name=local:" + p.namespace} }),
+	"GET /_jeton/whoami":                          reads,
 	"GET /_jeton/budget":                          reads,
 	"GET /_jeton/config":                          reads,
 	"GET /_jeton/issuer":                          reads,
@@ -100,11 +110,13 @@ var rows = map[string]row{
 	"GET,POST /_console/trusts":             searches,
 	"GET,POST /_console/services":           searches,
 	"GET,POST /_console/issuers":            searches,
+	"GET /_console/whoami":                  reads,
 	"GET /_console/service":                 reads,
 	"GET /_console/trust":                   reads,
 	"GET /_console/issuer":                  reads,
 	"GET /_console/create-trust":            reads,
 	"GET /_console/rotate-token":            reads,
+	"GET /_console/left-behind":             repeats(func(p *player) request { return request{form: url.Values{"user": {"local:" + p.namespace}}} }),
 	"GET /_console/leaked-token":            reads,
 	"GET /_console/explain-trusts":          reads,
 

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"jeton/internal/story"
+	"jeton/internal/testissuer"
 	"jeton/node/nodetest"
 )
 
@@ -29,6 +30,7 @@ type team struct {
 	t          *testing.T
 	namespace  string // also the name of its user, and of the role with the delegation
 	user       caller
+	member     caller // a person whom a role mapping gives the same delegation
 	token      string // of the usual account, which has the most roles and may guard the usual service
 	heapBefore int
 }
@@ -46,6 +48,9 @@ func (w *world) newTeam(t *testing.T) *team {
 	w.teams++
 	story.Holder(t, w.node, g.namespace, `{"global":{"service_account":{"manage":{"names":["`+g.namespace+`/*"],"roles":["granted-*"]}}}}`)
 	g.user = g.withSession(t, story.As(g.namespace, password), g.newSession(t))
+	story.Must(t, w.node, http.MethodPut, "/_security/role_mapping/"+g.namespace,
+		encode(object{"enabled": true, "roles": []string{g.namespace}, "rules": object{"field": object{"groups": g.namespace}}}))
+	g.member = g.signInMember(t)
 	p := g.at(t, "", g.user)
 	p.on("PUT " + accountPath).must(request{body: encode(object{"roles": roles})})
 	g.token = p.newToken(usual, usual)
@@ -57,6 +62,12 @@ func (w *world) newTeam(t *testing.T) *team {
 // newSession returns an access token of the team's user, which the console takes as a session.
 func (g *team) newSession(t *testing.T) string {
 	return story.PairOf(t, story.Must(t, g.node, http.MethodPost, story.OAuth, story.PasswordGrant(g.namespace, password))).Access
+}
+
+// signInMember signs the team's person in at the provider. They are in hundreds of further groups.
+func (g *team) signInMember(t *testing.T) caller {
+	claims := testissuer.Claims{"sub": g.namespace, "groups": append(numbered("a-group-with-a-long-name-", 300), g.namespace)}
+	return g.withSession(t, nodetest.Bearer(g.provider.Token(t, g.node, claims)), g.provider.Session(t, g.node, claims))
 }
 
 func (g *team) withSession(t *testing.T, credential nodetest.Option, session string) caller {
@@ -83,6 +94,7 @@ func (g *team) callers() map[string]caller {
 	}
 	return map[string]caller{
 		"a user with a delegation":         g.user,
+		"a person with a delegation":       g.member,
 		"an account with a delegation":     asAccount("pipeline", g.at(g.t, "", administrator).newToken("pipeline", usual)),
 		"an account that guards a service": asAccount(usual, g.token),
 	}

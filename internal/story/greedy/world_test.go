@@ -11,6 +11,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/guardtest"
+	"jeton/internal/signintest"
 	"jeton/internal/story"
 	"jeton/internal/testissuer"
 	"jeton/internal/testkit"
@@ -40,15 +41,18 @@ func numbered(prefix string, count int) (names []string) {
 
 // world is a node that teams share.
 type world struct {
-	node   *nodetest.Node
-	issuer *testissuer.Issuer
-	teams  int
+	node     *nodetest.Node
+	issuer   *testissuer.Issuer
+	provider *signintest.Provider
+	teams    int
 }
 
 func newWorld(t *testing.T) *world {
+	provider := signintest.NewProvider(t)
 	w := &world{
-		node:   nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{story.TokenServiceOn}}).Nodes[0],
-		issuer: testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"),
+		node:     nodetest.StartWith(t, 1, nodetest.Options{Settings: append(provider.Settings, story.TokenServiceOn)}).Nodes[0],
+		provider: provider,
+		issuer:   testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"),
 	}
 	// The long lease keeps the bystander's stream open on a busy machine.
 	story.Must(t, w.node, http.MethodPut, story.ClusterSettings,
@@ -109,19 +113,20 @@ func (w *world) newBystander(t *testing.T) *bystander {
 // isUnharmed does the team's daily work.
 func (b *bystander) isUnharmed(t *testing.T) {
 	t.Helper()
+	b.member = b.signInMember(t)
 	check := "/_jeton/check/" + openService + "/"
-	token := nodetest.Bearer(b.at(t, "", b.user).newToken(usual, "daily"))
+	token := nodetest.Bearer(b.at(t, "", b.member).newToken(usual, "daily"))
 	story.Must(t, b.node, http.MethodGet, check, "", token)
-	b.at(t, "DELETE "+tokenPath, b.user).must(request{name: "daily"})
+	b.at(t, "DELETE "+tokenPath, b.member).must(request{name: "daily"})
 	story.WantStatus(t, http.StatusUnauthorized, b.node.Do(http.MethodGet, check, "", token), "a revoked token")
-	b.at(t, "PUT "+servicePath, b.user).must(request{body: admitting(unique())})
+	b.at(t, "PUT "+servicePath, b.member).must(request{body: admitting(unique())})
 
 	for _, path := range []string{
 		"/_jeton/calls", "/_jeton/calls/{namespace}/{service}", servicePath + "/_callers", "/_jeton/service", "/_jeton/guards", "/_jeton/config",
 		"/_jeton/budget", "/_security/service", "/_security/service/_credentials", "/_security/service/_trusts",
 		"/_console/{$}", "/_console/services", "/_console/service", "/_console/account",
 	} {
-		size := len(b.at(t, "GET "+path, b.user).must(request{}).Body)
+		size := len(b.at(t, "GET "+path, b.member).must(request{}).Body)
 		if before, known := b.sizes[path]; known {
 			atMost(t, "the growth of another team's "+path, size-before, mostForeign)
 		}

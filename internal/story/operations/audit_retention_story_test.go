@@ -175,7 +175,7 @@ func TestARefusalAtAGatewayNamesTheCallerTheRequestAndTheReason(t *testing.T) {
 	findOnce(c, t, "only=refusals", refused+"it requires account=apps/other")
 	n.Do(http.MethodDelete, "/_security/service/apps/ci/credential/token/t", "")
 	story.WantStatus(t, http.StatusUnauthorized, pass(), "a revoked token")
-	if found := findOnce(c, t, "only=refusals", refused+"the token is unknown"); found.Events[0].Claimed != "203.0.113.9" {
+	if found := findOnce(c, t, "only=refusals", refused+"the credential is wrong, or was deleted"); found.Events[0].Claimed != "203.0.113.9" {
 		t.Errorf("%+v", found.Events)
 	}
 }

@@ -11,8 +11,10 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"jeton/internal/story"
+	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )
@@ -40,15 +42,13 @@ func TestRequestsAreServedWhileTheAuditLogHangs(t *testing.T) {
 	}
 	defer reader.Close()
 	// A pipe holds 64 KiB, and the queue some more.
-	dropped := func() float64 { return story.Numbers(t, n)["jeton_audit_dropped_total"] }
-	for dropped() < 100 {
+	number := func(name string) float64 { return story.Numbers(t, n)[name] }
+	for number("jeton_audit_dropped_total") < 100 || number("jeton_audit_queued_events") < room {
 		for range 50 {
 			story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, ""), "a request while nobody reads")
 		}
 	}
-	if queued := story.Numbers(t, n)["jeton_audit_queued_events"]; queued < room {
-		t.Errorf("%v events wait", queued)
-	}
+	defer time.AfterFunc(nodetest.Patience, func() { _ = reader.Close() }).Stop() // ends the lines
 	lines := make(chan string, 1<<20)
 	go func() {
 		defer close(lines)
@@ -56,13 +56,12 @@ func TestRequestsAreServedWhileTheAuditLogHangs(t *testing.T) {
 			lines <- scan.Text()
 		}
 	}()
-	missing := 0.0
-	for missing == 0 {
-		missing = droppedBy(t, <-lines)
+	// A burst can overflow the queue before the pipe is full, so there may be several reports.
+	for missing := 0.0; missing < 100; {
+		missing += droppedBy(t, <-lines)
 	}
-	if missing < 100 {
-		t.Errorf("%v events are reported as missing", missing)
-	}
+	// A report can come while the queue is still full, which would drop the next event too.
+	testkit.Eventually(t, nodetest.Patience, "room in the queue", func() bool { return number("jeton_audit_queued_events") < room/2 })
 	story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", story.Named("afterwards")), "a request afterwards")
 	for line := range lines {
 		if story.LineWith(line, `"request.id":"afterwards"`) {

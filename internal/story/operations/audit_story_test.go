@@ -74,6 +74,16 @@ func TestAScriptedDayInTheAuditLog(t *testing.T) {
 	// The moment at which a new cluster raises its feature level varies.
 	text = regexp.MustCompile(`(?m)^.*"raise_level".*\n`).ReplaceAllString(text, "")
 	text = regexp.MustCompile(`("create":\{"join_token":\{"id":)"[^"]+"`).ReplaceAllString(text, `$1"ID"`)
+	// Programs read the events of earlier releases, so fields may only be added.
+	for _, added := range []string{
+		`"reason":"no_privilege",`, `"authentication.claimed":true,"reason":"unknown_credential",`, `"reason":"no_credential",`,
+		`,"differences":["added monitor to cluster","added carol to run_as"]`, `,"differences":["changed auth.lease from 5s to 3s"]`,
+	} {
+		if !strings.Contains(text, added) {
+			t.Errorf("no event has %s", added)
+		}
+		text = strings.ReplaceAll(text, added, "")
+	}
 	wantGolden(t, "../../../node/testdata/audit.golden", text)
 }
 

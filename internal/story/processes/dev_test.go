@@ -30,13 +30,14 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() { _ = cmd.Process.Kill() }()
-	text := readUntil(t, stdout, "jeton token revoke")
+	text := readUntil(t, stdout, "To protect a real service")
 	t.Logf("ready after %s", time.Since(began).Round(10*time.Millisecond))
 	_, lines, _ := strings.Cut(text, "find the cluster:\n")
 	export, use, _ := strings.Cut(lines, "Create a service account")
 	_, use, _ = strings.Cut(use, "everywhere:\n")
+	use, _, _ = strings.Cut(use, "To protect a real service")
 	if _, err := exec.LookPath("curl"); err != nil {
-		t.Log("no curl here: the line with it is not run")
+		t.Log("no curl here: the lines with it are not run")
 		use = strings.ReplaceAll(use, "  curl", "  : curl")
 	}
 	shell := exec.Command("sh", "-ec", export+"\njeton status\n"+use)
@@ -44,6 +45,9 @@ func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {
 	o := programtest.Finish(t, shell)
 	if o.Code != exitOK || !strings.Contains(o.Stdout, "apps/ci/build was revoked") || !strings.Contains(o.Stdout, "cluster jeton is green") {
 		t.Errorf("the printed lines: %+v", o)
+	}
+	if _, err := exec.LookPath("curl"); err == nil && !strings.Contains(o.Stdout, "Remote-User: apps/ci") {
+		t.Errorf("the service did not admit the account: %+v", o)
 	}
 	if err := cmd.Process.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)

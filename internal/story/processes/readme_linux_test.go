@@ -68,7 +68,9 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 	}
 	dir := t.TempDir()
 	install(t, dir)
-	testkit.WriteFile(t, filepath.Join(dir, ".curlrc"), "silent\nshow-error\nno-buffer\nnoproxy = *\n") // as on a terminal
+	// As on a terminal. Errors go to stdout, because curl writes to stderr byte by byte, and another
+	// command's output would land in the middle of its line.
+	testkit.WriteFile(t, filepath.Join(dir, ".curlrc"), "silent\nshow-error\nno-buffer\nnoproxy = *\nstderr = -\n")
 
 	dev := programtest.Command(t, "dev", "--http-port", "0", "--transport-port", "0")
 	stdout, err := dev.StdoutPipe()
@@ -89,7 +91,7 @@ func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
 	var screen testkit.Log
 	shell := exec.Command("bash")
 	shell.Dir, shell.Stdout, shell.Stderr, shell.WaitDelay = filepath.Join("..", "..", ".."), &screen, &screen, programtest.Patience
-	shell.Env = append(os.Environ(), testkit.AsProgram(), "JETON_TOKEN=", "CURL_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
+	shell.Env = append(os.Environ(), testkit.AsProgram(), "JETON_TOKEN=", "CURL_HOME="+dir, "XDG_CONFIG_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
 	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // job control must not take the test's terminal
 	keyboard, err := shell.StdinPipe()
 	if err == nil {

@@ -28,7 +28,16 @@ func ChangeBy(c fsm.Command) audit.Change {
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:
-		return changed("create_service_token", "create.service_token", append(serviceToken(c.Token.Account, c.Token.Name), limits(c.Token.Roles, nil)...)...)
+		fields := append(serviceToken(c.Token.Account, c.Token.Name), limits(c.Token.Roles, nil)...)
+		if c.Token.Renewal != nil {
+			fields = append(fields, is("renewable", true))
+		}
+		return changed("create_service_token", "create.service_token", fields...)
+	case *fsm.RenewServiceToken:
+		return changed("renew_service_token", "change.service_token", append(serviceToken(c.Account, c.Name), is("expiration", c.Now+c.Lifetime))...)
+	case *fsm.ReportSecondHolder:
+		fields := append(serviceToken(c.Account, c.Name), is("renewed_from", c.Report.RenewedFrom), is("refused_from", c.Report.RefusedFrom))
+		return changed("report_second_holder", "change.service_token", fields...)
 	case *fsm.DeleteServiceToken:
 		return changed("delete_service_token", "delete.service_token", serviceToken(c.Account, c.Name)...)
 	case *fsm.RevokePreviousSecret:
@@ -37,6 +46,9 @@ func ChangeBy(c fsm.Command) audit.Change {
 		fields := serviceToken(c.Account, c.Name)
 		if c.Expires != nil {
 			fields = append(fields, is("expiration", *c.Expires))
+		}
+		if c.Lifetime != 0 {
+			fields = append(fields, is("renewable", true))
 		}
 		return changed("rotate_service_token", "change.service_token", fields...)
 	case *fsm.ImportServiceTokens:
@@ -63,6 +75,15 @@ func ChangeBy(c fsm.Command) audit.Change {
 			return changed("change_enable_user", "change.enable.user", is("name", c.Name))
 		}
 		return changed("change_disable_user", "change.disable.user", is("name", c.Name))
+
+	case *fsm.SignInPerson:
+		return changed("sign_in_person", "put.person", is("name", c.Claims.Principal()), is("issuer", c.Claims.Issuer), is("subject", c.Claims.Subject), is("groups", c.Claims.Groups))
+	case *fsm.DeletePerson:
+		return changed("delete_user", "delete.user", is("name", c.Principal))
+	case *fsm.SetPersonEnabled:
+		return ChangeBy(&fsm.SetUserEnabled{Name: c.Principal, Enabled: c.Enabled})
+	case *fsm.RedeemLoginCode:
+		return changed("redeem_login_code", "create.token.user", oauthToken(&c.Session)...)
 
 	case *fsm.PutRole:
 		return changed("put_role", "put.role", is("name", c.Role.Name))
@@ -135,7 +156,11 @@ func serviceToken(principal, name string) []audit.Field {
 }
 
 func oauthToken(t *fsm.OAuthToken) []audit.Field {
-	return append([]audit.Field{is("name", t.Owner.Username), is("realm", t.Owner.Realm)}, limits(t.Roles, t.Audiences)...)
+	fields := append([]audit.Field{is("name", t.Owner.Username), is("realm", t.Owner.Realm)}, limits(t.Roles, t.Audiences)...)
+	if t.Service != "" {
+		fields = append(fields, is("confined_to", t.Service))
+	}
+	return fields
 }
 
 // limits are the fields of a token that is narrow or bound.

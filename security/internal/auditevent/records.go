@@ -86,6 +86,8 @@ func auditedField(f resource.Field, body resource.Body) audit.Field {
 	case resource.KeySet:
 		keys, _, _ := workload.ParseKeySet(body[f.Key]) // without a set there are no keys
 		return is("keys", thumbprints(stored.KeyRecords(keys)))
+	case resource.Object:
+		return is(f.Key, string(body[f.Key]))
 	case resource.Certificates:
 		return is("has_"+f.Key, body[f.Key] != nil)
 	case resource.Rules:

@@ -26,8 +26,8 @@ func CheckQuery(q audit.Query) error {
 	switch {
 	case q.Limit < 1 || q.Limit > maxAuditLimit:
 		return fmt.Errorf("the limit must be from 1 to %d; to see more events, search again until the time of the oldest one", maxAuditLimit)
-	case max(len(q.Account), len(q.Token), len(q.Action)) > maxAuditFilter:
-		return fmt.Errorf("an account, a token or an action has at most %d bytes", maxAuditFilter)
+	case max(len(q.Account), len(q.Token), len(q.Action), len(q.Service), len(q.RequestID)) > maxAuditFilter:
+		return fmt.Errorf("an account, a token, an action, a service or a request id has at most %d bytes", maxAuditFilter)
 	case !slices.Contains([]audit.Class{"", audit.Changes, audit.Refusals, audit.UnknownOutcomes}, q.Only):
 		return errors.New("[only] must be one of [changes, refusals, unknown]")
 	case !q.Until.IsZero() && q.Until.Before(q.Since):
@@ -44,11 +44,18 @@ type auditAnswer struct {
 	Unsearched time.Time         `json:"unsearched,omitzero"`
 	Error      string            `json:"error,omitempty"`
 	Gaps       []audit.Gap       `json:"gaps,omitempty"` // an older release sends none
+	// Summaries is false for a release that records nothing about the requests that guards admit.
+	Summaries bool `json:"summaries,omitempty"`
 }
 
 // Searcher is a node's audit log.
 type Searcher interface {
 	Search(ctx context.Context, q audit.Query) (audit.Found, error)
+}
+
+// A Preparer is a Searcher that first completes its log. It returns what the log still lacks.
+type Preparer interface {
+	Prepare(ctx context.Context, q audit.Query) []audit.Gap
 }
 
 // Answer searches this node's log. searcher is nil if it has none.
@@ -62,8 +69,12 @@ func Answer(ctx context.Context, searcher Searcher, body []byte) ([]byte, error)
 	}
 	ctx, cancel := context.WithTimeout(ctx, SearchTime)
 	defer cancel()
+	var gaps []audit.Gap
+	if p, ok := searcher.(Preparer); ok {
+		gaps = p.Prepare(ctx, q)
+	}
 	found, err := searcher.Search(ctx, q)
-	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Gaps: found.Gaps}
+	answer := auditAnswer{More: found.More, Unsearched: found.Unsearched, Gaps: append(found.Gaps, gaps...), Summaries: true}
 	if err != nil {
 		answer.Error = err.Error()
 	}

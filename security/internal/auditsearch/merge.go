@@ -31,7 +31,7 @@ const (
 func Merge(state *fsm.State, q audit.Query, answers []peer.Answer) (merged audit.Found, nodes []AuditNode) {
 	var all []audit.Found
 	for _, a := range answers {
-		found, node := readAuditAnswer(a)
+		found, node := readAuditAnswer(a, q, state.HasRecords(fsm.ServiceKind))
 		all, nodes = append(all, found), append(nodes, node)
 	}
 	merged = audit.Merge(q.Limit, all...)
@@ -77,7 +77,8 @@ func (n *AuditNode) noteGaps(gaps []audit.Gap, since time.Time, replaced bool) {
 	n.Problem = strings.Join(problems, "; ")
 }
 
-func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
+// readAuditAnswer ignores what a node says about guards unless the cluster has services.
+func readAuditAnswer(a peer.Answer, q audit.Query, hasServices bool) (audit.Found, AuditNode) {
 	is := func(status, problem string) AuditNode {
 		return AuditNode{Name: a.Name, Status: status, Problem: a.Name + " " + problem}
 	}
@@ -96,8 +97,14 @@ func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 		return audit.Found{}, is(AuditOff, "has no audit log: start it with xpack.security.audit.enabled=true")
 	}
 	found := audit.Found{More: answer.More, Gaps: answer.Gaps}
+	if !hasServices {
+		found.Gaps = slices.DeleteFunc(slices.Clone(found.Gaps), func(g audit.Gap) bool { return g.Cause == audit.NoSummaries })
+	}
+	// An older release ignores these filters, so its limit may have cut off what they select.
+	unfiltered := !answer.Summaries && (q.Service != "" || q.RequestID != "")
+	found.More = found.More && !unfiltered
 	for _, line := range answer.Lines {
-		if r, ok := audit.ParseRecord(line); ok {
+		if r, ok := audit.ParseRecord(line); ok && (!unfiltered || q.Selects(r)) {
 			r.Node = a.Name // a node cannot speak for another
 			found.Records = append(found.Records, r)
 		}
@@ -109,6 +116,10 @@ func readAuditAnswer(a peer.Answer) (audit.Found, AuditNode) {
 		return found, is(AuditPartial, "ran out of time: to see its older events, search until "+answer.Unsearched.UTC().Format(time.RFC3339Nano))
 	case len(answer.Gaps) == 0:
 		return found, is(AuditPartial, "runs an older release, which does not say from when its audit log is complete")
+	case unfiltered && answer.More:
+		return found, is(AuditPartial, "runs an older release, which cannot search by service or request: narrow the time, or upgrade it")
+	case !answer.Summaries && hasServices && q.CoversGuardsOf(""):
+		return found, is(AuditPartial, "runs an older release, which does not record what guards admit")
 	}
 	return found, AuditNode{Name: a.Name, Status: AuditSearched}
 }

@@ -2,16 +2,22 @@ package calls
 
 import (
 	"bytes"
+	"encoding/json"
 	"maps"
 	"slices"
 
 	"jeton/fsm"
+	"jeton/internal/wildcard"
 	"jeton/security/service"
 )
 
 // An account's view has about this many bytes for the services of another budget, and of its own. Any team
 // can write rules that name every account, and those must not make the views of all others large.
 const maxForeignView, maxOwnView = 256 << 10, 4 << 20
+
+// Searching this many bytes of a service counts as one byte of a view. Rules that name nobody must not make
+// the views of other teams slow either.
+const searchedPerByte = 8
 
 // Account says what an account did call and, if it is enabled, what it may call. budgetOf returns the
 // name of an account's or a service's budget.
@@ -24,9 +30,13 @@ func (r Report) Account(who service.Caller, enabled bool, policies Policies, bud
 			all.Calls = append(all.Calls, c)
 		}
 	}
+	search := searchFor(who)
 	for record := range r.State.Records(fsm.ServiceKind) {
 		budget := budgetOf(record.Name)
 		if !enabled || view.full(budget) || !mayName(record, who) {
+			continue
+		}
+		if !view.add(budget, len(record.Fields.JSON)/searchedPerByte) || !search(record) {
 			continue
 		}
 		rules := policies(record.Name).Naming(who)
@@ -66,11 +76,31 @@ func sizeOf(g service.Grant) int {
 	return size
 }
 
-// mayName reports whether a rule of the service could name the caller. It only searches the stored text,
-// which spares most services their compilation. Names of accounts have no character that JSON escapes.
+// mayName reports whether a service is worth a search for the caller. Names of accounts have no character
+// that JSON escapes.
 func mayName(record *fsm.Record, who service.Caller) bool {
 	text := record.Fields.JSON
 	return bytes.IndexByte(text, '*') >= 0 || bytes.Contains(text, []byte(who.Account)) || len(who.Roles) > 0 && bytes.Contains(text, []byte(`"roles"`))
+}
+
+// searchFor returns a function that reports whether the stored text of a service has the caller's name, a
+// pattern that matches it, or one of its roles. Other services need not be compiled.
+func searchFor(who service.Caller) func(*fsm.Record) bool {
+	quote, names := []byte(`"`), map[string]bool{who.Account: true}
+	for _, role := range who.Roles {
+		encoded, _ := json.Marshal(role)             // a string cannot fail
+		first, _, _ := bytes.Cut(encoded[1:], quote) // the search also splits at an escaped quote
+		names[string(first)] = true
+	}
+	return func(record *fsm.Record) bool {
+		for text := range bytes.SplitSeq(record.Fields.JSON, quote) {
+			isPattern := bytes.IndexByte(text, '*') >= 0 && text[0] != '/' // of accounts, not of paths
+			if names[string(text)] || isPattern && wildcard.MatchStars(string(text), who.Account) {
+				return true
+			}
+		}
+		return false
+	}
 }
 
 // modeOf returns the mode of a service, and compiles it only if its text has the word observe.

@@ -26,6 +26,7 @@ type Counter struct {
 	budgets func(*fsm.State) *budget.Table
 	seed    maphash.Seed
 	shards  [64]shard
+	meters  meters
 
 	mu      sync.Mutex // guards pending; taken after the lock of a shard
 	pending ledger
@@ -40,6 +41,8 @@ type shard struct {
 	mu      sync.Mutex
 	counts  map[kind]*tally
 	details map[caller]int // how many of the kinds have details
+	// fingerprints counts the kinds with a fingerprint, by their service and address.
+	fingerprints map[[2]string]int
 }
 
 // kind says which calls are counted together. It does not refer to the service's record, because it would
@@ -56,13 +59,19 @@ type caller struct{ service, account string }
 type tally struct {
 	count, last int64
 	parties     parties // whose room it takes
+
+	// All callers of a service share its meter. The allowed calls of a minute wait here, so that they take no
+	// second lock.
+	meter           *meter
+	waiting, minute int64
 }
 
 // NewCounter returns a counter without calls.
 func NewCounter(state func() *fsm.State, budgets func(*fsm.State) *budget.Table) *Counter {
 	return &Counter{
 		state: state, budgets: budgets, seed: maphash.MakeSeed(), pending: ledger{},
-		turn: make(chan struct{}, 1), last: fsm.CallBatch{Run: rand.Text()},
+		meters: meters{byName: map[string]*meter{}, taken: map[string]int64{}},
+		turn:   make(chan struct{}, 1), last: fsm.CallBatch{Run: rand.Text()},
 	}
 }
 
@@ -74,9 +83,14 @@ func (c *Counter) Count(service *fsm.Record, key fsm.CallKey, now time.Time) {
 // CountMany counts several calls of one kind.
 func (c *Counter) CountMany(service *fsm.Record, key fsm.CallKey, count int64, now time.Time) {
 	at := now.UnixMilli()
-	if k := (kind{service.Name, service.Created, at / fsm.DayMillis, key}); !c.add(k, count, at) {
+	k := kind{service.Name, service.Created, at / fsm.DayMillis, key}
+	t := c.add(k, count, at)
+	if t == nil {
 		k.CallKey = otherKey(key)
-		c.add(k, count, at)
+		t = c.add(k, count, at)
+	}
+	if key.Rule == "" { // the tally's key may have lost the reason
+		t.meter.add(key.Reason, count, at/minuteMillis)
 	}
 }
 
@@ -84,46 +98,59 @@ func (c *Counter) shardOf(k kind) *shard {
 	return &c.shards[(maphash.String(c.seed, k.service)+maphash.String(c.seed, k.Account))%uint64(len(c.shards))]
 }
 
-// add reports whether there was room for the kind. It keeps no more details about a caller than the state would.
-func (c *Counter) add(k kind, count, at int64) bool {
+// add returns nil if there was no room for the kind. It keeps no more details about a caller than the state would.
+func (c *Counter) add(k kind, count, at int64) *tally {
 	s := c.shardOf(k)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.counts[k]
+	if t == nil && k.Fingerprint != "" && s.fingerprints[[2]string{k.service, k.Address}] >= fsm.MaxFingerprintsOfAddress {
+		k.Fingerprint, k.Claimed = "", ""
+		t = s.counts[k]
+	}
 	if t == nil && k.Detailed() && s.details[caller{k.service, k.Account}] >= k.MaxDetails() {
-		k.CallKey = fsm.CallKey{Account: k.Account}
+		k.CallKey = k.WithoutDetails()
 		t = s.counts[k]
 	}
 	if t == nil {
-		if t = c.newTally(k); t == nil {
-			return false
+		if t = c.newTally(k, at); t == nil {
+			return nil
 		}
 		s.insert(k, t)
 	}
 	t.count, t.last = t.count+count, max(t.last, at)
-	return true
+	if k.Rule != "" {
+		t.hold(count, at/minuteMillis)
+	}
+	return t
 }
 
 // newTally returns nil if too much is pending for the service's budget.
-func (c *Counter) newTally(k kind) *tally {
-	p := partiesOf(c.budgets(c.state()), k.service, k.Account)
+func (c *Counter) newTally(k kind, at int64) *tally {
+	state := c.state()
+	p := partiesOf(c.budgets(state), k.service, k.Account)
+	m := c.meters.of(k.service, k.created, p.owner, meterLimit(state), at/minuteMillis)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if k.Account != service.OtherCallers && !c.pending.fits(p, k.size(), maxPendingBytes) {
 		return nil
 	}
 	c.pending.add(p, k.size())
-	return &tally{parties: p}
+	return &tally{parties: p, meter: m}
 }
 
 func (s *shard) insert(k kind, t *tally) {
 	if s.counts == nil {
-		s.counts, s.details = map[kind]*tally{}, map[caller]int{}
+		s.counts, s.details, s.fingerprints = map[kind]*tally{}, map[caller]int{}, map[[2]string]int{}
 	}
 	if k.Detailed() {
 		s.details[caller{k.service, k.Account}]++
 		// These are parts of a request, which they would keep in memory.
 		k.Method, k.Path, k.Address = strings.Clone(k.Method), strings.Clone(k.Path), strings.Clone(k.Address)
+		k.Account, k.TokenName = strings.Clone(k.Account), strings.Clone(k.TokenName)
+	}
+	if k.Fingerprint != "" {
+		s.fingerprints[[2]string{k.service, k.Address}]++
 	}
 	s.counts[k] = t
 }
@@ -210,10 +237,12 @@ func (c *Counter) take(k kind) *tally {
 	if t == nil {
 		return nil
 	}
+	t.release()
 	delete(s.counts, k)
 	delete(s.details, caller{k.service, k.Account})
+	delete(s.fingerprints, [2]string{k.service, k.Address})
 	if len(s.counts) == 0 {
-		s.counts, s.details = nil, nil // a map never shrinks
+		s.counts, s.details, s.fingerprints = nil, nil, nil // a map never shrinks
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -229,6 +258,9 @@ func (c *Counter) collect(kinds []kind) (services []fsm.ServiceCalls) {
 		t := c.take(k)
 		if t == nil {
 			continue
+		}
+		if state.Level() < fsm.ReasonsLevel {
+			k.CallKey = withoutReason(k.CallKey)
 		}
 		if !room.admits(k) {
 			k.CallKey = otherKey(k.CallKey)

@@ -16,6 +16,9 @@ import (
 // maxCutOff limits the callers that the plan of one change names.
 const maxCutOff = 50
 
+// minUnused is how long a service's calls must have been counted before a plan warns about unused rules.
+const minUnused = time.Hour
+
 // Impact is what a change would do to the callers of services.
 type Impact struct {
 	Warnings []string
@@ -57,8 +60,8 @@ func (r Report) ServiceChange(name string, before, after *service.Policy, accoun
 		}
 	}
 	unused := slices.DeleteFunc(callers.UnusedRules, func(rule string) bool { _, stays := next.Allow[rule]; return !stays })
-	if len(unused) > 0 {
-		since := time.UnixMilli(callers.Since).UTC().Format("2006-01-02 15:04 MST")
+	if start := time.UnixMilli(callers.Since); len(unused) > 0 && r.Now.Sub(start) >= minUnused {
+		since := start.UTC().Format("2006-01-02 15:04 MST")
 		impact.Warnings = append(impact.Warnings, fmt.Sprintf("these rules have admitted no call since %s: [%s]", since, strings.Join(unused, ", ")))
 	}
 	return r.withMissingNodes(impact)
@@ -74,9 +77,9 @@ func (r Report) AccountChange(before, after Account, policies Policies) Impact {
 			lost.judge(m, c, m.boundsOf(c, enforced, before), p.Service, after)
 		}
 	}
-	impact := lost.impact(r)
+	impact, search := lost.impact(r), searchFor(before.Caller)
 	for record := range r.State.Records(fsm.ServiceKind) {
-		if r.HasOtherCallers(record.Name) && policies(record.Name) != nil && policies(record.Name).Positions(before.Caller) != nil {
+		if r.HasOtherCallers(record.Name) && search(record) && policies(record.Name) != nil && policies(record.Name).Positions(before.Caller) != nil {
 			impact.addLoss("the service [" + record.Name + "] has more callers than Jeton lists, so this account may be one of them")
 			break
 		}

@@ -57,6 +57,7 @@ func (r Report) calls(row *fsm.CallRow) (service.Calls, bool) {
 	_, k := row.Key()
 	c := service.Calls{
 		Account: k.Account, Address: k.Address, Rule: k.Rule, Outcome: service.Allowed, Method: k.Method, Path: k.Path, Token: k.Token,
+		Reason: k.Reason, TokenName: k.TokenName, Fingerprint: k.Fingerprint, Claimed: k.Claimed,
 		Count: sum(days[:]), LastSeen: row.Last(), Days: slices.Clone(days[:service.ChartDays]),
 	}
 	if slices.Reverse(c.Days); k.Rule == "" {
@@ -125,7 +126,7 @@ func (r Report) Summary(visible func(name string) bool, policies Policies) servi
 			if _, k := row.Key(); k.Rule != "" {
 				days = allowed[:]
 			} else if !refusesAccounts && k.Account != "" && row.Last() >= daysBack(r.Now, week) {
-				refusesAccounts = policies(record.Name).LacksRuleFor(service.Calls{Account: k.Account, Method: k.Method, Path: k.Path, Token: k.Token})
+				refusesAccounts = policies(record.Name).LacksRuleFor(service.Calls{Account: k.Account, Method: k.Method, Path: k.Path, Token: k.Token, Reason: k.Reason})
 			}
 			row.AddTo(days, r.Now.UnixMilli())
 			last = max(last, row.Last())

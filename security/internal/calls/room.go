@@ -15,7 +15,8 @@ const maxPendingBytes = 8 << 20
 // size is about the memory of a row, and what the state charges for it.
 func (k kind) size() int64 {
 	const overhead = 264
-	return int64(overhead + len(k.service) + len(k.Account) + len(k.Rule) + len(k.Method) + len(k.Path) + len(k.Address) + len(k.Token))
+	return int64(overhead + len(k.service) + len(k.Account) + len(k.Rule) + len(k.Method) + len(k.Path) + len(k.Address) + len(k.Token) +
+		len(k.Reason) + len(k.TokenName) + len(k.Fingerprint) + len(k.Claimed))
 }
 
 // otherKey returns the key under which calls are counted if there is no room for their own. A service has

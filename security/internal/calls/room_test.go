@@ -67,7 +67,9 @@ func TestRowsTakeAnEighthOfABudgetAndKeepCounting(t *testing.T) {
 	if others := all.Callers[0]; all.Complete || others.Account != "*" || others.Count != int64(2*(301-len(all.Callers))) || len(all.UnusedRules) != 0 {
 		t.Errorf("the second service has %+v, %+v and the unused rules %v", all.Coverage, others, all.UnusedRules)
 	}
-	open := policy(t, `{"allow": {"rule": {"accounts": ["*/*"]}}}`)
+	const rules = `{"allow":{"rule":{"accounts":["*/*"]}}}`
+	s.do(&fsm.PutRecord{Record: fsm.Record{Kind: fsm.ServiceKind, Name: second.Name, Fields: fsm.Fields{Level: 4, JSON: []byte(rules)}}})
+	open := policy(t, rules)
 	caller := Account{Caller: service.Caller{Account: "shop-b/unlisted"}}
 	for _, impact := range []Impact{
 		s.report().ServiceChange(second.Name, open, open, hidden),

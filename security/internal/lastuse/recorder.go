@@ -36,6 +36,10 @@ func (r *Recorder) NoteToken(t *fsm.ServiceToken, presented fsm.Sensitive, now t
 	if t.Previous == nil || presented != t.Previous.Hash || t.Previous.LastUsed >= now.Truncate(time.Hour).UnixMilli() {
 		return
 	}
+	// A request that crosses its program's own renewal does not show a program that needs a new value.
+	if renewal := t.Renewal; renewal != nil && now.UnixMilli() < renewal.At+min(renewal.Lifetime/1000, time.Minute.Milliseconds()) {
+		return
+	}
 	pending, id := &r.oldKeyUses, t.ID // a cluster of level 3 can record these
 	if _, imported := t.ImportedSum(); !imported {
 		pending, id = &r.oldValues, t.OldValueID()

@@ -2,26 +2,63 @@ package reduction
 
 import (
 	"reflect"
+	"slices"
 
+	"jeton/internal/wildcard"
 	"jeton/security/service"
 )
 
-// NarrowsService reports whether a change only removes rules and values, limits rules by further lists,
-// or begins to enforce them. It compares values as text, so it does not recognise a narrower pattern.
+// NarrowsService reports whether a change only removes rules and values, replaces patterns by narrower ones,
+// limits rules by further lists, or begins to enforce them. It compares rules of the same name.
 func NarrowsService(before, after service.Service) bool {
+	c := new(comparison)
 	for name, rule := range after.Allow {
-		if known, there := before.Allow[name]; !there || !narrowsRule(known, rule) {
+		if known, there := before.Allow[name]; !there || !c.narrowsRule(known, rule) {
 			return false
 		}
 	}
-	if !Within(after.Public, before.Public) || after.Mode != before.Mode && after.Mode != service.Enforce {
+	if !c.covered(after.Public, before.Public, coversPath) || after.Mode != before.Mode && after.Mode != service.Enforce {
 		return false
 	}
 	after.Allow, after.Public, after.Mode = before.Allow, before.Public, before.Mode
 	return reflect.DeepEqual(after, before)
 }
 
-func narrowsRule(before, after service.Rule) bool {
-	return WithinLimit(after.Accounts, before.Accounts) && WithinLimit(after.Roles, before.Roles) &&
-		WithinLimit(after.Methods, before.Methods) && WithinLimit(after.Paths, before.Paths)
+// maxCompared limits the bytes that one change has compared, because each new value is compared with each
+// previous pattern. Beyond it, the change does not count as a reduction.
+const maxCompared = 1 << 20
+
+type comparison struct{ bytes int }
+
+func (c *comparison) narrowsRule(before, after service.Rule) bool {
+	// Only a star of the previous pattern can match a star of the new one.
+	return c.narrowsList(after.Accounts, before.Accounts, wildcard.MatchStars) && WithinLimit(after.Roles, before.Roles) &&
+		WithinLimit(after.Methods, before.Methods) && c.narrowsList(after.Paths, before.Paths, coversPath)
+}
+
+// narrowsList compares two lists of a rule, where nil admits everything.
+func (c *comparison) narrowsList(values, patterns []string, covers func(pattern, value string) bool) bool {
+	return patterns == nil || values != nil && c.covered(values, patterns, covers)
+}
+
+// covered reports whether each value is covered by one of the patterns.
+func (c *comparison) covered(values, patterns []string, covers func(pattern, value string) bool) bool {
+	patterns = slices.Sorted(slices.Values(patterns))
+	for _, value := range values {
+		_, found := slices.BinarySearch(patterns, value)
+		for i := 0; !found && i < len(patterns) && c.bytes < maxCompared; i++ {
+			c.bytes += len(patterns[i]) + len(value)
+			found = covers(patterns[i], value)
+		}
+		if !found {
+			return false
+		}
+	}
+	return true
+}
+
+func coversPath(pattern, value string) bool {
+	wide, valid := service.ParsePath(pattern)
+	narrow, alsoValid := service.ParsePath(value)
+	return valid && alsoValid && wide.Covers(narrow)
 }

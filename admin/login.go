@@ -1,0 +1,16 @@
+package admin
+
+import (
+	"jeton/fsm"
+	"jeton/security"
+)
+
+// LoginInfo returns the cluster's UUID, and whether all nodes run a release that has sign-ins. It takes no
+// identity, because a command must recognize the cluster before it sends its token.
+func (s *Service) LoginInfo() (clusterUUID string, available bool, err error) {
+	state := s.state.Current()
+	if state.Cluster() == nil {
+		return "", false, security.ErrNoLeader
+	}
+	return state.Cluster().UUID, state.Level() >= fsm.PeopleLevel, nil
+}

@@ -1,0 +1,31 @@
+package console
+
+import (
+	"net/url"
+
+	"jeton/internal/person"
+	"jeton/internal/remedy"
+)
+
+func (c *console) leftBehind(r *request) (view, error) {
+	name := r.FormValue("user")
+	left, err := c.Security.LeftBehind(r.Context(), r.who, name)
+	data := struct {
+		Name string
+		remedy.LeftBehind
+	}{person.Plain(name), left}
+	return view{"left-behind", "Left behind by " + data.Name, data}, err
+}
+
+// afterLeaving leads from the disabling or deletion of a user or a person to what they leave behind, if there
+// may be anything. That change has succeeded, so a failure here only adds to its notice.
+func (c *console) afterLeaving(r *request, principal string, d done) done {
+	name := person.Unambiguous(principal)
+	switch left, err := c.Security.LeftBehind(r.Context(), r.who, name); {
+	case err != nil:
+		d.notice += " The credentials that they leave behind could not be listed."
+	case len(left.Credentials)+len(left.Incomplete) > 0:
+		d.next = root + "left-behind?" + url.Values{"user": {name}}.Encode()
+	}
+	return d
+}

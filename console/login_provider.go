@@ -1,0 +1,181 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"jeton/internal/connlimit"
+	"jeton/internal/oidc"
+	"jeton/internal/person"
+	"jeton/security/token"
+)
+
+const (
+	// attemptLifetime is how long a person may take at the provider.
+	attemptLifetime = 15 * time.Minute
+	// maxNextLength keeps the attempt's cookie within what browsers store.
+	maxNextLength = 1000
+)
+
+var (
+	errNoProvider = &refusal{http.StatusNotFound, "this node has no identity provider: an administrator must give all nodes the settings below xpack.security.authc.realms.oidc"}
+	errNoIssuer   = &refusal{http.StatusConflict, "the provider cannot send you back, because the cluster setting oauth.issuer is not set: " +
+		"an administrator must set it to the address at which browsers reach Jeton, for example with `jeton settings set oauth.issuer=https://jeton.example`"}
+	errNoAttempt = invalid("this sign-in is already finished, took too long, or was begun in another browser or tab: begin again")
+)
+
+// providerLink leads to the provider. A form cannot, because the policy form-action would stop its redirect.
+type providerLink struct{ Name, Address string }
+
+// providerLink returns nil without a provider. The link is below oauth.issuer, whichever address
+// the page has, because the cookie that it sets must reach the redirect address.
+func (c *console) providerLink(purpose url.Values) *providerLink {
+	if c.Provider == nil {
+		return nil
+	}
+	return &providerLink{c.Provider.Name(), c.Security.OAuthIssuer() + loginPath + "/start?" + purpose.Encode()}
+}
+
+// purpose is what a sign-in is for: a command, or else a page of the console.
+type purpose struct {
+	command command
+	next    string
+}
+
+func (l *login) purposeIn(values url.Values) (p purpose, err error) {
+	if values.Has("challenge") || !l.withConsole {
+		p.command, err = commandIn(values)
+	} else if p.next = l.pageLink(values.Get("next")); len(p.next) > maxNextLength {
+		p.next = root
+	}
+	return p, err
+}
+
+func (p purpose) values() url.Values {
+	if p.next != "" {
+		return url.Values{"next": {p.next}}
+	}
+	return p.command.values()
+}
+
+// page returns the path at which the sign-in begins.
+func (p purpose) page() string {
+	if p.next != "" {
+		return root + "sign-in?" + p.values().Encode()
+	}
+	return p.command.page()
+}
+
+// attemptCookie holds all that is known about a sign-in while the person is at the provider. It
+// is Lax, because a Strict cookie is not sent to the redirect address. Its prefix keeps other hosts
+// of the domain from setting it, which would sign the browser in as somebody else.
+func attemptCookie(issuer, value string) *http.Cookie {
+	c := &http.Cookie{Name: "jeton_login", Value: value, Path: "/", MaxAge: int(attemptLifetime.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
+	if strings.HasPrefix(issuer, "https:") {
+		c.Name, c.Secure = "__Host-"+c.Name, true
+	}
+	if value == "" {
+		c.MaxAge = -1
+	}
+	return c
+}
+
+// issuer returns oauth.issuer, if people can sign in through a provider.
+func (l *login) issuer() (string, error) {
+	switch issuer := l.Security.OAuthIssuer(); {
+	case l.Provider == nil:
+		return "", errNoProvider
+	case issuer == "":
+		return "", errNoIssuer
+	default:
+		return issuer, nil
+	}
+}
+
+// start sends the browser to the provider.
+func (l *login) start(w http.ResponseWriter, r *http.Request) {
+	p, err := l.purposeIn(r.URL.Query())
+	if err != nil {
+		l.fail(w, r, "", err)
+		return
+	}
+	issuer, err := l.issuer()
+	if err != nil {
+		l.fail(w, r, p.page(), err)
+		return
+	}
+	// The provider may ask nothing. So a link from elsewhere leads to the page that says what is at stake.
+	if site := r.Header.Get("Sec-Fetch-Site"); p.next == "" && site != "" && site != "same-origin" {
+		http.Redirect(w, r, issuer+p.page(), http.StatusSeeOther)
+		return
+	}
+	attempt, address, err := l.Provider.Begin(r.Context(), issuer+oidc.CallbackPath)
+	if err != nil {
+		l.fail(w, r, p.page(), &refusal{http.StatusBadGateway, err.Error()})
+		return
+	}
+	saved := p.values()
+	saved.Set("secret", attempt.Secret.Reveal())
+	http.SetCookie(w, attemptCookie(issuer, saved.Encode()))
+	http.Redirect(w, r, address, http.StatusSeeOther)
+}
+
+// callback finishes a sign-in, which any node may have begun.
+func (l *login) callback(w http.ResponseWriter, r *http.Request) {
+	issuer, err := l.issuer()
+	if err != nil {
+		l.fail(w, r, "", err)
+		return
+	}
+	var saved url.Values
+	if cookie, err := r.Cookie(attemptCookie(issuer, "").Name); err == nil {
+		saved, _ = url.ParseQuery(cookie.Value) // a damaged secret matches no response
+	}
+	attempt := oidc.Attempt{Secret: token.SecretFrom(saved.Get("secret")), RedirectURI: issuer + oidc.CallbackPath}
+	p, err := l.purposeIn(saved)
+	if err != nil {
+		l.fail(w, r, "", errNoAttempt)
+		return
+	}
+	if !attempt.Matches(r.URL.Query()) {
+		l.fail(w, r, p.page(), errNoAttempt)
+		return
+	}
+	claims, err := l.Provider.Finish(r.Context(), attempt, r.URL.Query(), connlimit.Source(r.RemoteAddr))
+	if errors.Is(err, oidc.ErrBusy) {
+		l.fail(w, r, p.page(), &refusal{http.StatusTooManyRequests, err.Error()})
+		return
+	}
+	http.SetCookie(w, attemptCookie(issuer, ""))
+	if err != nil {
+		l.Security.AuditRefusedSignIn(r.Context(), err.Error())
+		l.fail(w, r, p.page(), &refusal{http.StatusForbidden, err.Error()})
+		return
+	}
+	if err := l.signInPerson(w, r, p, claims); err != nil {
+		l.fail(w, r, p.page(), err)
+	}
+}
+
+func (l *login) signInPerson(w http.ResponseWriter, r *http.Request, p purpose, claims person.Claims) error {
+	who, err := l.Security.SignIn(r.Context(), claims)
+	if err != nil {
+		return err
+	}
+	if p.next == "" {
+		code, err := l.Security.CreateLoginCode(r.Context(), who, p.command.challenge)
+		if err == nil {
+			l.handOver(w, p.command, code)
+		}
+		return err
+	}
+	session, err := l.Security.StartSession(r.Context(), who)
+	if err == nil {
+		setCookie(w, r, sessionCookie, session.AccessToken)
+		l.sendOn(w, p.next)
+	}
+	return err
+}

@@ -1,0 +1,45 @@
+package httpapi
+
+import (
+	"context"
+	"net/http"
+	"strings"
+
+	"jeton/security/token"
+)
+
+const (
+	// loginPath has the pages of a sign-in, and two routes of the API for `jeton login`.
+	loginPath      = "/_jeton/login"
+	loginInfoPath  = loginPath + "/info"
+	loginTokenPath = loginPath + "/token"
+	logoutPath     = "/_jeton/logout"
+
+	findSession = "nothing needs to be undone: a session that was not received expires by itself. Sign in again"
+)
+
+func (s *server) asksForLoginPage(hr *http.Request) bool {
+	if s.login == nil || !strings.HasPrefix(hr.URL.Path, loginPath) {
+		return false
+	}
+	path := strings.TrimRight(hr.URL.Path, "/")
+	return strings.HasPrefix(path+"/", loginPath+"/") && path != loginInfoPath && path != loginTokenPath
+}
+
+func (s *server) loginInfo(context.Context, *request) (answer, error) {
+	uuid, available, err := s.admin.LoginInfo()
+	return ok(object{{"cluster_uuid", uuid}, {"available", available}}), err
+}
+
+func (s *server) redeemLoginCode(ctx context.Context, r *request) (answer, error) {
+	var code, verifier string
+	if err := r.decodeBody("login_request", map[string]any{"code": &code, "code_verifier": &verifier}); err != nil {
+		return answer{}, err
+	}
+	session, err := s.security.RedeemLoginCode(ctx, token.SecretFrom(code), token.SecretFrom(verifier))
+	return ok(object{{"access_token", session.AccessToken}, {"username", session.Authentication.Username}, {"expires_in", int64(session.ExpiresIn.Seconds())}}), err
+}
+
+func (s *server) logout(ctx context.Context, r *request) (answer, error) {
+	return ok(empty{}), s.security.Logout(ctx, r.authorization)
+}

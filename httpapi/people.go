@@ -1,0 +1,34 @@
+package httpapi
+
+import "context"
+
+const (
+	peoplePath = "/_jeton/person"
+	personPath = peoplePath + "/:username"
+	findPerson = "look at GET " + peoplePath + "?name={username}; sending the same request again is safe"
+)
+
+func (s *server) people(ctx context.Context, r *request) (answer, error) {
+	people, err := s.security.People(ctx, r.who, r.params["name"])
+	return ok(object{{"people", people}}), err
+}
+
+func (s *server) enablePerson(ctx context.Context, r *request) (answer, error) {
+	existed, err := s.security.SetPersonEnabled(ctx, r.who, r.segment("username"), true)
+	return foundOne(existed), err
+}
+
+func (s *server) disablePerson(ctx context.Context, r *request) (answer, error) {
+	existed, err := s.security.SetPersonEnabled(ctx, r.who, r.segment("username"), false)
+	return foundOne(existed), err
+}
+
+func (s *server) deletePerson(ctx context.Context, r *request) (answer, error) {
+	existed, err := s.security.DeletePerson(ctx, r.who, r.segment("username"))
+	return foundOne(existed), err
+}
+
+func (s *server) whoAmI(ctx context.Context, r *request) (answer, error) {
+	me, err := s.security.Self(ctx, r.who)
+	return ok(me), err
+}

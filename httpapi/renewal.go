@@ -1,0 +1,23 @@
+package httpapi
+
+import (
+	"context"
+
+	"jeton/httpapi/response"
+)
+
+const renewalPath = "/_jeton/renewal"
+
+func (s *server) renewal(ctx context.Context, r *request) (answer, error) {
+	status, err := s.security.Renewal(ctx, r.who)
+	return ok(response.Renewal(status)), err
+}
+
+func (s *server) renewToken(ctx context.Context, r *request) (answer, error) {
+	var hash string
+	if err := r.decodeBody("renew_service_token_request", map[string]any{"hash": &hash}); err != nil {
+		return answer{}, err
+	}
+	status, err := s.security.RenewOwnToken(ctx, r.who, hash)
+	return ok(response.Renewal(status)), err
+}

@@ -1,0 +1,26 @@
+package httpapi
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/security"
+)
+
+// $renewable is a token that was created half an hour ago, for an hour.
+func TestTheStoryOfARenewal(t *testing.T) {
+	now := time.UnixMilli(1767225600000)
+	w := newWorld(func(c *security.Config) { c.Now = func() time.Time { return now } })
+	admin, err := w.Authenticate(t.Context(), asElastic, "")
+	must(err)
+	created, err := w.CreateServiceToken(t.Context(), admin, "elastic", "fleet-server", "renewable", security.TokenOptions{Expiration: time.Hour, Renewable: true})
+	must(err)
+	now = now.Add(30 * time.Minute)
+	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	for _, c := range readGolden(t, "testdata/renewal.story") {
+		t.Run(c.name, func(t *testing.T) {
+			c.check(t, exchange(t, address, strings.Replace(c.request, "$renewable", created.Value, 1)))
+		})
+	}
+}

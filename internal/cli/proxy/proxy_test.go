@@ -1,0 +1,172 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"jeton/client"
+)
+
+// laptop has a session whose tokens t1, t2 and so on live for 20 minutes, and a clock that can jump.
+type laptop struct {
+	*session
+	slept, logins atomic.Int64
+	failure       atomic.Pointer[error]
+}
+
+func newLaptop() *laptop {
+	l := new(laptop)
+	start := wallClock()
+	now := func() time.Time { return start.Add(time.Duration(l.slept.Load())) }
+	l.session = &session{now: now, log: slog.New(slog.DiscardHandler), login: func(context.Context) (*grant, error) {
+		n := l.logins.Add(1)
+		if err := l.failure.Load(); err != nil {
+			return nil, *err
+		}
+		return &grant{value: client.Secret(fmt.Sprint("t", n)), expires: now().Add(20 * time.Minute)}, nil
+	}}
+	return l
+}
+
+// after returns the token or the error of a request that follows a sleep, once the login that it has caused is over.
+func (l *laptop) after(t *testing.T, sleep time.Duration) string {
+	l.slept.Add(int64(sleep))
+	g, err := l.token(t.Context())
+	if running := l.poll(false).running; running != nil {
+		<-running
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return g.value.Reveal()
+}
+
+func TestATokenIsRenewedAtHalfOfItsLifeAndAfterASleep(t *testing.T) {
+	if now := wallClock().String(); strings.Contains(now, "m=") {
+		t.Errorf("the clock has a monotonic reading, which stands still during a sleep: %s", now)
+	}
+	l, outage, refusal := newLaptop(), errOutage, errors.New("refused")
+	for i, step := range []struct {
+		sleep   time.Duration
+		failure *error
+		want    string
+		logins  int64
+	}{
+		{0, nil, "t1", 1},
+		{9 * time.Minute, nil, "t1", 1},
+		{time.Minute, nil, "t1", 2}, // no request waits for a renewal
+		{0, nil, "t2", 2},
+		{8 * time.Hour, nil, "t3", 3},
+		{time.Hour, &outage, "t3", 4},
+		{0, &outage, "t3", 4},
+		{time.Minute, &refusal, "t3", 5},
+		{0, &refusal, "refused", 6},
+		{0, &refusal, "refused", 6},
+		{urgentPause, nil, "t7", 7},
+	} {
+		l.failure.Store(step.failure)
+		if got := l.after(t, step.sleep); got != step.want || l.logins.Load() != step.logins {
+			t.Fatalf("step %d: %s after %d logins, want %s after %d", i, got, l.logins.Load(), step.want, step.logins)
+		}
+	}
+}
+
+func TestAServiceThatRefusesEveryTokenCausesFewLogins(t *testing.T) {
+	l := newLaptop()
+	for range 100 {
+		g, err := l.token(t.Context())
+		if err == nil {
+			_, err = l.replace(t.Context(), g)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := l.logins.Load(); n != 2 {
+		t.Errorf("%d logins", n)
+	}
+}
+
+func TestAFallbackEndsBeforeItsTokenExpires(t *testing.T) {
+	for _, public := range []bool{false, true} {
+		l := newLaptop()
+		l.after(t, 0)
+		l.accepted(l.poll(false).latest)
+		l.after(t, 10*time.Minute)
+		latest := l.poll(false).latest
+		if public {
+			l.accepted(latest)
+		}
+		l.fallBack(latest)
+		if during, later := l.after(t, 10*time.Minute-urgentPause), l.after(t, 0); during != "t1" || later != "t3" {
+			t.Errorf("the proxy sends %s, and then %s", during, later)
+		}
+	}
+}
+
+func TestARequestStaysBelowThePathOfItsService(t *testing.T) {
+	for _, c := range [][3]string{
+		{"https://a.example", "/x%2Fy?q=1", "https://a.example/x%2Fy?q=1"},
+		{"https://a.example/", "/", "https://a.example/"},
+		{"https://a.example/mcp", "/", "https://a.example/mcp"},
+		{"https://a.example/mcp", "/mcp", "https://a.example/mcp"},
+		{"https://a.example/v1/", "/v1/x", "https://a.example/v1/x"},
+		{"https://a.example/v1/", "/v10/x%2Fy", "https://a.example/v1/v10/x%2Fy"},
+	} {
+		local, _ := url.Parse(c[1])
+		if got := atTarget(parseTarget(c[0]), *local).String(); got != c[2] {
+			t.Errorf("%s at %s goes to %s, want %s", c[1], c[0], got, c[2])
+		}
+	}
+}
+
+func TestOnlyALocationOfTheServiceBecomesLocal(t *testing.T) {
+	target := parseTarget("https://a.example/v1")
+	for location, want := range map[string]string{
+		"https://A.example:443/v1/x?y=1#z": "http://127.0.0.1:8001/v1/x?y=1#z",
+		"http://a.example/v1/x":            "http://127.0.0.1:8001/v1/x",
+		"7":                                "http://127.0.0.1:8001/v1/orders/7",
+		"/login":                           "https://a.example/login",
+		"https://a.example:8443/v1":        "https://a.example:8443/v1",
+		"https://a.example.org/v1":         "https://a.example.org/v1",
+		"mailto:ann@a.example":             "mailto:ann@a.example",
+	} {
+		if got := localLocation(location, target.JoinPath("orders/"), "127.0.0.1:8001", target, nil); got != want {
+			t.Errorf("%s becomes %s, want %s", location, got, want)
+		}
+	}
+}
+
+func TestAPortForOtherMachinesAcceptsOnlyItsOwnNames(t *testing.T) {
+	local := &net.TCPAddr{IP: net.ParseIP("192.0.2.1"), Port: 8001}
+	for host, want := range map[string]bool{
+		"192.0.2.1:8001": true, "[::1]:8001": true, "LOCALHOST": true, "Proxy:8001": true,
+		"192.0.2.2:8001": false, "0.0.0.0:8001": false, "localhost.example": false, "": false,
+	} {
+		if isOwnHost(host, local, []string{"proxy"}) != want {
+			t.Errorf("%q: want %t", host, want)
+		}
+	}
+}
+
+func TestOnlyLoopbackGetsATokenWithoutTLS(t *testing.T) {
+	for address, want := range map[string]bool{
+		"https://a.example": true, "http://127.0.0.2:80": true, "http://[::1]": true, "http://localhost": true,
+		"http://a.example": false, "http://192.0.2.1": false, "http://127.0.0.1.example": false,
+	} {
+		if err := (options{}).checkEncrypted(parseTarget(address)); (err == nil) != want {
+			t.Errorf("%s: %v", address, err)
+		}
+		if err := (options{allowPlainHTTP: true}).checkEncrypted(parseTarget(address)); err != nil {
+			t.Errorf("%s with the flag: %v", address, err)
+		}
+	}
+}

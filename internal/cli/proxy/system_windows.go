@@ -1,0 +1,14 @@
+package proxy
+
+import (
+	"io"
+	"os"
+	"syscall"
+)
+
+// passedSignals cannot be sent on Windows, but the child gets them from the console. The proxy must outlive it.
+var passedSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
+
+const errConnectionRefused = syscall.Errno(10061) // WSAECONNREFUSED
+
+func isInForeground(io.Reader) bool { return true }

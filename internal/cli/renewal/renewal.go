@@ -1,0 +1,119 @@
+// Package renewal lets the renewable token in a file replace itself.
+//
+// The holder makes the next value, saves it beside the file, and sends only its hash. It then replaces
+// the file, and removes the saved value. After a crash or a lost response, the next attempt finds that
+// value and continues with it, so a value that the cluster has accepted is never lost.
+package renewal
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"jeton/client"
+	"jeton/httpapi/response"
+	"jeton/internal/localfile"
+	"jeton/security/token"
+)
+
+// attemptTimeout is shorter than the time for which other processes wait for the lock.
+const attemptTimeout = 8 * time.Second
+
+// Result describes the value that the file has after Renew.
+type Result struct {
+	response.Renewal
+	Token   string `json:"token"` // NAMESPACE/SERVICE/NAME
+	Renewed bool   `json:"renewed"`
+}
+
+func (r Result) due() bool { return r.Renewable && r.DueInMillis == 0 }
+
+// Renew replaces the token in the file if it is renewable and due. It is safe to repeat after any error.
+func Renew(ctx context.Context, c *client.Client, path string) (Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	f, err := readFile(path)
+	if err != nil {
+		return Result{}, err
+	}
+	if !f.interrupted() { // most attempts end here, and need no access to the directory
+		if result, err := ask(ctx, c, f.current); err != nil || !result.due() {
+			return result, err
+		}
+	}
+	unlock, _, err := localfile.LockForEdit(path)
+	if err != nil {
+		return Result{}, f.cannotReplace(err)
+	}
+	defer unlock()
+	if f, err = readFile(path); err != nil { // another process may have renewed it
+		return Result{}, err
+	}
+	return renewLocked(ctx, c, f)
+}
+
+func renewLocked(ctx context.Context, c *client.Client, f *file) (Result, error) {
+	next, saved, err := f.next()
+	if err != nil {
+		return Result{}, f.cannotReplace(err)
+	}
+	if saved {
+		// The cluster may have accepted it, and the file's own value may have expired since.
+		switch result, err := ask(ctx, c, next); {
+		case err == nil:
+			return finish(f, next, result)
+		case !errors.Is(err, client.ErrUnauthenticated):
+			return Result{}, err
+		}
+	}
+	if result, err := ask(ctx, c, f.current); err != nil || !result.due() {
+		return result, err
+	}
+	if err := f.prepare(next); err != nil {
+		return Result{}, f.cannotReplace(err)
+	}
+	body, _ := json.Marshal(map[string]string{"hash": token.HashRepeatably(next.Secret).Text()}) // strings cannot fail
+	result, err := send(ctx, c, http.MethodPost, f.current, body)
+	if err != nil {
+		return Result{}, err
+	}
+	return finish(f, next, result)
+}
+
+func finish(f *file, next token.Bearer, result Result) (Result, error) {
+	if err := f.replace(next); err != nil {
+		return Result{}, fmt.Errorf("the token was renewed, and its new value is in %s until the next attempt succeeds: %w", f.nextPath, err)
+	}
+	result.Renewed = true
+	return result, nil
+}
+
+// ask returns whether and when the value may renew itself.
+func ask(ctx context.Context, c *client.Client, value token.Bearer) (Result, error) {
+	return send(ctx, c, http.MethodGet, value, nil)
+}
+
+func send(ctx context.Context, c *client.Client, method string, value token.Bearer, body []byte) (Result, error) {
+	req, err := http.NewRequestWithContext(ctx, method, "/_jeton/renewal", bytes.NewReader(body))
+	if err != nil {
+		return Result{}, err
+	}
+	req.Header.Set("Authorization", "Bearer "+value.Encode())
+	req.Header.Set("Content-Type", "application/json")
+	req.Header["Idempotency-Key"] = nil // if a node fails, the next one may be asked
+	resp, err := c.Do(req)
+	if err != nil {
+		return Result{}, err
+	}
+	defer resp.Body.Close()
+	// A proxy's login page also has the status 200, and must not make a value replace the valid one.
+	result := Result{Token: value.QualifiedName()}
+	if json.NewDecoder(resp.Body).Decode(&result.Renewal) != nil || !result.Renewable && result.Reason == "" {
+		return Result{}, fmt.Errorf("the response is not the expected JSON: is %s a Jeton node?", c.URL())
+	}
+	return result, nil
+}

@@ -1,0 +1,146 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"jeton/internal/localfile"
+)
+
+// Session is what `jeton login` stores, in one file for each address that it was given.
+type Session struct {
+	URL         string `json:"url"` // for somebody who reads the file
+	ClusterUUID string `json:"cluster_uuid"`
+	Token       string `json:"token"`
+}
+
+// ErrOtherCluster means that the stored session is not for the cluster that now has its address. That
+// happens with forwarded ports, and with `jeton dev`.
+var ErrOtherCluster = errors.New("you signed in to a different cluster at this address")
+
+// SessionDir is the directory of the stored sessions. Unlike os.UserConfigDir, it reads the
+// program's own environment.
+func (p *Program) SessionDir() (string, error) {
+	base, below := p.Getenv("HOME"), ".config"
+	switch {
+	case filepath.IsAbs(p.Getenv("XDG_CONFIG_HOME")):
+		base, below = p.Getenv("XDG_CONFIG_HOME"), ""
+	case runtime.GOOS == "windows":
+		base, below = cmp.Or(p.Getenv("APPDATA"), p.Getenv("AppData")), ""
+	case runtime.GOOS == "darwin":
+		below = "Library/Application Support"
+	}
+	if !filepath.IsAbs(base) {
+		return "", errors.New("there is no directory for your sign-in: set HOME or XDG_CONFIG_HOME to an absolute path")
+	}
+	return filepath.Join(base, below, "jeton", "logins"), nil
+}
+
+// sessionFiles returns a path for each of the client's addresses, or none if there is no directory.
+func (p *Program) sessionFiles(c *Client) (paths []string) {
+	dir, err := p.SessionDir()
+	if err != nil {
+		return nil
+	}
+	for _, node := range c.Nodes {
+		address := node.Scheme + "://" + strings.ToLower(node.Host) + node.Path
+		paths = append(paths, filepath.Join(dir, fmt.Sprintf("%.16x.json", sha256.Sum256([]byte(address)))))
+	}
+	return paths
+}
+
+// SaveSession stores the session for the client's addresses. SessionDir must exist.
+func (p *Program) SaveSession(c *Client, s Session) error {
+	for i, path := range p.sessionFiles(c) {
+		s.URL = c.Nodes[i].String()
+		data, err := json.Marshal(s)
+		if err == nil {
+			err = localfile.Write(path, append(data, '\n'))
+		}
+		if err != nil {
+			return fmt.Errorf("cannot store your sign-in: %w", err)
+		}
+	}
+	return nil
+}
+
+// RemoveSession deletes what is stored for the client's addresses.
+func (p *Program) RemoveSession(c *Client) error {
+	for _, path := range p.sessionFiles(c) {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	return nil
+}
+
+// storedSession returns the zero Session unless all of the client's addresses have the same one,
+// because any of them could get the token.
+func (p *Program) storedSession(c *Client) (Session, error) {
+	var found Session
+	for _, path := range p.sessionFiles(c) {
+		var s Session
+		data, err := localfile.ReadUpTo(path, MaxSecretFile)
+		switch {
+		case errors.Is(err, fs.ErrNotExist):
+			return Session{}, nil
+		case err != nil:
+			return Session{}, fmt.Errorf("cannot read your sign-in: %w", err)
+		case json.Unmarshal(data, &s) != nil || s.Token == "" || CheckToken(s.Token) != nil:
+			return Session{}, fmt.Errorf("%s is damaged; sign in again with: %s", path, c.Command("jeton login", ""))
+		case found.Token != "" && s.Token != found.Token:
+			return Session{}, nil
+		}
+		found = s
+	}
+	return found, nil
+}
+
+// hasSomeSession reports whether a session is stored for at least one of the client's addresses.
+func (p *Program) hasSomeSession(c *Client) bool {
+	return slices.ContainsFunc(p.sessionFiles(c), func(path string) bool {
+		_, err := os.Stat(path)
+		return err == nil
+	})
+}
+
+// ForEachAddress returns a client without credentials for each of c's addresses.
+func (c *Client) ForEachAddress() (clients []*Client) {
+	for _, node := range c.Nodes {
+		single, _ := c.to(node) // the address was accepted before
+		single.Authorization = ""
+		clients = append(clients, single)
+	}
+	return clients
+}
+
+// UseSession gives a client without credentials the stored session, if there is one.
+func (p *Program) UseSession(ctx context.Context, c *Client) error {
+	if c.Authorization != "" {
+		return nil
+	}
+	s, err := p.storedSession(c)
+	if err != nil || s.Token == "" {
+		return err
+	}
+	info, err := c.API.LoginInfo(ctx)
+	if err = c.Explained(err); err != nil && !IsStatus(err, http.StatusBadRequest) { // an earlier release has no sessions
+		return err
+	}
+	if info.ClusterUUID != s.ClusterUUID {
+		return fmt.Errorf("%w, so your token was not sent to %s; sign in with: %s", ErrOtherCluster, c.Base(), c.Command("jeton login", ""))
+	}
+	c.Authorization = "Bearer " + s.Token
+	return nil
+}

@@ -1,0 +1,125 @@
+package forward
+
+import (
+	"context"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+)
+
+const (
+	// grpcIdleTimeout can be long, because an HTTP/2 server says which requests it has not read.
+	grpcIdleTimeout = 90 * time.Second
+	// earlyResponseTime bounds the reading of a response that has already arrived.
+	earlyResponseTime = 500 * time.Millisecond
+)
+
+// ErrOwnAddress means that the upstream is the address at which the request has arrived.
+var ErrOwnAddress = errors.New("the request would go round in a circle")
+
+// Transport sends requests to an upstream. It ignores the environment's proxy, which would see credentials
+// and could forge a caller's identity.
+type Transport struct {
+	own         Address
+	socket      string
+	plain, grpc *http.Transport
+}
+
+// NewTransport returns a Transport that refuses to connect to own. If socket is not empty, it connects to
+// that Unix socket instead of a URL's host.
+//
+// idleTimeout must be shorter than the upstream's keep-alive. A POST cannot be repeated if the server closes
+// its connection just as it is sent.
+func NewTransport(own Address, socket string, idleTimeout time.Duration) *Transport {
+	t := &Transport{own: own, socket: socket}
+	t.plain, t.grpc = t.newPool(idleTimeout), t.newPool(grpcIdleTimeout)
+	t.plain.Protocols.SetHTTP1(true)
+	t.grpc.Protocols.SetUnencryptedHTTP2(true)
+	return t
+}
+
+func (t *Transport) newPool(idleTimeout time.Duration) *http.Transport {
+	protocols := new(http.Protocols)
+	protocols.SetHTTP2(true)
+	return &http.Transport{
+		Protocols:             protocols,
+		DialContext:           t.dial,
+		TLSHandshakeTimeout:   10 * time.Second,
+		ExpectContinueTimeout: time.Second, // so that the service can refuse an upload before it is sent
+		MaxIdleConnsPerHost:   256,
+		IdleConnTimeout:       idleTimeout,
+		DisableCompression:    true,
+		HTTP2:                 &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10}, // for a client that reads slowly
+	}
+}
+
+// IsGRPC does not count gRPC-Web, which is ordinary HTTP.
+func IsGRPC(r *http.Request) bool {
+	kind := r.Header.Get("Content-Type")
+	return r.ProtoMajor == 2 && strings.HasPrefix(kind, "application/grpc") && !strings.HasPrefix(kind, "application/grpc-web")
+}
+
+// RoundTrip implements http.RoundTripper. gRPC needs HTTP/2, which only TLS can negotiate.
+func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	pool := t.plain
+	if IsGRPC(r) {
+		pool = t.grpc
+	}
+	response, err := pool.RoundTrip(r)
+	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+		err = fmt.Errorf("%w; name the upstream's CA in SSL_CERT_FILE, because --cacert is only for the nodes", err)
+	}
+	return response, err
+}
+
+func (t *Transport) dial(ctx context.Context, network, address string) (net.Conn, error) {
+	if t.socket != "" {
+		network, address = "unix", t.socket
+	}
+	c, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	if network != "unix" && t.own.accepts(c) {
+		_ = c.Close()
+		return nil, ErrOwnAddress
+	}
+	open, closed := context.WithCancel(context.Background())
+	return &upstreamConn{c.(halfCloser), open, closed}, nil
+}
+
+// halfCloser is a TCP or Unix connection. A Handler passes on a WebSocket's half-close.
+type halfCloser interface {
+	net.Conn
+	CloseWrite() error
+}
+
+// upstreamConn keeps a response that arrives during an upload. A server such as gunicorn sends its 413 and
+// closes the connection, and net/http would report the failed write without reading that response.
+type upstreamConn struct {
+	halfCloser
+	open   context.Context
+	closed context.CancelFunc
+}
+
+// Write reports an error only after the transport has had time to read the response and close the connection.
+func (c *upstreamConn) Write(p []byte) (int, error) {
+	n, err := c.halfCloser.Write(p)
+	if err != nil {
+		select {
+		case <-c.open.Done():
+		case <-time.After(earlyResponseTime):
+		}
+	}
+	return n, err
+}
+
+// Close implements net.Conn.
+func (c *upstreamConn) Close() error {
+	c.closed()
+	return c.halfCloser.Close()
+}

@@ -1,0 +1,124 @@
+package oidc
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"time"
+
+	"jeton/internal/localfile"
+)
+
+// The limits of one request to the provider.
+const (
+	maxBody        = 256 << 10
+	maxHeader      = 64 << 10
+	requestTimeout = 10 * time.Second
+)
+
+var errTimeout = errors.New("the provider did not respond in time")
+
+// transport sends requests to the provider: by HTTPS only, without redirects, and within the
+// limits. It reads the CA files for each request, so they can be replaced.
+type transport struct{ caFiles []string }
+
+// RoundTrip implements http.RoundTripper.
+func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
+	if !IsHTTPS(req.URL.String()) {
+		return nil, errors.New("its address is not an https URL")
+	}
+	ctx, cancel := context.WithTimeout(req.Context(), requestTimeout)
+	defer cancel()
+	resp, err := t.send(req.WithContext(ctx))
+	switch _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); {
+	case err != nil && ctx.Err() != nil:
+		return nil, errTimeout
+	case untrusted:
+		return nil, errors.New("its certificate is signed by an unknown authority: add that CA to the setting [ssl.certificate_authorities]")
+	}
+	return resp, err
+}
+
+// send returns a response whose body is in memory.
+func (t transport) send(req *http.Request) (*http.Response, error) {
+	roots, err := readRoots(t.caFiles)
+	if err != nil {
+		return nil, fmt.Errorf("the setting [ssl.certificate_authorities]: %w", err)
+	}
+	resp, err := (&http.Transport{
+		Proxy:                  http.ProxyFromEnvironment,
+		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
+		TLSHandshakeTimeout:    requestTimeout, // a handshake can outlast its request
+		DisableKeepAlives:      true,
+		MaxResponseHeaderBytes: maxHeader,
+	}).RoundTrip(req)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
+	switch {
+	case err != nil:
+		return nil, err
+	case resp.StatusCode/100 == 3:
+		return nil, errors.New("it redirects, and redirects are not followed")
+	case len(body) > maxBody:
+		return nil, fmt.Errorf("the response is larger than %d bytes", maxBody)
+	}
+	buffered := *resp
+	buffered.Body = io.NopCloser(bytes.NewReader(body))
+	return &buffered, nil
+}
+
+// readRoots returns nil, which means the system's CAs, if there are no files.
+func readRoots(files []string) (*x509.CertPool, error) {
+	if len(files) == 0 {
+		return nil, nil
+	}
+	roots := x509.NewCertPool()
+	for _, file := range files {
+		pem, err := localfile.ReadPEM(file)
+		if err != nil {
+			return nil, err
+		}
+		if !roots.AppendCertsFromPEM(pem) {
+			return nil, fmt.Errorf("%s contains no PEM certificate", file)
+		}
+	}
+	return roots, nil
+}
+
+// statusError is the status of a response without the document.
+type statusError int
+
+func (e statusError) Error() string { return fmt.Sprintf("HTTP status %d", int(e)) }
+
+// getJSON reads a document into v. Its errors never quote the response.
+func (p *Provider) getJSON(ctx context.Context, address, bearer string, v any) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+	if err != nil {
+		return errors.New("its address is not a URL")
+	}
+	req.Header.Set("Accept", "application/json")
+	if bearer != "" {
+		req.Header.Set("Authorization", "Bearer "+bearer)
+	}
+	resp, err := transport{p.cfg.CAFiles}.RoundTrip(req)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
+		return statusError(resp.StatusCode)
+	}
+	if json.NewDecoder(resp.Body).Decode(v) != nil {
+		return errors.New("the response is not the expected JSON")
+	}
+	return nil
+}

@@ -1,0 +1,189 @@
+package rolemapping
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"regexp"
+	"regexp/syntax"
+	"strings"
+
+	"jeton/internal/strictjson"
+	"jeton/internal/wildcard"
+)
+
+// Every request of a person evaluates all rules, so these limits bound its cost.
+const (
+	maxRules        = 64 << 10 // bytes of JSON
+	maxDepth        = 10       // rules within rules
+	maxValue        = 1024     // bytes of one string
+	maxInstructions = 10_000   // of all regular expressions in one mapping
+)
+
+// Parse reads the JSON of a mapping's rules. Its error is a message for people.
+func Parse(text json.RawMessage) (*Rule, error) {
+	if len(text) == 0 || string(text) == "null" {
+		return nil, errors.New("a role mapping needs [rules]")
+	}
+	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		return nil, errors.New(`[rules] must be a JSON object, such as {"field": {"groups": "platform-team"}}`)
+	}
+	if len(text) > maxRules {
+		return nil, fmt.Errorf("[rules] may have at most %d bytes, but have %d; use a group, or several mappings", maxRules, len(text))
+	}
+	// A rule takes up to two levels of JSON, and a list of values one more.
+	r := strictjson.NewReader(text, 2*maxDepth+1, jsonErrors{})
+	r.UseNumber()
+	tree, err := r.Value("rules")
+	if err == nil && !r.AtEnd() {
+		err = errors.New("something follows the first rule; combine rules with [any] or [all]")
+	}
+	var rule *Rule
+	if err == nil {
+		rule, err = new(parser).rule(tree, "rules", 1)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("invalid [rules]: %w", err)
+	}
+	return rule, nil
+}
+
+var errTooDeep = fmt.Errorf("they may be nested at most %d deep", maxDepth)
+
+type jsonErrors struct{}
+
+func (jsonErrors) Malformed(error) error { return errors.New("they are not JSON") }
+func (jsonErrors) TooDeep(string) error  { return errTooDeep }
+func (jsonErrors) Duplicate(key, _ string) error {
+	return fmt.Errorf("an object has [%.100s] twice; combine rules with [any] or [all]", key)
+}
+
+// parser turns decoded JSON into a Rule.
+type parser struct{ instructions int }
+
+// onlyMember returns the member of an object that must have exactly one.
+func onlyMember(tree any, within string) (key string, value any, err error) {
+	object, _ := tree.(map[string]any)
+	if len(object) == 1 {
+		for key, value := range object {
+			return key, value, nil
+		}
+	}
+	return "", nil, fmt.Errorf("[%s] needs an object with exactly one key; combine rules with [any] or [all]", within)
+}
+
+func (p *parser) rule(tree any, within string, depth int) (*Rule, error) {
+	if depth > maxDepth {
+		return nil, errTooDeep
+	}
+	key, value, err := onlyMember(tree, within)
+	if err != nil {
+		return nil, err
+	}
+	parts, isList := value.([]any)
+	switch key {
+	case opField:
+		return p.field(value)
+	case opExcept:
+		if within != opAll {
+			return nil, errors.New("[except] is only allowed directly inside [all]")
+		}
+		parts = []any{value}
+	case opAny, opAll:
+		if !isList {
+			return nil, fmt.Errorf("[%s] needs a list of rules", key)
+		}
+	default:
+		return nil, fmt.Errorf("[%.100s] is not a rule; use [any], [all], [field] or [except]", key)
+	}
+	rule := &Rule{op: key, parts: make([]*Rule, len(parts))}
+	for i, part := range parts {
+		if rule.parts[i], err = p.rule(part, key, depth+1); err != nil {
+			return nil, err
+		}
+	}
+	return rule, nil
+}
+
+// claimField matches the field of a claim. Elasticsearch's manual escapes its parentheses.
+var claimField = regexp.MustCompile(`^metadata\.oidc\\?\((.+?)\\?\)$`)
+
+// ClaimField returns the name of the field that has a claim.
+func ClaimField(claim string) string { return "metadata.oidc(" + claim + ")" }
+
+func (p *parser) field(tree any) (*Rule, error) {
+	name, value, err := onlyMember(tree, opField)
+	if err != nil {
+		return nil, err
+	}
+	rule := &Rule{op: opField, field: name}
+	if match := claimField.FindStringSubmatch(name); match != nil {
+		rule.claim = match[1]
+	} else if name != Username && name != Groups && name != realmName && name != dn {
+		return nil, fmt.Errorf("people have no field [%.100s]; use [username], [groups], [realm.name] or [%s]", name, ClaimField("CLAIM"))
+	}
+	values := asList(value)
+	if len(values) == 0 {
+		return nil, fmt.Errorf("the field [%.100s] needs at least one value", name)
+	}
+	rule.patterns = make([]pattern, len(values))
+	for i, value := range values {
+		// Within except, a group that can never match would keep nobody out.
+		if _, isString := value.(string); !isString && value != nil && rule.claim == "" {
+			return nil, fmt.Errorf("a value of [%s] must be a string or null; put a number in quotes", name)
+		}
+		if rule.patterns[i], err = p.pattern(value); err != nil {
+			return nil, fmt.Errorf("a value of [%.100s] %w", name, err)
+		}
+	}
+	return rule, nil
+}
+
+// pattern reads one value. As in Elasticsearch, ? and \ are only special in a string that has a star,
+// and a group such as /top/team is not a regular expression.
+func (p *parser) pattern(value any) (pattern, error) {
+	switch value := value.(type) {
+	case []any, map[string]any:
+		return nil, errors.New("must be a string, a number, a boolean or null")
+	case json.Number:
+		want := normalNumber(value)
+		return func(v any) bool { n, is := v.(json.Number); return is && normalNumber(n) == want }, nil
+	case string:
+		switch {
+		case len(value) > maxValue:
+			return nil, fmt.Errorf("may have at most %d bytes", maxValue)
+		case len(value) > 1 && strings.HasPrefix(value, "/") && strings.HasSuffix(value, "/"):
+			return p.regexp(value[1 : len(value)-1])
+		case strings.Contains(value, "*"):
+			return ofStrings(func(s string) bool { return wildcard.Match(value, s) }), nil
+		}
+	}
+	return func(v any) bool { return v == value }, nil
+}
+
+// luceneOperator finds the complement, intersection and interval of Elasticsearch's expressions. Go
+// would match them as characters, so that a copied [except] would keep nobody out.
+var luceneOperator = regexp.MustCompile(`^(?:[^\\]|\\.)*?([~&<])`)
+
+func (p *parser) regexp(expression string) (pattern, error) {
+	if found := luceneOperator.FindStringSubmatch(expression); found != nil {
+		return nil, fmt.Errorf("has Lucene's operator [%s], which Jeton does not support; put a backslash before it to match the character", found[1])
+	}
+	parsed, err := syntax.Parse(expression, syntax.Perl|syntax.DotNL)
+	if err != nil {
+		return nil, fmt.Errorf("is not a regular expression: %w", err)
+	}
+	program, err := syntax.Compile(parsed.Simplify())
+	if err != nil {
+		return nil, fmt.Errorf("is not a regular expression: %w", err)
+	}
+	if p.instructions += len(program.Inst); p.instructions > maxInstructions {
+		return nil, errors.New("makes the regular expressions too complex; use smaller repeat counts, or wildcards")
+	}
+	whole, err := regexp.Compile(`^(?s:` + expression + `)$`)
+	if err != nil {
+		return nil, fmt.Errorf("is not a regular expression: %w", err)
+	}
+	return ofStrings(whole.MatchString), nil
+}

@@ -1,0 +1,293 @@
+package renewal
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"jeton/internal/programtest"
+	"jeton/internal/story"
+	"jeton/internal/testkit"
+	"jeton/node/nodetest"
+	"jeton/security/token"
+)
+
+// lifetime leaves a story six seconds between a value's being due and its expiry.
+const lifetime = "12s"
+
+const renewalPath = "/_jeton/renewal"
+
+func TestRenewableTokens(t *testing.T) {
+	w := newWorld(t, 3)
+	// The stories mostly wait for a value to be due, so they all run at the same time.
+	var all sync.WaitGroup
+	for name, play := range map[string]func(*testing.T, world){
+		"replaces itself":       replacesItself,
+		"two holders":           twoHolders,
+		"after a rotation":      afterARotation,
+		"crashes":               survivesCrashes,
+		"file cannot be kept":   asksOnlyIfItCanReplace,
+		"a guard renews itself": guardRenews,
+		"down for too long":     expires,
+		"bad input":             refusesBadInput,
+	} {
+		all.Go(func() { t.Run(name, func(t *testing.T) { play(t, w) }) })
+	}
+	all.Wait()
+}
+
+// renewable creates a token in a directory of its own.
+func (w world) renewable(t *testing.T, account, name string) (path, value string) {
+	path = filepath.Join(t.TempDir(), "token")
+	w.jeton(t, 0, "token", "create", account, name, "--expires", lifetime, "--renewable", "--output-file", path)
+	return path, valueIn(t, path)
+}
+
+func valueIn(t *testing.T, path string) string {
+	return strings.TrimSpace(testkit.ReadFile(t, path))
+}
+
+func (w world) awaitDue(t *testing.T, value string) {
+	testkit.Eventually(t, time.Minute, "the value is due", func() bool {
+		return strings.Contains(w.node.Do(http.MethodGet, renewalPath, "", nodetest.Bearer(value)).Body, `"due_in_millis":0`)
+	})
+}
+
+func (w world) works(value string) bool {
+	return w.Nodes[0].Do(http.MethodGet, "/_security/_authenticate", "", nodetest.Bearer(value)).Status == http.StatusOK
+}
+
+func (w world) renewTo(value string, secret token.Secret) nodetest.Answer {
+	return w.node.Do(http.MethodPost, renewalPath, fmt.Sprintf(`{"hash":%q}`, token.HashRepeatably(secret).Text()), nodetest.Bearer(value))
+}
+
+func must(t *testing.T, errs ...error) {
+	t.Helper()
+	if err := errors.Join(errs...); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func wantAlone(t *testing.T, path string) {
+	t.Helper()
+	if files, _ := os.ReadDir(filepath.Dir(path)); len(files) != 1 {
+		t.Errorf("the directory has %v", files)
+	}
+}
+
+func replacesItself(t *testing.T, w world) {
+	path, old := w.renewable(t, "shop/web", "plain")
+	link := filepath.Join(t.TempDir(), "link")
+	testkit.WriteFile(t, path, "# for the shop\r\n"+old+"\r\n")
+	must(t, os.Chmod(path, 0o440), os.Symlink(path, link))
+	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", link), "is not due")
+	story.WantStatus(t, http.StatusConflict, w.renewTo(old, token.NewSecret()), "an early renewal")
+	wantIn(t, w.jeton(t, 0, "token", "list", "shop/web"), "(renewable)")
+
+	w.awaitDue(t, old)
+	var timers sync.WaitGroup
+	for _, file := range []string{link, path, link} {
+		timers.Go(func() { w.jeton(t, 0, "token", "renew", "--file", file) })
+	}
+	timers.Wait()
+	renewed := strings.TrimSuffix(strings.TrimPrefix(testkit.ReadFile(t, path), "# for the shop\r\n"), "\r\n")
+	if renewed == old || !w.works(renewed) || !w.works(old) {
+		t.Fatal("both the old value and a new one must work")
+	}
+	if info, err := os.Lstat(path); err != nil || info.Mode() != 0o440 {
+		t.Errorf("the file is now %v, %v", info, err)
+	}
+	wantAlone(t, path)
+	testkit.Eventually(t, time.Minute, "the warning about the old value", func() bool {
+		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/plain is still in use")
+	})
+	if list := w.jeton(t, 0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
+		t.Error(list)
+	}
+	testkit.Eventually(t, time.Minute, "the old value expires", func() bool { return !w.works(old) })
+	wantIn(t, story.ReadAudit(t, w.node), "renew_service_token")
+}
+
+func twoHolders(t *testing.T, w world) {
+	path, old := w.renewable(t, "shop/web", "copied")
+	copied := filepath.Join(t.TempDir(), "token")
+	testkit.WriteFile(t, copied, old)
+	w.awaitDue(t, old)
+	bearer, _ := token.ParseBearer(old)
+	story.WantStatus(t, http.StatusBadRequest, w.renewTo(old, bearer.Secret), "a renewal to the same secret")
+	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "renewed shop/web/copied")
+	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", copied), "another holder")
+	if !w.works(old) || !w.works(valueIn(t, path)) || valueIn(t, copied) != old {
+		t.Error("a second holder must change nothing")
+	}
+	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", copied), "this value was renewed from 127.0.0.1:")
+	wantIn(t, w.jeton(t, 0, "status"), "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
+	story.InAudit(w.Cluster, t, w.node, "report_second_holder", `"renewed_from":"127.0.0.1:`, `"refused_from":"127.0.0.1:`)
+	alerts := func() bool {
+		return strings.Contains(w.Nodes[0].Do(http.MethodGet, "/metrics", "").Body, `token="shop/web/copied"`)
+	}
+	testkit.Eventually(t, time.Minute, "the metric", alerts)
+
+	w.jeton(t, 0, "token", "rotate", "shop/web", "copied", "--grace", "0", "--expires", "1h")
+	testkit.Eventually(t, time.Minute, "the rotation ends the alert", func() bool { return !alerts() })
+}
+
+func afterARotation(t *testing.T, w world) {
+	path, old := w.renewable(t, "shop/web", "rotated")
+	w.awaitDue(t, old)
+	fresh := filepath.Join(t.TempDir(), "token")
+	w.jeton(t, 0, "token", "rotate", "shop/web", "rotated", "--output-file", fresh)
+	story.WantStatus(t, http.StatusForbidden, w.renewTo(old, token.NewSecret()), "the old value's renewal")
+	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "was rotated")
+	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", fresh), "is not due")
+	w.jeton(t, 0, "token", "rotate", "shop/web", "rotated", "--renewable=false", "--output-file", fresh)
+	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", fresh), "not a renewable")
+}
+
+// A failed attempt leaves the same files as a process that is killed at that moment.
+func survivesCrashes(t *testing.T, w world) {
+	node, _ := url.Parse(w.node.URL())
+	loses := func(response bool) string {
+		server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+			if r.Method != http.MethodPost {
+				httputil.NewSingleHostReverseProxy(node).ServeHTTP(out, r)
+				return
+			}
+			if response {
+				httputil.NewSingleHostReverseProxy(node).ServeHTTP(httptest.NewRecorder(), r)
+			}
+			panic(http.ErrAbortHandler)
+		}))
+		t.Cleanup(server.Close)
+		return server.URL
+	}
+	losesRequest, losesResponse := loses(false), loses(true)
+	crashes := map[string]func(t *testing.T, path, next string){
+		"while-saving": func(t *testing.T, _, next string) { testkit.WriteFile(t, next, "") },
+		"request-lost": func(t *testing.T, path, _ string) {
+			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesRequest)
+		},
+		"response-lost": func(t *testing.T, path, next string) {
+			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			saved, _ := token.ParseBearer(strings.Split(testkit.ReadFile(t, next), "\n")[1])
+			story.WantStatus(t, http.StatusOK, w.renewTo(valueIn(t, path), saved.Secret), "the same request again")
+		},
+		"down-until-expiry": func(t *testing.T, path, _ string) {
+			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			testkit.Eventually(t, time.Minute, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
+		},
+		"before-cleaning-up": func(t *testing.T, path, next string) {
+			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			testkit.WriteFile(t, path, strings.Split(testkit.ReadFile(t, next), "\n")[1])
+		},
+		"rotated-meanwhile": func(t *testing.T, path, _ string) {
+			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
+			w.jeton(t, 0, "token", "rotate", "shop/other", "rotated-meanwhile", "--expires", "1h", "--output-file", path)
+			delivered := valueIn(t, path)
+			if w.jeton(t, 0, "token", "renew", "--file", path); valueIn(t, path) != delivered {
+				t.Error("a value from before the rotation has come back")
+			}
+		},
+	}
+	var all sync.WaitGroup
+	for name, crash := range crashes {
+		all.Go(func() {
+			t.Run(name, func(t *testing.T) {
+				path, old := w.renewable(t, "shop/other", name)
+				w.awaitDue(t, old)
+				crash(t, path, filepath.Join(filepath.Dir(path), ".token.next"))
+				w.jeton(t, 0, "token", "renew", "--file", path)
+				if value := valueIn(t, path); value == old || !w.works(value) {
+					t.Error("the file has no new value that works")
+				}
+				wantAlone(t, path)
+			})
+		})
+	}
+	all.Wait()
+	if list := w.jeton(t, 0, "token", "list", "shop/other"); strings.Contains(list, "two holders") {
+		t.Error(list)
+	}
+}
+
+func asksOnlyIfItCanReplace(t *testing.T, w world) {
+	path, old := w.renewable(t, "shop/web", "stuck")
+	next := filepath.Join(filepath.Dir(path), ".token.next")
+	must(t, os.Mkdir(next, 0o700)) // stops root too
+	w.awaitDue(t, old)
+	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "cannot be replaced")
+	must(t, os.Remove(next))
+	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "renewed")
+}
+
+func guardRenews(t *testing.T, w world) {
+	path, first := w.renewable(t, "shop/orders", "guard")
+	caller := story.BearerOf(t, story.Must(t, w.node, http.MethodPost, "/_security/service/shop/web/credential/token/caller", ""))
+	upstream := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer upstream.Close()
+	address := testkit.FreeAddress(t)
+	guard := programtest.NewProcess(t, "guard")
+	guard.Run(programtest.Command(t, "guard", "shop/orders", "--url", w.node.URL(), "--token-file", path, "--listen", address, "--upstream", upstream.URL))
+	guard.WaitLogged("ready")
+	testkit.Eventually(t, time.Minute, "the guard's first value expires", func() bool {
+		if status, body, err := programtest.Send(http.MethodGet, "http://"+address, caller); status != http.StatusOK {
+			t.Fatalf("a call failed: %d %s %v", status, body, err)
+		}
+		return !w.works(first)
+	})
+	if !guard.Logged("renewed the token") || guard.Logged("no session") || !w.works(valueIn(t, path)) {
+		t.Errorf("the guard's log: %s", guard.LogLines(0))
+	}
+}
+
+func expires(t *testing.T, w world) {
+	path, old := w.renewable(t, "shop/web", "late")
+	testkit.Eventually(t, time.Minute, "the value expires", func() bool { return !w.works(old) })
+	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "jeton token rotate")
+	w.jeton(t, 0, "token", "rotate", "shop/web", "late", "--output-file", path)
+	if wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "is not due"); w.works(old) {
+		t.Error("the expired value works again")
+	}
+}
+
+func refusesBadInput(t *testing.T, w world) {
+	wantIn(t, w.jeton(t, 1, "token", "create", "shop/web", "eternal", "--renewable"), "must expire")
+	path, value := w.renewable(t, "shop/web", "bad")
+	story.WantStatus(t, http.StatusBadRequest, w.node.Do(http.MethodPost, renewalPath, `{"hash":"{MD5}1B2M2Y8AsgTpgAmY7PhCfg=="}`, nodetest.Bearer(value)), "a weak hash")
+	access, _ := story.Form(t, w.node, "/oauth2/token", nodetest.Bearer(value), "grant_type", "client_credentials").JSON(t)["access_token"].(string)
+	story.WantStatus(t, http.StatusForbidden, w.renewTo(access, token.NewSecret()), "an access token's renewal")
+	testkit.WriteFile(t, path, "something else")
+	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "does not contain a service token")
+}
+
+func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
+	w := newWorld(t, 1)
+	path := filepath.Join(t.TempDir(), "token")
+	w.jeton(t, 0, "token", "create", "shop/web", "t", "--expires", "30d", "--renewable", "--output-file", path)
+	other := newWorld(t, 1)
+	story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node))
+	dueInDays := func(w world) float64 {
+		millis, _ := story.Must(t, w.node, http.MethodGet, renewalPath, "", nodetest.Bearer(valueIn(t, path))).JSON(t)["due_in_millis"].(float64)
+		return (time.Duration(millis) * time.Millisecond).Round(time.Hour).Hours() / 24
+	}
+	if days := dueInDays(other); days != 15 {
+		t.Errorf("the restored token is due in %v days", days)
+	}
+	if status := w.jeton(t, 0, "status"); strings.Contains(status, "shop/web/t") {
+		t.Errorf("a token that renews itself needs no attention: %s", status)
+	}
+	// The next value lasts ten days, and must not be due before this one has expired.
+	w.jeton(t, 0, "settings", "set", "service_token.max_lifetime=10d")
+	if days := dueInDays(w); days != 25 {
+		t.Errorf("with a lower limit, the token is due in %v days", days)
+	}
+}

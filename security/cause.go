@@ -1,0 +1,217 @@
+package security
+
+import (
+	"cmp"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"strings"
+	"unicode/utf8"
+
+	"jeton/fsm"
+	"jeton/internal/reason"
+	"jeton/security/account"
+	"jeton/security/internal/lifetime"
+	"jeton/security/token"
+	"jeton/security/workload"
+)
+
+// cause says why a request was refused. It is for the audit log, the service's owner and its guards, and never
+// for the caller. It is looked up after the refusal, so it decides nothing and costs admitted requests nothing.
+type cause struct {
+	reason string
+	// owner and tokenName are set only if the caller's secret is right.
+	owner, tokenName string
+	isAccount        bool // owner is a service account
+	// fingerprint and claimed describe any other value. claimed is the ACCOUNT/TOKEN that it names.
+	fingerprint, claimed string
+}
+
+// causeFor returns the cause for refusing a caller who has shown its secret.
+func causeFor(why string, who Identity) cause {
+	c := cause{reason: why, owner: who.Username, isAccount: who.ServiceAccount}
+	if who.Token != nil {
+		c.tokenName = who.Token.Name
+	}
+	return c
+}
+
+// account returns the owner if it is a service account. The owner of a service learns nothing about users.
+func (c cause) account() (name, tokenName string) {
+	if !c.isAccount {
+		return "", ""
+	}
+	return c.owner, c.tokenName
+}
+
+// noLongerValid refuses a caller whose credential has become invalid during its request.
+func noLongerValid(who Identity) error {
+	why := reason.Revoked
+	if who.Expires != 0 && who.Expires <= who.directory.now().UnixMilli() {
+		why = reason.Expired
+	}
+	return &AuthenticationError{Kind: TokenExpired, Principal: who.Username, cause: causeFor(why, who)}
+}
+
+// causeOf returns the cause of an *AuthenticationError or a *PermissionError.
+func causeOf(refusal error) cause {
+	if e, ok := errors.AsType[*PermissionError](refusal); ok {
+		return causeFor(cmp.Or(e.reason, reason.NoPrivilege), e.Caller)
+	}
+	e, ok := errors.AsType[*AuthenticationError](refusal)
+	if !ok {
+		return cause{reason: reason.Unavailable}
+	}
+	c := e.cause
+	c.reason = cmp.Or(c.reason, usualReasons[e.Kind], reason.UnknownCredential)
+	return c
+}
+
+// usualReasons apply if nothing more is known about a refused credential.
+var usualReasons = map[AuthenticationKind]string{
+	MissingCredentials: reason.NoCredential,
+	BadScheme:          reason.MalformedCredential,
+	TokenExpired:       reason.Expired,
+	BadJWT:             reason.UntrustedJWT,
+	NotTried:           reason.Misconfigured,
+}
+
+// withCause adds the cause to the refusal of what a caller has presented. It returns other errors unchanged.
+func (s *Service) withCause(p *presentation, err error) error {
+	refused, ok := errors.AsType[*AuthenticationError](err)
+	if !ok || refused.cause.reason != "" || refused.Kind == NotTried || p.text == "" {
+		return err
+	}
+	state, explained := s.state.Current(), *refused
+	switch k := p.kindIn(s.directory, state); {
+	case refused.Kind == BadUser, k == unknownKind && p.mayBePassword():
+		explained.cause.reason = reason.UnknownCredential // a password gets no fingerprint
+	case strings.EqualFold(p.text.Reveal(), "Bearer"): // what is left of a header whose variable was empty
+		explained.cause.reason = reason.NoCredential
+	default:
+		if explained.cause = s.lookUpCause(state, k, p.value); explained.cause.owner == "" {
+			explained.cause.fingerprint, explained.cause.claimed = fingerprint(state, p.text.Reveal()), claimOf(p.bearer)
+		}
+		if explained.cause.reason == "" && refused.Kind == BadScheme { // any scheme may carry an imported key
+			explained.cause.reason = reason.UnknownCredential
+		}
+	}
+	return &explained
+}
+
+// mayBePassword also holds for NAME:PASSWORD under a wrong scheme, with or without base64.
+func (p *presentation) mayBePassword() bool {
+	if p.scheme != schemeOther {
+		return p.hasPassword || p.scheme == schemeBasic
+	}
+	name, _, err := parseBasic(p.text.Reveal())
+	return strings.Contains(p.text.Reveal(), ":") || err == nil && utf8.ValidString(name)
+}
+
+// lookUpCause returns what the state knows about a refused value of that kind, which may be nothing.
+func (s *Service) lookUpCause(state *fsm.State, k *kind, v value) cause {
+	switch {
+	case k.name == token.KindImported && s.requireTLS:
+		return cause{reason: reason.Misconfigured}
+	case k.name == token.KindImported:
+		key, _ := v.asKey(s.directory)
+		return s.causeOfToken(state, key.recordIn(s.directory, state), key.proves)
+	case k.name == token.KindService:
+		t, _ := state.ServiceToken(v.bearer.Account(), v.bearer.Name)
+		return s.causeOfToken(state, t, bySecret(v.bearer.Secret))
+	case k.name == token.KindAccess:
+		if t, exists := state.OAuthToken(v.oauth.ID); exists && sameHash(t.Access, token.SecretFrom(v.text.Reveal())) {
+			return s.causeOfAccessToken(state, t)
+		}
+	case k.name == token.KindJWT:
+		if jwt, err := workload.Parse(v.text.Reveal()); err == nil && !jwt.Expires.IsZero() && !s.now().Before(jwt.Expires) {
+			return cause{reason: reason.Expired}
+		}
+	}
+	return cause{}
+}
+
+// causeOfToken is zero unless the proof fits a secret of the token, which may be nil. It notes that an expired
+// token is still being sent.
+func (s *Service) causeOfToken(state *fsm.State, t *fsm.ServiceToken, proves proof) cause {
+	isCurrent := t != nil && proves(t.Hash)
+	if !isCurrent && (t == nil || t.Previous == nil || !proves(t.Previous.Hash)) {
+		return cause{}
+	}
+	c := cause{reason: reason.Revoked, owner: t.Account, tokenName: t.Name, isAccount: true}
+	switch a, exists := state.ServiceAccount(t.Account); {
+	case exists && a.Disabled:
+		c.reason = reason.AccountDisabled
+	case !exists && builtInAccount(t.Account) == nil: // deleting an account revokes its tokens
+	case !isCurrent:
+		c.reason = reason.Rotated
+	case lifetime.HasExpired(t, s.now()):
+		c.reason = reason.Expired
+		s.expiredUses.Note(t, s.budgetOf(state, t.Account), s.now())
+	}
+	return c
+}
+
+func (s *Service) causeOfAccessToken(state *fsm.State, t *fsm.OAuthToken) cause {
+	c := cause{reason: reason.Revoked, owner: t.Owner.Username, isAccount: t.Owner.Realm == realmServiceAccount.Name}
+	p := parentOf(t.Owner)
+	_, refusal := p.owner(s.directory, state)
+	switch {
+	case errors.Is(refusal, errDisabled):
+		c.reason = reason.AccountDisabled
+	case t.AccessInvalidatedBy != "":
+	case t.Expires <= s.now().UnixMilli():
+		c.reason = reason.Expired
+	case errors.Is(refusal, errNoRole):
+		c.reason = reason.NoRole
+	case refusal == nil: // it is valid, but not here
+		c.reason = reason.WrongAudience
+	}
+	switch parent := p.credential.(type) {
+	case *trustCredential:
+		c.tokenName = parent.Name
+	case *fileTokenCredential:
+		c.tokenName = parent.name
+	case *serviceTokenCredential:
+		if c.tokenName = parent.name; c.reason == reason.Revoked && t.AccessInvalidatedBy == "" {
+			record, _ := state.ServiceToken(parent.account, parent.name)
+			c.reason = cmp.Or(s.causeOfToken(state, record, parent.proof).reason, c.reason)
+		}
+	}
+	return c
+}
+
+// maxClaim bounds the names that a stranger can have stored, in bytes.
+const maxClaim = 128
+
+// claimOf returns the ACCOUNT/TOKEN that a value names, or "". It is the same whether or not they exist.
+func claimOf(b token.Bearer) string {
+	if !token.ValidName(b.Name) || account.CheckServiceName(b.Namespace, b.Service) != nil && builtInAccount(b.Account()) == nil {
+		return ""
+	}
+	if name := b.QualifiedName(); len(name) <= maxClaim && !token.HasSecret(name) {
+		return name
+	}
+	return ""
+}
+
+// fingerprint tells values apart. Nobody can compute it without the cluster's key, so each guess needs a
+// request to a node.
+func fingerprint(state *fsm.State, value string) string {
+	const digits = 12
+	mac := keyedHash(state, "fingerprint", value)
+	return mac[:min(len(mac), digits)]
+}
+
+// keyedHash returns a hash that all nodes agree on, and that only they can compute. It is keyed by the key of
+// the cluster's CA, and is "" until the state has one.
+func keyedHash(state *fsm.State, purpose, text string) string {
+	ca := state.CA()
+	if ca == nil || ca.Key == "" {
+		return ""
+	}
+	mac := hmac.New(sha256.New, []byte(ca.Key))
+	_, _ = mac.Write([]byte(purpose + "\x00" + text)) // a hash never fails
+	return hex.EncodeToString(mac.Sum(nil))
+}

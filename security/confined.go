@@ -1,0 +1,46 @@
+package security
+
+import (
+	"strings"
+
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/service"
+)
+
+// An access token that is confined to a service passes only that service's rules, so the service cannot
+// use it anywhere else. The record needs feature level 6, so no member of an earlier release ever has one.
+
+// checkServiceName does not say whether the service exists: the caller may not be allowed to know.
+func checkServiceName(name string) error {
+	if namespace, local, _ := strings.Cut(name, "/"); account.CheckServiceName(namespace, local) != nil {
+		return &GrantError{invalidTarget, "service must be the name of a service, such as shop/orders"}
+	}
+	return nil
+}
+
+// limitedBy returns the caller as bound and as confined as an access token's record.
+func (id Identity) limitedBy(t *fsm.OAuthToken) Identity {
+	id.Service = t.Service
+	return id.boundTo(t.Audiences)
+}
+
+// validAt reports whether the caller's token is neither confined nor bound to a different service.
+func (id Identity) validAt(p *policy) bool {
+	return (id.Service == "" || id.Service == p.record.Name) && (len(id.Audiences) == 0 || id.boundToURL(p.URL))
+}
+
+// mayIntrospect hides a confined token from all but its service and administrators. Any other resource
+// server might accept it without reading its limit.
+func (id Identity) mayIntrospect(owner Identity) bool {
+	return owner.Service == "" || id.ServiceAccount && id.Username == owner.Service || id.May(account.ActionPutServiceAccount)
+}
+
+// destination says how to reach the service to which a token is confined, if that admits its owner.
+func (d *directory) destination(state *fsm.State, owner Identity) (url, tokenHeader string) {
+	p := d.policies.named(state, owner.Service)
+	if p == nil || !p.observes() && len(p.Positions(service.Caller{Account: owner.Username, Roles: owner.existingRoles()})) == 0 {
+		return "", ""
+	}
+	return p.URL, p.TokenHeader
+}

@@ -1,0 +1,54 @@
+package security
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"jeton/fsm"
+	"jeton/internal/person"
+)
+
+// realmPeople is the realm of everybody who signs in through the OpenID Connect provider.
+var realmPeople = Realm{Name: person.Realm, Type: "oidc"}
+
+// errNoRole refuses a person whom no mapping gives a role.
+var errNoRole = fmt.Errorf("no role mapping matches the person: %w", errMiss)
+
+// personCredential records that a person has signed in at the provider. Nobody presents it: it is the
+// parent of their sessions.
+type personCredential struct {
+	id         string
+	generation string // see fsm.Person
+}
+
+func personCredentialOf(principal, generation string) *personCredential {
+	_, id, _ := person.Parse(principal)
+	return &personCredential{id, generation}
+}
+
+func (c *personCredential) identify(d *directory, state *fsm.State) (Identity, error) {
+	p, ok := state.Person(c.id)
+	switch {
+	case ok && p.Disabled:
+		return Identity{}, errDisabled
+	case !ok || p.Generation == "" || p.Generation != c.generation:
+		return Identity{}, errInvalid
+	}
+	who := Identity{
+		Username: p.Principal(), Roles: d.rolesOf(state, &p.Claims), FullName: &p.Claims.Name,
+		Realm: realmPeople, Type: TypeToken, userID: p.Generation,
+	}
+	if _, taken := state.User(who.Username); taken {
+		return Identity{}, errInvalid // by a user from before the form was reserved
+	}
+	if len(who.Roles) == 0 {
+		return Identity{}, errNoRole
+	}
+	return d.withRoles(state, who), nil
+}
+
+// rolesOf returns the roles that the mappings give a person, sorted.
+func (d *directory) rolesOf(state *fsm.State, claims *person.Claims) []string {
+	return slices.Sorted(maps.Keys(d.mappedRoles(state, claims)))
+}

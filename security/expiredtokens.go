@@ -1,0 +1,67 @@
+package security
+
+import (
+	"context"
+	"encoding/json"
+	"sync"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/internal/remedy"
+	"jeton/security/internal/lifetime"
+)
+
+const topicExpiredTokens = "expired_tokens"
+
+// ExpiredTokensInUse returns the expired tokens that callers still send to this node. It is for its metrics.
+func (s *Service) ExpiredTokensInUse() []fsm.TokenKey {
+	return s.expiredUses.List(s.state.Current(), s.now())
+}
+
+// listExpiredTokens answers topicExpiredTokens.
+func (s *Service) listExpiredTokens(context.Context, []byte) ([]byte, error) {
+	return json.Marshal(s.ExpiredTokensInUse())
+}
+
+// stillSent returns a test for the expired tokens that callers send to any node that answers. It asks the nodes
+// when it sees the first expired token.
+func (s *Service) stillSent(ctx context.Context, now time.Time) func(*fsm.ServiceToken) bool {
+	gather := sync.OnceValue(func() map[fsm.TokenKey]bool {
+		sent := map[fsm.TokenKey]bool{}
+		// A list is read while its response is written, which may be after ctx has ended.
+		ask(context.WithoutCancel(ctx), s.peers, topicExpiredTokens, nil, func(_ peer.Member, body []byte) error {
+			var keys []fsm.TokenKey
+			err := json.Unmarshal(body, &keys)
+			for _, key := range keys {
+				sent[key] = true
+			}
+			return err
+		})
+		return sent
+	})
+	return func(t *fsm.ServiceToken) bool {
+		return lifetime.HasExpired(t, now) && gather()[fsm.TokenKey{Account: t.Account, Name: t.Name}]
+	}
+}
+
+// renewedBy returns the command that repairs an expired token.
+func renewedBy(t *fsm.ServiceToken) string {
+	return remedy.Repair(t.Account, t.Name, t.Renewal != nil).String()
+}
+
+// lastToExpire returns nil unless the account has no credentials but tokens that have all expired.
+func lastToExpire(state *fsm.State, principal string, now time.Time) (last *fsm.ServiceToken) {
+	for range state.Trusts(principal) {
+		return nil
+	}
+	for t := range state.ServiceTokens(principal) {
+		if !lifetime.HasExpired(&t, now) {
+			return nil
+		}
+		if last == nil || t.Expires > last.Expires {
+			last = &t
+		}
+	}
+	return last
+}

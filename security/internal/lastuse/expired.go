@@ -1,0 +1,65 @@
+package lastuse
+
+import (
+	"maps"
+	"strings"
+	"sync"
+	"time"
+
+	"jeton/fsm"
+)
+
+const (
+	// stillSentFor is how long an expired token counts as being sent. It covers a nightly job.
+	stillSentFor = 26 * time.Hour
+	// maxExpired bounds the tokens of one budget.
+	maxExpired = 100
+)
+
+// Expired has the expired tokens that callers still send to this node. It is only in memory, because such a
+// request is no use of the token. The zero value is empty.
+type Expired struct {
+	mu       sync.Mutex
+	byBudget map[string]map[fsm.TokenKey]attempt
+}
+
+type attempt struct {
+	at      time.Time
+	expires int64 // tells the value that was sent from a later one
+}
+
+// Note records that a caller has sent the right secret of an expired token.
+func (e *Expired) Note(t *fsm.ServiceToken, budget string, now time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.byBudget == nil {
+		e.byBudget = map[string]map[fsm.TokenKey]attempt{}
+	}
+	if e.byBudget[budget] == nil {
+		e.byBudget[strings.Clone(budget)] = map[fsm.TokenKey]attempt{}
+	}
+	tokens, key := e.byBudget[budget], fsm.TokenKey{Account: strings.Clone(t.Account), Name: strings.Clone(t.Name)}
+	if len(tokens) >= maxExpired {
+		maps.DeleteFunc(tokens, func(_ fsm.TokenKey, last attempt) bool { return now.Sub(last.at) >= stillSentFor })
+	}
+	if _, known := tokens[key]; known || len(tokens) < maxExpired {
+		tokens[key] = attempt{now, t.Expires}
+	}
+}
+
+// List returns the tokens that are still being sent. It forgets those that were renewed or deleted since.
+func (e *Expired) List(state *fsm.State, now time.Time) (list []fsm.TokenKey) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, tokens := range e.byBudget {
+		for key, last := range tokens {
+			if t, exists := state.ServiceToken(key.Account, key.Name); exists && t.Expires == last.expires && now.Sub(last.at) < stillSentFor {
+				list = append(list, key)
+			} else {
+				delete(tokens, key)
+			}
+		}
+	}
+	maps.DeleteFunc(e.byBudget, func(_ string, tokens map[fsm.TokenKey]attempt) bool { return len(tokens) == 0 })
+	return list
+}

@@ -1,0 +1,58 @@
+package security
+
+import (
+	"context"
+	"encoding/json"
+	"iter"
+	"slices"
+
+	"jeton/cluster/peer"
+	"jeton/internal/resource"
+	"jeton/security/internal/calls"
+	"jeton/security/service"
+)
+
+const topicLastHour = "last_hour"
+
+// hourRequest states the time, so that nodes whose clocks differ report the same minutes.
+type hourRequest struct {
+	Service string `json:"service"`
+	Until   int64  `json:"until"`
+}
+
+// LastHour counts a service's calls by the minute, at all nodes and their guards. It needs no leader.
+func (s *Service) LastHour(ctx context.Context, who Identity, name string) (service.Hour, error) {
+	ctx, err := s.authorizeAccounts(ctx, who, resource.Services.Actions().Get, name)
+	if err != nil {
+		return service.Hour{}, err
+	}
+	all := service.Hour{Until: s.now().UnixMilli()}
+	request, _ := json.Marshal(hourRequest{name, all.Until}) // a string and a number cannot fail
+	nodes := ask(ctx, s.peers, topicLastHour, request, func(_ peer.Member, body []byte) error {
+		var node service.Hour
+		err := json.Unmarshal(body, &node)
+		if err == nil {
+			calls.AddHour(&all, node)
+		}
+		return err
+	})
+	for _, failure := range nodes.Failures {
+		all.MissingNodes = append(all.MissingNodes, failure.Name)
+	}
+	slices.Sort(all.MissingNodes)
+	return all, nil
+}
+
+// localHour answers topicLastHour.
+func (s *Service) localHour(_ context.Context, body []byte) ([]byte, error) {
+	var r hourRequest
+	if err := json.Unmarshal(body, &r); err != nil {
+		return nil, err
+	}
+	hour := s.calls.Hour(r.Service, r.Until)
+	hour.Since = s.started.UnixMilli()
+	return json.Marshal(hour)
+}
+
+// LocalCalls yields the Count of each Service, Outcome and Reason at this node since its start, for its metrics.
+func (s *Service) LocalCalls() iter.Seq[service.Calls] { return s.calls.Totals() }

@@ -1,0 +1,106 @@
+package security
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/internal/person"
+	"jeton/security/account"
+)
+
+func (d *directory) profileOf(state *fsm.State, p *fsm.Person) person.Profile {
+	shown := person.Profile{
+		Username: p.Principal(), Name: p.Claims.Name, Issuer: p.Claims.Issuer, Subject: p.Claims.Subject, Groups: p.Claims.Groups,
+		Roles: []string{}, Mappings: map[string][]string{}, LastSignIn: p.LastSignIn, Enabled: !p.Disabled, Deleted: p.Deleted,
+	}
+	if p.Claims.GroupsKnown && shown.Groups == nil {
+		shown.Groups = []string{}
+	}
+	if !p.Deleted {
+		maps.Copy(shown.Mappings, d.mappedRoles(state, &p.Claims))
+		shown.Roles = slices.AppendSeq(shown.Roles, maps.Keys(shown.Mappings))
+		slices.Sort(shown.Roles)
+	}
+	return shown
+}
+
+// People lists people in the order of their names. If name is not empty, it returns those with that name, in any
+// case, or that principal. Only then does it include people who were deleted and stay disabled.
+func (s *Service) People(ctx context.Context, who Identity, name string) ([]person.Profile, error) {
+	if err := s.Authorize(ctx, who, account.ActionGetUser); err != nil {
+		return nil, err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	people := []person.Profile{}
+	_, id, isPrincipal := person.Parse(name)
+	for p := range state.People() {
+		// A principal never selects by name: somebody could choose another person's principal as their name.
+		if name == "" && !p.Deleted || isPrincipal && p.ID == id || !isPrincipal && strings.EqualFold(p.Claims.Name, name) {
+			people = append(people, s.directory.profileOf(state, p))
+		}
+	}
+	slices.SortStableFunc(people, func(a, b person.Profile) int { return strings.Compare(a.Name, b.Name) })
+	return people, nil
+}
+
+// Self describes the caller, who needs no privilege for it.
+func (s *Service) Self(ctx context.Context, who Identity) (person.WhoAmI, error) {
+	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+		return person.WhoAmI{}, err
+	}
+	me := person.WhoAmI{Username: who.Username, Type: "user", Roles: append([]string{}, who.Roles...), MissingRoles: who.missing, Expiration: who.Expires}
+	switch {
+	case who.Realm == realmPeople:
+		_, id, _ := person.Parse(who.Username)
+		p, _ := who.judgedIn.Person(id)
+		me.Type, me.Person = "person", new(s.directory.profileOf(who.judgedIn, p))
+	case who.ServiceAccount:
+		me.Type, me.Token = "service_account", who.Token.Name
+	}
+	return me, nil
+}
+
+// SetPersonEnabled enables the person with that principal, or disables them and revokes their sessions.
+func (s *Service) SetPersonEnabled(ctx context.Context, who Identity, principal string, enabled bool) (found bool, err error) {
+	if err := s.Authorize(ctx, who, account.ActionSetEnabled); err != nil {
+		return false, err
+	}
+	if who.Realm == realmPeople && person.Same(who.Username, principal) {
+		return false, &ArgumentError{"users may not update the enabled status of their own account"}
+	}
+	if principal, err = s.currentPrincipal(principal); err != nil {
+		return false, err
+	}
+	return deleted(s.Propose(ctx, &fsm.SetPersonEnabled{Principal: principal, Enabled: enabled}))
+}
+
+// DeletePerson forgets the person with that principal, and revokes their sessions. They can sign in again,
+// unless they are disabled.
+func (s *Service) DeletePerson(ctx context.Context, who Identity, principal string) (found bool, err error) {
+	if err := s.Authorize(ctx, who, account.ActionDeleteUser); err != nil {
+		return false, err
+	}
+	if principal, err = s.currentPrincipal(principal); err != nil {
+		return false, err
+	}
+	return deleted(s.Propose(ctx, &fsm.DeletePerson{Principal: principal}))
+}
+
+// currentPrincipal puts the person's real name into a principal, so that a caller cannot choose what the
+// audit log calls them.
+func (s *Service) currentPrincipal(principal string) (string, error) {
+	_, id, ok := person.Parse(principal)
+	if !ok {
+		return "", &ArgumentError{"name the person in the form oidc:NAME#ID, as `jeton user list` shows it"}
+	}
+	if p, known := s.state.Current().Person(id); known {
+		return p.Principal(), nil
+	}
+	return principal, nil
+}

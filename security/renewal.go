@@ -1,0 +1,131 @@
+package security
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"jeton/fsm"
+	"jeton/security/account"
+	"jeton/security/internal/lifetime"
+	"jeton/security/token"
+)
+
+// actionRenew is the audit log's name for a renewal. No privilege grants it: only a renewable token may.
+const actionRenew = "cluster:admin/jeton/token/renew"
+
+// RenewalStatus says whether and when a value of a service token may replace itself.
+type RenewalStatus struct {
+	Renewable   bool
+	Reason      string // why it is not renewable
+	Expiration  int64  // Unix milliseconds
+	DueInMillis int64
+}
+
+// EarlyRenewalError refuses a renewal in the first half of a value's life.
+type EarlyRenewalError struct{ DueIn time.Duration }
+
+func (e *EarlyRenewalError) Error() string {
+	return fmt.Sprintf("a value renews only in the second half of its life: try again in %s", (e.DueIn + time.Second).Truncate(time.Second))
+}
+
+// Renewal returns the status of the value that the caller has presented.
+func (s *Service) Renewal(ctx context.Context, who Identity) (RenewalStatus, error) {
+	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+		return RenewalStatus{}, err
+	}
+	return s.renewalOf(who), nil
+}
+
+func (s *Service) renewalOf(who Identity) RenewalStatus {
+	switch t := who.serviceToken; {
+	case t == nil || t.Renewal == nil:
+		return RenewalStatus{Reason: "the credential is not a renewable service token: create or rotate one with --renewable", Expiration: who.Expires}
+	case *who.secret == t.Hash:
+		return s.currentRenewal(who.judgedIn, t)
+	case t.Renewal.At == 0:
+		return RenewalStatus{Reason: "the token was rotated, so this value never renews: get the new value from the person who rotated it", Expiration: who.Expires}
+	}
+	// The value has been renewed. Only the attempt shows whether that was this holder.
+	return RenewalStatus{Renewable: true, Expiration: who.Expires}
+}
+
+func (s *Service) currentRenewal(state *fsm.State, t *fsm.ServiceToken) RenewalStatus {
+	dueIn := lifetime.Due(t.Expires, state.NextLifetime(t)) - s.now().UnixMilli()
+	return RenewalStatus{Renewable: true, Expiration: t.Expires, DueInMillis: max(0, dueIn)}
+}
+
+// RenewOwnToken replaces the value that the caller has presented by the one whose secret has this hash,
+// and returns the status of that one. Repeating it with the same hash is harmless. A different hash
+// shows a second holder, who is refused and reported. Errors include *EarlyRenewalError.
+func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) (RenewalStatus, error) {
+	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+		return RenewalStatus{}, err
+	}
+	next := fsm.Sensitive(hash)
+	if _, err := token.ParseHash(hash); err != nil || !strings.HasPrefix(hash, "{SSHA256}") {
+		return RenewalStatus{}, invalid("[hash] must be {SSHA256}, the base64 of a salt of 8 bytes, and the base64 of the SHA-256 of the new secret and that salt")
+	}
+	// A thief could otherwise prolong a value that its owner also has, and never be noticed.
+	if presented, ok := who.credential.(*serviceTokenCredential); ok && presented.proof(next) {
+		return RenewalStatus{}, invalid("[hash] must be that of a new secret")
+	}
+	for { // until the state shows this renewal, or what has come first
+		state, err := s.Fresh(ctx)
+		if err != nil {
+			return RenewalStatus{}, err
+		}
+		holder, err := who.in(state)
+		if err != nil {
+			return RenewalStatus{}, s.audit.refusedFor(ctx, actionRenew, noLongerValid(who))
+		}
+		switch t, status := holder.serviceToken, s.renewalOf(holder); {
+		case !status.Renewable:
+			return RenewalStatus{}, s.refuseRenewal(ctx, holder, status.Reason)
+		case t.Hash == next:
+			return s.currentRenewal(state, t), nil
+		case t.Hash != *holder.secret:
+			return RenewalStatus{}, s.refuseSecondHolder(ctx, holder)
+		case status.DueInMillis > 0:
+			return RenewalStatus{}, &EarlyRenewalError{time.Duration(status.DueInMillis) * time.Millisecond}
+		}
+		t := holder.serviceToken
+		c := &fsm.RenewServiceToken{
+			Account: t.Account, Name: t.Name, From: t.Hash, Hash: next,
+			Now: s.now().UnixMilli(), Lifetime: state.NextLifetime(t), Address: addressOf(ctx),
+		}
+		switch code, _, err := s.Propose(ctx, c); {
+		case err != nil:
+			return RenewalStatus{}, err
+		case code == fsm.OK: // the old value may have expired by now
+			return s.currentRenewal(state, &fsm.ServiceToken{Expires: c.Now + c.Lifetime, Renewal: &fsm.Renewal{Lifetime: c.Lifetime}}), nil
+		}
+	}
+}
+
+// refuseSecondHolder reports once for each value, so that a holder that keeps trying adds nothing to the log.
+func (s *Service) refuseSecondHolder(ctx context.Context, holder Identity) error {
+	t := holder.serviceToken
+	if t.Renewal.SecondHolder.At < t.Renewal.At {
+		report := fsm.SecondHolder{At: max(s.now().UnixMilli(), t.Renewal.At), RenewedFrom: t.Renewal.Address, RefusedFrom: addressOf(ctx)}
+		if _, _, err := s.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
+			return err
+		}
+	}
+	return s.refuseRenewal(ctx, holder, fmt.Sprintf("another holder has already renewed this value, at %s: give each machine its own token, "+
+		"or if the token was stolen, rotate it with --grace 0", time.UnixMilli(t.Renewal.At).UTC().Format(time.RFC3339)))
+}
+
+func (s *Service) refuseRenewal(ctx context.Context, who Identity, why string) error {
+	err := &PermissionError{Action: actionRenew, Caller: who, Outside: why}
+	s.audit.access(ctx, who, actionRenew, err)
+	return err
+}
+
+func addressOf(ctx context.Context) string {
+	if r := requestOf(ctx); r != nil {
+		return r.Address
+	}
+	return ""
+}

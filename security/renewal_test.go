@@ -1,0 +1,36 @@
+package security
+
+import (
+	"testing"
+	"time"
+
+	"jeton/fsm"
+	"jeton/internal/reason"
+	"jeton/security/token"
+)
+
+func TestATokenThatBecomesInvalidDuringItsRenewalIsRefusedWithTheReason(t *testing.T) {
+	for want, meanwhile := range map[string]func(*node){
+		reason.Revoked: func(n *node) {
+			expectPermitted(t, second(n.DeleteServiceToken(t.Context(), elastic, "apps", "worker", "token1")))
+		},
+		reason.Expired: func(n *node) { n.world.Later(time.Hour) },
+	} {
+		n := oneNode(t)
+		n.account(true)
+		holder := n.expectAccepted(presented(n.createOwn("token1", TokenOptions{Expiration: time.Hour, Renewable: true})))
+		meanwhile(n)
+		_, err := n.RenewOwnToken(t.Context(), holder, token.HashFast(token.NewSecret()).Text())
+		if got := causeOf(err); got.reason != want || got.tokenName != "token1" {
+			t.Errorf("%v has the cause %+v, want %s", err, got, want)
+		}
+	}
+}
+
+// The first release allowed such names.
+func TestTheRepairOfAnExpiredTokenWorksForAnAccountThatLooksLikeAFlag(t *testing.T) {
+	const want = "jeton token rotate --expires 90d -- -old/job token1"
+	if got := renewedBy(&fsm.ServiceToken{Account: "-old/job", Name: "token1"}); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
