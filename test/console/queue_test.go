@@ -23,7 +23,7 @@ func addQueues(t *testing.T) {
 	known := resource.Kinds
 	t.Cleanup(func() { resource.Kinds = known })
 	resource.Kinds = append(slices.Clone(known), &resource.Kind{
-		Name: "queue", Help: "A queue holds messages.", Path: "/_jeton/queue/:namespace/:name", Level: 4,
+		Name: "queue", Help: "A queue holds messages.", Path: "/_jeton/queue/:namespace/:name", Teams: true, Level: 4,
 		New: func() resource.Settings { return new(queue) },
 		Fields: []resource.Field{
 			{Key: "description", Type: resource.Prose, Help: "What the queue is for."},

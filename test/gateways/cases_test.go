@@ -79,6 +79,7 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 		lies := bearer(d.cron, "X-Jeton-Require", "account=*", "X-Forwarded-Method", "GET", "X-Forwarded-Uri", "/orders")
 		return each([][2]string{{"DELETE", "/orders"}, {"GET", "/stock?account=*"}}, func(r [2]string) string { return d.identity(d.ask(r[0], r[1], "", lies...)) })
 	}},
+	{"The `X-Request-Id` of a 401 or a 403", "the audit log has it", nil, requestIDs},
 	{"A public path, with forged identity headers", asNobody, at("401", atProtect), func(_ *testing.T, d *deployment) string {
 		return d.identity(d.ask("GET", "/healthz", "", forged()...))
 	}},

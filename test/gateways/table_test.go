@@ -9,13 +9,14 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/story"
 	"jeton/node/nodetest"
 )
 
 var update = flag.Bool("update", false, "write the table of entrances into docs/entrances.md")
 
 func TestEveryEntranceHasTheResultsOfTheTable(t *testing.T) {
-	s := newSite(t, 1, nodetest.Options{})
+	s := newSite(t, 1, nodetest.Options{Settings: []string{story.AuditOn}})
 	s.create(t, orders)
 	for _, e := range entrances {
 		t.Run(strings.Trim(e.name, "`"), func(t *testing.T) {

@@ -62,11 +62,21 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 	}
 }
 
-// followGuardManual runs the blocks of docs/guards-kubernetes.md, with this story's namespaces and images.
 func (r release) followGuardManual(shop *namespace) {
 	r.t.Helper()
-	page, err := os.ReadFile("../../docs/guards-kubernetes.md")
+	r.followManual(shop, "docs/guards-kubernetes.md", "", "orders.yaml")
+}
+
+// followManual runs the blocks of a page that follow a heading, with this story's namespaces and images. It saves
+// a block of YAML as manifest.
+func (r release) followManual(shop *namespace, path, heading, manifest string) {
+	r.t.Helper()
+	page, err := os.ReadFile("../../" + path)
 	must(r.t, err)
+	_, section, found := strings.Cut(string(page), heading)
+	if !found {
+		r.t.Fatalf("%s has no heading %q", path, heading)
+	}
 	text := strings.NewReplacer(
 		"--namespace jeton", "--namespace "+r.name,
 		"jeton.svc", r.name+".svc",
@@ -74,13 +84,14 @@ func (r release) followGuardManual(shop *namespace) {
 		"serviceaccount:shop:", "serviceaccount:"+shop.name+":",
 		"registry.example/jeton:1.0.0", "jeton-test:current",
 		"registry.example/orders:1.0.0", "jeton-test:orders",
-	).Replace(string(page))
+		"registry.example/curl:1.0.0", "jeton-test-tools\n          imagePullPolicy: Never",
+	).Replace(section)
 
 	dir := r.t.TempDir()
 	prelude := fmt.Sprintf("cd '%s'\njeton() { %s; }\n", dir, strings.Join(r.inPod("jeton-1", `"$@"`), " "))
 	for _, block := range regexp.MustCompile("(?s)```(sh|yaml)\n(.*?)```").FindAllStringSubmatch(text, -1) {
 		if block[1] == "yaml" {
-			must(r.t, os.WriteFile(filepath.Join(dir, "orders.yaml"), []byte(block[2]), 0o600))
+			must(r.t, os.WriteFile(filepath.Join(dir, manifest), []byte(block[2]), 0o600))
 		} else {
 			run(r.t, "", "sh", "-ec", prelude+block[2])
 		}

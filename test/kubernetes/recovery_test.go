@@ -147,7 +147,10 @@ func TestExistingSecretsAnOwnCertificateAndMetrics(t *testing.T) {
 	// Another release's Secret serves as the existing one.
 	generated := run(t, "", "helm", "template", "jeton", "packaging/helm/jeton", "--show-only", "templates/secret.yaml")
 	r.apply(generated)
-	r.install("--set", "existingSecret=jeton,tls.existingSecret=certificate,serviceMonitor.enabled=true", "--set-file", "apply.file="+save(t, "accounts: {apps/ci: {}}\n"))
+	// No provider listens at the issuer's address. That must not keep the nodes from starting.
+	r.kubectl("create", "secret", "generic", "provider", "--from-literal", "client_secret=the-clients-secret", "--from-file", "ca.crt="+dir+"/tls.crt")
+	r.install("--set", "existingSecret=jeton,tls.existingSecret=certificate,serviceMonitor.enabled=true", "--set-file", "apply.file="+save(t, "accounts: {apps/ci: {}}\n"),
+		"--set", `oidc.issuer=https://127.0.0.1:1,oidc.clientID=jeton,oidc.existingSecret=provider,oidc.privateCA=true,clusterSettings.oauth\.issuer=https://`+r.host()+":9200")
 	r.jeton("account", "show", "apps/ci")
 
 	endpoint := func(field string) string { return r.get("servicemonitor/jeton", ".spec.endpoints[0]."+field) }
@@ -157,6 +160,10 @@ func TestExistingSecretsAnOwnCertificateAndMetrics(t *testing.T) {
 		metrics, err := c.expect(http.StatusOK, http.MethodGet, "/metrics", basic("prometheus", r.secret(endpoint("basicAuth.password.key"))), "")
 		if err != nil || !strings.Contains(metrics, "jeton_cluster_leader_known 1") {
 			t.Errorf("%v\n%s", err, metrics)
+		}
+		page, err := c.expect(http.StatusOK, http.MethodGet, "/_console/sign-in", "", "")
+		if err != nil || !strings.Contains(page, "Sign in with SSO") {
+			t.Errorf("%v\n%s", err, page)
 		}
 	}
 	r.kubectl("exec", "jeton-0", "--", "jeton", "reset-password", "-u", "elastic", "--batch")

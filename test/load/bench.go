@@ -26,7 +26,6 @@ type authorizer struct {
 	processes
 	caFile string
 	path   string // replaces Jeton's; "" keeps it
-	head   bool   // nginx asks with HEAD, which a node does not serve on its fast path
 }
 
 // bench has what the measurements through gateways need besides Jeton.
@@ -135,9 +134,6 @@ func (b *bench) startGateway(p *processes, name string, asked authorizer) (strin
 	}
 	if asked.path != "" {
 		config.Text = strings.ReplaceAll(config.Text, "/_jeton/auth/", asked.path)
-	}
-	if asked.head {
-		config.Text = strings.Replace(config.Text, "internal;", "internal; proxy_method HEAD;", 1)
 	}
 	return address, b.startProgram(p, name, address, config.Text)
 }

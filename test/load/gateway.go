@@ -116,17 +116,6 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 		peerOfJWTs = newSubject("oauth2-proxy, the same JWTs", limit, b.peer.pids, checks(address, path, plain.jwts))
 		all = append(all, peer, peerOfJWTs)
 	}
-	var ordinary *subject
-	if name == "nginx" {
-		asked := plain.authorizer()
-		asked.head = true
-		address, err := b.startGateway(&running, name, asked)
-		if err != nil {
-			return err
-		}
-		ordinary = newSubject("service tokens, no fast path", limit, plain.pids(), checks(address, path, plain.bearers))
-		all = append(all, ordinary)
-	}
 	if name == "nginx" {
 		fmt.Printf("\nthrough nginx with --idle-connections %d:", idleConnections)
 	} else {
@@ -147,9 +136,6 @@ func measureThrough(b *bench, name string, plain, audited *estate) error {
 			atLeast(1.8, jwts.ratio(peerOfJWTs, n), "  / oauth2-proxy")
 		}
 		atLeast(0.7, audit.ratio(credentials[0], n), "%s, %d connections: with / without the audit log", name, n)
-		if ordinary != nil {
-			atLeast(1.15, credentials[0].ratio(ordinary, n), "%s, %d connections: with / without the fast path", name, n)
-		}
 	}
 	return nil
 }

@@ -57,6 +57,9 @@ func measureGuards(dir string) error {
 	if s.tokenFile, err = s.addService(orders); err != nil {
 		return err
 	}
+	if !wanted("guards") {
+		return s.measureProxies()
+	}
 	// The revocations come first, while the cluster has no other guards.
 	for _, measure := range []func() error{s.measureRecalls, s.measureHandlers, s.measureDistantNodes, s.measureProxies, s.measureSidecarMemory} {
 		if err := measure(); err != nil {

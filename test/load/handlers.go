@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"fmt"
 	"io"
 	"log"
 	"net/http"
@@ -28,6 +29,7 @@ const (
 	serveHandler = "serve-handler"
 
 	bareHandler      = "bare"
+	countingHandler  = "count"
 	verifyingHandler = "go-oidc" // ISSUER PUBLIC-KEY-FILE
 	bareProxy        = "proxy"   // UPSTREAM
 	protectedHandler = "protect" // NODES CA-FILE
@@ -41,6 +43,8 @@ var sayOK = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _
 // newHandler runs in the server's own process, which ends if anything fails.
 func newHandler(kind string, args []string) http.Handler {
 	switch kind {
+	case countingHandler:
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, must(io.Copy(io.Discard, r.Body))) })
 	case verifyingHandler:
 		return verifyJWTs(args[0], args[1])
 	case bareProxy:

@@ -23,6 +23,8 @@ const (
 	herdSettles = 20 * time.Second
 	// nodesApart is the time between the returns of two nodes.
 	nodesApart = 2 * time.Second
+	// comparedHerd is a number of guards that the nodes of the release can serve on two cores.
+	comparedHerd = 600
 )
 
 // herdServices are in two namespaces, because a node takes only 2,000 guards of one.
@@ -51,6 +53,7 @@ func newHerd(nodes, caFile, tokenFile, service, number string) http.Handler {
 // herd is a cluster with idle guards.
 type herd struct {
 	*shop
+	size int
 	urls []string // of the processes with the guards
 }
 
@@ -61,31 +64,35 @@ type idleCost struct {
 }
 
 // measureHerds compares what idle guards cost the nodes of this program and of the release. The guards are
-// the same.
+// the same. It then measures a whole herd at the nodes of this program.
 func measureHerds(dir string) error {
-	var now, released idleCost
-	fmt.Printf("\n%-34s %12s %8s   %s\n", fmt.Sprint("one of ", *herdSize, " idle guards"), "CPU ms/s", "KiB", "% at the busiest node")
+	fmt.Printf("\n%-34s %12s %8s   %s\n", "one idle guard", "CPU ms/s", "KiB", "% at the busiest node")
 	if *release != "" {
-		if err := inShop(*release, filepath.Join(dir, "released"), func(s *shop) (err error) {
-			released, _, err = (&herd{shop: s}).start("nodes of the latest release", "")
-			return err
-		}); err != nil {
+		released, err1 := costOfGuards(*release, filepath.Join(dir, "released"), "the latest release", "")
+		now, err2 := costOfGuards(*program, filepath.Join(dir, "compared"), "these nodes", "1h")
+		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
+		atMost(0.5, now.processor/released.processor, "an idle guard's CPU time at its node / at one of the latest release")
+		atMost(0.5, now.memory/released.memory, "  its memory")
 	}
-	return inShop(*program, filepath.Join(dir, "herd"), func(s *shop) (err error) {
-		h := &herd{shop: s}
-		var share float64
-		if now, share, err = h.start("these nodes", "1h"); err != nil {
+	return inShop(*program, filepath.Join(dir, "herd"), func(s *shop) error {
+		h := &herd{shop: s, size: *herdSize}
+		_, share, err := h.start("these nodes", "1h")
+		if err != nil {
 			return err
 		}
-		if *release != "" {
-			atMost(0.5, now.processor/released.processor, "an idle guard's CPU time at its node / at one of the latest release")
-			atMost(0.5, now.memory/released.memory, "  its memory")
-		}
-		atMost(40, share, "%d guards: %% at the busiest node", *herdSize)
+		atMost(40, share, "%d guards: %% at the busiest node", h.size)
 		return h.measureReturn()
 	})
+}
+
+func costOfGuards(program, dir, name, outage string) (cost idleCost, err error) {
+	err = inShop(program, dir, func(s *shop) error {
+		cost, _, err = (&herd{shop: s, size: min(*herdSize, comparedHerd)}).start(name, outage)
+		return err
+	})
+	return cost, err
 }
 
 // start starts the guards, half of them with the outage time, and measures them once they have settled.
@@ -97,7 +104,7 @@ func (h *herd) start(name, outage string) (cost idleCost, share float64, err err
 	}
 	processorWithout, memoryWithout := h.idleUse(*idle / 4)
 	for i, tokenFile := range []string{strictToken, lastingToken} {
-		url, _, err := h.serve(herdOfGuards, strings.Join(h.authorizer().urls, ","), h.caFile, tokenFile, herdServices[i], strconv.Itoa((*herdSize+i)/2))
+		url, _, err := h.serve(herdOfGuards, strings.Join(h.authorizer().urls, ","), h.caFile, tokenFile, herdServices[i], strconv.Itoa((h.size+i)/2))
 		if err != nil {
 			return cost, 0, err
 		}
@@ -108,9 +115,9 @@ func (h *herd) start(name, outage string) (cost idleCost, share float64, err err
 	}
 	time.Sleep(herdSettles)
 	processor, memory := h.idleUse(*idle / 2)
-	cost = idleCost{(processor - processorWithout) / float64(*herdSize), (memory - memoryWithout) / float64(*herdSize)}
+	cost = idleCost{(processor - processorWithout) / float64(h.size), (memory - memoryWithout) / float64(h.size)}
 	share, err = h.busiestShare()
-	fmt.Printf("%-34s %12.3f %8.0f   %.0f\n", name, cost.processor, cost.memory, share)
+	fmt.Printf("%-34s %12.3f %8.0f   %.0f\n", fmt.Sprint(h.size, " at ", name), cost.processor, cost.memory, share)
 	return cost, share, err
 }
 
@@ -184,7 +191,7 @@ func (h *herd) lenders() (all []string, err error) {
 
 // waitForLeases returns when each guard was seen with a lease. Some may be moving to another node by then.
 func (h *herd) waitForLeases() error {
-	seen := make([]bool, *herdSize)
+	seen := make([]bool, h.size)
 	return eventually(func() error {
 		lenders, err := h.lenders()
 		for i, node := range lenders {

@@ -1,7 +1,7 @@
 //go:build linux
 
 // Command load measures a cluster of three processes beside the limits of the same machine:
-// empty servers, bare Raft and, on request, oauth2-proxy and etcd. Compare the ratios, not the rates.
+// empty servers, bare Raft, HAProxy verifying JWTs and, on request, oauth2-proxy and etcd. Compare the ratios, not the rates.
 //
 //	make load
 package main
@@ -19,8 +19,9 @@ import (
 	"time"
 )
 
-// parts are measured in this order, all but the first seven and the last on one cluster.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "greedy", "outages", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+// parts are measured in this order, those from state to failover on one cluster.
+// peers is one table of guards.
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "proxy", "greedy", "outages", "herd", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -46,7 +47,7 @@ var (
 	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
 	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
 
-	herdSize = flag.Int("herd", 3000, "how many idle guards the part outages has")
+	herdSize = flag.Int("herd", 3000, "how many idle guards the part herd has")
 	release  = flag.String("release", "", "compare guards and their nodes with this `program` of the latest release")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
@@ -91,9 +92,14 @@ func measure(dir string) error {
 			return fmt.Errorf("rawconn: %w", err)
 		}
 	}
-	if wanted("guards") {
+	if wanted("guards") || wanted("peers") {
 		if err := measureGuards(filepath.Join(dir, "guards")); err != nil {
 			return fmt.Errorf("guards: %w", err)
+		}
+	}
+	if wanted("proxy") {
+		if err := measureCallersProxy(filepath.Join(dir, "proxy")); err != nil {
+			return fmt.Errorf("proxy: %w", err)
 		}
 	}
 	if wanted("greedy") {
@@ -106,7 +112,12 @@ func measure(dir string) error {
 			return fmt.Errorf("outages: %w", err)
 		}
 	}
-	if slices.ContainsFunc(parts[7:len(parts)-1], wanted) {
+	if wanted("herd") {
+		if err := measureHerds(filepath.Join(dir, "herd")); err != nil {
+			return fmt.Errorf("herd: %w", err)
+		}
+	}
+	if slices.ContainsFunc(parts[slices.Index(parts, "state"):len(parts)-1], wanted) {
 		if err := measureCluster(dir); err != nil {
 			return err
 		}

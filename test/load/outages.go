@@ -5,7 +5,6 @@ package main
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"syscall"
 	"time"
@@ -19,15 +18,12 @@ const (
 	guardPatience = 500 * time.Millisecond
 )
 
-// measureOutages measures what outage times and many guards cost, and what happens when all nodes fail.
+// measureOutages measures what outage times cost, and what happens when all nodes fail.
 func measureOutages(dir string) error {
 	if *release == "" {
 		fmt.Println("\nwithout -release, the latest release is left out")
 	}
-	if err := inShop(*program, filepath.Join(dir, "rates"), (*shop).measureOutageRates); err != nil {
-		return err
-	}
-	return measureHerds(dir)
+	return inShop(*program, dir, (*shop).measureOutageRates)
 }
 
 // inShop runs f with a cluster of a program that has accounts, but no tokens or services yet.

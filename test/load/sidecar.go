@@ -35,10 +35,11 @@ func (s *shop) measureProxies() error {
 	}
 	nginx, err1 := s.startNginx(bare)
 	peer, err2 := s.startPeer(bare)
-	if err := errors.Join(err1, err2, s.introduceTo(sidecar)); err != nil {
+	haproxy, err3 := s.startHAProxy(bare)
+	if err := errors.Join(err1, err2, err3, s.introduceTo(sidecar)); err != nil {
 		return err
 	}
-	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, nginx, peer}, func(s *subject) bool { return s == nil })
+	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
 	if err := s.compare("a proxy before the bare handler", []*guard{sidecar}, installed...); err != nil {
 		return err
 	}

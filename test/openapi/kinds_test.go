@@ -16,6 +16,7 @@ var badges = &resource.Kind{
 	Name:  "badge",
 	Help:  "A badge opens doors.",
 	Path:  "/_jeton/badge/:namespace/:name",
+	Teams: true,
 	Level: fsm.GenericLevel,
 	New:   func() resource.Settings { return new(badge) },
 	Fields: []resource.Field{

@@ -86,7 +86,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 		n.do(http.MethodDelete, tokenPath("apps/ci", "kept"), "")
 		want(http.StatusUnauthorized, "a token that was revoked after the upgrade", rotated)
 	})
-	wantCommandsOfEveryRelease(old, nodes, "apps/ci")
+	wantCommandsOfEveryRelease(old, next, nodes, "apps/ci")
 }
 
 // issueOAuthTokens creates OAuth tokens of every kind of owner, and returns the function

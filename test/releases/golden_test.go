@@ -51,7 +51,7 @@ func TestWriteGolden(t *testing.T) {
 		program: release(t, *golden, "failpoints"), out: t.TempDir(), first: *golden == firstRelease,
 		credentials: map[string]string{},
 	}
-	g.start(g.program, "--bootstrap")
+	g.bootstrap(g.program)
 	g.changeMembers(secret)
 	g.changeUsers()
 	g.changeTokens()

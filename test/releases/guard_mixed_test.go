@@ -30,7 +30,7 @@ type guard struct {
 func startGuarded(t *testing.T, nodeProgram, guardProgram string) (g *guard, token string) {
 	t.Helper()
 	n := newNode(t, "node0")
-	n.start(nodeProgram, "--bootstrap")
+	n.bootstrap(nodeProgram)
 	tokenOf := func(account string) string {
 		n.do(http.MethodPut, "/_security/service/"+account, `{"roles":[]}`)
 		return strings.TrimPrefix(n.createToken(account, "t", ""), "Bearer ")

@@ -13,7 +13,7 @@ const lastWithoutGuards = "4dc7338"
 
 func TestAGuardSaysThatItsNodesAreTooOld(t *testing.T) {
 	n := newNode(t, "node0")
-	n.start(release(t, lastWithoutGuards), "--bootstrap")
+	n.bootstrap(release(t, lastWithoutGuards))
 	n.do(http.MethodPut, "/_security/service/shop/orders", `{"roles":[]}`)
 	token := strings.TrimPrefix(n.createToken("shop/orders", "guard", ""), "Bearer ")
 

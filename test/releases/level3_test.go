@@ -71,6 +71,6 @@ func wantLevel3(t *testing.T, old, next string, nodes []*node) {
 	if _, stderr, err := n.tryCommand(old, "backup", "inspect", "level3.backup"); err == nil || !strings.Contains(stderr, "another release") {
 		t.Errorf("the old release read a backup of level 3: %v, %s", err, stderr)
 	}
-	n.command(old, "backup", "restore", "level2.backup")
+	n.command(next, "backup", "restore", "level2.backup")
 	n.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"*":null}}`)
 }

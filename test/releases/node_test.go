@@ -61,7 +61,7 @@ func newNode(t *testing.T, name string, settings ...string) *node {
 // newCluster starts three nodes with the program.
 func newCluster(t *testing.T, program string) []*node {
 	nodes := []*node{newNode(t, "node0"), newNode(t, "node1"), newNode(t, "node2")}
-	nodes[0].start(program, "--bootstrap")
+	nodes[0].bootstrap(program)
 	for _, n := range nodes[1:] {
 		n.start(program, "--join", nodes[0].command(program, "node", "join-token"))
 	}
@@ -103,6 +103,14 @@ func (n *node) start(program string, args ...string) {
 	n.t.Helper()
 	n.launch(program, args...)
 	n.waitReady()
+}
+
+// bootstrap creates a cluster. A node is ready a moment before it records its feature level, and
+// earlier releases refuse changes in that moment. The first one has no levels, and reports none.
+func (n *node) bootstrap(program string) {
+	n.t.Helper()
+	n.start(program, "--bootstrap")
+	n.until("has recorded its feature level", func() bool { return n.clusterLevel() != 1 })
 }
 
 func (n *node) waitReady() {

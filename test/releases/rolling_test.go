@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -58,6 +57,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 		s.wantHonoured(nodes...)
 		s.wantCounted(upgraded)
 		s.wantCounted(nodes[0])
+		wantNoPeopleYet(next, upgraded, nodes[0])
 		if level := upgraded.clusterLevel(); level != 4 {
 			t.Errorf("a mixed cluster is at level %d", level)
 		}
@@ -68,7 +68,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	s.wantCounted(nodes[0])
 	wantLevel3Commands(old, nodes[0], w)
 	wantLevel4Commands(old, nodes[0])
-	wantCommandsSinceSecondRelease(old, nodes)
+	wantCommandsSinceSecondRelease(old, old, nodes)
 }
 
 func TestAClusterOfTheThirdReleaseIsUpgradedNodeByNode(t *testing.T) {
@@ -85,7 +85,7 @@ func TestAClusterOfTheThirdReleaseIsUpgradedNodeByNode(t *testing.T) {
 	nodes[0].until("is above level 3", func() bool { return nodes[0].clusterLevel() > 3 })
 	w.wantHonoured(nodes[0], nodes)
 	wantLevel3Commands(old, nodes[0], w)
-	wantCommandsSinceSecondRelease(old, nodes)
+	wantCommandsSinceSecondRelease(old, old, nodes)
 }
 
 func TestAClusterOfTheSecondReleaseIsUpgradedNodeByNode(t *testing.T) {
@@ -93,7 +93,7 @@ func TestAClusterOfTheSecondReleaseIsUpgradedNodeByNode(t *testing.T) {
 	nodes := newCluster(t, old)
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) { wantLevel2(upgraded, nodes[0]) })
 	wantLevel3(t, old, next, nodes)
-	wantCommandsSinceSecondRelease(old, nodes)
+	wantCommandsSinceSecondRelease(old, next, nodes)
 }
 
 func (n *node) clusterLevel() int { return n.do(http.MethodGet, "/_jeton/nodes", "").Level }
@@ -152,7 +152,7 @@ func upgradeNodeByNode(t *testing.T, old, next string, nodes []*node, whileMixed
 }
 
 // wantCommandsSinceSecondRelease runs every group of that release's commands against new nodes.
-func wantCommandsSinceSecondRelease(old string, nodes []*node) {
+func wantCommandsSinceSecondRelease(old, forBackups string, nodes []*node) {
 	n := nodes[0]
 	n.write("password", "a-new-password\n")
 	n.write("role.json", `{"cluster":["monitor"]}`)
@@ -172,7 +172,7 @@ func wantCommandsSinceSecondRelease(old string, nodes []*node) {
 		{"account show apps/shop", "orders"},
 		{"account list", "apps/ci"},
 	})
-	wantCommandsOfEveryRelease(old, nodes, "apps/shop")
+	wantCommandsOfEveryRelease(old, forBackups, nodes, "apps/shop")
 	n.commands(old, []step{
 		{"token create apps/shop second --expires 1d -o json", "second"},
 		{"token rotate apps/shop second --grace 1h -o json", "second"},
@@ -184,8 +184,9 @@ func wantCommandsSinceSecondRelease(old string, nodes []*node) {
 }
 
 // wantCommandsOfEveryRelease runs the commands that the first release had too. It removes
-// the last node.
-func wantCommandsOfEveryRelease(old string, nodes []*node, account string) {
+// the last node. The first two releases read each record of a backup, and refuse new fields, so they
+// need today's program as forBackups.
+func wantCommandsOfEveryRelease(old, forBackups string, nodes []*node, account string) {
 	n := nodes[0]
 	n.t.Helper()
 	token := "Bearer " + n.command(old, "token", "create", account, "by-command")
@@ -195,10 +196,11 @@ func wantCommandsOfEveryRelease(old string, nodes []*node, account string) {
 		{"health -o json", "green"},
 		{"token list " + account, "by-command"},
 		{"token inspect " + account + " --all-nodes", "node2"},
-		{"backup save backup --passphrase-file passphrase", ""},
-		{"token revoke " + account + " by-command", "by-command"},
-		{"backup restore backup --dry-run", "by-command"},
-		{"backup restore backup", "by-command"},
+	})
+	n.command(forBackups, "backup", "save", "backup", "--passphrase-file", "passphrase")
+	n.commands(old, []step{{"token revoke " + account + " by-command", "by-command"}})
+	n.commands(forBackups, []step{{"backup restore backup --dry-run", "by-command"}, {"backup restore backup", "by-command"}})
+	n.commands(old, []step{
 		{"node list", "node2"},
 		{"node ca", "BEGIN CERTIFICATE"},
 		{"node join-token --ttl 1m", ""},
@@ -218,16 +220,11 @@ func wantCommandsOfEveryRelease(old string, nodes []*node, account string) {
 	n.wantStatus(http.StatusOK, "a password that the command reset", basic("kibana_system", reset))
 }
 
-// wantInspected checks that an earlier release describes a backup, unless that has receipts of imports
-// or used JWTs. These name their account since feature level 5, so it must ask for a newer release.
+// wantInspected checks that an earlier release asks for a newer one to describe a backup. It must not
+// misread the tokens, which have new fields since feature level 7.
 func wantInspected(old string, n *node, file string) {
 	n.t.Helper()
-	content, err := os.ReadFile(n.path(file))
-	must(n.t, err)
-	want := "service_tokens"
-	if strings.Contains(string(content), `"used_jwt":`) {
-		want = "written by another release"
-	}
+	const want = "written by another release"
 	if stdout, stderr, err := n.tryCommand(old, "backup", "inspect", file, "-o", "json"); !strings.Contains(stdout+stderr, want) {
 		n.t.Errorf("jeton backup inspect: %v, want %q in:\n%s\n%s", err, want, stdout, stderr)
 	}

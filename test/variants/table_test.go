@@ -185,8 +185,8 @@ var variants = []variant{
 			if message == nil {`},
 	}},
 	{"a failed reconnect extends the outage time", "fallbacks", []change{
-		{"client/guard_session.go", "s, err := g.openSession(ctx, node)",
-			`s, err := g.openSession(ctx, node)
+		{"client/guard_session.go", "s, err := g.openSession(ctx, node, compass.backoff)",
+			`s, err := g.openSession(ctx, node, compass.backoff)
 			g.mu.Lock()
 			if f := g.fallback; err != nil && f != nil && !f.renounced {
 				outage := time.Duration(f.terms.Outage) * time.Millisecond
