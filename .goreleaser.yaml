@@ -81,6 +81,10 @@ nfpms:
         dst: /usr/lib/systemd/system/jeton.service
       - src: packaging/systemd/jeton-guard@.service
         dst: /usr/lib/systemd/system/jeton-guard@.service
+      - src: packaging/systemd/jeton-renew@.service
+        dst: /usr/lib/systemd/system/jeton-renew@.service
+      - src: packaging/systemd/jeton-renew@.timer
+        dst: /usr/lib/systemd/system/jeton-renew@.timer
       - src: packaging/systemd/jeton.sysusers
         dst: /usr/lib/sysusers.d/jeton.conf
       - src: packaging/systemd/jeton.tmpfiles

@@ -135,8 +135,23 @@ func TestTheUnitOfAGuardIsConfinedLikeThatOfANode(t *testing.T) {
 	}
 }
 
+func TestAGuardKeepsItsRenewedTokenUntilAnotherIsDelivered(t *testing.T) {
+	command := strings.Split(parseUnit(t, read(t, "systemd", "jeton-guard@.service")).one(t, "ExecStart"), "'")
+	delivered, own := filepath.Join(t.TempDir(), "token"), filepath.Join(t.TempDir(), "token")
+	for _, step := range []struct{ file, value, want string }{{delivered, "first", "first"}, {own, "renewed", "renewed"}, {delivered, "rotated", "rotated"}} {
+		if err := os.WriteFile(step.file, []byte(step.value), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		got, err := exec.Command("sh", "-ec", strings.ReplaceAll(command[1], "$$", "$"), "sh", delivered, own, "cat", own).CombinedOutput()
+		if err != nil || string(got) != step.want {
+			t.Errorf("the guard starts with %q, %v, want %q", got, err, step.want)
+		}
+	}
+}
+
 func TestSystemdAcceptsTheUnitsWithoutWarnings(t *testing.T) {
-	for file, name := range map[string]string{"jeton.service": "jeton.service", "jeton-guard@.service": `jeton-guard@shop-order\x2dapi.service`} {
+	for file, name := range map[string]string{"jeton.service": "jeton.service", "jeton-guard@.service": `jeton-guard@shop-order\x2dapi.service`,
+		"jeton-renew@.service": "jeton-renew@etc-web.token.service", "jeton-renew@.timer": "jeton-renew@etc-web.token.timer"} {
 		t.Run(file, func(t *testing.T) { verifyUnit(t, file, name) })
 	}
 }

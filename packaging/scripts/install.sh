@@ -40,8 +40,8 @@ if [ "$prefix" != /usr ] && [ "$prefix" != /usr/local ] || { [ -z "$destdir" ] &
 	exit 0
 fi
 mkdir -p "$root/lib/systemd/system" "$root/lib/sysusers.d" "$root/lib/tmpfiles.d"
-for unit in jeton.service jeton-guard@.service; do
-	sed "s|^ExecStart=/usr/|ExecStart=$prefix/|" "packaging/systemd/$unit" >"$root/lib/systemd/system/$unit"
+for unit in jeton.service jeton-guard@.service jeton-renew@.service jeton-renew@.timer; do
+	sed "/^ExecStart=/s|/usr/bin/jeton|$prefix/bin/jeton|" "packaging/systemd/$unit" >"$root/lib/systemd/system/$unit"
 done
 install -m 0644 packaging/systemd/jeton.sysusers "$root/lib/sysusers.d/jeton.conf"
 install -m 0644 packaging/systemd/jeton.tmpfiles "$root/lib/tmpfiles.d/jeton.conf"

@@ -53,6 +53,7 @@ var examples = map[string]string{
 	"defaults":         "",
 	"everything":       everything,
 	"existing secrets": "{existingSecret: mine, tls: {existingSecret: cert, serverName: jeton.example}, serviceMonitor: {enabled: true, rules: false}, clusterSettings: {auth.lease: 2s}}",
+	"provider":         provider,
 	"no resources":     "{resources: null, backup: {enabled: true}, apply: {file: \"r\\0o\\0\"}}",
 }
 

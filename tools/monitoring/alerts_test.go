@@ -67,6 +67,9 @@ func stories() []story {
 		{"a guard is cut off", "JetonServiceOnOutageTime", []string{`jeton_outage_remaining_seconds{at="guard", job="jeton", service="shop/catalog"} 3600-60x20`}, 3 * m, []string{`{job="jeton", service="shop/catalog"}`}},
 		{"a service has only chosen one", "JetonServiceOnOutageTime", []string{`jeton_outage_seconds{job="jeton", service="shop/catalog"} 3600x20`}, 3 * m, nil},
 
+		{"a guard reaches no node", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 1x2 0x9`, `jeton_guard_ready{instance="web-2", job="guards"} 1x12`}, 6 * m, []string{`{instance="web-1", job="guards"}`}},
+		{"a guard starts", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 0 1x9`}, 3 * m, nil},
+
 		{"a guard was late", "JetonGuardDelaysRevocations", []string{`jeton_guard_delays_total` + node0 + ` 0x5 1x30`, `jeton_guard_delays_total` + node1 + ` 0x30`}, 8 * m, []string{node0}},
 		{"it has been on time since", "JetonGuardDelaysRevocations", []string{`jeton_guard_delays_total` + node0 + ` 0x5 1x30`}, 25 * m, nil},
 
@@ -87,6 +90,12 @@ func stories() []story {
 		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x30`, `jeton_service_tokens_expiring{instance="node1", job="jeton", within="7d"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
 		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
 		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},
+
+		{"a disk was copied", "JetonTokenHasTwoHolders", []string{`jeton_service_token_second_holder{instance="node0", job="jeton", token="shop/web/host1", renewed_from="192.0.2.1:1", refused_from="192.0.2.2:2"} 1x30`}, 2 * m, []string{`{job="jeton", refused_from="192.0.2.2:2", renewed_from="192.0.2.1:1", token="shop/web/host1"}`}},
+		{"the token was rotated", "JetonTokenHasTwoHolders", []string{`jeton_service_token_second_holder{instance="node0", job="jeton", token="shop/web/host1", renewed_from="192.0.2.1:1", refused_from="192.0.2.2:2"} 1x5`}, 20 * m, nil},
+
+		{"a job sends an expired token", "JetonExpiredTokenInUse", []string{`jeton_service_token_expired_in_use{instance="node0", job="jeton", account="shop/job", token="nightly"} 1x10`}, 2 * m, []string{`{account="shop/job", job="jeton", token="nightly"}`}},
+		{"it was renewed", "JetonExpiredTokenInUse", []string{`jeton_service_token_expired_in_use{instance="node0", job="jeton", account="shop/job", token="nightly"} 1x3 stale`}, 6 * m, nil},
 
 		{"a program has the old value", "JetonOldValueExpires", []string{`jeton_service_token_old_values_expiring{instance="node0", job="jeton", within="7d"} 1x30`}, 6 * m, []string{`{job="jeton"}`}},
 		{"it got the new one", "JetonOldValueExpires", []string{`jeton_service_token_old_values_expiring{instance="node0", job="jeton", within="7d"} 1x20 0x9`}, 25 * m, nil},

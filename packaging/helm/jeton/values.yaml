@@ -44,6 +44,21 @@ tls:
   # A name in that certificate that leads to the Service; by default NAME.NAMESPACE.svc.
   serverName: ""
 
+# The OpenID Connect provider at which people sign in. Set oauth.issuer in clusterSettings to the
+# address at which browsers reach Jeton, and register ADDRESS/_jeton/login/callback at the provider.
+oidc:
+  # Exactly as the provider's discovery document has it.
+  issuer: ""
+  clientID: ""
+  # A Secret with the key client_secret. You can change the value without restarting the nodes.
+  existingSecret: ""
+  # Verify the provider's certificate with the key ca.crt of that Secret, instead of the public CAs.
+  privateCA: false
+  # The sign-in page says "Sign in with NAME".
+  name: SSO
+  # More settings below xpack.security.authc.realms.oidc.NAME, such as claims.groups: roles.
+  settings: {}
+
 backup:
   enabled: false
   interval: 6h

@@ -94,6 +94,18 @@ xpack.security.audit.logfile.max_size: {{ divf $bytes 20 $files 1024 | int | min
 {{- end }}
 {{- end -}}
 
+{{/* The settings of the provider at which people sign in. Its context is the value oidc. */}}
+{{- define "jeton.oidc" -}}
+{{- $own := dict "op.issuer" .issuer "rp.client_id" .clientID "rp.client_secret_file" "/run/secrets/jeton-oidc/client_secret" -}}
+{{- if .privateCA }}{{ $_ := set $own "ssl.certificate_authorities" (list "/run/secrets/jeton-oidc/ca.crt") }}{{ end -}}
+{{- $more := dict -}}
+{{- include "jeton.flatten" (dict "settings" .settings "flat" $more "prefix" "") -}}
+{{- range keys $own | sortAlpha -}}
+{{- if hasKey $more . }}{{ fail (printf "the chart sets %s from the other values of oidc: remove it from oidc.settings" .) }}{{ end -}}
+{{- end -}}
+{{ toYaml (dict (print "xpack.security.authc.realms.oidc." (.name | default "SSO")) (merge $own $more)) }}
+{{- end -}}
+
 {{/* The nodes' jeton.yml. It must not depend on replicas, or scaling would restart every pod. */}}
 {{- define "jeton.settings" -}}
 {{- $name := include "jeton.name" . -}}
@@ -121,6 +133,9 @@ backup.passphrase_file: /run/secrets/jeton/backup_passphrase
 {{- end }}
 {{- end }}
 {{- include "jeton.audit" . }}
+{{- if (.Values.oidc).issuer }}
+{{ include "jeton.oidc" .Values.oidc }}
+{{- end }}
 {{- with .Values.settings }}
 {{ toYaml . }}
 {{- end }}

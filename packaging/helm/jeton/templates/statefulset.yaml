@@ -1,5 +1,6 @@
 {{- $name := include "jeton.name" . -}}
 {{- $tls := .Values.tls.existingSecret -}}
+{{- $oidc := (.Values.oidc).existingSecret -}}
 {{- $backups := and .Values.backup.enabled .Values.backup.existingClaim -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -148,6 +149,11 @@ spec:
               mountPath: /run/secrets/jeton-tls
               readOnly: true
             {{- end }}
+            {{- if $oidc }}
+            - name: oidc
+              mountPath: /run/secrets/jeton-oidc
+              readOnly: true
+            {{- end }}
             {{- if $backups }}
             - name: backups
               mountPath: /var/backups/jeton
@@ -178,6 +184,20 @@ spec:
           secret:
             secretName: {{ quote $tls }}
             defaultMode: 0440
+        {{- end }}
+        {{- if $oidc }}
+        - name: oidc
+          secret:
+            secretName: {{ quote $oidc }}
+            defaultMode: 0440
+            # If a key is missing, the pod's events name it.
+            items:
+              - key: client_secret
+                path: client_secret
+              {{- if .Values.oidc.privateCA }}
+              - key: ca.crt
+                path: ca.crt
+              {{- end }}
         {{- end }}
         {{- if $backups }}
         - name: backups

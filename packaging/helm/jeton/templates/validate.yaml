@@ -11,6 +11,16 @@
 {{- fail "apply.file must be the text of a file, not its name: use --set-file" -}}
 {{- end -}}
 
+{{- $oidc := .Values.oidc | default dict -}}
+{{- if or $oidc.issuer $oidc.clientID $oidc.existingSecret $oidc.privateCA $oidc.settings -}}
+{{- $_ := required "set oidc.issuer to the provider's address, or remove the other values of oidc" $oidc.issuer -}}
+{{- $_ = required "set oidc.clientID to the ID under which Jeton is registered at the provider" $oidc.clientID -}}
+{{- $_ = required "set oidc.existingSecret to the name of a Secret that has the key client_secret" $oidc.existingSecret -}}
+{{- if not (get (.Values.clusterSettings | default dict) "oauth.issuer") -}}
+{{- fail `the provider needs the address at which browsers reach Jeton: add --set 'clusterSettings.oauth\.issuer=https://jeton.example.com'` -}}
+{{- end -}}
+{{- end -}}
+
 {{- $settings := .Values.settings | default dict -}}
 {{- range list "cluster.name" "cluster.initial_master_nodes" "cluster.join_secret_file" "discovery.seed_hosts" "node.name" "path.data" "http.port" "transport.port" -}}
 {{- $path := splitList "." . -}}
