@@ -146,6 +146,18 @@ groups:
             meanwhile. Afterwards they get a 503. "jeton status" names the nodes
             that are missing: start them, or repair the network.
 
+      - alert: JetonGuardNotReady
+        expr: jeton_guard_ready == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The guard {{ $labels.instance }} is not ready"
+          description: >-
+            Its callers get a 503. The guard's log says why: check that it
+            reaches a node, and that its own token or trust is still valid.
+            "jeton service show" lists the guards that are connected.
+
       - alert: JetonGuardDelaysRevocations
         expr: increase(jeton_guard_delays_total[15m]) > 0
         for: 1m
@@ -357,6 +369,30 @@ groups:
             "jeton status" lists them. Renew each with "jeton token rotate
             ACCOUNT NAME --expires 90d" and give its programs the new value, or
             revoke it if nothing needs it.
+
+      - alert: JetonTokenHasTwoHolders
+        expr: max by (job, token, renewed_from, refused_from) (jeton_service_token_second_holder) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The token {{ $labels.token }} was renewed from {{ $labels.renewed_from }}, and a second renewal from {{ $labels.refused_from }} was refused"
+          description: >-
+            A disk was copied, or the token was stolen. Run "jeton token rotate
+            ACCOUNT NAME --grace 0", which ends this alert, and give each
+            machine its own token.
+
+      - alert: JetonExpiredTokenInUse
+        expr: max by (job, account, token) (jeton_service_token_expired_in_use) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The token {{ $labels.account }}/{{ $labels.token }} of {{ $labels.job }} has expired, and is still being sent"
+          description: >-
+            Run "jeton token rotate {{ $labels.account }} {{ $labels.token }}
+            --expires 90d" and give its programs the new value. If nothing should
+            send it, "jeton audit --account {{ $labels.account }}" shows who does.
 
       - alert: JetonOldValueExpires
         expr: max by (job) (jeton_service_token_old_values_expiring{within="7d"}) > 0
