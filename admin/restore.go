@@ -154,6 +154,7 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 		st.drop(ctx)
 		return report, backupError(err)
 	}
+	st.commit.Records = in.Meta().Counts // exact, now that all are read
 	st.commit.Now = s.now().UnixMilli()
 	if r.DryRun {
 		defer st.drop(ctx)

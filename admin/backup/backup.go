@@ -122,9 +122,10 @@ func (b Backup) Meta() Meta {
 
 // WriteTo implements io.WriterTo.
 func (b Backup) WriteTo(w io.Writer) (int64, error) {
-	out := &writer{buf: bufio.NewWriterSize(w, 64<<10), digest: sha256.New()}
+	out := newWriter(w)
 	out.text([]byte(header))
 	meta, settings := b.Meta(), b.State.Settings()
+	meta.Counts.Records += countAttributions(b.State) // earlier readers count them
 	out.line(line{Meta: &meta})
 	ca := &CA{Key: b.Key}
 	if c := b.State.CA(); c != nil {
@@ -132,7 +133,7 @@ func (b Backup) WriteTo(w io.Writer) (int64, error) {
 	}
 	out.line(line{CA: ca})
 	out.line(line{Settings: &settings})
-	for r := range b.State.Restorables {
+	for r := range withAttributions(b.State) {
 		if out.json(r); out.err != nil {
 			break
 		}
@@ -146,6 +147,10 @@ type writer struct {
 	digest hash.Hash
 	n      int64
 	err    error
+}
+
+func newWriter(to io.Writer) *writer {
+	return &writer{buf: bufio.NewWriterSize(to, 64<<10), digest: sha256.New()}
 }
 
 func (w *writer) text(b []byte) {

@@ -30,6 +30,7 @@ type Reader struct {
 	tokenSettings fsm.TokenSettings
 	seen          fsm.Counts
 	services      int
+	attribution   attribution // of the records that follow
 	left          int // records that meta still promises
 }
 
@@ -79,7 +80,7 @@ func (r *Reader) readHead() error {
 	return nil
 }
 
-// Meta describes the backup.
+// Meta describes the backup. Until Next has returned io.EOF, Counts.Records may be too high.
 func (r *Reader) Meta() Meta { return r.meta }
 
 // CA is the certificate authority of the backup's cluster.
@@ -101,18 +102,54 @@ func (r *Reader) Next() (fsm.Restorable, error) {
 	if r.err != nil {
 		return fsm.Restorable{}, r.err
 	}
-	l, err := r.next()
+	l, err := r.nextAfterAttributions()
 	switch {
 	case err != nil:
 		l = new(line)
 	case l.SHA256 != "":
 		err = r.end()
 	default:
+		r.attribution.attach(&l.Restorable)
 		err = r.count(&l.Restorable)
 	}
 	r.err = err
 	return l.Restorable, err
 }
+
+// nextAfterAttributions is next, but keeps attributions for itself and takes them out of the counts.
+func (r *Reader) nextAfterAttributions() (*line, error) {
+	for {
+		l, err := r.next()
+		if err != nil || !isAttribution(l.Restorable) {
+			return l, err
+		}
+		r.attribution = attribution{}
+		if err := decodeKnown(l.Record.Fields.JSON, &r.attribution); err != nil {
+			return nil, err
+		}
+		r.meta.Counts.Records--
+		if r.left--; r.left < 0 {
+			return nil, errCounts
+		}
+	}
+}
+
+// decodeKnown decodes one JSON value, all of whose fields must be known.
+func decodeKnown[T line | attribution](text []byte, into *T) error {
+	d := json.NewDecoder(bytes.NewReader(text))
+	d.DisallowUnknownFields()
+	switch err := d.Decode(into); {
+	case err != nil && strings.Contains(err.Error(), "unknown field"):
+		return fmt.Errorf("%w: it has a record that this release does not know: %w", ErrVersion, err)
+	case err != nil:
+		return damaged("a line is not JSON of a backup")
+	case d.More():
+		return errNotOneRecord
+	}
+	return nil
+}
+
+var errNotOneRecord = damaged("a line does not have exactly one record")
 
 // next reads a line. At the last one it verifies the checksum.
 func (r *Reader) next() (*line, error) {
@@ -121,16 +158,11 @@ func (r *Reader) next() (*line, error) {
 		return nil, err
 	}
 	var l line
-	d := json.NewDecoder(bytes.NewReader(raw))
-	d.DisallowUnknownFields()
-	if err := d.Decode(&l); err != nil {
-		if strings.Contains(err.Error(), "unknown field") {
-			return nil, fmt.Errorf("%w: it has a record that this release does not know: %w", ErrVersion, err)
-		}
-		return nil, damaged("a line is not JSON of a backup")
+	if err := decodeKnown(raw, &l); err != nil {
+		return nil, err
 	}
-	if d.More() || !l.one() {
-		return nil, damaged("a line does not have exactly one record")
+	if !l.one() {
+		return nil, errNotOneRecord
 	}
 	if l.SHA256 != "" {
 		if string(raw) != seal(r.digest) {

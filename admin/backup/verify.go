@@ -39,6 +39,9 @@ func Verify(from io.Reader) (meta Meta, size int64, err error) {
 		if second {
 			meta = describedBy(part)
 		}
+		if lineStart && bytes.HasPrefix(part, []byte(attributionPrefix)) {
+			meta.Counts.Records--
+		}
 		problem = errCutShort
 		if lineStart && bytes.HasPrefix(part, []byte(`{"sha256":`)) {
 			if string(part) == seal(digest) {

@@ -69,6 +69,17 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	wantLevel3Commands(old, nodes[0], w)
 	wantLevel4Commands(old, nodes[0])
 	wantCommandsSinceSecondRelease(old, old, nodes)
+	wantNotRestored(old, nodes[0].path("backup"), newNode(t, "earlier"))
+}
+
+// wantNotRestored checks that a node of an earlier release refuses a backup of today's, because it
+// would lose who was given each credential.
+func wantNotRestored(old, file string, n *node) {
+	n.t.Helper()
+	n.bootstrap(old)
+	if _, stderr, err := n.tryCommand(old, "backup", "restore", file); err == nil || !strings.Contains(stderr, "release") {
+		n.t.Errorf("an earlier node restored a newer backup: %v\n%s", err, stderr)
+	}
 }
 
 func TestAClusterOfTheThirdReleaseIsUpgradedNodeByNode(t *testing.T) {
@@ -184,7 +195,7 @@ func wantCommandsSinceSecondRelease(old, forBackups string, nodes []*node) {
 }
 
 // wantCommandsOfEveryRelease runs the commands that the first release had too. It removes
-// the last node. The first two releases read each record of a backup, and refuse new fields, so they
+// the last node. The first two releases read each record of a backup, and refuse new kinds, so they
 // need today's program as forBackups.
 func wantCommandsOfEveryRelease(old, forBackups string, nodes []*node, account string) {
 	n := nodes[0]
@@ -220,12 +231,12 @@ func wantCommandsOfEveryRelease(old, forBackups string, nodes []*node, account s
 	n.wantStatus(http.StatusOK, "a password that the command reset", basic("kibana_system", reset))
 }
 
-// wantInspected checks that an earlier release asks for a newer one to describe a backup. It must not
-// misread the tokens, which have new fields since feature level 7.
+// wantInspected checks that the latest release describes a backup of the features that it knows. An
+// older one may ask for a newer release instead, but must not call the backup damaged.
 func wantInspected(old string, n *node, file string) {
 	n.t.Helper()
-	const want = "written by another release"
-	if stdout, stderr, err := n.tryCommand(old, "backup", "inspect", file, "-o", "json"); !strings.Contains(stdout+stderr, want) {
-		n.t.Errorf("jeton backup inspect: %v, want %q in:\n%s\n%s", err, want, stdout, stderr)
+	n.commands(release(n.t, latestRelease), []step{{"backup inspect " + file + " -o json", "service_tokens"}})
+	if _, stderr, err := n.tryCommand(old, "backup", "inspect", file); err != nil && !strings.Contains(stderr, "written by another release") {
+		n.t.Errorf("jeton backup inspect: %v\n%s", err, stderr)
 	}
 }
