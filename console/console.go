@@ -52,7 +52,7 @@ const root = "/_console/"
 // New returns the handler of /_console.
 func New(cfg Config) http.Handler {
 	c := &console{Config: cfg, routes: withPlainRoutes(routes)}
-	c.pages = parsePages(c.Now)
+	c.pages = parsePages(c.Now, "")
 	mux := &router{ServeMux: http.NewServeMux()}
 	mux.handle("GET /_console", http.RedirectHandler(root, http.StatusMovedPermanently).ServeHTTP)
 	mux.handle("GET /_console/static/{version}/{file}", static)

@@ -40,8 +40,8 @@ func static(w http.ResponseWriter, r *http.Request) {
 	http.ServeFileFS(w, r, files, "static/"+r.PathValue("file"))
 }
 
-// parsePages returns a template for each file in pages, with the layout around it.
-func parsePages(now func() time.Time) map[string]*template.Template {
+// parsePages returns a template for each file in pages whose name has the prefix, with the layout around it.
+func parsePages(now func() time.Time, prefix string) map[string]*template.Template {
 	base := template.Must(template.New("layout.html").Funcs(template.FuncMap{
 		"ago": func(ms int64) string { return distance(now(), time.UnixMilli(ms)) },
 		// Uses are recorded by the hour.
@@ -84,7 +84,7 @@ func parsePages(now func() time.Time) map[string]*template.Template {
 		"times": func(a, b int) int { return a * b },
 		"sub":   func(a, b float64) float64 { return a - b },
 	}).ParseFS(files, "pages/layout.html", "pages/parts/*.html"))
-	names, err := fs.Glob(files, "pages/*.html")
+	names, err := fs.Glob(files, "pages/"+prefix+"*.html")
 	if err != nil {
 		panic(err)
 	}

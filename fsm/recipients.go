@@ -27,33 +27,32 @@ func (s *State) tracked(t ServiceToken) *ServiceToken {
 
 // levelOfRecipients returns PeopleLevel if the command says who was given a credential, or else 0.
 func levelOfRecipients(c Command) int {
-	var records []Restorable
+	var named bool
 	switch c := c.(type) {
 	case *CreateServiceToken:
-		records = []Restorable{{ServiceToken: &c.Token}}
+		named = c.Token.namesRecipient()
 	case *RotateServiceToken:
-		records = []Restorable{{ServiceToken: &ServiceToken{GivenTo: c.GivenTo}}}
+		named = c.GivenTo != Creator{}
 	case *ImportServiceTokens:
-		for i := range c.Tokens {
-			records = append(records, Restorable{ServiceToken: &c.Tokens[i]})
-		}
+		named = slices.ContainsFunc(c.Tokens, func(t ServiceToken) bool { return t.namesRecipient() })
 	case *PutUser:
-		records = []Restorable{{User: &c.User}}
+		named = Restorable{User: &c.User}.namesRecipient()
 	case *PutTrust:
-		records = []Restorable{{Trust: &c.Trust}}
+		named = Restorable{Trust: &c.Trust}.namesRecipient()
 	case *StageRestore:
-		records = c.Records
+		named = slices.ContainsFunc(c.Records, Restorable.namesRecipient)
 	}
-	if slices.ContainsFunc(records, Restorable.namesRecipient) {
+	if named {
 		return PeopleLevel
 	}
 	return 0
 }
 
+func (t *ServiceToken) namesRecipient() bool {
+	return t.Tracked || t.GivenTo != Creator{} || t.Previous != nil && t.Previous.GivenTo != Creator{}
+}
+
 func (r Restorable) namesRecipient() bool {
-	var nobody Creator
-	if t := r.ServiceToken; t != nil {
-		return t.Tracked || t.GivenTo != nobody || t.Previous != nil && t.Previous.GivenTo != nobody
-	}
-	return r.User != nil && r.User.Creator != nobody || r.Trust != nil && r.Trust.RunBy != nobody
+	return r.ServiceToken != nil && r.ServiceToken.namesRecipient() ||
+		r.User != nil && r.User.Creator != Creator{} || r.Trust != nil && r.Trust.RunBy != Creator{}
 }

@@ -73,7 +73,10 @@ func (w *world) routes(t *testing.T) []string {
 		Paths map[string]map[string]json.RawMessage
 	}
 	w.read(t, "/_jeton/openapi.json", &document)
-	routes := console.New(console.Config{}).(interface{ Patterns() []string }).Patterns()
+	var routes []string
+	for _, pages := range []http.Handler{console.New(console.Config{}), console.NewLogin(console.Config{}, true)} {
+		routes = append(routes, pages.(interface{ Patterns() []string }).Patterns()...)
+	}
 	for path, operations := range document.Paths {
 		for method := range operations {
 			if method != "parameters" {
@@ -82,7 +85,7 @@ func (w *world) routes(t *testing.T) []string {
 		}
 	}
 	slices.Sort(routes)
-	return routes
+	return slices.Compact(routes)
 }
 
 // The rows run one after another, because they measure the heap of this process.

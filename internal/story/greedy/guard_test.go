@@ -102,8 +102,14 @@ func reportAndOpenSessions(p *player) {
 	if p.usage(p.t).Stored == before {
 		p.t.Error("the report has not been counted")
 	}
+	// Each session of a service with an outage time also gets a replicated row.
+	p.at(p.t, "PUT "+servicePath, p.member).must(request{body: `{"outage":"24h"}`})
 	for range 1999 {
-		p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level})})
+		var opened lending.Response
+		decode(p.t, p.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})}).Body, &opened)
+		if opened.Terms == nil || opened.Terms.Outage == 0 {
+			p.t.Fatal("the guard gets no outage time")
+		}
 	}
 }
 

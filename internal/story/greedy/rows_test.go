@@ -52,10 +52,15 @@ var rows = map[string]row{
 	"POST /oauth2/revoke":     {play: logInAndRevoke, fresh: true},
 	"POST /oauth2/introspect": repeats(func(p *player) request { return asClient(p, url.Values{"token": {p.token}}) }),
 
-	// The command line's sign-in.
-	"GET /_jeton/login/info":   reads,
-	"POST /_jeton/login/token": repeats((*player).loginCode),
-	"POST /_jeton/logout":      repeats(logsOut),
+	// Sign-ins of people and of the command line.
+	"GET /_jeton/login":                         repeats(func(*player) request { return request{query: anyChallenge} }),
+	"POST /_jeton/login":                        repeats((*player).loginForm),
+	"GET /_jeton/login/static/{version}/{file}": {play: missesPages},
+	"GET /_jeton/login/start":                   {play: beginsSignIns},
+	"GET /_jeton/login/callback":                {play: signsInWithNewGroups, fresh: true},
+	"GET /_jeton/login/info":                    reads,
+	"POST /_jeton/login/token":                  repeats((*player).loginCode),
+	"POST /_jeton/logout":                       repeats(logsOut),
 
 	// Questions.
 	"POST /_jeton/token/_inspect": repeats(func(p *player) request { return request{body: encode(object{"value": p.token})} }),
