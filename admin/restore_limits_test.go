@@ -67,17 +67,19 @@ func TestAnEntryThatWouldStopAnOlderMemberIsNotProposed(t *testing.T) {
 // The number of chunks is limited too, and must not be reached before the size limit.
 func TestChunksAreFullEnoughForTheLargestBackup(t *testing.T) {
 	for _, sizes := range [][]int{{300}, {chunkSize/2 + 1}, {chunkSize - 2}, {100, fsm.MaxEntry}, {chunkSize - 2, 3 * chunkSize}} {
+		const attribution = 80 // bytes that a record has, but not its line
 		var c chunk
-		staged, chunks, text := 0, 0, make([]byte, fsm.MaxEntry)
-		for i := 0; staged < 16*chunkSize; i++ {
+		var read, chunks int64
+		text := make([]byte, fsm.MaxEntry+attribution)
+		for i := 0; c.start < 16*chunkSize; i++ {
 			size := sizes[i%len(sizes)]
-			if !c.takes(size) {
-				staged, chunks, c = staged+len(c.text), chunks+1, chunk{}
+			if read += int64(size + 1); !c.takes(size+attribution, read) {
+				chunks, c = chunks+1, chunk{start: read}
 			}
-			c.add(fsm.Restorable{}, text[:size])
+			c.add(fsm.Restorable{}, text[:size+attribution])
 		}
-		if staged/chunks*fsm.MaxStagedChunks < backup.MaxSize {
-			t.Errorf("records of %d bytes make chunks of %d bytes", sizes, staged/chunks)
+		if c.start/chunks*fsm.MaxStagedChunks < backup.MaxSize {
+			t.Errorf("records of %d bytes make chunks of %d bytes", sizes, c.start/chunks)
 		}
 	}
 }

@@ -40,11 +40,11 @@ func (st *staging) stageAll(ctx context.Context, in *backup.Reader) error {
 		if err != nil {
 			return err
 		}
-		if !c.takes(len(text)) {
+		if !c.takes(len(text), st.upload.read) {
 			if err := st.stage(ctx, c); err != nil {
 				return err
 			}
-			c = chunk{}
+			c = chunk{start: st.upload.read}
 		}
 		c.add(record, text)
 	}
@@ -108,13 +108,15 @@ const chunkSize = backup.MaxSize / fsm.MaxStagedChunks
 // chunk has the records of one entry.
 type chunk struct {
 	footprint
-	list []fsm.Restorable
-	text []byte // the records' lines
+	list  []fsm.Restorable
+	text  []byte // the records' lines
+	start int64  // how many bytes of the backup had been read before it
 }
 
-// takes reports whether a record of that size belongs in this chunk.
-func (c *chunk) takes(size int) bool {
-	return len(c.list) == 0 || len(c.text) < chunkSize && len(c.text)+size <= backup.MaxRecord
+// takes reports whether a record of that size belongs in this chunk, once that many bytes of the
+// backup are read. Those count too, because a backup has some fields only once for many records.
+func (c *chunk) takes(size int, read int64) bool {
+	return len(c.list) == 0 || min(int64(len(c.text)), read-c.start) < chunkSize && len(c.text)+size <= backup.MaxRecord
 }
 
 func (c *chunk) add(record fsm.Restorable, text []byte) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"iter"
+	"slices"
 
 	"jeton/fsm"
 )
@@ -27,17 +28,42 @@ type attribution struct {
 	Account         string      `json:"account,omitempty"` // of a used JWT
 }
 
-// withAttributions yields the records of a state as a backup has them.
+// withAttributions yields the records of a state as a backup has them. Below PeopleLevel it changes
+// nothing, because such a backup is the way back to an earlier release.
 func withAttributions(state *fsm.State) iter.Seq[fsm.Restorable] {
+	if state.Level() < fsm.PeopleLevel {
+		return state.Restorables
+	}
 	return func(yield func(fsm.Restorable) bool) {
 		var current attribution
-		for r := range state.Restorables {
+		for r := range usedJWTsByAccount(state) {
 			if a, applies := detach(&r); applies && a != current {
 				if current = a; !yield(a.record()) {
 					return
 				}
 			}
 			if !yield(r) {
+				return
+			}
+		}
+	}
+}
+
+// usedJWTsByAccount yields the records of a state, and the used JWTs last. In the order of their
+// digests, nearly each would need an attribution of its own.
+func usedJWTsByAccount(state *fsm.State) iter.Seq[fsm.Restorable] {
+	return func(yield func(fsm.Restorable) bool) {
+		var used []*fsm.UsedJWT
+		for r := range state.Restorables {
+			if r.UsedJWT != nil {
+				used = append(used, r.UsedJWT)
+			} else if !yield(r) {
+				return
+			}
+		}
+		slices.SortStableFunc(used, func(a, b *fsm.UsedJWT) int { return cmp.Compare(a.Account, b.Account) })
+		for _, u := range used {
+			if !yield(fsm.Restorable{UsedJWT: u}) {
 				return
 			}
 		}
@@ -75,6 +101,7 @@ func detach(r *fsm.Restorable) (a attribution, applies bool) {
 // attach reverses detach.
 func (a attribution) attach(r *fsm.Restorable) {
 	switch {
+	case a == attribution{}: // a backup of level 5 has the fields in its records
 	case r.ServiceToken != nil:
 		r.ServiceToken.GivenTo, r.ServiceToken.Tracked = a.GivenTo, a.Tracked
 		if previous := r.ServiceToken.Previous; previous != nil {
@@ -85,7 +112,7 @@ func (a attribution) attach(r *fsm.Restorable) {
 	case r.Trust != nil:
 		r.Trust.RunBy = a.GivenTo
 	case r.UsedJWT != nil:
-		r.UsedJWT.Account = cmp.Or(r.UsedJWT.Account, a.Account) // backups of level 5 have it in the record
+		r.UsedJWT.Account = a.Account
 	}
 }
 

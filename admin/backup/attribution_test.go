@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -15,8 +16,8 @@ import (
 	"jeton/fsm"
 )
 
-// goldenState loads one of the snapshots that every release must open.
-func goldenState(t *testing.T, name string) *fsm.State {
+// goldenMachine loads one of the snapshots that every release must open.
+func goldenMachine(t *testing.T, name string) *fsm.Machine {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", "..", "fsm", "testdata", "snapshot", name))
 	if err != nil {
@@ -26,7 +27,7 @@ func goldenState(t *testing.T, name string) *fsm.State {
 	if err := m.Restore(bytes.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
-	return m.Current()
+	return m
 }
 
 // wantRecordsOf checks that a backup has exactly the records of a state, and counts only those.
@@ -36,13 +37,17 @@ func wantRecordsOf(t *testing.T, state *fsm.State, text []byte) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want := range state.Restorables {
-		if got, err := r.Next(); err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("a record differs from the state's (%v) in:\n%s", err, text)
+	left := slices.Collect(state.Restorables)
+	for {
+		got, err := r.Next()
+		if errors.Is(err, io.EOF) && len(left) == 0 {
+			break
 		}
-	}
-	if _, err := r.Next(); !errors.Is(err, io.EOF) {
-		t.Fatalf("after the last record: %v", err)
+		i := slices.IndexFunc(left, func(want fsm.Restorable) bool { return reflect.DeepEqual(got, want) })
+		if err != nil || i < 0 {
+			t.Fatalf("a record is missing, or differs from the state's (%v) in:\n%s", err, text)
+		}
+		left = slices.Delete(left, i, i+1)
 	}
 	verified, _, err := Verify(bytes.NewReader(text))
 	if want := state.Counts(); err != nil || verified.Counts != want || r.Meta().Counts != want {
@@ -50,48 +55,62 @@ func wantRecordsOf(t *testing.T, state *fsm.State, text []byte) {
 	}
 }
 
-func TestWhoWasGivenACredentialIsKeptOutsideOfItsRecord(t *testing.T) {
-	for _, name := range []string{"v1-given.txt", "v1-budgets.txt"} {
-		state := goldenState(t, name)
-		text := written(t, Backup{State: state})
-		wantRecordsOf(t, goldenState(t, name), text) // loaded again, in case writing has changed the state
-		wantRecordsOf(t, state, text)
-
-		lines := slices.Collect(strings.Lines(string(text)))
-		others := slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return strings.HasPrefix(line, attributionPrefix) })
-		if len(others) == len(lines) {
-			t.Errorf("the backup of %s has no attribution", name)
+// attributed has a token, a user and a trust with recipients, and used JWTs of two accounts in turn.
+func attributed(t *testing.T) *fsm.State {
+	t.Helper()
+	m := goldenMachine(t, "v1-given.txt")
+	raise := &fsm.RaiseLevel{Level: fsm.PeopleLevel}
+	for member := range m.Current().Members() {
+		raise.Members = append(raise.Members, member.ID)
+	}
+	commands := []fsm.Command{raise}
+	for i := range 20 {
+		token := fsm.OAuthToken{ID: fmt.Sprint("login", i), Owner: fsm.Owner{Username: fmt.Sprint("shop/job", i%2)}}
+		commands = append(commands, &fsm.CreateOAuthToken{Token: token, SingleUse: &fsm.UsedJWT{Digest: fmt.Sprintf("%02d", i)}})
+	}
+	for i, c := range commands {
+		entry, err := fsm.Encode(fsm.Proposal{ID: fmt.Sprint("p", i), Seen: m.Current().Index(), Command: c})
+		if err == nil {
+			err = m.Apply(m.Current().Index()+1, entry)
 		}
-		for _, line := range others {
-			if strings.Contains(line, `"given_to"`) || strings.Contains(line, `"tracked":`) ||
-				strings.HasPrefix(line, `{"user"`) && strings.Contains(line, `"creator"`) ||
-				strings.HasPrefix(line, `{"trust"`) && strings.Contains(line, `"run_by"`) ||
-				strings.HasPrefix(line, `{"used_jwt"`) && strings.Contains(line, `"account"`) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	return m.Current()
+}
+
+func TestWhoWasGivenACredentialIsKeptOutsideOfItsRecord(t *testing.T) {
+	state := attributed(t)
+	text := written(t, Backup{State: state})
+	wantRecordsOf(t, attributed(t), text) // made again, in case writing has changed the state
+
+	for line := range strings.Lines(string(text)) {
+		kind, _, _ := strings.Cut(line, ":")
+		for _, field := range map[string][]string{
+			`{"service_token"`: {`"given_to":`, `"tracked":`}, `{"user"`: {`"creator":`}, `{"trust"`: {`"run_by":`}, `{"used_jwt"`: {`"account":`},
+		}[kind] {
+			if strings.Contains(line, field) {
 				t.Errorf("a reader of feature level 4 would refuse %s", line)
 			}
 		}
 	}
+	if n := strings.Count(string(text), `"json":{"account":"shop/job`); n != 2 {
+		t.Errorf("the used JWTs of two accounts have %d attributions", n)
+	}
 }
 
-func TestABackupOfLevel5KeepsTheAccountsOfItsUsedJWTs(t *testing.T) {
-	b := Backup{State: goldenState(t, "v1-budgets.txt")}
-	head := strings.SplitAfterN(string(written(t, b)), "\n", 5)
-	var text bytes.Buffer
-	out := newWriter(&text)
-	out.text([]byte(head[0]))
-	out.line(line{Meta: new(b.Meta())})
-	out.text([]byte(head[2] + head[3]))
-	for r := range b.State.Restorables {
-		out.json(r)
+func TestABackupOfLevel5StaysReadableForItsRelease(t *testing.T) {
+	state := goldenMachine(t, "v1-budgets.txt").Current()
+	text := written(t, Backup{State: state})
+	wantRecordsOf(t, state, text)
+	if bytes.Contains(text, []byte(attributionPrefix)) {
+		t.Errorf("it has an attribution:\n%s", text)
 	}
-	if _, err := out.finish(); err != nil {
-		t.Fatal(err)
-	}
-	wantRecordsOf(t, b.State, text.Bytes())
 }
 
 func TestAnAttributionOfANewerReleaseIsRefused(t *testing.T) {
-	text := string(written(t, Backup{State: goldenState(t, "v1-given.txt")}))
+	text := string(written(t, Backup{State: attributed(t)}))
 	body, _, _ := strings.Cut(strings.Replace(text, `"tracked":true`, `"witnessed":true`, 1), `{"sha256"`)
 	digest := sha256.New()
 	digest.Write([]byte(body))

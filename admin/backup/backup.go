@@ -5,7 +5,8 @@
 // and the number of records of each kind, the third the certificate of the cluster's CA
 // (and its key, always encrypted with a passphrase), the fourth the settings. Then each
 // line is one record in JSON, and the last line is the SHA-256 of everything before it:
-// without it the backup is truncated.
+// without it the backup is truncated. Some fields of the records are in lines of their own,
+// which the second line counts as records; see attribution.
 //
 // Members, ids of removed members, join tokens and outcomes of proposals are not in it:
 // they belong to one cluster.
@@ -122,7 +123,7 @@ func (b Backup) Meta() Meta {
 
 // WriteTo implements io.WriterTo.
 func (b Backup) WriteTo(w io.Writer) (int64, error) {
-	out := newWriter(w)
+	out := &writer{buf: bufio.NewWriterSize(w, 64<<10), digest: sha256.New()}
 	out.text([]byte(header))
 	meta, settings := b.Meta(), b.State.Settings()
 	meta.Counts.Records += countAttributions(b.State) // earlier readers count them
@@ -147,10 +148,6 @@ type writer struct {
 	digest hash.Hash
 	n      int64
 	err    error
-}
-
-func newWriter(to io.Writer) *writer {
-	return &writer{buf: bufio.NewWriterSize(to, 64<<10), digest: sha256.New()}
 }
 
 func (w *writer) text(b []byte) {

@@ -29,15 +29,15 @@ type Reader struct {
 	settings      fsm.Settings
 	tokenSettings fsm.TokenSettings
 	seen          fsm.Counts
-	services      int
-	attribution   attribution // of the records that follow
-	left          int // records that meta still promises
+	kinds         map[string]int // counts the records that are an fsm.Record
+	attribution   attribution    // of the records that follow
+	left          int            // records that meta still promises
 }
 
 // NewReader reads what comes before the records. Errors: ErrNoBackup, ErrVersion,
 // ErrDamaged, and those of reading.
 func NewReader(from io.Reader) (*Reader, error) {
-	r := &Reader{in: bufio.NewReaderSize(from, 64<<10), digest: sha256.New()}
+	r := &Reader{in: bufio.NewReaderSize(from, 64<<10), digest: sha256.New(), kinds: map[string]int{}}
 	first, err := readHeader(r.in)
 	if err != nil {
 		return nil, err
@@ -94,7 +94,10 @@ func (r *Reader) Settings() fsm.Settings { return r.settings }
 func (r *Reader) TokenSettings() fsm.TokenSettings { return r.tokenSettings }
 
 // Services is the number of services among the records that have been read.
-func (r *Reader) Services() int { return r.services }
+func (r *Reader) Services() int { return r.Records(fsm.ServiceKind) }
+
+// Records is the number of those that have been read which are an fsm.Record of the kind.
+func (r *Reader) Records(kind string) int { return r.kinds[kind] }
 
 // Next returns the next record, and io.EOF after the last one if the backup is complete.
 // Errors: ErrDamaged, ErrVersion, ErrTooLarge, and those of reading.
@@ -222,8 +225,8 @@ func (r *Reader) end() error {
 func (r *Reader) count(record *fsm.Restorable) error {
 	switch {
 	case r.seen.Add(record):
-		if r.left--; record.Record != nil && record.Record.Kind == fsm.ServiceKind {
-			r.services++
+		if r.left--; record.Record != nil {
+			r.kinds[record.Record.Kind]++
 		}
 	case record.TokenSettings != nil:
 		r.tokenSettings = *record.TokenSettings
