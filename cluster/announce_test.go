@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -61,9 +60,7 @@ func TestANodeAtANewAddressIsFoundAgain(t *testing.T) {
 		moved.move()
 		leader.restart()
 		stayed.restart()
-		tm.try("make it the leader", func(ctx context.Context) error {
-			return stayed.TransferLeadership(ctx, leader.self.ID)
-		})
+		tm.eventually("it to lead", func() bool { return stayed.TransferLeadership(within(t, patience), leader.self.ID) == nil })
 		moved.restart()
 		tm.wantKnownEverywhere(leader, moved)
 	})

@@ -58,7 +58,7 @@ func TestARevocationWaitsForACutOffMemberOnlyUntilItsLeaseExpires(t *testing.T) 
 
 func TestARevocationWaitsForANonVoter(t *testing.T) {
 	t.Parallel()
-	tm := newLeasedTeam(t, 3, Freshness{Lease: time.Second})
+	tm := newLeasedTeam(t, 3, Freshness{Lease: 3 * time.Second})
 	nonVoter, release := tm.joinAsNonVoter()
 	defer release()
 	tm.waitLeases(nonVoter)
@@ -120,9 +120,7 @@ func TestANewLeaderWaitsForLeasesThatItDidNotGrant(t *testing.T) {
 	old := tm.leader()
 	next, far := tm.others(old)[0], tm.others(old)[1]
 	tm.split([]*member{far}, []*member{old, next})
-	if err := old.TransferLeadership(within(t, patience), next.self.ID); err != nil {
-		t.Fatal(err)
-	}
+	tm.transfer(old, next.self.ID)
 	tm.eventually("the next leader", func() bool { _, ready := next.leading(); return ready })
 	ended := tm.revoking(next, command{ID: "revoked"})
 	tm.eventually("it to be applied", func() bool { return next.machine.has("revoked") })

@@ -149,9 +149,8 @@ func TestWithoutALeaderRequestsFailInTime(t *testing.T) {
 	tm := newTeam(t, 3)
 	leader := tm.leader()
 	left := tm.others(leader)[0]
-	for _, m := range tm.others(left) {
-		m.stop()
-	}
+	tm.others(leader, left)[0].stop() // first, so that it cannot vote for the survivor
+	leader.stop()
 	tm.eventually("the survivor to notice", func() bool { return left.leaderID() == "" })
 	const limit = 300 * time.Millisecond
 	began := time.Now()

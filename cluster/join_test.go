@@ -172,7 +172,7 @@ func TestAJoinWithoutALeaderCanBeRetried(t *testing.T) {
 
 func TestConcurrentJoinsAreLimited(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 1)
+	tm := newTeam(t, 1, func(timing *Timing) { timing.Attempt = patience }) // the joins run one at a time
 	only := tm.leader()
 	unlock, err := only.membership.lock(t.Context()) // all joins wait for it
 	if err != nil {

@@ -113,9 +113,7 @@ func TestALeaderWhoseMachineLagsConfirmsNothing(t *testing.T) {
 	old := tm.leader()
 	old.commit(command{ID: "acknowledged"})
 	// The next leader has the entry in its log and not in its machine.
-	if err := old.TransferLeadership(within(t, patience), next.self.ID); err != nil {
-		t.Fatal(err)
-	}
+	tm.transfer(old, next.self.ID)
 	tm.eventually("the new leader", func() bool { return next.Leads() && old.leaderID() == next.self.ID })
 	if _, ready := next.leading(); ready {
 		t.Error("ready with a machine that is behind")

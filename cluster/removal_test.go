@@ -174,18 +174,18 @@ func TestWaitingRevocationsDoNotDelayRoundsAndCommits(t *testing.T) {
 	leader := tm.leader()
 	far, caller := tm.others(leader)[0], tm.others(leader)[1]
 	tm.split([]*member{far}, []*member{leader, caller})
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithCancel(t.Context()) // so the revocations wait for the lease, which outlasts patience
 	defer cancel()
 	for i := range 2 * maxConns {
 		go func() { _, _ = caller.Revoke(ctx, peer.AnyTerm, command{ID: fmt.Sprint("revoked ", i)}.entry()) }()
 	}
 	tm.eventually("the revocations to be applied", func() bool { return len(leader.machine.applied()) >= maxConns })
 	for range 3 {
-		if _, err := caller.ReadIndex(within(t, 5*time.Second)); err != nil {
+		if _, err := caller.ReadIndex(within(t, patience)); err != nil {
 			t.Error("round:", err)
 		}
 	}
-	if err := caller.Commit(within(t, 5*time.Second), peer.AnyTerm, command{ID: "created"}.entry()); err != nil {
+	if err := caller.Commit(within(t, patience), peer.AnyTerm, command{ID: "created"}.entry()); err != nil {
 		t.Error("create:", err)
 	}
 }

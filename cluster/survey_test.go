@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"context"
 	"errors"
 	"testing"
 	"testing/synctest"
@@ -64,10 +63,11 @@ func TestAMemberThatDoesNotAnswerForLongIsDead(t *testing.T) {
 
 func TestTheAgeOfAnOverviewDoesNotCount(t *testing.T) {
 	t.Parallel()
-	leader := newTeam(t, 1).leader()
+	leader := newLone() // a running autopilot would replace the overview
+	defer leader.cancel()
 	leader.takeOverview(peer.Overview{Members: map[string]peer.MemberHealth{"other": {Silence: 1000}}})
 	leader.clock.advance(48 * time.Hour)
-	s := newSurvey(leader.Cluster, leader.leaderTerm.Load())
+	s := newSurvey(leader.Cluster, nil)
 	if unanswered, known := s.unanswered("other"); !known || unanswered > time.Minute {
 		t.Errorf("unreachable for %s, want about one second: %v", unanswered, known)
 	}
@@ -145,7 +145,7 @@ func TestDecisionsAreValidOnlyInTheirTerm(t *testing.T) {
 	r := previous.leaderTerm.Load()
 	others := tm.others(previous)
 	next, id := others[0], others[1].self.ID
-	tm.try("hand over", func(ctx context.Context) error { return previous.TransferLeadership(ctx, next.self.ID) })
+	tm.transfer(previous, next.self.ID)
 	tm.eventually("the next to lead", func() bool { return tm.leader() == next })
 	if err := previous.membership.retireAndRemove(within(t, patience), r, id); !errors.Is(err, peer.ErrNotLeader) {
 		t.Errorf("%v, want ErrNotLeader", err)

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -71,20 +72,26 @@ func (m *member) handOverHangs(to *member) bool {
 	return errors.Is(transfer(), raft.ErrLeadershipTransferInProgress)
 }
 
+// transfer asks again if the next leader has missed the one election timeout that Raft gives it.
+func (tm *team) transfer(at *member, to string) {
+	tm.t.Helper()
+	tm.eventually("a hand-over", func() bool {
+		err := at.TransferLeadership(within(tm.t, patience), to)
+		if err != nil && !strings.Contains(err.Error(), "could not be handed over") {
+			tm.t.Fatal(err)
+		}
+		return err == nil
+	})
+}
+
 func TestLeadershipGoesToTheNamedNode(t *testing.T) {
 	t.Parallel()
 	tm := newTeam(t, 3)
 	for _, next := range []*member{tm.members[1], tm.members[2], tm.members[0], tm.members[0]} {
-		caller := tm.leader()
-		if err := caller.TransferLeadership(within(t, patience), next.self.ID); err != nil {
-			t.Fatal(err)
-		}
+		tm.transfer(tm.leader(), next.self.ID)
 		tm.eventually("the named leader", func() bool { return tm.leader() == next })
 	}
-	follower := tm.follower()
-	if err := follower.TransferLeadership(within(t, patience), ""); err != nil {
-		t.Fatal(err)
-	}
+	tm.transfer(tm.follower(), "")
 	tm.eventually("another leader", func() bool { return tm.leader() != tm.members[0] })
 }
 
@@ -110,8 +117,12 @@ func TestHandOverMakesAnotherNodeTheLeader(t *testing.T) {
 	t.Parallel()
 	tm := newTeam(t, 3)
 	leader := tm.leader()
-	leader.HandOver(t.Context())
-	tm.eventually("another leader", func() bool { return !leader.Leads() && leader.leaderID() != "" })
+	tm.eventually("another leader", func() bool {
+		if leader.Leads() {
+			leader.HandOver(t.Context()) // it may fail on a busy machine
+		}
+		return !leader.Leads() && leader.leaderID() != ""
+	})
 	leader.stop()
 	tm.leader().commit(command{ID: "without a gap"})
 }

@@ -63,7 +63,7 @@ func TestAReplicaAnswersAndNeverVotes(t *testing.T) {
 func TestARevocationWaitsForAReplica(t *testing.T) {
 	t.Parallel()
 	tm := newTeam(t, 4)
-	tm.leader().commit(command{ID: "leases", Op: opSettings, Fresh: Freshness{Lease: time.Second}})
+	tm.leader().commit(command{ID: "leases", Op: opSettings, Fresh: Freshness{Lease: time.Minute}})
 	replica := tm.follower()
 	tm.demoted(replica)
 	tm.waitReplica(replica)

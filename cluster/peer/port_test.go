@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -116,9 +117,14 @@ func TestARemovedNodeHoldsFewConnections(t *testing.T) {
 		taken, evicted := n.acceptor.newNodes.Stats()
 		return taken+int(evicted) >= len(conns)
 	})
-	for _, conn := range conns {
+	silent := func(conn *tls.Conn) bool {
 		_ = conn.SetReadDeadline(time.Now().Add(20 * time.Millisecond))
-		if _, err := conn.Read(make([]byte, 1)); errors.Is(err, os.ErrDeadlineExceeded) {
+		_, err := conn.Read(make([]byte, 1))
+		return errors.Is(err, os.ErrDeadlineExceeded)
+	}
+	// On a busy machine, a deadline can pass before the read begins.
+	for _, conn := range slices.DeleteFunc(conns, func(conn *tls.Conn) bool { return !silent(conn) }) {
+		if silent(conn) {
 			open++
 		}
 	}

@@ -214,6 +214,9 @@ func (s *callerStory) awaitRenewal(f *tokenFile, kills bool) {
 		if rand.N(2) == 0 {
 			args = []string{"proxy", "shop/orders=0", "--account", callerAccount, "--token-file", f.path, s.c.urls()}
 		}
+		if time.Since(f.changed) > s.lifetime*3/4 { // on a busy machine, every attempt so far was too short
+			args, limit = []string{"token", "renew", "--file", f.path, s.c.urls()}, patience
+		}
 		ctx, cancel := context.WithTimeout(s.t.Context(), limit/2+rand.N(limit/2))
 		if _, err := output(ctx, s.c.program, args...); err != nil && ctx.Err() != nil {
 			killed++

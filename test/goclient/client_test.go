@@ -217,7 +217,11 @@ func TestAProgramKeepsWorkingThroughARotationAndTheLossOfANode(t *testing.T) {
 	expectCall(t, bearer(must(jeton.Login(ctx, login)).Value), protect(t, jeton, "role=read", "audience=https://b.example"), "Forbidden")
 
 	cluster.Nodes[slices.IndexFunc(cluster.Nodes, func(n *nodetest.Node) bool { return n.URL() == jeton.URL() })].Stop()
-	save(must(jeton.RotateToken(ctx, "apps/report", "nightly", client.RotateOptions{Grace: client.NoGrace})))
+	rotated, err := jeton.RotateToken(ctx, "apps/report", "nightly", client.RotateOptions{Grace: client.NoGrace})
+	if errors.Is(err, client.ErrOutcomeUnknown) { // the client had not yet noticed that its idle connection was closed
+		rotated, err = jeton.RotateToken(ctx, "apps/report", "nightly", client.RotateOptions{Grace: client.NoGrace})
+	}
+	save(must(rotated, err))
 	expectCall(t, transport, service, passes)
 
 	expectError(t, jeton.RevokeToken(ctx, "apps/report", "nightly"), nil)

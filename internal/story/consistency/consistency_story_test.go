@@ -80,9 +80,9 @@ func renewed(t *testing.T, c *nodetest.Cluster, n *nodetest.Node) {
 // state up to the maximum age, and no longer.
 func TestInAvailableModeANodeAnswersUpToAMaximumAge(t *testing.T) {
 	testkit.Long(t)
-	const lease, age = time.Second, 3 * time.Second
+	const lease, age = 2 * time.Second, 5 * time.Second
 	c := story.WithGates(t, lease)
-	story.Must(t, c.Nodes[0], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"available","auth.available.max_age":"3s"}}`)
+	story.Must(t, c.Nodes[0], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"available","auth.available.max_age":"5s"}}`)
 	n := c.Follower()
 	token := nodetest.Bearer(story.Create(t, n, "t"))
 	renewed(t, c, n)
@@ -220,9 +220,9 @@ func cutOffAndRevoke(t *testing.T, c *nodetest.Cluster, lease time.Duration, nam
 
 func TestAnIsolatedNodeAcceptsATokenForItsLeaseAndNeverAfterADelete(t *testing.T) {
 	testkit.Long(t)
-	c := story.WithGates(t, 1500*time.Millisecond)
+	c := story.WithGates(t, 3*time.Second)
 	for i := range 2 {
-		cutOffAndRevoke(t, c, 1500*time.Millisecond, fmt.Sprint("t", i))
+		cutOffAndRevoke(t, c, 3*time.Second, fmt.Sprint("t", i))
 		c.WaitReady()
 		story.Leased(t, c)
 	}

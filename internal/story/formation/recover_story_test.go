@@ -77,9 +77,7 @@ func TestALostMajorityIsRecoveredFromASurvivor(t *testing.T) {
 	if survivor.ID() == before.NodeID {
 		t.Error("an id that has voted before speaks for the new cluster")
 	}
-	if health := survivor.Do(http.MethodGet, "/_cluster/health", "").JSON(t); health["status"] != "green" {
-		t.Errorf("health %v", health)
-	}
+	story.Healthy(t, c, "green", 0)
 	for _, token := range kept {
 		story.WantStatus(t, http.StatusOK, survivor.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(token)), "an acknowledged token")
 	}

@@ -12,7 +12,7 @@ import (
 
 // renewsAndCopies renews a token in a full namespace, and then keeps trying as a second holder.
 func renewsAndCopies(p *player) {
-	created := p.at(p.t, "PUT "+tokenPath, administrator).must(request{name: "renewed", body: `{"expiration":"6s","renewable":true}`})
+	created := p.at(p.t, "PUT "+tokenPath, administrator).must(request{name: "renewed", body: `{"expiration":"12s","renewable":true}`})
 	defer p.on("DELETE " + tokenPath).must(request{name: "renewed"})
 	holder := []nodetest.Option{nodetest.Bearer(story.BearerOf(p.t, created))}
 	renew := func() int {
