@@ -60,6 +60,10 @@ func mappingsFromFlags(t *testing.T, admin operator) {
 	admin.says(exitFailed, words("role-mapping create platform --group other --role viewer"), "role mapping platform already exists")
 	admin.says(exitOK, words("role-mapping create platform --replace --enabled=false"), "replaced")
 	admin.says(exitOK, words("role-mapping show platform -o json"), `"name": "platform"`, `"enabled": false`, "superuser", "groups")
+	saved := filepath.Join(t.TempDir(), "backup")
+	admin.must("backup", "save", saved)
+	admin.says(exitOK, []string{"backup", "inspect", saved}, "role mappings")
+	admin.says(exitOK, []string{"backup", "inspect", saved, "-o", "json"}, `"role_mappings": 1`)
 
 	admin.says(exitOK, words("role-mapping create mixed --group a --username ann --claim level=7 --claim level=high --role veiwer"), "did you mean viewer?")
 	admin.says(exitOK, words("role-mapping show mixed"),

@@ -47,6 +47,9 @@ func TestAnOldValueInUseIsWarnedAbout(t *testing.T) {
 	if got = o.run("token", "rotate", "shop/api", "t0"); strings.Contains(got.stderr, "warning") || !strings.Contains(got.stderr, "is now revoked") {
 		t.Errorf("a rotation that revokes an unused value: %+v", got)
 	}
+	if got = o.run("token", "rotate", "shop/api", "t0", "--grace", "0"); !strings.Contains(got.stderr, "and so is the value from the last rotation") {
+		t.Errorf("a rotation that revokes both values: %+v", got)
+	}
 	if status := o.must("status"); strings.Contains(status, "in use") {
 		t.Errorf("status:\n%s", status)
 	}

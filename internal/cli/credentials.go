@@ -131,7 +131,7 @@ func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context
 		case c.Authorization == "":
 			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints, or sign in with 'jeton login'", err)
 		case !given:
-			return &explainedError{fmt.Sprintf("your sign-in to %s has ended, or no role mapping gives you a role any longer; "+
+			return &explainedError{fmt.Sprintf("your sign-in to %s has ended, or you were disabled or have lost your last role; "+
 				"to sign in again, or to see why you cannot, run: %s", c.Base(), c.Command("jeton login", "")), err}
 		}
 		p.warnRefusedPassword(c.Authorization)

@@ -20,6 +20,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/cli"
+	"jeton/internal/resource"
 )
 
 func BackupCommand(p *cli.Program) *cobra.Command {
@@ -51,10 +52,11 @@ type backupInfo struct {
 	namedCounts iter.Seq2[string, int] // for the table
 }
 
-// backupCounts has the services beside the counts in the header, where they are among Records.
+// backupCounts has the services and role mappings beside the counts in the header, where they are among Records.
 type backupCounts struct {
 	response.Counts
-	Services int `json:"services,omitempty"`
+	Services     int `json:"services,omitempty"`
+	RoleMappings int `json:"role_mappings,omitempty"`
 }
 
 // backupSettings are cluster settings; "" or 0 is the default.
@@ -74,7 +76,7 @@ func newBackupInfo(file string, r *backup.Reader) backupInfo {
 		File: file, ClusterName: meta.ClusterName, ClusterUUID: meta.ClusterUUID, Former: append([]string{}, meta.Lineage...),
 		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
 		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
-		Counts:   backupCounts{response.Counts(meta.Counts), r.Services()}, namedCounts: meta.Counts.Named,
+		Counts:   backupCounts{response.Counts(meta.Counts), r.Services(), r.Records(resource.RoleMappings.Name)}, namedCounts: meta.Counts.Named,
 	}
 }
 
@@ -202,6 +204,7 @@ func (i backupInfo) table() cli.Table {
 		add(name, strconv.Itoa(count))
 	}
 	add("services", strconv.Itoa(i.Counts.Services))
+	add("role mappings", strconv.Itoa(i.Counts.RoleMappings))
 	return t
 }
 

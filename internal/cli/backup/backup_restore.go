@@ -147,7 +147,7 @@ func explainRestore(w io.Writer, r jetonclient.Restore) {
 			"Compare with that cluster, or rotate them: 'jeton token list' and 'GET /_security/user' list them.\n", r.Backup.Made)
 	}
 	if r.ElasticPassword == "from_backup" {
-		fmt.Fprintln(w, "The user elastic has the password of the backup; 'jeton reset-password -u elastic' sets a new one.")
+		fmt.Fprintln(w, "After the restore, the user elastic has the password of the backup; 'jeton reset-password -u elastic' sets a new one.")
 	}
 	switch r.CA {
 	case "kept":

@@ -84,6 +84,8 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	}
 	if at := response.PreviousUntil; at != 0 {
 		done += "; " + replaced + " works until " + cli.Minute(at)
+	} else if token.RevokedOldest {
+		done += ", and so is " + replaced
 	}
 	if used := cli.UsedHour(cli.UnixMilli(token.OldestLastUsed)); used != "" {
 		defer p.Notef("warning: the value that is now revoked was last used %s: callers that still send it are refused until they get the new value", used)

@@ -17,7 +17,7 @@ func tokenRenewCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "renew --file FILE",
 		Short: "Let the renewable token in a file replace itself, if it is due",
 		Long: `Log in with the token in a file, and replace it if half of its life has passed. The token
-must have been created or rotated with --renewable. Other credentials are ignored.
+must have been created or rotated with --renewable. The command sends only that token.
 
 The exit code is 0 whether or not the token was due. The command is safe to run from a timer,
 and to repeat after a crash. The file keeps its owner and mode, and its directory must be

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -124,6 +125,8 @@ func findingText(f jetonclient.Finding, gathered bool) string {
 		state = "revoked on all nodes"
 	case f.Unanswered != nil:
 		state = "unknown on " + strings.Join(f.Unanswered, ", ")
+	case f.Expires != 0 && time.UnixMilli(f.Expires).Before(time.Now()):
+		state += ", because it has expired"
 	}
 	line("Kind", kind)
 	line("Owner", f.Owner)

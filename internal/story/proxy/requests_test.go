@@ -162,14 +162,14 @@ func rotation(s shop) {
 
 func expiry(s shop) {
 	service := s.record(s.serve(describe), "")
-	s.tokenFile = s.newToken("shop/web", "brief", "--expires", "10s")
+	s.tokenFile = s.newToken("shop/web", "brief", "--expires", "20s")
 	local := s.proxy(service)
 	programtest.Eventually(s.T, "the proxy's explanation", func() error {
 		r := s.get(local)
 		if r.status == http.StatusOK {
 			return errors.New("the token still works")
 		}
-		r.want(http.StatusBadGateway, "login_failed", "cannot log in as shop/web", "jeton token create")
+		r.want(http.StatusBadGateway, "login_failed", "cannot log in as shop/web", "expired", "jeton token rotate")
 		return nil
 	})
 }
@@ -247,7 +247,7 @@ func unixSocket(s shop) {
 // The node dies just after a renewal, so the guard has never seen the proxy's latest token.
 func TestTheProxyOutlastsAnOutage(t *testing.T) {
 	t.Parallel()
-	const lifetime = 12 * time.Second
+	const lifetime = 20 * time.Second
 	settings := []string{"-E", "xpack.security.authc.token.timeout=" + lifetime.String()}
 	s := newShop(t, settings...)
 	service, metrics := s.guarded(describe, `,"outage":"1h"`)

@@ -21,8 +21,8 @@ import (
 	"jeton/security/token"
 )
 
-// lifetime leaves a story six seconds between a value's being due and its expiry.
-const lifetime = "12s"
+// lifetime leaves a story fifteen seconds between a value's being due and its expiry.
+const lifetime = "30s"
 
 const renewalPath = "/_jeton/renewal"
 
@@ -56,8 +56,17 @@ func valueIn(t *testing.T, path string) string {
 	return strings.TrimSpace(testkit.ReadFile(t, path))
 }
 
+// await asks rarely, because a dozen stories wait at once, and the nodes must keep their heartbeats.
+func await(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	testkit.Eventually(t, time.Minute, what, func() bool {
+		time.Sleep(100 * time.Millisecond)
+		return holds()
+	})
+}
+
 func (w world) awaitDue(t *testing.T, value string) {
-	testkit.Eventually(t, time.Minute, "the value is due", func() bool {
+	await(t, "the value is due", func() bool {
 		return strings.Contains(w.node.Do(http.MethodGet, renewalPath, "", nodetest.Bearer(value)).Body, `"due_in_millis":0`)
 	})
 }
@@ -107,14 +116,14 @@ func replacesItself(t *testing.T, w world) {
 		t.Errorf("the file is now %v, %v", info, err)
 	}
 	wantAlone(t, path)
-	testkit.Eventually(t, time.Minute, "the warning about the old value", func() bool {
+	await(t, "the warning about the old value", func() bool {
 		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/plain is still in use")
 	})
 	if list := w.jeton(t, 0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
 		t.Error(list)
 	}
-	testkit.Eventually(t, time.Minute, "the old value expires", func() bool { return !w.works(old) })
-	wantIn(t, story.ReadAudit(t, w.node), "renew_service_token")
+	await(t, "the old value expires", func() bool { return !w.works(old) })
+	story.InAudit(w.Cluster, t, w.node, "renew_service_token")
 }
 
 func twoHolders(t *testing.T, w world) {
@@ -130,15 +139,19 @@ func twoHolders(t *testing.T, w world) {
 		t.Error("a second holder must change nothing")
 	}
 	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", copied), "this value was renewed from 127.0.0.1:")
-	wantIn(t, w.jeton(t, 0, "status"), "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
+	status := w.jeton(t, 0, "status")
+	wantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
+	if strings.Contains(status+w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/copied") {
+		t.Error("the second holder is to be given the new value")
+	}
 	story.InAudit(w.Cluster, t, w.node, "report_second_holder", `"renewed_from":"127.0.0.1:`, `"refused_from":"127.0.0.1:`)
 	alerts := func() bool {
 		return strings.Contains(w.Nodes[0].Do(http.MethodGet, "/metrics", "").Body, `token="shop/web/copied"`)
 	}
-	testkit.Eventually(t, time.Minute, "the metric", alerts)
+	await(t, "the metric", alerts)
 
 	w.jeton(t, 0, "token", "rotate", "shop/web", "copied", "--grace", "0", "--expires", "1h")
-	testkit.Eventually(t, time.Minute, "the rotation ends the alert", func() bool { return !alerts() })
+	await(t, "the rotation ends the alert", func() bool { return !alerts() })
 }
 
 func afterARotation(t *testing.T, w world) {
@@ -183,7 +196,7 @@ func survivesCrashes(t *testing.T, w world) {
 		},
 		"down-until-expiry": func(t *testing.T, path, _ string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
-			testkit.Eventually(t, time.Minute, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
+			await(t, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
 		},
 		"before-cleaning-up": func(t *testing.T, path, next string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
@@ -238,7 +251,7 @@ func guardRenews(t *testing.T, w world) {
 	guard := programtest.NewProcess(t, "guard")
 	guard.Run(programtest.Command(t, "guard", "shop/orders", "--url", w.node.URL(), "--token-file", path, "--listen", address, "--upstream", upstream.URL))
 	guard.WaitLogged("ready")
-	testkit.Eventually(t, time.Minute, "the guard's first value expires", func() bool {
+	await(t, "the guard's first value expires", func() bool {
 		if status, body, err := programtest.Send(http.MethodGet, "http://"+address, caller); status != http.StatusOK {
 			t.Fatalf("a call failed: %d %s %v", status, body, err)
 		}
@@ -251,8 +264,9 @@ func guardRenews(t *testing.T, w world) {
 
 func expires(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "late")
-	testkit.Eventually(t, time.Minute, "the value expires", func() bool { return !w.works(old) })
+	await(t, "the value expires", func() bool { return !w.works(old) })
 	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "jeton token rotate")
+	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", path), "because it has expired")
 	w.jeton(t, 0, "token", "rotate", "shop/web", "late", "--output-file", path)
 	if wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "is not due"); w.works(old) {
 		t.Error("the expired value works again")

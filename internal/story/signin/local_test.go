@@ -78,7 +78,7 @@ func TestALocalUserSignsInWithoutProviderOrConsole(t *testing.T) {
 
 	copied := nodetest.Bearer(kim.storedToken(t))
 	story.Must(t, n, http.MethodPut, "/_security/user/kim/_disable", "")
-	kim.start(t, "user", "list").ends(t, 1, "has ended, or no role mapping gives you a role", "jeton login")
+	kim.start(t, "user", "list").ends(t, 1, "has ended, or you were disabled", "jeton login")
 	kim.start(t, "logout").ends(t, 0, "Signed out")
 	story.Must(t, n, http.MethodPut, "/_security/user/kim/_enable", "")
 	story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", copied), "a copy of her session, once she is enabled again")

@@ -236,9 +236,7 @@ func (c company) noSessionIsLeft(t *testing.T) {
 	story.Must(t, c.Nodes[0], http.MethodPut, mapping, rules)
 	story.WantStatus(t, http.StatusUnauthorized, c.Nodes[2].Do(http.MethodGet, story.WhoAmI, "", second), "a copy, once the mapping is back")
 	story.WantStatus(t, http.StatusUnauthorized, c.Nodes[2].Do(http.MethodPost, "/_jeton/logout", "", second), "a second logout")
-	if audit := story.ReadAudit(t, c.Nodes[1]); !story.LineWith(audit, "invalidate_token", "/_jeton/logout", `"user.name":"oidc:dee@example.com#`) {
-		t.Errorf("the audit log does not say who has logged out:\n%s", audit)
-	}
+	story.InAudit(c.Cluster, t, c.Nodes[1], "invalidate_token", "/_jeton/logout", `"user.name":"oidc:dee@example.com#`)
 }
 
 func (c company) refusals(t *testing.T) {
