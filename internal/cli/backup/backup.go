@@ -20,7 +20,6 @@ import (
 	jetonclient "jeton/client"
 	"jeton/httpapi/response"
 	"jeton/internal/cli"
-	"jeton/internal/resource"
 )
 
 func BackupCommand(p *cli.Program) *cobra.Command {
@@ -76,7 +75,7 @@ func newBackupInfo(file string, r *backup.Reader) backupInfo {
 		File: file, ClusterName: meta.ClusterName, ClusterUUID: meta.ClusterUUID, Former: append([]string{}, meta.Lineage...),
 		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
 		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
-		Counts:   backupCounts{response.Counts(meta.Counts), r.Services(), r.Records(resource.RoleMappings.Name)}, namedCounts: meta.Counts.Named,
+		Counts:   backupCounts{response.Counts(meta.Counts), r.Services(), r.Records(jetonclient.RoleMappingKind.Name)}, namedCounts: meta.Counts.Named,
 	}
 }
 
