@@ -40,7 +40,7 @@ check() {
 	done
 	echo "  FAIL  $1: $2"
 	echo "$out"
-	on 'systemctl status --no-pager -l jeton; journalctl --no-pager -n 40 -u jeton' || true
+	on 'systemctl status --no-pager -l jeton; journalctl --no-pager -n 40 -u "jeton*"' || true
 	exit 1
 }
 
@@ -59,6 +59,32 @@ machine() {
 
 ready='jeton ready --config /etc/jeton'
 elastic='curl -fsS -u elastic:$(cat /var/lib/jeton/initial_password) http://127.0.0.1:9200/_security/_authenticate'
+
+admin='export JETON_URL=http://127.0.0.1:9200 JETON_USER=elastic JETON_PASSWORD=$(cat /var/lib/jeton/initial_password)'
+guard=jeton-guard@shop-orders delivered=/etc/jeton-guard/shop/orders.token copy=/var/lib/jeton-guard/shop/orders/token
+renewal=jeton-renew@etc-shop-web.token
+# The node's own /livez stands in for the service.
+call='curl -fsS -H "Authorization: Bearer $(cat /etc/shop/web.token)" http://127.0.0.1:8000/livez'
+
+# guard_and_timer follows docs/guards.md and docs/tokens.md. Its tokens are due for renewal after 20 s.
+guard_and_timer() {
+	check "a service and its caller get renewable tokens" "$admin"'; set -e; mkdir -p /etc/jeton-guard/shop /etc/shop
+		echo "{accounts: {shop/orders: {}, shop/web: {}}, services: {shop/orders: {allow: {web: {accounts: [shop/web]}}}}}" | jeton apply -f - --yes
+		jeton token create shop/orders guard --expires 40s --renewable --output-file '$delivered'
+		jeton token create shop/web host --expires 40s --renewable --output-file /etc/shop/web.token
+		chown nobody /etc/shop/web.token; cp /etc/shop/web.token /root/web.first'
+	check "the guard starts" 'printf "JETON_URL=http://127.0.0.1:9200\nGUARD_OPTIONS=--listen 8000 --upstream 9200\n" >/etc/jeton-guard/shop/orders.conf
+		systemctl enable --now '$guard
+	check "it admits the caller, and no stranger" "$call"' && [ "$(curl -s -o /dev/null -w "%{http_code}" http://127.0.0.1:8000/livez)" = 401 ]'
+	check "the timer is enabled" "echo JETON_URL=http://127.0.0.1:9200 >/etc/default/jeton-renew; systemctl enable --now $renewal.timer"
+	check "the guard renews its copy of the token" "[ -s $copy ] && ! cmp -s $delivered $copy"
+	check "the timer's service renews the caller's" "systemctl start $renewal.service && ! cmp -s /root/web.first /etc/shop/web.token"
+	check "the file keeps its owner, and works" '[ "$(stat -c "%a %U" /etc/shop/web.token)" = "600 nobody" ] && '"$call"
+	check "a restart keeps the renewed copy" "systemctl restart $guard && sleep 1 && $call && ! cmp -s $delivered $copy"
+	check "a new token is delivered" "$admin; rm $delivered; jeton token rotate shop/orders guard --grace 0 --expires 1d --output-file $delivered"
+	check "a restart takes it" "systemctl restart $guard && sleep 1 && cmp -s $delivered $copy && $call"
+	check "the guard survives a reload" "pid=\$(systemctl show -p MainPID --value $guard); systemctl reload $guard && sleep 1 && kill -0 \$pid"
+}
 
 # try PACKAGE INSTALL REMOVE
 try() {
@@ -102,8 +128,11 @@ try() {
 		'journalctl -u jeton -o cat >/root/journal && grep -q ready /root/journal &&
 		! grep -qF -e "$(cat /root/token)" -e "$(cat /var/lib/jeton/initial_password)" /root/journal'
 
+	guard_and_timer
+
 	check "it is removed" "$3"
 	check "its node has ended" '! systemctl -q is-active jeton && ! systemctl -q is-enabled jeton && ! pgrep -x jeton'
+	check "no guard or timer is left enabled" '! find /etc/systemd/system -name "jeton-*" | grep .'
 	check "its data and file token stay" '[ -e /var/lib/jeton/node.key ] && [ -e /etc/jeton/service_tokens ]'
 	check "it is installed again" "$2 && systemctl enable --now jeton"
 	check "and is the node that it was" "$ready && $elastic"
