@@ -55,6 +55,7 @@ machine() {
 			--security-opt systempaths=unconfined --cgroupns=private "$@" >/dev/null
 	}
 	check "systemd runs" 'case $(systemctl is-system-running) in running | degraded) ;; *) exit 1 ;; esac'
+	on 'mount --make-shared /run' # as on a real machine; otherwise LoadCredential= delivers nothing
 }
 
 ready='jeton ready --config /etc/jeton'
@@ -73,7 +74,7 @@ guard_and_timer() {
 		jeton token create shop/orders guard --expires 40s --renewable --output-file '$delivered'
 		jeton token create shop/web host --expires 40s --renewable --output-file /etc/shop/web.token
 		chown nobody /etc/shop/web.token; cp /etc/shop/web.token /root/web.first'
-	check "the guard starts" 'printf "JETON_URL=http://127.0.0.1:9200\nGUARD_OPTIONS=--listen 8000 --upstream 9200\n" >/etc/jeton-guard/shop/orders.conf
+	check "the guard starts" 'printf "JETON_URL=http://127.0.0.1:9200\nGUARD_OPTIONS=--listen 8000 --upstream http://127.0.0.1:9200\n" >/etc/jeton-guard/shop/orders.conf
 		systemctl enable --now '$guard
 	check "it admits the caller, and no stranger" "$call"' && [ "$(curl -s -o /dev/null -w "%{http_code}" http://127.0.0.1:8000/livez)" = 401 ]'
 	check "the timer is enabled" "echo JETON_URL=http://127.0.0.1:9200 >/etc/default/jeton-renew; systemctl enable --now $renewal.timer"
@@ -102,7 +103,7 @@ try() {
 	check "it is ready" "$ready"
 	check "the first password works" "$elastic"
 	check "only the node can read its data" '[ "$(stat -c "%a %U:%G" /var/lib/jeton)" = "700 jeton:jeton" ]'
-	check "the node cannot write to its config directory" 'nsenter -m -t "$(systemctl show -p MainPID --value jeton)" touch /etc/jeton/probe 2>&1 | grep -q Read-only'
+	check "the node cannot write to its config directory" 'findmnt -N "$(systemctl show -p MainPID --value jeton)" -n -o VFS-OPTIONS -T /etc/jeton | tail -n 1 | grep -q ^ro'
 	check "the names of the Elasticsearch tools work" 'elasticsearch-service-tokens list && elasticsearch-reset-password --help'
 
 	check "root makes a file token" 'jeton service-tokens create --config /etc/jeton elastic/fleet-server one | sed "s/.* = //" >/root/token'
