@@ -95,6 +95,24 @@ func TestAServiceThatRefusesEveryTokenCausesFewLogins(t *testing.T) {
 	}
 }
 
+// The guard knew only the previous token during the outage, and refuses both once a node is back.
+func TestTheFirstRequestAfterALongOutageGetsANewToken(t *testing.T) {
+	l, outage := newLaptop(), errOutage
+	l.after(t, 0)
+	l.accepted(l.poll(false).latest)
+	l.after(t, 10*time.Minute)
+	l.failure.Store(&outage)
+	known := l.fallBack(l.poll(false).latest)
+	if during := l.after(t, time.Hour); during != "t1" {
+		t.Fatalf("the proxy sends %s during the outage", during)
+	}
+
+	l.failure.Store(nil)
+	if g, err := l.replace(t.Context(), known); err != nil || !l.now().Before(g.expires) {
+		t.Errorf("the request is repeated with a token that has expired: %v", err)
+	}
+}
+
 func TestAFallbackEndsBeforeItsTokenExpires(t *testing.T) {
 	for _, public := range []bool{false, true} {
 		l := newLaptop()

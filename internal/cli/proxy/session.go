@@ -183,7 +183,7 @@ func (s *session) replace(ctx context.Context, refused *grant) (*grant, error) {
 	if s.fallback == refused {
 		s.fallback = nil
 	}
-	replaced := s.latest != refused
+	replaced := s.latest != refused && s.now().Before(s.latest.expires) // in an outage, both may have expired
 	s.mu.Unlock()
 	if replaced {
 		return s.token(ctx)
