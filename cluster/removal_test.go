@@ -168,9 +168,10 @@ func TestALeavingNodeNeverHearsThatNothingHappened(t *testing.T) {
 
 const maxConns = 128 // of a node for questions to another
 
+// It does not run in parallel, because its TLS handshakes would make the nodes of other tests miss
+// their deadlines. Its own nodes are patient, so that they begin each handshake only once.
 func TestWaitingRevocationsDoNotDelayRoundsAndCommits(t *testing.T) {
-	t.Parallel()
-	tm := newLeasedTeam(t, 3, Freshness{Lease: time.Minute})
+	tm := newLeasedTeam(t, 3, Freshness{Lease: time.Minute}, func(timing *Timing) { timing.Attempt, timing.Heartbeat = patience, 2*time.Second })
 	leader := tm.leader()
 	far, caller := tm.others(leader)[0], tm.others(leader)[1]
 	tm.split([]*member{far}, []*member{leader, caller})
