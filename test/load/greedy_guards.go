@@ -23,8 +23,8 @@ func (g *greedyTeam) claimCalls(caller team) (claimed int64, err error) {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, g.open.end()) }()
-	if response, err := g.open.renew(lending.Request{}); err != nil || response.Lease == 0 {
-		return 0, errors.Join(err, errors.New("the guard gets no lease: "+response.Refusal))
+	if err := g.open.awaitLease(); err != nil {
+		return 0, err
 	}
 	yes, err := g.open.borrow(caller)
 	if err != nil {
@@ -140,6 +140,19 @@ func (b *borrower) open() error {
 	response, err := receive[struct{ Session string }](b.team, http.MethodPost, "/_jeton/service/"+b.service+"/_lease", lending.Request{Level: fsm.Level})
 	b.session = response.Session
 	return err
+}
+
+// awaitLease outlasts a suspension, which shop's expensive requests may have earned it.
+func (b *borrower) awaitLease() error {
+	for began := time.Now(); ; time.Sleep(time.Second) {
+		response, err := b.renew(lending.Request{})
+		if err != nil || response.Lease != 0 {
+			return err
+		}
+		if time.Since(began) > time.Minute {
+			return errors.New("the guard gets no lease: " + response.Refusal)
+		}
+	}
 }
 
 func (b *borrower) end() error {
