@@ -4,6 +4,7 @@ package faults
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
@@ -102,11 +103,18 @@ func (c *cluster) settle(n int) {
 	c.waitVoters(n)
 }
 
+var errNoJoinToken = errors.New("the node was not started")
+
+// mustLaunch waits for a join token, because a busy machine can cost the cluster its leader for a while.
 func (c *cluster) mustLaunch(p *process) {
 	c.t.Helper()
-	if err := c.launch(p); err != nil {
-		c.t.Fatal(err)
-	}
+	c.eventually(p.name+" starts", func(context.Context) error {
+		err := c.launch(p)
+		if err != nil && !errors.Is(err, errNoJoinToken) {
+			c.t.Fatal(err)
+		}
+		return err
+	})
 }
 
 // reportDir returns a directory that is kept if the test fails.
@@ -195,7 +203,7 @@ func (c *cluster) prepareFirstStart(p *process) error {
 	}
 	token, err := c.joinToken()
 	if err != nil {
-		return err
+		return fmt.Errorf("%w: %w", errNoJoinToken, err)
 	}
 	file := filepath.Join(p.dir, "join-token")
 	p.args = []string{"--join-file", file}

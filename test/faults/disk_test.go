@@ -66,9 +66,7 @@ func TestFaultsADiskIsFull(t *testing.T) {
 	c.setLease("2s")
 	p := c.add()
 	disk := smallDisk(t, p, 24)
-	if err := c.launch(p); err != nil {
-		t.Fatal(err)
-	}
+	c.mustLaunch(p)
 	c.waitReady(p)
 	c.waitVoters(4)
 	tr := startTraffic(c)

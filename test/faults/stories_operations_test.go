@@ -115,9 +115,7 @@ func TestFaultsTheCAIsReplacedUnderTraffic(t *testing.T) {
 	}
 	c.eventually("the CA is replaced", c.rotated)
 	joined := c.add()
-	if err := c.launch(joined); err != nil {
-		t.Fatal(err)
-	}
+	c.mustLaunch(joined)
 	c.waitReady(joined)
 	conclude(t, tr)
 }

@@ -146,9 +146,7 @@ func TestFaultsNodesPauseAtTheWorstMoments(t *testing.T) {
 	c.setLease("1s")
 	tr := startTraffic(c)
 	joined := c.add()
-	if err := c.launch(joined); err != nil {
-		t.Fatal(err)
-	}
+	c.mustLaunch(joined)
 	tr.probe(joined)
 	c.waitReady(joined)
 	for _, r := range []request{

@@ -6,6 +6,7 @@ package proxy_test
 import (
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -101,7 +102,9 @@ func (s shop) record(url, more string) (name string) {
 
 // serve starts a server without a guard, which therefore sees the proxy's token.
 func (s shop) serve(handler http.HandlerFunc) (url string) {
-	server := httptest.NewUnstartedServer(handler)
+	listener, err := new(net.ListenConfig).Listen(s.Context(), "tcp", testkit.FreeAddress(s.T)) // no earlier service has this url
+	s.must(err)
+	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadHeaderTimeout: programtest.Patience}}
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetHTTP1(true)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
