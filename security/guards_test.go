@@ -89,6 +89,7 @@ func TestLoansOfOneCredentialShareTheirData(t *testing.T) {
 	g := n.guardOrders(t)
 	basis, before := g.borrow(worker).Basis, liveBytes()
 	const loans = 2000
+	g.send(lending.Request{}) // the lease may have ended while the heap was measured
 	answer, err := g.recheck(basis, loans)
 	if err != nil || answer.Requests[loans-1].ID == 0 {
 		t.Fatalf("the guard gets no loan: %v", err)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -91,7 +92,11 @@ func pythonClient(t *testing.T, e *example) {
 		}
 	}
 	e.run("echo 'Authorization: " + second.authorization + "' >revoked.token; examples/ci-runner/access-token.sh revoke revoked.token")
-	if third := next(); third == second {
+	later := len(e.calls()) + 1 // one call may be on its way, and the lines of earlier ones may be unread
+	for len(e.calls()) <= later {
+		next()
+	}
+	if slices.Contains(e.calls()[later:], second) {
 		t.Error("the service accepts a revoked access token")
 	}
 
