@@ -35,21 +35,20 @@ func TestAnAuditSearchSaysThatItLacksWhatAGuardAdmittedInAnOutage(t *testing.T) 
 	g := startGuard(t, c, guardedName, n)
 	g.learn(http.MethodGet, "/", web)
 	search := "/_jeton/audit?account=shop/web&since=" + url.QueryEscape(time.Now().Format(time.RFC3339))
-	awaitGap := func(cause audit.Cause) {
-		t.Helper()
-		testkit.Eventually(t, nodetest.Patience, "a search says that "+string(cause), func() bool {
-			a := story.Must(t, n, http.MethodGet, search, "")
-			return a.JSON(t)["complete"] == false && strings.Contains(a.Body, string(cause))
-		})
+	lacks := func(what string) bool {
+		a := story.Must(t, n, http.MethodGet, search, "")
+		return a.JSON(t)["complete"] == false && strings.Contains(a.Body, what)
 	}
 
 	g.cut.Store(allNodes)
 	g.awaitOutage()
 	g.wantStatus(http.StatusOK, "/", web)
-	awaitGap(audit.InOutage)
+	if !lacks("guards of " + guardedName) {
+		t.Error("a search does not mention the guard that is cut off")
+	}
 
 	// Once it is back, the guard says how many calls it has admitted, but not whose.
 	g.cut.Store(0)
 	g.awaitLease()
-	awaitGap(audit.NotReported)
+	testkit.Eventually(t, nodetest.Patience, "a search says that reports are missing", func() bool { return lacks(string(audit.NotReported)) })
 }
