@@ -39,7 +39,7 @@ type auditData struct {
 }
 
 func (c *console) audit(r *request) (view, error) {
-	if strings.TrimSpace(r.FormValue("request")) != "" { // whoever has an id does not know the kind of its event
+	if strings.TrimSpace(r.FormValue("request")) != "" { // an id does not show the kind of its event
 		r.Form.Set("show", "all")
 	}
 	data := auditData{Classes: auditClasses, pager: pagerOf(r, "audit", "about", "name", "action", "called", "request", "since", "until")}

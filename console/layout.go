@@ -40,7 +40,7 @@ func (l layout) Nav() []navigation {
 	return nav
 }
 
-// Caller returns the name of whoever has signed in, without a person's ID.
+// Caller returns the name of the signed-in caller, without a person's ID.
 func (l layout) Caller() string {
 	if l.Who.Realm.Name == person.Realm {
 		return person.Plain(l.Who.Username)

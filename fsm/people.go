@@ -152,7 +152,7 @@ func (c *RedeemLoginCode) apply(next *State) Code {
 	return OK
 }
 
-// people restores people. The present claims are newer than the backup's, so they stay. Whoever is
+// people restores people. The present claims are newer than the backup's, so they stay. A person who is
 // disabled in either state is disabled afterwards, also with BringBack.
 func (p *planner) people(after *State) {
 	after.people = merged(&p.report, p.present.people, p.backup.people, merge[*Person]{

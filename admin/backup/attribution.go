@@ -17,7 +17,7 @@ const attributionPrefix = `{"record":{"kind":"` + attributionKind + `",`
 
 // attribution has the fields that ordinary records gained after feature level 4. The readers of
 // that level refuse an unknown field, but count a record of an unknown kind. So a backup has these
-// fields in records of their own, and an earlier jeton backup inspect still reads it.
+// fields in separate records, and an earlier jeton backup inspect still reads it.
 //
 // An attribution holds for all records up to the next one, so most tokens need none.
 type attribution struct {
@@ -50,7 +50,7 @@ func withAttributions(state *fsm.State) iter.Seq[fsm.Restorable] {
 }
 
 // usedJWTsByAccount yields the records of a state, and the used JWTs last. In the order of their
-// digests, nearly each would need an attribution of its own.
+// digests, nearly each would need a separate attribution.
 func usedJWTsByAccount(state *fsm.State) iter.Seq[fsm.Restorable] {
 	return func(yield func(fsm.Restorable) bool) {
 		var used []*fsm.UsedJWT

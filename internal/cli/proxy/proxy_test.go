@@ -36,7 +36,7 @@ func newLaptop() *laptop {
 	return l
 }
 
-// after returns the token or the error of a request that follows a sleep, once the login that it has caused is over.
+// after returns the token or the error of a request that follows a sleep, once the login that it has caused has ended.
 func (l *laptop) after(t *testing.T, sleep time.Duration) string {
 	l.slept.Add(int64(sleep))
 	g, err := l.token(t.Context())

@@ -36,7 +36,7 @@ const (
 	// How many expiring tokens are shown: a table is for people, JSON for programs.
 	maxExpiringRows = 1000
 	maxExpiring     = 150_000
-	// maxExpiredNamed is how many expired tokens get a warning of their own.
+	// maxExpiredNamed is how many expired tokens get a separate warning.
 	maxExpiredNamed = 10
 )
 

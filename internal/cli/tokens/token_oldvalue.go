@@ -26,7 +26,7 @@ func (o *OldValues) Add(t TokenInfo) {
 		if o.secondHolderCount++; o.secondHolderCount <= maxOldValues {
 			o.secondHolders = append(o.secondHolders, t.SecondHolder.warning(t))
 		}
-		return // whoever uses the old value may be a thief, who must not get the new one
+		return // the old value's caller may be a thief, who must not get the new one
 	}
 	if !t.PreviousInUse {
 		return
