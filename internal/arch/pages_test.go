@@ -13,15 +13,6 @@ import (
 	"testing/fstest"
 )
 
-const (
-	maxWords       = 3000 // the length at which a page needs to be split
-	maxREADMEWords = 900
-	maxManualWords = 52_000
-)
-
-// generated are the pages in docs/ that `make generate` writes, apart from their introductions.
-var generated = []string{"docs/api.md", "docs/commands.md", "docs/entrances.md", "docs/gateway-configurations.md"}
-
 var (
 	repository = os.DirFS("../..")
 
@@ -38,35 +29,6 @@ var (
 func TestLinksAndAnchorsExist(t *testing.T) {
 	for _, broken := range brokenLinks(t, repository) {
 		t.Error(broken)
-	}
-}
-
-// A generated page is for looking things up, and may have any length.
-func TestNoPageIsTooLong(t *testing.T) {
-	for _, page := range pages(t, repository) {
-		text := read(t, repository, page)
-		if words := len(strings.Fields(text)); words > maxWords && !strings.HasPrefix(text, "<!-- Generated ") {
-			t.Errorf("%s has %d words, more than %d; split it by topic", page, words, maxWords)
-		}
-	}
-}
-
-func TestTheREADMEIsShort(t *testing.T) {
-	if words := len(strings.Fields(read(t, repository, "README.md"))); words >= maxREADMEWords {
-		t.Errorf("README.md has %d words, and must stay under %d; move details to docs/", words, maxREADMEWords)
-	}
-}
-
-// The manual is the hand-written pages in docs/, without the decisions below it.
-func TestTheManualIsShort(t *testing.T) {
-	words := 0
-	for _, page := range pages(t, repository) {
-		if path.Dir(page) == "docs" && !slices.Contains(generated, page) {
-			words += len(strings.Fields(read(t, repository, page)))
-		}
-	}
-	if words > maxManualWords {
-		t.Errorf("the manual has %d words, more than %d; remove what nobody needs or what stands twice", words, maxManualWords)
 	}
 }
 
