@@ -91,7 +91,10 @@ func storedCalls(state *fsm.State, name string) map[fsm.CallKey]callTally {
 func reportedCalls(report service.Callers) map[fsm.CallKey]callTally {
 	calls := map[fsm.CallKey]callTally{}
 	for _, c := range report.Callers {
-		calls[fsm.CallKey{Account: c.Account, Rule: c.Rule, Method: c.Method, Path: c.Path, Address: c.Address, Token: c.Token}] = callTally{c.Count, c.LastSeen}
+		calls[fsm.CallKey{
+			Account: c.Account, Rule: c.Rule, Method: c.Method, Path: c.Path, Address: c.Address, Token: c.Token,
+			Reason: c.Reason, TokenName: c.TokenName, Fingerprint: c.Fingerprint, Claimed: c.Claimed,
+		}] = callTally{c.Count, c.LastSeen}
 	}
 	return calls
 }

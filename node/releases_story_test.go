@@ -120,10 +120,12 @@ func TestTheGoldenLogsHaveEveryCommandTypeOfTheirRelease(t *testing.T) {
 func TestAGoldenLogReplaysToTheSnapshotThatItsReleaseMadeOfIt(t *testing.T) {
 	forEachRelease(t, func(t *testing.T, release string) {
 		_, log, replayed := readGolden(t, release, "killed")
-		_, compacted, restored := readGolden(t, release, "compacted")
-		if log.SnapshotIndex != 0 || compacted.SnapshotIndex < restored.Index() {
+		later, compacted, restored := readGolden(t, release, "compacted")
+		if log.SnapshotIndex != 0 || compacted.SnapshotIndex < replayed.Index() {
 			t.Fatalf("snapshots at %d and %d, want none and one of the whole log", log.SnapshotIndex, compacted.SnapshotIndex)
 		}
+		// While a service has an outage time, a node writes its row whenever it runs.
+		applyLogged(t, replayed, later, log.LastIndex+1, compacted.LastIndex)
 		var got, want strings.Builder
 		for m, text := range map[*fsm.Machine]*strings.Builder{replayed: &got, restored: &want} {
 			if _, err := m.Snapshot().WriteTo(text); err != nil {
@@ -134,6 +136,27 @@ func TestAGoldenLogReplaysToTheSnapshotThatItsReleaseMadeOfIt(t *testing.T) {
 			t.Errorf("the log replays to\n%s\nand the release made\n%s", &got, &want)
 		}
 	})
+}
+
+// applyLogged applies the commands that a log has from the index first to the index last.
+func applyLogged(t *testing.T, m *fsm.Machine, store *raftstore.Store, first, last uint64) {
+	t.Helper()
+	for index := first; index <= last; index++ {
+		var record raft.Log
+		if err := store.Log.GetLog(index, &record); err != nil {
+			t.Fatal(err)
+		}
+		if record.Type != raft.LogCommand {
+			continue
+		}
+		entries, err := raftstore.Unpack(record.Data)
+		if err == nil {
+			err = m.Apply(index, entries...)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // goldenCredential is how a release responded to a credential.
@@ -155,6 +178,7 @@ func wantGoldenCredentials(t *testing.T, n *nodetest.Node, release string, withF
 	}
 	wantGoldenUsed(t, n, release)
 	wantGoldenServices(t, n, release)
+	wantGoldenPeople(t, n, release)
 	for what, want := range credentials {
 		if !withFiles && strings.HasPrefix(what, "file ") {
 			continue

@@ -15,7 +15,8 @@ const (
 	firstRelease  = "ce82578"
 	secondRelease = "dda1b1e"
 	thirdRelease  = "4dc7338"
-	latestRelease = "63ae083e"
+	fourthRelease = "63ae083e"
+	latestRelease = fourthRelease
 )
 
 const repository = "../.."

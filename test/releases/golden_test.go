@@ -34,7 +34,12 @@ type goldenStory struct {
 	first        bool
 	credentials  map[string]string // Authorization headers, by what they are
 	used         used
+	level7       level7
+	lostNode     string // its id
 }
+
+// shortAccessTokens gives the leader something to purge.
+const shortAccessTokens = "xpack.security.authc.token.timeout=1s"
 
 func TestWriteGolden(t *testing.T) {
 	if *golden == "" {
@@ -47,7 +52,7 @@ func TestWriteGolden(t *testing.T) {
 	}
 	const secret = "cluster.join_secret=a-join-secret-that-is-only-for-tests"
 	g := &goldenStory{
-		node:    newNode(t, "node0", secret, "xpack.security.authc.token.timeout=1s"),
+		node:    newNode(t, "node0", secret, shortAccessTokens),
 		program: release(t, *golden, "failpoints"), out: t.TempDir(), first: *golden == firstRelease,
 		credentials: map[string]string{},
 	}
@@ -62,10 +67,15 @@ func TestWriteGolden(t *testing.T) {
 		g.changeImportedKeys()
 		g.record("used.json", g.used)
 	}
-	if hasLevel3 && *golden != thirdRelease {
+	hasLevel4 := hasLevel3 && *golden != thirdRelease
+	if hasLevel4 {
 		g.importCopies()
 		g.recordServices(newServices(g.node))
 		g.useOldValue()
+	}
+	hasLevel7 := hasLevel4 && *golden != fourthRelease
+	if hasLevel7 {
+		g.changeLevel7()
 	}
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.lease":"3s"}}`)
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"autopilot.max_trailing_logs":500}}`)
@@ -85,11 +95,13 @@ func TestWriteGolden(t *testing.T) {
 	// The snapshot has the state and the outcomes that the release made of the killed node's log.
 	g.env = []string{"JETON_SNAPSHOT_ENTRIES=16"}
 	g.start(g.program)
+	var snapshot []byte
 	g.until("has compacted its log", func() bool {
 		names, err := filepath.Glob(g.path("data", "raft", "snapshots", "*[0-9]", "state.bin"))
 		must(t, err)
 		for _, name := range names {
 			if state, err := os.ReadFile(name); err == nil && bytes.Contains(state, []byte("just-before-the-kill")) {
+				snapshot = state
 				return true
 			}
 		}
@@ -97,6 +109,9 @@ func TestWriteGolden(t *testing.T) {
 	})
 	g.stop()
 	g.pack("compacted")
+	if hasLevel7 {
+		g.recordLevel7(snapshot)
+	}
 
 	g.command(g.program, append([]string{"node", "recover", "--confirm"}, g.local()...)...)
 	g.pack("recovered")

@@ -157,18 +157,21 @@ func (n *node) signal(s syscall.Signal) {
 
 func (n *node) stop() { n.signal(syscall.SIGTERM) }
 
+// header is a further header of a request.
+type header struct{ name, value string }
+
 // try sends a request. The status is 0 if there was no response.
-func (n *node) try(authorization, method, path, body string) (status int, response string) {
+func (n *node) try(authorization, method, path, body string, headers ...header) (status int, response string) {
 	ca, err := os.ReadFile(n.path("data", "ca.crt")) // a rotation changes it
 	if err != nil {
 		return 0, err.Error()
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(ca)
-	return send(&tls.Config{RootCAs: roots}, authorization, method, "https://"+n.http+path, body)
+	return send(&tls.Config{RootCAs: roots}, authorization, method, "https://"+n.http+path, body, headers...)
 }
 
-func send(config *tls.Config, authorization, method, url, body string) (status int, response string) {
+func send(config *tls.Config, authorization, method, url, body string, headers ...header) (status int, response string) {
 	req, err := http.NewRequest(method, url, strings.NewReader(body))
 	if err != nil {
 		return 0, err.Error()
@@ -179,6 +182,9 @@ func send(config *tls.Config, authorization, method, url, body string) (status i
 	}
 	if authorization != "" {
 		req.Header.Set("Authorization", authorization)
+	}
+	for _, h := range headers {
+		req.Header.Set(h.name, h.value)
 	}
 	client := http.Client{Timeout: patience, Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}
 	res, err := client.Do(req)
