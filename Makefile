@@ -3,9 +3,11 @@
 
 GO        ?= go
 # The latest release. Its exported names must stay, and its manifests must be upgradable.
-RELEASE   ?= 63ae083e
+RELEASE   ?= 8e6a1936
 # Code that is newer than this commit is linted. It does not move with the releases.
 LINTBASE  ?= dda1b1e
+# The bounds that `make load` sets for guards are relative to this release, so it does not move either.
+LOADBASE  ?= 63ae083e
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
 FUZZTIME  ?= 30s
@@ -197,11 +199,11 @@ load: build ## three nodes behind real gateways, beside their limits and peers: 
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	CGO_ENABLED=0 $(GO) build -trimpath -tags norawconn -o bin/jeton-norawconn ./cmd/jeton
 	cd test && $(GO) build -o ../bin/load ./load
-	@[ -x bin/jeton-$(RELEASE) ] || { mkdir -p bin/release-src && git archive $(RELEASE) | tar -x -C bin/release-src && \
-		CGO_ENABLED=0 $(GO) -C bin/release-src build -trimpath -buildvcs=false -o ../jeton-$(RELEASE) ./cmd/jeton && rm -r bin/release-src; }
+	@[ -x bin/jeton-$(LOADBASE) ] || { mkdir -p bin/release-src && git archive $(LOADBASE) | tar -x -C bin/release-src && \
+		CGO_ENABLED=0 $(GO) -C bin/release-src build -trimpath -buildvcs=false -o ../jeton-$(LOADBASE) ./cmd/jeton && rm -r bin/release-src; }
 	@[ -z "$(ETCD)" ] || { mkdir -p bin/etcd-src && cd bin/etcd-src && { [ -f go.mod ] || $(GO) mod init etcd; } && \
 		$(GO) get go.etcd.io/etcd/server/v3@$(ETCD) && $(GO) build -o ../etcd go.etcd.io/etcd/server/v3; }
-	bin/load -program bin/jeton -release bin/jeton-$(RELEASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
+	bin/load -program bin/jeton -release bin/jeton-$(LOADBASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 fuzz: ## every fuzz test for FUZZTIME each
 	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \

@@ -68,12 +68,12 @@ type idleCost struct {
 func measureHerds(dir string) error {
 	fmt.Printf("\n%-34s %12s %8s   %s\n", "one idle guard", "CPU ms/s", "KiB", "% at the busiest node")
 	if *release != "" {
-		released, err1 := costOfGuards(*release, filepath.Join(dir, "released"), "the latest release", "")
+		released, err1 := costOfGuards(*release, filepath.Join(dir, "released"), "the baseline release", "")
 		now, err2 := costOfGuards(*program, filepath.Join(dir, "compared"), "these nodes", "1h")
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
-		atMost(0.5, now.processor/released.processor, "an idle guard's CPU time at its node / at one of the latest release")
+		atMost(0.5, now.processor/released.processor, "an idle guard's CPU time at its node / at one of the baseline release")
 		atMost(0.5, now.memory/released.memory, "  its memory")
 	}
 	return inShop(*program, filepath.Join(dir, "herd"), func(s *shop) error {

@@ -48,7 +48,7 @@ var (
 	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
 
 	herdSize = flag.Int("herd", 3000, "how many idle guards the part herd has")
-	release  = flag.String("release", "", "compare guards and their nodes with this `program` of the latest release")
+	release  = flag.String("release", "", "compare guards and their nodes with this `program` of the baseline release")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
 )

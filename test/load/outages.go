@@ -21,7 +21,7 @@ const (
 // measureOutages measures what outage times cost, and what happens when all nodes fail.
 func measureOutages(dir string) error {
 	if *release == "" {
-		fmt.Println("\nwithout -release, the latest release is left out")
+		fmt.Println("\nwithout -release, the baseline release is left out")
 	}
 	return inShop(*program, dir, (*shop).measureOutageRates)
 }
@@ -56,7 +56,7 @@ func (s *shop) measureOutageRates() error {
 	}
 	guards := []*guard{strict, lasting}
 	if *release != "" {
-		released, _, err := s.startSidecarOf("jeton guard, latest release", *release, orders, strictToken)
+		released, _, err := s.startSidecarOf("jeton guard, baseline release", *release, orders, strictToken)
 		if err != nil {
 			return err
 		}

@@ -16,7 +16,7 @@ const (
 	secondRelease = "dda1b1e"
 	thirdRelease  = "4dc7338"
 	fourthRelease = "63ae083e"
-	latestRelease = fourthRelease
+	latestRelease = "8e6a1936"
 )
 
 const repository = "../.."

@@ -108,8 +108,19 @@ func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
 	g.wantGuarantee(token)
 }
 
+func TestAGuardOfTheFourthReleaseWorksWithNewNodes(t *testing.T) {
+	old := release(t, fourthRelease)
+	g, token := startGuarded(t, current(t), old)
+	g.wantGuarantee(token)
+}
+
 func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
 	g, token := startGuarded(t, release(t, latestRelease), current(t))
+	g.wantGuarantee(token)
+}
+
+func TestANewGuardWorksWithNodesOfTheFourthRelease(t *testing.T) {
+	g, token := startGuarded(t, release(t, fourthRelease), current(t))
 	// These nodes know nothing of overriding headers.
 	for range 2 { // the second time from the cache
 		g.want(http.StatusForbidden, "POST /orders/7", nodetest.Bearer(token), nodetest.Header("X-Http-Method-Override", "DELETE"))

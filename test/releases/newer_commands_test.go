@@ -25,8 +25,8 @@ func wantUpgradeAdvice(t *testing.T, commit string, lines ...string) (*node, str
 	return n, next
 }
 
-func TestANewCommandAsksForAnUpgradeOfTheLatestRelease(t *testing.T) {
-	n, next := wantUpgradeAdvice(t, latestRelease, "service create shop/orders --token-header X-API-Key", "apply -f services.yml",
+func TestANewCommandAsksForAnUpgradeOfTheFourthRelease(t *testing.T) {
+	n, next := wantUpgradeAdvice(t, fourthRelease, "service create shop/orders --token-header X-API-Key", "apply -f services.yml",
 		"role-mapping list", "role-mapping create platform --group platform-team --role superuser", "role-mapping show platform",
 		"role-mapping delete platform", "apply -f mappings.yml", "whoami", "token list --created-by elastic", "user left-behind elastic", "login --no-browser")
 

@@ -59,8 +59,8 @@ func newNode(t *testing.T, name string, settings ...string) *node {
 }
 
 // newCluster starts three nodes with the program.
-func newCluster(t *testing.T, program string) []*node {
-	nodes := []*node{newNode(t, "node0"), newNode(t, "node1"), newNode(t, "node2")}
+func newCluster(t *testing.T, program string, settings ...string) []*node {
+	nodes := []*node{newNode(t, "node0", settings...), newNode(t, "node1", settings...), newNode(t, "node2", settings...)}
 	nodes[0].bootstrap(program)
 	for _, n := range nodes[1:] {
 		n.start(program, "--join", nodes[0].command(program, "node", "join-token"))

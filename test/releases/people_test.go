@@ -11,8 +11,8 @@ import (
 	"jeton/node/nodetest"
 )
 
-func TestCommandsOfTheLatestReleaseLeavePeopleAndRoleMappingsAlone(t *testing.T) {
-	old, provider := release(t, latestRelease), signintest.NewProvider(t)
+func TestCommandsOfTheFourthReleaseLeavePeopleAndRoleMappingsAlone(t *testing.T) {
+	old, provider := release(t, fourthRelease), signintest.NewProvider(t)
 	c := nodetest.StartWith(t, 1, nodetest.Options{
 		Settings: append(provider.Settings, "xpack.security.http.ssl.enabled=true", "xpack.security.audit.enabled=true"),
 	})

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/signintest"
 )
 
 // writer creates tokens at all nodes in turn, and revokes every third one.
@@ -48,7 +49,34 @@ func (w *writer) run(ctx context.Context, nodes []*node) {
 }
 
 func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
-	old, next := release(t, latestRelease), current(t)
+	old, next, provider := release(t, latestRelease), current(t), signintest.NewProvider(t)
+	nodes := newCluster(t, old, provider.Settings...)
+	w, s := newWorkloads(nodes[0]), newServices(nodes[0])
+	people := newStaff(nodes[0], provider)
+	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
+		s.wantHonoured(nodes...)
+		for _, n := range []*node{upgraded, nodes[0]} {
+			w.wantHonoured(n, nodes)
+			people.wantHonoured(n, nodes)
+			s.wantCounted(n)
+		}
+		if level := upgraded.clusterLevel(); level != 7 {
+			t.Errorf("a mixed cluster is at level %d", level)
+		}
+	})
+	nodes[0].until("is at the latest level", func() bool { return nodes[0].clusterLevel() == fsm.Level })
+	w.wantHonoured(nodes[0], nodes)
+	people.wantHonoured(nodes[0], nodes)
+	s.wantHonoured(nodes...)
+	s.wantCounted(nodes[0])
+	wantLevel3Commands(old, nodes[0], w)
+	wantLevel4Commands(old, nodes[0])
+	wantLevel7Commands(old, nodes[0])
+	wantCommandsSinceSecondRelease(old, old, nodes)
+}
+
+func TestAClusterOfTheFourthReleaseIsUpgradedNodeByNode(t *testing.T) {
+	old, next := release(t, fourthRelease), current(t)
 	nodes := newCluster(t, old)
 	w, s := newWorkloads(nodes[0]), newServices(nodes[0])
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
@@ -69,6 +97,7 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	wantLevel3Commands(old, nodes[0], w)
 	wantLevel4Commands(old, nodes[0])
 	wantCommandsSinceSecondRelease(old, old, nodes)
+	nodes[0].commands(old, []step{{"backup inspect backup -o json", "service_tokens"}})
 	wantNotRestored(old, nodes[0].path("backup"), newNode(t, "earlier"))
 }
 
