@@ -102,7 +102,7 @@ const abandonedAfter = 15 * time.Minute
 // it.
 func (s *Service) DropAbandonedRestore(ctx context.Context) error {
 	staging, there := s.state.Current().Staging()
-	if !there || s.now().Sub(time.UnixMilli(staging.Now)) < abandonedAfter {
+	if !there || s.now().Sub(time.UnixMilli(staging.Now)).Abs() < abandonedAfter {
 		return nil
 	}
 	_, _, err := s.security.Propose(ctx, &fsm.DropRestore{Stage: staging.ID, Chunks: staging.Chunks})

@@ -123,6 +123,9 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 		if n.Leaving || !n.Replica && (!n.Voter || n.State != StateOK && n.State != StateLeader) {
 			wrong = append(wrong, n.problem())
 		}
+		if n.Problem != "" {
+			wrong = append(wrong, n.Problem)
+		}
 	}
 	o, known := s.peers.Overview()
 	if known {

@@ -89,7 +89,7 @@ func (s *Service) createJoinToken(ctx context.Context, t fsm.JoinToken, ttl time
 	}
 	now, secret := s.now(), token.NewSecret()
 	t.ID, t.Hash, t.Expires = token.NewName(), fsm.Sensitive(token.HashFast(secret).Text()), now.Add(ttl).UnixMilli()
-	code, _, err := s.security.Propose(ctx, &fsm.CreateJoinToken{Token: t, Now: now.UnixMilli()})
+	code, _, err := s.security.Propose(ctx, &fsm.CreateJoinToken{Token: t, Now: s.reached().UnixMilli()})
 	if err != nil {
 		return JoinToken{}, err
 	}

@@ -40,6 +40,8 @@ type Node struct {
 	Lag int64
 	// LastContact is how long ago it last answered the leader; -1: unknown.
 	LastContact time.Duration
+	// Problem says how it differs from the others in a way that harms the cluster, and what to do.
+	Problem string
 }
 
 // NodesInfo is the answer to GET /_nodes and GET /_cat/nodes.
@@ -49,6 +51,8 @@ type NodesInfo struct {
 	Level       int    // the cluster's feature level
 	Header      security.NodesHeader
 	Nodes       []Node // sorted by name
+	// Warnings need attention, but do not change the cluster's health.
+	Warnings []string
 }
 
 // NodeStats are figures of a node and its machine; -1 is unknown.
@@ -75,6 +79,7 @@ type NodeStats struct {
 // nodeInfo is a node's answer to security.TopicInfo.
 type nodeInfo struct {
 	NodeStats
+	NodeReport
 	Index uint64 `json:"index"`
 	Level int    `json:"level"`
 }
@@ -116,7 +121,8 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 		if !ok {
 			n.NodeStats = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}
 		}
-		info.Nodes = append(info.Nodes, Node{Member: m, Answers: ok, NodeStats: n.NodeStats, Index: n.Index, Level: n.Level})
+		info.Nodes = append(info.Nodes, Node{Member: m, Answers: ok, NodeStats: n.NodeStats, Index: n.Index, Level: n.Level, Problem: n.problem(m.Name)})
+		info.Warnings = append(info.Warnings, n.Warnings...)
 	}
 	s.evaluate(info.Nodes)
 	slices.SortFunc(info.Nodes, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })

@@ -14,7 +14,7 @@ import (
 	"jeton/security/token"
 )
 
-// Config is what a Service needs; all fields but TempDir are required.
+// Config is what a Service needs; all fields but Reached, Report and TempDir are required.
 type Config struct {
 	Security *security.Service
 	Peers    Peers
@@ -29,6 +29,10 @@ type Config struct {
 	NewCA  func(cluster string) (fsm.CA, error)
 	Now    func() time.Time
 	Logger *slog.Logger
+	// Reached returns the time by which join tokens are dropped, as in security.TimeBounds; nil is Now.
+	Reached func() time.Time
+	// Report returns what this node tells the others about itself, beside Stats.
+	Report func() NodeReport
 	// TempDir is where a restore buffers a large backup of unknown length; "" is the
 	// system's directory for temporary files.
 	TempDir string
@@ -44,6 +48,8 @@ type Service struct {
 	certificates func() NodeCertificates
 	newCA        func(cluster string) (fsm.CA, error)
 	now          func() time.Time
+	reached      func() time.Time
+	report       func() NodeReport
 	logger       *slog.Logger
 	tempDir      string
 	room         func(wanted int64) int64 // see memory.Room
@@ -53,6 +59,12 @@ type Service struct {
 
 // New returns a Service.
 func New(c Config) *Service {
+	if c.Reached == nil {
+		c.Reached = c.Now
+	}
+	if c.Report == nil {
+		c.Report = func() NodeReport { return NodeReport{} }
+	}
 	return &Service{
 		security:     c.Security,
 		peers:        c.Peers,
@@ -62,6 +74,8 @@ func New(c Config) *Service {
 		certificates: c.Certificates,
 		newCA:        c.NewCA,
 		now:          c.Now,
+		reached:      c.Reached,
+		report:       c.Report,
 		logger:       c.Logger,
 		tempDir:      c.TempDir,
 		room:         memory.Room,
@@ -98,7 +112,7 @@ const topicCertificates = "certificates"
 func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
 		security.TopicInfo: func(context.Context, []byte) ([]byte, error) {
-			return json.Marshal(nodeInfo{s.stats(), s.state.Index(), s.state.Level()})
+			return json.Marshal(nodeInfo{s.stats(), s.report(), s.state.Index(), s.state.Level()})
 		},
 		topicRoom:         s.answerRoom,
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },

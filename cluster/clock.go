@@ -20,6 +20,9 @@ func systemClock() Reading {
 	return Reading{Boot: sinceBoot(), Wall: time.Duration(time.Now().UnixNano())}
 }
 
+// SystemClock returns this machine's clocks in a form that is cheap enough to read for each request.
+func SystemClock() func() Reading { return extrapolated(systemClock, goClock) }
+
 // goClock reads Go's clocks, which need no system call. Its Boot stops while the machine sleeps.
 func goClock() Reading {
 	now := time.Now()

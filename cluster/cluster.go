@@ -110,7 +110,7 @@ func newCluster(cfg Config) *Cluster {
 	c.cfg.Fatal = func(err error) { fatal.Do(func() { cfg.Fatal(err) }) }
 	permitClock := c.cfg.Clock
 	if c.cfg.Clock == nil {
-		c.cfg.Clock, permitClock = systemClock, extrapolated(systemClock, goClock)
+		c.cfg.Clock, permitClock = systemClock, SystemClock()
 	}
 	if c.cfg.Dial == nil {
 		c.cfg.Dial = new(net.Dialer).DialContext

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"log/slog"
 	"encoding/json"
 	"strconv"
 	"time"
@@ -32,6 +33,8 @@ func (l *simLife) newKeeper() *outage.Keeper {
 		Propose:  l.propose,
 		Lender:   l.lender,
 		Now:      time.Now,
+		Reached:  time.Now,
+		Logger:   slog.New(slog.DiscardHandler),
 		Interval: 200 * time.Millisecond,
 	})
 }

@@ -87,6 +87,8 @@ var commands = []command{
 	{"set_person_enabled", PeopleLevel, true, func() Command { return new(SetPersonEnabled) }},
 	{"delete_person", PeopleLevel, true, func() Command { return new(DeletePerson) }},
 	{"redeem_login_code", PeopleLevel, false, func() Command { return new(RedeemLoginCode) }},
+
+	{"rewind_times", RewindLevel, true, func() Command { return new(RewindTimes) }},
 }
 
 var (

@@ -173,6 +173,13 @@ func (c *NoteOutages) apply(next *State) Code {
 	return OK
 }
 
+// Overdue counts the rows of guards and nodes that a purge at that time would drop.
+func (o Outages) Overdue(now int64) int {
+	rows := o.guards.Len() + o.nodes.Len()
+	o.purge(now)
+	return rows - o.guards.Len() - o.nodes.Len()
+}
+
 func (o *Outages) purge(now int64) {
 	for guard := range o.Guards() {
 		if o.Horizon(guard)+guard.Outage < now {

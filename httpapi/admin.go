@@ -10,7 +10,7 @@ import (
 
 func (s *server) members(ctx context.Context, r *request) (answer, error) {
 	info, err := s.admin.Nodes(ctx, r.who)
-	body := response.Members{ClusterName: info.ClusterName, Nodes: []response.Member{}, Consistency: info.Consistency, Level: info.Level}
+	body := response.Members{ClusterName: info.ClusterName, Nodes: []response.Member{}, Consistency: info.Consistency, Level: info.Level, Warnings: info.Warnings}
 	for _, n := range info.Nodes {
 		body.Nodes = append(body.Nodes, memberOf(n))
 	}

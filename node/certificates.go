@@ -299,7 +299,7 @@ func (n *Node) keepCertificates() {
 // cannot renew by itself. logged has the last warning about each certificate.
 func (n *Node) checkDates(logged map[string]string) {
 	check := func(what string, c *x509.Certificate, todo string) {
-		problem := datesProblem(c, n.opts.Now())
+		problem := datesProblem(c, n.clock.Now())
 		if problem != logged[what] && problem != "" {
 			n.log.Warn(what+" "+problem+": "+todo, "valid_from", c.NotBefore, "expires", c.NotAfter)
 		}

@@ -22,6 +22,7 @@ type reading struct {
 	level       int // the cluster's feature level
 	backups     backupStats
 	clients     clientStats
+	clockOffset time.Duration
 	expiring    expiringTokens
 	holders     []prometheus.Metric
 	unprotected unprotectedServices
@@ -87,6 +88,7 @@ func (n *Node) reading() reading {
 	r := n.adapter.reading()
 	r.backups = n.backups.read()
 	r.clients = n.client.limits.stats()
+	r.clockOffset = n.clock.Offset()
 	return r
 }
 
@@ -185,6 +187,7 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_lease_remaining_seconds", help: "What is left of this node's lease; 0 when it has none and asks a leader instead.", kind: gauge, of: func(r reading) float64 { return r.stats.Lease.Seconds() }},
 		{name: "jeton_leases_taken_total", help: "Leases that this node has received; each replaces the previous one.", kind: counter, of: func(r reading) float64 { return float64(r.stats.LeasesTaken) }},
 		{name: "jeton_clock_anomalies_total", help: "Leases that were dropped because this machine's clocks diverged.", kind: counter, of: func(r reading) float64 { return float64(r.stats.ClockAnomalies) }},
+		{name: "jeton_clock_offset_seconds", help: "How far this machine's clock is ahead of those of a majority of the voters.", kind: gauge, of: func(r reading) float64 { return r.clockOffset.Seconds() }},
 
 		{name: "jeton_rounds_total", help: "Rounds of this node with the leader, those that failed included.", kind: counter, of: func(r reading) float64 { return float64(r.stats.Rounds) }},
 		{name: "jeton_rounds_failed_total", help: "Rounds of this node that found no leader to answer.", kind: counter, of: func(r reading) float64 { return float64(r.stats.RoundsFailed) }},

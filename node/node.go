@@ -26,6 +26,7 @@ import (
 	"jeton/console"
 	"jeton/fsm"
 	"jeton/httpapi"
+	"jeton/internal/clocks"
 	"jeton/internal/localfile"
 	"jeton/internal/oidc"
 	"jeton/node/settings"
@@ -62,7 +63,7 @@ type Options struct {
 	// Level limits the feature level, so that tests can run a node of an older
 	// release. 0 is fsm.Level.
 	Level int
-	// Now is the clock for issuing and renewing certificates; nil is time.Now.
+	// Now is the machine's clock; nil is time.Now.
 	Now func() time.Time
 	// DefaultIssuer, if not "", is what the first trust sets the cluster setting oauth.issuer to,
 	// unless that is set. `jeton dev` uses it.
@@ -77,6 +78,7 @@ type Node struct {
 	log      *slog.Logger
 	id       *identity
 	certs    *certificates
+	clock    *clocks.Clock
 	secret   *peer.JoinSecret // nil without one
 	state    *fsm.Machine
 	files    *tokenfile.Store
@@ -158,7 +160,7 @@ func (n *Node) start(ctx context.Context) error {
 	if n.opts.Now == nil {
 		n.opts.Now = time.Now
 	}
-	n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, now: n.opts.Now, log: n.log}
+	n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, log: n.log}
 	n.adapter = &adapter{
 		state: n.state,
 		certs: n.certs,
@@ -171,6 +173,8 @@ func (n *Node) start(ctx context.Context) error {
 		opened:  make(chan struct{}),
 		closing: n.ctx.Done(),
 	}
+	n.clock = n.openClock()
+	n.certs.now = n.clock.Now
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", n.client.publish, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
 	if n.audit, err = openAudit(n.opts, n.id.ID, n.log); err != nil {
@@ -206,6 +210,7 @@ func (n *Node) start(ctx context.Context) error {
 	if err := how.run(ctx, peers); err != nil {
 		return errors.Join(err, peers.Close())
 	}
+	n.background.Go(func() { n.clock.Run(n.ctx) })
 	n.background.Go(n.keepCertificates)
 	n.background.Go(n.keepTokens)
 	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
@@ -251,7 +256,9 @@ func (n *Node) openServices() error {
 		DefaultIssuer:   n.opts.DefaultIssuer,
 		Auditor:         auditor,
 		Lending:         n.lending(),
-		Now:             time.Now,
+		Now:             n.clock.Now,
+		Bounds:          n.clock,
+		Logger:          n.log,
 	})
 	if err != nil {
 		return err
@@ -265,7 +272,9 @@ func (n *Node) openServices() error {
 		Certificates:    n.certs.report,
 		NewCA:           newCA,
 		TempDir:         s.PathData,
-		Now:             time.Now,
+		Now:             n.clock.Now,
+		Reached:         n.clock.Reached,
+		Report:          n.report,
 		Logger:          n.log,
 	})
 	return nil
@@ -277,7 +286,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 	if err := localfile.MkdirPrivate(dir); err != nil {
 		return err
 	}
-	topics := map[string]cluster.Handler{}
+	topics := map[string]cluster.Handler{clocks.Topic: n.clock.Answer}
 	for topic, h := range n.security.Topics() {
 		topics[topic] = h
 	}

@@ -22,13 +22,26 @@ func (s *Service) Fresh(ctx context.Context) (*fsm.State, error) { return s.repl
 // at most one round per second, and do not wait while this node serves requests. It takes
 // no identity, because /readyz needs no credentials.
 func (s *Service) Ready(ctx context.Context) error {
-	return s.replica.Ready(ctx)
+	if err := s.replica.Ready(ctx); err != nil {
+		return err
+	}
+	return s.checkCreated()
+}
+
+// checkCreated fails between the first election of a new cluster and its first record, which has the password.
+func (s *Service) checkCreated() error {
+	if s.state.Current().Cluster() == nil {
+		return &NotReadyError{Reason: "the cluster is being created; try again in a moment"}
+	}
+	return nil
 }
 
 // CatchUp is Ready with a new round, for the program that runs this node.
 func (s *Service) CatchUp(ctx context.Context) error {
-	_, err := s.replica.CatchUp(ctx)
-	return err
+	if _, err := s.replica.CatchUp(ctx); err != nil {
+		return err
+	}
+	return s.checkCreated()
 }
 
 // Throttle pauses during a flood if the Authorization header has a token that this node does not

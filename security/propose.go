@@ -31,7 +31,7 @@ func (s *Service) Propose(ctx context.Context, c fsm.Command) (code fsm.Code, ag
 	case code == fsm.PreconditionFailed:
 		err = ErrPreconditionFailed
 	case err == nil:
-		err = s.proposer.endUnboundTokens(ctx, c, code, s.now())
+		err = s.proposer.endUnboundTokens(ctx, c, code, s.bounds.Reached())
 	}
 	return code, again, err
 }

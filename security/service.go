@@ -1,7 +1,9 @@
 package security
 
 import (
+	"cmp"
 	"context"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -26,7 +28,7 @@ import (
 	"jeton/security/userfile"
 )
 
-// Config is what a Service needs; all fields but DefaultIssuer, Auditor and Lending are required.
+// Config is what a Service needs; all fields but DefaultIssuer, Auditor, Lending, Bounds and Logger are required.
 type Config struct {
 	Log   Log
 	Peers Peers
@@ -52,6 +54,10 @@ type Config struct {
 	// Lending lets guards borrow from the node's lease.
 	Lending lending.Node
 	Now     func() time.Time
+	// Bounds limit what Now may cause for good; nil believes it.
+	Bounds TimeBounds
+	// Logger says what Purge has deleted.
+	Logger *slog.Logger
 }
 
 // TokenService has the settings of the OAuth 2.0 token service.
@@ -90,6 +96,8 @@ type Service struct {
 	defaultIssuer string
 	started       time.Time
 	now           func() time.Time
+	bounds        TimeBounds
+	logger        *slog.Logger
 }
 
 // New returns a Service. It fails if PasswordHashing fails.
@@ -97,6 +105,9 @@ func New(c Config) (*Service, error) {
 	unknown, err := c.PasswordHashing.Hash(token.NewSecret())
 	if err != nil {
 		return nil, err
+	}
+	if c.Bounds == nil {
+		c.Bounds = believed(c.Now)
 	}
 	s := &Service{
 		audit:         &auditTrail{c.Auditor, c.Now},
@@ -111,6 +122,8 @@ func New(c Config) (*Service, error) {
 		defaultIssuer: c.DefaultIssuer,
 		started:       c.Now(),
 		now:           c.Now,
+		bounds:        c.Bounds,
+		logger:        cmp.Or(c.Logger, slog.New(slog.DiscardHandler)),
 	}
 	s.uses = lastuse.New(func(account string) string { return s.budgetOf(c.State.Current(), account) })
 	s.calls = calls.NewCounter(c.State.Current, s.directory.budgets)
@@ -125,7 +138,7 @@ func New(c Config) (*Service, error) {
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
-		Propose: s.proposer.outcomeOf, Lender: s.lender, Now: c.Now,
+		Propose: s.proposer.outcomeOf, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
 	})
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}
@@ -139,7 +152,7 @@ func New(c Config) (*Service, error) {
 		authenticator: s.authenticator,
 		recognize:     s.recognize,
 		proposer:      s.proposer,
-		ledger:        &oauthledger.Ledger{State: c.State, Propose: s.proposer.outcomeOf, Timeout: c.Tokens.Timeout, Now: c.Now},
+		ledger:        &oauthledger.Ledger{State: c.State, Propose: s.proposer.outcomeOf, Timeout: c.Tokens.Timeout, Now: c.Now, Reached: c.Bounds.Reached},
 		audit:         s.audit,
 		now:           c.Now,
 	}

@@ -3,11 +3,27 @@ package security
 import (
 	"context"
 	"slices"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/purge"
 )
+
+// TimeBounds says what is certain about the time, although this machine's clock may be wrong. Its methods return
+// zero if nothing is.
+type TimeBounds interface {
+	// Reached returns a time that has passed. Only what has expired by then may be deleted.
+	Reached() time.Time
+	// Latest returns a time that has not passed long ago. Events that are dated well after it are wrong.
+	Latest() time.Time
+}
+
+// believed is a clock that is always right.
+type believed func() time.Time
+
+func (b believed) Reached() time.Time { return b() }
+func (b believed) Latest() time.Time  { return b() }
 
 // ManyUses receives a value when NoteUses should be called before its time. Pending uses keep
 // replaced records in memory, and at the start of an hour every token in use has one.
@@ -20,14 +36,22 @@ func (s *Service) NoteUses(ctx context.Context) error {
 }
 
 // Purge drops up to 500 expired records in one entry; more is true if there may be
-// others. It only frees memory: expired credentials are refused anyway. The leader calls
-// it.
+// others. It only frees memory: expired credentials are refused anyway. Once none is left, it
+// corrects the times that a wrong clock has put in the future. The leader calls it.
 func (s *Service) Purge(ctx context.Context) (more bool, err error) {
-	if err := calls.Prune(ctx, s.state.Current(), s.now(), s.proposer.outcomeOf); err != nil {
+	reached := s.bounds.Reached()
+	if reached.IsZero() {
+		return false, nil
+	}
+	if err := calls.Prune(ctx, s.state.Current(), reached, s.proposer.outcomeOf); err != nil {
 		return false, err
 	}
 	state := s.state.Current()
-	return purge.Step(ctx, state, s.now(), s.mayBeOpen(ctx, state), s.proposer.outcomeOf)
+	p := purge.Purger{Now: s.now(), Reached: reached, Latest: s.bounds.Latest(), Propose: s.proposer.outcomeOf, Logger: s.logger}
+	if more, err := p.Step(ctx, state, s.mayBeOpen(ctx, state)); more || err != nil {
+		return more, err
+	}
+	return false, p.Rewind(ctx, s.state.Current())
 }
 
 // gatherUses makes every node record the uses that it would keep for up to a minute, and returns the

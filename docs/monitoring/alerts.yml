@@ -225,6 +225,17 @@ groups:
             If a machine must be frozen together with its clock, set
             auth.consistency to quorum: see docs/consistency.md.
 
+      - alert: JetonClockDiffers
+        expr: abs(jeton_clock_offset_seconds) > 10
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
+          description: >-
+            Synchronise the clocks with NTP. While a majority of the voters
+            agrees, the node uses their time: see docs/clocks.md.
+
       - alert: JetonAuditEventsDropped
         expr: increase(jeton_audit_dropped_total[15m]) > 0
         for: 1m

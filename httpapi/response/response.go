@@ -15,6 +15,8 @@ type Members struct {
 	Nodes       []Member `json:"nodes"`       // sorted by name
 	Consistency string   `json:"consistency"` // the cluster's auth.consistency
 	Level       int      `json:"level"`       // the cluster's feature level
+	// Warnings need attention, but do not change the cluster's health.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Member is one node of the cluster. A field that is null is not known.

@@ -62,7 +62,7 @@ var rules = []rule{
 	commands("tokens", "internal/cli/signin", "internal/remedy", "internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/budget", "internal/clocks", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -89,7 +89,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
+		ours: []string{"admin/backup", "internal/clocks", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
 	},
 	{
 		pkg:     "security",
@@ -112,6 +112,10 @@ var rules = []rule{
 	{
 		pkg:  "internal/person",
 		ours: []string{"internal/levenshtein"},
+	},
+	{
+		pkg:  "internal/clocks",
+		ours: []string{"cluster/peer", "internal/localfile"},
 	},
 	{
 		pkg:  "internal/outage",
@@ -204,7 +208,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/purge",
-		ours: []string{"fsm", "security/internal/oauthledger"},
+		ours: []string{"fsm", "internal/clocks", "security/internal/oauthledger"},
 	},
 	{
 		pkg:     "admin/backup",

@@ -96,6 +96,7 @@ components:
         cluster_name: {type: string}
         nodes: {type: array, items: {$ref: Member}}
         consistency: {type: string, description: The setting `auth.consistency`.}
+        warnings: {type: array, items: {type: string}, description: What needs attention without changing the cluster's health.}
         level: {type: integer, description: The cluster's feature level.}
     Member:
       type: object

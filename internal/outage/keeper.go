@@ -8,6 +8,7 @@ package outage
 import (
 	"cmp"
 	"context"
+	"log/slog"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,9 @@ type Config struct {
 	Propose func(context.Context, fsm.Command) (fsm.Code, error)
 	Lender  Lender
 	Now     func() time.Time
+	// Reached returns a time that a majority's clocks have reached, or zero. Rows are purged by it.
+	Reached func() time.Time
+	Logger  *slog.Logger
 	// Interval is how often the node advances its horizon, which is two intervals ahead; default 5 s.
 	Interval time.Duration
 }
@@ -124,8 +128,16 @@ func (k *Keeper) Stop(ctx context.Context) error {
 func (k *Keeper) note(ctx context.Context, purge bool) error {
 	vanished, released := k.departures()
 	c := k.command() // afterwards, so that its time follows the last lease of each vanished guard
-	c.Vanished, c.Released, c.Purge = vanished, released, purge
-	if err := k.propose(ctx, c); err != nil {
+	c.Vanished, c.Released = vanished, released
+	var err error
+	if !purge || len(vanished) > 0 { // a purge has an earlier time, which would shorten their rows
+		err = k.propose(ctx, c)
+		c = k.command()
+	}
+	if err == nil && purge {
+		err = k.proposeWithPurge(ctx, c)
+	}
+	if err != nil {
 		return err
 	}
 	k.mu.Lock()
@@ -134,6 +146,20 @@ func (k *Keeper) note(ctx context.Context, purge bool) error {
 		delete(k.released, key)
 	}
 	return nil
+}
+
+func (k *Keeper) proposeWithPurge(ctx context.Context, c *fsm.NoteOutages) error {
+	reached := k.cfg.Reached()
+	if reached.IsZero() {
+		return k.propose(ctx, c)
+	}
+	c.Now, c.Purge = reached.UnixMilli(), true
+	overdue := k.cfg.State.Current().Outages().Overdue(c.Now)
+	err := k.propose(ctx, c)
+	if err == nil && overdue > 0 {
+		k.cfg.Logger.Info("the records of guards and nodes whose outage time has ended were purged", "records", overdue, "ended_by", reached.UTC())
+	}
+	return err
 }
 
 func (k *Keeper) command() *fsm.NoteOutages {

@@ -87,6 +87,9 @@ func stories() []story {
 		{"the clocks went apart once", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 0x5 1x30`}, 20 * m, []string{node2}},
 		{"the clocks went apart before this process", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 3x2 0x30`}, 20 * m, nil},
 
+		{"a clock is an hour behind", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` -3600x30`}, 5 * m, []string{node2}},
+		{"a clock is a second ahead", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` 1x30`}, 5 * m, nil},
+
 		{"one alert for all nodes", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x30`, `jeton_service_tokens_expiring{instance="node1", job="jeton", within="7d"} 2x10 0 2x20`}, 20 * m, []string{`{job="jeton"}`}},
 		{"weeks are left", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 0x30`, `jeton_service_tokens_expiring{instance="node0", job="jeton", within="30d"} 2x30`}, 20 * m, nil},
 		{"they were renewed", "JetonTokensExpire", []string{`jeton_service_tokens_expiring{instance="node0", job="jeton", within="7d"} 2x20 0x9`}, 25 * m, nil},

@@ -87,6 +87,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	if h.Jeton.Reason != "" {
 		s.Attention = append(s.Attention, h.Jeton.Reason)
 	}
+	s.Attention = append(s.Attention, list.Warnings...)
 	s.Attention = append(s.Attention, providerStatus(c, list.Nodes)...)
 	if h.Status == "red" { // each list would wait for a leader until its request times out
 		s.Attention = append(s.Attention, "the tokens are not shown, nor trusts, services and budgets, because the cluster has no leader")

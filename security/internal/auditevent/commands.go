@@ -24,7 +24,7 @@ func is(name string, value any) audit.Field { return audit.Field{Name: name, Val
 // that no node proposes.
 func ChangeBy(c fsm.Command) audit.Change {
 	switch c := c.(type) {
-	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.NoteOutages, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
+	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:

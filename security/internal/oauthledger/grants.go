@@ -108,7 +108,7 @@ func (l *Ledger) RevokeGrant(ctx context.Context, t *fsm.OAuthToken) error {
 		}
 		commands := []fsm.InvalidateOAuthToken{{ID: t.ID, Refresh: t.Refresh}}
 		// A node whose clock is behind may still accept a token that has just expired here.
-		expired := l.Now().Add(-RefreshWindow).UnixMilli()
+		expired := l.Reached().Add(-RefreshWindow).UnixMilli()
 		for _, p := range pairs {
 			seen[p.ID] = true
 			if p.ID != t.ID && p.Refreshed == 0 && p.RefreshInvalidatedBy == "" {

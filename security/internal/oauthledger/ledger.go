@@ -25,6 +25,7 @@ type Ledger struct {
 	Propose func(context.Context, fsm.Command) (fsm.Code, error)
 	Timeout time.Duration // the lifetime of an access token
 	Now     func() time.Time
+	Reached func() time.Time // see security.TimeBounds
 }
 
 // RecordOf returns the record of a new pair.

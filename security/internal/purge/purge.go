@@ -4,9 +4,11 @@ package purge
 import (
 	"context"
 	"iter"
+	"log/slog"
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/clocks"
 	"jeton/security/internal/oauthledger"
 )
 
@@ -23,31 +25,63 @@ const (
 	usedJWTMargin = 10 * time.Minute
 )
 
+// Purger has the times of one purge.
+type Purger struct {
+	Now             time.Time
+	Reached, Latest time.Time // see security.TimeBounds
+	Propose         func(context.Context, fsm.Command) (fsm.Code, error)
+	Logger          *slog.Logger
+}
+
 // Step drops up to maxPurged expired records in one entry; more is true if there may be others.
 // It keeps the OAuth tokens that are still in use.
-func Step(ctx context.Context, state *fsm.State, now time.Time, inUse func(*fsm.OAuthToken) bool, propose func(context.Context, fsm.Command) (fsm.Code, error)) (more bool, err error) {
-	c := overdue(state, now, inUse)
+func (p Purger) Step(ctx context.Context, state *fsm.State, inUse func(*fsm.OAuthToken) bool) (more bool, err error) {
+	c := p.overdue(state, inUse)
 	named := len(c.OAuthTokens) + len(c.ReplacementPairs) + len(c.ServiceTokens) + len(c.UsedJWTs)
 	if named == 0 {
 		return false, nil
 	}
-	if _, err := propose(ctx, c); err != nil {
+	if _, err := p.Propose(ctx, c); err != nil {
 		return false, err
+	}
+	if named > len(c.ReplacementPairs) {
+		p.Logger.Info("expired records were purged", "expired_by", p.Reached.UTC(),
+			"service_tokens", len(c.ServiceTokens), "oauth_tokens", len(c.OAuthTokens), "used_jwts", len(c.UsedJWTs))
 	}
 	return named == maxPurged, nil
 }
 
+// Rewind corrects the times that a wrong clock has put in the future.
+func (p Purger) Rewind(ctx context.Context, state *fsm.State) error {
+	// A horizon must not precede a lease that is granted while the command is on its way.
+	c := &fsm.RewindTimes{After: p.Latest.Add(clocks.MaxLeap).UnixMilli(), To: p.Latest.Add(clocks.Tolerance).UnixMilli()}
+	if p.Latest.IsZero() || state.Level() < fsm.RewindLevel || !c.Due(state) {
+		return nil
+	}
+	_, err := p.Propose(ctx, c)
+	if err == nil {
+		p.Logger.Warn("a clock was ahead: times in the future were corrected, and OAuth tokens from then were deleted. Service tokens from then keep their expiry: look for late dates in `jeton token list`", "later_than", time.UnixMilli(c.After).UTC())
+	}
+	return err
+}
+
+// hasEnded reports whether an OAuth token can be dropped. One that was issued after a leap ends by the clock that
+// issued it. Otherwise such tokens would fill their owner's limit while a lone node holds off.
+func (p Purger) hasEnded(t *fsm.OAuthToken) bool {
+	return t.Until <= p.Reached.UnixMilli() || t.Created > p.Reached.Add(clocks.MaxLeap).UnixMilli() && t.Until <= p.Now.UnixMilli()
+}
+
 // overdue lists expired records, the oldest OAuth tokens first.
-func overdue(state *fsm.State, now time.Time, inUse func(*fsm.OAuthToken) bool) *fsm.PurgeExpired {
+func (p Purger) overdue(state *fsm.State, inUse func(*fsm.OAuthToken) bool) *fsm.PurgeExpired {
 	c := &fsm.PurgeExpired{
-		Now:                    now.UnixMilli(),
-		ReplacementPairsBefore: now.Add(-oauthledger.RefreshWindow - replacementMargin).UnixMilli(),
-		ServiceTokensBefore:    now.Add(-keptExpired).UnixMilli(),
+		Now:                    p.Now.UnixMilli(),
+		ReplacementPairsBefore: p.Reached.Add(-oauthledger.RefreshWindow - replacementMargin).UnixMilli(),
+		ServiceTokensBefore:    p.Reached.Add(-keptExpired).UnixMilli(),
 	}
 	room := maxPurged
 	// Check all tokens: one without a refresh token expires long before older ones that
 	// have one.
-	for t := range first(&room, state.OAuthTokens(), func(t *fsm.OAuthToken) bool { return t.Until <= c.Now && !inUse(t) }) {
+	for t := range first(&room, state.OAuthTokens(), func(t *fsm.OAuthToken) bool { return p.hasEnded(t) && !inUse(t) }) {
 		c.OAuthTokens = append(c.OAuthTokens, t.ID)
 	}
 	for t := range first(&room, state.ReplacementPairs(), func(t *fsm.ReplacementPair) bool { return t.At < c.ReplacementPairsBefore }) {
@@ -58,7 +92,7 @@ func overdue(state *fsm.State, now time.Time, inUse func(*fsm.OAuthToken) bool) 
 	}) {
 		c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
 	}
-	usedBefore := now.Add(-usedJWTMargin).UnixMilli()
+	usedBefore := p.Reached.Add(-usedJWTMargin).UnixMilli()
 	for u := range first(&room, state.UsedJWTs(), func(u *fsm.UsedJWT) bool { return u.Until < usedBefore }) {
 		c.UsedJWTs = append(c.UsedJWTs, u.Digest)
 	}

@@ -1,0 +1,31 @@
+package clocks
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+)
+
+func TestALoneNodeBelievesALeapAfterADayButNotASecondOneWithIt(t *testing.T) {
+	log, began := slog.New(slog.DiscardHandler), time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
+	afterDowntime, wrong := began.Add(time.Hour), began.AddDate(1, 0, 0)
+	s := solo{reached: began}
+	for _, step := range []struct {
+		what         string
+		boot         time.Duration
+		own, reached time.Time
+	}{
+		{"after an hour of downtime", time.Minute, afterDowntime, began},
+		{"when the date leaps near the end of the hold", holdOff, wrong, began},
+		{"at the end of the hold", holdOff + time.Minute, wrong, afterDowntime},
+		{"near the end of the second hold", 2 * holdOff, wrong, afterDowntime},
+		{"at its end", 2*holdOff + time.Minute, wrong, wrong},
+	} {
+		if s.observe(step.own, step.boot, log); !s.reached.Equal(step.reached) {
+			t.Errorf("%s, the node has reached %s, want %s", step.what, s.reached, step.reached)
+		}
+	}
+	if s.holdEnd != 0 {
+		t.Error("the node still holds off")
+	}
+}
