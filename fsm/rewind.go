@@ -1,7 +1,5 @@
 package fsm
 
-import "time"
-
 // RewindLevel is the feature level that RewindTimes needs.
 const RewindLevel = 8
 
@@ -61,7 +59,7 @@ func (c *RewindTimes) rewindOutages(before, next *State) {
 }
 
 func (c *RewindTimes) rewindUses(before, next *State) {
-	hour := c.To - c.To%time.Hour.Milliseconds() // uses are recorded by the hour
+	hour := c.To - c.To%(DayMillis/24) // uses are recorded by the hour
 	for t := range before.AllServiceTokens() {
 		if t.LastUsed <= c.After && (t.Previous == nil || t.Previous.LastUsed <= c.After) {
 			continue
