@@ -37,8 +37,10 @@ func (o devOptions) sets(name string) bool {
 	return slices.ContainsFunc(o.settings, func(s string) bool { return strings.HasPrefix(s, name+"=") })
 }
 
+type devOwnSetting struct{ name, instead string }
+
 // devOwnSettings are the settings that the nodes of a dev cluster cannot share.
-var devOwnSettings = []struct{ name, instead string }{
+var devOwnSettings = []devOwnSetting{
 	{"node.name", ""},
 	{"path.data", "; use --data"},
 	{"path.logs", "; with --data DIR, the logs are in DIR/NODE/data/logs"},
@@ -57,6 +59,11 @@ func DevCommand(p *cli.Program) *cobra.Command {
 With --data, the data is kept: the next 'jeton dev' with the same directory starts the
 cluster again, on the same ports. Each node has its own directory, client port and
 cluster port.
+
+It prints each node's config directory, and a command that joins a further node as a
+separate process. That node gets the settings in node0's jeton.yml, and those of -E. The
+next 'jeton dev' with the same --data starts it too, unless it is still running.
+The export line sets DEV_DIR to the directory that holds all nodes.
 
 -E gives every node a setting, for this run:
 
@@ -132,6 +139,9 @@ func runDev(ctx context.Context, p *cli.Program, o devOptions) (err error) {
 	}
 	w := cluster.welcome(p.Getenv)
 	w.Data = o.data
+	if w.Join, err = prepareJoin(plan, o); err != nil {
+		return err
+	}
 	if err := w.write(p.Stdout); err != nil {
 		return err
 	}
@@ -154,6 +164,8 @@ const maxDevNodes = 99
 // devTokenService is on in a dev cluster. Elsewhere it needs TLS for clients.
 const devTokenService = "xpack.security.authc.token.enabled"
 
+const devTokenServiceOn = devTokenService + ": true\n"
+
 // devNode is one node of a dev cluster, in DIR/nodeN. The jeton.yml in its config directory
 // has its ports.
 type devNode struct {
@@ -162,6 +174,9 @@ type devNode struct {
 	settings  settings.Settings
 	member    bool // it has joined a cluster, or started to bootstrap one
 }
+
+// clusterDir returns DIR, as an absolute path.
+func (n devNode) clusterDir() string { return filepath.Dir(filepath.Dir(n.configDir)) }
 
 // planDev creates the directories of all nodes, finds free ports, and loads the settings.
 func planDev(dir string, o devOptions) ([]devNode, error) {
@@ -175,10 +190,15 @@ func planDev(dir string, o devOptions) ([]devNode, error) {
 	}
 	var reserved reservedPorts
 	defer reserved.release()
-	plan := make([]devNode, count)
-	for i := range plan {
-		if plan[i], err = planDevNode(dir, i, o, &reserved); err != nil {
+	var plan []devNode
+	for i := range count {
+		n, err := planDevNode(dir, i, o, &reserved)
+		switch {
+		case errors.Is(err, errStillRunning): // it reconnects by itself
+		case err != nil:
 			return nil, err
+		default:
+			plan = append(plan, n)
 		}
 	}
 	return plan, nil
@@ -187,8 +207,8 @@ func planDev(dir string, o devOptions) ([]devNode, error) {
 // devCount is the number of nodes to start: at least all that exist.
 func devCount(dir string, wanted int) (int, error) {
 	existing := 0
-	for i := range maxDevNodes {
-		if cli.Exists(devSettings(dir, i)) {
+	for i := range maxDevNodes + 1 { // a further node may have joined the largest cluster
+		if devExists(dir, i) {
 			existing = i + 1
 		}
 	}
@@ -203,19 +223,27 @@ func devCount(dir string, wanted int) (int, error) {
 	return wanted, nil
 }
 
+var errStillRunning = errors.New("the node is still running as a separate process")
+
 func planDevNode(dir string, i int, o devOptions, reserved *reservedPorts) (devNode, error) {
 	home := devHome(dir, i)
 	n := devNode{name: filepath.Base(home), configDir: filepath.Join(home, "config")}
 	data := filepath.Join(home, "data")
 	n.member = cli.Exists(filepath.Join(data, "ca.crt"))
 	file := devSettings(dir, i)
-	isNew := !cli.Exists(file)
+	isNew := !devExists(dir, i)
 	var previous settings.Settings
 	if !isNew {
 		var err error
 		if previous, _, err = settings.Read(n.configDir, nil, nil); err != nil {
 			return devNode{}, err
 		}
+	}
+	if !isNew && isFurtherNode(dir, i) {
+		if portInUse(previous.TransportPort) {
+			return devNode{}, errStillRunning
+		}
+		o.transport.given = false // the flag did not choose its port, which the other nodes know
 	}
 	if port := previous.TransportPort; port != 0 && o.transport.of(i, port) != port {
 		return devNode{}, fmt.Errorf("%s cannot change its cluster port: the other nodes in %s would not find it; leave out --%s", n.name, dir, o.transport.flag)
@@ -229,7 +257,7 @@ func planDevNode(dir string, i int, o devOptions, reserved *reservedPorts) (devN
 		return devNode{}, err
 	}
 	if isNew {
-		if err := writeDevSettings(file, n.name, data, httpPort, transportPort); err != nil {
+		if err := writeDevSettings(file, ownSettings(home, httpPort, transportPort)+devTokenServiceOn); err != nil {
 			return devNode{}, err
 		}
 	}
@@ -251,12 +279,16 @@ func devSettings(dir string, i int) string {
 	return filepath.Join(devHome(dir, i), "config", "jeton.yml")
 }
 
+// ownSettings returns the lines of jeton.yml that differ from node to node.
+func ownSettings(home string, httpPort, transportPort int) string {
+	return fmt.Sprintf("node.name: %s\npath.data: %q\nhttp.port: %d\ntransport.port: %d\n", filepath.Base(home), filepath.Join(home, "data"), httpPort, transportPort)
+}
+
 // writeDevSettings creates a config directory that also works with 'jeton start'.
-func writeDevSettings(file, name, data string, httpPort, transportPort int) error {
+func writeDevSettings(file, text string) error {
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
 		return err
 	}
-	text := fmt.Sprintf("node.name: %s\npath.data: %q\nhttp.port: %d\ntransport.port: %d\n%s: true\n", name, data, httpPort, transportPort, devTokenService)
 	return os.WriteFile(file, []byte(text), 0o600)
 }
 
@@ -302,6 +334,14 @@ func (h *reservedPorts) release() {
 	}
 }
 
+func portInUse(port int) bool {
+	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	if err == nil {
+		_ = l.Close() // it was never used
+	}
+	return errors.Is(err, syscall.EADDRINUSE)
+}
+
 // welcome is what a dev cluster prints when it is ready.
 type welcome struct {
 	Nodes    []welcomeNode
@@ -310,15 +350,16 @@ type welcome struct {
 	File     string // has the first password; "" if there is none
 	Export   string // sets the environment of the jeton commands, and lets the shell find this program
 	Curl     string // with the CA, if the nodes use TLS
+	Join     string // starts a further node
 }
 
-type welcomeNode struct{ Name, URL string }
+type welcomeNode struct{ Name, URL, ConfigDir string }
 
 var welcomeText = template.Must(template.New("welcome").Parse(
 	`A Jeton cluster with {{len .Nodes}} node{{if gt (len .Nodes) 1}}s{{end}} runs on this machine.
 {{if .Data}}Ctrl-C stops it. Its data stays in {{.Data}}.{{else}}Ctrl-C stops it and deletes its data. To keep the data, start it with --data DIR.{{end}}
 
-{{range .Nodes}}  {{.Name}}  {{.URL}}
+{{range .Nodes}}  {{.Name}}  {{.URL}}  config: {{.ConfigDir}}
 {{end}}
   browser   {{.URL 0}}/_console
   user      elastic
@@ -341,6 +382,10 @@ see who called, and revoke the token everywhere:
 
 To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
 To let people sign in with your identity provider, see 'jeton dev --help'.
+
+To join a further node, enter the export line and then:
+
+  {{.Join}}
 `))
 
 // URL is the address of node i, or of an earlier one in a smaller cluster.
@@ -350,8 +395,8 @@ func (w welcome) write(out io.Writer) error { return welcomeText.Execute(out, w)
 
 func (c *devCluster) welcome(getenv func(string) string) welcome {
 	w := welcome{Curl: "curl"}
-	for _, n := range c.nodes {
-		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL()})
+	for i, n := range c.nodes {
+		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL(), shell.Quote(c.plan[i].configDir)})
 	}
 	data := c.plan[0].settings.PathData
 	w.Export = "export JETON_URL=" + shell.Quote(w.URL(0)) + " JETON_USER=elastic"
@@ -373,7 +418,8 @@ func (c *devCluster) welcome(getenv func(string) string) welcome {
 		w.File = file
 		w.Export += ` JETON_PASSWORD="$(cat ` + shell.Quote(file) + `)"`
 	}
-	w.Export += findProgram()
+	// The name does not start with JETON_, because a node would warn about an unknown setting.
+	w.Export += " DEV_DIR=" + shell.Quote(c.plan[0].clusterDir()) + findProgram()
 	return w
 }
 

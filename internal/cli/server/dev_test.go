@@ -2,6 +2,7 @@ package server
 
 import (
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"jeton/internal/cli"
+	"jeton/internal/testkit"
 	"jeton/node/settings"
 )
 
@@ -169,7 +171,8 @@ func TestAPortFlagComesBeforeThePreviousPortAndThatBeforeTheDefault(t *testing.T
 func TestTheWelcomeHasLinesToCopy(t *testing.T) {
 	var out strings.Builder
 	w := welcome{
-		Nodes:    []welcomeNode{{"node0", "http://127.0.0.1:9200"}, {"node1", "http://127.0.0.1:9201"}},
+		Nodes:    []welcomeNode{{"node0", "http://127.0.0.1:9200", "/d/node0/config"}, {"node1", "http://127.0.0.1:9201", "/d/node1/config"}},
+		Join:     "jeton node join-token | jeton start --join-file - --config /d/node2/config",
 		Password: "it's", Curl: "curl", Export: "export JETON_URL=http://127.0.0.1:9200",
 	}
 	if err := w.write(&out); err != nil {
@@ -178,8 +181,8 @@ func TestTheWelcomeHasLinesToCopy(t *testing.T) {
 	const want = `A Jeton cluster with 2 nodes runs on this machine.
 Ctrl-C stops it and deletes its data. To keep the data, start it with --data DIR.
 
-  node0  http://127.0.0.1:9200
-  node1  http://127.0.0.1:9201
+  node0  http://127.0.0.1:9200  config: /d/node0/config
+  node1  http://127.0.0.1:9201  config: /d/node1/config
 
   browser   http://127.0.0.1:9200/_console
   user      elastic
@@ -202,6 +205,10 @@ see who called, and revoke the token everywhere:
 
 To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
 To let people sign in with your identity provider, see 'jeton dev --help'.
+
+To join a further node, enter the export line and then:
+
+  jeton node join-token | jeton start --join-file - --config /d/node2/config
 `
 	if out.String() != want {
 		t.Errorf("got\n%s", out.String())
@@ -210,7 +217,7 @@ To let people sign in with your identity provider, see 'jeton dev --help'.
 
 func TestTheWelcomeOfARestartedClusterSaysWhereThePasswordIs(t *testing.T) {
 	var out strings.Builder
-	w := welcome{Nodes: []welcomeNode{{"node0", "http://127.0.0.1:9200"}}, Data: "/d", File: "/d/initial_password"}
+	w := welcome{Nodes: []welcomeNode{{"node0", "http://127.0.0.1:9200", "/d/node0/config"}}, Data: "/d", File: "/d/initial_password"}
 	if err := w.write(&out); err != nil {
 		t.Fatal(err)
 	}
@@ -232,5 +239,84 @@ func TestDevGivesItsSettingsToEveryNode(t *testing.T) {
 		if !*n.settings.AuditEnabled || *n.settings.TokenEnabled {
 			t.Errorf("%s: %+v", n.name, n.settings)
 		}
+	}
+}
+
+// offerJoin plans a cluster in dir. It returns the plan, the join command, and the settings in
+// the further node's config directory.
+func offerJoin(t *testing.T, dir string, o devOptions) ([]devNode, string, settings.Settings) {
+	t.Helper()
+	plan, err := planDev(dir, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	command, err := prepareJoin(plan, o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	further, warnings, err := settings.Load(filepath.Dir(devSettings(dir, len(plan))), nil, nil)
+	if err != nil || len(warnings) > 0 {
+		t.Fatal(warnings, err)
+	}
+	return plan, command, further
+}
+
+func TestTheJoinCommandRepeatsTheSettingsOfThisRunButNoSecret(t *testing.T) {
+	dir := t.TempDir()
+	o := anyPorts(2)
+	o.settings = []string{
+		"cluster.name=ann's", devTokenService + "=false",
+		"cluster.join_secret=" + strings.Repeat("secret", 6), "cluster.initial_master_nodes=node0", "discovery.seed_hosts=127.0.0.1",
+	}
+	_, command, further := offerJoin(t, dir, o)
+	want := "jeton node join-token | jeton start --join-file - --config " + filepath.Join(dir, "node2", "config") +
+		` -E 'cluster.name=ann'\''s' -E xpack.security.authc.token.enabled=false -E discovery.seed_hosts=127.0.0.1`
+	if command != want {
+		t.Errorf("got  %s\nwant %s", command, want)
+	}
+	if further.ClusterName != "jeton" || further.HasJoinSecret() {
+		t.Error("a setting for one run was saved")
+	}
+}
+
+func TestAFurtherNodeGetsTheSettingsInTheFileOfNode0(t *testing.T) {
+	for file, tokenService := range map[string]bool{
+		"cluster.name: shop": true, // from a release without the token service
+		"cluster.name: shop\nxpack.security.authc.token:\n  enabled: false\n": false,
+	} {
+		dir := t.TempDir()
+		if err := writeDevSettings(devSettings(dir, 0), "node.name: node0\npath.logs: /logs/node0\n"+file); err != nil {
+			t.Fatal(err)
+		}
+		_, _, further := offerJoin(t, dir, anyPorts(1))
+		if further.ClusterName != "shop" || further.TokenService() != tokenService {
+			t.Errorf("%q: cluster %s, token service %v", file, further.ClusterName, further.TokenService())
+		}
+		if further.NodeName != "node1" || further.PathData != filepath.Join(dir, "node1", "data") || strings.Contains(further.PathLogs, "node0") {
+			t.Errorf("%q: %s has its data in %s and its logs in %s", file, further.NodeName, further.PathData, further.PathLogs)
+		}
+	}
+}
+
+func TestANodeThatNeverJoinedIsNotPartOfTheCluster(t *testing.T) {
+	dir := t.TempDir()
+	_, offered, _ := offerJoin(t, dir, anyPorts(2))
+	if plan, again, _ := offerJoin(t, dir, anyPorts(0)); len(plan) != 2 || again != offered {
+		t.Errorf("after a restart: %d nodes, and %s", len(plan), again)
+	}
+	if plan, _, further := offerJoin(t, dir, anyPorts(3)); len(plan) != 3 || further.NodeName != "node3" {
+		t.Errorf("with --nodes 3: %d nodes, and the next is %s", len(plan), further.NodeName)
+	}
+}
+
+func TestAFurtherNodeTakesTheNextPortUnlessItIsInUse(t *testing.T) {
+	next := int(netip.MustParseAddrPort(testkit.FreeAddress(t)).Port())
+	var reserved reservedPorts
+	defer reserved.release()
+	if port, err := reserved.takeOrAny(devPorts{first: 9200}, 3, next-3); err != nil || port != next {
+		t.Errorf("with port %d free: %d, %v", next, port, err)
+	}
+	if port, err := reserved.takeOrAny(devPorts{first: 9200}, 3, next-3); err != nil || port == next || port == 0 {
+		t.Errorf("with port %d in use: %d, %v", next, port, err)
 	}
 }
