@@ -3,9 +3,11 @@ package processes_test
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"syscall"
@@ -147,3 +149,42 @@ func TestDevHasTheTokenService(t *testing.T) {
 		t.Errorf("Ctrl-C: %v", err)
 	}
 }
+
+// devRun is a running `jeton dev`, and the lines that it printed for copying.
+type devRun struct {
+	cmd                        *exec.Cmd
+	dir, welcome, export, join string
+}
+
+// startDev runs `jeton dev` on free ports, with its data in dir and this PATH.
+func startDev(t *testing.T, dir, path string, args ...string) devRun {
+	t.Helper()
+	cmd := programtest.Command(t, append([]string{"dev", "--http-port", "0", "--transport-port", "0", "--data", dir}, args...)...)
+	cmd.Env = append(cmd.Env, "PATH="+path)
+	var log testkit.Log
+	cmd.Stderr = &log
+	stdout, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := devRun{cmd: cmd, dir: dir}
+	t.Cleanup(d.stop)
+	d.welcome = readUntil(t, stdout, "jeton start")
+	d.export = regexp.MustCompile(`export JETON_URL.*`).FindString(d.welcome)
+	d.join = regexp.MustCompile(`jeton node join-token.*`).FindString(d.welcome)
+	if d.join == "" {
+		d.stop()
+		t.Fatalf("jeton dev printed no join command:\n%s%s", d.welcome, log.String())
+	}
+	return d
+}
+
+func (d devRun) stop() {
+	_ = d.cmd.Process.Signal(os.Interrupt) // it may have stopped already
+	_ = d.cmd.Wait()
+}
+
+func (d devRun) config(i int) string { return filepath.Join(d.dir, fmt.Sprint("node", i), "config") }

@@ -3,13 +3,11 @@ package processes_test
 import (
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -58,80 +56,26 @@ func install(t *testing.T, dir string) {
 	}
 }
 
-// The test types the README's commands into one shell, and waits for what each is said to print.
-func TestTheREADMEProtectsAServiceWithAGuard(t *testing.T) {
+func TestTheREADMEReplicatesATokenAndProtectsAService(t *testing.T) {
 	t.Parallel()
-	for _, program := range []string{"bash", "curl", "go"} {
-		if _, err := exec.LookPath(program); err != nil {
-			t.Skipf("%s is not installed", program)
-		}
-	}
-	dir := t.TempDir()
-	install(t, dir)
-	// As on a terminal. Errors go to stdout, because curl writes to stderr byte by byte, and another
-	// command's output would land in the middle of its line.
-	testkit.WriteFile(t, filepath.Join(dir, ".curlrc"), "silent\nshow-error\nno-buffer\nnoproxy = *\nstderr = -\n")
-
-	dev := programtest.Command(t, "dev", "--http-port", "0", "--transport-port", "0")
-	stdout, err := dev.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := dev.Start(); err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		_ = dev.Process.Signal(os.Interrupt)
-		_ = dev.Wait()
-	}()
-	welcome := readUntil(t, stdout, "jeton token revoke")
-	_, export, _ := strings.Cut(welcome, "export ")
-	export, _, _ = strings.Cut(export, "\n")
-
-	var screen testkit.Log
-	shell := exec.Command("bash")
-	shell.Dir, shell.Stdout, shell.Stderr, shell.WaitDelay = filepath.Join("..", "..", ".."), &screen, &screen, programtest.Patience
-	shell.Env = append(os.Environ(), testkit.AsProgram(), "JETON_TOKEN=", "CURL_HOME="+dir, "XDG_CONFIG_HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+os.Getenv("PATH"))
-	shell.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // job control must not take the test's terminal
-	keyboard, err := shell.StdinPipe()
-	if err == nil {
-		err = shell.Start()
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() {
-		fmt.Fprintln(keyboard, "kill %1 %2; exit")
-		if err := shell.Wait(); errors.Is(err, exec.ErrWaitDelay) || t.Failed() {
-			t.Errorf("the shell ended with %v, and shows:\n%s", err, screen.String())
-		}
-	}()
-	fmt.Fprintln(keyboard, "set -m; export "+export)
-
-	_, port, _ := net.SplitHostPort(testkit.FreeAddress(t))
-	section := documented(t, "README.md", "Protect a service in five minutes")
-	section = strings.NewReplacer("127.0.0.1:8080", testkit.FreeAddress(t), "8000", port).Replace(section)
-	enter := func(typed string, want ...string) {
-		t.Helper()
-		before := len(screen.String())
-		fmt.Fprintln(keyboard, typed)
-		testkit.Eventually(t, 3*programtest.Patience, fmt.Sprintf("%q from %s", want, typed), func() bool {
-			return !slices.ContainsFunc(want, func(text string) bool { return !strings.Contains(screen.String()[before:], text) })
-		})
-	}
-	for _, block := range strings.Split(section, "```") {
-		if script, ok := strings.CutPrefix(block, "sh\n"); ok {
-			enter(script, "greeter is ready", `"msg":"ready"`)
-		} else if session, ok := strings.CutPrefix(block, "console\n$ "); ok {
-			for step := range strings.SplitSeq(strings.TrimSpace(session), "\n$ ") {
-				lines := strings.Split(step, "\n")
-				enter(lines[0], lines[1:]...)
-			}
-		}
-	}
-	if !strings.Contains(screen.String(), "curl: (56)") {
+	reader := newReader(t)
+	reader.follow(documented(t, "README.md", "See a token replicate"))
+	reader.follow(documented(t, "README.md", "Protect a service in five minutes"))
+	if !strings.Contains(reader.screen.String(), "curl: (56)") {
 		t.Error("no revocation has ended a running curl")
 	}
+	reader.paste("kill %1 %2")
+}
+
+func TestTheTutorialContinuesTheREADME(t *testing.T) {
+	t.Parallel()
+	reader := newReader(t)
+	tutorial := testkit.ReadFile(t, filepath.Join("..", "..", "..", "docs", "tutorial.md"))
+	if join := strings.Replace(reader.dev.join, reader.dev.config(3), `"$DEV_DIR/node3/config"`, 1); !strings.Contains(tutorial, join) {
+		t.Errorf("the tutorial lacks the command that jeton dev prints: %s", join)
+	}
+	reader.follow(documented(t, "README.md", "See a token replicate"))
+	reader.follow(tutorial)
 }
 
 // typed runs the command in a shell on machine i, in the process's directory.
