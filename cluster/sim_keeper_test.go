@@ -2,8 +2,8 @@ package cluster
 
 import (
 	"context"
-	"log/slog"
 	"encoding/json"
+	"log/slog"
 	"strconv"
 	"time"
 
