@@ -15,7 +15,7 @@ import (
 type TimeBounds interface {
 	// Reached returns a time that has passed. Only what has expired by then may be deleted.
 	Reached() time.Time
-	// Latest returns a time that has not passed long ago. Events that are dated well after it are wrong.
+	// Latest returns the latest that the time can be. Events that are dated well after it are wrong.
 	Latest() time.Time
 }
 

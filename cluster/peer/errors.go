@@ -1,6 +1,9 @@
 package peer
 
-import "errors"
+import (
+	"errors"
+	"strings"
+)
 
 // The errors of operations that need the cluster. "Refused" (nothing happened) and
 // "unknown" (it may have happened) stay apart all the way to the client: see
@@ -26,6 +29,12 @@ func (r *Refusal) Error() string { return r.Reason }
 // UnknownTopic begins the Refusal of a node whose release does not have a topic. It must not change,
 // because older releases send it.
 const UnknownTopic = "unknown topic"
+
+// IsUnknownTopic reports whether the error is that Refusal.
+func IsUnknownTopic(err error) bool {
+	refusal, refused := errors.AsType[*Refusal](err)
+	return refused && strings.HasPrefix(refusal.Reason, UnknownTopic)
+}
 
 // NotYet is a refusal that may change with time or through a person: the question may be
 // repeated.

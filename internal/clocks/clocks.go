@@ -10,11 +10,9 @@ package clocks
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -209,7 +207,7 @@ func (c *Clock) count(answers []peer.Answer, ended time.Duration) (p poll) {
 		p.voters++
 		votes = votes || a.ID == c.cfg.Self
 		var shown time.Time
-		if refusal, refused := errors.AsType[*peer.Refusal](a.Err); refused && strings.HasPrefix(refusal.Reason, peer.UnknownTopic) {
+		if peer.IsUnknownTopic(a.Err) {
 			older++
 		} else if a.Err == nil && shown.UnmarshalText(a.Body) == nil {
 			p.origins = append(p.origins, shown.Add(-ended))

@@ -129,15 +129,17 @@ func (k *Keeper) note(ctx context.Context, purge bool) error {
 	vanished, released := k.departures()
 	c := k.command() // afterwards, so that its time follows the last lease of each vanished guard
 	c.Vanished, c.Released = vanished, released
-	var err error
-	if !purge || len(vanished) > 0 { // a purge has an earlier time, which would shorten their rows
-		err = k.propose(ctx, c)
+	if purge && len(vanished) > 0 { // a purge has an earlier time, which would shorten their rows
+		if err := k.propose(ctx, c); err != nil {
+			return err
+		}
 		c = k.command()
 	}
-	if err == nil && purge {
-		err = k.proposeWithPurge(ctx, c)
+	propose := k.propose
+	if purge {
+		propose = k.proposeWithPurge
 	}
-	if err != nil {
+	if err := propose(ctx, c); err != nil {
 		return err
 	}
 	k.mu.Lock()

@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"jeton/internal/programtest"
+	"jeton/internal/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 	"jeton/node/settings"
 )
 
 func TestThePasswordWorksAsSoonAsANewClusterIsReady(t *testing.T) {
-	dir, address := t.TempDir(), freeAddress(t)
+	dir, address := t.TempDir(), testkit.FreeAddress(t)
 	_, port, _ := net.SplitHostPort(address)
 	s, _, err := settings.Load(dir, []string{
 		"path.data=" + filepath.Join(dir, "data"), "http.port=" + port, "transport.port=0", "auth.timeout=1m",
@@ -51,15 +52,4 @@ func TestThePasswordWorksAsSoonAsANewClusterIsReady(t *testing.T) {
 	if err != nil || status != http.StatusOK {
 		t.Errorf("the right password: %d %s %v", status, body, err)
 	}
-}
-
-// freeAddress returns one for a node that must be asked before its start has returned.
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }

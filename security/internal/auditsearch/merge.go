@@ -2,7 +2,6 @@ package auditsearch
 
 import (
 	"encoding/json"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -87,8 +86,8 @@ func readAuditAnswer(a peer.Answer, q audit.Query, hasServices bool) (audit.Foun
 	if err == nil {
 		err = json.Unmarshal(a.Body, &answer)
 	}
-	switch refusal, refused := errors.AsType[*peer.Refusal](err); {
-	case refused && strings.HasPrefix(refusal.Reason, peer.UnknownTopic):
+	switch {
+	case peer.IsUnknownTopic(err):
 		return audit.Found{}, is(AuditOlder, "runs an older release, whose audit log cannot be searched from here: upgrade it, or read its files")
 	case err != nil:
 		cause := strings.TrimPrefix(err.Error(), peer.ErrUnreached.Error()+": ")
