@@ -203,6 +203,7 @@ var withoutIdentity = map[string]string{
 	"AdvanceCARotation":    "the leader takes the next step",
 	"DropAbandonedRestore": "the leader drops an abandoned restore",
 	"CreateLocalJoinToken": "the program that runs the node",
+	"LocalDifferences":     "the program that runs the node",
 	"LocalHealth":          "the program that runs the node",
 	"SaveLocalBackup":      "the program that runs the node",
 	"LocalNodes":           "the program that runs the node",

@@ -62,8 +62,11 @@ func (n Node) state(known bool) NodeState {
 	}
 }
 
-// problem describes what is wrong with a member.
-func (n Node) problem() string {
+// explainState describes a state that keeps the cluster from being green.
+func (n Node) explainState() string {
+	if n.State == StateSilent {
+		return n.Unreachable
+	}
 	if n.State == StateUncallable {
 		return n.Name + " runs, but other nodes cannot connect to it at " + n.TransportAddress + "; check its settings transport.publish_host and transport.port"
 	}
@@ -109,19 +112,21 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 	info := s.nodes(ctx)
 	h := Health{ClusterName: info.ClusterName, NumberOfNodes: info.Header.Successful, Consistency: info.Consistency}
 	voters, answer, led := 0, 0, false
-	var wrong []string
+	var wrong, silent []string
 	for _, n := range info.Nodes {
 		if n.Voter {
 			voters++
 			if n.Answers {
 				answer++
+			} else {
+				silent = append(silent, n.Unreachable)
 			}
 		}
 		if n.Leader && n.Answers {
 			led = true
 		}
 		if n.Leaving || !n.Replica && (!n.Voter || n.State != StateOK && n.State != StateLeader) {
-			wrong = append(wrong, n.problem())
+			wrong = append(wrong, n.explainState())
 		}
 		if n.Problem != "" {
 			wrong = append(wrong, n.Problem)
@@ -135,9 +140,9 @@ func (s *Service) LocalHealth(ctx context.Context) Health {
 	switch {
 	case !led || 2*answer <= voters:
 		h.Status, h.FailureTolerance = "red", 0
-		h.Reason = "this node cannot reach a leader and a majority of the voters"
+		h.Reason = strings.Join(append([]string{"this node cannot reach a leader and a majority of the voters"}, silent...), ". ")
 	case len(wrong) > 0:
-		h.Status, h.Reason = "yellow", strings.Join(wrong, ", ")
+		h.Status, h.Reason = "yellow", strings.Join(wrong, ". ")
 	case !known || o.FailureTolerance < (voters-1)/2: // the survey is older than the newest voter
 		h.Status, h.Reason = "yellow", "the leader has not surveyed the members since the last change"
 	case (voters-1)/2 < o.Expected:

@@ -11,6 +11,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
 	"jeton/internal/person"
+	"jeton/internal/unreachable"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -42,6 +43,8 @@ type Node struct {
 	LastContact time.Duration
 	// Problem says how it differs from the others in a way that harms the cluster, and what to do.
 	Problem string
+	// Unreachable says why it did not answer, and what to do.
+	Unreachable string
 }
 
 // NodesInfo is the answer to GET /_nodes and GET /_cat/nodes.
@@ -82,6 +85,8 @@ type nodeInfo struct {
 	NodeReport
 	Index uint64 `json:"index"`
 	Level int    `json:"level"`
+
+	err error // why the node did not answer
 }
 
 // Info returns what `GET /` shows.
@@ -107,26 +112,41 @@ func (s *Service) Nodes(ctx context.Context, who security.Identity) (NodesInfo, 
 func (s *Service) nodes(ctx context.Context) NodesInfo {
 	state := s.state.Current()
 	info := NodesInfo{ClusterName: state.ClusterName(), Consistency: clustersettings.AuthOf(state).Consistency, Level: state.Level()}
-	answers := map[string]nodeInfo{}
-	info.Header = security.Tally(s.surveyed(ctx, 0), func(m peer.Member, body []byte) error {
-		var n nodeInfo
-		if err := json.Unmarshal(body, &n); err != nil {
-			return err
-		}
-		answers[m.ID] = n
-		return nil
-	})
+	var reports map[string]nodeInfo
+	info.Header, reports = s.reports(ctx)
+	settings := nodeSettings{}
 	for _, m := range s.peers.Members() {
-		n, ok := answers[m.ID]
-		if !ok {
+		r, asked := reports[m.ID]
+		n := Node{Member: m, Answers: asked && r.err == nil, NodeStats: r.NodeStats, Index: r.Index, Level: r.Level, Problem: r.problem(m.Name)}
+		if !n.Answers {
 			n.NodeStats = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}
+			n.Unreachable = unreachable.Explain(m.Name, m.TransportAddress, r.err)
 		}
-		info.Nodes = append(info.Nodes, Node{Member: m, Answers: ok, NodeStats: n.NodeStats, Index: n.Index, Level: n.Level, Problem: n.problem(m.Name)})
-		info.Warnings = append(info.Warnings, n.Warnings...)
+		if !n.Answers && state.Replica(m.ID) { // the cluster's health ignores read replicas
+			info.Warnings = append(info.Warnings, n.Unreachable)
+		}
+		info.Nodes, info.Warnings = append(info.Nodes, n), append(info.Warnings, r.Warnings...)
+		settings.add(m.Name, "", r.Settings)
 	}
+	info.Warnings = append(info.Warnings, settings.differences()...)
 	s.evaluate(info.Nodes)
 	slices.SortFunc(info.Nodes, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return info
+}
+
+// reports asks every member about itself, and returns the results by id.
+func (s *Service) reports(ctx context.Context) (security.NodesHeader, map[string]nodeInfo) {
+	answers, reports := s.surveyed(ctx, 0), map[string]nodeInfo{}
+	for _, a := range answers {
+		reports[a.ID] = nodeInfo{err: a.Err}
+	}
+	header := security.Tally(answers, func(m peer.Member, body []byte) error {
+		var n nodeInfo
+		n.err = json.Unmarshal(body, &n)
+		reports[m.ID] = n
+		return n.err
+	})
+	return header, reports
 }
 
 // Metrics returns nil if the caller may read the node's metrics. The metrics themselves

@@ -1,11 +1,13 @@
 package admin
 
 import (
+	"errors"
 	"reflect"
 	"testing"
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/unreachable"
 	"jeton/security"
 )
 
@@ -31,8 +33,14 @@ func TestTheNodesAreListedByNameWithWhatTheyAnswer(t *testing.T) {
 			{NodeID: "id-2", Name: "node-2", Reason: "invalid character '<' looking for beginning of value"},
 		}},
 		Nodes: []Node{
-			{Member: second.Member, NodeStats: unknown, State: StateSilent, Lag: -1, LastContact: -1},
-			{Member: third.Member, NodeStats: unknown, State: StateSilent, Lag: -1, LastContact: -1},
+			{
+				Member: second.Member, NodeStats: unknown, State: StateSilent, Lag: -1, LastContact: -1,
+				Unreachable: unreachable.Explain("node-1", "127.0.0.1:9301", errors.New("connection refused")),
+			},
+			{
+				Member: third.Member, NodeStats: unknown, State: StateSilent, Lag: -1, LastContact: -1,
+				Unreachable: unreachable.Explain("node-2", "127.0.0.1:9302", errors.New("invalid character '<' looking for beginning of value")),
+			},
 			{
 				Member: first.Member, NodeStats: NodeStats{Version: "1.2.3", CPUPercent: 7, LeaseMillis: 4900},
 				Index: 2, Level: fsm.Level, Answers: true, State: StateLeader, LastContact: -1,

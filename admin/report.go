@@ -10,6 +10,10 @@ import (
 type NodeReport struct {
 	// ClockOffset is how far its clock is ahead of the other voters'.
 	ClockOffset time.Duration `json:"clock_offset,omitempty"`
+	// Settings are the values of its settings that must be the same on all nodes, by name.
+	Settings map[string]string `json:"settings,omitempty"`
+	// SecondCluster says that the node may have left its cluster by bootstrapping again, and what to do.
+	SecondCluster string `json:"second_cluster,omitempty"`
 	// Warnings need attention, but do not change the cluster's health. Each names the node, and says what to do.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -19,5 +23,5 @@ func (r NodeReport) problem(name string) string {
 	if difference := clocks.Difference(r.ClockOffset); difference != "" {
 		return "the clock of " + name + " is " + difference + "; synchronise the clocks with NTP"
 	}
-	return ""
+	return r.SecondCluster
 }

@@ -112,7 +112,7 @@ const topicCertificates = "certificates"
 func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]byte, error) {
 	return map[string]func(context.Context, []byte) ([]byte, error){
 		security.TopicInfo: func(context.Context, []byte) ([]byte, error) {
-			return json.Marshal(nodeInfo{s.stats(), s.report(), s.state.Index(), s.state.Level()})
+			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: s.state.Level()})
 		},
 		topicRoom:         s.answerRoom,
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },

@@ -32,7 +32,7 @@ type pilot struct {
 	c           *Cluster
 	survey      *survey
 	auto        *autopilot.Autopilot
-	unreachable map[string]bool // members that were reported as unreachable
+	unreachable map[string]unreachableReport // members that were reported as unreachable
 	cleaning    atomic.Bool
 	yielding    atomic.Bool
 	cleanups    sync.WaitGroup
@@ -43,7 +43,7 @@ type pilot struct {
 var _ autopilot.ApplicationIntegration = (*pilot)(nil)
 
 func newPilot(c *Cluster, r *leaderTerm) *pilot {
-	p := &pilot{c: c, survey: newSurvey(c, r), unreachable: map[string]bool{}}
+	p := &pilot{c: c, survey: newSurvey(c, r), unreachable: map[string]unreachableReport{}}
 	p.ctx, p.cancel = context.WithCancel(c.ctx)
 	// Autopilot retries what fails, and the functions that it calls log what they do.
 	p.auto = autopilot.New(autopilotRaft{c}, p,

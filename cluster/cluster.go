@@ -158,6 +158,7 @@ func (c *Cluster) open() error {
 		Roots:        c.cfg.Roots,
 		Secret:       c.cfg.Secret,
 		WrongSecret:  c.cfg.WrongSecret,
+		OtherCluster: c.cfg.OtherCluster,
 		Gone:         c.gone,
 		Disconnected: c.disconnected.notify,
 		Waits:        []string{rpcRevoke, rpcRemove, rpcTransfer, rpcDemote, peer.RPCAdmit},

@@ -74,7 +74,7 @@ type Registry interface {
 type Handler func(ctx context.Context, body []byte) ([]byte, error)
 
 // Config is what Open needs. All fields are required but Dial, Bootstrap, Secret,
-// Hosts, Cluster, Others, Moved, Level, Proposed, WrongSecret, Guards, Clock and Pause.
+// Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposed, WrongSecret, Guards, Clock and Pause.
 type Config struct {
 	Self peer.Node
 	// Moved is called regularly with this node, and returns it with its present
@@ -118,6 +118,8 @@ type Config struct {
 	// WrongSecret is called for each connection whose other side failed to prove the join
 	// secret.
 	WrongSecret func(address string)
+	// OtherCluster is called for each contact with a node of a different cluster.
+	OtherCluster func(peer.OtherCluster)
 	// Guards borrow from this node's lease; nil: there are none.
 	Guards Guards
 	// Clock measures leases; nil is the machine's.

@@ -11,7 +11,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/logthrottle"
-	"jeton/internal/shell"
+	"jeton/internal/unreachable"
 )
 
 // unreachableAfter is for how many heartbeats there must be no leader, or no answer of a
@@ -81,18 +81,25 @@ func (r *leaderReport) why(id string, err error) string {
 	return r.c.book.WithNames(strings.ReplaceAll(text, "\n", ", "))
 }
 
-// reportUnreachable logs at the leader which members do not answer, and when they answer
+// unreachableReport is what the leader has logged about a member: whether another cluster answers
+// in its place. Other causes alternate, so a change between them is not logged.
+type unreachableReport struct{ otherCluster bool }
+
+// reportUnreachable logs at the leader which members do not answer and why, and when they answer
 // again.
 func (p *pilot) reportUnreachable() {
 	for _, server := range p.c.configuration() {
 		id := string(server.ID)
 		unanswered, _ := p.survey.unanswered(id)
+		failure := p.survey.failure(id)
+		_, otherCluster := errors.AsType[*unreachable.OtherClusterError](failure)
+		before, reported := p.unreachable[id]
 		switch {
 		case id == p.c.cfg.Self.ID || p.c.cfg.Registry.Removed(id):
-		case unanswered > unreachableAfter*p.c.timing.Heartbeat && !p.unreachable[id]:
-			p.unreachable[id] = true
-			p.c.log.Warn(p.c.name(id)+" does not answer: start it, or remove it with `"+shell.Command("jeton node remove", p.c.name(id))+"` if it is gone for good", "address", strings.Join(p.c.addresses(id), ", "))
-		case unanswered <= peer.SilentAfter && p.unreachable[id]:
+		case unanswered > unreachableAfter*p.c.timing.Heartbeat && (!reported || otherCluster && !before.otherCluster):
+			p.unreachable[id] = unreachableReport{otherCluster}
+			p.c.log.Warn(unreachable.Explain(p.c.name(id), strings.Join(p.c.addresses(id), ", "), failure))
+		case unanswered <= peer.SilentAfter && reported:
 			delete(p.unreachable, id)
 			p.c.log.Info(p.c.name(id) + " answers again")
 		}

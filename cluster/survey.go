@@ -23,8 +23,9 @@ type survey struct {
 	mu      sync.Mutex
 	asking  map[string]bool
 	answers map[string]reported
-	watched time.Duration // see watch; until the latest round
-	round   time.Duration // the latest, on the boot clock
+	failed  map[string]error // of each member's latest request
+	watched time.Duration    // see watch; until the latest round
+	round   time.Duration    // the latest, on the boot clock
 }
 
 // longestGap limits how much of the time between two rounds counts. A leader that asked
@@ -40,7 +41,7 @@ type reported struct {
 
 func newSurvey(c *Cluster, r *leaderTerm) *survey {
 	now := c.cfg.Clock().Boot
-	s := &survey{c: c, leaderTerm: r, before: map[string]time.Duration{}, asking: map[string]bool{}, answers: map[string]reported{}, round: now}
+	s := &survey{c: c, leaderTerm: r, before: map[string]time.Duration{}, asking: map[string]bool{}, answers: map[string]reported{}, failed: map[string]error{}, round: now}
 	if held := c.overview.Load(); held != nil {
 		for id, m := range held.Members {
 			if m.Silence >= 0 {
@@ -122,6 +123,7 @@ func (s *survey) askOne(id string, body []byte) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.asking, id)
+	s.failed[id] = err
 	if err == nil {
 		s.answers[id] = reported{status, s.watchLocked()}
 	}
@@ -132,6 +134,13 @@ func (s *survey) latest(id string) (reported, bool) {
 	defer s.mu.Unlock()
 	r, ok := s.answers[id]
 	return r, ok
+}
+
+// failure returns the error of the latest request to the member that has finished.
+func (s *survey) failure(id string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.failed[id]
 }
 
 // unanswered returns for how long the member has not answered this leader or earlier ones.

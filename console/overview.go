@@ -56,7 +56,7 @@ func (c *console) overview(r *request) (view, error) {
 			return view{}, err
 		}
 		data.Nodes = info.Nodes
-		data.Attention = aboutNodes(data.Health, info.Nodes, c.Now())
+		data.Attention = aboutNodes(data.Health, info, c.Now())
 	}
 	if r.may(account.ActionMetrics) {
 		data.Rates = c.Rates.last(c.Now())
@@ -85,12 +85,13 @@ func (c *console) overview(r *request) (view, error) {
 	return view{"overview", "Overview", data}, nil
 }
 
-func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []attention) {
+func aboutNodes(health admin.Health, info admin.NodesInfo, now time.Time) (list []attention) {
+	nodes := info.Nodes
 	for _, n := range nodes {
-		a := attention{}
+		a := attention{Text: n.Problem}
 		switch n.State {
 		case admin.StateSilent:
-			a = attention{Text: n.Name + " does not answer. Start it again. If it will not come back, remove it:", Command: shell.Command("jeton node remove", n.Name)}
+			a = attention{Text: n.Unreachable + ". If it will not come back, remove it:", Command: shell.Command("jeton node remove", n.Name)}
 		case admin.StateUncallable:
 			a.Text = n.Name + " runs, but other nodes cannot connect to it at " + n.TransportAddress + ". Check its settings transport.publish_host and transport.port."
 		case admin.StateUnwell:
@@ -108,6 +109,11 @@ func aboutNodes(health admin.Health, nodes []admin.Node, now time.Time) (list []
 		list = append(list, attention{Text: sentence(fmt.Errorf("%s", health.Reason))})
 	case len(nodes) == 1:
 		list = append(list, attention{Text: "The cluster has one node only, and stops with it. Two more make it survive the loss of one. This makes a token with which a node can join:", Command: "jeton node join-token"})
+	}
+	for _, warning := range info.Warnings {
+		if !slices.ContainsFunc(nodes, func(n admin.Node) bool { return n.Unreachable == warning }) { // listed above
+			list = append(list, attention{Text: warning})
+		}
 	}
 	return list
 }

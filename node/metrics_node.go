@@ -23,6 +23,7 @@ type reading struct {
 	backups     backupStats
 	clients     clientStats
 	clockOffset time.Duration
+	sawOther    bool // a node of another cluster
 	expiring    expiringTokens
 	holders     []prometheus.Metric
 	unprotected unprotectedServices
@@ -89,6 +90,7 @@ func (n *Node) reading() reading {
 	r.backups = n.backups.read()
 	r.clients = n.client.limits.stats()
 	r.clockOffset = n.clock.Offset()
+	r.sawOther = n.seesOtherCluster()
 	return r
 }
 
@@ -179,6 +181,7 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_cluster_replicas", help: "Members of the cluster that are read replicas: they never vote.", kind: gauge, of: func(r reading) float64 { return float64(r.replicas) }},
 		{name: "jeton_failure_tolerance", help: "How many voters can fail before there is no majority, as the leader reports. Missing while no leader reports.", kind: gauge, fromLeader: true, of: func(r reading) float64 { return float64(r.overview.FailureTolerance) }},
 		{name: "jeton_cluster_members_silent", help: "Members that do not answer the leader. Missing while no leader reports.", kind: gauge, fromLeader: true, of: reading.unreachable},
+		{name: "jeton_other_cluster_seen", help: "1 while a node of another cluster connects to this node, or answers at the address of a member or a seed host, else 0.", kind: gauge, of: func(r reading) float64 { return oneIf(r.sawOther) }},
 		{name: "jeton_autopilot_removals_total", help: "Dead members that this node has removed automatically as the leader.", kind: counter, of: func(r reading) float64 { return float64(r.stats.Cleanups) }},
 		{name: "jeton_cluster_leader_known", help: "1 when this node knows of a leader, itself included, else 0.", kind: gauge, of: func(r reading) float64 { return oneIf(r.leaderKnown()) }},
 		{name: "jeton_cluster_leads", help: "1 when this node leads, as far as it knows, else 0.", kind: gauge, of: func(r reading) float64 { return oneIf(r.stats.Leads) }},

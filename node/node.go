@@ -95,6 +95,8 @@ type Node struct {
 	backups  *backups
 	audit    auditLog // nil if the audit log is off
 	pod      *pod     // nil outside of a StatefulSet
+	contacts contacts // with other clusters
+	rejoined bool     // it was a member before this start
 
 	ctx        context.Context // canceled when the node stops
 	cancel     context.CancelFunc
@@ -215,6 +217,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(n.keepTokens)
 	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
 	n.background.Go(n.keepKeys)
+	n.background.Go(n.warnOfDifferences)
 	if n.provider != nil {
 		n.background.Go(func() { n.provider.Watch(n.ctx, n.log) })
 	}
@@ -321,6 +324,8 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Pause:       pause,
 		Removed:     n.wasRemoved,
 		Fatal:       n.stopped,
+
+		OtherCluster: n.metOtherCluster,
 	})
 	if err != nil {
 		return err

@@ -1,12 +1,44 @@
 package node
 
-import "jeton/admin"
+import (
+	"slices"
+	"time"
+
+	"jeton/admin"
+)
 
 // report is what this node tells the others about itself.
 func (n *Node) report() admin.NodeReport {
-	r := admin.NodeReport{ClockOffset: n.clock.Offset()}
-	if hold := n.clock.Hold(n.Name()); hold != "" {
-		r.Warnings = append(r.Warnings, hold)
+	r := admin.NodeReport{ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree()}
+	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn()}
+	// A node that bootstraps again is alone. A larger cluster stays green, so that an
+	// unauthenticated client cannot hold up a rolling restart.
+	if len(n.adapter.Members()) == 1 {
+		r.SecondCluster = n.expectedElsewhere()
+	} else {
+		warnings = append(warnings, n.expectedElsewhere())
 	}
+	r.Warnings = slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
 	return r
+}
+
+// warnOfDifferences logs how this node's setup could harm the cluster, as soon as it knows the members.
+func (n *Node) warnOfDifferences() {
+	caughtUp := func() bool {
+		_, led := n.adapter.Overview() // without a leader, Ready would only count failed rounds
+		return led && n.Ready(n.ctx) == nil
+	}
+	for !caughtUp() {
+		select {
+		case <-n.ctx.Done():
+			return
+		case <-time.After(100 * time.Millisecond):
+		}
+	}
+	if warning := n.bootstrapLeftOn(); warning != "" {
+		n.log.Warn(warning)
+	}
+	for _, difference := range n.admin.LocalDifferences(n.ctx) {
+		n.log.Warn(difference)
+	}
 }

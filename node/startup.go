@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/node/settings"
 )
@@ -65,7 +64,7 @@ func (n *Node) startFresh() (startup, error) {
 	case s.TransportLoopback():
 		return startup{"creates a new cluster: path.data is empty, and nothing names a cluster to join", n.bootstrap}, nil
 	default:
-		return startup{}, errors.New("this data directory is fresh: use --bootstrap to create a new cluster, or --join TOKEN to join one (`jeton node join-token` on a member prints a token), or set [cluster.initial_master_nodes], [discovery.seed_hosts] and [cluster.join_secret_file] on all nodes")
+		return startup{}, errors.New("this data directory is fresh. To join a cluster, also after losing a disk, use --join TOKEN (`jeton node join-token` on a member prints a token). To create a new cluster, run `jeton init` once (or start once with --bootstrap), or set [cluster.initial_master_nodes], [discovery.seed_hosts] and [cluster.join_secret_file] on all nodes")
 	}
 }
 
@@ -122,6 +121,7 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	if err := errors.Join(n.id.drop(bootstrapFile), n.id.drop(joinFile), n.id.drop(ballotFile)); err != nil {
 		return err
 	}
+	n.rejoined = true
 	if err := n.open(peers, false); err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (n *Node) logIgnored() {
 	}
 }
 
-// logFirstStartOptions only informs: a service file may keep the options for good.
+// logFirstStartOptions only informs. bootstrapLeftOn warns about the one option that can do harm.
 func (n *Node) logFirstStartOptions() {
 	var given []string
 	if n.opts.Bootstrap {
@@ -202,16 +202,4 @@ func (n *Node) foreignToken() bool {
 	}
 	mine, err := readTrust(n.id)
 	return err == nil && !slices.Contains(mine.fingerprints(), t.CA)
-}
-
-// otherClusters stores and logs which hosts of discovery.seed_hosts belong to other
-// clusters.
-func (n *Node) otherClusters(found []formation.Member) {
-	var others []string
-	for _, m := range found {
-		others = append(others, fmt.Sprintf("%s at %s is a member of another cluster, %s", m.Name, m.Address, m.Cluster))
-	}
-	if before := n.adapter.others.Swap(&others); len(others) > 0 && (before == nil || !slices.Equal(*before, others)) {
-		n.log.Warn("discovery.seed_hosts names nodes of more than one cluster. "+oneCluster, "cluster", n.clusterName(), "path.data", n.dataDir(), "others", strings.Join(others, "; "))
-	}
 }

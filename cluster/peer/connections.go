@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"jeton/internal/connlimit"
+	"jeton/internal/unreachable"
 )
 
 // peers decides which nodes are members, and tracks the open connections with them, in
@@ -26,6 +27,7 @@ type peers struct {
 	list         *memberList
 	gone         func(id string) bool // whether every question of the node is answered with ErrNotMember
 	disconnected func()               // as in Config
+	met          func(OtherCluster)   // as Config.OtherCluster
 	log          *slog.Logger
 
 	mu      sync.Mutex
@@ -165,6 +167,7 @@ func (d *dialer) dial(ctx context.Context, id, proto string) (net.Conn, error) {
 func (d *dialer) dialAddress(ctx context.Context, address, id, proto string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, ConnectTimeout)
 	defer cancel()
+	var other *unreachable.OtherClusterError
 	config := &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		NextProtos:             []string{proto},
@@ -175,6 +178,12 @@ func (d *dialer) dialAddress(ctx context.Context, address, id, proto string) (ne
 		InsecureSkipVerify: true, // by host name; VerifyConnection checks the node id
 		VerifyConnection: func(cs tls.ConnectionState) error {
 			got, err := d.peers.verify(cs)
+			if name, found := d.peers.otherCluster(cs.PeerCertificates, err); found && id != "" {
+				// Finish the handshake, so that the other node sees this node's certificate and
+				// warns too. The connection is closed before it carries anything.
+				other = &unreachable.OtherClusterError{Cluster: name}
+				return nil
+			}
 			if id != "" && got != "" && got != id {
 				err = errors.New("node " + got + " answers at " + address + ", where node " + id + " was expected")
 			}
@@ -187,7 +196,12 @@ func (d *dialer) dialAddress(ctx context.Context, address, id, proto string) (ne
 	}
 	d.reached(id, conn)
 	secure := tls.Client(conn, config)
-	if err := secure.HandshakeContext(ctx); err != nil {
+	err = secure.HandshakeContext(ctx)
+	if other != nil {
+		d.peers.met(OtherCluster{Name: other.Cluster, Host: sourceOf(conn)})
+		err = other
+	}
+	if err != nil {
 		_ = conn.Close()
 		return nil, err
 	}

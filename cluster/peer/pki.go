@@ -29,6 +29,11 @@ const (
 	clockSkew    = time.Hour
 )
 
+const (
+	caSuffix      = " cluster CA" // follows the cluster's name in the subject of its CA
+	provisionalID = "provisional" // the node id in a provisional certificate
+)
+
 // caNotBefore is when every CA becomes valid. It is long past, because the clock of the
 // machine that bootstraps the cluster may be wrong, and clients refuse everything from a
 // CA that is not valid yet.
@@ -85,7 +90,7 @@ func NewCA(clusterName string) (CA, error) {
 	}
 	template := &x509.Certificate{
 		SerialNumber:          newSerial(),
-		Subject:               pkix.Name{CommonName: clusterName + " cluster CA"},
+		Subject:               pkix.Name{CommonName: clusterName + caSuffix},
 		NotBefore:             caNotBefore,
 		NotAfter:              later(time.Now(), caNotBefore).Add(caLifetime),
 		KeyUsage:              x509.KeyUsageCertSign | x509.KeyUsageCRLSign,
@@ -198,7 +203,7 @@ func ProvisionalCertificate(key []byte, hosts []string) (tls.Certificate, error)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	signed, err := ca.Sign(csr, "provisional")
+	signed, err := ca.Sign(csr, provisionalID)
 	if err != nil {
 		return tls.Certificate{}, err
 	}

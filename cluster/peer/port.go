@@ -15,6 +15,7 @@ import (
 
 	"jeton/internal/connlimit"
 	"jeton/internal/logthrottle"
+	"jeton/internal/unreachable"
 )
 
 // The cluster port is one TCP port for several protocols, selected by ALPN. The first two
@@ -40,7 +41,7 @@ const (
 	maxNewNodes   = 64
 )
 
-// Config is what a Port needs. Dial, Secret and WrongSecret may be nil.
+// Config is what a Port needs. Dial, Secret, WrongSecret and OtherCluster may be nil.
 type Config struct {
 	ID       string       // of this node
 	Dir      string       // for the list of members
@@ -57,6 +58,8 @@ type Config struct {
 	// called for each connection whose other side failed to prove it.
 	Secret      *JoinSecret
 	WrongSecret func(address string)
+	// OtherCluster is called for each contact with a node of a different cluster.
+	OtherCluster func(OtherCluster)
 	// Gone reports whether every question of a removed node is answered with ErrNotMember.
 	// Such a node may still ask, to learn of its removal.
 	Gone func(id string) bool
@@ -91,7 +94,10 @@ func NewPort(cfg Config) (*Port, error) {
 	if cfg.Dial == nil {
 		cfg.Dial = new(net.Dialer).DialContext
 	}
-	peers := &peers{id: cfg.ID, own: cfg.Certificate, roots: cfg.Roots, list: list, gone: cfg.Gone, disconnected: cfg.Disconnected, log: cfg.Logger, open: map[*memberConn]tls.ConnectionState{}}
+	if cfg.OtherCluster == nil {
+		cfg.OtherCluster = func(OtherCluster) {}
+	}
+	peers := &peers{id: cfg.ID, own: cfg.Certificate, roots: cfg.Roots, list: list, gone: cfg.Gone, disconnected: cfg.Disconnected, met: cfg.OtherCluster, log: cfg.Logger, open: map[*memberConn]tls.ConnectionState{}}
 	a := newMemberAcceptor(&cfg, peers)
 	d := &dialer{peers: peers, addresses: cfg.Addresses, reached: a.seen, tcp: cfg.Dial}
 	return &Port{acceptor: a, peers: peers, dialer: d, client: newClient(d, &cfg), log: cfg.Logger}, nil
@@ -216,6 +222,9 @@ func newMemberAcceptor(cfg *Config, peers *peers) *acceptor {
 		if peers.mayAsk(id, cs.NegotiatedProtocol, err) {
 			return nil
 		}
+		if name, found := peers.otherCluster(cs.PeerCertificates, err); found {
+			return &unreachable.OtherClusterError{Cluster: name}
+		}
 		return err
 	}
 	newNodes := base.Clone()
@@ -281,6 +290,9 @@ func (a *acceptor) handshake(conn net.Conn) {
 	secure := tls.Server(conn, a.config)
 	if err := secure.HandshakeContext(ctx); err != nil {
 		a.log.Debug("cluster port: connection refused", "from", conn.RemoteAddr().String(), "error", err)
+		if other, found := errors.AsType[*unreachable.OtherClusterError](err); found {
+			a.peers.met(OtherCluster{Name: other.Cluster, Incoming: true, Host: sourceOf(conn)})
+		}
 		if errors.Is(err, errForged) && a.forged.Due(logthrottle.Others) {
 			a.log.Warn("cluster port: a node was refused although the cluster's CA has signed its certificate; if it is none of yours, somebody has the CA's key: replace it with `jeton ca rotate`", "from", conn.RemoteAddr().String(), "reason", err)
 		}

@@ -62,12 +62,12 @@ var rules = []rule{
 	commands("tokens", "internal/cli/signin", "internal/remedy", "internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/clocks", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/budget", "internal/clocks", "internal/logthrottle", "internal/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/oidc", "internal/shell", "internal/yamltext"},
+		ours:    []string{"internal/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/oidc", "internal/shell", "internal/timevalue", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -89,7 +89,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/clocks", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
+		ours: []string{"admin/backup", "internal/clocks", "internal/unreachable", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
 	},
 	{
 		pkg:     "security",
@@ -273,7 +273,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/logthrottle", "internal/shell"},
+		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/logthrottle", "internal/shell", "internal/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
@@ -318,7 +318,10 @@ var rules = []rule{
 	},
 	{
 		pkg:  "cluster/peer",
-		ours: []string{"internal/connlimit", "internal/localfile", "internal/logthrottle"},
+		ours: []string{"internal/connlimit", "internal/localfile", "internal/logthrottle", "internal/unreachable"},
+	},
+	{
+		pkg: "internal/unreachable",
 	},
 	{
 		pkg:  "cluster/formation",

@@ -139,9 +139,21 @@ try() {
 	check "and is the node that it was" "$ready && $elastic"
 }
 
+# init_once follows "Join tokens" in docs/packaging.md for the first node, which then loses its disk.
+init_once() {
+	machine
+	"$engine" exec -i "$name" sh -c "cat >/root/package" <"$1"
+	check "a node that others can reach is installed" 'dpkg -i /root/package && printf "transport.host: 0.0.0.0\ntransport.publish_host: node0.test\n" >>/etc/jeton/jeton.yml'
+	check "root creates its cluster" 'jeton init --config /etc/jeton >/root/init && [ -z "$(find /var/lib/jeton ! -user jeton)" ]'
+	check "the service runs it" "systemctl start jeton && $ready"
+	check "it loses its disk" 'systemctl stop jeton && find /var/lib/jeton -mindepth 1 -delete; systemctl start jeton || true'
+	check "and creates no second cluster" 'journalctl -u jeton | grep -q "data directory is fresh" && [ ! -e /var/lib/jeton/node.json ]'
+}
+
 arch=$(dpkg --print-architecture)
 try "$(ls bin/dist/*_"$arch".deb)" 'dpkg -i /root/package' 'dpkg -r jeton'
 check "it is purged" 'dpkg -P jeton'
 check "the data stay all the same" '[ ! -e /etc/default/jeton ] && [ -e /var/lib/jeton/node.key ] && id jeton'
+init_once "$(ls bin/dist/*_"$arch".deb)"
 try "$(ls bin/dist/*."$(uname -m)".rpm)" 'rpm -U --force --nodeps /root/package' 'rpm -e --nodeps jeton'
 echo "deb and rpm work under $(on 'systemctl --version | head -n 1')"

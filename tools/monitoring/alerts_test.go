@@ -87,6 +87,8 @@ func stories() []story {
 		{"the clocks went apart once", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 0x5 1x30`}, 20 * m, []string{node2}},
 		{"the clocks went apart before this process", "JetonClockAnomalies", []string{`jeton_clock_anomalies_total` + node2 + ` 3x2 0x30`}, 20 * m, nil},
 
+		{"another cluster keeps connecting", "JetonSecondCluster", []string{`jeton_other_cluster_seen` + node2 + ` 1x30`}, 5 * m, []string{node2}},
+		{"another cluster connected once", "JetonSecondCluster", []string{`jeton_other_cluster_seen` + node2 + ` 0x3 1 0x30`}, 5 * m, nil},
 		{"a clock is an hour behind", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` -3600x30`}, 5 * m, []string{node2}},
 		{"a clock is a second ahead", "JetonClockDiffers", []string{`jeton_clock_offset_seconds` + node2 + ` 1x30`}, 5 * m, nil},
 

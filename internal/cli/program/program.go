@@ -69,6 +69,7 @@ they copy.`,
 	}, versionCommand(p), manCommand(p))
 	addGroup(root, "Run a cluster",
 		server.DevCommand(p),
+		server.InitCommand(p),
 		server.StartCommand(p),
 		server.JoinSecretCommand(p),
 		cluster.NodeCommand(p),

@@ -1,4 +1,4 @@
-// Package server runs nodes: the commands start, dev and join-secret.
+// Package server runs nodes: the commands init, start, dev and join-secret.
 package server
 
 import (
@@ -46,7 +46,7 @@ ignored: the node reloads changed credential, role and TLS files by itself.
 
 A node with an empty data directory needs one of these:
 
-    --bootstrap                  start a new cluster
+    --bootstrap                  start a new cluster; for a service, use 'jeton init'
     --join-file or --join        use a token from 'jeton node join-token' to join
     cluster.initial_master_nodes, discovery.seed_hosts, cluster.join_secret_file
                                  nodes with the same settings form a cluster

@@ -53,7 +53,7 @@ func TestTheLogReportsEachUnreachableNodeOnce(t *testing.T) {
 	first.WaitLogged(leader.Name + " leads the cluster")
 
 	first.Kill()
-	leader.WaitLogged(first.Name + " does not answer: start it, or remove it with `jeton node remove " + first.Name + "`")
+	leader.WaitLogged(first.Name + " is unreachable: nothing listens at ")
 	leader.Kill()
 	alone := len(last.LogLines(0))
 	last.WaitLogged("the cluster has no leader that this node can reach")

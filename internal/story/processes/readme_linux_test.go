@@ -94,15 +94,18 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	testkit.Long(t)
 	m := newMachines(t, 2)
 	steps := joinSteps(t)
-	if len(steps) != 7 {
+	if len(steps) != 8 {
 		t.Fatalf("the page has other steps: %q", steps)
 	}
-	bootstrap, login, joinToken, join, list := steps[0], steps[1:4], steps[4], steps[5], steps[6]
+	initialize, start, login, joinToken, join, list := steps[0], steps[1], steps[2:5], steps[5], steps[6], steps[7]
 	first, second := programtest.NewProcess(t, "first"), programtest.NewProcess(t, "second")
 	install(t, first.Dir)
 	install(t, second.Dir)
 
-	first.Run(m.typed(1, first, "exec "+bootstrap))
+	if o := programtest.Finish(t, m.typed(1, first, initialize)); o.Code != exitOK {
+		t.Fatalf("%s: %+v", initialize, o)
+	}
+	first.Run(m.typed(1, first, "exec "+start))
 	url := first.Ready()
 	if want := "https://" + m.address(1) + ":9200"; url != want {
 		t.Errorf("the first machine publishes %s, want %s", url, want)
@@ -155,6 +158,14 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 		}
 		return nil
 	})
+
+	first.Kill()
+	if err := os.RemoveAll(filepath.Join(first.Dir, "data")); err != nil {
+		t.Fatal(err)
+	}
+	if o := programtest.Finish(t, m.typed(1, first, start)); o.Code == exitOK || !strings.Contains(o.Stderr, "also after losing a disk, use --join") {
+		t.Errorf("the same start after a lost disk: %+v", o)
+	}
 }
 
 // The test runs the nodes as systemd would, with directories of their own.

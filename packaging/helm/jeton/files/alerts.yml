@@ -67,6 +67,18 @@ groups:
             "jeton node list" shows which member is silent, unwell or behind.
             Start it, fix its network, or replace it if it is lost.
 
+      - alert: JetonSecondCluster
+        expr: jeton_other_cluster_seen == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is in contact with a node of another cluster"
+          description: >-
+            A node that lost its data may have started a second cluster, which
+            refuses valid tokens. "jeton status" names the node. Stop it, and
+            follow "A second cluster" in docs/recovery.md.
+
       - alert: JetonMemberCleanedUp
         expr: increase(jeton_autopilot_removals_total[1h]) > 0
         for: 1m

@@ -1,0 +1,63 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/cli"
+	"jeton/internal/localfile"
+	"jeton/node"
+)
+
+// InitCommand bootstraps apart from the start, so that no service file needs --bootstrap.
+func InitCommand(p *cli.Program) *cobra.Command {
+	o := startOptions{bootstrap: true}
+	cmd := &cobra.Command{
+		Use:   "init",
+		Short: "Create a new cluster in this node's empty data directory",
+		Long: `Create a new cluster in this node's empty data directory, and exit. Run it once, on
+the first node, with that node's settings. Then run 'jeton start', and let the other
+nodes join with a token from 'jeton node join-token'.
+
+Never run it for a node that has lost its data: that would create a second cluster.
+
+The first password of the user elastic is in ELASTIC_PASSWORD, or in the file that
+ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			options, err := nodeOptions(p, o)
+			if err != nil {
+				return err
+			}
+			return initCluster(cmd.Context(), p, options)
+		},
+	}
+	o.config.Register(cmd.Flags())
+	return cmd
+}
+
+func initCluster(ctx context.Context, p *cli.Program, o node.Options) error {
+	data := o.Settings.PathData
+	if node.BelongsToCluster(data) {
+		return fmt.Errorf("%s already belongs to a cluster, so nothing was changed; start the node with `jeton start`", data)
+	}
+	if err := localfile.ActAsOwner(data); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	n, err := node.Start(ctx, o)
+	if err != nil {
+		return err
+	}
+	cluster := n.Cluster()
+	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
+	defer cancel()
+	if err := n.Stop(ctx); err != nil {
+		return fmt.Errorf("the cluster %s was created, but the node did not stop cleanly: %w", cluster, err)
+	}
+	fmt.Fprintf(p.Stdout, "%s is the first node of the cluster %s. Start its service, or run 'jeton start' with the same settings.\n", n.Name(), cluster)
+	return nil
+}

@@ -1,0 +1,84 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"jeton/cluster/formation"
+	"jeton/cluster/peer"
+	"jeton/internal/logthrottle"
+	"jeton/internal/unreachable"
+)
+
+// contactLasts is how long a contact with another cluster is reported. Every member connects to
+// every other at least each ten seconds, to compare the clocks.
+const contactLasts = 30 * time.Second
+
+// contacts has the latest contacts with other clusters at the cluster port.
+type contacts struct {
+	logged logthrottle.Throttle
+
+	mu       sync.Mutex
+	latest   time.Time // in either direction
+	incoming time.Time
+	caller   peer.OtherCluster // of the latest incoming one
+}
+
+// metOtherCluster records a contact. An unauthenticated client can cause one, so a contact only ever
+// leads to warnings.
+func (n *Node) metOtherCluster(other peer.OtherCluster) {
+	c := &n.contacts
+	c.mu.Lock()
+	c.latest = time.Now()
+	if other.Incoming {
+		c.incoming, c.caller = c.latest, other
+	}
+	c.mu.Unlock()
+	// The leader logs an outgoing contact as the reason for which its member is unreachable.
+	if other.Incoming && c.logged.Due(logthrottle.Own) {
+		n.log.Warn(n.expectedElsewhere())
+	}
+}
+
+// expectedElsewhere returns a warning while another cluster keeps connecting to this node, else "".
+func (n *Node) expectedElsewhere() string {
+	c := &n.contacts
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if time.Since(c.incoming) > contactLasts {
+		return ""
+	}
+	return fmt.Sprintf("another cluster, [%s], expects one of its members at the address of %s, and connects from %s; if %[2]s was that member and lost its data, stop it and follow %[4]s",
+		c.caller.Name, n.Name(), c.caller.Host, unreachable.SecondCluster)
+}
+
+// seesOtherCluster reports whether there was a recent contact, or a seed host belongs to another cluster.
+func (n *Node) seesOtherCluster() bool {
+	atSeedHosts := n.adapter.others.Load()
+	n.contacts.mu.Lock()
+	defer n.contacts.mu.Unlock()
+	return time.Since(n.contacts.latest) <= contactLasts || atSeedHosts != nil && len(*atSeedHosts) > 0
+}
+
+// bootstrapLeftOn returns a warning if a member of several was restarted with --bootstrap, else "".
+func (n *Node) bootstrapLeftOn() string {
+	if !n.opts.Bootstrap || !n.rejoined || len(n.adapter.Members()) < 2 {
+		return ""
+	}
+	return n.Name() + " was started with --bootstrap, so it would start a second cluster after losing its data; remove the flag, for example from /etc/default/jeton, and restart it"
+}
+
+// otherClusters stores and logs which hosts of discovery.seed_hosts belong to other
+// clusters.
+func (n *Node) otherClusters(found []formation.Member) {
+	var others []string
+	for _, m := range found {
+		others = append(others, fmt.Sprintf("%s at %s is a member of another cluster, %s", m.Name, m.Address, m.Cluster))
+	}
+	if before := n.adapter.others.Swap(&others); len(others) > 0 && (before == nil || !slices.Equal(*before, others)) {
+		n.log.Warn("discovery.seed_hosts names nodes of more than one cluster. "+oneCluster, "cluster", n.clusterName(), "path.data", n.dataDir(), "others", strings.Join(others, "; "))
+	}
+}
