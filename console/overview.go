@@ -23,6 +23,7 @@ type overviewData struct {
 	Nodes       []admin.Node
 	Services    serviceTable // the busiest ones
 	Attention   []attention
+	FileNotes   []string
 	Rates       *rates
 	Totals      []total
 	Delegations []account.Delegation
@@ -65,6 +66,7 @@ func (c *console) overview(r *request) (view, error) {
 		what, action string
 		add          func(*request, *overviewData) error
 	}{
+		{"files", account.ActionNodesInfo, c.aboutFiles},
 		{"services", resource.Services.Actions().Get, c.aboutServices},
 		{"accounts", account.ActionGetServiceAccounts, c.aboutAccounts},
 		{"budgets", account.ActionGetServiceAccounts, c.aboutBudgets},

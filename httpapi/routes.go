@@ -206,6 +206,7 @@ var routes = []route{
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},
 
 	{methods: "GET", path: "/_jeton/nodes", handler: (*server).members},
+	{methods: "GET", path: "/_jeton/files", handler: (*server).compareFiles, params: params{"account": anything}},
 	{methods: "DELETE", path: "/_jeton/nodes/:name", handler: (*server).removeNode, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/nodes/:name/_promote", handler: (*server).promoteNode, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/nodes/:name/_demote", handler: (*server).demoteNode, findOut: findMembers},

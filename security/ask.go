@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/filecompare"
 )
 
 // NodesHeader counts the nodes that a request to all nodes reached: `_nodes` on the wire.
@@ -49,6 +50,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicFileTokens: func(_ context.Context, account []byte) ([]byte, error) {
 			return json.Marshal(s.files.Current().Names(string(account)))
 		},
+		filecompare.Topic:  s.directory.fileDigests,
 		topicFileValue:     s.hasFileValue,
 		topicNoteUses:      s.noteUsesNow,
 		topicNoteCalls:     s.noteCallsNow,

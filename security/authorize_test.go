@@ -167,6 +167,13 @@ var useCases = []struct {
 		},
 	},
 	{
+		"CompareFiles", "cluster:monitor/nodes/info",
+		[]string{"monitor", "manage", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.CompareFiles(ctx, who, "", 0))
+		},
+	},
+	{
 		"Budgets", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.Budgets(ctx, who)) },

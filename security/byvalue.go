@@ -33,6 +33,9 @@ func (s *Service) InspectValue(ctx context.Context, who Identity, value token.Se
 		f, err = s.findValue(ctx, visible, value)
 		f.UsesMissingFrom = missing
 	}
+	if f.Kind == token.KindFile {
+		f.DifferentNodes = s.nodesWithOtherValue(ctx, f.Finding)
+	}
 	if !f.Active && err == nil {
 		f.Fingerprint = fingerprint(s.state.Current(), value.Reveal())
 	}

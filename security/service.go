@@ -9,6 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/filecompare"
 	"jeton/internal/freshness"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
@@ -91,6 +92,7 @@ type Service struct {
 	lender        *lending.Lender[guardState]
 	outages       *outage.Keeper
 	openTokens    openTokens
+	fileComparer  filecompare.Comparer
 	guardUses     *guarduses.Log
 	expiredUses   lastuse.Expired
 	defaultIssuer string

@@ -17,6 +17,7 @@ var copiedTypes = []struct{ file, names string }{
 	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore Backup Counts RestoredRecords"},
 	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
+	{"internal/filecompare/responses.go", "FileComparison FileEntry"},
 	{"security/token/finding.go", "Finding Kind=TokenKind"},
 	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
 }

@@ -93,7 +93,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/remedy", "internal/person", "internal/servicelint", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
+		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -116,6 +116,10 @@ var rules = []rule{
 	{
 		pkg:  "internal/clocks",
 		ours: []string{"cluster/peer", "internal/localfile"},
+	},
+	{
+		pkg:  "internal/filecompare",
+		ours: []string{"cluster/peer"},
 	},
 	{
 		pkg:  "internal/outage",

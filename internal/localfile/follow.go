@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/fsnotify/fsnotify"
@@ -32,6 +33,8 @@ type Follower struct {
 	content []byte // as last reported; nil if there is no file
 	pending []byte // new content that was read once; otherwise equal to content
 	failure string // the last logged read error
+
+	unreadable atomic.Bool
 
 	stop chan struct{}
 	once sync.Once
@@ -75,6 +78,9 @@ func (f *Follower) Close() {
 	f.once.Do(func() { close(f.stop) })
 	<-f.done
 }
+
+// Unreadable reports whether the last read failed.
+func (f *Follower) Unreadable() bool { return f.unreadable.Load() }
 
 func (f *Follower) run(w *watch, pace pace) {
 	defer close(f.done)
@@ -128,6 +134,7 @@ func (f *Follower) look() (again bool) {
 
 // note logs a read error, unless the last read had the same one.
 func (f *Follower) note(err error) {
+	f.unreadable.Store(err != nil)
 	var failure string
 	if err != nil {
 		failure = err.Error()

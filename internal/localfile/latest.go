@@ -28,5 +28,8 @@ func FollowParsed[T any](path string, log *slog.Logger, parse func(data []byte) 
 // Current returns the current value, never nil.
 func (l *Latest[T]) Current() *T { return l.current.Load() }
 
+// Unreadable reports whether the last read of the file failed.
+func (l *Latest[T]) Unreadable() bool { return l.follower.Unreadable() }
+
 // Close stops reloading. Current remains usable.
 func (l *Latest[T]) Close() { l.follower.Close() }

@@ -28,6 +28,16 @@ paths:
       summary: Make another voter the leader
       requestBody:
         schema: {type: object, properties: {node: {type: string, description: "Its name. Without it, any voter is chosen."}}}
+  /_jeton/files:
+    get:
+      operationId: compareFiles
+      summary: Say where the nodes' own files differ
+      description: Entries are named only to a caller who may list their kind, as with `read_security`.
+      x-privileges: [monitor]
+      parameters:
+        - {name: account, in: query, description: "Only the file tokens of this `NAMESPACE/SERVICE`, without a limit.", schema: {type: string}}
+      responses:
+        "200": {description: The comparison., schema: {$ref: FileComparison}}
   /_jeton/join_token:
     post:
       operationId: createJoinToken
@@ -89,6 +99,25 @@ paths:
 
 components:
   schemas:
+    FileComparison:
+      type: object
+      required: [complete, differing, partial, entries, warnings, notes]
+      properties:
+        complete: {type: boolean, description: "False if a node, or one of its files, was not compared."}
+        differing: {type: integer, description: The number of entries that differ between nodes.}
+        partial: {type: integer, description: The number of other entries that only some nodes have.}
+        entries:
+          type: array
+          description: At most 100 of both kinds, the differing ones first.
+          items:
+            type: object
+            required: [file, name, groups]
+            properties:
+              file: {type: string, enum: [service_tokens, users, users_roles, roles.yml]}
+              name: {type: string}
+              groups: {type: array, items: {$ref: Strings}, description: The nodes that have the entry. Nodes with equal entries share a group.}
+        warnings: {$ref: Strings, description: Sentences about differing entries and unreadable files.}
+        notes: {$ref: Strings, description: "Sentences about partial entries, and about nodes that were not compared."}
     Members:
       type: object
       required: [cluster_name, nodes, consistency, level]

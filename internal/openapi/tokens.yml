@@ -297,6 +297,7 @@ components:
         uses_missing_from: {$ref: Strings, description: The nodes that did not report their uses of the last minute.}
         nodes: {$ref: Strings, description: The nodes that have the file token.}
         unanswered_nodes: {$ref: Strings, description: The nodes that may have it.}
+        different_nodes: {$ref: Strings, description: The nodes whose file token of that name has a different value. Only an inspection has them.}
         revoked: {type: boolean, description: This request has revoked the value.}
         fingerprint: {type: string, description: "Of a value that is not accepted, as refusals show it. Only an inspection has it."}
         advice: {type: string, description: What to do if Jeton cannot revoke the value everywhere.}

@@ -39,6 +39,8 @@ type Finding struct {
 	// Nodes have the file token. Unanswered nodes may have it.
 	Nodes      []string `json:"nodes,omitempty"`
 	Unanswered []string `json:"unanswered_nodes,omitempty"`
+	// DifferentNodes have a file token of the same name with a different value. Only an inspection has them.
+	DifferentNodes []string `json:"different_nodes,omitempty"`
 	// Revoked is true if this request has revoked the value on all nodes.
 	Revoked bool `json:"revoked"`
 	// Fingerprint is that of a value that is not accepted, as a refusal of an unknown credential shows it.

@@ -152,6 +152,16 @@ func (s *Store) warn(path string, wrong []LineError) {
 // Current returns the current users, never nil.
 func (s *Store) Current() *Users { return s.current.Load() }
 
+// Unreadable returns those of RolesFile and UsersFile whose last read failed.
+func (s *Store) Unreadable() (files []string) {
+	for i, file := range []string{RolesFile, UsersFile} { // in the order in which Open follows them
+		if s.followers[i].Unreadable() {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
 // Close stops reloading. Current remains usable.
 func (s *Store) Close() {
 	for _, f := range s.followers {

@@ -30,6 +30,10 @@ type clusterStatus struct {
 	ExpiringTotal int `json:"expiring_tokens_total"`
 	// Guards is nil if they are not known.
 	Guards *record.GuardCount `json:"guards,omitempty"`
+	// Files is nil if the nodes' files were not compared.
+	Files *jetonclient.FileComparison `json:"file_comparison,omitempty"`
+
+	notes []string // need no attention
 }
 
 const (
@@ -89,6 +93,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	}
 	s.Attention = append(s.Attention, list.Warnings...)
 	s.Attention = append(s.Attention, providerStatus(c, list.Nodes)...)
+	s.compareFiles(ctx, c)
 	if h.Status == "red" { // each list would wait for a leader until its request times out
 		s.Attention = append(s.Attention, "the tokens are not shown, nor trusts, services and budgets, because the cluster has no leader")
 	} else {
@@ -165,6 +170,12 @@ func (s clusterStatus) write(w io.Writer) error {
 		fmt.Fprintf(w, "\n%s\n", s.Guards.OutageLine())
 	}
 	noteAuditOff(w, s.Nodes)
+	if len(s.notes) > 0 {
+		fmt.Fprintln(w)
+	}
+	for _, note := range s.notes {
+		fmt.Fprintf(w, "note: %s\n", cli.Visible(note))
+	}
 	if len(s.Attention) > 0 {
 		fmt.Fprint(w, "\nneeds attention:\n")
 	}

@@ -25,7 +25,8 @@ func tokenInspectCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Short: "Find whose a leaked value is, or compare an account's tokens on the nodes",
 		Long: `With --value-file, show whose a value is, whether it is valid, and when it was last used.
 
-With an account, show its tokens as each node reports them, side by side.`,
+With an account, show its tokens as each node reports them, side by side. With --all-nodes,
+a file token whose entries differ shows "differs #N". Nodes with the same number have equal entries.`,
 		Args: cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg),
 	}
 	cmd.Flags().BoolVar(&allNodes, "all-nodes", false, "ask every node at its publish address, not only the one at --url")
@@ -53,8 +54,13 @@ With an account, show its tokens as each node reports them, side by side.`,
 				return err
 			}
 		}
+		var files *jetonclient.FileComparison
+		if allNodes {
+			files, err = compareFiles(ctx, c, args[0], nodes)
+			defer noteFiles(p, nodes, files, err)
+		}
 		if output.Value == "json" {
-			return writeViewsJSON(p.Stdout, args[0], nodes)
+			return writeViewsJSON(p.Stdout, args[0], nodes, files)
 		}
 		return writeViews(p.Stdout, nodes)
 	})
@@ -72,6 +78,7 @@ type nodeView struct {
 	next          string                  // the index token at the cursor; "" at the end
 	report        jetonclient.TokenReport // known at the end, but its Node at the first token
 	err           error                   // known at the end
+	differs       map[string]string       // the table's cell for each file token that differs
 
 	pull func() (string, bool)
 	stop func()
@@ -141,6 +148,8 @@ func writeViews(w io.Writer, nodes []*nodeView) error {
 			switch {
 			case !n.answers:
 				row = append(row, "?")
+			case has(n) && kind == "file" && n.differs[name] != "":
+				row = append(row, n.differs[name])
 			case has(n):
 				row = append(row, "yes")
 			default:
@@ -182,10 +191,13 @@ func lowestNext(nodes []*nodeView) (name string) {
 	return name
 }
 
-func writeViewsJSON(w io.Writer, account string, nodes []*nodeView) error {
+func writeViewsJSON(w io.Writer, account string, nodes []*nodeView, files *jetonclient.FileComparison) error {
 	j := cli.NewJSONWriter(w)
 	j.Open("", "{}")
 	err := j.Value("service_account", account)
+	if files != nil {
+		err = cmp.Or(err, j.Value("file_comparison", files))
+	}
 	j.Open("nodes", "[]")
 	for _, n := range nodes {
 		if err == nil {

@@ -70,6 +70,9 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 		return err
 	}
 	noteMissingUses(p, f.UsesMissingFrom)
+	if len(f.DifferentNodes) > 0 {
+		p.Notef("warning: the file token of this name has a different value on %s; if they should accept this one, copy its line in service_tokens to them", cli.Visible(strings.Join(f.DifferentNodes, ", ")))
+	}
 	if f.RenewedFrom != "" {
 		p.Notef("warning: this value was renewed from %s, which has the token's current value; unless that is its owner, rotate the token with --grace 0", cli.Visible(f.RenewedFrom))
 	}

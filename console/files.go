@@ -1,0 +1,15 @@
+package console
+
+import "time"
+
+// fileComparisonAge lets all open overviews, which refresh every few seconds, share one comparison.
+const fileComparisonAge = 15 * time.Second
+
+func (c *console) aboutFiles(r *request, data *overviewData) error {
+	files, err := c.Security.CompareFiles(r.Context(), r.who, "", fileComparisonAge)
+	for _, warning := range files.Warnings {
+		data.Attention = append(data.Attention, attention{Text: warning})
+	}
+	data.FileNotes = files.Notes
+	return err
+}

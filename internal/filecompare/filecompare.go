@@ -1,0 +1,204 @@
+// Package filecompare compares the entries of the files that each node keeps for itself.
+//
+// The comparing node sends a random key, and each node returns an HMAC of each of its entries. So
+// no hash leaves its node, and the digests are discarded before anything reaches a client.
+package filecompare
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"jeton/cluster/peer"
+)
+
+// Topic asks a node for its digests. The request is the key.
+const Topic = "file_digests"
+
+// The files that are compared. An entry of UserRoles has all roles of one user.
+const (
+	Tokens    = "service_tokens"
+	Users     = "users"
+	UserRoles = "users_roles"
+	Roles     = "roles.yml"
+)
+
+// Digests is a node's response to Topic.
+type Digests struct {
+	Files      map[string]map[string][]byte `json:"files"` // by file and entry
+	Unreadable []string                     `json:"unreadable,omitempty"`
+}
+
+// Add adds an entry. The digest covers its name, so that equal contents under two names look unrelated.
+func (d *Digests) Add(key []byte, file, name, content string) {
+	mac := hmac.New(sha256.New, key)
+	mac.Write([]byte(file + "\x00" + name + "\x00" + content))
+	if d.Files == nil {
+		d.Files = map[string]map[string][]byte{}
+	}
+	if d.Files[file] == nil {
+		d.Files[file] = map[string][]byte{}
+	}
+	d.Files[file][name] = mac.Sum(nil)[:16]
+}
+
+// Result is a comparison of all entries. It is shared, and must not be changed.
+type Result struct {
+	differing, partial  []FileEntry
+	skipped, unreadable []string // sentences about nodes, and about files
+}
+
+// Comparer runs one comparison at a time, and caches the last one. The zero value is ready.
+type Comparer struct {
+	mu    sync.Mutex
+	began time.Time
+	last  Result
+}
+
+// Compare returns a comparison that began at most maxAge before the call. ask sends Topic to all nodes.
+func (c *Comparer) Compare(ctx context.Context, maxAge time.Duration, ask func(ctx context.Context, key []byte) []peer.Answer) Result {
+	oldest := time.Now().Add(-maxAge)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.began.After(oldest) {
+		c.began = time.Now()
+		c.last = compare(ask(context.WithoutCancel(ctx), []byte(rand.Text()))) // other callers use the result too
+	}
+	return c.last
+}
+
+const incomplete = "the comparison of the nodes' files is incomplete: "
+
+func compare(answers []peer.Answer) (r Result) {
+	if len(answers) == 0 {
+		r.skipped = []string{incomplete + "this node is not in a cluster yet"}
+	}
+	slices.SortFunc(answers, func(a, b peer.Answer) int { return cmp.Compare(a.Member.Name, b.Member.Name) })
+	byFile := map[string][]nodeFile{}
+	for _, a := range answers {
+		var d Digests
+		err, node := a.Err, a.Member.Name
+		if err == nil {
+			err = json.Unmarshal(a.Body, &d)
+		}
+		if err != nil {
+			r.skipped = append(r.skipped, incomplete+node+" "+failure(err))
+			continue
+		}
+		for _, file := range []string{Tokens, Users, UserRoles, Roles} {
+			if slices.Contains(d.Unreadable, file) {
+				r.unreadable = append(r.unreadable, fmt.Sprintf("%s%s cannot read %s; its log says why", incomplete, node, file))
+			} else {
+				byFile[file] = append(byFile[file], nodeFile{node, d.Files[file]})
+			}
+		}
+	}
+	for _, file := range slices.Sorted(maps.Keys(byFile)) {
+		r.compareFile(file, byFile[file])
+	}
+	return r
+}
+
+func failure(err error) string {
+	switch {
+	case peer.IsUnknownTopic(err):
+		return "runs an older release"
+	case peer.Unanswered(err):
+		return "is unreachable"
+	}
+	return "failed: " + err.Error()
+}
+
+// nodeFile has the digests of one node's file.
+type nodeFile struct {
+	node    string
+	digests map[string][]byte
+}
+
+func (r *Result) compareFile(file string, copies []nodeFile) {
+	all := map[string][]byte{}
+	for _, c := range copies {
+		maps.Copy(all, c.digests)
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		e := FileEntry{File: file, Name: name}
+		var seen []string // the digest of each group
+		for _, c := range copies {
+			digest, has := c.digests[name]
+			if !has {
+				continue
+			}
+			if i := slices.Index(seen, string(digest)); i >= 0 {
+				e.Groups[i] = append(e.Groups[i], c.node)
+			} else {
+				seen, e.Groups = append(seen, string(digest)), append(e.Groups, []string{c.node})
+			}
+		}
+		if len(e.Groups) > 1 {
+			r.differing = append(r.differing, e)
+		} else if len(e.Groups[0]) < len(copies) && file != UserRoles { // Users reports a missing user
+			r.partial = append(r.partial, e)
+		}
+	}
+}
+
+const (
+	maxEntries = 100 // listed in a report about all files
+	maxNamed   = 5   // with a sentence each, of the differing and of the partial entries
+)
+
+// Report describes the result for a caller who may see the names in some files. Other entries are
+// only counted. Unless account is empty, it reports only that account's tokens.
+func (r Result) Report(account string, maySee func(file string) bool) FileComparison {
+	c := FileComparison{Complete: len(r.skipped)+len(r.unreadable) == 0, Entries: []FileEntry{}}
+	describe := func(entries []FileEntry, sentence func(FileEntry) string, rest string) (count int, sentences []string) {
+		sentences = []string{}
+		for _, e := range entries {
+			if account != "" && (e.File != Tokens || !strings.HasPrefix(e.Name, account+"/")) {
+				continue
+			}
+			if count++; !maySee(e.File) {
+				continue
+			}
+			if account != "" || len(c.Entries) < maxEntries {
+				c.Entries = append(c.Entries, e)
+			}
+			if len(sentences) < maxNamed {
+				sentences = append(sentences, sentence(e))
+			}
+		}
+		if count > len(sentences) {
+			sentences = append(sentences, fmt.Sprintf(rest, count))
+		}
+		return count, sentences
+	}
+	c.Differing, c.Warnings = describe(r.differing, differs, "file entries that differ between nodes: %d in all; with read_security, `jeton status -o json` lists up to 100")
+	c.Partial, c.Notes = describe(r.partial, onlyOn, "file entries that are on some nodes only: %d in all")
+	c.Warnings, c.Notes = append(c.Warnings, r.unreadable...), append(c.Notes, r.skipped...)
+	return c
+}
+
+func differs(e FileEntry) string {
+	groups := make([]string, len(e.Groups))
+	for i, nodes := range e.Groups {
+		groups[i] = strings.Join(nodes, ", ")
+	}
+	remedy := "copy the right line to the other nodes"
+	if e.File == UserRoles || e.File == Roles {
+		remedy = "copy the right file to the other nodes"
+	}
+	return fmt.Sprintf("%s: the entries for [%s] differ between %s; %s", e.File, e.Name, strings.Join(groups, " | "), remedy)
+}
+
+func onlyOn(e FileEntry) string {
+	return fmt.Sprintf("%s: [%s] is only on %s", e.File, e.Name, strings.Join(e.Groups[0], ", "))
+}

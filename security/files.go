@@ -1,0 +1,89 @@
+package security
+
+import (
+	"context"
+	"encoding/json"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/cluster/peer"
+	"jeton/internal/filecompare"
+	"jeton/security/account"
+	"jeton/security/token"
+)
+
+// CompareFiles says where the nodes' own files differ, by a comparison that is at most maxAge old.
+// Unless principal is empty, it reports only that account's tokens. Entries are named only to a
+// caller who may list their kind. It needs no leader.
+func (s *Service) CompareFiles(ctx context.Context, who Identity, principal string, maxAge time.Duration) (filecompare.FileComparison, error) {
+	if err := s.Authorize(ctx, who, account.ActionNodesInfo); err != nil {
+		return filecompare.FileComparison{}, err
+	}
+	result := s.fileComparer.Compare(ctx, maxAge, func(ctx context.Context, key []byte) []peer.Answer {
+		ctx, cancel := context.WithTimeout(ctx, AskTimeout)
+		defer cancel()
+		return s.peers.Ask(ctx, filecompare.Topic, key)
+	})
+	maySee := map[string]bool{
+		filecompare.Tokens:    who.May(account.ActionGetServiceCredentials) && !s.requireTLS,
+		filecompare.Users:     who.May(account.ActionGetUser),
+		filecompare.UserRoles: who.May(account.ActionGetUser),
+		filecompare.Roles:     who.May(account.ActionGetRole),
+	}
+	if principal != "" && !maySee[filecompare.Tokens] { // the counts would describe that account
+		err := s.Authorize(ctx, who, account.ActionGetServiceCredentials)
+		if err == nil {
+			err = s.CheckTLS(featureCredentials)
+		}
+		if err != nil {
+			return filecompare.FileComparison{}, err
+		}
+		maySee[filecompare.Tokens] = true
+	}
+	return result.Report(principal, func(file string) bool { return maySee[file] }), nil
+}
+
+// fileDigests answers filecompare.Topic. It digests the parsed entries, so comments and the order of
+// lines do not count.
+func (d *directory) fileDigests(_ context.Context, key []byte) ([]byte, error) {
+	digests := filecompare.Digests{Unreadable: d.fileUsers.Unreadable()}
+	if d.files.Unreadable() {
+		digests.Unreadable = append(digests.Unreadable, filecompare.Tokens)
+	}
+	if d.fileRoles.Unreadable() {
+		digests.Unreadable = append(digests.Unreadable, filecompare.Roles)
+	}
+	tokens, users, roles := d.files.Current(), d.fileUsers.Current(), d.fileRoles.Current()
+	for _, name := range tokens.All() {
+		hash, _ := tokens.Lookup(path.Dir(name), path.Base(name))
+		digests.Add(key, filecompare.Tokens, name, hash.Text())
+	}
+	for _, name := range users.Names() {
+		u, _ := users.Lookup(name)
+		digests.Add(key, filecompare.Users, name, u.Hash.Text())
+		digests.Add(key, filecompare.UserRoles, name, strings.Join(u.Roles, "\n"))
+	}
+	for _, name := range roles.Names() {
+		role, _ := roles.Lookup(name)
+		content, err := json.Marshal(role)
+		if err != nil {
+			return nil, err
+		}
+		digests.Add(key, filecompare.Roles, name, string(content))
+	}
+	return json.Marshal(digests)
+}
+
+// nodesWithOtherValue returns the nodes that have a file token of the finding's name, but refuse its value.
+func (s *Service) nodesWithOtherValue(ctx context.Context, f token.Finding) []string {
+	tokens, _ := s.gatherFileTokens(ctx, f.Owner)
+	i := slices.IndexFunc(tokens, func(t FileToken) bool { return t.Name == f.Name })
+	if i < 0 {
+		return nil
+	}
+	return slices.DeleteFunc(tokens[i].Nodes, func(node string) bool {
+		return slices.Contains(f.Nodes, node) || slices.Contains(f.Unanswered, node)
+	})
+}
