@@ -635,6 +635,9 @@ func TestAuthorisationComesFirst(t *testing.T) {
 
 func TestAServiceAccountMayNotManageSecurity(t *testing.T) {
 	for _, u := range useCases {
+		if u.action == account.ActionNodesInfo { // the account has the privilege monitor
+			continue
+		}
 		t.Run(u.name, func(t *testing.T) {
 			who := fleetServer(t)
 			expectError(t, u.call(t.Context(), oneNode(t).Service, who), &PermissionError{

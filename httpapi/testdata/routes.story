@@ -160,3 +160,9 @@ X-Api-Key: a-key-of-the-old-system
 --- 200
 Remote-User: none
 X-Api-Key: a-key-of-the-old-system
+
+=== a comparison of files that lacks a node
+GET /_jeton/files?account=elastic/fleet-server
+--- 200
+
+{"complete":false,"differing":0,"partial":0,"entries":[],"warnings":[],"notes":["the comparison of the nodes' files is incomplete: node3 failed: did not answer in time"]}

@@ -1,0 +1,20 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestAnOlderNodeDoesNotCompareFiles(t *testing.T) {
+	answers := map[string]string{"GET " + credentialURL: `{"service_account":"elastic/fleet-server","node_name":"node0","count":1,"tokens":{},"file_tokens":{"my-token":{}}}`}
+	a := newAPI(t, answers)
+	answers["GET /_cluster/health"] = `{"cluster_name":"jeton","status":"green"}`
+	answers["GET /_jeton/nodes"] = `{"cluster_name":"jeton","nodes":[{"name":"node0","http_address":"` + strings.TrimPrefix(a.URL, "http://") + `"}]}`
+	answers["GET /_jeton/files"] = `400 {"error":"no handler found for uri [/_jeton/files] and method [GET]"}`
+
+	a.run(t, "token", "inspect", "elastic/fleet-server", "--all-nodes").expect(t, exitOK,
+		"TOKEN     TYPE  node0\nmy-token  file  yes\n", "only the names of the file tokens were compared")
+	if o := a.run(t, "status"); o.code != exitOK || !strings.Contains(o.stdout, "note: the nodes' files were not compared") {
+		t.Errorf("status: %+v", o)
+	}
+}
