@@ -82,11 +82,11 @@ func compare(answers []peer.Answer) (r Result) {
 	if len(answers) == 0 {
 		r.skipped = []string{incomplete + "this node is not in a cluster yet"}
 	}
-	slices.SortFunc(answers, func(a, b peer.Answer) int { return cmp.Compare(a.Member.Name, b.Member.Name) })
+	slices.SortFunc(answers, func(a, b peer.Answer) int { return cmp.Compare(a.Name, b.Name) })
 	byFile := map[string][]nodeFile{}
 	for _, a := range answers {
 		var d Digests
-		err, node := a.Err, a.Member.Name
+		err, node := a.Err, a.Name
 		if err == nil {
 			err = json.Unmarshal(a.Body, &d)
 		}

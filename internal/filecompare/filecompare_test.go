@@ -17,7 +17,7 @@ func answer(node string, tokens int, hash string) (a peer.Answer) {
 	for i := range tokens {
 		d.Add([]byte("key"), Tokens, fmt.Sprint("elastic/kibana/", i), hash)
 	}
-	a.Member.Name = node
+	a.Name = node
 	a.Body, a.Err = json.Marshal(d)
 	return a
 }
