@@ -167,6 +167,13 @@ var useCases = []struct {
 		},
 	},
 	{
+		"CompareFiles", "cluster:monitor/nodes/info",
+		[]string{"monitor", "manage", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.CompareFiles(ctx, who, "", 0))
+		},
+	},
+	{
 		"Budgets", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.Budgets(ctx, who)) },
@@ -628,6 +635,9 @@ func TestAuthorisationComesFirst(t *testing.T) {
 
 func TestAServiceAccountMayNotManageSecurity(t *testing.T) {
 	for _, u := range useCases {
+		if u.action == account.ActionNodesInfo { // the account has the privilege monitor
+			continue
+		}
 		t.Run(u.name, func(t *testing.T) {
 			who := fleetServer(t)
 			expectError(t, u.call(t.Context(), oneNode(t).Service, who), &PermissionError{
