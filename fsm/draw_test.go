@@ -29,8 +29,13 @@ func someOf[T any](one *rapid.Generator[T]) *rapid.Generator[[]T] {
 }
 
 func anyCommand() *rapid.Generator[Command] {
-	return rapid.OneOf(anyTokenCommand(), anyMemberCommand(), anyUserCommand(), anyRoleCommand(), anyOAuthCommand(), anySettingsCommand(), anyUpkeepCommand(), anyCACommand(), anyRestoreCommand())
+	return rapid.OneOf(anyTokenCommand(), anyMemberCommand(), anyUserCommand(), anyRoleCommand(), anyOAuthCommand(), anySettingsCommand(), anyUpkeepCommand(), anyCACommand(), anyRestoreCommand(), anyRewind)
 }
+
+var anyRewind = rapid.Custom(func(t *rapid.T) Command {
+	after := anyTime.Draw(t, "after")
+	return &RewindTimes{After: after, To: rapid.Int64Range(0, after).Draw(t, "to")}
+})
 
 func anyTokenCommand() *rapid.Generator[Command] {
 	return rapid.Custom(func(t *rapid.T) Command {

@@ -99,3 +99,27 @@ func (m *model) purge(c *PurgeExpired) {
 		}
 	}
 }
+
+// rewind covers the records that the model has: no calls, trusts, issuers or outage rows.
+func (m *model) rewind(c *RewindTimes) Code {
+	code := Unchanged
+	for id, t := range m.oauthTokens {
+		if t.Created > c.After {
+			delete(m.oauthTokens, id)
+			code = OK
+		}
+	}
+	for id, pair := range m.replacementPairs {
+		if pair.At > c.After {
+			delete(m.replacementPairs, id)
+			code = OK
+		}
+	}
+	for key, t := range m.tokens {
+		if t.LastUsed > c.After {
+			t.LastUsed = 0 // all drawn times are in the first hour
+			m.tokens[key], code = t, OK
+		}
+	}
+	return code
+}

@@ -71,6 +71,8 @@ func (m *model) apply(c Command) Code {
 		return m.applyOAuth(c)
 	case *PutSettings, *SettleSettings:
 		return m.applySettings(c)
+	case *RewindTimes:
+		return m.rewind(c)
 	case *RecoverCluster:
 		return m.recover(c)
 	case *RaiseLevel:

@@ -10,6 +10,7 @@ import (
 func TestTheMachineDoesWhatTheModelDoes(t *testing.T) {
 	for name, commands := range map[string]*rapid.Generator[Command]{
 		"anything": anyCommand(), "OAuth tokens": anyOAuthCommand(), "service tokens": anyTokenCommand(), "settings": anySettingsCommand(), "restores": anyRestoreCommand(),
+		"rewinds": rapid.OneOf(anyTokenCommand(), anyOAuthCommand(), anyRewind),
 	} {
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
 			machine, model := &story{Machine: New(), t: t}, newModel()

@@ -30,3 +30,25 @@ func TestRewindingCorrectsOnlyTheOutageRowsOfAClockThatWasAhead(t *testing.T) {
 	want(t, "when the guard vanished", guards[0].Vanished, now+10)
 	want(t, "due again", rewind.Due(state), false)
 }
+
+func TestRewindingMovesBackTheTimesOfCallsTrustsAndIssuers(t *testing.T) {
+	const today, nextYear, hour = 1000, 1365, DayMillis / 24
+	const now, future = today*DayMillis + hour + 10, nextYear * DayMillis
+	byCron := CallKey{Account: "shop/cron", Rule: "cron"}
+	s := trusting(t)
+	s.mustDo(putService(orders, 1), s.fetched(future, "k1"))
+	s.mustDo(&NoteTokenUses{Trusts: []TokenUse{{Account: worker, Name: "main", ID: "t1", At: future}}})
+	s.mustDo(s.called(today-1, byCron))
+	s.mustDo(s.called(nextYear, byWeb))
+	rewind := &RewindTimes{After: now + 100, To: now}
+
+	s.mustDo(rewind)
+
+	trust, _ := s.Current().Trust(worker, "main")
+	want(t, "the trust's last use", trust.LastUsed, today*DayMillis+hour)
+	want(t, "when the keys were confirmed", s.ci().Confirmed, now)
+	want(t, "the call from the future", s.Current().CallsBy(orders, byWeb.Account)[0].Last(), now)
+	want(t, "its count", s.counted(today)[byWeb], 1)
+	want(t, "yesterday's call", s.Current().CallsBy(orders, byCron.Account)[0].Last(), (today-1)*DayMillis)
+	want(t, "a second rewind", s.do(rewind), Unchanged)
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"jeton/internal/story"
+	"jeton/internal/testissuer"
 	"jeton/node/nodetest"
 )
 
@@ -71,6 +72,26 @@ func TestALeaderWithAWrongDateDeletesNothing(t *testing.T) {
 	w.machine(leader.Name).setClock(0)
 	w.health(leader, "green")
 	w.logs(leader, "this node's clock agrees")
+}
+
+func TestALeaderWithAWrongDateKeepsUsedJWTs(t *testing.T) {
+	const audience, account = "https://jeton.example", "/_security/service/apps/ci"
+	w := start(t, 3, nil)
+	leader, issuer := w.Leader(), testissuer.Offline("https://ci.example", "ES256")
+	story.Must(t, leader, http.MethodPut, story.ClusterSettings, `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
+	story.Must(t, leader, http.MethodPut, account, `{"roles":["superuser"]}`)
+	story.Must(t, leader, http.MethodPut, "/_jeton/issuer/ci", fmt.Sprintf(`{"url":%q,"audience":%q,"jwks":%s}`, issuer.URL, audience, issuer.JWKS()))
+	story.Must(t, leader, http.MethodPut, account+"/credential/trust/once", `{"issuer":"ci","claims":{"repository_id":"42"},"single_use":true}`)
+	form := "grant_type=client_credentials&client_assertion_type=urn:ietf:params:oauth:client-assertion-type:jwt-bearer&client_assertion=" + issuer.Sign(issuer.GitHub(audience))
+	exchange := func() nodetest.Answer {
+		return w.Follower().Do(http.MethodPost, "/oauth2/token", form, nodetest.Header("Content-Type", "application/x-www-form-urlencoded"), nodetest.Header("Authorization", ""))
+	}
+	story.WantStatus(t, http.StatusOK, exchange(), "the first exchange")
+
+	w.machine(leader.Name).setClock(year)
+	w.upkeepRuns(leader)
+
+	story.WantStatus(t, http.StatusUnauthorized, exchange(), "the replay")
 }
 
 func TestANodeThatStartsWithAWrongDateUsesTheTimeOfTheMajority(t *testing.T) {
