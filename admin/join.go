@@ -13,7 +13,6 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/shell"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -118,10 +117,10 @@ func (s *Service) CheckJoinToken(ctx context.Context, tokenID string, secret tok
 func (s *Service) joinToken(state *fsm.State, tokenID string, secret token.Secret) (*fsm.JoinToken, error) {
 	t, ok := state.JoinToken(tokenID)
 	if !ok || !token.VerifyText(t.Hash.Reveal(), secret) {
-		return nil, &NodeError{NodeDenied, "the join token is unknown or has expired; create a new one with `jeton node join-token`"}
+		return nil, &NodeError{NodeDenied, "the join token is unknown or has expired; " + useNewToken}
 	}
 	if t.UsedBy == "" && !s.security.CreatorMayInvite(state, t) {
-		return nil, &NodeError{NodeDenied, "the user who created the join token may no longer create one; create a new one with `jeton node join-token`"}
+		return nil, &NodeError{NodeDenied, "the user who created the join token may no longer create one; " + useNewToken}
 	}
 	return t, nil
 }
@@ -224,24 +223,28 @@ func (s *Service) proposeMember(ctx context.Context, c fsm.Command, m peer.Node)
 	}
 }
 
+const useNewToken = "create a new one with `jeton node join-token` and pass it to --join"
+
 func nodeRemoved() error {
-	return &NodeError{NodeDenied, "this node was removed from the cluster; start it with an empty path.data to join again (by a join token, or by discovery.seed_hosts and the join secret)"}
+	return &NodeError{NodeDenied, "this node was removed from the cluster; start it with an empty path.data to join again"}
 }
 
 func tokenUsed() error {
-	return &NodeError{NodeDenied, "another node has already used the join token; each node needs its own: create one with `jeton node join-token`"}
+	return &NodeError{NodeDenied, "another node has already used the join token, and each node needs its own; " + useNewToken}
 }
 
 func tokenExpired() error {
-	return &NodeError{NodeDenied, "the join token has expired; create a new one with `jeton node join-token`"}
+	return &NodeError{NodeDenied, "the join token has expired; " + useNewToken}
 }
 
 func idTaken() error {
 	return &NodeError{NodeConflict, "the cluster already has a node with this id; start this one with an empty path.data, never with a copy of another node's"}
 }
 
+// nameTaken never suggests a removal, because the holder may be running. Package cluster reports an
+// unreachable holder.
 func nameTaken(name string) error {
-	return &NodeError{NodeConflict, "another node of the cluster is named [" + name + "]; give this one another node.name, or remove the other with `" + shell.Command("jeton node remove", name) + "`"}
+	return &NodeError{NodeConflict, "another node of the cluster is named [" + name + "]; set a different node.name"}
 }
 
 // maxNodeName is in bytes.
@@ -253,19 +256,19 @@ func checkMember(m peer.Node) error {
 		return &NodeError{NodeInvalid, "the node's " + what + " is not valid: " + err.Error()}
 	}
 	if m.ID == "" || len(m.ID) > 64 {
-		return invalid("id", errors.New("it must have 1 to 64 characters"))
+		return invalid("id", errors.New("it must have 1 to 64 characters; start it with an empty path.data"))
 	}
 	if m.Name == "" || len(m.Name) > maxNodeName {
-		return invalid("name", errors.New("it must have 1 to 255 bytes"))
+		return invalid("name", errors.New("it must have 1 to 255 bytes; set a different node.name"))
 	}
 	for _, r := range m.Name {
 		if r == utf8.RuneError || !unicode.IsGraphic(r) || unicode.IsSpace(r) {
-			return invalid("name", errors.New("it must have visible characters only"))
+			return invalid("name", errors.New("it must have visible characters only; set a different node.name"))
 		}
 	}
 	for _, address := range []string{m.TransportAddress, m.HTTPAddress} {
 		if host, port, err := net.SplitHostPort(address); err != nil || host == "" || port == "" || len(address) > 300 {
-			return invalid("address", errors.New("it must be host:port"))
+			return invalid("address", errors.New("it must be host:port; correct transport.publish_host or http.publish_host"))
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/logthrottle"
+	"jeton/internal/shell"
 )
 
 // admission lets new nodes into the cluster, while this node leads. A new node has proven a
@@ -94,12 +95,26 @@ func (a *admission) admit(ctx context.Context, req peer.JoinRequest) (peer.Joine
 	if err := a.callBack(ctx, req.Node); err != nil {
 		return peer.Joined{}, err
 	}
+	if err := a.checkUnreachableHolder(ctx, req.Node); err != nil {
+		return peer.Joined{}, err
+	}
 	unlock, err := a.c.membership.lock(ctx)
 	if err != nil {
 		return peer.Joined{}, err
 	}
 	defer unlock()
 	return a.add(ctx, req, func() error { return a.c.cfg.Registry.Admit(ctx, req, a.c.inCluster) })
+}
+
+// checkUnreachableHolder refuses the name of an unreachable member. The registry refuses every taken
+// name, but cannot tell whether a removal is the right advice.
+func (a *admission) checkUnreachableHolder(ctx context.Context, newNode peer.Node) error {
+	for _, n := range a.c.cfg.Registry.Nodes() {
+		if n.Name == newNode.Name && n.ID != newNode.ID && a.c.inCluster(n.ID) && a.isUnreachable(ctx, n.ID) {
+			return &peer.Refusal{Reason: "the name [" + n.Name + "] belongs to a member that is unreachable; if its data is lost, run `" + shell.Command("jeton node remove", n.Name) + "` and start this node again"}
+		}
+	}
+	return nil
 }
 
 // add adds the node to Raft as a non-voter; record spends its token or checks its
@@ -186,11 +201,11 @@ func (a *admission) checkJoin(req peer.JoinRequest) error {
 // checkLevel refuses a new node that could not read this cluster's log.
 func (a *admission) checkLevel(r peer.JoinRequest) error {
 	if knows, needed := max(firstLevel, r.Level), a.c.cfg.Registry.Level(); knows < needed {
-		return &peer.Refusal{Reason: fmt.Sprintf("this cluster is at feature level %d, and the release of this node knows up to %d: start it with the release that the members run, or a newer one; `jeton node list` shows theirs", needed, knows)}
+		return &peer.Refusal{Reason: fmt.Sprintf("this cluster is at feature level %d, and this node supports only level %d; upgrade this node to the version that `jeton node list` shows", needed, knows)}
 	}
 	return nil
 }
 
 func badCSR(err error) error {
-	return &peer.Refusal{Reason: "the certificate request was refused: " + err.Error()}
+	return &peer.Refusal{Reason: "the certificate request was refused: " + err.Error() + "; start this node with an empty path.data"}
 }

@@ -99,8 +99,12 @@ func (a *admission) freeName(ctx context.Context, r *leaderTerm, newNode peer.No
 		if n.Name != newNode.Name || n.ID == newNode.ID || !a.c.inCluster(n.ID) {
 			continue
 		}
-		if !a.c.cfg.Registry.Removed(n.ID) && !a.isReplaceable(ctx, r, n.ID) {
-			return &peer.NotYet{Reason: "the name [" + n.Name + "] belongs to a node that answers, or did a moment ago: if this node does not replace it, give this one another node.name"}
+		switch {
+		case a.c.cfg.Registry.Removed(n.ID):
+		case !a.isUnreachable(ctx, n.ID):
+			return &peer.NotYet{Reason: "the name [" + n.Name + "] belongs to a node that answers; set a different node.name"}
+		case !a.isReplaceable(r, n.ID):
+			return &peer.NotYet{Reason: "the name [" + n.Name + "] belongs to a member that has just become unreachable; wait, and this node will replace it"}
 		}
 		a.c.log.Warn(n.Name+" does not answer, and a new node of that name wants to join with the join secret: the new one replaces it", "id", n.ID, "new_id", newNode.ID)
 		a.noteReplica(n)
@@ -178,13 +182,10 @@ func (s *unreachableMembers) note(id string, term uint64, now time.Duration) tim
 	return now
 }
 
-// isReplaceable asks the member, and reports whether it has been unreachable for so long
+// isReplaceable reports whether an unreachable member has been unreachable for so long
 // that a new node may take over its name. The time counts from the first unanswered
 // question in this term: a new leader knows nothing about earlier ones.
-func (a *admission) isReplaceable(ctx context.Context, r *leaderTerm, id string) bool {
-	if !a.isUnreachable(ctx, id) {
-		return false
-	}
+func (a *admission) isReplaceable(r *leaderTerm, id string) bool {
 	now := a.c.cfg.Clock().Boot
 	return now-a.unreachable.note(id, r.term, now) >= a.c.timing.Unreachable
 }

@@ -296,10 +296,14 @@ func TestANodeThatTheLeaderCannotCallIsNotAdmitted(t *testing.T) {
 		"the name is not known where the leader is": "no-such-host.invalid:9300",
 	} {
 		node.TransportAddress = address
+		step := "network.host"
+		if address == "no-such-host.invalid:9300" {
+			step = "transport.publish_host"
+		}
 		began := time.Now()
 		_, err := peer.RequestJoin(within(t, patience), token, node, 1, csr)
 		wantNotYet(t, err)
-		wantError(t, err, "cannot connect to this node at "+address, "network.host", "transport.publish_host")
+		wantError(t, err, "cannot connect to this node at "+address, step)
 		if took := time.Since(began); took < peer.ConnectTimeout {
 			t.Errorf("%s: refused after %s, which reveals what is there", about, took)
 		}

@@ -76,14 +76,14 @@ func (n *Node) requestJoin(ctx context.Context, t peer.JoinToken, self peer.Node
 		var refusal *peer.Refusal
 		var notYet *peer.NotYet
 		if errors.As(err, &refusal) || errors.As(err, &notYet) && time.Since(began) > joinPatience {
-			return joined, fmt.Errorf("the cluster refused this node: %w; the next start tries the same join token again, unless --join gives it another one (`jeton node join-token` prints one) or path.data (%s) is emptied", err, n.dataDir())
+			return joined, fmt.Errorf("the cluster refused this node: %w", err)
 		}
 		n.log.Warn("cannot join the cluster yet; trying again", "in", wait.String(), "error", err)
 		select {
 		case <-time.After(wait):
 			wait = min(2*wait, joinRetryMax)
 		case <-ctx.Done():
-			return joined, fmt.Errorf("the cluster could not be joined: %w; start the node again to continue", err)
+			return joined, fmt.Errorf("this node has not joined yet: %w", err)
 		}
 	}
 }
@@ -202,7 +202,7 @@ func (n *Node) form(ctx context.Context, peers net.Listener) error {
 	})
 	switch {
 	case err != nil:
-		return fmt.Errorf("this node has no cluster: %w; start the node again to continue", err)
+		return fmt.Errorf("this node has no cluster: %w", err)
 	case joined == nil:
 		n.log.Info("a majority of cluster.initial_master_nodes has chosen this node to create the cluster")
 		return n.bootstrap(ctx, peers)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -19,6 +20,7 @@ type view struct {
 	voters      []probeResult // fresh, and with the same list
 	refused     []string      // why a node that answers does not count
 	unreachable []string      // addresses, with what is wrong there
+	unanswered  int           // how many of those failed in the network, so that their errors give no advice
 	others      int           // how many other nodes have answered
 	twoNames    bool          // another fresh node has this one's name
 }
@@ -30,13 +32,16 @@ func (d *discoverer) sort(seen []probeResult) view {
 		switch {
 		case at.err != nil:
 			v.unreachable = append(v.unreachable, fmt.Sprintf("%s (%v)", at.address, at.err))
+			if errors.As(at.err, new(net.Error)) {
+				v.unanswered++
+			}
 		case known[at.ID]:
 		case at.State == stateMember:
 			v.members = append(v.members, at)
 		case at.State == stateJoining || at.State == stateBootstrapping:
 			v.unavailable = append(v.unavailable, at)
 		case len(at.List) > 0 && !slices.Equal(at.List, d.List):
-			v.refused = append(v.refused, fmt.Sprintf("cluster.initial_master_nodes is %q at %s (%s)", at.List, at.Name, at.address))
+			v.refused = append(v.refused, fmt.Sprintf("cluster.initial_master_nodes is %q at %s (%s); use the same list on all nodes", at.List, at.Name, at.address))
 		case at.Name == d.Self.Name:
 			v.twoNames = true
 		case slices.Contains(d.List, at.Name):
@@ -118,6 +123,9 @@ func (d *discoverer) whoAnswers(v view) string {
 	}
 	if len(wrong) == 0 {
 		return "all of discovery.seed_hosts answer"
+	}
+	if len(wrong) == v.unanswered {
+		return "no answer from " + strings.Join(wrong, ", ") + "; start those nodes, or correct discovery.seed_hosts"
 	}
 	return "no usable answer from " + strings.Join(wrong, ", ")
 }

@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -60,15 +61,15 @@ func ParseJoinToken(s string) (JoinToken, error) {
 	const hint = "copy the whole line that `jeton node join-token` printed"
 	body, ok := strings.CutPrefix(strings.TrimSpace(s), joinTokenPrefix)
 	if !ok || len(body) > 64<<10 {
-		return JoinToken{}, fmt.Errorf("not a join token (it begins with %q): %s", joinTokenPrefix, hint)
+		return JoinToken{}, fmt.Errorf("not a join token, which would begin with %q; %s", joinTokenPrefix, hint)
 	}
 	data, err := base64.RawURLEncoding.DecodeString(body)
 	if err != nil {
-		return JoinToken{}, errors.New("the join token is damaged: " + hint)
+		return JoinToken{}, errors.New("the join token is damaged; " + hint)
 	}
 	var t JoinToken
 	if err := json.Unmarshal(data, &t); err != nil || t.CA == "" || t.ID == "" || t.Secret == "" || len(t.Addresses) == 0 {
-		return JoinToken{}, errors.New("the join token is incomplete: " + hint)
+		return JoinToken{}, errors.New("the join token is incomplete; " + hint)
 	}
 	return t, nil
 }
@@ -140,7 +141,54 @@ func RequestJoin(ctx context.Context, token JoinToken, node Node, level int, csr
 		}
 		errs = append(errs, fmt.Errorf("%s: %w", address, err))
 	}
-	return Joined{}, errors.Join(errs...)
+	return Joined{}, explainJoin(errs)
+}
+
+// errStaleToken means that the node at an address of a join token is not one that the token names.
+var errStaleToken = errors.New("the node there does not belong to the cluster that the join token is for, or the token is out of date")
+
+// explainJoin turns the failures at all addresses into one cause and one next step. It prefers the
+// failure that got furthest.
+func explainJoin(errs []error) error {
+	all := errors.Join(errs...)
+	if err := explainResponse(all); err != nil {
+		return err
+	}
+	for _, err := range errs {
+		if errors.Is(err, errStaleToken) || isOtherProtocol(err) {
+			return fmt.Errorf("%w; create a new token with `jeton node join-token` and pass it to --join", err)
+		}
+	}
+	return reworded{all, "cannot reach the cluster (" + strings.ReplaceAll(fmt.Sprint(all), "\n", ", ") + "); check that a member runs there and that its transport.port is open"}
+}
+
+// explainResponse rewords a member's error whose text is meant for clients or members. It returns nil
+// for any other error.
+func explainResponse(err error) error {
+	switch {
+	case errors.Is(err, ErrOverloaded):
+		return reworded{err, "too many nodes are joining at the same time; wait for this node to retry"}
+	case errors.Is(err, ErrNoLeader):
+		return reworded{err, "the cluster has no leader; start the voters that `jeton status` shows as down"}
+	case errors.Is(err, ErrNotMember):
+		return reworded{err, "the node that responded was removed from the cluster; stop that node"}
+	}
+	return nil
+}
+
+// reworded is an error with a different text.
+type reworded struct {
+	error
+	text string
+}
+
+func (r reworded) Error() string { return r.text }
+func (r reworded) Unwrap() error { return r.error }
+
+// isOtherProtocol reports whether a handshake failed because the server does not speak TLS, or none of
+// the offered protocols.
+func isOtherProtocol(err error) bool {
+	return errors.As(err, new(tls.RecordHeaderError)) || strings.Contains(err.Error(), "no application protocol")
 }
 
 func requestJoin(ctx context.Context, address string, token JoinToken, body []byte) (Joined, error) {
@@ -154,7 +202,7 @@ func requestJoin(ctx context.Context, address string, token JoinToken, body []by
 		key := Fingerprint(conn.ConnectionState().PeerCertificates[0].RawSubjectPublicKeyInfo)
 		if len(token.Keys) > 0 && !slices.Contains(token.Keys, key) {
 			_ = conn.Close()
-			return nil, errors.New("the node there was no member when the join token was made: if no other member can be reached, make a new token with `jeton node join-token`")
+			return nil, errStaleToken
 		}
 		return conn, nil
 	})
@@ -181,7 +229,7 @@ func dialJoin(ctx context.Context, address string, fingerprints ...string) (*tls
 					return err
 				}
 			}
-			return errors.New("the node at " + address + " does not belong to the cluster that the join token is for, or the cluster's CA has been replaced since the token was made: make a new token with `jeton node join-token`")
+			return errStaleToken
 		},
 	}
 	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
@@ -215,7 +263,7 @@ func RequestAdmission(ctx context.Context, secret *JoinSecret, dial DialFunc, ad
 	defer cancel()
 	var joined Joined
 	if err := secret.Ask(ctx, dial, address, RPCAdmit, body, &joined); err != nil {
-		return Joined{}, err
+		return Joined{}, cmp.Or(explainResponse(err), err)
 	}
 	if len(joined.Certificate.Certificate) == 0 || len(joined.Certificate.CA) == 0 {
 		return Joined{}, fmt.Errorf("%s: the answer has no certificate", address)

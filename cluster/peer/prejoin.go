@@ -43,7 +43,11 @@ func CallBack(ctx context.Context, dial DialFunc, n Node) error {
 
 // Unreachable is the error for a new node that who cannot call back.
 func Unreachable(who string, n Node) error {
-	return &NotYet{who + " cannot connect to this node at " + n.TransportAddress + ", the address that it publishes. Set network.host to an address of this machine that the other nodes can reach, or set transport.publish_host if they reach it at another one, and let them through to the port"}
+	step := "open that port to the other nodes, or correct transport.publish_host if the address is wrong"
+	if host, _, _ := net.SplitHostPort(n.TransportAddress); host == "localhost" || net.ParseIP(host).IsLoopback() {
+		step = "set network.host to an address that the other nodes can reach, such as _site_"
+	}
+	return &NotYet{who + " cannot connect to this node at " + n.TransportAddress + "; " + step}
 }
 
 // PreJoinConfig is what a PreJoinPort needs. WrongSecret is as in Config.

@@ -93,7 +93,7 @@ func (s *JoinSecret) prove(ctx context.Context, conn *tls.Conn) error {
 	}
 	err = s.expect(roleAnswerer, conn, mine, theirs)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: it hung up on this node's proof; are cluster.join_secret and cluster.name the same there, and is nothing between that ends TLS?", errUnproven)
+		return fmt.Errorf("%w; use the same cluster.join_secret_file and cluster.name on both nodes", errUnproven)
 	}
 	return err
 }
@@ -163,11 +163,14 @@ func (s *JoinSecret) connect(ctx context.Context, dial DialFunc, address string)
 	// session instead.
 	secure := tls.Client(conn, &tls.Config{
 		MinVersion:             tls.VersionTLS13,
-		NextProtos:             []string{protoForm},
+		NextProtos:             []string{protoForm, "http/1.1"}, // only an HTTPS port chooses the second
 		SessionTicketsDisabled: true,
 		InsecureSkipVerify:     true,
 	})
 	err = secure.HandshakeContext(ctx)
+	if err == nil && secure.ConnectionState().NegotiatedProtocol != protoForm || errors.As(err, new(tls.RecordHeaderError)) {
+		err = errors.New("that is not a transport port; put the node's transport.port in discovery.seed_hosts")
+	}
 	if err == nil {
 		err = s.prove(ctx, secure)
 	}
@@ -181,7 +184,7 @@ func (s *JoinSecret) connect(ctx context.Context, dial DialFunc, address string)
 // explained adds what to do where the error of the handshake does not say it.
 func explained(err error) error {
 	if strings.Contains(err.Error(), "no application protocol") {
-		return fmt.Errorf("%w: the node there takes no join secret; set cluster.join_secret_file there too", err)
+		return errors.New("the node there takes no join secret; set cluster.join_secret_file there too")
 	}
 	return err
 }

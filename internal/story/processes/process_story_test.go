@@ -444,7 +444,7 @@ func TestANodeWhoseJoinTokenIsRefusedSaysWhatToDo(t *testing.T) {
 	third.Start("--join", token)
 	for range 2 { // first with --join, then without
 		<-third.Gone
-		third.WaitLogged("the next start tries the same join token again, unless --join gives it another one")
+		third.WaitLogged("and pass it to --join")
 		third.ForgetLog()
 		third.Start()
 	}
