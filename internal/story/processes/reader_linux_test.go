@@ -109,7 +109,7 @@ func newReader(t *testing.T) reader {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ports = append(ports, strconv.Itoa(9200+i), strconv.Itoa(s.HTTPPort))
+		ports = append(ports, strconv.Itoa(9200+i), strconv.Itoa(s.HTTPPort), strconv.Itoa(9300+i), strconv.Itoa(s.TransportPort))
 	}
 	return reader{openTerminal(t, path, dev.export), dev, strings.NewReplacer(ports...)}
 }
