@@ -209,7 +209,7 @@ func TestTheCAIsReplacedUnderTraffic(t *testing.T) {
 	if err := late.TryStartFor(5*time.Second, formerToken); err == nil {
 		t.Error("a node has joined with a token of the previous CA")
 	}
-	const explanation = "CA has been replaced since the token was made: make a new token with `jeton node join-token`"
+	const explanation = "CA has been replaced since the token was made; create a new token with `jeton node join-token`"
 	if log.Count(explanation) == 0 {
 		t.Error("the log does not explain that the token is of the previous CA")
 	}

@@ -64,7 +64,7 @@ func (n *Node) startFresh() (startup, error) {
 	case s.TransportLoopback():
 		return startup{"creates a new cluster: path.data is empty, and nothing names a cluster to join", n.bootstrap}, nil
 	default:
-		return startup{}, errors.New("this data directory is fresh. To join a cluster, also after losing a disk, use --join TOKEN (`jeton node join-token` on a member prints a token). To create a new cluster, run `jeton init` once (or start once with --bootstrap), or set [cluster.initial_master_nodes], [discovery.seed_hosts] and [cluster.join_secret_file] on all nodes")
+		return startup{}, errors.New("this data directory is fresh. To join a cluster, also after losing a disk, use --join TOKEN (`jeton node join-token` on a member prints a token). To create a new cluster, run `jeton init` or use --bootstrap for one start, or set [cluster.initial_master_nodes], [discovery.seed_hosts] and [cluster.join_secret_file] on all nodes")
 	}
 }
 

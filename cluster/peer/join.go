@@ -144,8 +144,11 @@ func RequestJoin(ctx context.Context, token JoinToken, node Node, level int, csr
 	return Joined{}, explainJoin(errs)
 }
 
-// errStaleToken means that the node at an address of a join token is not one that the token names.
-var errStaleToken = errors.New("the node there does not belong to the cluster that the join token is for, or the token is out of date")
+// The node at an address of a join token is not one that the token names.
+var (
+	errOtherCA   = errors.New("the node there does not belong to the cluster that the join token is for, or the cluster's CA has been replaced since the token was made")
+	errNewMember = errors.New("the node there was no member when the join token was made")
+)
 
 // explainJoin turns the failures at all addresses into one cause and one next step. It prefers the
 // failure that got furthest.
@@ -155,7 +158,7 @@ func explainJoin(errs []error) error {
 		return err
 	}
 	for _, err := range errs {
-		if errors.Is(err, errStaleToken) || isOtherProtocol(err) {
+		if errors.Is(err, errOtherCA) || errors.Is(err, errNewMember) || isOtherProtocol(err) {
 			return fmt.Errorf("%w; create a new token with `jeton node join-token` and pass it to --join", err)
 		}
 	}
@@ -202,7 +205,7 @@ func requestJoin(ctx context.Context, address string, token JoinToken, body []by
 		key := Fingerprint(conn.ConnectionState().PeerCertificates[0].RawSubjectPublicKeyInfo)
 		if len(token.Keys) > 0 && !slices.Contains(token.Keys, key) {
 			_ = conn.Close()
-			return nil, errStaleToken
+			return nil, errNewMember
 		}
 		return conn, nil
 	})
@@ -229,7 +232,7 @@ func dialJoin(ctx context.Context, address string, fingerprints ...string) (*tls
 					return err
 				}
 			}
-			return errStaleToken
+			return errOtherCA
 		},
 	}
 	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)

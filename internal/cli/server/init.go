@@ -28,36 +28,46 @@ Never run it for a node that has lost its data: that would create a second clust
 The first password of the user elastic is in ELASTIC_PASSWORD, or in the file that
 ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			options, err := nodeOptions(p, o)
-			if err != nil {
-				return err
-			}
-			return initCluster(cmd.Context(), p, options)
-		},
 	}
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	o.config.Register(cmd.Flags())
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		options, err := nodeOptions(p, o)
+		if err != nil {
+			return err
+		}
+		made, err := initCluster(cmd.Context(), options)
+		if err != nil {
+			return err
+		}
+		return p.Print(output, made, cli.Text(fmt.Sprintf("%s is the first node of the cluster %s. Start its service, or run 'jeton start' with the same settings.\n", made.Node, made.Cluster)))
+	}
 	return cmd
 }
 
-func initCluster(ctx context.Context, p *cli.Program, o node.Options) error {
+// initialized is the output of init -o json.
+type initialized struct {
+	Node    string `json:"node_name"`
+	Cluster string `json:"cluster"` // its name and UUID, as in the log
+}
+
+func initCluster(ctx context.Context, o node.Options) (made initialized, err error) {
 	data := o.Settings.PathData
 	if node.BelongsToCluster(data) {
-		return fmt.Errorf("%s already belongs to a cluster, so nothing was changed; start the node with `jeton start`", data)
+		return made, fmt.Errorf("%s already belongs to a cluster, so nothing was changed; start the node with `jeton start`", data)
 	}
 	if err := localfile.ActAsOwner(data); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
+		return made, err
 	}
 	n, err := node.Start(ctx, o)
 	if err != nil {
-		return err
+		return made, err
 	}
-	cluster := n.Cluster()
+	made = initialized{Node: n.Name(), Cluster: n.Cluster()}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
 	if err := n.Stop(ctx); err != nil {
-		return fmt.Errorf("the cluster %s was created, but the node did not stop cleanly: %w", cluster, err)
+		return made, fmt.Errorf("the cluster %s was created, but the node did not stop cleanly: %w", made.Cluster, err)
 	}
-	fmt.Fprintf(p.Stdout, "%s is the first node of the cluster %s. Start its service, or run 'jeton start' with the same settings.\n", n.Name(), cluster)
-	return nil
+	return made, nil
 }
