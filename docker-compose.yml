@@ -37,7 +37,7 @@ x-node: &node
     retries: 3
     start_period: 60s
 
-# The same for every node and at every start.
+# The same for every node. Delete the first setting once the cluster exists.
 x-settings: &settings
   JETON_CLUSTER_INITIAL_MASTER_NODES: node0,node1,node2
   JETON_DISCOVERY_SEED_HOSTS: node0,node1,node2

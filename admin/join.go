@@ -13,6 +13,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/clocks"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -61,7 +62,7 @@ func (t JoinToken) LogValue() slog.Value { return slog.StringValue("join token")
 // The default and the longest lifetime of a join token.
 const (
 	defaultJoinTTL = 24 * time.Hour
-	maxJoinTTL     = 30 * 24 * time.Hour
+	maxJoinTTL     = clocks.MaxJoinTTL
 )
 
 // CreateJoinToken creates a token that lets one node join; ttl 0 means 24 h.

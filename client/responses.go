@@ -171,6 +171,8 @@ type Remedy struct {
 type FileComparison struct {
 	// Complete is false if a node, or one of its files, was not compared.
 	Complete bool `json:"complete"`
+	// NotCompared names the nodes that did not respond, or cannot read service_tokens.
+	NotCompared []string `json:"not_compared,omitempty"`
 	// Differing counts the entries that differ between nodes.
 	Differing int `json:"differing"`
 	// Partial counts the other entries that only some nodes have.

@@ -159,3 +159,21 @@ func BelongsToCluster(dir string) bool {
 	var id identity
 	return err == nil && json.Unmarshal(data, &id) == nil && (id.Phase == phaseMember || id.Phase == phaseRemoved)
 }
+
+// CheckBootstrap returns why a new cluster cannot be created in the data directory, or nil.
+func CheckBootstrap(dir string) error {
+	id, err := readIdentity(dir)
+	if err != nil {
+		return err
+	}
+	switch id.Phase {
+	case phaseNew, phaseBootstrapping:
+		return nil
+	case phaseJoining:
+		return fmt.Errorf("%s has begun to join a cluster, so nothing was changed; continue with `jeton start`, or empty it to create a new cluster", dir)
+	case phaseRemoved:
+		return id.errRemoved()
+	default:
+		return fmt.Errorf("%s already belongs to a cluster, so nothing was changed; start the node with `jeton start`", dir)
+	}
+}

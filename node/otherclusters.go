@@ -19,7 +19,7 @@ const contactLasts = 30 * time.Second
 
 // contacts has the latest contacts with other clusters at the cluster port.
 type contacts struct {
-	logged logthrottle.Throttle
+	loggedIn, loggedOut logthrottle.Throttle
 
 	mu       sync.Mutex
 	latest   time.Time // in either direction
@@ -37,9 +37,11 @@ func (n *Node) metOtherCluster(other peer.OtherCluster) {
 		c.incoming, c.caller = c.latest, other
 	}
 	c.mu.Unlock()
-	// The leader logs an outgoing contact as the reason for which its member is unreachable.
-	if other.Incoming && c.logged.Due(logthrottle.Own) {
+	switch {
+	case other.Incoming && c.loggedIn.Due(logthrottle.Own):
 		n.log.Warn(n.expectedElsewhere())
+	case !other.Incoming && c.loggedOut.Due(logthrottle.Own):
+		n.log.Warn("a node of another cluster answers at a member's address; `jeton status` names the member, and "+unreachable.SecondCluster+" has the remedy", "cluster", other.Name, "host", other.Host)
 	}
 }
 

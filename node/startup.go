@@ -177,11 +177,14 @@ func (n *Node) logIgnored() {
 	}
 }
 
-// logFirstStartOptions only informs. bootstrapLeftOn warns about the one option that can do harm.
+// logFirstStartOptions only informs. bootstrapLeftOn warns about the option with which one lost disk does harm.
 func (n *Node) logFirstStartOptions() {
 	var given []string
 	if n.opts.Bootstrap {
 		given = append(given, "--bootstrap")
+	}
+	if len(n.opts.Settings.InitialMasterNodes) > 0 {
+		given = append(given, "cluster.initial_master_nodes (delete it, so that nodes which lose their data cannot form a second cluster)")
 	}
 	if n.opts.JoinToken != "" {
 		given = append(given, "--join")

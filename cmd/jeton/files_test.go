@@ -18,3 +18,13 @@ func TestAnOlderNodeDoesNotCompareFiles(t *testing.T) {
 		t.Errorf("status: %+v", o)
 	}
 }
+
+func TestANodeThatWasNotComparedDoesNotSeemToAgree(t *testing.T) {
+	answers := map[string]string{"GET " + credentialURL: `{"service_account":"elastic/fleet-server","node_name":"node0","count":1,"tokens":{},"file_tokens":{"my-token":{}}}`}
+	a := newAPI(t, answers)
+	answers["GET /_jeton/nodes"] = `{"cluster_name":"jeton","nodes":[{"name":"node0","http_address":"` + strings.TrimPrefix(a.URL, "http://") + `"}]}`
+	answers["GET /_jeton/files"] = `{"complete":false,"not_compared":["node0"],"entries":[],"notes":["node0 runs an older release"]}`
+
+	a.run(t, "token", "inspect", "elastic/fleet-server", "--all-nodes").expect(t, exitOK,
+		"TOKEN     TYPE  node0\nmy-token  file  not compared\n", "node0 runs an older release")
+}

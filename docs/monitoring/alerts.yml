@@ -76,8 +76,8 @@ groups:
           summary: "{{ $labels.instance }} is in contact with a node of another cluster"
           description: >-
             A node that lost its data may have started a second cluster, which
-            refuses valid tokens. "jeton status" names the node. Stop it, and
-            follow "A second cluster" in docs/recovery.md.
+            refuses valid tokens. "jeton status" names the node. Confirm that it
+            is the empty one, as "A second cluster" in docs/recovery.md says.
 
       - alert: JetonMemberCleanedUp
         expr: increase(jeton_autopilot_removals_total[1h]) > 0

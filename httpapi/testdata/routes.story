@@ -165,4 +165,4 @@ X-Api-Key: a-key-of-the-old-system
 GET /_jeton/files?account=elastic/fleet-server
 --- 200
 
-{"complete":false,"differing":0,"partial":0,"entries":[],"warnings":[],"notes":["the comparison of the nodes' files is incomplete: node3 failed: did not answer in time"]}
+{"complete":false,"not_compared":["node3"],"differing":0,"partial":0,"entries":[],"warnings":[],"notes":["the comparison of the nodes' files is incomplete: node3 failed: did not answer in time"]}

@@ -14,6 +14,8 @@ const (
 	// MaxLeap is the largest step of its clock that a lone node believes at once. It is longer than a restart, and
 	// shorter than the time for which a used JWT is kept after its expiry.
 	MaxLeap = 5 * time.Minute
+	// MaxJoinTTL is the longest life of a join token. One that expires later is from a clock that was ahead.
+	MaxJoinTTL = 30 * 24 * time.Hour
 	// holdOff is how long a lone node must run before it believes a larger step. Somebody should have looked by then.
 	holdOff = 24 * time.Hour
 	// saveInterval must be well below MaxLeap.

@@ -55,6 +55,7 @@ func (d *Digests) Add(key []byte, file, name, content string) {
 type Result struct {
 	differing, partial  []FileEntry
 	skipped, unreadable []string // sentences about nodes, and about files
+	withoutTokens       []string // the nodes whose tokens were not compared
 }
 
 // Comparer runs one comparison at a time, and caches the last one. The zero value is ready.
@@ -89,6 +90,9 @@ func compare(answers []peer.Answer) (r Result) {
 		err, node := a.Err, a.Name
 		if err == nil {
 			err = json.Unmarshal(a.Body, &d)
+		}
+		if err != nil || slices.Contains(d.Unreadable, Tokens) {
+			r.withoutTokens = append(r.withoutTokens, node)
 		}
 		if err != nil {
 			r.skipped = append(r.skipped, incomplete+node+" "+failure(err))
@@ -159,7 +163,7 @@ const (
 // Report describes the result for a caller who may see the names in some files. Other entries are
 // only counted. Unless account is empty, it reports only that account's tokens.
 func (r Result) Report(account string, maySee func(file string) bool) FileComparison {
-	c := FileComparison{Complete: len(r.skipped)+len(r.unreadable) == 0, Entries: []FileEntry{}}
+	c := FileComparison{Complete: len(r.skipped)+len(r.unreadable) == 0, NotCompared: r.withoutTokens, Entries: []FileEntry{}}
 	describe := func(entries []FileEntry, sentence func(FileEntry) string, rest string) (count int, sentences []string) {
 		sentences = []string{}
 		for _, e := range entries {

@@ -104,6 +104,7 @@ components:
       required: [complete, differing, partial, entries, warnings, notes]
       properties:
         complete: {type: boolean, description: "False if a node, or one of its files, was not compared."}
+        not_compared: {type: array, items: {type: string}, description: "The nodes that did not respond, or cannot read `service_tokens`."}
         differing: {type: integer, description: The number of entries that differ between nodes.}
         partial: {type: integer, description: The number of other entries that only some nodes have.}
         entries:

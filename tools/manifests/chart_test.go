@@ -203,6 +203,15 @@ func TestScalingAndApplyingRestartNoPod(t *testing.T) {
 	}
 }
 
+func TestPodsOnlyJoinOnceBootstrapIsOff(t *testing.T) {
+	for values, forms := range map[string]bool{"{}": true, "bootstrap: null": true, "bootstrap: false": false} {
+		settings := render(t, values)["configmap.yaml"]
+		if strings.Contains(settings, "cluster.initial_master_nodes") != forms || !strings.Contains(settings, "discovery.seed_hosts") {
+			t.Errorf("with %s:\n%s", values, settings)
+		}
+	}
+}
+
 func TestTheMemoryLimitSetsGOMEMLIMIT(t *testing.T) {
 	for limit, want := range map[string]string{"1Gi": "819MiB", "1.5Gi": "1228MiB", "500Mi": "400MiB", "null": ""} {
 		set := decode[apps.StatefulSet](t, render(t, "resources: {limits: {memory: "+limit+"}}")["statefulset.yaml"], 0)

@@ -53,10 +53,10 @@ type initialized struct {
 
 func initCluster(ctx context.Context, o node.Options) (made initialized, err error) {
 	data := o.Settings.PathData
-	if node.BelongsToCluster(data) {
-		return made, fmt.Errorf("%s already belongs to a cluster, so nothing was changed; start the node with `jeton start`", data)
-	}
 	if err := localfile.ActAsOwner(data); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return made, err
+	}
+	if err := node.CheckBootstrap(data); err != nil {
 		return made, err
 	}
 	n, err := node.Start(ctx, o)

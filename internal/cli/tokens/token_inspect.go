@@ -79,6 +79,7 @@ type nodeView struct {
 	report        jetonclient.TokenReport // known at the end, but its Node at the first token
 	err           error                   // known at the end
 	differs       map[string]string       // the table's cell for each file token that differs
+	notCompared   bool                    // its file tokens are known only by name
 
 	pull func() (string, bool)
 	stop func()
@@ -148,6 +149,8 @@ func writeViews(w io.Writer, nodes []*nodeView) error {
 			switch {
 			case !n.answers:
 				row = append(row, "?")
+			case has(n) && kind == "file" && n.notCompared:
+				row = append(row, "not compared")
 			case has(n) && kind == "file" && n.differs[name] != "":
 				row = append(row, n.differs[name])
 			case has(n):

@@ -18,17 +18,12 @@ func compareFiles(ctx context.Context, c *cli.Client, account string, nodes []*n
 		return nil, c.Explained(err)
 	}
 	for _, n := range nodes {
-		n.differs = map[string]string{}
+		n.differs, n.notCompared = map[string]string{}, slices.Contains(files.NotCompared, n.name)
 		for _, e := range files.Entries {
 			group := slices.IndexFunc(e.Groups, func(g []string) bool { return slices.Contains(g, n.name) })
-			if len(e.Groups) == 1 {
-				continue
+			if len(e.Groups) > 1 && group >= 0 {
+				n.differs[strings.TrimPrefix(e.Name, account+"/")] = fmt.Sprintf("differs #%d", group+1)
 			}
-			cell := "?" // this node was not compared
-			if group >= 0 {
-				cell = fmt.Sprintf("differs #%d", group+1)
-			}
-			n.differs[strings.TrimPrefix(e.Name, account+"/")] = cell
 		}
 	}
 	return &files, nil
@@ -36,7 +31,7 @@ func compareFiles(ctx context.Context, c *cli.Client, account string, nodes []*n
 
 // noteFiles explains the rows of file tokens. It must follow the table, which reads the views to their end.
 func noteFiles(p *cli.Program, nodes []*nodeView, files *jetonclient.FileComparison, err error) {
-	if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return len(n.report.Files.ByName) > 0 }) {
+	if !slices.ContainsFunc(nodes, func(n *nodeView) bool { return len(n.report.Files.ByName) > 0 || n.answers && n.notCompared }) {
 		return
 	}
 	if err != nil {

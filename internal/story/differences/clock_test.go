@@ -186,6 +186,7 @@ func TestACorrectedClockLeavesNothingInTheFuture(t *testing.T) {
 	w.machine(n.Name).setClock(year)
 	story.Answers(t, w.Cluster, n, http.StatusOK, story.WhoAmI, nodetest.Bearer(lasting))
 	access := story.PairOf(t, n.Do(http.MethodPost, story.OAuth, story.OwnCredentials)).Access
+	join := w.JoinToken()
 	w.upkeepRuns(n)
 
 	w.machine(n.Name).setClock(0)
@@ -194,6 +195,10 @@ func TestACorrectedClockLeavesNothingInTheFuture(t *testing.T) {
 	story.Answers(t, w.Cluster, n, http.StatusUnauthorized, story.WhoAmI, nodetest.Bearer(access))
 	if used := time.UnixMilli(w.token(n, "lasting").LastUsed); time.Since(used).Abs() > 2*time.Hour {
 		t.Errorf("the token was last used at %s", used)
+	}
+	w.upkeepRuns(n)
+	if err := w.Prepare("node1").TryStart(join); err == nil || !strings.Contains(err.Error(), "unknown or has expired") {
+		t.Errorf("a join token that would be valid for a year: %v", err)
 	}
 }
 

@@ -38,6 +38,7 @@ func TestBothSidesNameTheSecondClusterThatALostDiskStarted(t *testing.T) {
 	w.diagnoses(lost, `"status":"yellow"`, "another cluster, [jeton], expects one of its members at the address of node0", "docs/recovery.md#a-second-cluster")
 	w.logs(lost, "another cluster, [jeton], expects one of its members at the address of node0")
 	w.logs(w.leaderOf(w.Nodes[1:]), "node0 is unreachable: a node of another cluster, [jeton], answers at "+address)
+	w.logs(survivor, "a node of another cluster answers at a member's address")
 	w.measures(lost, otherClusterSeen, 1, 1)
 	w.measures(survivor, otherClusterSeen, 1, 1)
 	for _, n := range w.Nodes[1:] {
@@ -146,18 +147,19 @@ func TestStatusSaysWhyANodeIsUnreachable(t *testing.T) {
 	leader, gone := w.Leader(), w.Follower()
 	address, unreachable := gone.TransportAddress(), gone.Name+" is unreachable: "
 
-	gone.Stop()
-	w.diagnoses(leader, unreachable+"nothing listens at "+address+"; start it")
-	w.logs(leader, unreachable+"nothing listens at "+address+"; start it")
-
 	// A port that accepts connections and never responds looks like a frozen machine.
+	gone.Stop()
 	l, err := new(net.ListenConfig).Listen(t.Context(), "tcp", address)
 	w.must(err)
 	defer l.Close()
 	w.diagnoses(leader, unreachable+address+" does not respond; check its machine")
+	w.logs(leader, unreachable)
 
 	go func() { _ = new(http.Server).Serve(l) }()
 	w.diagnoses(leader, unreachable+"connections to "+address+" fail (tls: first record does not look like a TLS handshake)")
+
+	w.must(l.Close())
+	w.diagnoses(leader, unreachable+"nothing listens at "+address+"; start it")
 
 	leader.Stop()
 	w.diagnoses(w.Running()[0], `"status":"red"`, leader.Name+" is unreachable: nothing listens at")

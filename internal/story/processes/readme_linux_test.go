@@ -97,13 +97,13 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	if len(steps) != 8 {
 		t.Fatalf("the page has other steps: %q", steps)
 	}
-	initialize, start, login, joinToken, join, list := steps[0], steps[1], steps[2:5], steps[5], steps[6], steps[7]
+	create, start, login, joinToken, join, list := steps[0], steps[1], steps[2:5], steps[5], steps[6], steps[7]
 	first, second := programtest.NewProcess(t, "first"), programtest.NewProcess(t, "second")
 	install(t, first.Dir)
 	install(t, second.Dir)
 
-	if o := programtest.Finish(t, m.typed(1, first, initialize)); o.Code != exitOK {
-		t.Fatalf("%s: %+v", initialize, o)
+	if o := programtest.Finish(t, m.typed(1, first, create)); o.Code != exitOK {
+		t.Fatalf("%s: %+v", create, o)
 	}
 	first.Run(m.typed(1, first, "exec "+start))
 	url := first.Ready()

@@ -3,6 +3,9 @@
 # From 3 to 9; an odd number is best. Nodes join and leave the cluster by themselves.
 replicas: 3
 
+# Whether pods with empty volumes may form a new cluster. Set it to false once the cluster exists.
+bootstrap: true
+
 image:
   repository: jeton
   # By default the chart's appVersion. For a tag of digits, use --set-string.

@@ -55,14 +55,31 @@ func (p Purger) Step(ctx context.Context, state *fsm.State, inUse func(*fsm.OAut
 func (p Purger) Rewind(ctx context.Context, state *fsm.State) error {
 	// A horizon must not precede a lease that is granted while the command is on its way.
 	c := &fsm.RewindTimes{After: p.Latest.Add(clocks.MaxLeap).UnixMilli(), To: p.Latest.Add(clocks.Tolerance).UnixMilli()}
-	if p.Latest.IsZero() || state.Level() < fsm.RewindLevel || !c.Due(state) {
+	if p.Latest.IsZero() || state.Level() < fsm.RewindLevel {
 		return nil
+	}
+	if err := p.deleteLateJoinTokens(ctx, state, c.After); err != nil || !c.Due(state) {
+		return err
 	}
 	_, err := p.Propose(ctx, c)
 	if err == nil {
 		p.Logger.Warn("a clock was ahead: times in the future were corrected, and OAuth tokens from then were deleted. Service tokens from then keep their expiry: look for late dates in `jeton token list`", "later_than", time.UnixMilli(c.After).UTC())
 	}
 	return err
+}
+
+// deleteLateJoinTokens deletes the join tokens that expire so late that they were created after the time.
+func (p Purger) deleteLateJoinTokens(ctx context.Context, state *fsm.State, after int64) error {
+	for t := range state.JoinTokens() {
+		if t.Expires <= after+clocks.MaxJoinTTL.Milliseconds() {
+			continue
+		}
+		if _, err := p.Propose(ctx, &fsm.DeleteJoinToken{ID: t.ID}); err != nil {
+			return err
+		}
+		p.Logger.Warn("a clock was ahead: a join token from then was deleted", "expires", time.UnixMilli(t.Expires).UTC())
+	}
+	return nil
 }
 
 // hasEnded reports whether an OAuth token can be dropped. One that was issued after a leap ends by the clock that

@@ -110,8 +110,10 @@ xpack.security.audit.logfile.max_size: {{ divf $bytes 20 $files 1024 | int | min
 {{- define "jeton.settings" -}}
 {{- $name := include "jeton.name" . -}}
 cluster.name: {{ $name }}
+{{- if ne (toString .Values.bootstrap) "false" }}
 # The nodes that bootstrap the cluster. Do not change this when you add nodes.
 cluster.initial_master_nodes: [{{ $name }}-0, {{ $name }}-1, {{ $name }}-2]
+{{- end }}
 discovery.seed_hosts: [{{ $name }}-0.{{ $name }}-nodes, {{ $name }}-1.{{ $name }}-nodes, {{ $name }}-2.{{ $name }}-nodes]
 cluster.join_secret_file: /run/secrets/jeton/join_secret
 {{- if .Values.tls.existingSecret }}
