@@ -170,10 +170,10 @@ func CheckBootstrap(dir string) error {
 	case phaseNew, phaseBootstrapping:
 		return nil
 	case phaseJoining:
-		return fmt.Errorf("%s has begun to join a cluster, so nothing was changed; continue with `jeton start`, or empty it to create a new cluster", dir)
+		return fmt.Errorf("path.data (%s) has begun to join a cluster, so nothing was changed; continue with `jeton start`, or empty it to create a new cluster", dir)
 	case phaseRemoved:
 		return id.errRemoved()
 	default:
-		return fmt.Errorf("%s already belongs to a cluster, so nothing was changed; start the node with `jeton start`", dir)
+		return fmt.Errorf("path.data (%s) already belongs to a cluster, so nothing was changed; start the node with `jeton start`", dir)
 	}
 }

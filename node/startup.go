@@ -52,7 +52,7 @@ func (n *Node) startFresh() (startup, error) {
 	case n.opts.Bootstrap && len(s.InitialMasterNodes) > 0 && !listed:
 		return startup{}, fmt.Errorf("--bootstrap contradicts [cluster.initial_master_nodes], which does not have this node's name [%s]: use --bootstrap on a node of the list, or remove the list", s.NodeName)
 	case n.opts.Bootstrap:
-		return startup{"creates a new cluster: --bootstrap was given, and path.data is empty", n.bootstrap}, nil
+		return startup{"creates a new cluster: it was run by jeton init or with --bootstrap, and path.data is empty", n.bootstrap}, nil
 	case len(s.SeedHosts) > 0 && s.HasJoinSecret():
 		return startup{"looks for its cluster at discovery.seed_hosts", n.form}, nil
 	case len(s.SeedHosts) > 0:

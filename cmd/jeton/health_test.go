@@ -136,3 +136,11 @@ func TestHealthThatIsNotReachedInTimeIsAFailure(t *testing.T) {
 	denied := newAPI(t, map[string]string{"GET /_cluster/health": `401 {"error":{"reason":"unable to authenticate"}}`})
 	denied.run(t, "health", "--wait-for-status", "green").expect(t, exitFailed, "", "unable to authenticate")
 }
+
+func TestStatusNamesTheUnreachableVotersWhenThePasswordCannotBeChecked(t *testing.T) {
+	a := newAPI(t, map[string]string{
+		"GET /_cluster/health": `503 {"error":{"type":"master_not_discovered_exception","reason":"no leader of the cluster could be reached in time"},"status":503}`,
+		"GET /readyz":          `503 {"error":{"type":"master_not_discovered_exception","reason":"node1 and node2 do not answer"},"status":503}`,
+	})
+	a.run(t, "status").expect(t, exitFailed, "", "node1 and node2 do not answer")
+}

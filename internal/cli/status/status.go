@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -75,6 +76,12 @@ The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, error) {
 	s := clusterStatus{Attention: []string{}, Expiring: []tokens.TokenInfo{}}
 	h, err := c.API.Health(ctx, jetonclient.HealthOptions{})
+	if cli.IsStatus(err, http.StatusServiceUnavailable) {
+		// Without a leader the node cannot check most credentials. Its readiness needs none, and names the missing voters.
+		if why := c.API.Ready(ctx); cli.IsStatus(why, http.StatusServiceUnavailable) {
+			return s, notReady(c, c.Explained(why))
+		}
+	}
 	if err != nil {
 		return s, c.Explained(err)
 	}
@@ -89,7 +96,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 		}
 	}
 	if h.Jeton.Reason != "" {
-		s.Attention = append(s.Attention, h.Jeton.Reason)
+		s.Attention = append(s.Attention, strings.Split(h.Jeton.Reason, ". ")...) // a sentence for each node
 	}
 	s.Attention = append(s.Attention, list.Warnings...)
 	s.Attention = append(s.Attention, providerStatus(c, list.Nodes)...)

@@ -64,7 +64,7 @@ func TestFileTokensOfTheSameNameAreNotShownAsEqual(t *testing.T) {
 	w.prints(nodes[0], "status -o json", `"attention": []`, `"file_comparison": { "complete": true, "differing": 0, "partial": 1`)
 
 	nodes[1].Stop()
-	w.prints(nodes[0], "status -o json", `"complete": false, "differing": 0, "partial": 0`, "incomplete: node1 is unreachable")
+	w.prints(nodes[0], "status -o json", `"complete": false, "not_compared": [ "node1" ], "differing": 0, "partial": 0`, "incomplete: node1 is unreachable")
 }
 
 func TestAllFilesAreComparedAndNamesNeedAPrivilege(t *testing.T) {

@@ -16,6 +16,7 @@ func TestANodeThatJoinsWithOtherSettingsIsNamed(t *testing.T) {
 	for difference, change := range map[string]func(*settings.Settings){
 		"xpack.security.authc.token.enabled is true at node0, node1, but false at node2": func(s *settings.Settings) { s.TokenEnabled = new(false) },
 		"xpack.security.authc.token.timeout is 20m at node0, node1, but 1h at node2":     func(s *settings.Settings) { s.TokenTimeout = time.Hour },
+		"cluster.name is jeton at node0, node1, but staging at node2":                    func(s *settings.Settings) { s.ClusterName = "staging" },
 		"login.lifetime is 8h at node0, node1, but 90s at node2":                         func(s *settings.Settings) { s.LoginLifetime = 90 * time.Second },
 	} {
 		t.Run(strings.Fields(difference)[0], func(t *testing.T) {
