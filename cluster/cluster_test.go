@@ -154,8 +154,9 @@ func TestAWipedMachineDoesNotAnswerForItsPreviousNode(t *testing.T) {
 	}
 	down.restart()
 	tm.leaderOf(leader, down).commit(command{ID: "with two voters of three"})
-	// It can join as a new node.
+	// It can join as a new node. The previous one is still a member, and keeps its name.
 	wiped.stop()
+	wiped.self.Name += "-new"
 	wiped.requestJoin(tm.newToken(down))
 	wiped.restart()
 	wiped.catchUp()
