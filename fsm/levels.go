@@ -10,10 +10,14 @@ import (
 // every member runs a release that knows it (see RaiseLevel), and only then may the
 // commands of that level be proposed. A release that adds commands raises Level, and
 // gives them that level in the table.
-const Level = 8
+const Level = 9
 
 // PeopleLevel is the feature level of people, role mappings and the holders of token values.
 const PeopleLevel = 7
+
+// ClaimsLevel is the feature level of what person.Claims.Basic leaves out, and of the records that
+// offboarding needs.
+const ClaimsLevel = 9
 
 // LimitsLevel is the feature level that PutIssuer.Limit needs.
 const LimitsLevel = 4

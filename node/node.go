@@ -238,8 +238,9 @@ func (n *Node) openServices() error {
 	if err != nil {
 		return err
 	}
-	if cfg, ok := s.Provider(); ok {
-		n.provider = oidc.New(cfg)
+	provider, ok := s.Provider()
+	if ok {
+		n.provider = oidc.New(provider)
 	}
 	var auditor security.Auditor
 	if n.audit != nil {
@@ -257,6 +258,7 @@ func (n *Node) openServices() error {
 		RequireTLS:      s.ProductionWithoutTLS(),
 		AuthTimeout:     s.AuthTimeout,
 		DefaultIssuer:   n.opts.DefaultIssuer,
+		Provider:        provider.Described(),
 		Auditor:         auditor,
 		Lending:         n.lending(),
 		Now:             n.clock.Now,

@@ -13,6 +13,7 @@ import (
 	"jeton/internal/freshness"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
+	"jeton/internal/person"
 	"jeton/security/audit"
 	"jeton/security/internal/calls"
 	"jeton/security/internal/guarduses"
@@ -50,6 +51,8 @@ type Config struct {
 	// DefaultIssuer, if not "", is what the first trust sets oauth.issuer to if that is not set.
 	// It is for a cluster on one machine, which has no public name.
 	DefaultIssuer string
+	// Provider is the OpenID Connect provider in this node's settings.
+	Provider person.Provider
 	// Auditor records decisions; nil: they are not recorded.
 	Auditor Auditor
 	// Lending lets guards borrow from the node's lease.
@@ -96,6 +99,7 @@ type Service struct {
 	guardUses     *guarduses.Log
 	expiredUses   lastuse.Expired
 	defaultIssuer string
+	provider      person.Provider
 	started       time.Time
 	now           func() time.Time
 	bounds        TimeBounds
@@ -122,6 +126,7 @@ func New(c Config) (*Service, error) {
 		hashing:       c.PasswordHashing,
 		requireTLS:    c.RequireTLS,
 		defaultIssuer: c.DefaultIssuer,
+		provider:      c.Provider,
 		started:       c.Now(),
 		now:           c.Now,
 		bounds:        c.Bounds,

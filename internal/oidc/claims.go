@@ -59,7 +59,7 @@ func (c claims) merge(info claims) {
 
 // person translates the claims of a verified sign-in.
 func (p *Provider) person(said claims) (who person.Claims, err error) {
-	who = person.Claims{Issuer: p.cfg.Issuer, Subject: said.text("sub"), Realm: p.cfg.Name, Other: map[string]json.RawMessage{}}
+	who = person.Claims{Issuer: p.cfg.Issuer, Subject: said.text("sub"), Realm: p.cfg.Name, ClientID: p.cfg.ClientID, Other: map[string]json.RawMessage{}}
 	nameClaim := cmp.Or(p.cfg.NameClaim, nameClaims[slices.IndexFunc(nameClaims, func(name string) bool { return said.text(name) != "" })])
 	if who.Name = said.text(nameClaim); who.Name == "" {
 		return who, fmt.Errorf("the provider sent no string as the claim [%s]: check the settings [claims.principal] and [rp.requested_scopes]", nameClaim)

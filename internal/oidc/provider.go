@@ -40,9 +40,17 @@ type Config struct {
 	Scopes     []string
 	NameClaim  string // "" is the first of nameClaims that a person has
 	GroupClaim string
-	TrustEmail bool // addresses count as verified
-	Userinfo   bool
-	CAFiles    []string // none: the system's
+	// GroupDelimiter splits a groups claim that is one string: comma, space or semicolon. With "", that string is one group.
+	GroupDelimiter string
+	UserinfoGroups bool // the groups of userinfo give roles even if the ID token has groups too
+	TrustEmail     bool // addresses count as verified
+	Userinfo       bool
+	CAFiles        []string // none: the system's
+}
+
+// Described returns the settings that say how to read the people whom the cluster remembers.
+func (c Config) Described() person.Provider {
+	return person.Provider{Name: c.Name, Issuer: c.Issuer, ClientID: c.ClientID, TrustEmail: c.TrustEmail}
 }
 
 // Provider is safe for concurrent use.
@@ -196,14 +204,16 @@ func (p *Provider) Status(issuer string) *person.ProviderStatus {
 // settings returns the settings that must be the same at all nodes, by their names. Paths may differ.
 func (p *Provider) settings() map[string]string {
 	return map[string]string{
-		"name":                  p.cfg.Name,
-		"op.issuer":             p.cfg.Issuer,
-		"op.userinfo":           strconv.FormatBool(p.cfg.Userinfo),
-		"rp.client_id":          p.cfg.ClientID,
-		"rp.client_auth_method": p.cfg.AuthMethod,
-		"rp.requested_scopes":   strings.Join(p.cfg.Scopes, " "),
-		"claims.principal":      p.cfg.NameClaim,
-		"claims.groups":         p.cfg.GroupClaim,
-		"claims.trust_email":    strconv.FormatBool(p.cfg.TrustEmail),
+		"name":                    p.cfg.Name,
+		"op.issuer":               p.cfg.Issuer,
+		"op.userinfo":             strconv.FormatBool(p.cfg.Userinfo),
+		"rp.client_id":            p.cfg.ClientID,
+		"rp.client_auth_method":   p.cfg.AuthMethod,
+		"rp.requested_scopes":     strings.Join(p.cfg.Scopes, " "),
+		"claims.principal":        p.cfg.NameClaim,
+		"claims.groups":           p.cfg.GroupClaim,
+		"claims.groups_delimiter": p.cfg.GroupDelimiter,
+		"claims.userinfo_groups":  strings.TrimPrefix(strconv.FormatBool(p.cfg.UserinfoGroups), "false"), // as at earlier releases, which lack it
+		"claims.trust_email":      strconv.FormatBool(p.cfg.TrustEmail),
 	}
 }

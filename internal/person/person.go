@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 )
 
 const (
@@ -23,8 +25,8 @@ type Claims struct {
 	Realm string `json:"realm"`
 	// Name is for display and for commands. Two people can have the same one.
 	Name string `json:"name"`
-	// NameUnverified is set if Name is an address that the provider has not verified.
-	// No rule can match such a name.
+	// NameUnverified is set if Name is an address that the provider has not verified, or if
+	// NameFallback is set. No rule can match such a name.
 	NameUnverified bool     `json:"name_unverified,omitempty"`
 	Groups         []string `json:"groups,omitempty"`
 	// GroupsKnown is false if the claim of groups was missing or truncated. Nothing then
@@ -36,6 +38,43 @@ type Claims struct {
 	// Withheld names the claims that are unknown to rules, which is different from absent:
 	// those that describe a token, missing groups, and values such as an unverified address.
 	Withheld []string `json:"withheld,omitempty"`
+
+	// The other fields need fsm.ClaimsLevel. See Basic.
+
+	// ClientID is the client for which the provider chose Subject.
+	ClientID string `json:"client_id,omitempty"`
+	// NameFallback is set if the provider sent no email, so that Name is from a different claim.
+	NameFallback bool `json:"name_fallback,omitempty"`
+	// Nested is Other for the members of objects, by paths such as realm_access.roles.
+	Nested map[string]json.RawMessage `json:"nested,omitempty"`
+	// ExtraGroups and Extra have what userinfo says where the ID token has the same claim with
+	// different values. They can exclude a person, but give no role. Extra has the keys of Other and Nested.
+	ExtraGroups []string                   `json:"extra_groups,omitempty"`
+	Extra       map[string]json.RawMessage `json:"extra,omitempty"`
+}
+
+// Basic returns the claims as a cluster below fsm.ClaimsLevel can store them. What they leave out is
+// unknown to rules, so they never give more roles.
+func (c *Claims) Basic() Claims {
+	basic := Claims{
+		Issuer: c.Issuer, Subject: c.Subject, Realm: c.Realm, Name: c.Name, NameUnverified: c.NameUnverified,
+		Groups: c.Groups, GroupsKnown: c.GroupsKnown && c.ExtraGroups == nil, Other: c.Other, Withheld: c.Withheld,
+	}
+	if c.Extra != nil {
+		basic.Withheld = slices.Concat(c.Withheld, slices.Sorted(maps.Keys(c.Extra)))
+	}
+	return basic
+}
+
+// IsBasic reports whether Basic would leave nothing out.
+func (c *Claims) IsBasic() bool {
+	return c.ClientID == "" && !c.NameFallback && len(c.Nested)+len(c.ExtraGroups)+len(c.Extra) == 0
+}
+
+// Provider is what a node's settings say about the provider. It is zero at a node without one.
+type Provider struct {
+	Name, Issuer, ClientID string
+	TrustEmail             bool
 }
 
 // Check returns an error for claims that the cluster cannot store.

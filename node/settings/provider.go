@@ -22,8 +22,8 @@ const (
 // provider has the settings of the OpenID Connect provider. Without one, its Name is empty.
 type provider struct {
 	oidc.Config
-	secretFile           string
-	trustEmail, userinfo *bool
+	secretFile                           string
+	trustEmail, userinfo, userinfoGroups *bool
 }
 
 func (p *provider) setting(key string) string {
@@ -41,6 +41,8 @@ func (p *provider) table() []setting {
 		{p.setting("rp.requested_scopes"), "", scopesFormat(&p.Scopes)},
 		{p.setting("claims.principal"), "", nameFormat(&p.NameClaim)},
 		{p.setting("claims.groups"), "", nameFormat(&p.GroupClaim)},
+		{p.setting("claims.groups_delimiter"), "", choiceFormat(&p.GroupDelimiter, "comma", "space", "semicolon")},
+		{p.setting("claims.userinfo_groups"), "", boolFormat(&p.userinfoGroups)},
 		{p.setting("claims.trust_email"), "", boolFormat(&p.trustEmail)},
 		{p.setting("ssl.certificate_authorities"), "", pathsFormat(&p.CAFiles)},
 	}
@@ -74,6 +76,7 @@ func (p *provider) complete(configDir string) error {
 	}
 	p.GroupClaim = cmp.Or(p.GroupClaim, "groups")
 	p.TrustEmail = p.trustEmail != nil && *p.trustEmail
+	p.UserinfoGroups = p.userinfoGroups != nil && *p.userinfoGroups
 	p.Userinfo = p.userinfo == nil || *p.userinfo
 	p.secretFile = relativeTo(configDir, p.secretFile)
 	for i, path := range p.CAFiles {

@@ -1,0 +1,62 @@
+package security
+
+import (
+	"strings"
+
+	"jeton/internal/person"
+	"jeton/internal/reason"
+	"jeton/internal/safetext"
+	"jeton/internal/shell"
+)
+
+// SignInError refuses a person whom the provider has authenticated. Its text is for that person.
+type SignInError struct {
+	// reason is no_role, account_disabled, or misconfigured if a local user has the person's principal.
+	reason string
+	claims person.Claims
+	// Command lets the person in if an administrator runs it. It is empty if no group or name can be mapped.
+	Command string
+}
+
+func (e *SignInError) Error() string {
+	name := safetext.Line(e.claims.Name)
+	switch e.reason {
+	case reason.AccountDisabled:
+		return "the person " + name + " is disabled in this cluster"
+	case reason.Misconfigured:
+		return "the person " + name + " cannot sign in, because a local user is named " + e.claims.Principal()
+	}
+	text := "no role mapping gives " + name + " a role. "
+	switch {
+	case len(e.claims.Groups) > 0:
+		text += "The provider sent the groups " + safetext.Line(strings.Join(e.claims.Groups, ", "))
+	case e.claims.GroupsKnown:
+		text += "The provider says that they are in no group"
+	default:
+		text += "The provider sent no claim of groups: check the settings claims.groups and rp.requested_scopes"
+	}
+	if e.claims.NameUnverified {
+		text += ". The provider has not verified the address, so no mapping can match it"
+	}
+	return text
+}
+
+// mappingCommand returns a command that gives the person a role.
+func mappingCommand(claims *person.Claims) string {
+	const create = "jeton role-mapping create NAME --role ROLE "
+	switch {
+	case len(claims.Groups) == 1 && isLiteral(claims.Groups[0]):
+		return create + "--group " + shell.Quote(claims.Groups[0])
+	case len(claims.Groups) > 0:
+		return create + "--group GROUP" // the first one may well be that of all employees
+	case !claims.NameUnverified && isLiteral(claims.Name):
+		return create + "--username " + shell.Quote(claims.Name)
+	}
+	return ""
+}
+
+// isLiteral reports whether a rule with this value matches nothing else. People may choose their names, and
+// an administrator must not be handed a command for the name *.
+func isLiteral(value string) bool {
+	return !strings.ContainsAny(value, `*?\,`) && !strings.HasSuffix(value, "/")
+}
