@@ -118,9 +118,12 @@ type Person struct {
 	Groups []string `json:"groups,omitzero"`
 	Roles  []string `json:"roles"`
 	// Mappings has, for each role, the names of the role mappings that give it.
-	Mappings   map[string][]string `json:"mappings"`
-	LastSignIn int64               `json:"last_sign_in,omitempty"` // Unix milliseconds
-	Enabled    bool                `json:"enabled"`
+	Mappings map[string][]string `json:"mappings"`
+	// Undecided says which mappings give no role because a claim is missing or spelled differently.
+	// A list of all people leaves it out.
+	Undecided  []string `json:"undecided,omitempty"`
+	LastSignIn int64    `json:"last_sign_in,omitempty"` // Unix milliseconds
+	Enabled    bool     `json:"enabled"`
 	// Deleted is set for somebody who was deleted while disabled, and stays disabled.
 	Deleted bool `json:"deleted,omitempty"`
 }

@@ -2,8 +2,6 @@ package security
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"jeton/fsm"
 	"jeton/internal/person"
@@ -20,11 +18,12 @@ var errNoRole = fmt.Errorf("no role mapping matches the person: %w", errMiss)
 type personCredential struct {
 	id         string
 	generation string // see fsm.Person
+	signIn     signIn
 }
 
-func personCredentialOf(principal, generation string) *personCredential {
+func personCredentialOf(principal, generation string, own signIn) *personCredential {
 	_, id, _ := person.Parse(principal)
-	return &personCredential{id, generation}
+	return &personCredential{id, generation, own}
 }
 
 func (c *personCredential) identify(d *directory, state *fsm.State) (Identity, error) {
@@ -36,8 +35,8 @@ func (c *personCredential) identify(d *directory, state *fsm.State) (Identity, e
 		return Identity{}, errInvalid
 	}
 	who := Identity{
-		Username: p.Principal(), Roles: d.rolesOf(state, &p.Claims), FullName: &p.Claims.Name,
-		Realm: realmPeople, Type: TypeToken, userID: p.Generation,
+		Username: p.Principal(), Roles: d.mappings.of(state).verdictOn(p, c.signIn).roles, FullName: &p.Claims.Name,
+		Realm: realmPeople, Type: TypeToken, userID: p.Generation, signIn: c.signIn,
 	}
 	if _, taken := state.User(who.Username); taken {
 		return Identity{}, errInvalid // by a user from before the form was reserved
@@ -46,9 +45,4 @@ func (c *personCredential) identify(d *directory, state *fsm.State) (Identity, e
 		return Identity{}, errNoRole
 	}
 	return d.withRoles(state, who), nil
-}
-
-// rolesOf returns the roles that the mappings give a person, sorted.
-func (d *directory) rolesOf(state *fsm.State, claims *person.Claims) []string {
-	return slices.Sorted(maps.Keys(d.mappedRoles(state, claims)))
 }

@@ -95,6 +95,8 @@ type Identity struct {
 	// userID is the id of the native or reserved user's record. It distinguishes the user from a
 	// later one with the same name. For a person, it is the generation of their sessions.
 	userID string
+	// signIn is what a person's session remembers of its own sign-in.
+	signIn signIn
 	// serviceToken is the record of the index-backed token that the caller presented. It is nil
 	// for every other credential, also for an access token that was created with one.
 	serviceToken *fsm.ServiceToken

@@ -1,28 +1,14 @@
 package security
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"jeton/fsm"
-	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 	"jeton/security/internal/stored"
 )
-
-// mappedRoles returns the roles that a person has in a state, each with the sorted names of the role
-// mappings that give it.
-func (d *directory) mappedRoles(state *fsm.State, claims *person.Claims) map[string][]string {
-	roles := map[string][]string{}
-	for _, m := range d.mappings.of(state) {
-		if m.rule != nil && m.rule.Matches(claims) {
-			for _, role := range m.roles {
-				roles[role] = append(roles[role], m.record.Name)
-			}
-		}
-	}
-	return roles
-}
 
 // parsedMapping is a role mapping's record in the form that decides about people.
 type parsedMapping struct {
@@ -46,16 +32,17 @@ type mappingCache struct {
 }
 
 type parsedMappings struct {
-	version fsm.RecordsVersion
-	list    []parsedMapping
+	version  fsm.RecordsVersion
+	list     []parsedMapping
+	verdicts *verdictCache // for this list
 }
 
 // of returns the mappings of a state in the order of their names. Records never change, so it parses
 // only those that the last state lacked.
-func (c *mappingCache) of(state *fsm.State) []parsedMapping {
+func (c *mappingCache) of(state *fsm.State) *parsedMappings {
 	last := c.last.Load()
 	if last != nil && last.version == state.RecordsVersion() {
-		return last.list
+		return last
 	}
 	known := map[*fsm.Record]parsedMapping{}
 	if last != nil {
@@ -71,6 +58,10 @@ func (c *mappingCache) of(state *fsm.State) []parsedMapping {
 		}
 		next.list = append(next.list, m)
 	}
+	next.verdicts = new(verdictCache)
+	if last != nil && slices.EqualFunc(last.list, next.list, func(a, b parsedMapping) bool { return a.record == b.record }) {
+		next.verdicts = last.verdicts // a record of a different kind has changed
+	}
 	c.last.Store(next)
-	return next.list
+	return next
 }

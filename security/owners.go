@@ -27,6 +27,8 @@ type ownerDetails struct {
 	Secret string `json:"secret,omitempty"`
 	// RunBy is the user that ran as the owner.
 	RunBy *fsm.Owner `json:"run_by,omitempty"`
+	// SignIn is a person.Session. Earlier releases store it without reading it.
+	SignIn json.RawMessage `json:"sign_in,omitempty"`
 }
 
 type serviceTokenDetails struct {
@@ -36,7 +38,7 @@ type serviceTokenDetails struct {
 
 // ownerOf returns what a token stores about the identity that it authenticates.
 func ownerOf(who Identity) (fsm.Owner, error) {
-	d := ownerDetails{UserID: who.userID, RunBy: who.runner}
+	d := ownerDetails{UserID: who.userID, RunBy: who.runner, SignIn: json.RawMessage(who.signIn)}
 	switch {
 	case who.secret != nil:
 		d.Secret = digestOf(*who.secret)
@@ -101,7 +103,7 @@ func parentOf(owner fsm.Owner) *parent {
 	case owner.Realm == realmFile.Name:
 		p.credential = &fileUserCredential{owner.Username, proof}
 	case owner.Realm == realmPeople.Name:
-		p.credential = personCredentialOf(owner.Username, d.UserID)
+		p.credential = personCredentialOf(owner.Username, d.UserID, signIn(d.SignIn))
 	case d.Trust != nil:
 		d.Trust.account = owner.Username
 		p.credential = d.Trust
@@ -182,7 +184,12 @@ func (d *directory) creatorMay(state *fsm.State, creator fsm.Creator, userID str
 	case realmServiceAccount.Name:
 		who, _ = d.serviceAccount(state, creator.Principal, builtInAccount(creator.Principal), TokenRef{})
 	case realmPeople.Name:
-		who, _ = personCredentialOf(creator.Principal, userID).identify(d, state)
+		// A join token does not record its session, so the person's last sign-in stands in for it.
+		c := personCredentialOf(creator.Principal, userID, "")
+		if p, known := state.Person(c.id); known {
+			c.signIn = signInOf(&p.Claims)
+		}
+		who, _ = c.identify(d, state)
 	case realmFile.Name, RealmLocal:
 		return true
 	default:

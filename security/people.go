@@ -11,7 +11,7 @@ import (
 	"jeton/security/account"
 )
 
-func (d *directory) profileOf(state *fsm.State, p *fsm.Person) person.Profile {
+func profileOf(p *fsm.Person, v *verdict) person.Profile {
 	shown := person.Profile{
 		Username: p.Principal(), Name: p.Claims.Name, Issuer: p.Claims.Issuer, Subject: p.Claims.Subject, Groups: p.Claims.Groups,
 		Roles: []string{}, Mappings: map[string][]string{}, LastSignIn: p.LastSignIn, Enabled: !p.Disabled, Deleted: p.Deleted,
@@ -20,9 +20,8 @@ func (d *directory) profileOf(state *fsm.State, p *fsm.Person) person.Profile {
 		shown.Groups = []string{}
 	}
 	if !p.Deleted {
-		maps.Copy(shown.Mappings, d.mappedRoles(state, &p.Claims))
-		shown.Roles = slices.AppendSeq(shown.Roles, maps.Keys(shown.Mappings))
-		slices.Sort(shown.Roles)
+		maps.Copy(shown.Mappings, v.mappings)
+		shown.Roles = append(shown.Roles, v.roles...)
 	}
 	return shown
 }
@@ -42,7 +41,7 @@ func (s *Service) People(ctx context.Context, who Identity, name string) ([]pers
 	for p := range state.People() {
 		// A principal never selects by name: somebody could choose another person's principal as their name.
 		if name == "" && !p.Deleted || isPrincipal && p.ID == id || !isPrincipal && strings.EqualFold(p.Claims.Name, name) {
-			people = append(people, s.directory.profileOf(state, p))
+			people = append(people, s.directory.lastProfile(state, p, name != ""))
 		}
 	}
 	slices.SortStableFunc(people, func(a, b person.Profile) int { return strings.Compare(a.Name, b.Name) })
@@ -59,7 +58,7 @@ func (s *Service) Self(ctx context.Context, who Identity) (person.WhoAmI, error)
 	case who.Realm == realmPeople:
 		_, id, _ := person.Parse(who.Username)
 		p, _ := who.judgedIn.Person(id)
-		me.Type, me.Person = "person", new(s.directory.profileOf(who.judgedIn, p))
+		me.Type, me.Person = "person", new(s.directory.sessionProfile(who.judgedIn, p, who.signIn))
 	case who.ServiceAccount:
 		me.Type, me.Token = "service_account", who.Token.Name
 	}

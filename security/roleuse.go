@@ -58,7 +58,7 @@ func (s *Service) RoleHolders(ctx context.Context, who Identity, roles []string)
 		add(name, u.Roles, func(h *Holders) *[]string { return &h.FileUsers })
 	}
 	if who.May(account.ActionGetRoleMappings) {
-		for _, m := range s.directory.mappings.of(state) {
+		for _, m := range s.directory.mappings.of(state).list {
 			add(m.record.Name, m.roles, func(h *Holders) *[]string { return &h.RoleMappings })
 		}
 	}

@@ -31,7 +31,7 @@ func (s *Service) SignIn(ctx context.Context, claims person.Claims) (Identity, e
 	if err := s.recordSignIn(ctx, &claims); err != nil {
 		return Identity{}, err
 	}
-	state, c := s.state.Current(), &personCredential{id: claims.ID()}
+	state, c := s.state.Current(), &personCredential{id: claims.ID(), signIn: signInOf(&claims)}
 	p, known := state.Person(c.id)
 	if known {
 		c.generation = p.Generation
@@ -56,7 +56,7 @@ func (s *Service) recordSignIn(ctx context.Context, claims *person.Claims) error
 		return err
 	}
 	c := &fsm.SignInPerson{Claims: *claims, Generation: rand.Text()}
-	who := Identity{Username: claims.Principal(), Roles: s.directory.rolesOf(state, claims), Realm: realmPeople, Type: TypeToken}
+	who := Identity{Username: claims.Principal(), Roles: s.directory.mappings.of(state).judge(claims, claims.Session()).roles, Realm: realmPeople, Type: TypeToken}
 	if len(who.Roles) > 0 {
 		c.At = s.now().UnixMilli()
 	}
@@ -72,7 +72,10 @@ func (s *Service) recordSignIn(ctx context.Context, claims *person.Claims) error
 }
 
 func (s *Service) refuseSignIn(ctx context.Context, claims *person.Claims, why, command string) error {
-	refusal := &SignInError{why, *claims, command}
+	refusal := &SignInError{reason: why, claims: *claims, Command: command, groupClaim: s.provider.GroupClaim}
+	if why == reason.NoRole {
+		refusal.doubts = s.directory.mappings.of(s.state.Current()).doubts(claims, claims.Session())
+	}
 	s.audit.refusedSignIn(ctx, claims.Principal(), why, refusal.Error())
 	return refusal
 }

@@ -12,8 +12,10 @@ import (
 // SignInError refuses a person whom the provider has authenticated. Its text is for that person.
 type SignInError struct {
 	// reason is no_role, account_disabled, or misconfigured if a local user has the person's principal.
-	reason string
-	claims person.Claims
+	reason     string
+	claims     person.Claims
+	groupClaim string
+	doubts     []doubt
 	// Command lets the person in if an administrator runs it. It is empty if no group or name can be mapped.
 	Command string
 }
@@ -29,14 +31,21 @@ func (e *SignInError) Error() string {
 	text := "no role mapping gives " + name + " a role. "
 	switch {
 	case len(e.claims.Groups) > 0:
-		text += "The provider sent the groups " + safetext.Line(strings.Join(e.claims.Groups, ", "))
+		text += "The provider sent the groups " + safetext.Line(person.List(e.claims.Groups))
 	case e.claims.GroupsKnown:
 		text += "The provider says that they are in no group"
 	default:
 		text += "The provider sent no claim of groups: check the settings claims.groups and rp.requested_scopes"
 	}
-	if e.claims.NameUnverified {
+	if e.claims.NameUnverified && !e.claims.NameFallback {
 		text += ". The provider has not verified the address, so no mapping can match it"
+	}
+	// Anybody at the provider can get this far, so the mappings are not named.
+	for _, d := range e.doubts[:min(len(e.doubts), maxDoubts)] {
+		text += ". A mapping gives no role because " + safetext.Line(d.why)
+	}
+	if names := e.claims.Names(e.groupClaim); len(names) > 0 {
+		text += ". The provider sent the claims " + safetext.Line(person.List(names))
 	}
 	return text
 }

@@ -9,6 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
 	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
 	"jeton/internal/servicelint"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
@@ -69,6 +70,9 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 		return nil, err
 	}
 	c.warnings = resource.Warnings(c.settings)
+	if mapping, is := c.settings.(*rolemapping.Mapping); is {
+		c.warnings = mapping.WarningsAt(c.s.provider)
+	}
 	if settings, isService := c.settings.(*service.Service); isService {
 		state, err := c.target.fresh(ctx)
 		if err != nil {

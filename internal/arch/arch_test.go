@@ -85,7 +85,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/remedy", "internal/connlimit", "internal/oidc", "internal/bytesize", "internal/person", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
+		ours: []string{"internal/remedy", "internal/connlimit", "internal/oidc", "internal/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -295,8 +295,9 @@ var rules = []rule{
 		ours: []string{"internal/rolemapping", "security/account", "security/service", "security/trust"},
 	},
 	{
-		pkg:  "internal/rolemapping",
-		ours: []string{"internal/person", "internal/strictjson", "internal/wildcard", "security/account"},
+		pkg:     "internal/rolemapping",
+		ours:    []string{"internal/person", "internal/spelling", "internal/strictjson", "internal/wildcard", "security/account"},
+		foreign: []string{"golang.org/x/text/unicode/norm"},
 	},
 	{
 		pkg:     "security/service",

@@ -21,13 +21,6 @@ var nameClaims = []string{"email", "preferred_username", "sub"}
 // no provider marks as verified.
 var addressClaims = []string{"email", "emails", "mail", "preferred_username", "upn"}
 
-// protocolClaims describe a token or a session, not a person. All of a person's sessions have the
-// claims of the last sign-in, so rules cannot use them.
-var protocolClaims = []string{
-	"aud", "azp", "exp", "iat", "nbf", "jti", "nonce", "typ", "at_hash", "c_hash", "s_hash", "rt_hash", "auth_time", "sid", "session_state",
-	"aio", "rh", "uti", "ipaddr", "pwd_exp", "login_hint", "_claim_names", "_claim_sources",
-}
-
 // maxClaimSize limits what mappings can match as metadata, in bytes. A larger claim is usually a picture.
 const maxClaimSize = 4 << 10
 
@@ -57,39 +50,127 @@ func (c claims) merge(info claims) {
 	}
 }
 
-// person translates the claims of a verified sign-in.
-func (p *Provider) person(said claims) (who person.Claims, err error) {
-	who = person.Claims{Issuer: p.cfg.Issuer, Subject: said.text("sub"), Realm: p.cfg.Name, ClientID: p.cfg.ClientID, Other: map[string]json.RawMessage{}}
+// These limit how far withMembers follows objects: in levels, and in bytes of the path.
+const maxNesting, maxPath = 4, 200
+
+// withMembers returns the claims, and the members of those that are objects by paths such as realm_access.roles.
+func (c claims) withMembers() claims {
+	all := claims{}
+	var add func(prefix string, object claims, depth int)
+	add = func(prefix string, object claims, depth int) {
+		for _, key := range slices.Sorted(maps.Keys(object)) {
+			var members claims
+			name := prefix + key
+			if depth < maxNesting && len(name) < maxPath && !slices.Contains(person.ProtocolClaims, name) && json.Unmarshal(object[key], &members) == nil {
+				add(name+".", members, depth+1)
+			} else {
+				all[name] = object[key]
+			}
+		}
+	}
+	add("", c, 0)
+	maps.Copy(all, c)
+	return all
+}
+
+// names lists the claims that say something about the person, for a message.
+func (c claims) names() string {
+	names := slices.DeleteFunc(slices.Sorted(maps.Keys(c)), func(name string) bool { return slices.Contains(person.ProtocolClaims, name) || !c.has(name) })
+	return person.List(names)
+}
+
+// person translates the claims of a verified sign-in. info is nil without userinfo.
+func (p *Provider) person(idToken, info claims) (who person.Claims, err error) {
+	top := maps.Clone(idToken)
+	top.merge(info)
+	said, also := top.withMembers(), info.withMembers()
+	who = person.Claims{Issuer: p.cfg.Issuer, Subject: said.text("sub"), Realm: p.cfg.Name, ClientID: p.cfg.ClientID}
 	nameClaim := cmp.Or(p.cfg.NameClaim, nameClaims[slices.IndexFunc(nameClaims, func(name string) bool { return said.text(name) != "" })])
 	if who.Name = said.text(nameClaim); who.Name == "" {
-		return who, fmt.Errorf("the provider sent no string as the claim [%s]: check the settings [claims.principal] and [rp.requested_scopes]", nameClaim)
+		return who, fmt.Errorf("the provider sent no string as the claim [%s]: check the settings [claims.principal] and [rp.requested_scopes]; it sent %s", nameClaim, said.names())
 	}
-	who.NameUnverified = p.unverified(said, nameClaim)
-	if who.Groups, who.GroupsKnown, err = groupsIn(said, p.cfg.GroupClaim); err != nil {
+	// A person can remove the scope email, and so choose between their names.
+	who.NameFallback = p.cfg.NameClaim == "" && nameClaim != nameClaims[0]
+	who.NameUnverified = who.NameFallback || p.unverified(said, nameClaim)
+	if err := p.addGroups(&who, said, also); err != nil {
 		return who, err
 	}
-	if slices.Contains(addressClaims, p.cfg.GroupClaim) && p.unverified(said, p.cfg.GroupClaim) {
-		who.Groups, who.GroupsKnown = nil, false
+	p.addOthers(&who, top, said)
+	addExtra(&who, also)
+	if who.Check() != nil { // what only refines the claims must not push them past the limit
+		p.addOthers(&who, top, top)
+		basic := who.Basic()
+		basic.ClientID, basic.NameFallback = who.ClientID, who.NameFallback
+		return basic, nil
 	}
+	return who, nil
+}
+
+func (p *Provider) addGroups(who *person.Claims, said, info claims) (err error) {
+	name := p.cfg.GroupClaim
+	if who.Groups, who.GroupsKnown, err = p.groupsIn(said); err != nil {
+		return err
+	}
+	if slices.Contains(addressClaims, name[strings.LastIndexByte(name, '.')+1:]) {
+		if p.unverified(said, name) {
+			who.Groups, who.GroupsKnown = nil, false
+		}
+		return nil
+	}
+	more, sent, unreadable := p.groupsIn(info)
+	who.GroupsKnown = (who.GroupsKnown || sent) && unreadable == nil
+	if p.cfg.UserinfoGroups {
+		who.Groups = slices.Compact(slices.Sorted(slices.Values(append(who.Groups, more...))))
+	}
+	for _, group := range more {
+		if _, known := slices.BinarySearch(who.Groups, group); !known {
+			who.ExtraGroups = append(who.ExtraGroups, group)
+		}
+	}
+	return nil
+}
+
+// addOthers adds the claims that rules can match as metadata. top has those of said that are not nested.
+func (p *Provider) addOthers(who *person.Claims, top, said claims) {
 	// Rules must not take a claim for absent that Jeton drops, or that is at an address that it does not read.
-	who.Withheld = slices.AppendSeq(slices.Clone(protocolClaims), maps.Keys(said.elsewhere()))
+	who.Withheld = slices.AppendSeq(slices.Clone(person.ProtocolClaims), maps.Keys(said.elsewhere()))
 	for _, name := range []string{p.cfg.GroupClaim, "groups"} {
 		if !said.has(name) {
 			who.Withheld = append(who.Withheld, name)
 		}
 	}
+	who.Other, who.Nested = claims{}, claims{}
 	for name := range said {
 		switch value, ok := plain(said[name]); {
-		case slices.Contains(protocolClaims, name) || !said.has(name):
+		case slices.Contains(person.ProtocolClaims, name) || !said.has(name):
 		case !ok || len(value) > maxClaimSize || p.unverified(said, name):
 			who.Withheld = append(who.Withheld, name)
-		default:
+		case top.has(name):
 			who.Other[name] = value
+		default:
+			who.Nested[name] = value
 		}
 	}
 	who.Withheld = slices.Compact(slices.Sorted(slices.Values(who.Withheld)))
-	who.Other["iss"], err = json.Marshal(who.Issuer) // Google has two spellings
-	return who, err
+	who.Other["iss"], _ = json.Marshal(who.Issuer) // Google has two spellings
+}
+
+// addExtra adds the values of userinfo that those of the ID token have displaced.
+func addExtra(who *person.Claims, info claims) {
+	who.Extra = claims{}
+	for name := range info {
+		kept := who.Other[name]
+		if kept == nil {
+			kept = who.Nested[name]
+		}
+		switch value, ok := plain(info[name]); {
+		case kept == nil || !info.has(name) || name == "iss" || slices.Equal(value, kept):
+		case ok && len(value) <= maxClaimSize:
+			who.Extra[name] = value
+		default:
+			who.Extra[name] = json.RawMessage("null")
+		}
+	}
 }
 
 // elsewhere returns the claims for which the provider sent a reference instead of a value.
@@ -98,17 +179,27 @@ func (c claims) elsewhere() (names claims) {
 	return names
 }
 
-func groupsIn(said claims, name string) (groups []string, known bool, err error) {
-	switch {
+// delimiters has the values of the setting claims.groups_delimiter.
+var delimiters = map[string]string{"comma": ",", "space": " ", "semicolon": ";"}
+
+func (p *Provider) groupsIn(said claims) (groups []string, known bool, err error) {
+	name := p.cfg.GroupClaim
+	switch text := said.text(name); {
 	case said.elsewhere().has(name), name == "groups" && said.isTrue("hasgroups"):
 		return nil, false, fmt.Errorf("you have so many groups that the provider left out the claim [%s]: in Entra ID, "+
 			"let the application emit only the groups that are assigned to it, or use application roles and set [claims.groups] to roles", name)
 	case !said.has(name):
 		return nil, false, nil
-	case said.text(name) != "": // some providers send a single group without a list
-		return []string{said.text(name)}, true, nil
+	case text != "" && p.cfg.GroupDelimiter != "": // Cognito sends "[a, b]"
+		for group := range strings.SplitSeq(strings.Trim(text, "[]"), delimiters[p.cfg.GroupDelimiter]) {
+			if group = strings.Trim(group, ` "`); group != "" {
+				groups = append(groups, group)
+			}
+		}
+	case text != "": // some providers send a single group without a list
+		return []string{text}, true, nil
 	case string(said[name]) != `""` && json.Unmarshal(said[name], &groups) != nil:
-		return nil, false, fmt.Errorf("the provider's claim [%s] is neither a string nor a list of strings: check the setting [claims.groups]", name)
+		return nil, false, fmt.Errorf("the provider's claim [%s] is neither a string nor a list of strings: check the setting [claims.groups]; it sent %s", name, said.names())
 	}
 	slices.Sort(groups)
 	return slices.Compact(groups), true, nil

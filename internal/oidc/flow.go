@@ -149,13 +149,14 @@ func (p *Provider) identify(ctx context.Context, m *metadata, a Attempt, code st
 	if err != nil {
 		return person.Claims{}, fmt.Errorf("the provider's ID token cannot be used: %w", err)
 	}
+	var info claims
 	if p.cfg.Userinfo && m.Userinfo != "" {
 		// Without the claims of userinfo, the person could match mappings that those would exclude.
-		if err := p.addUserinfo(ctx, m, tokens.AccessToken, said); err != nil {
+		if info, err = p.userinfo(ctx, m, tokens.AccessToken, said); err != nil {
 			return person.Claims{}, fmt.Errorf("cannot use the provider's userinfo: %w; if the ID token has all claims that mappings need, set [op.userinfo] to false", err)
 		}
 	}
-	return p.person(said)
+	return p.person(said, info)
 }
 
 func (p *Provider) exchange(ctx context.Context, m *metadata, a Attempt, code string) (*oauth2.Token, error) {
@@ -184,14 +185,13 @@ func (p *Provider) exchange(ctx context.Context, m *metadata, a Attempt, code st
 	return tokens, nil
 }
 
-func (p *Provider) addUserinfo(ctx context.Context, m *metadata, accessToken string, said claims) error {
+func (p *Provider) userinfo(ctx context.Context, m *metadata, accessToken string, said claims) (claims, error) {
 	var info claims
 	if err := p.getJSON(ctx, m.Userinfo, accessToken, &info); err != nil {
-		return err
+		return nil, err
 	}
 	if info.text("sub") != said.text("sub") {
-		return errors.New("its claim [sub] differs from that of the ID token")
+		return nil, errors.New("its claim [sub] differs from that of the ID token")
 	}
-	said.merge(info)
-	return nil
+	return info, nil
 }

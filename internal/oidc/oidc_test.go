@@ -98,7 +98,7 @@ func responds(status int, body string) http.HandlerFunc {
 }
 
 func summary(c person.Claims) string {
-	c.Withheld = slices.DeleteFunc(slices.Clone(c.Withheld), func(name string) bool { return slices.Contains(protocolClaims, name) })
+	c.Withheld = slices.DeleteFunc(slices.Clone(c.Withheld), func(name string) bool { return slices.Contains(person.ProtocolClaims, name) })
 	return fmt.Sprintf("name=%s unverified=%t groups=%q known=%t withheld=%v other=%s", c.Name, c.NameUnverified, c.Groups, c.GroupsKnown, c.Withheld, c.Other)
 }
 
@@ -123,8 +123,8 @@ func TestWhatProvidersSayBecomesAPerson(t *testing.T) {
 		"Okta and GitLab: groups in userinfo":    {behavior{IDToken: ann(said{"groups_direct": []string{"a/b"}}), Userinfo: said{"groups": []string{"a", "a/b"}}}, nil, `groups=["a" "a/b"] known=true`},
 		"the ID token wins over userinfo":        {behavior{IDToken: ann(said{"groups": "a"}), Userinfo: said{"groups": "b"}}, nil, `groups=["a"]`},
 		"zitadel: the address in userinfo":       {behavior{IDToken: said{"sub": "1"}, Userinfo: ann(nil)}, nil, `name=ann@example.com unverified=false`},
-		"GitLab: no address":                     {behavior{IDToken: said{"sub": "1", "preferred_username": "ann"}}, nil, `name=ann unverified=false`},
-		"only a subject":                         {behavior{IDToken: said{"sub": "1"}}, nil, `name=1 unverified=false`},
+		"GitLab: no address":                     {behavior{IDToken: said{"sub": "1", "preferred_username": "ann"}}, nil, `name=ann unverified=true`},
+		"only a subject":                         {behavior{IDToken: said{"sub": "1"}}, nil, `name=1 unverified=true`},
 		"Entra ID: no email_verified":            {behavior{IDToken: ann(said{"email_verified": nil, "upn": "ann@example.com"})}, nil, `unverified=true groups=[] known=false withheld=[email groups upn]`},
 		"Entra ID: trusted addresses":            {behavior{IDToken: ann(said{"email_verified": nil})}, func(c *Config) { c.TrustEmail = true }, `unverified=false groups=[] known=false withheld=[groups]`},
 		"Entra ID: application roles":            {behavior{IDToken: ann(said{"roles": []string{"r"}, "_claim_names": said{"groups": "src1"}})}, func(c *Config) { c.GroupClaim = "roles" }, `groups=["r"] known=true withheld=[groups]`},

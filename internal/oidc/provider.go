@@ -50,7 +50,7 @@ type Config struct {
 
 // Described returns the settings that say how to read the people whom the cluster remembers.
 func (c Config) Described() person.Provider {
-	return person.Provider{Name: c.Name, Issuer: c.Issuer, ClientID: c.ClientID, TrustEmail: c.TrustEmail}
+	return person.Provider{Name: c.Name, Issuer: c.Issuer, ClientID: c.ClientID, GroupClaim: c.GroupClaim, TrustEmail: c.TrustEmail}
 }
 
 // Provider is safe for concurrent use.

@@ -79,6 +79,10 @@ components:
           type: object
           description: For each role, the role mappings that give it.
           additionalProperties: {type: array, items: {type: string}}
+        undecided:
+          type: array
+          items: {type: string}
+          description: Sentences about the mappings that give no role because a claim is missing or spelled differently. A list of all people leaves them out.
         last_sign_in: {type: integer, format: int64, description: Unix milliseconds.}
         enabled: {type: boolean}
         deleted: {type: boolean, description: The person was deleted and stays disabled.}

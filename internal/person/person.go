@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 const (
@@ -48,7 +49,8 @@ type Claims struct {
 	// Nested is Other for the members of objects, by paths such as realm_access.roles.
 	Nested map[string]json.RawMessage `json:"nested,omitempty"`
 	// ExtraGroups and Extra have what userinfo says where the ID token has the same claim with
-	// different values. They can exclude a person, but give no role. Extra has the keys of Other and Nested.
+	// different values. They can exclude a person, but give no role. Extra has the keys of Other and Nested,
+	// and null for values that cannot be stored.
 	ExtraGroups []string                   `json:"extra_groups,omitempty"`
 	Extra       map[string]json.RawMessage `json:"extra,omitempty"`
 }
@@ -58,9 +60,9 @@ type Claims struct {
 func (c *Claims) Basic() Claims {
 	basic := Claims{
 		Issuer: c.Issuer, Subject: c.Subject, Realm: c.Realm, Name: c.Name, NameUnverified: c.NameUnverified,
-		Groups: c.Groups, GroupsKnown: c.GroupsKnown && c.ExtraGroups == nil, Other: c.Other, Withheld: c.Withheld,
+		Groups: c.Groups, GroupsKnown: c.GroupsKnown && len(c.ExtraGroups) == 0, Other: c.Other, Withheld: c.Withheld,
 	}
-	if c.Extra != nil {
+	if len(c.Extra) > 0 {
 		basic.Withheld = slices.Concat(c.Withheld, slices.Sorted(maps.Keys(c.Extra)))
 	}
 	return basic
@@ -71,9 +73,30 @@ func (c *Claims) IsBasic() bool {
 	return c.ClientID == "" && !c.NameFallback && len(c.Nested)+len(c.ExtraGroups)+len(c.Extra) == 0
 }
 
+// Names returns the names of the claims that arrived, apart from ProtocolClaims. Missing groups are also
+// withheld, so it leaves out the groups claim unless there are groups.
+func (c *Claims) Names(groupClaim string) []string {
+	names := slices.DeleteFunc(slices.Clone(c.Withheld), func(name string) bool {
+		return slices.Contains(ProtocolClaims, name) || (name == groupClaim || name == "groups") && len(c.Groups) == 0
+	})
+	names = slices.AppendSeq(slices.AppendSeq(names, maps.Keys(c.Other)), maps.Keys(c.Nested))
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// List joins names for a message, which a directory with hundreds of them must not swamp.
+func List(names []string) string {
+	const most = 40
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
+	}
+	return strings.Join(names, ", ")
+}
+
 // Provider is what a node's settings say about the provider. It is zero at a node without one.
 type Provider struct {
 	Name, Issuer, ClientID string
+	GroupClaim             string
 	TrustEmail             bool
 }
 

@@ -64,12 +64,3 @@ func (m *Mapping) checkMetadata() (faults []string) {
 	}
 	return nil
 }
-
-// Warnings returns what a person should know about a valid mapping.
-func (m *Mapping) Warnings() []string {
-	if rule, err := Parse(m.Rules); err != nil || !m.Enabled || !rule.matchesStrangers() {
-		return nil
-	}
-	return []string{"the [rules] match everybody who can sign in at the provider, unless an [except] keeps them out; " +
-		"at a public provider such as Google, that is anybody in the world, so require a group, a name or a claim"}
-}

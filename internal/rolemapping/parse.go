@@ -7,13 +7,14 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"strconv"
 	"strings"
 
 	"jeton/internal/strictjson"
 	"jeton/internal/wildcard"
 )
 
-// Every request of a person evaluates all rules, so these limits bound its cost.
+// Each session evaluates all rules after each change of a mapping, so these limits bound that cost.
 const (
 	maxRules        = 64 << 10 // bytes of JSON
 	maxDepth        = 10       // rules within rules
@@ -107,83 +108,124 @@ func (p *parser) rule(tree any, within string, depth int) (*Rule, error) {
 }
 
 // claimField matches the field of a claim. Elasticsearch's manual escapes its parentheses.
-var claimField = regexp.MustCompile(`^metadata\.oidc\\?\((.+?)\\?\)$`)
+var (
+	claimField  = regexp.MustCompile(`^metadata\.oidc\\?\((.+?)\\?\)$`)
+	nestedField = regexp.MustCompile(`^metadata\.oidc\\?\((.+?)\\?\)(\..+)$`)
+)
 
 // ClaimField returns the name of the field that has a claim.
 func ClaimField(claim string) string { return "metadata.oidc(" + claim + ")" }
 
+// NestedField returns the name of the field for a path such as realm_access.roles. Earlier releases
+// refused this form, so none of their mappings begins to grant by a nested claim.
+func NestedField(path string) string {
+	claim, member, _ := strings.Cut(path, ".")
+	return strings.TrimSuffix(ClaimField(claim)+"."+member, ".")
+}
+
+func parseField(name string) (field, error) {
+	if match := claimField.FindStringSubmatch(name); match != nil {
+		return field{claim: match[1]}, nil
+	}
+	if match := nestedField.FindStringSubmatch(name); match != nil {
+		return field{claim: match[1] + match[2], nested: true}, nil
+	}
+	if name != Username && name != Groups && name != realmName && name != dn {
+		return field{}, fmt.Errorf("people have no field [%.100s]; use [username], [groups], [realm.name] or [%s]", name, ClaimField("CLAIM"))
+	}
+	return field{name: name}, nil
+}
+
 func (p *parser) field(tree any) (*Rule, error) {
-	name, value, err := onlyMember(tree, opField)
+	name, given, err := onlyMember(tree, opField)
 	if err != nil {
 		return nil, err
 	}
-	rule := &Rule{op: opField, field: name}
-	if match := claimField.FindStringSubmatch(name); match != nil {
-		rule.claim = match[1]
-	} else if name != Username && name != Groups && name != realmName && name != dn {
-		return nil, fmt.Errorf("people have no field [%.100s]; use [username], [groups], [realm.name] or [%s]", name, ClaimField("CLAIM"))
+	rule := &Rule{op: opField}
+	if rule.field, err = parseField(name); err != nil {
+		return nil, err
 	}
-	values := asList(value)
+	values, isList := given.([]any)
+	if !isList {
+		values = []any{given}
+	}
 	if len(values) == 0 {
 		return nil, fmt.Errorf("the field [%.100s] needs at least one value", name)
 	}
-	rule.patterns = make([]pattern, len(values))
-	for i, value := range values {
+	for _, value := range values {
+		if value == nil {
+			rule.null = true
+			continue
+		}
 		// Within except, a group that can never match would keep nobody out.
-		if _, isString := value.(string); !isString && value != nil && rule.claim == "" {
+		if _, isString := value.(string); !isString && rule.field.claim == "" {
 			return nil, fmt.Errorf("a value of [%s] must be a string or null; put a number in quotes", name)
 		}
-		if rule.patterns[i], err = p.pattern(value); err != nil {
+		pattern, err := p.pattern(value)
+		if err != nil {
 			return nil, fmt.Errorf("a value of [%.100s] %w", name, err)
 		}
+		rule.patterns = append(rule.patterns, pattern)
 	}
 	return rule, nil
 }
 
-// pattern reads one value. As in Elasticsearch, ? and \ are only special in a string that has a star,
-// and a group such as /top/team is not a regular expression.
-func (p *parser) pattern(value any) (pattern, error) {
-	switch value := value.(type) {
-	case []any, map[string]any:
-		return nil, errors.New("must be a string, a number, a boolean or null")
+// pattern reads one value. As in Elasticsearch, ? and \ are only special in a string that has a star.
+func (p *parser) pattern(given any) (pattern, error) {
+	var v value
+	switch given := given.(type) {
 	case json.Number:
-		want := normalNumber(value)
-		return func(v any) bool { n, is := v.(json.Number); return is && normalNumber(n) == want }, nil
+		v.text = normalNumber(given.String())
+	case bool:
+		v.text = strconv.FormatBool(given)
 	case string:
-		switch {
-		case len(value) > maxValue:
-			return nil, fmt.Errorf("may have at most %d bytes", maxValue)
-		case len(value) > 1 && strings.HasPrefix(value, "/") && strings.HasSuffix(value, "/"):
-			return p.regexp(value[1 : len(value)-1])
-		case strings.Contains(value, "*"):
-			return ofStrings(func(s string) bool { return wildcard.Match(value, s) }), nil
-		}
+		v = value{given, true}
+	default:
+		return pattern{}, errors.New("must be a string, a number, a boolean or null")
 	}
-	return func(v any) bool { return v == value }, nil
+	switch {
+	case v.isString && len(v.text) > maxValue:
+		return pattern{}, fmt.Errorf("may have at most %d bytes", maxValue)
+	case isExpression(v.text):
+		return p.regexp(v)
+	case strings.Contains(v.text, "*"):
+		return pattern{v, func(s string) bool { return wildcard.Match(v.text, s) }, nearText(v.text, true)}, nil
+	}
+	return pattern{value: v, near: nearText(v.text, false)}, nil
+}
+
+// isExpression reports whether a value is a regular expression. A group such as /top/team is not.
+func isExpression(text string) bool {
+	return len(text) > 1 && strings.HasPrefix(text, "/") && strings.HasSuffix(text, "/")
 }
 
 // luceneOperator finds the complement, intersection and interval of Elasticsearch's expressions. Go
 // would match them as characters, so that a copied [except] would keep nobody out.
 var luceneOperator = regexp.MustCompile(`^(?:[^\\]|\\.)*?([~&<])`)
 
-func (p *parser) regexp(expression string) (pattern, error) {
+func (p *parser) regexp(v value) (pattern, error) {
+	expression := v.text[1 : len(v.text)-1]
 	if found := luceneOperator.FindStringSubmatch(expression); found != nil {
-		return nil, fmt.Errorf("has Lucene's operator [%s], which Jeton does not support; put a backslash before it to match the character", found[1])
+		return pattern{}, fmt.Errorf("has Lucene's operator [%s], which Jeton does not support; put a backslash before it to match the character", found[1])
 	}
 	parsed, err := syntax.Parse(expression, syntax.Perl|syntax.DotNL)
 	if err != nil {
-		return nil, fmt.Errorf("is not a regular expression: %w", err)
+		return pattern{}, fmt.Errorf("is not a regular expression: %w", err)
 	}
 	program, err := syntax.Compile(parsed.Simplify())
 	if err != nil {
-		return nil, fmt.Errorf("is not a regular expression: %w", err)
+		return pattern{}, fmt.Errorf("is not a regular expression: %w", err)
 	}
 	if p.instructions += len(program.Inst); p.instructions > maxInstructions {
-		return nil, errors.New("makes the regular expressions too complex; use smaller repeat counts, or wildcards")
+		return pattern{}, errors.New("makes the regular expressions too complex; use smaller repeat counts, or wildcards")
 	}
 	whole, err := regexp.Compile(`^(?s:` + expression + `)$`)
 	if err != nil {
-		return nil, fmt.Errorf("is not a regular expression: %w", err)
+		return pattern{}, fmt.Errorf("is not a regular expression: %w", err)
 	}
-	return ofStrings(whole.MatchString), nil
+	near, err := regexp.Compile(nearExpression(expression))
+	if err != nil { // as for ^*, which needs its anchor
+		near = whole
+	}
+	return pattern{v, whole.MatchString, func(s spelled) bool { return near.MatchString(s.folded) }}, nil
 }

@@ -1,13 +1,8 @@
 package rolemapping
 
 import (
-	"bytes"
-	"encoding/json"
 	"slices"
-	"strconv"
 	"strings"
-
-	"jeton/internal/person"
 )
 
 // The keys of rules.
@@ -18,7 +13,7 @@ const (
 	opField  = "field"
 )
 
-// The fields of a person, apart from those of ClaimField.
+// The fields of a person, apart from those of ClaimField and NestedField.
 const (
 	Username  = "username"
 	Groups    = "groups"
@@ -31,16 +26,33 @@ type Rule struct {
 	op    string
 	parts []*Rule
 
-	// These belong to opField. claim is empty unless the field is a ClaimField.
-	field, claim string
-	patterns     []pattern
+	// These belong to opField.
+	field    field
+	patterns []pattern
+	null     bool // null is among the values
 }
 
-// pattern reports whether it matches a decoded JSON value. nil stands for a field without a value.
-type pattern func(value any) bool
+// field is either one of the names above, or a claim.
+type field struct {
+	name, claim string
+	nested      bool // it was written as a NestedField
+}
 
-func ofStrings(matches func(string) bool) pattern {
-	return func(value any) bool { s, is := value.(string); return is && matches(s) }
+// pattern is one value of a rule.
+type pattern struct {
+	value
+	matches func(string) bool // nil unless it is a wildcard or a regular expression
+	near    func(spelled) bool
+}
+
+// find returns the first of the values that the pattern matches.
+func (p pattern) find(values []value) (value, bool) {
+	for _, v := range values {
+		if p.matches == nil && v == p.value || p.matches != nil && v.isString && p.matches(v.text) {
+			return v, true
+		}
+	}
+	return value{}, false
 }
 
 // truth is a value of Kleene's three-valued logic. In this order, "and" is the minimum, "or" is the
@@ -53,116 +65,88 @@ const (
 	yes
 )
 
-// Matches reports whether the claims are known to match the rule.
-func (r *Rule) Matches(claims *person.Claims) bool {
-	return r.evaluate(func(field *Rule) truth { return field.test(claims) }) == yes
+// answer is a truth, with the reason if it is unknown.
+type answer struct {
+	truth
+	why string
 }
 
-func (r *Rule) evaluate(test func(field *Rule) truth) (result truth) {
+// Matches reports whether the subject is known to match the rule.
+func (r *Rule) Matches(s *Subject) bool {
+	return r.evaluate(false, func(field *Rule, excepted bool) answer {
+		known := s.facts(field.field)
+		if !excepted && !field.holds(known) {
+			return answer{truth: no} // unknown would grant no more, and telling them apart is the costly part
+		}
+		return field.test(known)
+	}).truth == yes
+}
+
+// Doubt says why Jeton cannot tell whether the subject matches the rule. It returns "" if it can.
+// It quotes only the subject's own values.
+func (r *Rule) Doubt(s *Subject) string {
+	return r.evaluate(false, func(field *Rule, _ bool) answer { return field.test(s.facts(field.field)) }).why
+}
+
+// evaluate combines the answers about the rule's fields. A field is excepted if an odd number of
+// excepts enclose it.
+func (r *Rule) evaluate(excepted bool, test func(field *Rule, excepted bool) answer) answer {
 	switch r.op {
 	case opField:
-		return test(r)
+		return test(r, excepted)
 	case opExcept:
-		return -r.parts[0].evaluate(test)
-	case opAny:
-		result = no
-		for _, part := range r.parts {
-			result = max(result, part.evaluate(test))
-		}
-	case opAll:
-		result = yes
-		for _, part := range r.parts {
-			result = min(result, part.evaluate(test))
+		a := r.parts[0].evaluate(!excepted, test)
+		return answer{-a.truth, a.why}
+	}
+	decisive := yes
+	if r.op == opAll {
+		decisive = no
+	}
+	result := answer{truth: -decisive}
+	for _, part := range r.parts {
+		switch a := part.evaluate(excepted, test); {
+		case a.truth == decisive:
+			return a
+		case result.truth != unknown:
+			result = a
 		}
 	}
 	return result
 }
 
+// holds reports whether a rule about one field is known to be true.
+func (r *Rule) holds(known *facts) bool {
+	return r.null && known.null || slices.ContainsFunc(r.patterns, func(p pattern) bool {
+		if p.matches == nil {
+			return known.set[p.value]
+		}
+		v, found := p.find(known.values)
+		if found && r.field.name == Groups && len(known.values) == 1 && !strings.Contains(p.text, ",") && !strings.Contains(v.text, "=") {
+			// In "team-a-guests,db-admins", team-*-admins would match across two groups.
+			return slices.ContainsFunc(strings.Split(v.text, ","), p.matches)
+		}
+		return found
+	})
+}
+
 // test evaluates a rule about one field.
-func (r *Rule) test(claims *person.Claims) truth {
-	values, complete := r.values(claims)
-	if complete && len(values) == 0 {
-		values = []any{nil}
+func (r *Rule) test(known *facts) answer {
+	if r.holds(known) {
+		return answer{truth: yes}
 	}
-	for _, matches := range r.patterns {
-		if slices.ContainsFunc(values, matches) {
-			return yes
+	for _, p := range r.patterns {
+		if v, found := p.find(known.extra); found {
+			return answer{unknown, r.field.noun(v) + " " + known.whyExtra}
+		}
+		if i := slices.IndexFunc(known.spelled(), p.near); i >= 0 {
+			return answer{unknown, r.field.noun(known.spellings[i].value) + " nearly matches a rule, but is spelled differently"}
 		}
 	}
-	if complete {
-		return no
-	}
-	return unknown
-}
-
-// values returns the known values of the rule's field, and whether the person has no others.
-func (r *Rule) values(claims *person.Claims) (values []any, complete bool) {
 	switch {
-	case r.field == Username && claims.NameUnverified, slices.Contains(claims.Withheld, r.claim) && r.claim != "":
-		return nil, false
-	case r.field == Username:
-		return []any{claims.Name}, true
-	case r.field == realmName:
-		return []any{claims.Realm}, true
-	case r.claim == "iss":
-		return []any{claims.Issuer}, true
-	case r.claim == "sub":
-		return []any{claims.Subject}, true
-	case r.field == Groups:
-		for _, group := range claims.Groups {
-			values = append(values, group)
-		}
-		return values, claims.GroupsKnown
-	case r.field == dn || claims.Other[r.claim] == nil:
-		return nil, true
+	case known.gap != "":
+		return answer{unknown, known.gap}
+	case r.null && len(known.values) == 0: // earlier releases saw no value, so "except null" excluded the person
+		return answer{unknown, r.field.noun(known.extra[0]) + " " + known.whyExtra}
 	}
-	var value any
-	d := json.NewDecoder(bytes.NewReader(claims.Other[r.claim]))
-	d.UseNumber()
-	if d.Decode(&value) != nil {
-		return nil, false
-	}
-	return asList(value), true
-}
-
-func asList(value any) []any {
-	if list, is := value.([]any); is {
-		return list
-	}
-	return []any{value}
-}
-
-// normalNumber makes 7.0 equal to 7. It leaves integers alone, because a float64 would confuse long ids.
-func normalNumber(n json.Number) string {
-	if f, err := n.Float64(); err == nil && strings.ContainsAny(n.String(), ".eE") {
-		return strconv.FormatFloat(f, 'f', -1, 64)
-	}
-	return n.String()
-}
-
-// strangers are people whom no author of a rule has in mind.
-var strangers = []*person.Claims{
-	{Subject: "0", Name: "stranger", GroupsKnown: true},
-	{Subject: "0", Name: "stranger@stranger.invalid", Groups: []string{"strangers"}, GroupsKnown: true, Other: map[string]json.RawMessage{
-		"email": json.RawMessage(`"stranger@stranger.invalid"`), "email_verified": json.RawMessage("true"),
-	}},
-}
-
-// matchesStrangers reports whether signing in can be enough to match the rule. There is one provider,
-// so a field that describes it matches either everybody or nobody.
-func (r *Rule) matchesStrangers() bool {
-	for _, stranger := range strangers {
-		for _, provider := range []truth{yes, no} {
-			test := func(field *Rule) truth {
-				if field.field == realmName || field.claim == "iss" {
-					return provider
-				}
-				return field.test(stranger)
-			}
-			if r.evaluate(test) == yes {
-				return true
-			}
-		}
-	}
-	return false
+	return answer{truth: no}
 }

@@ -73,6 +73,11 @@ func (f *facts) addPerson(p *jetonclient.Person, roles, missing []string) {
 		f.add("groups", cmp.Or(strings.Join(p.Groups, ", "), "none"))
 	}
 	f.addRoles(roles, missing, p.Mappings)
+	label := "undecided"
+	for _, sentence := range p.Undecided {
+		f.add(label, sentence)
+		label = ""
+	}
 	f.add("last sign-in", cli.Minute(p.LastSignIn))
 }
 

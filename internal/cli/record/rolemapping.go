@@ -54,8 +54,9 @@ func roleMappingCreateCommand(g *group) *cobra.Command {
   jeton role-mapping create staff --claim hd=example.com --role viewer
 
 A person needs one of the groups or one of the names, and every claim. In a value, * stands for
-any text, and /.../ is a regular expression. Anything else, such as an exception, needs
---rules-file. With --replace, these flags replace all rules of the mapping.`)
+any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
+--claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.
+With --replace, these flags replace all rules of the mapping.`)
 }
 
 // audience has the flags that say whom a mapping is for.
@@ -110,6 +111,9 @@ func (a *audience) claimRules() (rules []rule, _ error) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		field := rolemapping.ClaimField(name)
+		if path, nested := strings.CutPrefix(name, "."); nested {
+			field = rolemapping.NestedField(path)
+		}
 		r := fieldRule(field, values[name])
 		for _, value := range values[name] {
 			if value == "true" || value == "false" || json.Valid([]byte(value)) && strings.ContainsAny(value[:1], "-0123456789") {
@@ -166,15 +170,20 @@ func roleMappingShowCommand(g *group) *cobra.Command {
 
 // RoleMappingStatus returns what needs attention among the role mappings.
 func RoleMappingStatus(ctx context.Context, c *cli.Client) (attention []string) {
-	var open []string
+	var open, doubtful []string
 	err := each(ctx, c, resource.RoleMappings, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
-		if s.value.Warnings() != nil {
+		if s.value.MatchesEverybody() {
 			open = append(open, s.Name)
+		} else if s.value.Warnings() != nil {
+			doubtful = append(doubtful, s.Name)
 		}
 		return nil
 	})
 	if open != nil {
 		attention = append(attention, "role mappings that match everybody who can sign in at the provider: "+someOf(open))
+	}
+	if doubtful != nil {
+		attention = append(attention, "role mappings with warnings: "+someOf(doubtful)+"; see them with: "+c.Command("jeton role-mapping list", ""))
 	}
 	if err := unlessUnavailable(err); err != nil {
 		attention = append(attention, "not all role mappings are shown: "+err.Error())

@@ -1,0 +1,70 @@
+package people_test
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"jeton/internal/story"
+	"jeton/internal/testissuer"
+)
+
+const doubtfulMappings = `role_mappings:
+  everybody:
+    roles: [viewer]
+    rules: {field: {groups: developers}}
+  but-eve:
+    roles: [superuser]
+    rules: {all: [{field: {groups: developers}}, {except: {field: {username: eve@example.com}}}]}
+  but-contractors:
+    roles: [superuser]
+    rules: {all: [{field: {groups: developers}}, {except: {field: {groups: "contractors, interns"}}}]}
+  but-a-cost-center:
+    roles: [superuser]
+    rules: {all: [{field: {groups: developers}}, {except: {field: {metadata.oidc(cost_center): 42}}}]}
+`
+
+func TestAnExcludedPersonGainsNothingByHidingTheirAddress(t *testing.T) {
+	c := newCompany(t)
+	admin, _ := c.login(t, "admin", "admin@example.com")
+	file := filepath.Join(t.TempDir(), "mappings.yml")
+	if err := os.WriteFile(file, []byte(doubtfulMappings), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 { // the second run changes nothing, and warns again
+		has(t, c.jeton(t, 0, admin, "apply", "-f", file), "mappings.yml:10", "[contractors, interns] probably matches nobody: it looks like a list")
+	}
+
+	eve := c.provider.Token(t, c.node, testissuer.Claims{"sub": "eve", "preferred_username": "eve-x", "groups": []string{"developers", "/Contractors"}, "cost_center": "42"})
+	for _, shown := range []string{c.jeton(t, 0, eve, "whoami"), c.jeton(t, 0, admin, "user", "show", "eve-x")} {
+		has(t, shown, "roles         viewer, from",
+			"the role mapping but-eve gives no role, because the claim [email] is missing",
+			"the role mapping but-contractors gives no role, because the group [/Contractors] nearly matches",
+			"the role mapping but-a-cost-center gives no role, because the value [42] of [cost_center] nearly matches")
+		if strings.Contains(shown, "superuser") {
+			t.Errorf("Eve is a superuser:\n%s", shown)
+		}
+	}
+
+	ann := member("ann", "ann@example.com")
+	ann["groups"], ann["cost_center"] = []string{"developers"}, "7"
+	has(t, c.jeton(t, 0, c.provider.Token(t, c.node, ann), "whoami"), "superuser, from the role mapping but-a-cost-center and but-contractors and but-eve")
+}
+
+func TestASignInWithMFADoesNotStrengthenOtherSessions(t *testing.T) {
+	c := newCompany(t)
+	story.Must(t, c.node, http.MethodPut, "/_security/role_mapping/staff", `{"roles":["viewer"],"rules":{"field":{"groups":"staff"}}}`)
+	admin, _ := c.login(t, "admin", "admin@example.com")
+	c.jeton(t, 0, admin, "role-mapping", "create", "strong", "--group", "staff", "--claim", "amr=mfa", "--role", "superuser")
+	signIn := func(methods ...string) string {
+		ann := member("ann", "ann@example.com")
+		ann["groups"], ann["amr"] = "staff", methods
+		return c.provider.Token(t, c.node, ann)
+	}
+	weak, strong := signIn("pwd"), signIn("pwd", "mfa")
+	c.jeton(t, 1, weak, "account", "create", "apps/weak")
+	signIn("pwd")
+	c.jeton(t, 0, strong, "account", "create", "apps/strong")
+}
