@@ -17,7 +17,7 @@ func TestRoleMappingsHavePagesAndForms(t *testing.T) {
 	ann.expect(200, "match everybody who can sign in")(ann.open(page))
 	ann.expect(200, "&lt;b&gt;")(ann.open(page))
 	ann.expect(200, `aria-current="page">Role mappings`)(ann.open(page))
-	ann.expect(200, "1 warning")(ann.open("role-mappings"))
+	ann.expect(200, "2 warnings")(ann.open("role-mappings"))
 	ann.expect(200, "1 role mapping matches everybody")(ann.open(""))
 	ann.expect(200, "/_console/"+page)(ann.open("role?role=viewer"))
 

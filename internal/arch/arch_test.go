@@ -50,7 +50,7 @@ var rules = []rule{
 		ours:    []string{"client", "internal/cli", "internal/cli/renewal", "internal/forward", "internal/logthrottle"},
 		foreign: []string{"github.com/spf13", "golang.org/x/sys"},
 	},
-	commands("record", "internal/rolemapping", "internal/wildcard", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/person", "internal/rolemapping", "internal/wildcard", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token"),
 	commands("server", "node", "node/settings", "security/token"),
 	{

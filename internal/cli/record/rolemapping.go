@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"maps"
@@ -11,6 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
 )
@@ -169,13 +171,15 @@ func roleMappingShowCommand(g *group) *cobra.Command {
 }
 
 // RoleMappingStatus returns what needs attention among the role mappings.
-func RoleMappingStatus(ctx context.Context, c *cli.Client) (attention []string) {
+func RoleMappingStatus(ctx context.Context, c *cli.Client, nodes []jetonclient.Member) (attention []string) {
 	var open, doubtful []string
+	var first string
+	provider := providerOf(nodes)
 	err := each(ctx, c, resource.RoleMappings, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
 		if s.value.MatchesEverybody() {
 			open = append(open, s.Name)
-		} else if s.value.Warnings() != nil {
-			doubtful = append(doubtful, s.Name)
+		} else if warnings := s.value.WarningsAt(provider); warnings != nil {
+			doubtful, first = append(doubtful, s.Name), cmp.Or(first, warnings[0])
 		}
 		return nil
 	})
@@ -183,10 +187,21 @@ func RoleMappingStatus(ctx context.Context, c *cli.Client) (attention []string) 
 		attention = append(attention, "role mappings that match everybody who can sign in at the provider: "+someOf(open))
 	}
 	if doubtful != nil {
-		attention = append(attention, "role mappings with warnings: "+someOf(doubtful)+"; see them with: "+c.Command("jeton role-mapping list", ""))
+		attention = append(attention, "role mappings with warnings: "+someOf(doubtful)+"; in "+doubtful[0]+", "+cli.Visible(first))
 	}
 	if err := unlessUnavailable(err); err != nil {
 		attention = append(attention, "not all role mappings are shown: "+err.Error())
 	}
 	return attention
+}
+
+// providerOf returns the provider of the first node that has one.
+func providerOf(nodes []jetonclient.Member) person.Provider {
+	for _, n := range nodes {
+		if n.Provider != nil {
+			s := n.Provider.Settings
+			return person.Provider{Name: s["name"], Issuer: s["op.issuer"], GroupClaim: s["claims.groups"], TrustEmail: s["claims.trust_email"] == "true"}
+		}
+	}
+	return person.Provider{}
 }

@@ -37,6 +37,9 @@ func TestAnExcludedPersonGainsNothingByHidingTheirAddress(t *testing.T) {
 		has(t, c.jeton(t, 0, admin, "apply", "-f", file), "mappings.yml:10", "[contractors, interns] probably matches nobody: it looks like a list")
 	}
 
+	has(t, c.jeton(t, 0, admin, "role-mapping", "create", "a-copy", "--role", "viewer", "--group", "x", "--claim", "iss=https://old.example"), "[iss] matches nobody")
+	has(t, c.jeton(t, 0, admin, "status"), "role mappings with warnings: a-copy, but-contractors; in a-copy, the field [iss] matches nobody")
+
 	eve := c.provider.Token(t, c.node, testissuer.Claims{"sub": "eve", "preferred_username": "eve-x", "groups": []string{"developers", "/Contractors"}, "cost_center": "42"})
 	for _, shown := range []string{c.jeton(t, 0, eve, "whoami"), c.jeton(t, 0, admin, "user", "show", "eve-x")} {
 		has(t, shown, "roles         viewer, from",
@@ -51,6 +54,15 @@ func TestAnExcludedPersonGainsNothingByHidingTheirAddress(t *testing.T) {
 	ann := member("ann", "ann@example.com")
 	ann["groups"], ann["cost_center"] = []string{"developers"}, "7"
 	has(t, c.jeton(t, 0, c.provider.Token(t, c.node, ann), "whoami"), "superuser, from the role mapping but-a-cost-center and but-contractors and but-eve")
+}
+
+func TestANestedClaimGrantsOnlyInItsOwnForm(t *testing.T) {
+	c := newCompany(t)
+	admin, _ := c.login(t, "admin", "admin@example.com")
+	has(t, c.jeton(t, 0, admin, "role-mapping", "create", "earlier", "--claim", "realm_access.roles=ops", "--role", "superuser"), "with a leading dot")
+	c.jeton(t, 0, admin, "role-mapping", "create", "nested", "--claim", ".realm_access.roles=ops", "--role", "viewer")
+	ann := c.provider.Token(t, c.node, testissuer.Claims{"sub": "ann", "realm_access": testissuer.Claims{"roles": []string{"ops"}}})
+	has(t, c.jeton(t, 0, ann, "whoami"), "roles         viewer, from the role mapping nested\nundecided     ", "only as the field metadata.oidc(realm_access).roles")
 }
 
 func TestASignInWithMFADoesNotStrengthenOtherSessions(t *testing.T) {
