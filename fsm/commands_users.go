@@ -1,18 +1,22 @@
 package fsm
 
+import "cmp"
+
 // PutUser adds or replaces a user. If it has no password, the user must exist and keeps
 // the present one.
 type PutUser struct {
 	User User `json:"user"` // ID and Creator are ignored if the user exists
+	// By is added to the Writers if the password of an existing user changes.
+	By Creator `json:"by,omitzero"`
 }
 
 func (c *PutUser) apply(next *State) Code {
 	user, code := c.User, OK
 	if known, there := next.User(user.Name); there {
-		code, user.ID, user.Creator = Replaced, known.ID, known.Creator
-		if user.Password == "" {
-			user.Password = known.Password
-		}
+		code, user.ID, user.Creator, user.Writers = Replaced, known.ID, known.Creator, known.Writers
+		chosen := cmp.Or(user.Password, known.Password)
+		user.Password = known.Password
+		user.setPassword(chosen, c.By)
 	} else if user.Password == "" {
 		return NotFound
 	}
@@ -43,6 +47,8 @@ type SetPassword struct {
 	// NewID, if set, is the id of the record that is created if there is none: a reserved
 	// user has no record before its first change.
 	NewID string `json:"new_id,omitempty"`
+	// By is added to the Writers.
+	By Creator `json:"by,omitzero"`
 }
 
 func (c *SetPassword) apply(next *State) Code {
@@ -55,7 +61,13 @@ func (c *SetPassword) apply(next *State) Code {
 			return NotFound
 		}
 	}
-	return changeUser(next, c.Name, c.NewID, func(u *User) { u.Password = c.Password })
+	return changeUser(next, c.Name, c.NewID, func(u *User) { u.setPassword(c.Password, c.By) })
+}
+
+func (u *User) setPassword(hash Sensitive, by Creator) {
+	if hash != u.Password {
+		u.Password, u.Writers = hash, u.Writers.with(by, u.Creator)
+	}
 }
 
 // SetUserEnabled enables or disables a user.

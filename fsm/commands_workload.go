@@ -14,6 +14,8 @@ type PutIssuer struct {
 	// Limit, if set, is the number of issuers at which the outcome for a new one is Full. Only Apply
 	// can enforce it among concurrent requests.
 	Limit int `json:"limit,omitempty"`
+	// By is added to the Writers.
+	By Creator `json:"by,omitzero"`
 }
 
 func (c *PutIssuer) apply(next *State) Code {
@@ -32,6 +34,7 @@ func (c *PutIssuer) apply(next *State) Code {
 	}
 	issuer := c.Issuer
 	issuer.Version, issuer.Created, issuer.Creator = known.Version+1, known.Created, known.Creator
+	issuer.Writers = known.Writers.with(c.By, known.Creator)
 	issuer.FetchError, issuer.FetchFailed = "", 0
 	if there && known.URL == issuer.URL && known.Audience == issuer.Audience {
 		issuer.ID = known.ID
@@ -182,6 +185,7 @@ func (c *PutTrust) apply(next *State) Code {
 	}
 	trust := c.Trust
 	if there {
+		trust.Writers = next.writersAfter(known, &trust)
 		described := *known
 		described.Description = trust.Description
 		if described.ETag() == trust.ETag() {

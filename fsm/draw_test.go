@@ -16,6 +16,7 @@ var (
 	// Few enough that one often belongs to a user.
 	anyPassword = rapid.OneOf(anySecret, rapid.SampledFrom([]Sensitive{"", "{bcrypt}1", "{bcrypt}2"}))
 	anyCreator  = rapid.Map(rapid.String(), func(s string) Creator { return Creator{Principal: s, Realm: "reserved"} })
+	anyWriter   = rapid.SampledFrom([]Creator{{}, {}, goldenAnn, goldenBob})
 	anyRoles    = rapid.SampledFrom([][]string{nil, {"viewer"}, {"viewer", "<editor>"}})
 	// anyObject is JSON in the form that proposals have.
 	anyObject = rapid.SampledFrom([]json.RawMessage{
@@ -120,11 +121,11 @@ func anyUserCommand() *rapid.Generator[Command] {
 				Name: name, ID: id, Password: anyPassword.Draw(t, "password"), Roles: anyRoles.Draw(t, "roles"),
 				FullName: rapid.Ptr(rapid.String(), true).Draw(t, "full name"), Metadata: anyObject.Draw(t, "metadata"),
 				Disabled: rapid.Bool().Draw(t, "disabled"),
-			}}
+			}, By: anyWriter.Draw(t, "by")}
 		case 3:
 			return &DeleteUser{Name: name}
 		case 4:
-			return &SetPassword{Name: name, Password: anyPassword.Draw(t, "password"), NewID: id, Previous: anyPassword.Draw(t, "previous")}
+			return &SetPassword{Name: name, Password: anyPassword.Draw(t, "password"), NewID: id, Previous: anyPassword.Draw(t, "previous"), By: anyWriter.Draw(t, "by")}
 		default:
 			return &SetUserEnabled{Name: name, Enabled: rapid.Bool().Draw(t, "enabled"), NewID: id}
 		}

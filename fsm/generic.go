@@ -38,6 +38,7 @@ type Record struct {
 
 	Created int64   `json:"created"` // Unix milliseconds
 	Creator Creator `json:"creator"`
+	Writers Writers `json:"writers,omitempty"`
 }
 
 func (r *Record) key() string { return recordKey(r.Kind, r.Name) }
@@ -79,6 +80,8 @@ type PutRecord struct {
 	// Record has the caller and the time of this change. They are ignored if the record exists.
 	Record Record    `json:"record"`
 	If     Condition `json:"if,omitempty"`
+	// By is added to the Writers.
+	By Creator `json:"by,omitzero"`
 }
 
 func (c *PutRecord) apply(next *State) Code {
@@ -90,8 +93,9 @@ func (c *PutRecord) apply(next *State) Code {
 	case there && known.ETag() == record.ETag():
 		return Unchanged
 	case there:
-		record.Created, record.Creator = known.Created, known.Creator
+		record.Created, record.Creator, record.Writers = known.Created, known.Creator, known.Writers
 	}
+	record.Writers = record.Writers.with(c.By, record.Creator)
 	if record.Unique != "" && (!there || known.Unique != record.Unique) {
 		if _, taken := next.RecordWith(record.Kind, record.Unique); taken {
 			return Exists

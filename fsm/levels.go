@@ -27,7 +27,9 @@ var ErrAboveLevel = errors.New("not every member of the cluster runs a release t
 
 // LevelOf is the level that a cluster must have reached for the command, with the fields that
 // it has.
-func LevelOf(c Command) int { return max(levelOfCommand(c), levelOfFields(c), levelOfRecipients(c)) }
+func LevelOf(c Command) int {
+	return max(levelOfCommand(c), levelOfFields(c), levelOfRecipients(c), levelOfWriters(c))
+}
 
 func levelOfCommand(c Command) int {
 	if restoresPeople(c) {

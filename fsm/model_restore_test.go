@@ -290,10 +290,11 @@ func (r modelRestore) fateOfUser(keep bool, was, is *User) (*User, string) {
 			user.Disabled = false
 		}
 		if reserved && user.Password == "" {
-			user.Password = is.Password
+			user.Password, user.Writers = is.Password, is.Writers
 		}
 		return outcome(r, false, &user, is, nil)
 	}
+	user.Writers = is.Writers
 	user.Password, user.Disabled = is.Password, is.Disabled || was.Disabled && !reserved
 	if user.Password != was.Password || user.Disabled != was.Disabled {
 		return &user, StaysAsIs

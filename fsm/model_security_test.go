@@ -66,6 +66,9 @@ func (m *model) applyUser(c Command) Code {
 		if put.Password == "" {
 			put.Password = previous.Password
 		}
+		if there {
+			put.Writers = writersOf(previous, put.Password, c.By)
+		}
 		m.users[put.Name] = put
 		return putCode(there)
 	case *DeleteUser:
@@ -77,11 +80,24 @@ func (m *model) applyUser(c Command) Code {
 			}
 			return NotFound
 		}
-		return m.changeUser(c.Name, c.NewID, func(u *User) { u.Password = c.Password })
+		return m.changeUser(c.Name, c.NewID, func(u *User) { u.Password, u.Writers = c.Password, writersOf(*u, c.Password, c.By) })
 	case *SetUserEnabled:
 		return m.changeUser(c.Name, c.NewID, func(u *User) { u.Disabled = !c.Enabled })
 	}
 	return OK
+}
+
+// writersOf needs no limit, because few writers are drawn.
+func writersOf(u User, password Sensitive, by Creator) (writers Writers) {
+	if password == u.Password || by == (Creator{}) {
+		return u.Writers
+	}
+	for _, w := range u.Writers {
+		if w != by {
+			writers = append(writers, w)
+		}
+	}
+	return append(writers, by)
 }
 
 func (m *model) changeUser(name, newID string, change func(*User)) Code {

@@ -87,6 +87,8 @@ type User struct {
 	Disabled bool            `json:"disabled,omitempty"`
 	// Creator chose the first password. It is recorded from PeopleLevel on.
 	Creator Creator `json:"creator,omitzero"`
+	// Writers have set its password since, other than by presenting the previous one.
+	Writers Writers `json:"writers,omitempty"`
 }
 
 // Member is a node that was admitted. Only Raft's configuration says which nodes are in

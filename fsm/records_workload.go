@@ -33,6 +33,7 @@ type Issuer struct {
 
 	Created int64   `json:"created"` // Unix milliseconds
 	Creator Creator `json:"creator"`
+	Writers Writers `json:"writers,omitempty"`
 
 	Added Fields `json:"added,omitzero"` // the settings of GenericLevel and later levels
 }
@@ -74,6 +75,8 @@ type Trust struct {
 	LastUsed int64   `json:"last_used,omitempty"`
 	// RunBy is the user who ran as the creator. It is recorded from PeopleLevel on.
 	RunBy Creator `json:"run_by,omitzero"`
+	// Writers have created its earlier IDs.
+	Writers Writers `json:"writers,omitempty"`
 
 	Added Fields `json:"added,omitzero"` // the settings of GenericLevel and later levels
 }

@@ -163,6 +163,7 @@ func (p *planner) bothUsers(present, backup *User) (*User, string) {
 		return present, StaysAsIs // another user with the same name
 	}
 	user, what := *backup, ""
+	user.Writers = present.Writers // they belong to the password
 	if user.Password != present.Password {
 		user.Password, what = present.Password, StaysAsIs
 	}
@@ -177,7 +178,7 @@ func (p *planner) userOfBackup(present, backup *User) (*User, string) {
 	if user.Name == p.Reserved {
 		user.Disabled = user.Disabled && present.Disabled
 		if user.Password == "" {
-			user.Password = present.Password
+			user.Password, user.Writers = present.Password, present.Writers
 		}
 	}
 	return sameOr(present, &user, "")

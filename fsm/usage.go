@@ -197,7 +197,7 @@ func (t *ServiceToken) charge() charge {
 
 func (t *Trust) charge() charge {
 	size := trustOverhead + len(t.Account) + len(t.Name) + len(t.Issuer) + len(t.Description) + len(t.Creator.Principal) +
-		len(t.RunBy.Principal) + listBytes(t.Roles, stringOverhead) + t.Added.bytes()
+		len(t.RunBy.Principal) + t.Writers.bytes() + listBytes(t.Roles, stringOverhead) + t.Added.bytes()
 	for name, pattern := range t.Claims {
 		size += claimOverhead + 2*len(name) + len(pattern) // the index has the name as a JSON pointer
 	}
@@ -205,7 +205,7 @@ func (t *Trust) charge() charge {
 }
 
 func (r *Record) charge() charge {
-	return charge{UsageOfServices, r.Name, serviceOverhead + 2*len(r.Name) + len(r.Creator.Principal) + r.Fields.bytes()}
+	return charge{UsageOfServices, r.Name, serviceOverhead + 2*len(r.Name) + len(r.Creator.Principal) + r.Writers.bytes() + r.Fields.bytes()}
 }
 
 func (r *CallRow) charge() charge {

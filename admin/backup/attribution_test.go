@@ -58,7 +58,12 @@ func wantRecordsOf(t *testing.T, state *fsm.State, text []byte) {
 // attributed has a token, a user and a trust with recipients, and used JWTs of two accounts in turn.
 func attributed(t *testing.T) *fsm.State {
 	t.Helper()
-	m := goldenMachine(t, "v1-given.txt")
+	return attributedFrom(t, "v1-given.txt")
+}
+
+func attributedFrom(t *testing.T, snapshot string) *fsm.State {
+	t.Helper()
+	m := goldenMachine(t, snapshot)
 	raise := &fsm.RaiseLevel{Level: fsm.PeopleLevel}
 	for member := range m.Current().Members() {
 		raise.Members = append(raise.Members, member.ID)
@@ -97,6 +102,15 @@ func TestWhoWasGivenACredentialIsKeptOutsideOfItsRecord(t *testing.T) {
 	}
 	if n := strings.Count(string(text), `"json":{"account":"shop/job`); n != 2 {
 		t.Errorf("the used JWTs of two accounts have %d attributions", n)
+	}
+}
+
+func TestWritersAreKeptWhereEarlierReadersSkipThem(t *testing.T) {
+	withWriters := func() *fsm.State { return attributedFrom(t, "v1-writers.txt") }
+	text := written(t, Backup{State: withWriters()})
+	wantRecordsOf(t, withWriters(), text)
+	if all, apart := bytes.Count(text, []byte(`"writers":`)), bytes.Count(text, []byte(writersPrefix)); all != 4 || apart != 4 {
+		t.Errorf("%d lines have writers, and %d of them are separate records; want 4", all, apart)
 	}
 }
 

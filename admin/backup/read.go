@@ -121,13 +121,24 @@ func (r *Reader) Next() (fsm.Restorable, error) {
 
 // nextAfterAttributions is next, but keeps attributions for itself and takes them out of the counts.
 func (r *Reader) nextAfterAttributions() (*line, error) {
+	var w writers
 	for {
 		l, err := r.next()
-		if err != nil || !isAttribution(l.Restorable) {
-			return l, err
+		switch {
+		case err != nil:
+			return nil, err
+		case !isAttribution(l.Restorable):
+			if into := l.Writers(); into != nil && len(w.Writers) > 0 {
+				*into = w.Writers
+			}
+			return l, nil
+		case l.Record.Kind == writersKind:
+			err = decodeKnown(l.Record.Fields.JSON, &w)
+		default:
+			r.attribution = attribution{}
+			err = decodeKnown(l.Record.Fields.JSON, &r.attribution)
 		}
-		r.attribution = attribution{}
-		if err := decodeKnown(l.Record.Fields.JSON, &r.attribution); err != nil {
+		if err != nil {
 			return nil, err
 		}
 		r.meta.Counts.Records--
@@ -138,7 +149,7 @@ func (r *Reader) nextAfterAttributions() (*line, error) {
 }
 
 // decodeKnown decodes one JSON value, all of whose fields must be known.
-func decodeKnown[T line | attribution](text []byte, into *T) error {
+func decodeKnown[T line | attribution | writers](text []byte, into *T) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	switch err := d.Decode(into); {

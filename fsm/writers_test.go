@@ -1,0 +1,57 @@
+package fsm
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestNoEarlierReleaseGetsAWriter(t *testing.T) {
+	for name, c := range goldenWriterChanges {
+		err := NewOfLevel(ClaimsLevel-1).Apply(1, encodeAt(t, Level, Proposal{ID: "p", Command: c}))
+		if LevelOf(c) != ClaimsLevel || !errors.Is(err, ErrUnreadable) {
+			t.Errorf("%s has level %d, and at an older node: %v", name, LevelOf(c), err)
+		}
+	}
+}
+
+func TestEveryWriterIsKeptUntilTheListIsFull(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s, all := &State{level: ClaimsLevel}, []Creator{}
+		for i, n := range rapid.SliceOfN(rapid.IntRange(0, 2*maxWriters), 1, 80).Draw(t, "writers") {
+			who, value := Creator{Principal: fmt.Sprint("user", n)}, fmt.Sprint(i)
+			all = append(all, who)
+			(&PutUser{User: User{Name: "u", Password: Sensitive(value), Creator: who}, By: who}).apply(s)
+			(&PutIssuer{Issuer: Issuer{Name: "i", URL: value, Creator: who}, By: who}).apply(s)
+			(&PutTrust{Trust: Trust{Account: worker, Name: "t", Issuer: "i", Claims: map[string]string{"sub": value}, Creator: who}, BuiltIn: true}).apply(s)
+			(&PutRecord{Record: Record{Kind: "k", Name: "r", Fields: Fields{JSON: []byte(`{"a":` + value + `}`)}, Creator: who}, By: who}).apply(s)
+		}
+		u, _ := s.User("u")
+		i, _ := s.Issuer("i")
+		trust, _ := s.Trust(worker, "t")
+		r, _ := s.Record("k", "r")
+		for kind, known := range map[string]Writers{
+			"user": append(Writers{u.Creator}, u.Writers...), "issuer": append(Writers{i.Creator}, i.Writers...),
+			"trust": append(Writers{trust.Creator}, trust.Writers...), "record": append(Writers{r.Creator}, r.Writers...),
+		} {
+			want(t, kind+" is bounded", len(known) <= maxWriters+1, true)
+			for at, who := range all {
+				mayBeDropped := known[1:].Full() && at < len(all)-maxWriters
+				want(t, kind+" has "+who.Principal, mayBeDropped || slices.Contains(known, who), true)
+			}
+		}
+	})
+}
+
+func TestATrustHasNoWritersBelowTheirLevel(t *testing.T) {
+	s := &State{level: ClaimsLevel - 1}
+	(&PutIssuer{Issuer: Issuer{Name: "i"}}).apply(s)
+	for _, who := range []Creator{goldenAnn, goldenBob} {
+		(&PutTrust{Trust: Trust{Account: worker, Name: "t", Issuer: "i", Claims: map[string]string{"sub": who.Principal}, Creator: who}, BuiltIn: true}).apply(s)
+	}
+	trust, _ := s.Trust(worker, "t")
+	want(t, "writers", len(trust.Writers), 0)
+}
