@@ -178,8 +178,10 @@ type lastingFields struct {
 	TokenHeader       string `json:"token_header"`
 	CORSPreflight     bool   `json:"cors_preflight"`
 	// What a person leaves behind.
-	Credentials []struct{ Kind, Name string }
+	Credentials []lastingCredential
 }
+
+type lastingCredential struct{ Kind, Name, Through string }
 
 // wantGoldenPeople checks that people have the roles that their mappings gave them, that they leave
 // the same credentials behind, and that a service has kept its outage time.
@@ -192,8 +194,11 @@ func wantGoldenPeople(t *testing.T, n *nodetest.Node, release string) {
 			t.Fatalf("lastingFields has no field of the response to %s", path)
 		}
 		a := n.Do(http.MethodGet, path, "")
+		fields := decoded[lastingFields](t, []byte(a.Body))
+		// Those releases did not follow a credential to what was created with it.
+		fields.Credentials = slices.DeleteFunc(fields.Credentials, func(c lastingCredential) bool { return c.Through != "" })
 		// Encoding them again removes the indentation of the golden file.
-		got, err1 := json.Marshal(decoded[lastingFields](t, []byte(a.Body)))
+		got, err1 := json.Marshal(fields)
 		wanted, err2 := json.Marshal(want)
 		if err := errors.Join(err1, err2); err != nil {
 			t.Fatal(err)

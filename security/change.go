@@ -46,6 +46,8 @@ type change struct {
 	name     resource.Name
 	settings resource.Settings // nil for a deletion
 	force    bool
+	// reduction is set if a team only takes rights away.
+	reduction bool
 
 	// The kind's store sets these.
 	warnings   []string
@@ -150,6 +152,7 @@ func (c *change) make(ctx context.Context, wants claim, prepare func(context.Con
 	if err := c.s.CheckTLS(store.feature(c)); err != nil {
 		return false, err
 	}
+	c.reduction = wants.reduces
 	command, err := prepare(ctx, c)
 	if err != nil {
 		return false, err

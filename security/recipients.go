@@ -36,6 +36,14 @@ func (s *Service) runBy(who Identity) fsm.Creator {
 	return s.recipient(who)
 }
 
+// writer is recipient for fsm.Writers, which need a higher level.
+func (s *Service) writer(who Identity) fsm.Creator {
+	if s.state.Current().Level() < fsm.ClaimsLevel {
+		return fsm.Creator{}
+	}
+	return s.recipient(who)
+}
+
 // ifRecorded returns zero for a recipient that is only assumed.
 func ifRecorded(who fsm.Creator, recorded bool) fsm.Creator {
 	if !recorded {
@@ -76,6 +84,7 @@ type creatorSearch struct {
 	// principals are the names under which records know the one who is looked for. A person who was
 	// renamed has several.
 	principals map[string]bool
+	wanted     string // one of those names, even if no record has it
 	// incomplete has a sentence for each reason why the search may miss something.
 	incomplete []string
 }
@@ -98,8 +107,8 @@ func (s *Service) searchCreator(ctx context.Context, who Identity, name string) 
 		q.warn("only the accounts that are delegated to you were searched")
 	}
 	q.principals = q.recorded()
-	wanted, err := q.resolve(name)
-	maps.DeleteFunc(q.principals, func(principal string, _ bool) bool { return !person.Same(principal, wanted) })
+	q.wanted, err = q.resolve(name)
+	maps.DeleteFunc(q.principals, func(principal string, _ bool) bool { return !person.Same(principal, q.wanted) })
 	return q, err
 }
 
@@ -113,6 +122,9 @@ func (q *creatorSearch) recorded() map[string]bool {
 	for t := range q.visible.tokens(q.state, "") {
 		r := recipientsOf(&t, q.now)
 		principals[r.current], principals[r.previous] = true, true
+		for _, holder := range holdersOf(&t) {
+			principals[holder.Principal] = true
+		}
 		if r.assumed && canWork(q.state, &t, q.now) {
 			assumed++
 		}
@@ -121,8 +133,10 @@ func (q *creatorSearch) recorded() map[string]bool {
 		q.warn("Jeton has not always recorded who rotates a token, so tokens without that record count for their creators (%d of all that you may see); "+
 			"the audit log may show who has rotated them", assumed)
 	}
-	for creator := range q.others() {
-		principals[creator] = true
+	for r := range q.others() {
+		for _, author := range r.authors {
+			principals[author.Principal] = true
+		}
 	}
 	if q.caller.May(account.ActionGetUser) {
 		for p := range q.state.People() {

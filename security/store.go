@@ -90,7 +90,10 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 		outage, _ := service.ParseOutage(settings.Outage)
 		record.Outage = outage.Milliseconds()
 	}
-	return &fsm.PutRecord{Record: record}, nil
+	if c.reduction { // it gives no way in, and must not grow in a budget that is used up
+		return &fsm.PutRecord{Record: record}, nil
+	}
+	return &fsm.PutRecord{Record: record, By: c.s.writer(c.who)}, nil
 }
 
 func (g genericStore) uniqueField() (resource.Field, bool) {

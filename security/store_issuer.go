@@ -43,7 +43,7 @@ func (issuerStore) put(ctx context.Context, c *change) (fsm.Conditional, error) 
 	if err != nil {
 		return nil, err
 	}
-	put := &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(record.Name)}
+	put := &fsm.PutIssuer{Issuer: record, Checked: state.TrustsDigest(record.Name), By: c.s.writer(c.who)}
 	if state.Level() >= fsm.LimitsLevel {
 		put.Limit = trust.MaxIssuers
 	}

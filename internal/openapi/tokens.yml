@@ -82,7 +82,7 @@ paths:
     get:
       operationId: listLeftBehind
       summary: List the credentials that outlive the access of a user or a person
-      description: It also works after they were deleted. A team sees the tokens and trusts of its accounts.
+      description: It also works after they were deleted. It follows each credential to what was created with it. A team sees only its own records.
       x-privileges: [read_security]
       parameters:
         - name: name
@@ -91,7 +91,7 @@ paths:
           description: "A user, a person or a service account. An ambiguous or unknown name is refused; `oidc:NAME#ID` and `local:NAME` never are."
           schema: {type: string}
       responses:
-        "200": {description: "Up to 1,000 tokens, then the trusts, users and join tokens.", schema: {$ref: LeftBehind}}
+        "200": {description: "Up to 1,000 of their tokens and 1,000 that were reached through other credentials, then the other records.", schema: {$ref: LeftBehind}}
   /_security/service/_import:
     post:
       operationId: importKeys
@@ -214,18 +214,22 @@ components:
       properties:
         credentials: {type: array, items: {$ref: LeftCredential}}
         incomplete: {$ref: Strings, description: The reasons why credentials may be missing.}
+        unknown: {$ref: Strings, description: What the list cannot know.}
+        audit: {$ref: CommandLine, description: The command that finds their other changes.}
     LeftCredential:
       type: object
       required: [kind, name]
       properties:
-        kind: {type: string, enum: [service_token, trust, user, join_token]}
+        kind: {type: string, enum: [service_token, trust, user, join_token, issuer, role_mapping, service, account]}
         name: {type: string}
+        through: {type: string, description: "The credential with which they may have written it, such as `user bob`. `note` repeats it."}
         note: {type: string}
-        remedy:
-          type: object
-          description: The command that replaces or removes it. A join token has none.
-          required: [command, operands]
-          properties: {command: {type: string}, flags: {type: string}, operands: {$ref: Strings}}
+        review: {$ref: CommandLine, description: The command that shows a record on which others may depend.}
+        remedy: {$ref: CommandLine, description: "The command that closes the way in. `FILE` and `URL` in its flags are placeholders. Services, accounts and some join tokens have none."}
+    CommandLine:
+      type: object
+      required: [command, operands]
+      properties: {command: {type: string}, flags: {type: string}, operands: {$ref: Strings}}
     AccountTokens:
       type: object
       description: Elasticsearch's media type with `compatible-with=8` or `9` selects `nodes_credentials` in place of `node_name` and `file_tokens`.

@@ -9,15 +9,21 @@ type LeftBehind struct {
 	Credentials []LeftCredential `json:"credentials"`
 	// Incomplete has a sentence for each reason why credentials may be missing.
 	Incomplete []string `json:"incomplete"`
+	// Unknown has a phrase for each thing that the list cannot know, and Audit searches the audit log for them.
+	Unknown []string `json:"unknown,omitempty"`
+	Audit   Command  `json:"audit,omitzero"`
 }
 
-// LeftCredential is a service token whose value somebody was given, or a trust, a user or a join token
-// that they have created.
+// LeftCredential is a service token whose value somebody was given, or another record that they have
+// created or changed, directly or with such a credential.
 type LeftCredential struct {
-	Kind   string  `json:"kind"` // service_token, trust, user or join_token
-	Name   string  `json:"name"`
-	Note   string  `json:"note,omitempty"`
-	Remedy Command `json:"remedy,omitzero"` // replaces or removes it; zero for a join token
+	Kind string `json:"kind"` // service_token, trust, user, join_token, issuer, role_mapping, service or account
+	Name string `json:"name"`
+	// Through is the credential with which they may have written it, such as "user bob". Note repeats it.
+	Through string  `json:"through,omitempty"`
+	Note    string  `json:"note,omitempty"`
+	Review  Command `json:"review,omitzero"` // shows a record that others may depend on
+	Remedy  Command `json:"remedy,omitzero"` // closes the way in; zero if there is none, or only a review can tell how
 }
 
 // Noun returns the kind for a sentence, such as "service token".

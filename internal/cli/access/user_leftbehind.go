@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -20,9 +21,12 @@ func userLeftBehindCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Long: `List the credentials that outlive the access of a user or a person, with the commands that
 replace them. 'jeton user disable' and 'jeton user delete' print the same list.
 
-It has the service tokens whose value they were given, because they created or last rotated
-them, and the trusts, users and join tokens that they created. It also works after they
-were deleted. If NAME is ambiguous, give oidc:NAME#ID for a person, or --local for a user.`,
+It has the service tokens whose value they were given, the users whose password they set, and
+the trusts, issuers, role mappings, services, accounts and join tokens that they created or
+changed. It follows these to what was created with them, and ends with what it cannot know.
+
+It also works after they were deleted. If NAME is ambiguous, give oidc:NAME#ID for a person,
+or --local for a user.`,
 		Args: cobra.ExactArgs(1),
 	}
 	local := localFlag(cmd)
@@ -63,27 +67,41 @@ func noteLeftBehind(ctx context.Context, p *cli.Program, c *cli.Client, principa
 }
 
 func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) string {
-	const omitted = "This omits trusts that somebody else changed later (see 'jeton trust list'), and tokens that were created " +
-		"with a service account's token (see 'jeton token list --created-by ACCOUNT').\n"
-	name = cli.Visible(person.Plain(name))
-	if len(left.Credentials) == 0 {
-		return "found no credential that " + name + " created or last rotated\n" + omitted
+	command := func(r jetonclient.Remedy) string {
+		return c.Command(cli.Visible(r.Command), cli.Visible(r.Flags), r.Operands...)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s created or last rotated these credentials:\n", name)
+	if name = cli.Visible(person.Plain(name)); len(left.Credentials) == 0 {
+		fmt.Fprintf(&b, "found no credential that %s created or last rotated\n", name)
+	} else {
+		fmt.Fprintf(&b, "%s created, changed or last rotated these:\n", name)
+	}
 	for _, l := range left.Credentials {
 		line := strings.ReplaceAll(l.Kind, "_", " ") + " " + l.Name
 		if l.Note != "" {
 			line += " (" + l.Note + ")"
 		}
 		fmt.Fprintf(&b, "  %s\n", cli.Visible(line))
-		if r := l.Remedy; r.Command != "" {
-			fmt.Fprintf(&b, "    %s\n", c.Command(cli.Visible(r.Command), cli.Visible(r.Flags), r.Operands...))
+		if l.Review.Command != "" {
+			fmt.Fprintf(&b, "    review: %s\n", command(l.Review))
+		}
+		if l.Remedy.Command != "" {
+			fmt.Fprintf(&b, "    %s\n", command(l.Remedy))
 		}
 	}
-	if left.Credentials[0].Kind == "service_token" { // tokens come first
+	if slices.ContainsFunc(left.Credentials, func(l jetonclient.LeftCredential) bool { return l.Through != "" }) {
+		b.WriteString("An entry with \"through\" may also be the work of others who use that account or user.\n")
+	}
+	if len(left.Credentials) > 0 && left.Credentials[0].Kind == "service_token" { // tokens come first
 		b.WriteString("Each rotation, as it is shown, ends the value that they know at once. With --grace 0, the token's callers fail until they have the new value.\n" +
 			"A rotation prints the new value, unless you add --output-file FILE.\n")
 	}
-	return b.String() + omitted
+	if len(left.Unknown) == 0 {
+		return b.String() + "This node omits role mappings, issuers, changes to the records of others, and what was created with these credentials; upgrade the nodes.\n"
+	}
+	b.WriteString("This list cannot know:\n")
+	for _, what := range left.Unknown {
+		fmt.Fprintf(&b, "  - %s\n", cli.Visible(what))
+	}
+	return b.String() + "Look for their other changes with: " + command(left.Audit) + "\n"
 }

@@ -52,7 +52,7 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 	if disabled.stdout != "ann was disabled\n" {
 		t.Errorf("scripts read %q", disabled.stdout)
 	}
-	wantIn(t, disabled.stderr, "only its old value", "join token", "trusts that somebody else changed later", "--created-by ACCOUNT")
+	wantIn(t, disabled.stderr, "only its old value", "join token", "This list cannot know", "jeton audit")
 	wantIn(t, disabled.stderr, "any rotation ends it at once", "--output-file FILE")
 	wantNotIn(t, disabled.stderr, "shop/web/replaced", "incomplete")
 	if deleted := admin.run(t, "jeton user delete ann -o json"); deleted.stderr != disabled.stderr {
@@ -90,7 +90,7 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 		story.Must(t, n, http.MethodGet, "/_security/_authenticate", "", credential)
 	}
 	wantNotIn(t, admin.run(t, "jeton user left-behind ann").stdout, "service token", "trust shop")
-	wantIn(t, admin.run(t, "jeton user left-behind carol").stdout, "found no credential", "--created-by ACCOUNT")
+	wantIn(t, admin.run(t, "jeton user left-behind carol").stdout, "found no credential", "This list cannot know")
 }
 
 func TestTheListSaysWhatWasNotRecordedBeforeAnUpgrade(t *testing.T) {

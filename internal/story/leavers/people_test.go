@@ -28,7 +28,7 @@ func TestAPersonIsFoundUnderEachNameAndNeverMergedWithANamesake(t *testing.T) {
 
 	wantIn(t, admin.run(t, "jeton token list --created-by ann@example.com").stdout, "first-name", "second-name")
 	wantIn(t, admin.run(t, "jeton token list --created-by Ann@Example.com").stdout, "first-name", "second-name")
-	wantIn(t, admin.run(t, "jeton user disable ann.lee@example.com").stderr, "ann.lee@example.com created or last rotated", "first-name", "second-name")
+	wantIn(t, admin.run(t, "jeton user disable ann.lee@example.com").stderr, "ann.lee@example.com created, changed or last rotated", "--account 'oidc:*#", "first-name", "second-name")
 
 	// The provider gives her first address to somebody else, and a local user has it too.
 	create("2", "ann@example.com", "namesake")
