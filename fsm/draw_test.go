@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 
 	"pgregory.net/rapid"
+
+	"jeton/internal/person"
 )
 
 // The commands are drawn from few names, ids and times, so that they conflict often.
@@ -35,6 +37,21 @@ func anyCommand() *rapid.Generator[Command] {
 var anyRewind = rapid.Custom(func(t *rapid.T) Command {
 	after := anyTime.Draw(t, "after")
 	return &RewindTimes{After: after, To: rapid.Int64Range(0, after).Draw(t, "to")}
+})
+
+// anyPersonCommand draws the commands of ClaimsLevel.
+var anyPersonCommand = rapid.Custom(func(t *rapid.T) Command {
+	claims := person.Claims{
+		Issuer: "https://id.example", Subject: anyID.Draw(t, "sub"), ClientID: "jeton",
+		Name: anyName.Draw(t, "name"), NameUnverified: rapid.Bool().Draw(t, "unverified"), Groups: []string{"staff"},
+	}
+	switch rapid.IntRange(0, 4).Draw(t, "command") {
+	case 0:
+		return &DeletePerson{Principal: claims.Principal(), At: 1 + anyTime.Draw(t, "at")}
+	case 1:
+		return &SetPersonEnabled{Principal: claims.Principal(), Enabled: rapid.Bool().Draw(t, "enabled"), At: 1 + anyTime.Draw(t, "at")}
+	}
+	return &SignInPerson{Claims: claims, At: anyTime.Draw(t, "at"), Generation: "g", KeepNames: true}
 })
 
 func anyTokenCommand() *rapid.Generator[Command] {

@@ -83,7 +83,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-renewal.txt": goldenRenewalSnapshot,
 	"testdata/snapshot/v1-reasons.txt": goldenReasonsSnapshot,
 	"testdata/snapshot/v1-people.txt":  goldenPeopleSnapshot,
-	"testdata/snapshot/v1-given.txt":   goldenSnapshot,
+	"testdata/snapshot/v1-given.txt":   goldenGivenSnapshot,
+	"testdata/snapshot/v1-claims.txt":  goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

@@ -217,6 +217,12 @@ var (
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenGivenSnapshot()
+	addClaims(golden)
+	return golden
+}
+
+func goldenGivenSnapshot() *snapshot {
 	golden := goldenPeopleSnapshot()
 	addRecipients(golden)
 	return golden

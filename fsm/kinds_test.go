@@ -62,7 +62,7 @@ func TestEveryTreeIsInBackupsAndRestores(t *testing.T) {
 		wantTrees(t, when, &present, backup, notInBackups...)
 	}
 	restore("after a restore into an empty cluster", *empty, full)
-	full.usedJWTs, full.records, full.people = nil, nil, remove(full.people, goldenDeletedPerson.ID) // an empty backup keeps these
+	full.usedJWTs, full.records, full.people = nil, nil, remove(remove(full.people, goldenDeletedPerson.ID), goldenRememberedPerson.ID) // an empty backup keeps these
 	restore("after a restore of an empty backup", *full, empty)
 }
 

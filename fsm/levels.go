@@ -30,6 +30,9 @@ var ErrAboveLevel = errors.New("not every member of the cluster runs a release t
 func LevelOf(c Command) int { return max(levelOfCommand(c), levelOfFields(c), levelOfRecipients(c)) }
 
 func levelOfCommand(c Command) int {
+	if usesClaimsLevel(c) {
+		return ClaimsLevel
+	}
 	if restoresPeople(c) {
 		return PeopleLevel
 	}

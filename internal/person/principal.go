@@ -12,6 +12,9 @@ import (
 // cannot serve, because it can change, and can be that of another realm.
 const Realm = "_oidc"
 
+// ObjectIDClaim identifies a person at Entra ID, where each client gets a different sub for them.
+const ObjectIDClaim = "oid"
+
 // idSize is the length of an ID, in bytes of the digest.
 const idSize = 10
 
