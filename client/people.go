@@ -16,13 +16,19 @@ func (c *Client) People(ctx context.Context) iter.Seq2[Person, error] {
 	return list(ctx, c, peoplePath, "people", itself[Person])
 }
 
-// PeopleNamed lists the people with this Name, in any case, or the one with this Username. It includes
-// those who were deleted and stay disabled.
+// PeopleNamed lists the people who have or had this Name, in any case, or the one with this Username. It
+// includes those who were deleted.
 func (c *Client) PeopleNamed(ctx context.Context, name string) iter.Seq2[Person, error] {
 	if name == "" {
 		return failed[Person](invalidf("the name is empty"))
 	}
 	return list(ctx, c, peoplePath+"?name="+url.QueryEscape(name), "people", itself[Person])
+}
+
+// DisabledAtEarlierProvider lists the disabled people who last signed in under a different op.issuer or
+// rp.client_id from the node's. It includes those who were deleted.
+func (c *Client) DisabledAtEarlierProvider(ctx context.Context) iter.Seq2[Person, error] {
+	return list(ctx, c, peoplePath+"?earlier_provider=true", "people", itself[Person])
 }
 
 // EnablePerson lets the person with this Username sign in again, or returns [ErrNotFound].
@@ -37,7 +43,7 @@ func (c *Client) DisablePerson(ctx context.Context, username string) error {
 }
 
 // DeletePerson forgets the person with this Username and revokes their sessions, or returns [ErrNotFound].
-// They can sign in again, unless they are disabled.
+// They can sign in again, unless they are disabled before or afterwards.
 func (c *Client) DeletePerson(ctx context.Context, username string) error {
 	return c.delete(ctx, personPath(username), "person "+printable(username))
 }

@@ -121,8 +121,14 @@ type Person struct {
 	Mappings   map[string][]string `json:"mappings"`
 	LastSignIn int64               `json:"last_sign_in,omitempty"` // Unix milliseconds
 	Enabled    bool                `json:"enabled"`
-	// Deleted is set for somebody who was deleted while disabled, and stays disabled.
-	Deleted bool `json:"deleted,omitempty"`
+	// Deleted is set for somebody who is remembered only so that they can be disabled, or stay so.
+	Deleted      bool     `json:"deleted,omitempty"`
+	EarlierNames []string `json:"earlier_names,omitempty"`
+	// NameUnverified is set if the provider has not verified Name.
+	NameUnverified bool `json:"name_unverified,omitempty"`
+	// OnlyClaimed is set in a search by name if the provider verifies addresses, but has not verified
+	// that name for this person. Somebody else is then probably meant.
+	OnlyClaimed bool `json:"only_claimed,omitempty"`
 }
 
 // WhoAmI describes the credential of a request.

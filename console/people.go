@@ -17,8 +17,14 @@ func (c *console) people(r *request) (view, error) {
 		pager
 	}{pager: pagerOf(r, "people")}
 	found, err := c.Security.People(r.Context(), r.who, "")
+	if err == nil && data.Text != "" { // a whole name also finds deleted people, so that they can be disabled
+		var named []person.Profile
+		named, err = c.Security.People(r.Context(), r.who, data.Text)
+		found = append(found, slices.DeleteFunc(named, func(p person.Profile) bool { return !p.Deleted })...)
+	}
 	found = slices.DeleteFunc(found, func(p person.Profile) bool {
-		return !strings.Contains(strings.ToLower(p.Name+" "+p.Username), strings.ToLower(data.Text))
+		names := p.Name + " " + p.Username + " " + strings.Join(p.EarlierNames, " ")
+		return !p.Deleted && !strings.Contains(strings.ToLower(names), strings.ToLower(data.Text))
 	})
 	data.Rows = pageOf(&data.pager, found, orders[person.Profile]{
 		"roles":     by(func(p person.Profile) string { return formatNames(p.Roles) }),
@@ -31,10 +37,20 @@ func (c *console) people(r *request) (view, error) {
 func (c *console) personOf(r *request) (person.Profile, error) {
 	name := r.FormValue("user")
 	found, err := c.Security.People(r.Context(), r.who, name)
-	if err != nil || name == "" || len(found) != 1 {
+	if err != nil || name == "" || len(found) == 0 {
 		return person.Profile{}, cmp.Or(err, absent("person", name))
 	}
-	return found[0], nil
+	if len(found) == 1 && !found[0].OnlyClaimed {
+		return found[0], nil
+	}
+	problem, usernames := "the name ["+name+"] is ambiguous", []string{}
+	if len(found) == 1 {
+		problem = "somebody has claimed the name [" + name + "], but the provider has not verified it"
+	}
+	for _, p := range found {
+		usernames = append(usernames, p.Username)
+	}
+	return person.Profile{}, invalid(problem + ". Nothing was changed. Choose from the list of people: " + strings.Join(usernames, ", "))
 }
 
 func (c *console) person(r *request) (view, error) {
@@ -77,7 +93,7 @@ func (c *console) askDeletePerson(r *request) (question, error) {
 	p, err := c.personOf(r)
 	detail := "Their groups are forgotten. They stay disabled."
 	if p.Enabled {
-		detail = "They are signed out everywhere, but can sign in again. To keep them out, disable them first."
+		detail = "They are signed out everywhere, but can sign in again. To keep them out, disable them too."
 	}
 	return question{
 		Text: "Delete " + p.Name + "?", Detail: detail,

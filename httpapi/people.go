@@ -1,6 +1,10 @@
 package httpapi
 
-import "context"
+import (
+	"context"
+
+	"jeton/security"
+)
 
 const (
 	peoplePath = "/_jeton/person"
@@ -9,6 +13,13 @@ const (
 )
 
 func (s *server) people(ctx context.Context, r *request) (answer, error) {
+	if r.flag("earlier_provider") {
+		if r.params["name"] != "" {
+			return answer{}, &security.ArgumentError{Reason: "give either [name] or [earlier_provider]"}
+		}
+		people, err := s.security.DisabledAtEarlierProvider(ctx, r.who)
+		return ok(object{{"people", people}}), err
+	}
 	people, err := s.security.People(ctx, r.who, r.params["name"])
 	return ok(object{{"people", people}}), err
 }

@@ -156,7 +156,7 @@ var routes = []route{
 	{methods: "GET POST", path: queryPath + "/user", handler: (*server).queryUsers, params: userQueryParams, body: optionalBody, action: account.ActionQueryUser, reads: true},
 
 	{methods: "GET", path: "/_jeton/whoami", handler: (*server).whoAmI},
-	{methods: "GET", path: peoplePath, handler: (*server).people, params: params{"name": anything}},
+	{methods: "GET", path: peoplePath, handler: (*server).people, params: params{"name": anything, "earlier_provider": boolean}},
 	{methods: "DELETE", path: personPath, handler: (*server).deletePerson, findOut: findPerson},
 	{methods: "PUT POST", path: personPath + "/_enable", handler: (*server).enablePerson, findOut: findPerson},
 	{methods: "PUT POST", path: personPath + "/_disable", handler: (*server).disablePerson, findOut: findPerson},

@@ -605,6 +605,13 @@ var useCases = []struct {
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.People(ctx, who, "")) },
 	},
 	{
+		"DisabledAtEarlierProvider", account.ActionGetUser,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.DisabledAtEarlierProvider(ctx, who))
+		},
+	},
+	{
 		"SetPersonEnabled", account.ActionSetEnabled,
 		[]string{"manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

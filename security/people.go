@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"jeton/fsm"
 	"jeton/internal/person"
@@ -15,6 +16,7 @@ func (d *directory) profileOf(state *fsm.State, p *fsm.Person) person.Profile {
 	shown := person.Profile{
 		Username: p.Principal(), Name: p.Claims.Name, Issuer: p.Claims.Issuer, Subject: p.Claims.Subject, Groups: p.Claims.Groups,
 		Roles: []string{}, Mappings: map[string][]string{}, LastSignIn: p.LastSignIn, Enabled: !p.Disabled, Deleted: p.Deleted,
+		EarlierNames: earlierNames(p), NameUnverified: p.Claims.NameUnverified,
 	}
 	if p.Claims.GroupsKnown && shown.Groups == nil {
 		shown.Groups = []string{}
@@ -27,8 +29,8 @@ func (d *directory) profileOf(state *fsm.State, p *fsm.Person) person.Profile {
 	return shown
 }
 
-// People lists people in the order of their names. If name is not empty, it returns those with that name, in any
-// case, or that principal. Only then does it include people who were deleted and stay disabled.
+// People lists people in the order of their names. If name is not empty, it returns those who have or had that
+// name, in any case, or the one with that principal. Only then does it include people who were deleted.
 func (s *Service) People(ctx context.Context, who Identity, name string) ([]person.Profile, error) {
 	if err := s.Authorize(ctx, who, account.ActionGetUser); err != nil {
 		return nil, err
@@ -39,10 +41,13 @@ func (s *Service) People(ctx context.Context, who Identity, name string) ([]pers
 	}
 	people := []person.Profile{}
 	_, id, isPrincipal := person.Parse(name)
+	verifying := sync.OnceValue(func() map[string]bool { return verifyingIssuers(state) })
 	for p := range state.People() {
 		// A principal never selects by name: somebody could choose another person's principal as their name.
-		if name == "" && !p.Deleted || isPrincipal && p.ID == id || !isPrincipal && strings.EqualFold(p.Claims.Name, name) {
-			people = append(people, s.directory.profileOf(state, p))
+		if name == "" && !p.Deleted || isPrincipal && p.ID == id || !isPrincipal && hasName(p.Names(), name) {
+			shown := s.directory.profileOf(state, p)
+			shown.OnlyClaimed = name != "" && !isPrincipal && !hasName(verifiedNames(p), name) && verifying()[p.Claims.Issuer]
+			people = append(people, shown)
 		}
 	}
 	slices.SortStableFunc(people, func(a, b person.Profile) int { return strings.Compare(a.Name, b.Name) })
@@ -77,11 +82,15 @@ func (s *Service) SetPersonEnabled(ctx context.Context, who Identity, principal 
 	if principal, err = s.currentPrincipal(principal); err != nil {
 		return false, err
 	}
-	return deleted(s.Propose(ctx, &fsm.SetPersonEnabled{Principal: principal, Enabled: enabled}))
+	c := &fsm.SetPersonEnabled{Principal: principal, Enabled: enabled}
+	if enabled {
+		c.At = s.deletionTime()
+	}
+	return deleted(s.Propose(ctx, c))
 }
 
-// DeletePerson forgets the person with that principal, and revokes their sessions. They can sign in again,
-// unless they are disabled.
+// DeletePerson forgets the claims of the person with that principal, and revokes their sessions. They can sign
+// in again, unless they are disabled before or afterwards.
 func (s *Service) DeletePerson(ctx context.Context, who Identity, principal string) (found bool, err error) {
 	if err := s.Authorize(ctx, who, account.ActionDeleteUser); err != nil {
 		return false, err
@@ -89,7 +98,46 @@ func (s *Service) DeletePerson(ctx context.Context, who Identity, principal stri
 	if principal, err = s.currentPrincipal(principal); err != nil {
 		return false, err
 	}
-	return deleted(s.Propose(ctx, &fsm.DeletePerson{Principal: principal}))
+	return deleted(s.Propose(ctx, &fsm.DeletePerson{Principal: principal, At: s.deletionTime()}))
+}
+
+// deletionTime returns fsm.DeletePerson.At, which is 0 while some member could not store it.
+func (s *Service) deletionTime() int64 {
+	if s.state.Current().Level() < fsm.ClaimsLevel {
+		return 0
+	}
+	return s.now().UnixMilli()
+}
+
+func hasName(names []string, name string) bool {
+	return slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+}
+
+func earlierNames(p *fsm.Person) (names []string) {
+	for _, name := range p.Names() {
+		if name != p.Claims.Name && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func verifiedNames(p *fsm.Person) []string {
+	if p.Claims.NameUnverified {
+		return p.VerifiedNames
+	}
+	return slices.Concat(p.VerifiedNames, []string{p.Claims.Name})
+}
+
+// verifyingIssuers returns the issuers that have verified somebody's address. Entra ID never does.
+func verifyingIssuers(state *fsm.State) map[string]bool {
+	issuers := map[string]bool{}
+	for p := range state.People() {
+		if slices.ContainsFunc(verifiedNames(p), func(name string) bool { return strings.Contains(name, "@") }) {
+			issuers[p.Claims.Issuer] = true
+		}
+	}
+	return issuers
 }
 
 // currentPrincipal puts the person's real name into a principal, so that a caller cannot choose what the

@@ -42,7 +42,7 @@ func (s *Service) SignIn(ctx context.Context, claims person.Claims) (Identity, e
 		return who, nil
 	case errors.Is(err, errDisabled):
 		return Identity{}, s.refuseSignIn(ctx, &claims, reason.AccountDisabled, shell.Command("jeton user enable", p.Principal()))
-	case errors.Is(err, errNoRole) || !known:
+	case errors.Is(err, errNoRole) || !known || p.Deleted:
 		return Identity{}, s.refuseSignIn(ctx, &claims, reason.NoRole, mappingCommand(&claims))
 	}
 	return Identity{}, s.refuseSignIn(ctx, &claims, reason.Misconfigured, shell.Command("jeton user delete --local", claims.Principal()))
@@ -55,9 +55,12 @@ func (s *Service) recordSignIn(ctx context.Context, claims *person.Claims) error
 	if err != nil {
 		return err
 	}
-	c := &fsm.SignInPerson{Claims: *claims, Generation: rand.Text()}
+	c := &fsm.SignInPerson{Claims: *claims, Generation: rand.Text(), KeepNames: state.Level() >= fsm.ClaimsLevel}
 	who := Identity{Username: claims.Principal(), Roles: s.directory.rolesOf(state, claims), Realm: realmPeople, Type: TypeToken}
 	if len(who.Roles) > 0 {
+		if err := s.refuseIfDisabledEarlier(ctx, state, claims); err != nil {
+			return err
+		}
 		c.At = s.now().UnixMilli()
 	}
 	_, code := state.Try(c)
@@ -72,7 +75,7 @@ func (s *Service) recordSignIn(ctx context.Context, claims *person.Claims) error
 }
 
 func (s *Service) refuseSignIn(ctx context.Context, claims *person.Claims, why, command string) error {
-	refusal := &SignInError{why, *claims, command}
+	refusal := &SignInError{reason: why, claims: *claims, Command: command}
 	s.audit.refusedSignIn(ctx, claims.Principal(), why, refusal.Error())
 	return refusal
 }

@@ -16,9 +16,13 @@ type SignInError struct {
 	claims person.Claims
 	// Command lets the person in if an administrator runs it. It is empty if no group or name can be mapped.
 	Command string
+	text    string // replaces the text of the reason
 }
 
 func (e *SignInError) Error() string {
+	if e.text != "" {
+		return e.text
+	}
 	name := safetext.Line(e.claims.Name)
 	switch e.reason {
 	case reason.AccountDisabled:

@@ -75,7 +75,19 @@ GET /_jeton/person
 GET /_jeton/person?name=Ann+Lee%2Fops
 --- 200
 
-{"people":[{"username":"oidc:Ann%20Lee%2Fops#0b830f8ba633802fa747","name":"Ann Lee/ops","roles":[],"mappings":{},"enabled":false,"deleted":true}]}
+{"people":[{"username":"oidc:Ann%20Lee%2Fops#0b830f8ba633802fa747","name":"Ann Lee/ops","issuer":"https://id.example","subject":"1","roles":[],"mappings":{},"last_sign_in":1767225600000,"enabled":false,"deleted":true}]}
+
+=== the provider has not changed since
+GET /_jeton/person?earlier_provider=true
+--- 200
+
+{"people":[]}
+
+=== that list cannot be searched
+GET /_jeton/person?earlier_provider=true&name=ann
+--- 400
+
+{"error":{"root_cause":[{"type":"illegal_argument_exception","reason":"give either [name] or [earlier_provider]"}],"type":"illegal_argument_exception","reason":"…"},"status":400}
 
 === until she is enabled
 POST /_jeton/person/oidc:Ann%2520Lee%252Fops%230b830f8ba633802fa747/_enable
@@ -83,14 +95,20 @@ POST /_jeton/person/oidc:Ann%2520Lee%252Fops%230b830f8ba633802fa747/_enable
 
 {"found":true}
 
-=== which removes the last of her record
-PUT /_jeton/person/oidc:Ann%2520Lee%252Fops%230b830f8ba633802fa747/_enable
+=== she can be disabled although she is deleted
+POST /_jeton/person/oidc:Ann%2520Lee%252Fops%230b830f8ba633802fa747/_disable
+--- 200
+
+{"found":true}
+
+=== an unknown ID enables nobody
+PUT /_jeton/person/oidc:Ann%2520Lee%252Fops%2300000000000000000000/_enable
 --- 404
 
 {"found":false}
 
-=== so there is nobody to disable
-POST /_jeton/person/oidc:Ann%2520Lee%252Fops%230b830f8ba633802fa747/_disable
+=== and disables nobody
+POST /_jeton/person/oidc:Ann%2520Lee%252Fops%2300000000000000000000/_disable
 --- 404
 
 {"found":false}

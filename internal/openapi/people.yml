@@ -13,8 +13,12 @@ paths:
       parameters:
         - name: name
           in: query
-          description: Selects the people with this name, in any case, or the one with this username. The list then includes those who were deleted and stay disabled.
+          description: Selects the people who have or had this name, in any case, or the one with this username. The list then includes those who were deleted.
           schema: {type: string}
+        - name: earlier_provider
+          in: query
+          description: Selects the disabled people, including deleted ones, who last signed in under a different `op.issuer` or `rp.client_id` from this node's. It cannot be combined with `name`.
+          schema: {type: boolean}
       responses:
         "200":
           description: The people, in the order of their names.
@@ -27,8 +31,8 @@ paths:
     parameters: [$ref: PersonUsername]
     delete:
       operationId: deletePerson
-      summary: Forget a person, and end their sessions
-      description: The person can sign in again, unless they are disabled.
+      summary: Forget a person's claims, and end their sessions
+      description: The person can sign in again, unless they are disabled before or afterwards.
       x-privileges: [manage_security]
       responses: {"200": {$ref: Deleted}, "404": {$ref: NothingDeleted}}
   /_jeton/person/{username}/_disable:
@@ -81,7 +85,10 @@ components:
           additionalProperties: {type: array, items: {type: string}}
         last_sign_in: {type: integer, format: int64, description: Unix milliseconds.}
         enabled: {type: boolean}
-        deleted: {type: boolean, description: The person was deleted and stays disabled.}
+        deleted: {type: boolean, description: "The person was deleted, and is remembered only so that they can be disabled, or stay so."}
+        earlier_names: {type: array, items: {type: string}}
+        name_unverified: {type: boolean, description: The provider has not verified the name.}
+        only_claimed: {type: boolean, description: "In a search by name: the provider verifies addresses, but has not verified that name for this person. Somebody else is probably meant."}
     WhoAmI:
       type: object
       required: [username, type, roles]

@@ -16,8 +16,9 @@ import (
 	"jeton/internal/person"
 )
 
-const nameHelp = `NAME is a local user, or a person who has signed in through the provider. If several have that
-name, give a person as oidc:NAME#ID, as 'jeton user list' shows it, and the user with --local.`
+const nameHelp = `NAME is a local user, or a person who has signed in through the provider. A person's earlier
+names work too. If several have or had that name, or the provider has not verified it although it
+verifies others, give a person as oidc:NAME#ID, as 'jeton user list' shows it, and the user with --local.`
 
 // localFlag adds --local to a command that takes the NAME of nameHelp.
 func localFlag(cmd *cobra.Command) *bool {
@@ -56,13 +57,19 @@ func findPerson(ctx context.Context, c *cli.Client, command, name string, local 
 	if !isUser && !cli.IsMissing(err) {
 		return nil, err
 	}
-	// Somebody who was deleted does not make the name of their successor ambiguous.
-	if present := slices.DeleteFunc(slices.Clone(people), func(p jetonclient.Person) bool { return p.Deleted }); isUser || len(present) > 0 {
-		people = present
+	// Somebody who is both deleted and disabled does not make the name of their successor ambiguous.
+	isSuccessor := func(p jetonclient.Person) bool {
+		return !p.Deleted && !p.NameUnverified && strings.EqualFold(p.Name, name)
+	}
+	if isUser || slices.ContainsFunc(people, isSuccessor) {
+		people = slices.DeleteFunc(people, func(p jetonclient.Person) bool { return p.Deleted && !p.Enabled })
 	}
 	switch {
 	case len(people) == 0:
 		return nil, nil
+	case len(people) == 1 && !isUser && people[0].OnlyClaimed:
+		return nil, fmt.Errorf("somebody has claimed the name %s, but the provider has not verified it, and nothing was changed; if you mean them, run:\n  %s",
+			cli.Visible(name), c.Command(command, "", people[0].Username))
 	case len(people) == 1 && !isUser:
 		return &people[0], nil
 	}
@@ -74,15 +81,18 @@ func suggestPerson(ctx context.Context, c *cli.Client, name string, local bool, 
 	if local || !cli.IsMissing(err) {
 		return err
 	}
+	if _, _, isPrincipal := person.Parse(name); isPrincipal {
+		return fmt.Errorf("the cluster remembers no person with the ID of %s; check the ID, and if they were deleted long ago, disable them at the provider", cli.Visible(name))
+	}
 	var names []string
 	for p, failed := range c.API.People(ctx) {
 		if failed != nil {
 			return err
 		}
-		names = append(names, p.Name)
+		names = append(append(names, p.Name), p.EarlierNames...)
 	}
 	if meant := person.Meant(name, names); meant != "" {
-		return fmt.Errorf("nobody is named %s; did you mean %s?", cli.Visible(name), cli.Visible(meant))
+		return fmt.Errorf("nobody is named %s; did you mean %s? Somebody who was renamed or deleted long ago is not found under that name", cli.Visible(name), cli.Visible(meant))
 	}
 	return err
 }
@@ -93,9 +103,38 @@ func ambiguous(c *cli.Client, command, name string, people []jetonclient.Person,
 		lines = append(lines, c.Command(command, "--local", name))
 	}
 	for _, p := range people {
-		lines = append(lines, c.Command(command, "", p.Username))
+		lines = append(lines, c.Command(command, "", p.Username), "  ("+describeCandidate(name, &p)+")")
 	}
 	return errors.New(strings.Join(lines, "\n  "))
+}
+
+// describeCandidate helps to choose among the people whom a name finds.
+func describeCandidate(name string, p *jetonclient.Person) string {
+	text := "has that name"
+	if !strings.EqualFold(p.Name, name) {
+		text = "had that name earlier"
+	}
+	if p.OnlyClaimed {
+		text += ", but the provider has not verified it"
+	}
+	if !p.Enabled {
+		text += "; disabled"
+	}
+	if p.Deleted {
+		return text + "; deleted"
+	}
+	return text + "; last signed in " + cli.Minute(p.LastSignIn) + " at " + cli.Visible(p.Issuer)
+}
+
+// noteName says whom a name has selected, unless it is their current, verified one.
+func noteName(p *cli.Program, name string, who *jetonclient.Person) {
+	switch _, _, isPrincipal := person.Parse(name); {
+	case isPrincipal:
+	case !strings.EqualFold(who.Name, name):
+		p.Notef("note: %s is an earlier name of %s", cli.Visible(name), cli.Visible(who.Username))
+	case who.NameUnverified:
+		p.Notef("note: the provider has not verified the name of %s, whose subject is %s", cli.Visible(who.Username), cli.Visible(who.Subject))
+	}
 }
 
 // userChange is a command that changes a local user or a person.
@@ -117,7 +156,7 @@ var (
 	}
 	deleteUser = userChange{
 		verb: "delete", short: "Delete a user or a person",
-		long: "A person is signed out everywhere, but can sign in again. To keep them out, disable them first.",
+		long: "A person is signed out everywhere, but can sign in again. To keep them out, disable them too.",
 		user: (*jetonclient.Client).DeleteUser, person: (*jetonclient.Client).DeletePerson,
 	}
 )

@@ -220,6 +220,7 @@ func userChangeCommand(p *cli.Program, f *cli.ClientFlags, change userChange) *c
 		switch {
 		case err != nil:
 		case person != nil:
+			noteName(p, principal, person)
 			principal, err = person.Username, change.changePerson(ctx, p, c, output, person)
 		default:
 			err = changed(ctx, p, c, output, principal, change.verb+"d", change.user(c.API, ctx, principal))

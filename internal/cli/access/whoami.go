@@ -60,6 +60,7 @@ func (f *facts) add(label, value string) {
 func (f *facts) addPerson(p *jetonclient.Person, roles, missing []string) {
 	f.add("name", p.Name)
 	f.add("username", p.Username)
+	f.add("earlier names", strings.Join(p.EarlierNames, ", "))
 	if p.Deleted {
 		f.add("type", "person, deleted")
 		return

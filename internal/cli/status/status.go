@@ -107,7 +107,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 		if err := tokenStatus(ctx, c, &s, limit); err != nil {
 			s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
 		}
-		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.RoleMappingStatus(ctx, c), record.BudgetStatus(ctx, c))...)
+		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.RoleMappingStatus(ctx, c), record.BudgetStatus(ctx, c), disabledStatus(ctx, c))...)
 	}
 	guards, aboutGuards := record.GuardStatus(ctx, c)
 	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)

@@ -1,0 +1,92 @@
+package security
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+
+	"jeton/fsm"
+	"jeton/internal/person"
+	"jeton/internal/reason"
+	"jeton/internal/safetext"
+	"jeton/internal/shell"
+	"jeton/security/account"
+)
+
+// A new op.issuer gives everybody a new ID, and so does a new rp.client_id at Entra ID. This file keeps
+// out the people who were disabled under their earlier ID.
+
+// providerChanged reports whether claims are known to be from a different issuer or client.
+func providerChanged(was *person.Claims, issuer, clientID string) bool {
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
+	return differ(was.Issuer, issuer) || differ(was.ClientID, clientID)
+}
+
+// resembles reports whether somebody who signs in under a different ID may be that person: by an
+// identifier that the provider assigns, or by a name.
+func resembles(p *fsm.Person, claims *person.Claims) (byIdentifier, byName bool) {
+	was := &p.Claims
+	oldOID, newOID := was.Other[person.ObjectIDClaim], claims.Other[person.ObjectIDClaim]
+	sameOID, sameName := oldOID != nil && bytes.Equal(oldOID, newOID), hasName(p.Names(), claims.Name)
+	switch {
+	case providerChanged(was, claims.Issuer, claims.ClientID), was.Issuer == "": // deleting below fsm.ClaimsLevel kept only the name
+		return sameOID || was.Subject == claims.Subject, sameName
+	case was.ClientID != "" && claims.ClientID != "":
+		return false, false
+	}
+	// The client is unknown, which matters only at Entra ID. People can hide their oid by removing a scope.
+	atEntra := oldOID != nil || strings.HasPrefix(was.Issuer, "https://login.microsoftonline.")
+	return sameOID, sameName && atEntra && (oldOID == nil || newOID == nil)
+}
+
+// refuseIfDisabledEarlier refuses somebody who may have been disabled under an earlier issuer or client.
+// A name does not count against somebody who has signed in since the disabled person last did, so that a
+// namesake can be let in for good.
+func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State, claims *person.Claims) error {
+	self, known := state.Person(claims.ID())
+	if known && self.Disabled {
+		return nil // SignIn has the refusal for that
+	}
+	for p := range state.People() {
+		if !p.Disabled {
+			continue
+		}
+		text := "the person " + safetext.Line(claims.Name) + " may be " + p.Principal() + ", who is disabled in this cluster: "
+		switch byIdentifier, byName := resembles(p, claims); {
+		case byIdentifier:
+			text += "they had the same sub or oid under an earlier op.issuer or rp.client_id. If they are different people, an administrator can enable the disabled one"
+		case byName && (!known || self.LastSignIn < p.LastSignIn):
+			text += "they had the same name, and op.issuer or rp.client_id may have changed since. If they are different people, " +
+				"an administrator can enable the disabled one, and disable them again once this sign-in has succeeded"
+		default:
+			continue
+		}
+		s.audit.refusedSignIn(ctx, claims.Principal(), reason.AccountDisabled, text)
+		return &SignInError{reason: reason.AccountDisabled, claims: *claims, Command: shell.Command("jeton user enable", p.Principal()), text: text}
+	}
+	return nil
+}
+
+// DisabledAtEarlierProvider lists the disabled people who last signed in under a different issuer or client from
+// this node's, in the order of their names. An issuer or client that was not recorded counts if anybody's has changed.
+func (s *Service) DisabledAtEarlierProvider(ctx context.Context, who Identity) ([]person.Profile, error) {
+	if err := s.Authorize(ctx, who, account.ActionGetUser); err != nil {
+		return nil, err
+	}
+	state, err := s.Fresh(ctx)
+	if err != nil {
+		return nil, err
+	}
+	changed := func(p *fsm.Person) bool { return providerChanged(&p.Claims, s.provider.Issuer, s.provider.ClientID) }
+	all, people := slices.Collect(state.People()), []person.Profile{}
+	anyChanged := slices.ContainsFunc(all, changed)
+	clientChanged := slices.ContainsFunc(all, func(p *fsm.Person) bool { return providerChanged(&p.Claims, "", s.provider.ClientID) })
+	for _, p := range all {
+		if p.Disabled && (changed(p) || anyChanged && p.Claims.Issuer == "" || clientChanged && p.Claims.ClientID == "") {
+			people = append(people, s.directory.profileOf(state, p))
+		}
+	}
+	slices.SortStableFunc(people, func(a, b person.Profile) int { return strings.Compare(a.Name, b.Name) })
+	return people, nil
+}
