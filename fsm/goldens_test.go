@@ -215,10 +215,19 @@ var (
 	}
 )
 
+func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
+	return func() *snapshot {
+		golden := goldenGivenSnapshot()
+		add(golden)
+		return golden
+	}
+}
+
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
 	golden := goldenGivenSnapshot()
 	addWriters(golden)
+	addClaims(golden)
 	return golden
 }
 

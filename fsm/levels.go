@@ -32,6 +32,9 @@ func LevelOf(c Command) int {
 }
 
 func levelOfCommand(c Command) int {
+	if usesClaimsLevel(c) {
+		return ClaimsLevel
+	}
 	if restoresPeople(c) {
 		return PeopleLevel
 	}

@@ -166,7 +166,7 @@ func (q *creatorSearch) resolve(name string) (string, error) {
 		switch {
 		case principal == name:
 			choices[""] = person.LocalPrefix + name
-		case isPerson && (strings.EqualFold(called, name) || exists && strings.EqualFold(current.Claims.Name, name)):
+		case isPerson && (strings.EqualFold(called, name) || exists && hasName(current.Names(), name)):
 			choices[id] = principal
 		}
 	}
