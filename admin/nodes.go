@@ -129,6 +129,10 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 		settings.add(m.Name, "", r.Settings)
 	}
 	info.Warnings = append(info.Warnings, settings.differences()...)
+	hasProvider := slices.ContainsFunc(info.Nodes, func(n Node) bool { return n.Provider != nil })
+	if warning := person.IssuerWarning(state.TokenSettings().Issuer); warning != "" && hasProvider {
+		info.Warnings = append(info.Warnings, warning)
+	}
 	s.evaluate(info.Nodes)
 	slices.SortFunc(info.Nodes, func(a, b Node) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) })
 	return info

@@ -8,6 +8,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/person"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -49,7 +50,11 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 	case err != nil:
 		return nil, err
 	}
-	return set, s.putSettings(ctx, who, change)
+	err = s.putSettings(ctx, who, change)
+	if err == nil && change.Issuer != nil && s.stats().Provider != nil {
+		security.Warn(ctx, person.IssuerWarning(*change.Issuer))
+	}
+	return set, err
 }
 
 // authorizeTokenSettings returns the change that the caller may make. Resetting "*" needs no further

@@ -262,7 +262,11 @@ func (r *Report) warn(warning string) {
 	r.warning = warning
 }
 
-// Warning is a sentence for a team whose change adds to a budget that is nearly used up, or else "".
+// Warn sets the Warning of the request's Report.
+func Warn(ctx context.Context, warning string) { reportOf(ctx).warn(warning) }
+
+// Warning is a sentence about a change that was made, for example that it adds to a budget that is
+// nearly used up, or else "".
 func (r *Report) Warning() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -34,6 +34,7 @@ paths:
       responses:
         "200":
           description: The settings that the request has set.
+          headers: {X-Jeton-Warning: {$ref: Warning}}
           schema:
             type: object
             required: [acknowledged, persistent, transient]
