@@ -17,6 +17,9 @@ func unknownSetting(name, origin string) error {
 	if providerIn(name) != "" && strings.HasSuffix(name, ".rp.client_secret") {
 		return fmt.Errorf("setting [%s] in %s cannot be used: put the secret in a file, and name that in [%s_file]", name, origin, name)
 	}
+	if advice := elasticsearchAdvice(withoutValue(name)); advice != "" {
+		return fmt.Errorf("setting [%s] in %s is one of Elasticsearch's that Jeton does not have: %s", withoutValue(name), origin, advice)
+	}
 	unknown := fmt.Sprintf("unknown setting [%s] in %s: ", strings.Trim(quoted(name), `"`), origin)
 	switch meant := levenshtein.Meant(name, append(namesLike(name), clustersettings.Names()...)); {
 	case meant == "" && strings.Contains(name, ".oidc"):
