@@ -18,6 +18,11 @@ func (n *Node) report() admin.NodeReport {
 	} else {
 		warnings = append(warnings, n.expectedElsewhere())
 	}
+	if n.provider != nil {
+		if warning := n.provider.Warning(); warning != "" {
+			warnings = append(warnings, "at "+n.Name()+", "+warning)
+		}
+	}
 	r.Warnings = slices.DeleteFunc(warnings, func(w string) bool { return w == "" })
 	return r
 }

@@ -36,14 +36,27 @@ func (a Attempt) Matches(response url.Values) bool {
 }
 
 // Begin returns a new attempt, and the address at the provider to which the browser must go.
-func (p *Provider) Begin(ctx context.Context, redirectURI string) (Attempt, string, error) {
+// With otherAccount, the provider asks who is signing in, even if the browser has a session there.
+func (p *Provider) Begin(ctx context.Context, redirectURI string, otherAccount bool) (Attempt, string, error) {
 	m, err := p.discovered(ctx)
 	if err != nil {
 		return Attempt{}, "", err
 	}
 	a := Attempt{token.SecretFrom(oauth2.GenerateVerifier()), redirectURI}
-	return a, p.client(m, a).AuthCodeURL(a.derive("state"),
-		oauth2.S256ChallengeOption(a.derive("verifier")), oauth2.SetAuthURLParam("nonce", a.derive("nonce"))), nil
+	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(a.derive("verifier")), oauth2.SetAuthURLParam("nonce", a.derive("nonce"))}
+	if otherAccount {
+		options = append(options, oauth2.SetAuthURLParam("prompt", m.accountPrompt()))
+	}
+	return a, p.client(m, a).AuthCodeURL(a.derive("state"), options...), nil
+}
+
+// accountPrompt is login unless the provider is known to have select_account, which Keycloak ignores and
+// others refuse. Google lists no prompts, and documents only select_account.
+func (m *metadata) accountPrompt() string {
+	if slices.Contains(m.Prompts, "select_account") || m.Issuer == "https://accounts.google.com" {
+		return "select_account"
+	}
+	return "login"
 }
 
 // client sends the secret either in the header or in the form. By default the library tries both, and
@@ -177,16 +190,19 @@ func (p *Provider) exchange(ctx context.Context, m *metadata, a Attempt, code st
 	case ok: // some providers repeat what they were sent
 		description := strings.NewReplacer(code, "CODE", client.ClientSecret, "SECRET").Replace(refused.ErrorDescription)
 		return nil, fmt.Errorf("the provider refused the code: %s", describe(refused.ErrorCode, description))
+	case errors.Is(err, errTooLarge):
+		return nil, fmt.Errorf("the provider's tokens have more than %d bytes, the limit: %s", maxBody, sizeAdvice)
 	case err != nil:
 		return nil, fmt.Errorf("cannot get tokens from the provider: %w", err)
 	}
 	p.refused.Store(nil)
+	p.accepted.Store(&secret)
 	return tokens, nil
 }
 
 func (p *Provider) addUserinfo(ctx context.Context, m *metadata, accessToken string, said claims) error {
-	var info claims
-	if err := p.getJSON(ctx, m.Userinfo, accessToken, &info); err != nil {
+	info, err := p.userinfo(ctx, m, accessToken)
+	if err != nil {
 		return err
 	}
 	if info.text("sub") != said.text("sub") {

@@ -13,35 +13,16 @@ import (
 	"jeton/security/workload"
 )
 
-// verify returns the claims of an ID token. It fetches the keys each time: sign-ins are rare, and
-// a new or withdrawn key then counts at once.
+// verify returns the claims of an ID token.
 func (p *Provider) verify(ctx context.Context, m *metadata, idToken, nonce string) (claims, error) {
-	parts := strings.Split(idToken, ".")
-	switch {
-	case idToken == "":
+	if idToken == "" {
 		return nil, errors.New("the provider sent none: allow the scope openid for this client")
-	case len(parts) == 5:
-		return nil, errors.New("it is encrypted: remove this client's encryption key at the provider")
-	case strings.HasPrefix(decodePart(parts[0]).text("alg"), "HS"):
-		return nil, errors.New("it is signed with the client's secret: choose a signing key for this client at the provider")
 	}
-	signed, err := workload.Parse(idToken)
+	signed, said, err := p.readJWT(ctx, m, idToken)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := p.keys(ctx, m)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the provider's keys: %w", err)
-	}
-	if !slices.ContainsFunc(keys, signed.Verify) {
-		return nil, errors.New("none of the provider's keys has signed it")
-	}
-	said := decodePart(parts[1])
 	switch party := said.text("azp"); {
-	case workload.CanonicalIssuer(signed.Issuer) != m.Issuer:
-		return nil, fmt.Errorf("its claim [iss] is [%s], not [%s]", workload.Excerpt(signed.Issuer), m.Issuer)
-	case !slices.Contains(signed.Audiences, p.cfg.ClientID):
-		return nil, fmt.Errorf("its claim [aud] does not name the client [%s]", p.cfg.ClientID)
 	case party != p.cfg.ClientID && (party != "" || len(signed.Audiences) > 1):
 		return nil, fmt.Errorf("its claim [azp] does not name the client [%s]", p.cfg.ClientID)
 	case said.text("nonce") != nonce:
@@ -52,13 +33,30 @@ func (p *Provider) verify(ctx context.Context, m *metadata, idToken, nonce strin
 	return said, signed.CheckTime(time.Now())
 }
 
-func (p *Provider) keys(ctx context.Context, m *metadata) ([]workload.Key, error) {
-	var set json.RawMessage
-	if err := p.getJSON(ctx, m.Keys, "", &set); err != nil {
-		return nil, err
+// readJWT checks that the provider has signed an ID token or userinfo for this client.
+func (p *Provider) readJWT(ctx context.Context, m *metadata, jwt string) (*workload.Signed, claims, error) {
+	parts := strings.Split(jwt, ".")
+	switch {
+	case len(jwt) > maxJWT:
+		return nil, nil, fmt.Errorf("it has %d bytes, and the limit is %d: %s", len(jwt), maxJWT, sizeAdvice)
+	case len(parts) == 5:
+		return nil, nil, errors.New("it is encrypted: remove this client's encryption key at the provider")
+	case strings.HasPrefix(decodePart(parts[0]).text("alg"), "HS"):
+		return nil, nil, errors.New("it is signed with the client's secret: choose a signing key for this client at the provider")
 	}
-	keys, _, err := workload.ParseKeySet(set)
-	return keys, err
+	signed, err := workload.ParseAnySize(jwt)
+	if err == nil {
+		err = p.checkSignature(ctx, m, signed)
+	}
+	switch {
+	case err != nil:
+		return nil, nil, err
+	case workload.CanonicalIssuer(signed.Issuer) != m.Issuer:
+		return nil, nil, fmt.Errorf("its claim [iss] is [%s], not [%s]", workload.Excerpt(signed.Issuer), m.Issuer)
+	case !slices.Contains(signed.Audiences, p.cfg.ClientID):
+		return nil, nil, fmt.Errorf("its claim [aud] does not name the client [%s]", p.cfg.ClientID)
+	}
+	return signed, decodePart(parts[1]), nil
 }
 
 // decodePart returns the members of a JWT's header or payload, or nil if it is malformed.

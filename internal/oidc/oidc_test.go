@@ -61,7 +61,7 @@ func clientOf(t *testing.T, op *testissuer.Provider, change func(*Config)) *Prov
 // visit begins a sign-in, and returns the parameters with which the provider sends the browser back.
 func visit(t *testing.T, p *Provider) (Attempt, url.Values, error) {
 	t.Helper()
-	a, address, err := p.Begin(t.Context(), "https://jeton.example/back")
+	a, address, err := p.Begin(t.Context(), "https://jeton.example/back", false)
 	if err != nil {
 		return a, nil, err
 	}

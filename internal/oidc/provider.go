@@ -46,6 +46,7 @@ type Config struct {
 	TrustEmail     bool // addresses count as verified
 	Userinfo       bool
 	CAFiles        []string // none: the system's
+	KeySet         string   // an https URL or a file that replaces the discovery document's jwks_uri
 }
 
 // Described returns the settings that say how to read the people whom the cluster remembers.
@@ -59,7 +60,9 @@ type Provider struct {
 	latest    atomic.Pointer[discovery]
 	flight    singleflight.Group
 	exchanges *connlimit.Limiter
-	refused   atomic.Pointer[token.Secret] // the client's secret, if the provider has refused it since it last gave tokens
+	refused   atomic.Pointer[token.Secret]   // the client's secret, if the provider has refused it since it last gave tokens
+	accepted  atomic.Pointer[token.Secret]   // the client secret for which the provider last gave tokens
+	outdated  atomic.Pointer[[]workload.Key] // the keys of op.jwkset_path, if none of them signed the latest JWT
 }
 
 // New does not contact the provider, so a provider that is down never keeps a node from starting.
@@ -80,6 +83,7 @@ type metadata struct {
 	Userinfo      string   `json:"userinfo_endpoint"`
 	Keys          string   `json:"jwks_uri"`
 	AuthMethods   []string `json:"token_endpoint_auth_methods_supported"`
+	Prompts       []string `json:"prompt_values_supported"`
 	NamesItself   bool     `json:"authorization_response_iss_parameter_supported"` // RFC 9207
 }
 
@@ -87,7 +91,8 @@ type metadata struct {
 type discovery struct {
 	at       time.Time
 	err      error
-	metadata *metadata // from the latest attempt that succeeded
+	metadata *metadata      // from the latest attempt that succeeded
+	keys     []workload.Key // only if op.jwkset_path is a URL
 }
 
 const (
@@ -97,9 +102,9 @@ const (
 	minRetry = time.Second
 )
 
-// Watch reads the discovery document regularly until ctx ends, and logs when Problem changes.
+// Watch reads the discovery document regularly until ctx ends, and logs when Problem or Warning changes.
 func (p *Provider) Watch(ctx context.Context, log *slog.Logger) {
-	for logged := ""; ; {
+	for logged, warned := "", ""; ; {
 		interval := watchInterval
 		if p.refresh(ctx).err != nil {
 			interval = watchRetry
@@ -113,6 +118,11 @@ func (p *Provider) Watch(ctx context.Context, log *slog.Logger) {
 			logged = problem
 			log.Warn("people cannot sign in through the provider", "provider", p.cfg.Name, "error", problem)
 		}
+		warning := p.Warning()
+		if warning != "" && warning != warned {
+			log.Warn("the client secret may be wrong", "provider", p.cfg.Name, "reason", warning)
+		}
+		warned = warning
 		select {
 		case <-ctx.Done():
 			return
@@ -124,6 +134,9 @@ func (p *Provider) Watch(ctx context.Context, log *slog.Logger) {
 // Problem says why this node cannot use the provider, or returns "". It does not wait for the provider.
 func (p *Provider) Problem() string {
 	if err := p.latest.Load().err; err != nil {
+		return err.Error()
+	}
+	if err := p.keySetProblem(); err != nil {
 		return err.Error()
 	}
 	secret, err := p.cfg.Secret()
@@ -151,11 +164,14 @@ func (p *Provider) discovered(ctx context.Context) (*metadata, error) {
 // refresh reads the discovery document once for all who ask at the same time.
 func (p *Provider) refresh(ctx context.Context) *discovery {
 	done := p.flight.DoChan("", func() (any, error) {
+		var keys []workload.Key
 		m, err := p.discover(context.WithoutCancel(ctx))
 		if err != nil {
 			m = p.latest.Load().metadata
+		} else if IsHTTPS(p.cfg.KeySet) {
+			keys, err = p.keys(context.WithoutCancel(ctx), m)
 		}
-		p.latest.Store(&discovery{at: time.Now(), err: err, metadata: m})
+		p.latest.Store(&discovery{at: time.Now(), err: err, metadata: m, keys: keys})
 		return nil, nil
 	})
 	select {
@@ -169,7 +185,7 @@ func (p *Provider) refresh(ctx context.Context) *discovery {
 func (p *Provider) discover(ctx context.Context) (*metadata, error) {
 	address := strings.TrimSuffix(p.cfg.Issuer, "/") + trust.DiscoveryPath
 	var m metadata
-	if err := p.getJSON(ctx, address, "", &m); err != nil {
+	if err := p.getJSON(ctx, address, &m); err != nil {
 		if errors.Is(err, statusError(http.StatusNotFound)) {
 			err = fmt.Errorf("%w; check the setting [op.issuer]", err)
 		}
@@ -180,7 +196,7 @@ func (p *Provider) discover(ctx context.Context) (*metadata, error) {
 		return nil, errors.New("the setting [op.issuer] names all tenants of Entra ID: replace common or organizations with your tenant's id")
 	case m.Issuer != p.cfg.Issuer:
 		return nil, fmt.Errorf("the provider calls itself [%s], but the setting [op.issuer] is [%s]: they must be the same, including a final slash", workload.Excerpt(m.Issuer), p.cfg.Issuer)
-	case !IsHTTPS(m.Authorization) || !IsHTTPS(m.Token) || !IsHTTPS(m.Keys):
+	case !IsHTTPS(m.Authorization) || !IsHTTPS(m.Token) || p.cfg.KeySet == "" && !IsHTTPS(m.Keys):
 		return nil, fmt.Errorf("%s must have https URLs as [authorization_endpoint], [token_endpoint] and [jwks_uri]", address)
 	}
 	return &m, nil
@@ -203,9 +219,14 @@ func (p *Provider) Status(issuer string) *person.ProviderStatus {
 
 // settings returns the settings that must be the same at all nodes, by their names. Paths may differ.
 func (p *Provider) settings() map[string]string {
+	keySet := p.cfg.KeySet
+	if p.cfg.keysInFile() {
+		keySet = "a file"
+	}
 	return map[string]string{
 		"name":                    p.cfg.Name,
 		"op.issuer":               p.cfg.Issuer,
+		"op.jwkset_path":          keySet,
 		"op.userinfo":             strconv.FormatBool(p.cfg.Userinfo),
 		"rp.client_id":            p.cfg.ClientID,
 		"rp.client_auth_method":   p.cfg.AuthMethod,

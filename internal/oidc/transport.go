@@ -9,20 +9,32 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"mime"
 	"net/http"
+	"strings"
 	"time"
 
 	"jeton/internal/localfile"
+	"jeton/internal/person"
 )
 
 // The limits of one request to the provider.
 const (
-	maxBody        = 256 << 10
+	// maxJWT leaves room for base64, for escapes, and for claims that the cluster does not store.
+	maxJWT = 4 * person.MaxSize
+	// maxBody holds an ID token, an access token and a refresh token, each of which may list the groups.
+	maxBody        = 4 * maxJWT
 	maxHeader      = 64 << 10
 	requestTimeout = 10 * time.Second
 )
 
-var errTimeout = errors.New("the provider did not respond in time")
+const sizeAdvice = "let the provider send only the groups that Jeton needs"
+
+var (
+	errTimeout  = errors.New("the provider did not respond in time")
+	errTooLarge = fmt.Errorf("the response is larger than %d bytes", maxBody)
+	errNotJSON  = errors.New("the response is not the expected JSON")
+)
 
 // transport sends requests to the provider: by HTTPS only, without redirects, and within the
 // limits. It reads the CA files for each request, so they can be replaced.
@@ -69,7 +81,7 @@ func (t transport) send(req *http.Request) (*http.Response, error) {
 	case resp.StatusCode/100 == 3:
 		return nil, errors.New("it redirects, and redirects are not followed")
 	case len(body) > maxBody:
-		return nil, fmt.Errorf("the response is larger than %d bytes", maxBody)
+		return nil, errTooLarge
 	}
 	buffered := *resp
 	buffered.Body = io.NopCloser(bytes.NewReader(body))
@@ -99,26 +111,35 @@ type statusError int
 
 func (e statusError) Error() string { return fmt.Sprintf("HTTP status %d", int(e)) }
 
-// getJSON reads a document into v. Its errors never quote the response.
-func (p *Provider) getJSON(ctx context.Context, address, bearer string, v any) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
+// getJSON reads a public document into v. Its errors never quote the response.
+func (p *Provider) getJSON(ctx context.Context, address string, v any) error {
+	doc, err := p.fetch(ctx, http.MethodGet, address, http.Header{"Accept": {"application/json"}}, "")
+	if err == nil && json.NewDecoder(bytes.NewReader(doc.body)).Decode(v) != nil {
+		return errNotJSON
+	}
+	return err
+}
+
+type document struct {
+	mediaType string
+	body      []byte
+}
+
+func (p *Provider) fetch(ctx context.Context, method, address string, header http.Header, body string) (doc document, err error) {
+	req, err := http.NewRequestWithContext(ctx, method, address, strings.NewReader(body))
 	if err != nil {
-		return errors.New("its address is not a URL")
+		return doc, errors.New("its address is not a URL")
 	}
-	req.Header.Set("Accept", "application/json")
-	if bearer != "" {
-		req.Header.Set("Authorization", "Bearer "+bearer)
-	}
+	req.Header = header
 	resp, err := transport{p.cfg.CAFiles}.RoundTrip(req)
 	if err != nil {
-		return err
+		return doc, err
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return statusError(resp.StatusCode)
+		return doc, statusError(resp.StatusCode)
 	}
-	if json.NewDecoder(resp.Body).Decode(v) != nil {
-		return errors.New("the response is not the expected JSON")
-	}
-	return nil
+	doc.mediaType, _, _ = mime.ParseMediaType(resp.Header.Get("Content-Type"))
+	doc.body, err = io.ReadAll(resp.Body)
+	return doc, err
 }

@@ -42,6 +42,12 @@ type Behavior struct {
 	Secret   string // default ClientSecret
 	// Sign makes the ID token. The default is Issuer.Sign.
 	Sign func(Claims) string
+	// SignUserinfo makes userinfo a JWT, whose claims also have iss and aud.
+	SignUserinfo func(Claims) string
+	// AccessTokenSize pads the access token to that many bytes.
+	AccessTokenSize int
+	// MaxHeader makes userinfo refuse a longer Authorization header, as a proxy in front of it would.
+	MaxHeader int
 	// Handlers replace endpoints, by their paths.
 	Handlers map[string]http.HandlerFunc
 }
@@ -92,7 +98,7 @@ func (p *Provider) route(w http.ResponseWriter, r *http.Request) {
 	case path == "/token":
 		p.exchange(w, r)
 	case path == "/userinfo":
-		p.respond(w, p.userinfo[strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")])
+		p.describe(w, r)
 	default:
 		http.NotFound(w, r)
 	}
@@ -100,6 +106,20 @@ func (p *Provider) route(w http.ResponseWriter, r *http.Request) {
 
 func (p *Provider) respond(w http.ResponseWriter, document Claims) {
 	p.serve(w, must(json.Marshal(document)), 0)
+}
+
+func (p *Provider) describe(w http.ResponseWriter, r *http.Request) {
+	header := r.Header.Get("Authorization")
+	info := p.userinfo[strings.TrimPrefix(header, "Bearer ")+r.PostFormValue("access_token")]
+	switch b := p.behavior; {
+	case b.MaxHeader > 0 && len(header) > b.MaxHeader:
+		w.WriteHeader(http.StatusRequestHeaderFieldsTooLarge)
+	case b.SignUserinfo != nil:
+		w.Header().Set("Content-Type", "application/jwt; charset=utf-8")
+		_, _ = w.Write([]byte(b.SignUserinfo(overlay(Claims{"iss": p.URL, "aud": ClientID, "sub": info["sub"]}, b.Userinfo)) + "\n"))
+	default:
+		p.respond(w, info)
+	}
 }
 
 func (p *Provider) authorize(w http.ResponseWriter, r *http.Request) {
@@ -127,6 +147,7 @@ func (p *Provider) exchange(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	now, accessToken := time.Now(), rand.Text()
+	accessToken += strings.Repeat("x", max(0, g.behavior.AccessTokenSize-len(accessToken)))
 	claims := overlay(Claims{"iss": p.URL, "aud": ClientID, "iat": now.Unix(), "exp": now.Add(time.Hour).Unix(), "nonce": g.request.Get("nonce")}, g.behavior.IDToken)
 	p.userinfo[accessToken] = overlay(Claims{"sub": claims["sub"]}, g.behavior.Userinfo)
 	sign := g.behavior.Sign

@@ -34,6 +34,7 @@ func (p *provider) setting(key string) string {
 func (p *provider) table() []setting {
 	return []setting{
 		{p.setting("op.issuer"), "", issuerFormat(&p.Issuer)},
+		{p.setting("op.jwkset_path"), "", keySetFormat(&p.KeySet)},
 		{p.setting("op.userinfo"), "", boolFormat(&p.userinfo)},
 		{p.setting("rp.client_id"), "", nameFormat(&p.ClientID)},
 		{p.setting("rp.client_secret_file"), "", pathFormat(&p.secretFile)},
@@ -52,6 +53,12 @@ func issuerFormat(field *string) format {
 	const allowed = "an https URL, as in the [issuer] of the provider's discovery document; if it ends in /.well-known/openid-configuration, remove that"
 	return into(field, allowed, func(text string) (string, bool) {
 		return text, oidc.IsHTTPS(text) && !strings.Contains(text, "?") && !strings.Contains(text, "/.well-known/")
+	})
+}
+
+func keySetFormat(field *string) format {
+	return into(field, "an https URL, or the path of a file", func(text string) (string, bool) {
+		return text, oidc.IsHTTPS(text) || !strings.Contains(text, "://") && pathFormat(new(string)).parse(text)
 	})
 }
 
@@ -79,6 +86,9 @@ func (p *provider) complete(configDir string) error {
 	p.UserinfoGroups = p.userinfoGroups != nil && *p.userinfoGroups
 	p.Userinfo = p.userinfo == nil || *p.userinfo
 	p.secretFile = relativeTo(configDir, p.secretFile)
+	if !oidc.IsHTTPS(p.KeySet) {
+		p.KeySet = relativeTo(configDir, p.KeySet)
+	}
 	for i, path := range p.CAFiles {
 		p.CAFiles[i] = relativeTo(configDir, path)
 	}
@@ -100,7 +110,7 @@ func (p provider) readSecret() (token.Secret, error) {
 	}
 	secret = strings.TrimSpace(secret)
 	if doubt := localfile.Doubt(secret); err == nil && (secret == "" || doubt != "") {
-		err = fmt.Errorf("the secret in %s %s", p.secretFile, cmp.Or(doubt, "is empty"))
+		err = fmt.Errorf("the secret in %s %s", p.secretFile, cmp.Or(oidc.SecretForm(secret), doubt, "is empty"))
 	}
 	if err != nil {
 		return token.Secret{}, fmt.Errorf("setting [%s]: %w", p.setting("rp.client_secret_file"), err)

@@ -81,3 +81,48 @@ func TestTheClientsSecretIsReadAsPeopleSaveIt(t *testing.T) {
 		testkit.WantError(t, err, "chmod 600")
 	}
 }
+
+func TestAKeySetIsAURLOrAFileInTheConfigDirectory(t *testing.T) {
+	const setting = providerPrefix + "My-IdP.op.jwkset_path="
+	dir := t.TempDir()
+	for value, want := range map[string]string{"https://id.example/keys?p=1": "https://id.example/keys?p=1", "oidc/jwks.json": filepath.Join(dir, "oidc", "jwks.json")} {
+		s, _, err := loadFrom(t, dir, providerFile, []string{setting + value}, nil, fakeMachine())
+		if p, _ := s.Provider(); p.KeySet != want {
+			t.Errorf("%s: got %q, %v", value, p.KeySet, err)
+		}
+	}
+	_, _, err := load(t, providerFile, []string{setting + "http://id.example/keys"}, nil, fakeMachine())
+	testkit.WantError(t, err, "an https URL, or the path")
+}
+
+func TestElasticsearchsOtherRealmSettingsAreExplained(t *testing.T) {
+	for key, want := range map[string]string{
+		"order":                      "remove it",
+		"enabled":                    "remove all",
+		"op.token_endpoint":          "discovery document",
+		"op.userinfo_endpoint":       "discovery document",
+		"rp.redirect_uri":            "/_jeton/login/callback",
+		"rp.response_type":           "code flow",
+		"claims.mail":                "metadata.oidc(CLAIM)",
+		"claim_patterns.principal":   "whole claim",
+		"http.proxy.host":            "HTTPS_PROXY",
+		"http.socket_timeout":        "remove it",
+		"ssl.truststore.path":        "[ssl.certificate_authorities]",
+		"ssl.verification_mode":      "[ssl.certificate_authorities]",
+		"authorization_realms":       "role mappings",
+		"op.jwksetpath":              "op.jwkset_path]?",
+		"ssl.certificate_authoritis": "ssl.certificate_authorities]?",
+	} {
+		_, _, err := load(t, providerFile, []string{providerPrefix + "My-IdP." + key + "=1"}, nil, fakeMachine())
+		testkit.WantError(t, err, want)
+	}
+}
+
+func TestADownloadedSecretOfSeveralLinesIsCalledJSON(t *testing.T) {
+	p := provider{secretFile: filepath.Join(t.TempDir(), "secret")}
+	if err := os.WriteFile(p.secretFile, []byte("{\n  \"client_secret\": \"s3cret\"\n}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	_, err := p.readSecret()
+	testkit.WantError(t, err, "JSON")
+}

@@ -62,6 +62,11 @@ func Parse(jwt string) (*Signed, error) {
 	if len(jwt) > MaxSize {
 		return nil, fmt.Errorf("the JWT is longer than %d bytes, the limit", MaxSize)
 	}
+	return ParseAnySize(jwt)
+}
+
+// ParseAnySize is Parse for a caller that has applied its own size limit.
+func ParseAnySize(jwt string) (*Signed, error) {
 	// go-jose ignores line breaks and spare bits, which would give one token countless spellings.
 	for part := range strings.SplitSeq(jwt, ".") {
 		if _, err := base64.RawURLEncoding.Strict().DecodeString(part); err != nil || strings.ContainsAny(part, "\r\n") {
