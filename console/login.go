@@ -133,7 +133,13 @@ func (l *login) sendOn(w http.ResponseWriter, address string) {
 
 // fail says why the sign-in has failed. again is the page at which to try again, or "".
 func (l *login) fail(w http.ResponseWriter, r *http.Request, again string, err error) {
-	data := struct{ Reason, Again, Command string }{Again: again}
+	l.showFailure(w, r, failure{Again: again}, err)
+}
+
+// failure is the data of the page login-failed.
+type failure struct{ Reason, Command, Again, OtherAccount string }
+
+func (l *login) showFailure(w http.ResponseWriter, r *http.Request, data failure, err error) {
 	if refused, ok := errors.AsType[*security.SignInError](err); ok {
 		data.Command, err = refused.Command, &refusal{http.StatusForbidden, refused.Error()}
 	}

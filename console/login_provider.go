@@ -4,8 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
-	"strings"
-	"time"
 
 	"jeton/internal/connlimit"
 	"jeton/internal/oidc"
@@ -14,21 +12,21 @@ import (
 )
 
 const (
-	// attemptLifetime is how long a person may take at the provider.
-	attemptLifetime = 15 * time.Minute
-	// maxNextLength keeps the attempt's cookie within what browsers store.
+	// maxNextLength, which counts escapes, lets the cookies of several attempts fit into maxAttemptBytes.
 	maxNextLength = 1000
+	// otherAccount is the parameter of start that makes the provider ask who is signing in.
+	otherAccount = "other_account"
 )
 
 var (
 	errNoProvider = &refusal{http.StatusNotFound, "this node has no identity provider: an administrator must give all nodes the settings below xpack.security.authc.realms.oidc"}
 	errNoIssuer   = &refusal{http.StatusConflict, "the provider cannot send you back, because the cluster setting oauth.issuer is not set: " +
 		"an administrator must set it to the address at which browsers reach Jeton, for example with `jeton settings set oauth.issuer=https://jeton.example`"}
-	errNoAttempt = invalid("this sign-in is already finished, took too long, or was begun in another browser or tab: begin again")
+	errNoAttempt = invalid("this sign-in is already finished, took too long, or was begun in another browser: begin again")
 )
 
 // providerLink leads to the provider. A form cannot, because the policy form-action would stop its redirect.
-type providerLink struct{ Name, Address string }
+type providerLink struct{ Name, Address, Warning string }
 
 // providerLink returns nil without a provider. The link is below oauth.issuer, whichever address
 // the page has, because the cookie that it sets must reach the redirect address.
@@ -36,7 +34,8 @@ func (c *console) providerLink(purpose url.Values) *providerLink {
 	if c.Provider == nil {
 		return nil
 	}
-	return &providerLink{c.Provider.Name(), c.Security.OAuthIssuer() + loginPath + "/start?" + purpose.Encode()}
+	issuer := c.Security.OAuthIssuer()
+	return &providerLink{c.Provider.Name(), issuer + loginPath + "/start?" + purpose.Encode(), person.IssuerWarning(issuer)}
 }
 
 // purpose is what a sign-in is for: a command, or else a page of the console.
@@ -48,7 +47,7 @@ type purpose struct {
 func (l *login) purposeIn(values url.Values) (p purpose, err error) {
 	if values.Has("challenge") || !l.withConsole {
 		p.command, err = commandIn(values)
-	} else if p.next = l.pageLink(values.Get("next")); len(p.next) > maxNextLength {
+	} else if p.next = l.pageLink(values.Get("next")); len(url.QueryEscape(p.next)) > maxNextLength {
 		p.next = root
 	}
 	return p, err
@@ -67,20 +66,6 @@ func (p purpose) page() string {
 		return root + "sign-in?" + p.values().Encode()
 	}
 	return p.command.page()
-}
-
-// attemptCookie holds all that is known about a sign-in while the person is at the provider. It
-// is Lax, because a Strict cookie is not sent to the redirect address. Its prefix keeps other hosts
-// of the domain from setting it, which would sign the browser in as somebody else.
-func attemptCookie(issuer, value string) *http.Cookie {
-	c := &http.Cookie{Name: "jeton_login", Value: value, Path: "/", MaxAge: int(attemptLifetime.Seconds()), HttpOnly: true, SameSite: http.SameSiteLaxMode}
-	if strings.HasPrefix(issuer, "https:") {
-		c.Name, c.Secure = "__Host-"+c.Name, true
-	}
-	if value == "" {
-		c.MaxAge = -1
-	}
-	return c
 }
 
 // issuer returns oauth.issuer, if people can sign in through a provider.
@@ -112,14 +97,14 @@ func (l *login) start(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, issuer+p.page(), http.StatusSeeOther)
 		return
 	}
-	attempt, address, err := l.Provider.Begin(r.Context(), issuer+oidc.CallbackPath)
+	attempt, address, err := l.Provider.Begin(r.Context(), issuer+oidc.CallbackPath, r.URL.Query().Has(otherAccount))
 	if err != nil {
 		l.fail(w, r, p.page(), &refusal{http.StatusBadGateway, err.Error()})
 		return
 	}
 	saved := p.values()
 	saved.Set("secret", attempt.Secret.Reveal())
-	http.SetCookie(w, attemptCookie(issuer, saved.Encode()))
+	attemptsOf(w, r, issuer).add(saved.Encode())
 	http.Redirect(w, r, address, http.StatusSeeOther)
 }
 
@@ -130,10 +115,9 @@ func (l *login) callback(w http.ResponseWriter, r *http.Request) {
 		l.fail(w, r, "", err)
 		return
 	}
-	var saved url.Values
-	if cookie, err := r.Cookie(attemptCookie(issuer, "").Name); err == nil {
-		saved, _ = url.ParseQuery(cookie.Value) // a damaged secret matches no response
-	}
+	attempts := attemptsOf(w, r, issuer)
+	cookie := attempts.find(r.URL.Query())
+	saved, _ := url.ParseQuery(cookie) // a damaged secret matches no response
 	attempt := oidc.Attempt{Secret: token.SecretFrom(saved.Get("secret")), RedirectURI: issuer + oidc.CallbackPath}
 	p, err := l.purposeIn(saved)
 	if err != nil {
@@ -149,15 +133,22 @@ func (l *login) callback(w http.ResponseWriter, r *http.Request) {
 		l.fail(w, r, p.page(), &refusal{http.StatusTooManyRequests, err.Error()})
 		return
 	}
-	http.SetCookie(w, attemptCookie(issuer, ""))
+	attempts.remove(cookie)
 	if err != nil {
 		l.Security.AuditRefusedSignIn(r.Context(), err.Error())
-		l.fail(w, r, p.page(), &refusal{http.StatusForbidden, err.Error()})
+		l.refuse(w, r, p, &refusal{http.StatusForbidden, err.Error()})
 		return
 	}
 	if err := l.signInPerson(w, r, p, claims); err != nil {
-		l.fail(w, r, p.page(), err)
+		l.refuse(w, r, p, err)
 	}
+}
+
+// refuse also offers another account. Trying again would not help, because the provider remembers the person.
+func (l *login) refuse(w http.ResponseWriter, r *http.Request, p purpose, err error) {
+	values := p.values()
+	values.Set(otherAccount, "true")
+	l.showFailure(w, r, failure{Again: p.page(), OtherAccount: l.providerLink(values).Address}, err)
 }
 
 func (l *login) signInPerson(w http.ResponseWriter, r *http.Request, p purpose, claims person.Claims) error {

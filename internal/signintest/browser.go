@@ -119,6 +119,12 @@ func (p Page) ProviderLink(t testing.TB) string {
 	return p.resolve(t, p.find(t, `id="provider"[^>]* href="([^"]+)`))
 }
 
+// OtherAccountLink returns the address of the link with which a refused person chooses another account.
+func (p Page) OtherAccountLink(t testing.TB) string {
+	t.Helper()
+	return p.resolve(t, p.find(t, `id="other-account"[^>]* href="([^"]+)`))
+}
+
 // Refresh returns the address to which the page sends the browser.
 func (p Page) Refresh(t testing.TB) string {
 	t.Helper()

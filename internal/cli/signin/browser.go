@@ -53,7 +53,7 @@ func (s *signIn) byBrowser(ctx context.Context, opener []string) (none jetonclie
 	}
 	go func() { _ = browser.Wait() }() // it may run for as long as the browser does
 	fmt.Fprintf(s.p.Stderr, "Sign in with your browser. If it has not opened, open this address on this machine, or use --no-browser:\n\n%s\n\n", address)
-	fmt.Fprintln(s.p.Stderr, "Waiting for the browser. If you are refused, the page says why; press Ctrl-C to stop waiting.")
+	fmt.Fprintln(s.p.Stderr, "Waiting for the browser. If you are refused, the page says why, and offers another account. Press Ctrl-C to stop waiting.")
 
 	code, finish := s.receiveCode(ctx, listener)
 	if code == "" {

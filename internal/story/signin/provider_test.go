@@ -105,6 +105,12 @@ func TestPeopleSignInWhileEachRequestGoesToAnotherNode(t *testing.T) {
 		{"a refusal says what is missing", c.refusals},
 		{"the same address is not the same person", c.sameAddress},
 		{"no link leads elsewhere", c.noOpenRedirect},
+		{"200 LDAP groups", c.ldapGroups},
+		{"several tabs at once", c.severalTabs},
+		{"abandoned sign-ins leave few cookies", c.abandonedTabs},
+		{"another account after a refusal", c.anotherAccount},
+		{"an issuer with a path", c.issuerWithAPath},
+		{"the secret is in quotes", c.quotedSecret},
 		{"the secret is replaced", c.newSecret},
 		{"the provider is down", c.providerDown},
 	} {
