@@ -2,6 +2,7 @@ package packaging_test
 
 import (
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -13,5 +14,8 @@ func TestANodeAcceptsTheChartsSettingsOfAProvider(t *testing.T) {
 	}
 	if p.GroupClaim != "roles" || !slices.Equal(p.Scopes, []string{"openid", "email", "groups"}) || len(p.CAFiles) != 1 {
 		t.Errorf("the claim of groups is %q, the scopes are %q, and the CAs are in %q", p.GroupClaim, p.Scopes, p.CAFiles)
+	}
+	if !strings.HasSuffix(p.KeySet, "jwks.json") || p.GroupDelimiter != "comma" || !p.UserinfoGroups {
+		t.Errorf("got %+v", p)
 	}
 }

@@ -8,7 +8,10 @@ xpack.security.audit.enabled: true
 xpack.security.audit.logfile.max_size: 4766kb
 xpack.security.authc.realms.oidc.Okta:
   claims.groups: roles
+  claims.groups_delimiter: comma
+  claims.userinfo_groups: true
   op.issuer: https://example.okta.com/oauth2/default
+  op.jwkset_path: /run/secrets/jeton-oidc/jwks.json
   rp.client_id: "0012"
   rp.client_secret_file: /run/secrets/jeton-oidc/client_secret
   rp.requested_scopes:

@@ -17,7 +17,8 @@ oidc:
   clientID: "0012"
   existingSecret: okta
   privateCA: true
-  settings: {rp.requested_scopes: [openid, email, groups], claims: {groups: roles}}
+  keySetInSecret: true
+  settings: {rp.requested_scopes: [openid, email, groups], claims: {groups: roles}, claims.groups_delimiter: comma, claims.userinfo_groups: true}
 clusterSettings: {oauth.issuer: https://jeton.example}
 `
 
@@ -46,7 +47,7 @@ func TestTheProvidersFilesComeFromItsSecret(t *testing.T) {
 			mounted[item.Key] = path.Join(mounts[volume.Name], item.Path)
 		}
 	}
-	for _, key := range []string{"client_secret", "ca.crt"} {
+	for _, key := range []string{"client_secret", "ca.crt", "jwks.json"} {
 		if file, ok := mounted[key]; !ok || !strings.Contains(files["configmap.yaml"], " "+file+"\n") {
 			t.Errorf("the key %s is mounted at %q, and the settings are\n%s", key, file, files["configmap.yaml"])
 		}
@@ -56,6 +57,14 @@ func TestTheProvidersFilesComeFromItsSecret(t *testing.T) {
 		if strings.Contains(text, "certificate_authorities") || name == "statefulset.yaml" && strings.Contains(text, "key: ca.crt") {
 			t.Errorf("%s needs a CA without oidc.privateCA:\n%s", name, text)
 		}
+	}
+}
+
+func TestAKeySetsURLNeedsNoFile(t *testing.T) {
+	values := strings.NewReplacer("keySetInSecret: true", "", "claims: {groups: roles}", `op.jwkset_path: "https://keys.example/jwks"`).Replace(provider)
+	files := render(t, values)
+	if !strings.Contains(files["configmap.yaml"], "op.jwkset_path: https://keys.example/jwks") || strings.Contains(files["statefulset.yaml"], "jwks.json") {
+		t.Errorf("%s\n%s", files["configmap.yaml"], files["statefulset.yaml"])
 	}
 }
 

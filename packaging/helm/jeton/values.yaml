@@ -57,6 +57,8 @@ oidc:
   existingSecret: ""
   # Verify the provider's certificate with the key ca.crt of that Secret, instead of the public CAs.
   privateCA: false
+  # Take the provider's signing keys from the key jwks.json of that Secret, instead of fetching them.
+  keySetInSecret: false
   # The sign-in page says "Sign in with NAME".
   name: SSO
   # More settings below xpack.security.authc.realms.oidc.NAME, such as claims.groups: roles.

@@ -98,6 +98,7 @@ xpack.security.audit.logfile.max_size: {{ divf $bytes 20 $files 1024 | int | min
 {{- define "jeton.oidc" -}}
 {{- $own := dict "op.issuer" .issuer "rp.client_id" .clientID "rp.client_secret_file" "/run/secrets/jeton-oidc/client_secret" -}}
 {{- if .privateCA }}{{ $_ := set $own "ssl.certificate_authorities" (list "/run/secrets/jeton-oidc/ca.crt") }}{{ end -}}
+{{- if .keySetInSecret }}{{ $_ := set $own "op.jwkset_path" "/run/secrets/jeton-oidc/jwks.json" }}{{ end -}}
 {{- $more := dict -}}
 {{- include "jeton.flatten" (dict "settings" .settings "flat" $more "prefix" "") -}}
 {{- range keys $own | sortAlpha -}}

@@ -194,6 +194,10 @@ spec:
             items:
               - key: client_secret
                 path: client_secret
+              {{- if .Values.oidc.keySetInSecret }}
+              - key: jwks.json
+                path: jwks.json
+              {{- end }}
               {{- if .Values.oidc.privateCA }}
               - key: ca.crt
                 path: ca.crt

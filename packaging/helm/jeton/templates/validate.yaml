@@ -12,7 +12,7 @@
 {{- end -}}
 
 {{- $oidc := .Values.oidc | default dict -}}
-{{- if or $oidc.issuer $oidc.clientID $oidc.existingSecret $oidc.privateCA $oidc.settings -}}
+{{- if or $oidc.issuer $oidc.clientID $oidc.existingSecret $oidc.privateCA $oidc.keySetInSecret $oidc.settings -}}
 {{- $_ := required "set oidc.issuer to the provider's address, or remove the other values of oidc" $oidc.issuer -}}
 {{- $_ = required "set oidc.clientID to the ID under which Jeton is registered at the provider" $oidc.clientID -}}
 {{- $_ = required "set oidc.existingSecret to the name of a Secret that has the key client_secret" $oidc.existingSecret -}}
