@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"jeton/internal/localfile"
 	"jeton/security/workload"
@@ -61,6 +62,9 @@ func readKeyFile(path string) (keys []workload.Key, err error) {
 	data, err := localfile.Read(path)
 	if err == nil {
 		text, err = localfile.Decode(data)
+	}
+	if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal([]byte(text), new(json.RawMessage))); ok && err == nil {
+		err = fmt.Errorf("line %d is not valid JSON: save the JWK set as the provider publishes it", 1+strings.Count(text[:syntax.Offset], "\n"))
 	}
 	if err == nil {
 		keys, _, err = workload.ParseKeySet([]byte(text))
