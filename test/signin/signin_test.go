@@ -2,6 +2,7 @@ package signin
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -35,6 +36,7 @@ func TestGlewlwyd(t *testing.T) {
 	ann.is("everybody", "platform-team")
 	isToldWhatIsMissing(c.newPerson("bob"), "everybody", "sales", "jeton role-mapping create")
 	isDisabledAndEnabled(ann)
+	choosesAnotherAccount(c.newPerson("cy"), g)
 	losesAGroup(ann, g)
 	outlastsTheProvider(ann)
 }
@@ -126,6 +128,25 @@ func losesAGroup(p *person, g *glewlwyd) {
 	if page := p.browser.read("main"); strings.Contains(page, "platform-team") || strings.Contains(page, "superuser") {
 		t.Errorf("the console still shows the group or its role:\n%s", page)
 	}
+}
+
+// choosesAnotherAccount gives the person an account without a role, and one with 200 LDAP groups.
+func choosesAnotherAccount(p *person, g *glewlwyd) {
+	groups := []string{"platform-team"}
+	for i := range 200 {
+		groups = append(groups, fmt.Sprintf("CN=app-%03d-readers,OU=Application Groups,OU=Security Groups,DC=corp,DC=example,DC=com", i))
+	}
+	g.call("POST", "/user/", glewlwydUser(p.username, "sales"))
+	g.call("POST", "/user/", glewlwydUser("lee", groups...))
+	login := p.laptop.startLogin()
+	p.signInFrom(login.address)
+	p.browser.click("Use another account")
+	p.browser.sees("Please enter your login", "Manage connected users") // Glewlwyd replaces the form when it has loaded the users
+	p.browser.fill("username", strings.Repeat("\b", len(p.username)))   // Glewlwyd suggests the previous name
+	authenticateAtGlewlwyd(p.browser, "lee")
+	p.browser.sees("You are signed in.")
+	login.wait(0)
+	says(p.t, p.laptop.run("whoami"), "lee@example.com", groups[200])
 }
 
 // outlastsTheProvider shows that a provider that is down affects only new sign-ins through it.
