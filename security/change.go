@@ -10,6 +10,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
+	"jeton/internal/spelling"
 	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
 	"jeton/security/service"
@@ -150,8 +151,9 @@ func (c *change) make(ctx context.Context, wants claim, prepare func(context.Con
 	if err := c.s.CheckTLS(store.feature(c)); err != nil {
 		return false, err
 	}
+	c.warnings = nil // of an earlier attempt
 	command, err := prepare(ctx, c)
-	if err != nil {
+	if c.noteNearMisses(err); err != nil {
 		return false, err
 	}
 	code, again, err := c.target.propose(ctx, command)
@@ -167,6 +169,22 @@ func (c *change) make(ctx context.Context, wants claim, prepare func(context.Con
 		return false, err
 	}
 	return false, fmt.Errorf("the change of %s [%s] had the unexpected outcome [%s]", c.kind.Name, c.name, code)
+}
+
+// noteNearMisses adds the near misses in the settings to the warnings, or to the reasons why the store
+// has refused them: nobody can see that a refused value has a no-break space.
+func (c *change) noteNearMisses(refusal error) {
+	if c.settings == nil {
+		return
+	}
+	invalid, isInvalid := errors.AsType[*ValidationError](refusal)
+	for _, miss := range c.kind.NearMisses(c.settings) {
+		if !isInvalid {
+			c.warnings = append(c.warnings, miss)
+		} else if !strings.HasSuffix(miss, spelling.Spaces) { // Elasticsearch's own text names them, and must stay
+			invalid.Reasons = append(invalid.Reasons, miss)
+		}
+	}
 }
 
 // checkForm returns a *ValidationError with the faults of the name and of the settings, or nil.

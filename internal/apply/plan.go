@@ -74,17 +74,17 @@ func (p *Plan) warnAboutUnchanged(id ID, want wanted) {
 	if s.Mode == service.Observe {
 		p.warn(want.at, "%s is only observed, so it is not protected", id)
 	}
-	for _, warning := range append(servicelint.Warnings(s), mappingWarnings(id.Kind, want.stored)...) {
+	for _, warning := range slices.Concat(servicelint.Warnings(s), settingsWarnings(id.Kind, want.stored)) {
 		p.warn(want.about(warning), "%s: %s", id, warning)
 	}
 }
 
-// mappingWarnings returns nil unless the record is a role mapping.
-func mappingWarnings(kind Kind, text json.RawMessage) []string {
+// settingsWarnings returns what the settings of any kind of record give reason to warn about.
+func settingsWarnings(kind Kind, text json.RawMessage) []string {
 	var body resource.Body
-	if kind == RoleMapping && json.Unmarshal(text, &body) == nil {
-		if settings, err := resource.RoleMappings.Decode(body); err == nil {
-			return resource.Warnings(settings)
+	if row := resource.Find(kind); row != nil && json.Unmarshal(text, &body) == nil {
+		if settings, err := row.Decode(body); err == nil {
+			return append(resource.Warnings(settings), row.NearMisses(settings)...)
 		}
 	}
 	return nil

@@ -93,7 +93,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
+		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -238,7 +238,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/trust",
-		ours: []string{"security/token", "security/workload", "internal/wildcard"},
+		ours: []string{"internal/spelling", "security/token", "security/workload", "internal/wildcard"},
 	},
 	{
 		pkg:  "internal/keyfetch",
@@ -292,7 +292,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/resource",
-		ours: []string{"internal/rolemapping", "security/account", "security/service", "security/trust"},
+		ours: []string{"internal/rolemapping", "internal/spelling", "security/account", "security/service", "security/trust"},
 	},
 	{
 		pkg:  "internal/rolemapping",

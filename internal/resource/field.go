@@ -26,6 +26,8 @@ type Field struct {
 	// GrantsRoles says that somebody gets the roles in these Names. A team may then name only those that
 	// its delegation grants, and no team may grant a role that can put such a record anywhere.
 	GrantsRoles bool
+	// OwnAdvice says that the kind's own warnings apply spelling.Common to the field, so NearMisses skips it.
+	OwnAdvice bool
 	// AdminOnly fields cannot be set or changed by a team.
 	AdminOnly bool
 	// Unique, if set, returns the normal form of a Word that no two records may share. A kind has at

@@ -31,7 +31,7 @@ var Services = &Kind{
 		{Key: "outage", Type: Word, Level: 5, Help: "For how long known callers keep passing while no node can decide, up to `24h`. A revocation may then take that long to hold, and says so.",
 			Usage: "for how much `time` known callers keep passing while no node can decide, up to 24h",
 			Label: "Outage time", Hint: "Known callers keep passing for this long while no node can decide, such as 1h"},
-		{Key: "public", Type: Names, Help: "Paths that need no credential.",
+		{Key: "public", Type: Names, OwnAdvice: true, Help: "Paths that need no credential.",
 			Label: "Public paths", Hint: "They need no credential, such as /healthz"},
 		{Key: "allow", Type: Rules, Help: "The rules, by their names. A request passes if one of them admits it.",
 			Label: "Rules", Hint: "A request passes if one rule admits it. A rule needs accounts, such as apps/*, or roles. Commas separate values. A path covers what is below it, and * stands for one segment.", Fields: []Field{

@@ -10,6 +10,9 @@ import (
 	"jeton/internal/safetext"
 )
 
+// Spaces is the advice for a value with surrounding spaces.
+const Spaces = "it begins or ends with a space, so remove that space"
+
 // Leftover is the advice for a value that a template seems to have spoiled.
 const Leftover = "it looks like the leftover of a template, so set the template's variable, and quote long numbers"
 
@@ -52,7 +55,7 @@ func pasted(value string) string {
 	}
 	switch {
 	case strings.Trim(value, " ") != value:
-		return "it begins or ends with a space, so remove that space"
+		return Spaces
 	case strings.ContainsAny(value, "“”„‘‚"):
 		return "it contains typographic quotes, which count as part of the value, so remove them"
 	case quoted.MatchString(value):

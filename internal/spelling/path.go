@@ -30,6 +30,13 @@ func Path(value string) string {
 	if strings.HasPrefix(value, "/") && strings.Trim(value, literal) == "" {
 		return "" // the patterns below would take most of a second for the paths of a large service
 	}
+	if advice := withCommon(value, foreignPath); advice != Leftover || !strings.Contains(value, "/$") { // /$metadata is a real path
+		return advice
+	}
+	return ""
+}
+
+func foreignPath(value string) string {
 	path := unescape.Replace(suffix.ReplaceAllString(prefix.ReplaceAllString(value, ""), ""))
 	switch {
 	case IsNegated(value) || strings.Contains(path, "[^"):

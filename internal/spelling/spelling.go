@@ -1,10 +1,11 @@
-// Package spelling recognizes the syntax of other products in the values of a service's rules, and
-// says how Jeton spells them. Each function returns advice, or "" for an ordinary value.
+// Package spelling recognizes near misses in the values of records, such as invisible characters or the
+// syntax of other products, and says how Jeton spells them. Each function returns advice, or "" for an ordinary value.
 //
 // No advice turns a negation into a grant, or suggests a path that covers a whole service.
 package spelling
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -41,8 +42,16 @@ var (
 
 const ownValues = "give each alternative as its own value"
 
+// withCommon adds the advice of Common. Advice about another product's syntax is more precise than that
+// about templates, but would misread a value with quotes or invisible characters.
+func withCommon(value string, foreign func(string) string) string {
+	return cmp.Or(pasted(value), foreign(value), Common(value))
+}
+
 // Account returns advice about a pattern of accounts.
-func Account(value string) string {
+func Account(value string) string { return withCommon(value, foreignAccount) }
+
+func foreignAccount(value string) string {
 	switch {
 	case IsNegated(value):
 		return NoNegations
@@ -66,7 +75,9 @@ func Account(value string) string {
 }
 
 // Role returns advice about the name of a role.
-func Role(value string) string {
+func Role(value string) string { return withCommon(value, foreignRole) }
+
+func foreignRole(value string) string {
 	switch {
 	case IsNegated(value):
 		return NoNegations
@@ -89,7 +100,9 @@ var verbs = map[string]string{
 }
 
 // Method returns advice about an HTTP method.
-func Method(value string) string {
+func Method(value string) string { return withCommon(value, foreignMethod) }
+
+func foreignMethod(value string) string {
 	upper := strings.ToUpper(value)
 	words := strings.FieldsFunc(upper, func(r rune) bool { return r < 'A' || r > 'Z' })
 	last := upper[strings.LastIndexByte(upper, '.')+1:] // Spring has HttpMethod.GET

@@ -1,11 +1,14 @@
 package trust
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
 	"strings"
+
+	"jeton/internal/spelling"
 )
 
 // shape is what a platform's JWTs can have in a claim. A condition of another shape is harmless,
@@ -44,35 +47,32 @@ var shapes = map[string][]shape{
 // mistakes returns a warning for each condition that the platform's JWTs are unlikely to meet.
 func mistakes(preset string, claims map[string]string) (warnings []string) {
 	for _, s := range shapes[preset] {
-		if value, ok := claims[s.claim]; ok && !s.fits(value) && !negated.MatchString(value) {
+		if value, ok := claims[s.claim]; ok && !s.fits(value) && spelling.Common(value) != spelling.NoNegations {
 			warnings = append(warnings, fmt.Sprintf("probably no JWT has this value of [%s]: %s", s.claim, s.advice))
 		}
 	}
 	return warnings
 }
 
-// leftover matches what a template leaves behind if it was not filled in, or was filled in wrongly.
-var leftover = regexp.MustCompile(strings.Join([]string{
-	`\$[{(]|\$[A-Z_]{2}|(^|[:/])\$[a-z]|\{\{|\{%|[#%]\{`, // ${NAME}, $(NAME), $NAME, {{ name }}
-	`%[A-Z_]{3,}%|__[A-Z_]+__|@[A-Z_]+@`,
-	`<[^<>]+>|%!\w?\(|^map\[|\[object Object]`, // <no value>, <PLACEHOLDER>, and printed objects
-	`(^|[:/])(null|nil|undefined|None|NaN)($|[:/])`,
-	`(^|[:/@])\d(\.\d+)?[eE]\+\d+($|[:/])|^\d\.\d+E\d+$|^\d{4,}\.0$`,                // an id that became a float
-	`refs/(heads|tags)/$|^(repo|project_path):/|^system:serviceaccount:([^:]*:$|:)`, // an empty variable
-}, "|"))
-
-// negated matches a value that tries to exclude something.
-var negated = regexp.MustCompile(`^(!|not )`)
-
-// leftovers returns a warning for each condition that is negated, or that a template seems to have spoiled.
-func leftovers(claims map[string]string) (warnings []string) {
+// nearMisses returns a warning for each condition whose name or value has a mistake that any record can have.
+func nearMisses(claims map[string]string) (warnings []string) {
 	for _, name := range slices.Sorted(maps.Keys(claims)) {
-		if negated.MatchString(claims[name]) || strings.HasSuffix(name, "!") {
+		switch advice := cmp.Or(spelling.Common(name), spelling.Common(claims[name])); {
+		case advice == spelling.NoNegations || strings.HasSuffix(name, "!"): // --claim NAME!=VALUE
 			warnings = append(warnings, fmt.Sprintf("probably no JWT matches [%s]: trusts have no negations, so name only what is allowed", name))
-		}
-		if leftover.MatchString(claims[name]) || leftover.MatchString(name) {
+		case advice == spelling.Leftover:
 			warnings = append(warnings, fmt.Sprintf("[%s] looks like the leftover of a template, so probably no JWT matches: set the template's variable, and quote long numbers", name))
+		case advice != "":
+			warnings = append(warnings, fmt.Sprintf("probably no JWT matches [%s]: %s", name, advice))
 		}
 	}
 	return warnings
+}
+
+// hiddenIn returns the end of the fault about a name or value that is not plain, or "".
+func hiddenIn(text string) string {
+	if len(text) > maxClaimValue || isPlain(text) || spelling.Common(text) == "" {
+		return ""
+	}
+	return "; " + spelling.Common(text)
 }

@@ -50,13 +50,13 @@ func (t Trust) Check(name string, issuer Issuer) (faults, warnings []string) {
 		if faults, warnings = checkOnUnknownPlatform(issuer.URL, claims); faults != nil {
 			return faults, nil
 		}
-		return nil, append(warnings, leftovers(claims)...)
+		return nil, append(warnings, nearMisses(claims)...)
 	}
 	id, ok := p.identify(claims)
 	if !ok {
 		return []string{fmt.Sprintf("this trust would admit strangers: none of its claims limits it to one owner's workloads at issuer [%s]; %s", t.Issuer, p.advice)}, nil
 	}
-	warnings = slices.Concat(leftovers(claims), mistakes(issuer.Platform(), claims), id.warnings())
+	warnings = slices.Concat(nearMisses(claims), mistakes(issuer.Platform(), claims), id.warnings())
 	if p.warn != nil {
 		warnings = append(warnings, p.warn(claims)...)
 	}
@@ -81,11 +81,11 @@ func (t Trust) CheckForm(name string) (faults []string) {
 		_, twice := t.Claims[plainName(name)]
 		switch value := t.Claims[name]; {
 		case name == "" || len(name) > maxClaimName || !isPlain(name):
-			faults = append(faults, fmt.Sprintf("the name of a claim must have 1 to %d bytes, and no control characters or surrounding spaces", maxClaimName))
+			faults = append(faults, fmt.Sprintf("the name of a claim must have 1 to %d bytes, and no control characters or surrounding spaces", maxClaimName)+hiddenIn(name))
 		case twice && name != plainName(name):
 			faults = append(faults, fmt.Sprintf("[%s] and [%s] are the same claim; leave out one of them", name, plainName(name)))
 		case value == "" || len(value) > maxClaimValue || !isPlain(value):
-			faults = append(faults, fmt.Sprintf("the value of claim [%s] must have 1 to %d bytes, and no control characters or surrounding spaces", name, maxClaimValue))
+			faults = append(faults, fmt.Sprintf("the value of claim [%s] must have 1 to %d bytes, and no control characters or surrounding spaces", name, maxClaimValue)+hiddenIn(value))
 		}
 	}
 	if _, err := workload.Compile(t.Claims); err != nil && faults == nil {
