@@ -64,7 +64,7 @@ quick: format exported ## lint and test only what differs from main, or from SIN
 	GO="$(GO)" TIMEOUT=$(TIMEOUT) sh tools/lint/quick.sh $(SINCE)
 
 generate: ## write the client's types and the generated documents again
-	$(GO) test ./internal/resource ./httpapi/response ./internal/openapi ./internal/gateway -update
+	$(GO) test ./internal/resource ./internal/localfile ./httpapi/response ./internal/openapi ./internal/gateway -update
 	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 

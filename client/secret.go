@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"regexp"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
@@ -38,22 +37,24 @@ func Static(token string) Source {
 }
 
 // File returns a Source that reads a file each time, so that it follows a rotated token, or a JWT
-// that Kubernetes replaces. Like the commands, it ignores blank lines and comments that begin with #.
+// that Kubernetes replaces. Like the commands, it ignores blank lines, comments that begin with #,
+// and quotes around the token.
 func File(path string) Source {
 	return func(context.Context) (Secret, error) {
 		text, err := readText(path)
 		if err != nil {
 			return "", err
 		}
-		token, err := oneToken(comment.ReplaceAllString(strings.ReplaceAll(text, "\u200b", " "), ""))
+		var token Secret
+		if text, _, err = tokenIn(text); err == nil {
+			token, err = oneToken(text)
+		}
 		if err != nil {
 			return "", fmt.Errorf("%s: %w", path, err)
 		}
 		return token, nil
 	}
 }
-
-var comment = regexp.MustCompile(`(^|[\s\pZ])#.*`)
 
 // read returns a token that is safe in a header.
 func (s Source) read(ctx context.Context) (Secret, error) {

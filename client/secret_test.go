@@ -16,7 +16,10 @@ func TestFileReadsATokenAsPeopleSaveIt(t *testing.T) {
 		"#\x00\n\x00a\x00b\x00":                   "ab",
 		"\xfe\xff\x00a\x00b":                      "ab",
 		"# only a comment\n":                      "the token is empty",
-		"ab\ncd\n":                                "the token must be one line of ASCII without spaces",
+		"ab\ncd\n":                                "has more than one line: the token must be one line of base64",
+		"ab cd\n":                                 "the token must be one line of ASCII without spaces",
+		"\"ab\"\n":                                "ab",
+		"JETON_TOKEN=ab\n":                        "line 1 begins with \"JETON_TOKEN=\": remove that, so that the file holds only the token",
 	} {
 		if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
 			t.Fatal(err)

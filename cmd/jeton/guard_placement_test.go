@@ -188,7 +188,7 @@ func TestAGuardReadsATokenFileAsOtherCommandsDo(t *testing.T) {
 	for content, cause := range map[string]string{
 		"# put the token here\n":           "guard.token is empty",
 		"put the token here\n":             "one line of base64",
-		"“" + s.guardToken + "”":           "one line of base64",
+		"“" + s.guardToken:                 "quote",
 		s.guardToken + "\n" + s.guardToken: "more than one line",
 		"TOKEN\n":                          "does not accept the guard's credential",
 	} {

@@ -50,29 +50,17 @@ func Doubt(secret string) string {
 }
 
 // Token returns the token in a file. A token has no white space and no '#', so Token can
-// ignore blank lines, comments and surrounding spaces. It returns "" if there is nothing else.
+// ignore blank lines, comments, and surrounding spaces and quotes. It returns "" if there is nothing else.
 func Token(data []byte) (string, error) {
 	text, err := DecodeLeniently(data)
 	if err != nil {
 		return "", err
 	}
-	var token string
-	number := 0
-	for line := range strings.Lines(text) {
-		number++
-		line = trimBlanks(line[:commentAt(line, 0)])
-		if line == "" || line[0] == '#' {
-			continue
-		}
-		if err := checkEncoding(line); err != nil {
-			return "", &EncodingError{number, err}
-		}
-		if token != "" {
-			return "", errors.New("has more than one line: the token must be one line of base64")
-		}
-		token = line
+	token, number, err := tokenIn(text)
+	if broken := checkEncoding(token); broken != nil {
+		return "", &EncodingError{number, broken}
 	}
-	return token, nil
+	return token, err
 }
 
 // PEM returns a file of certificates or keys in the form that encoding/pem needs. That package

@@ -12,6 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/cli"
+	"jeton/internal/localfile"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 )
@@ -56,7 +57,10 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 		return err
 	}
 	if strings.Contains(strings.TrimSpace(value), "\n") {
-		return errors.New("--value-file has several lines: give one token, on one line")
+		// A single line goes as it is, because the node also finds a token inside a URL or an assignment.
+		if value, err = localfile.Token([]byte(value)); err != nil || value == "" {
+			return errors.New("--value-file has several lines: give one token, on one line")
+		}
 	}
 	ask := c.API.RevokeValue
 	if verb == "inspect" {

@@ -32,6 +32,7 @@ func TestRenewableTokens(t *testing.T) {
 	var all sync.WaitGroup
 	for name, play := range map[string]func(*testing.T, world){
 		"replaces itself":       replacesItself,
+		"in quotes":             renewsInQuotes,
 		"two holders":           twoHolders,
 		"after a rotation":      afterARotation,
 		"crashes":               survivesCrashes,
@@ -124,6 +125,25 @@ func replacesItself(t *testing.T, w world) {
 	}
 	await(t, "the old value expires", func() bool { return !w.works(old) })
 	story.InAudit(w.Cluster, t, w.node, "renew_service_token")
+}
+
+func renewsInQuotes(t *testing.T, w world) {
+	path, old := w.renewable(t, "shop/web", "quoted")
+	testkit.WriteFile(t, path, "JETON_TOKEN="+old+"\n")
+	for _, command := range []string{"whoami --token-file", "token renew --file", "login shop/web --token-file",
+		"guard shop/web --listen 0 --token-file", "proxy shop/orders=0 --account shop/web --token-file"} {
+		if out := w.jeton(t, 1, append(strings.Fields(command), path)...); !strings.Contains(out, `begins with "JETON_TOKEN="`) || strings.Contains(out, old) {
+			t.Errorf("%s: %s", command, out)
+		}
+	}
+	testkit.WriteFile(t, path, "# for the shop\n\""+old+"\"\n")
+	wantIn(t, w.jeton(t, 0, "whoami", "--token-file", path), "shop/web")
+	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", path), "quoted")
+	w.awaitDue(t, old)
+	wantIn(t, w.jeton(t, 0, "token", "renew", "--file", path), "renewed")
+	if parts := strings.Split(valueIn(t, path), `"`); len(parts) != 3 || parts[1] == old || !w.works(parts[1]) {
+		t.Error("the quotes must surround a new value that works")
+	}
 }
 
 func twoHolders(t *testing.T, w world) {
@@ -244,6 +264,7 @@ func asksOnlyIfItCanReplace(t *testing.T, w world) {
 
 func guardRenews(t *testing.T, w world) {
 	path, first := w.renewable(t, "shop/orders", "guard")
+	testkit.WriteFile(t, path, "'"+first+"'\n")
 	caller := story.BearerOf(t, story.Must(t, w.node, http.MethodPost, "/_security/service/shop/web/credential/token/caller", ""))
 	upstream := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer upstream.Close()
@@ -257,7 +278,7 @@ func guardRenews(t *testing.T, w world) {
 		}
 		return !w.works(first)
 	})
-	if !guard.Logged("renewed the token") || guard.Logged("no session") || !w.works(valueIn(t, path)) {
+	if !guard.Logged("renewed the token") || guard.Logged("no session") || !w.works(strings.Trim(valueIn(t, path), "'")) {
 		t.Errorf("the guard's log: %s", guard.LogLines(0))
 	}
 }
