@@ -30,6 +30,8 @@ type Client struct {
 	Unattended    bool          // errors go to a server's log or its callers, who would not start a node
 	flags         string        // by which the user chose the cluster and the credentials
 	warnings      *nodeWarnings // nil: they are not printed
+
+	emptyCredential string // a credential's flag or variable that was given without a value
 }
 
 // to returns a copy of c for other nodes.

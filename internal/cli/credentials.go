@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -36,6 +37,7 @@ type ClientFlags struct {
 	PasswordFile string
 	token        string
 	TokenFile    string
+	credentials  []*pflag.Flag // to tell an empty flag from an absent one
 }
 
 func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
@@ -54,6 +56,29 @@ func (f *ClientFlags) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.PasswordFile, "password-file", "", "`file` with the user's password, - for stdin (JETON_PASSWORD; a terminal is asked)")
 	flags.StringVar(&f.token, "token", "", "bearer token; others may see it in the list of processes (JETON_TOKEN)")
 	flags.StringVar(&f.TokenFile, "token-file", "", "`file` with a bearer token, - for stdin")
+	for _, name := range []string{"token", "token-file", "user", "password-file"} {
+		f.credentials = append(f.credentials, flags.Lookup(name))
+	}
+}
+
+// emptyFlag returns a credential flag that was given without a value, as by --token "$UNSET", or "".
+func (f ClientFlags) emptyFlag() string {
+	for _, flag := range f.credentials {
+		if flag.Changed && flag.Value.String() == "" {
+			return "--" + flag.Name
+		}
+	}
+	return ""
+}
+
+// EmptyVariable returns a credential variable that is set but empty, or "".
+func (p *Program) EmptyVariable() string {
+	for _, name := range []string{"JETON_TOKEN", "JETON_PASSWORD", "JETON_USER"} {
+		if p.Getenv(name) == "" && slices.ContainsFunc(p.Environ, func(e string) bool { return strings.HasPrefix(e, name+"=") }) {
+			return name
+		}
+	}
+	return ""
 }
 
 // Words returns the flags that were given, as a shell reads them, but without --token.
@@ -74,6 +99,7 @@ func (p *Program) NewClient(f ClientFlags) (*Client, error) {
 		return nil, err
 	}
 	c.Authorization, err = p.authorization(f)
+	c.emptyCredential = cmp.Or(f.emptyFlag(), p.EmptyVariable())
 	return c, err
 }
 
@@ -126,6 +152,8 @@ func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context
 		switch {
 		case !IsStatus(err, http.StatusUnauthorized):
 			return err
+		case c.Authorization == "" && c.emptyCredential != "":
+			return fmt.Errorf("%w; %s is empty: give it a value, or use other credentials", err, c.emptyCredential)
 		case c.Authorization == "" && p.hasSomeSession(c):
 			return &explainedError{"your stored sign-in is for other addresses, so it was not sent; sign in for these with: " + c.Command("jeton login", ""), err}
 		case c.Authorization == "":
@@ -210,6 +238,9 @@ func (p *Program) authorization(f ClientFlags) (string, error) {
 		return p.basic(f.user, f.PasswordFile)
 	}
 	byToken, byUser = p.Getenv("JETON_TOKEN") != "", p.Getenv("JETON_USER") != "" || p.Getenv("JETON_PASSWORD") != ""
+	if flag := f.emptyFlag(); flag != "" && byToken != byUser {
+		p.Notef("warning: %s is empty, so the credentials in the environment are used instead", flag)
+	}
 	switch {
 	case byToken && byUser:
 		return "", UsageErrorf("JETON_TOKEN and JETON_USER with JETON_PASSWORD exclude each other")
@@ -228,7 +259,9 @@ func (p *Program) bearer(token, file string) (string, error) {
 			return "", fmt.Errorf("--token-file: %w", err)
 		}
 	}
-	token = strings.TrimSpace(token)
+	if token = strings.TrimSpace(token); token == "" {
+		return "", errors.New("the token is empty: give --token or JETON_TOKEN a value that is not only white space")
+	}
 	if err := CheckToken(token); err != nil {
 		return "", err
 	}

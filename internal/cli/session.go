@@ -29,6 +29,9 @@ type Session struct {
 // happens with forwarded ports, and with `jeton dev`.
 var ErrOtherCluster = errors.New("you signed in to a different cluster at this address")
 
+// ErrEmptyCredential keeps a script whose variable is unset from acting as the person who runs it.
+var ErrEmptyCredential = errors.New("an empty credential never falls back to your stored sign-in")
+
 // SessionDir is the directory of the stored sessions. Unlike os.UserConfigDir, it reads the
 // program's own environment.
 func (p *Program) SessionDir() (string, error) {
@@ -133,6 +136,9 @@ func (p *Program) UseSession(ctx context.Context, c *Client) error {
 	s, err := p.storedSession(c)
 	if err != nil || s.Token == "" {
 		return err
+	}
+	if c.emptyCredential != "" {
+		return fmt.Errorf("%s is empty, and %w: give it a value, or remove it to act as yourself", c.emptyCredential, ErrEmptyCredential)
 	}
 	info, err := c.API.LoginInfo(ctx)
 	if err = c.Explained(err); err != nil && !IsStatus(err, http.StatusBadRequest) { // an earlier release has no sessions

@@ -42,7 +42,7 @@ func Login(ctx context.Context, p *cli.Program, f cli.ClientFlags, noBrowser boo
 	if err != nil {
 		return err
 	}
-	if p.Getenv("JETON_TOKEN")+p.Getenv("JETON_USER")+p.Getenv("JETON_PASSWORD") != "" {
+	if p.Getenv("JETON_TOKEN")+p.Getenv("JETON_USER")+p.Getenv("JETON_PASSWORD") != "" || p.EmptyVariable() != "" {
 		p.Notef("warning: commands will not use this sign-in while JETON_TOKEN, JETON_USER or JETON_PASSWORD is set")
 	}
 	expires := time.Now().Add(time.Duration(session.ExpiresIn) * time.Second)

@@ -143,7 +143,7 @@ func isTemporary(err error) bool {
 	if status := cli.Status(err); status != 0 {
 		return status >= 500 || status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
 	}
-	return !errors.As(err, &untrusted) && !errors.Is(err, cli.ErrOtherCluster)
+	return !errors.As(err, &untrusted) && !errors.Is(err, cli.ErrOtherCluster) && !errors.Is(err, cli.ErrEmptyCredential)
 }
 
 func healthTimeoutError(want waitFor, timeout time.Duration, last jetonclient.Health, err error) error {
