@@ -73,7 +73,7 @@ func Read(text string, ignorable []string) (f File) {
 			t.watched = append(t.watched, watch(c, h.line))
 		}
 	}
-	rows, errs := t.read(strings.TrimRight(body, "\n"))
+	rows, errs := t.read(strings.TrimRight(strings.ReplaceAll(body, "\n\ufeff", "\n"), "\n")) // each of several joined files may have a byte order mark
 	for _, w := range t.watched {
 		if w.limitsAt != 0 {
 			f.Errors = append(f.Errors, w.refusal())
@@ -115,6 +115,11 @@ func (t *table) read(body string) (rows []Row, errs []RowError) {
 		}
 		line, _ := r.FieldPos(0)
 		row := Row{Line: t.line + line}
+		if again, is := asHeader(cells); is && slices.Equal(again.columns, t.columns) {
+			continue
+		} else if is {
+			return nil, append(errs, RowError{row.Line, fmt.Sprintf("it is a second header, with other columns than row %d: import each file by itself", t.line)})
+		}
 		for i := 0; i < len(t.watched) && t.watched[i].Number <= len(cells); i++ {
 			t.watched[i].see(cells[t.watched[i].Number-1], row.Line)
 		}
@@ -144,6 +149,16 @@ func newReader(from io.Reader, separator rune) *csv.Reader {
 	// Trimming would also swallow the tab after an empty cell.
 	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
 	return r
+}
+
+// asHeader reports whether a row is a header, as in files that were joined.
+func asHeader(cells []string) (h header, is bool) {
+	if !slices.ContainsFunc(cells, func(cell string) bool { return strings.EqualFold(strings.TrimSpace(cell), "account") }) {
+		return h, false
+	}
+	h.columns = slices.Clone(cells)
+	_ = h.findKnown(nil) // a header with a repeated column is still a header
+	return h, h.lacks() == nil
 }
 
 func isBlank(cells []string) bool { return strings.TrimSpace(strings.Join(cells, "")) == "" }

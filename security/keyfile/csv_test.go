@@ -56,3 +56,16 @@ func TestAnErrorNamesItsRowAndNeverTheKey(t *testing.T) {
 		}
 	}
 }
+
+func TestJoinedFilesMayRepeatTheirHeader(t *testing.T) {
+	const first = "account,name,value,note\na/b,one," + key + "1,\n"
+	for _, header := range []string{"account,name,value,note", "\ufeffAccount, Name,Value,Note", "\ufeff\"account\",\"name\",\"value\",\"note\""} {
+		if rows, errs := Parse(first + header + "\na/b,two," + key + "2,\n"); errs != nil || len(rows) != 2 || rows[1].Line != 4 {
+			t.Errorf("%q: %v, %v", header, rows, errs)
+		}
+	}
+	_, errs := Parse(first + "account,value,name\na/b," + key + "2,two\n")
+	if len(errs) != 1 || !strings.HasPrefix(errs[0].Error(), "row 3: it is a second header") {
+		t.Errorf("a header with other columns: %v", errs)
+	}
+}
