@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 
 	"jeton/fsm"
@@ -85,7 +86,7 @@ func (s *Service) withCause(p *presentation, err error) error {
 	}
 	state, explained := s.state.Current(), *refused
 	switch k := p.kindIn(s.directory, state); {
-	case refused.Kind == BadUser, k == unknownKind && p.mayBePassword():
+	case refused.Kind == BadUser, k == unknownKind && (p.hasPassword || p.scheme == schemeBasic):
 		explained.cause.reason = reason.UnknownCredential // a password gets no fingerprint
 	case strings.EqualFold(p.text.Reveal(), "Bearer"): // what is left of a header whose variable was empty
 		explained.cause.reason = reason.NoCredential
@@ -100,13 +101,19 @@ func (s *Service) withCause(p *presentation, err error) error {
 	return &explained
 }
 
-// mayBePassword also holds for NAME:PASSWORD under a wrong scheme, with or without base64.
-func (p *presentation) mayBePassword() bool {
-	if p.scheme != schemeOther {
-		return p.hasPassword || p.scheme == schemeBasic
+// mayHoldPassword reports whether a value is NAME:PASSWORD: plain, percent-encoded or in base64, and also
+// in quotes or after a second scheme, as in "Bearer Basic …".
+func mayHoldPassword(value string) bool {
+	if strings.Contains(value, ":") || strings.Contains(strings.ToUpper(value), "%3A") {
+		return true
 	}
-	name, _, err := parseBasic(p.text.Reveal())
-	return strings.Contains(p.text.Reveal(), ":") || err == nil && utf8.ValidString(name)
+	encoded := strings.Trim(value[strings.LastIndexByte(value, ' ')+1:], `"'=`)
+	name, password, err := parseBasic(strings.NewReplacer("-", "+", "_", "/").Replace(encoded))
+	// Service tokens and many random keys also decode to bytes with a colon, but not to text. A password
+	// may be in Latin-1, so a name that is too long to be chance is enough.
+	const unlikelyName = 4
+	return err == nil && utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl) &&
+		(len(name) >= unlikelyName || utf8.ValidString(password.Reveal()))
 }
 
 // lookUpCause returns what the state knows about a refused value of that kind, which may be nothing.
@@ -197,9 +204,12 @@ func claimOf(b token.Bearer) string {
 }
 
 // fingerprint tells values apart. Nobody can compute it without the cluster's key, so each guess needs a
-// request to a node.
+// request to a node. A password gets none, because InspectValue would confirm guesses of it.
 func fingerprint(state *fsm.State, value string) string {
 	const digits = 12
+	if mayHoldPassword(value) {
+		return ""
+	}
 	mac := keyedHash(state, "fingerprint", value)
 	return mac[:min(len(mac), digits)]
 }
