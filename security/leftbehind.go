@@ -52,7 +52,7 @@ func unknownTo(t trail) []string {
 		"backups that they saved and nodes that they added, which may have the CA's key; `jeton ca rotate` replaces it",
 		"who signed in through their role mappings; look for unknown people in `jeton user list`",
 		fmt.Sprintf("passwords that they set for others, and changes to others' records, before feature level %d", fsm.ClaimsLevel),
-		"what was created with a credential that has been deleted since",
+		"what was created with a credential that has been deleted since, or with a token that they rotated and others have rotated again; so keep this list",
 	}
 	if gone := t.gone; len(gone) > 0 {
 		if len(gone) > 10 {

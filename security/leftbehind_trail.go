@@ -36,7 +36,7 @@ func holdersOf(t *fsm.ServiceToken) [3]fsm.Creator {
 }
 
 // trail reads each visible record once, and then searches breadth first. It also follows tokens that have
-// expired or that others have rotated since, because what was created with a token outlives it.
+// expired, or that others have rotated since their creation, because what was created with a token outlives it.
 func (q *creatorSearch) trail() trail {
 	links, authors := map[string]map[string]string{}, map[fsm.Creator]bool{} // links[author][actsAs] is a credential
 	link := func(by []fsm.Creator, noun, name string, actsAs ...string) {

@@ -23,25 +23,42 @@ func providerChanged(was *person.Claims, issuer, clientID string) bool {
 	return differ(was.Issuer, issuer) || differ(was.ClientID, clientID)
 }
 
-// resembles reports whether somebody who signs in under a different ID may be that person: by an
-// identifier that the provider assigns, or by a name.
-func resembles(p *fsm.Person, claims *person.Claims) (byIdentifier, byName bool) {
+// resemblance is why somebody who signs in under a different ID may be a known person.
+type resemblance int
+
+const (
+	unlike         resemblance = iota
+	sameIdentifier             // one that the provider assigns
+	sameName
+	hiddenName // they have hidden what could tell the two apart
+)
+
+func resembles(p *fsm.Person, claims *person.Claims) resemblance {
 	was := &p.Claims
 	oldOID, newOID := was.Other[person.ObjectIDClaim], claims.Other[person.ObjectIDClaim]
-	sameOID, sameName := oldOID != nil && bytes.Equal(oldOID, newOID), hasName(p.Names(), claims.Name)
-	switch {
-	case providerChanged(was, claims.Issuer, claims.ClientID), was.Issuer == "": // deleting below fsm.ClaimsLevel kept only the name
-		return sameOID || was.Subject == claims.Subject, sameName
-	case was.ClientID != "" && claims.ClientID != "":
-		return false, false
-	}
-	// The client is unknown, which matters only at Entra ID. People can hide their oid by removing a scope.
+	bothOIDs := oldOID != nil && newOID != nil
+	changed := providerChanged(was, claims.Issuer, claims.ClientID) || was.Issuer == "" // deleting below fsm.ClaimsLevel kept only the name
+	// An unknown client matters only at Entra ID. There the oid decides, but people can hide it by removing a scope.
 	atEntra := oldOID != nil || strings.HasPrefix(was.Issuer, "https://login.microsoftonline.")
-	return sameOID, sameName && atEntra && (oldOID == nil || newOID == nil)
+	switch {
+	case !changed && was.ClientID != "" && claims.ClientID != "":
+		return unlike
+	case bothOIDs && bytes.Equal(oldOID, newOID), changed && was.Subject == claims.Subject:
+		return sameIdentifier
+	case !changed && (!atEntra || bothOIDs):
+		return unlike
+	case hasName(p.Names(), claims.Name):
+		return sameName
+	case bothOIDs && was.Issuer == claims.Issuer:
+		return unlike
+	case claims.NameFallback && (claims.Name == claims.Subject || slices.ContainsFunc(p.Names(), isAddress)):
+		return hiddenName
+	}
+	return unlike
 }
 
 // refuseIfDisabledEarlier refuses somebody who may have been disabled under an earlier issuer or client.
-// A name does not count against somebody who has signed in since the disabled person last did, so that a
+// A name does not count against somebody who has signed in with it since the disabled person last did, so that a
 // namesake can be let in for good.
 func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State, claims *person.Claims) error {
 	self, known := state.Person(claims.ID())
@@ -54,15 +71,15 @@ func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State,
 		}
 		text := "the person " + safetext.Line(claims.Name) + " may be " + p.Principal() + ", who is disabled in this cluster: "
 		command := shell.Command("jeton user enable", p.Principal())
-		switch byIdentifier, byName := resembles(p, claims); {
-		case byIdentifier:
+		switch like := resembles(p, claims); {
+		case like == sameIdentifier:
 			text += "they had the same sub or oid under an earlier op.issuer or rp.client_id. If they are different people, an administrator can enable the disabled one"
-		case known && self.LastSignIn >= p.LastSignIn:
+		case known && self.LastSignIn >= p.LastSignIn && (like != sameName || hasName(self.Names(), claims.Name)):
 			continue
-		case byName:
+		case like == sameName:
 			text += "they had the same name, and op.issuer or rp.client_id may have changed since. If they are different people, " +
 				"an administrator can enable the disabled one, and disable them again once this sign-in has succeeded"
-		case claims.NameFallback && slices.ContainsFunc(p.Names(), isAddress) && providerChanged(&p.Claims, claims.Issuer, claims.ClientID):
+		case like == hiddenName:
 			// Anybody can get here, so the refusal names nobody.
 			text, command = "the provider sent no claim [email], by which Jeton recognizes people who were disabled under an earlier op.issuer or rp.client_id. "+
 				"Sign in with the scope email, or ask an administrator to set claims.principal", ""

@@ -72,6 +72,11 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 	c.warnings = resource.Warnings(c.settings)
 	if mapping, is := c.settings.(*rolemapping.Mapping); is {
 		c.warnings = mapping.WarningsAt(c.s.provider)
+		if mapping.HasNestedField() {
+			if err := c.s.proposer.requireLevel(ctx, fsm.ClaimsLevel); err != nil {
+				return nil, err
+			}
+		}
 	}
 	if settings, isService := c.settings.(*service.Service); isService {
 		state, err := c.target.fresh(ctx)

@@ -39,7 +39,7 @@ func spoiled(f resource.Field, mistake string) (values []string) {
 // The test reads the table, so a new kind or field cannot go without the check.
 func TestEveryKindOfRecordNamesNearMisses(t *testing.T) {
 	t.Parallel()
-	exempt := map[string]bool{"role_mapping.metadata": true, "role_mapping.rules": true} // metadata decides nothing
+	exempt := map[string]bool{"role_mapping.metadata": true} // metadata decides nothing
 	w := newOwner(newOperator(t))
 	w.must("settings", "set", "oauth.issuer=https://jeton.example")
 	for _, kind := range resource.Kinds {

@@ -1,6 +1,7 @@
 package oidc
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"fmt"
@@ -164,7 +165,7 @@ func addExtra(who *person.Claims, info claims) {
 			kept = who.Nested[name]
 		}
 		switch value, ok := plain(info[name]); {
-		case kept == nil || !info.has(name) || name == "iss" || slices.Equal(value, kept):
+		case kept == nil || !info.has(name) || name == "iss" || bytes.Equal(bytes.Trim(value, `"`), bytes.Trim(kept, `"`)):
 		case ok && len(value) <= maxClaimSize:
 			who.Extra[name] = value
 		default:
@@ -188,7 +189,7 @@ func (p *Provider) groupsIn(said claims) (groups []string, known bool, err error
 	case said.elsewhere().has(name), name == "groups" && said.isTrue("hasgroups"):
 		return nil, false, fmt.Errorf("you have so many groups that the provider left out the claim [%s]: in Entra ID, "+
 			"let the application emit only the groups that are assigned to it, or use application roles and set [claims.groups] to roles", name)
-	case !said.has(name):
+	case !said.has(name) || string(said[name]) == `""`: // some providers blank what a scope hides
 		return nil, false, nil
 	case text != "" && p.cfg.GroupDelimiter != "": // Cognito sends "[a, b]"
 		for group := range strings.SplitSeq(strings.Trim(text, "[]"), delimiters[p.cfg.GroupDelimiter]) {
@@ -198,7 +199,7 @@ func (p *Provider) groupsIn(said claims) (groups []string, known bool, err error
 		}
 	case text != "": // some providers send a single group without a list
 		return []string{text}, true, nil
-	case string(said[name]) != `""` && json.Unmarshal(said[name], &groups) != nil:
+	case json.Unmarshal(said[name], &groups) != nil:
 		return nil, false, fmt.Errorf("the provider's claim [%s] is neither a string nor a list of strings: check the setting [claims.groups]; it sent %s", name, said.names())
 	}
 	slices.Sort(groups)

@@ -12,6 +12,7 @@ import (
 
 	"jeton/internal/person"
 	"jeton/internal/rolemapping"
+	"jeton/internal/testissuer"
 )
 
 func claimsOf(s said) (c claims) {
@@ -33,6 +34,7 @@ func TestSplitFollowedAndFetchedClaimsGrantOnlyAfterASetting(t *testing.T) {
 		"spaces":                    {Config{GroupDelimiter: "space"}, said{"groups": "a  b"}, nil, `groups=["a" "b"]`},
 		"more groups in userinfo":   {Config{}, said{"groups": "a"}, said{"groups": []string{"a", "b"}}, `groups=["a"] extra=["b"] known=true`},
 		"which a setting lets in":   {Config{UserinfoGroups: true}, said{"groups": "a"}, said{"groups": []string{"a", "b"}}, `groups=["a" "b"] extra=[]`},
+		"blanked groups":            {Config{}, said{"groups": ""}, nil, `groups=[] extra=[] known=false`},
 		"unreadable ones":           {Config{}, said{"groups": "a"}, said{"groups": []said{{}}}, `groups=["a"] extra=[] known=false`},
 		"a different department":    {Config{}, said{"dept": "a", "site": "x"}, said{"dept": "b", "site": "x"}, `others=map[dept:"b"]`},
 		"nested groups":             {Config{GroupClaim: "realm_access.roles"}, nested, nil, `groups=["a" "b"]`},
@@ -55,11 +57,21 @@ func TestSplitFollowedAndFetchedClaimsGrantOnlyAfterASetting(t *testing.T) {
 	}
 }
 
+func TestGroupsAreIncompleteIfAScopeMayHaveHiddenThoseOfUserinfo(t *testing.T) {
+	op := testissuer.NewProvider(t)
+	for granted, known := range map[string]bool{"": true, "email openid": true, "openid": false} {
+		op.Set(behavior{IDToken: ann(said{"groups": "staff"}), Tokens: said{"scope": granted}})
+		if who := must(signIn(t, clientOf(t, op, nil))); who.GroupsKnown != known || len(who.Groups) != 1 {
+			t.Errorf("with the scopes %q: %s", granted, summary(who))
+		}
+	}
+}
+
 var (
 	groupNames = []string{"developers", "contractors", "interns"}
 	// fieldValues has what the rules of the property test can say about each field.
 	fieldValues = map[string][]string{
-		"groups":                            {`"developers"`, `"contractors"`, `"interns"`, `"contract*"`, `"/intern(s)?/"`},
+		"groups":                            {`"developers"`, `"contractors"`, `"interns"`, `"contract*"`, `"dev*ors"`, `"/intern(s)?/"`},
 		"username":                          {`"ann@example.com"`, `"*@example.com"`, `"*@partner.example"`, `"admin"`, `"1"`},
 		"metadata.oidc(email)":              {`"*@example.com"`, `"*@partner.example"`},
 		"metadata.oidc(cost_center)":        {"4711", "42"},

@@ -169,7 +169,18 @@ func (p *Provider) identify(ctx context.Context, m *metadata, a Attempt, code st
 			return person.Claims{}, fmt.Errorf("cannot use the provider's userinfo: %w; if the ID token has all claims that mappings need, set [op.userinfo] to false", err)
 		}
 	}
-	return p.person(said, info)
+	who, err := p.person(said, info)
+	if granted, _ := tokens.Extra("scope").(string); info != nil && p.lacksScope(granted) && !info.withMembers().has(p.cfg.GroupClaim) {
+		who.GroupsKnown = false // with that scope, userinfo might have had more groups than the ID token
+	}
+	return who, err
+}
+
+// lacksScope reports whether the provider says that it has not granted a requested scope. A person can
+// remove one from the address in their browser.
+func (p *Provider) lacksScope(granted string) bool {
+	scopes := strings.Fields(granted)
+	return len(scopes) > 0 && slices.ContainsFunc(p.cfg.Scopes, func(scope string) bool { return scope != "openid" && !slices.Contains(scopes, scope) })
 }
 
 func (p *Provider) exchange(ctx context.Context, m *metadata, a Attempt, code string) (*oauth2.Token, error) {

@@ -31,13 +31,17 @@ func TestANearMatchNeitherGrantsNorLetsThrough(t *testing.T) {
 			"CN=Contractors,OU=Groups,DC=example", "developers,contractors", "[developers, contractors]", `["developers","contractors"]`,
 			"developers contractors", "contractors\u00a0", "contrac\u200btors", "%2Fcontractors", "ｃontractors",
 		},
-		`"/org/contractors"`:         {"contractors", "org/contractors", "/org/contractors/eu"},
+		`"/org/contractors"`:         {"contractors", "org/contractors", "/org/contractors/eu", "staff,contractors", "CN=contractors,OU=org"},
 		`"CN=contractors, OU=staff"`: {"contractors", "cn=contractors,ou=staff,dc=example"},
 		`"contractors, interns"`:     {"contractors", "/interns"},
 		`"contractors@example.com"`:  {"contractors", "Contractors@Example.com"},
 		`"external staff"`:           {"developers external staff", "External\u00a0Staff"},
 		`"contract*"`:                {"Contractors", "/contractors", "developers,contractors"},
-		`"team-*-admins"`:            {"team-a-guests,db-admins"},
+		`"team-*-admins"`:            {"team-a-guests,db-admins", "team-a-guests;db-admins", "team-a-guests db-admins"},
+		`"/team-.{1,30}-admins/"`:    {"team-a-guests,db-admins"},
+		`"CN=team-*,OU=admins"`:      {"CN=team-a,OU=guests;CN=db,OU=admins"},
+		`"Contractors??EMEA*"`:       {"Contractors, EMEA"},
+		`"/org/contract*"`:           {"contractors"},
 		`"/^contract(or)?s$/"`:       {"Contractors", "/org/contractors", "developers, contractors"},
 		`"équipe"`:                   {"e\u0301quipe"},
 	} {
@@ -68,11 +72,29 @@ func TestADifferentGroupIsNotANearMatch(t *testing.T) {
 	}
 }
 
+func TestSpacesDivideOnlyWhatMayBeAList(t *testing.T) {
+	claims := inGroups("Former Contractors")
+	claims.Other["groups"], claims.Other["department"] = json.RawMessage(`["Former Contractors"]`), json.RawMessage(`"Sales Engineering"`)
+	claims.Other["roles"] = json.RawMessage(`"reader guest"`)
+	for rule, want := range map[string]bool{
+		field("groups", `"contractors"`):                true,
+		field("metadata.oidc(department)", `"Sales"`):   true,
+		field("metadata.oidc(department)", `"/Sales/"`): true,
+		field("metadata.oidc(roles)", `"guest"`):        false,
+		field("metadata.oidc(roles)", `"/guests?/"`):    false,
+	} {
+		if matches(t, except(rule), claims) != want {
+			t.Errorf("the exception of %s should be %v", rule, want)
+		}
+	}
+}
+
 func TestADoubtNamesItsClaim(t *testing.T) {
 	claims := ann()
 	claims.Withheld = []string{"realm_access", "picture"}
 	claims.Nested = map[string]json.RawMessage{"realm_access.roles": json.RawMessage(`["ops"]`)}
 	claims.ExtraGroups, claims.Extra = []string{"sales"}, map[string]json.RawMessage{"sites": json.RawMessage(`["bern"]`), "staff": json.RawMessage("null")}
+	claims.Other["email"], claims.Extra["email"] = json.RawMessage(`"ann@example.com"`), json.RawMessage(`"ann@partner.example"`)
 	claims.Other["blank"] = json.RawMessage(`""`)
 	for rule, want := range map[string]string{
 		field("metadata.oidc(department)", `"*"`):           "the claim [department] is missing",
@@ -86,6 +108,7 @@ func TestADoubtNamesItsClaim(t *testing.T) {
 		field("metadata.oidc(realm_access.roles)", "null"):  "is nested",
 		field("metadata.oidc(realm_access.more)", "null"):   "the claim [realm_access.more] is missing",
 		field("username", `"*@Example.com"`):                "the value [ann@example.com] of [username] nearly matches",
+		field("username", `"*@partner.example"`):            "is only in userinfo",
 		field("dn", `"*"`):                                  "no [dn]",
 		outsider:                                            "claims.userinfo_groups",
 	} {
@@ -113,7 +136,7 @@ func TestARuleThatCannotMatchHasAWarning(t *testing.T) {
 		{rules: field("groups", `""`), want: "it is empty"},
 		{rules: field("groups", `"^team-.*$"`), want: "between slashes"},
 		{rules: field("username", `"oidc:ann#0123456789abcdef0123"`), want: "metadata.oidc(sub)"},
-		{rules: but(field("dn", `"*,ou=guests"`)), want: "[dn] matches nobody"},
+		{rules: but(field("dn", `"*,ou=guests"`)), want: "[dn] keeps everybody out"},
 		{rules: field("metadata.oidc(aud)", `"jeton"`), want: "describes a token"},
 		{rules: field("metadata.oidc(realm_access.roles)", `"ops"`), want: "write metadata.oidc(realm_access).roles"},
 		{rules: but(field("metadata.oidc(/realm_access/roles)", `"ops"`)), want: "write metadata.oidc(realm_access).roles"},

@@ -2,6 +2,7 @@ package rolemapping
 
 import (
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -54,60 +55,90 @@ func barred(words ...string) string { return "|" + strings.Join(words, "|") + "|
 type spelled struct {
 	value
 	folded, barred string
-	// lone is set for the only value of a field, which may be a list with spaces between its items.
-	lone bool
+	style          style
+	short          []string
+	// spaced is set if the value may be a list with spaces between its items.
+	spaced bool
 }
 
-func (f *facts) spelled() []spelled {
-	if f.spellings == nil {
-		for _, v := range slices.Concat(f.values, f.extra) {
-			folded := fold(v.text)
-			f.spellings = append(f.spellings, spelled{v, folded, barred(words(folded)...), len(f.values) == 1 || len(f.extra) == 1})
-		}
+func spell(v value, spaced bool) spelled {
+	s := spelled{value: v, folded: fold(v.text), spaced: spaced}
+	all := words(s.folded)
+	s.barred = barred(all...)
+	s.style, s.short = shortForms(s.folded, all)
+	return s
+}
+
+// style is a way to write a name.
+type style int
+
+const (
+	asList    style = iota // contractors, interns
+	asDN                   // CN=contractors,OU=groups
+	asAddress              // contractors@example.com
+	asPath                 // /org/contractors
+)
+
+// shortForms returns the names in a value, without what qualifies them.
+func shortForms(text string, words []string) (style, []string) {
+	switch {
+	case len(words) < 2:
+		return asList, words
+	case strings.Contains(text, "="):
+		return asDN, words[1:2]
+	case strings.ContainsAny(text, ",;|"):
+		return asList, words
+	case strings.Contains(text, "@"):
+		return asAddress, words[:1]
 	}
-	return f.spellings
+	return asPath, words[len(words)-1:]
 }
 
 // nearText returns the test for values that are near an exact value or, if it has stars, a wildcard.
 func nearText(text string, stars bool) func(spelled) bool {
-	all := words(fold(text))
-	whole, short := barred(all...), shortForms(text, all)
-	within := strings.Contains
+	rule := spell(value{text, true}, false)
+	within, same := strings.Contains, func(pattern, s string) bool { return pattern == s }
 	if stars {
 		within = func(s, pattern string) bool { return wildcard.MatchOpen("*"+pattern, s) }
+		same = func(pattern, s string) bool { return strings.Trim(pattern, "*?") != "" && wildcard.Match(pattern, s) }
 	}
 	split := func(s string) string { return strings.ReplaceAll(s, " ", "|") }
 	return func(v spelled) bool {
-		return within(v.barred, whole) || v.lone && within(split(v.barred), split(whole)) || slices.Contains(short, v.barred)
+		if within(v.barred, rule.barred) || v.spaced && within(split(v.barred), split(rule.barred)) {
+			return true
+		}
+		// Within one style, what qualifies a name counts: /eu/admins is not near /us/admins.
+		return (v.style != rule.style || v.style == asList) && slices.ContainsFunc(rule.short, func(name string) bool {
+			return slices.ContainsFunc(v.short, func(s string) bool { return same(name, s) })
+		})
 	}
 }
 
-// shortForms returns what a provider may send for a longer value in a rule. Only a whole value is compared
-// with them, because /eu/admins is not near /us/admins.
-func shortForms(text string, words []string) (forms []string) {
-	switch {
-	case len(words) < 2:
-		return nil
-	case strings.Contains(text, "="): // CN=contractors,OU=groups
-		words = words[1:2]
-	case strings.ContainsAny(text, ",;|"): // contractors, interns
-	case strings.Contains(text, "@"): // contractors@example.com
-		words = words[:1]
-	default: // /org/contractors
-		words = words[len(words)-1:]
-	}
-	for _, word := range words {
-		forms = append(forms, barred(word))
-	}
-	return forms
-}
-
-// nearExpression returns a regular expression that finds the matches of another one among the words of a value.
-func nearExpression(expression string) string {
-	const boundary = `[\s,;|/\\\[\]"'=@:]`
+// nearExpression returns the test for values that have a match of a regular expression among their words.
+func nearExpression(expression string, whole *regexp.Regexp) func(spelled) bool {
+	const boundary = `[,;|/\\\[\]"'=@:\n]`
 	expression = strings.TrimPrefix(expression, "^")
 	if !strings.HasSuffix(expression, `\$`) {
 		expression = strings.TrimSuffix(expression, "$")
 	}
-	return `(?is)(?:^|` + boundary + `)(?:` + expression + `)(?:$|` + boundary + `)`
+	near, err := regexp.Compile(`(?is)(?:^|` + boundary + `)\s*(?:` + expression + `)\s*(?:$|` + boundary + `)`)
+	if err != nil { // as for ^*, which needs its anchor
+		near = whole
+	}
+	return func(v spelled) bool {
+		return near.MatchString(v.folded) || v.spaced && near.MatchString(strings.ReplaceAll(v.folded, " ", ","))
+	}
+}
+
+var repeatCount = regexp.MustCompile(`\{\d+,\d*\}`)
+
+// matchesAnItem reports whether a pattern that matches a value also matches one of the items that the
+// value may list. In "team-a-guests,db-admins", team-*-admins only matches across two groups.
+func (p pattern) matchesAnItem(text string, spaced bool) bool {
+	literal := strings.ReplaceAll(repeatCount.ReplaceAllString(p.text, ""), `\s`, " ")
+	items := strings.FieldsFunc(text, func(r rune) bool {
+		divides := r == ';' || r == ',' && !strings.Contains(text, "=") || r == ' ' && spaced && !strings.Contains(text, "=")
+		return divides && !strings.ContainsRune(literal, r)
+	})
+	return len(items) < 2 || slices.ContainsFunc(items, func(item string) bool { return p.matches(item) || p.matches(strings.TrimSpace(item)) })
 }

@@ -223,9 +223,5 @@ func (p *parser) regexp(v value) (pattern, error) {
 	if err != nil {
 		return pattern{}, fmt.Errorf("is not a regular expression: %w", err)
 	}
-	near, err := regexp.Compile(nearExpression(expression))
-	if err != nil { // as for ^*, which needs its anchor
-		near = whole
-	}
-	return pattern{v, whole.MatchString, func(s spelled) bool { return near.MatchString(s.folded) }}, nil
+	return pattern{v, whole.MatchString, nearExpression(expression, whole)}, nil
 }

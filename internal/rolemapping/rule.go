@@ -1,9 +1,6 @@
 package rolemapping
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // The keys of rules.
 const (
@@ -121,11 +118,7 @@ func (r *Rule) holds(known *facts) bool {
 			return known.set[p.value]
 		}
 		v, found := p.find(known.values)
-		if found && r.field.name == Groups && len(known.values) == 1 && !strings.Contains(p.text, ",") && !strings.Contains(v.text, "=") {
-			// In "team-a-guests,db-admins", team-*-admins would match across two groups.
-			return slices.ContainsFunc(strings.Split(v.text, ","), p.matches)
-		}
-		return found
+		return found && (!known.joined || p.matchesAnItem(v.text, known.spaced))
 	})
 }
 
@@ -138,7 +131,7 @@ func (r *Rule) test(known *facts) answer {
 		if v, found := p.find(known.extra); found {
 			return answer{unknown, r.field.noun(v) + " " + known.whyExtra}
 		}
-		if i := slices.IndexFunc(known.spelled(), p.near); i >= 0 {
+		if i := slices.IndexFunc(known.spelled(), func(v spelled) bool { return p.near(v) || p.matches != nil && p.matches(v.text) }); i >= 0 {
 			return answer{unknown, r.field.noun(known.spellings[i].value) + " nearly matches a rule, but is spelled differently"}
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -42,6 +43,8 @@ type facts struct {
 	gap string
 	// null is set if the field has no value, as far as a rule with null is concerned.
 	null bool
+	// joined is set if the only value may be a list in one string, and spaced if spaces may divide it.
+	joined, spaced bool
 
 	set       map[value]bool // of values
 	spellings []spelled      // of values and extra; nil until a rule needs them
@@ -60,6 +63,18 @@ func (s *Subject) facts(f field) *facts {
 	return known
 }
 
+func (f *facts) spelled() []spelled {
+	if f.spellings == nil {
+		for _, v := range f.values {
+			f.spellings = append(f.spellings, spell(v, f.spaced))
+		}
+		for _, v := range f.extra {
+			f.spellings = append(f.spellings, spell(v, len(f.extra) == 1))
+		}
+	}
+	return f.spellings
+}
+
 func (s *Subject) read(f field) *facts {
 	c := s.claims
 	switch {
@@ -68,7 +83,11 @@ func (s *Subject) read(f field) *facts {
 	case f.name == Username && c.NameUnverified:
 		return &facts{gap: "the provider has not verified the name as the claim [email]"}
 	case f.name == Username:
-		return &facts{values: stringValues(c.Name)}
+		known := &facts{values: stringValues(c.Name), whyExtra: "is only in userinfo"}
+		if slices.Equal(known.values, decode(c.Other["email"])) {
+			known.extra = decode(c.Extra["email"])
+		}
+		return known
 	case f.name == realmName:
 		return &facts{values: stringValues(c.Realm)}
 	case f.name == dn:
@@ -87,11 +106,32 @@ func (s *Subject) groups() *facts {
 	c := s.claims
 	known := &facts{values: stringValues(c.Groups...), extra: stringValues(c.ExtraGroups...), null: c.GroupsKnown && len(c.Groups)+len(c.ExtraGroups) == 0}
 	known.whyExtra = "is only in userinfo, whose groups give roles with the setting claims.userinfo_groups"
+	known.joined = len(c.Groups) == 1
+	known.spaced = known.joined && !s.arrivedAsList(known.values)
 	if !c.GroupsKnown {
 		known.gap = "the groups claim is missing or incomplete"
 	}
 	return known
 }
+
+// arrivedAsList reports whether the provider sent the groups as a JSON list. The groups claim is also among
+// the other claims, unless it is large.
+func (s *Subject) arrivedAsList(groups []value) (isList bool) {
+	for _, claims := range []map[string]json.RawMessage{s.claims.Other, s.claims.Nested} {
+		for _, text := range claims {
+			if slices.Equal(decode(text), groups) {
+				if text[0] != '[' {
+					return false
+				}
+				isList = true
+			}
+		}
+	}
+	return isList
+}
+
+// plural matches the names of claims that probably list something, unlike a department such as "Sales Engineering".
+var plural = regexp.MustCompile(`(?i)s$|group|role|member|scope|^(scp|amr|acr)$`)
 
 func (s *Subject) claim(f field) *facts {
 	c, the := s.claims, "the claim "+shown(f.claim)
@@ -99,7 +139,11 @@ func (s *Subject) claim(f field) *facts {
 	if f.nested {
 		text, nested = nested, nil
 	}
-	switch stored := firstOf(text, nested); {
+	stored := text
+	if text == nil {
+		stored = nested
+	}
+	switch {
 	case person.IsSessionClaim(f.claim) && s.session == nil:
 		return &facts{gap: "this session has not recorded " + the + "; sign in again"}
 	case person.IsSessionClaim(f.claim) && s.session.Claims[f.claim] == nil:
@@ -120,6 +164,8 @@ func (s *Subject) claim(f field) *facts {
 		known.extra = append(known.extra, decode(nested)...)
 		known.whyExtra = "is nested, so it gives roles only as the field " + NestedField(f.claim)
 	}
+	known.joined = len(known.values) == 1
+	known.spaced = known.joined && text[0] == '"' && plural.MatchString(f.claim)
 	known.null = len(known.values)+len(known.extra) == 0
 	if string(c.Extra[f.claim]) == "null" || string(text) == `""` { // some providers blank what a scope hides
 		known.gap = the + " is empty or incomplete"
@@ -130,13 +176,6 @@ func (s *Subject) claim(f field) *facts {
 // mayBeNested reports whether a path such as a.b leads into an object that the provider has sent.
 func (s *Subject) mayBeNested(path string) bool {
 	return slices.ContainsFunc(s.claims.Withheld, func(name string) bool { return strings.HasPrefix(path, name+".") })
-}
-
-func firstOf(a, b json.RawMessage) json.RawMessage {
-	if a != nil {
-		return a
-	}
-	return b
 }
 
 func stringValues(texts ...string) []value {

@@ -93,15 +93,19 @@ var path = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+$`)
 func (r *Rule) fieldWarning(excepted bool) string {
 	f := r.field
 	the := "the field " + shown(cmp.Or(f.claim, f.name))
+	never := the + " matches nobody"
+	if excepted {
+		never = "an [except] with " + the + " keeps everybody out"
+	}
 	switch pointer, isPointer := strings.CutPrefix(f.claim, "/"); {
 	case r.null && !excepted:
 		return "null in " + the + " gives the roles to people without a value, and a person can hide a claim by removing a scope; require a value instead"
 	case f.name == dn:
-		return the + " matches nobody, because people from the provider have none; the names of LDAP groups are in [groups]"
+		return never + ", because people from the provider have none; the names of LDAP groups are in [groups]"
 	case slices.Contains(person.ProtocolClaims, f.claim):
-		return the + " matches nobody, because that claim describes a token, and Jeton does not keep it"
+		return never + ", because that claim describes a token, and Jeton does not keep it"
 	case isPointer:
-		return the + " probably matches nobody; for a nested claim, write " + NestedField(strings.ReplaceAll(pointer, "/", "."))
+		return never + " unless a claim has that name; for a nested claim, write " + NestedField(strings.ReplaceAll(pointer, "/", "."))
 	case path.MatchString(f.claim) && !f.nested && !excepted:
 		return the + " gives no role if that claim is nested; write " + NestedField(f.claim) + ", or give --claim the name with a leading dot"
 	}

@@ -39,6 +39,7 @@ type Behavior struct {
 	Userinfo Claims // in addition to the ID token's sub
 	Metadata Claims // of the discovery document
 	Response Claims // the parameters with which the browser is sent back
+	Tokens   Claims // of the token endpoint's response
 	Secret   string // default ClientSecret
 	// Sign makes the ID token. The default is Issuer.Sign.
 	Sign func(Claims) string
@@ -154,7 +155,7 @@ func (p *Provider) exchange(w http.ResponseWriter, r *http.Request) {
 	if sign == nil {
 		sign = p.Sign
 	}
-	p.respond(w, Claims{"token_type": "Bearer", "access_token": accessToken, "id_token": sign(claims)})
+	p.respond(w, overlay(Claims{"token_type": "Bearer", "access_token": accessToken, "id_token": sign(claims)}, g.behavior.Tokens))
 }
 
 // isClient wants the secret in exactly one place: by the first method that the discovery document lists.

@@ -103,8 +103,8 @@ func startGlewlwyd(t *testing.T, redirect string) *glewlwyd {
 		"redirect_uri": []string{redirect}, "authorization_type": []string{"code"}, "token_endpoint_auth_method": []string{"client_secret_post"},
 		"scope": []string{},
 	})
-	g.call("POST", "/user/", glewlwydUser("ann", "platform-team", "everybody"))
-	g.call("POST", "/user/", glewlwydUser("bob", "sales", "everybody"))
+	g.addUser("ann", "platform-team", "everybody")
+	g.addUser("bob", "sales", "everybody")
 	return g
 }
 
@@ -151,6 +151,18 @@ func glewlwydUser(username string, groups ...string) object {
 	}
 }
 
+// addUser adds a person who has already granted access to Jeton. Glewlwyd's page for that does not show
+// when it has stored a grant, and asks again if the browser continues too early.
+func (g *glewlwyd) addUser(username string, groups ...string) {
+	g.t.Helper()
+	g.call("POST", "/user/", glewlwydUser(username, groups...))
+	as := *g
+	as.admin = g.certificate.client()
+	as.admin.Jar, _ = cookiejar.New(nil) // It fails for no options.
+	as.call("POST", "/auth/", object{"username": username, "password": peoplesPassword})
+	as.call("PUT", "/auth/grant/"+clientID, object{"scope": "openid"})
+}
+
 // setGroups replaces a person's groups.
 func (g *glewlwyd) setGroups(username string, groups ...string) {
 	g.t.Helper()
@@ -172,8 +184,8 @@ func (g *glewlwyd) call(method, path string, body object) {
 	}
 }
 
-// authenticateAtGlewlwyd enters the password and grants access if Glewlwyd asks for that. It does
-// so at the first sign-in in a browser.
+// authenticateAtGlewlwyd enters the password if Glewlwyd asks for it. It does so at the first sign-in
+// in a browser.
 func authenticateAtGlewlwyd(b *browser, username string) {
 	b.t.Helper()
 	var page string
@@ -184,12 +196,6 @@ func authenticateAtGlewlwyd(b *browser, username string) {
 	if !strings.Contains(page, "Continue") {
 		b.fill("username", username)
 		b.fill("password", peoplesPassword+"\r")
-		b.click("Grant access")
-		// "Continue" is there already, and would cancel the request that stores the grant.
-		testkit.Eventually(b.t, programtest.Patience, "the grant", func() bool {
-			page = b.read("body")
-			return strings.Contains(page, "Continue") && !strings.Contains(page, "Please check the box")
-		})
 	}
 	b.click("Continue")
 }

@@ -136,13 +136,12 @@ func choosesAnotherAccount(p *person, g *glewlwyd) {
 	for i := range 200 {
 		groups = append(groups, fmt.Sprintf("CN=app-%03d-readers,OU=Application Groups,OU=Security Groups,DC=corp,DC=example,DC=com", i))
 	}
-	g.call("POST", "/user/", glewlwydUser(p.username, "sales"))
-	g.call("POST", "/user/", glewlwydUser("lee", groups...))
+	g.addUser(p.username, "sales")
+	g.addUser("lee", groups...)
 	login := p.laptop.startLogin()
 	p.signInFrom(login.address)
 	p.browser.click("Use another account")
 	p.browser.sees("Please enter your login", "Manage connected users") // Glewlwyd replaces the form when it has loaded the users
-	p.browser.fill("username", strings.Repeat("\b", len(p.username)))   // Glewlwyd suggests the previous name
 	authenticateAtGlewlwyd(p.browser, "lee")
 	p.browser.sees("You are signed in.")
 	login.wait(0)

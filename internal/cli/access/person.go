@@ -61,8 +61,11 @@ func findPerson(ctx context.Context, c *cli.Client, command, name string, local 
 	isSuccessor := func(p jetonclient.Person) bool {
 		return !p.Deleted && !p.NameUnverified && strings.EqualFold(p.Name, name)
 	}
-	if isUser || slices.ContainsFunc(people, isSuccessor) {
+	if slices.ContainsFunc(people, isSuccessor) {
 		people = slices.DeleteFunc(people, func(p jetonclient.Person) bool { return p.Deleted && !p.Enabled })
+	}
+	if isUser { // a person must not be able to take a user's name away for good
+		people = slices.DeleteFunc(people, func(p jetonclient.Person) bool { return p.Deleted || p.OnlyClaimed && !strings.EqualFold(p.Name, name) })
 	}
 	switch {
 	case len(people) == 0:
@@ -168,6 +171,9 @@ func (change userChange) changePerson(ctx context.Context, p *cli.Program, c *cl
 	} else if err != nil {
 		return c.Explained(err)
 	}
+	if change.verb == disableUser.verb {
+		warnIfProviderChanged(ctx, p, c, who)
+	}
 	result, more := change.verb+"d", ", and signed out everywhere"
 	switch {
 	case change.verb == enableUser.verb:
@@ -178,4 +184,14 @@ func (change userChange) changePerson(ctx context.Context, p *cli.Program, c *cl
 		more = ", and stays disabled"
 	}
 	return p.ChangedTo(output, who.Username, result, who.Name+" was "+result+more)
+}
+
+// warnIfProviderChanged follows the disabling of a person, who may have signed in since under a different ID.
+func warnIfProviderChanged(ctx context.Context, p *cli.Program, c *cli.Client, who *jetonclient.Person) {
+	for earlier, err := range c.API.DisabledAtEarlierProvider(ctx) {
+		if err == nil && earlier.Username == who.Username {
+			p.Notef("warning: this record is from an earlier op.issuer or rp.client_id; if they have signed in since, they have a second one, "+
+				"perhaps under a different name, which still works; look for it with: %s", c.Command("jeton user list", ""))
+		}
+	}
 }
