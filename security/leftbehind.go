@@ -161,7 +161,7 @@ func (q *creatorSearch) others() iter.Seq[leftRecord] {
 			}
 		}
 		for a := range q.state.ServiceAccounts() {
-			r := authored(reviewed(resource.Accounts, "it admits nobody without a token or a trust; check its roles", a.Name), a.CreatedBy, nil)
+			r := authored(reviewed(resource.Accounts, "it admits nobody without a token or a trust; check its roles", a.Name), a.CreatedBy, nil, a.Name) // they may have revoked their token
 			if a.UpdatedBy != nil {
 				r.authors = append(r.authors, *a.UpdatedBy)
 			}

@@ -69,16 +69,16 @@ func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State,
 		if !p.Disabled {
 			continue
 		}
-		text := "the person " + safetext.Line(claims.Name) + " may be " + p.Principal() + ", who is disabled in this cluster: "
+		text := safetext.Line(claims.Name) + " resembles the disabled person " + p.Principal() + ", "
 		command := shell.Command("jeton user enable", p.Principal())
 		switch like := resembles(p, claims); {
 		case like == sameIdentifier:
-			text += "they had the same sub or oid under an earlier op.issuer or rp.client_id. If they are different people, an administrator can enable the disabled one"
+			text += "who had the same sub or oid under an earlier op.issuer or rp.client_id. If they are the same person, this refusal is right. Otherwise it lasts while that record is disabled"
 		case known && self.LastSignIn >= p.LastSignIn && (like != sameName || hasName(self.Names(), claims.Name)):
 			continue
 		case like == sameName:
-			text += "they had the same name, and op.issuer or rp.client_id may have changed since. If they are different people, " +
-				"an administrator can enable the disabled one, and disable them again once this sign-in has succeeded"
+			text += "who had the same name, perhaps under an earlier op.issuer or rp.client_id. " +
+				"If they are the same person, this refusal is right. Otherwise that record must be enabled until this sign-in has succeeded"
 		case like == hiddenName:
 			// Anybody can get here, so the refusal names nobody.
 			text, command = "the provider sent no claim [email], by which Jeton recognizes people who were disabled under an earlier op.issuer or rp.client_id. "+

@@ -58,7 +58,7 @@ func (e *SignInError) Error() string {
 func mappingCommand(claims *person.Claims) string {
 	const create = "jeton role-mapping create NAME --role ROLE "
 	switch {
-	case len(claims.Groups) == 1 && isLiteral(claims.Groups[0]):
+	case len(claims.Groups) == 1 && claims.ExtraGroups == nil && isLiteral(claims.Groups[0]):
 		return create + "--group " + shell.Quote(claims.Groups[0])
 	case len(claims.Groups) > 0:
 		return create + "--group GROUP" // the first one may well be that of all employees

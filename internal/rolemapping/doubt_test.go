@@ -95,13 +95,14 @@ func TestADoubtNamesItsClaim(t *testing.T) {
 	claims.Nested = map[string]json.RawMessage{"realm_access.roles": json.RawMessage(`["ops"]`)}
 	claims.ExtraGroups, claims.Extra = []string{"sales"}, map[string]json.RawMessage{"sites": json.RawMessage(`["bern"]`), "staff": json.RawMessage("null")}
 	claims.Other["email"], claims.Extra["email"] = json.RawMessage(`"ann@example.com"`), json.RawMessage(`"ann@partner.example"`)
+	claims.Other["guest"] = json.RawMessage("1")
 	claims.Other["blank"] = json.RawMessage(`""`)
 	for rule, want := range map[string]string{
 		field("metadata.oidc(department)", `"*"`):           "the claim [department] is missing",
 		field("metadata.oidc(picture)", "null"):             "the claim [picture] is missing, too large",
 		field("metadata.oidc(blank)", `"x"`):                "the claim [blank] is empty",
 		field("metadata.oidc(amr)", `"mfa"`):                "the claim [amr] is missing",
-		field("metadata.oidc(level)", `"7"`):                "the value [7] of [level] nearly matches",
+		field("metadata.oidc(level)", `"7"`):                "the value [7] of [level] nearly matches a rule, but is not a string",
 		field("metadata.oidc(staff)", "false"):              "the claim [staff] is empty or incomplete",
 		field("metadata.oidc(sites)", `"bern"`):             "the value [bern] of [sites] is only in userinfo",
 		field("metadata.oidc(realm_access.roles)", `"ops"`): "only as the field metadata.oidc(realm_access).roles",
@@ -109,6 +110,7 @@ func TestADoubtNamesItsClaim(t *testing.T) {
 		field("metadata.oidc(realm_access.more)", "null"):   "the claim [realm_access.more] is missing",
 		field("username", `"*@Example.com"`):                "the value [ann@example.com] of [username] nearly matches",
 		field("username", `"*@partner.example"`):            "is only in userinfo",
+		field("metadata.oidc(guest)", "true"):               "the value [1] of [guest] nearly matches",
 		field("dn", `"*"`):                                  "no [dn]",
 		outsider:                                            "claims.userinfo_groups",
 	} {
@@ -133,6 +135,8 @@ func TestARuleThatCannotMatchHasAWarning(t *testing.T) {
 		{rules: but(field("groups", `"/contractors\u200b/"`)), want: "U+200B"},
 		{rules: field("groups", `"${TEAM}"`), want: "template"},
 		{rules: field("groups", `"!contractors"`), want: "negation"},
+		{rules: field("username", `"@example.com"`), want: "put * before"},
+		{rules: field("groups", `"/platform/admins/"`), want: "the final slash"},
 		{rules: field("groups", `""`), want: "it is empty"},
 		{rules: field("groups", `"^team-.*$"`), want: "between slashes"},
 		{rules: field("username", `"oidc:ann#0123456789abcdef0123"`), want: "metadata.oidc(sub)"},
@@ -157,7 +161,7 @@ func TestARuleThatCannotMatchHasAWarning(t *testing.T) {
 		{rules: but(field("metadata.oidc(hd)", "null"))},
 		{rules: allOf(member, outsider, field("realm.name", `"corp"`))},
 		{rules: allOf(field("username", `"*@example.com"`), field("username", `["ann@example.com", "bob"]`))},
-		{rules: field("groups", `["CN=Ops, OU=Groups,DC=example", "/top/team", "Domain Admins", "/^team-(a|b){1,2}$/", "com.example.*", "CORP\\ops"]`)},
+		{rules: field("groups", `["CN=Ops, OU=Groups,DC=example", "/top/team", "Domain Admins", "/^team-(a|b){1,2}$/", "/Sales, EMEA/", "com.example.*", "CORP\\ops"]`)},
 		{rules: anyOf(field("metadata.oidc(https://example.com/roles)", `"ops"`), field("metadata.oidc(realm_access).roles", `"ops"`))},
 	} {
 		m := rolemapping.Mapping{Enabled: true, Rules: json.RawMessage(c.rules)}

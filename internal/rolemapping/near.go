@@ -19,6 +19,9 @@ import (
 // separators divide lists, paths, addresses and LDAP names into words.
 const separators = ",;|/\\[]\"'=@:\t\r\n‘’“”"
 
+// otherBooleans has what directories send for a boolean.
+var otherBooleans = map[string][]string{"true": {"true", "1", "yes", "y", "on"}, "false": {"false", "0", "no", "n", "off"}}
+
 // fold removes the differences that people overlook: case, invisible characters, and encodings.
 func fold(text string) string {
 	if decoded, err := url.PathUnescape(text); err == nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"regexp"
 	"regexp/syntax"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -184,6 +185,8 @@ func (p *parser) pattern(given any) (pattern, error) {
 		return pattern{}, errors.New("must be a string, a number, a boolean or null")
 	}
 	switch {
+	case !v.isString && otherBooleans[v.text] != nil:
+		return pattern{value: v, near: func(s spelled) bool { return slices.Contains(otherBooleans[v.text], s.folded) }}, nil
 	case v.isString && len(v.text) > maxValue:
 		return pattern{}, fmt.Errorf("may have at most %d bytes", maxValue)
 	case isExpression(v.text):

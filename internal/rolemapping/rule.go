@@ -132,7 +132,7 @@ func (r *Rule) test(known *facts) answer {
 			return answer{unknown, r.field.noun(v) + " " + known.whyExtra}
 		}
 		if i := slices.IndexFunc(known.spelled(), func(v spelled) bool { return p.near(v) || p.matches != nil && p.matches(v.text) }); i >= 0 {
-			return answer{unknown, r.field.noun(known.spellings[i].value) + " nearly matches a rule, but is spelled differently"}
+			return answer{unknown, r.field.noun(known.spellings[i].value) + " nearly matches a rule, but " + r.difference(p, known.spellings[i])}
 		}
 	}
 	switch {
@@ -142,4 +142,17 @@ func (r *Rule) test(known *facts) answer {
 		return answer{unknown, r.field.noun(known.extra[0]) + " " + known.whyExtra}
 	}
 	return answer{truth: no}
+}
+
+// difference says how a near match differs, without showing the rule's value.
+func (r *Rule) difference(p pattern, v spelled) string {
+	switch {
+	case p.isString && !v.isString:
+		return "is not a string"
+	case v.isString && !p.isString:
+		return "is a string, which the rule's value is not"
+	case r.field.name == Groups && v.style == asList && len(v.short) > 1:
+		return "looks like a list, which only the setting claims.groups_delimiter splits"
+	}
+	return "is spelled differently"
 }

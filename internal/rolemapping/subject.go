@@ -81,7 +81,7 @@ func (s *Subject) read(f field) *facts {
 	case f.name == Username && c.NameFallback:
 		return &facts{gap: "the claim [email] is missing, and a name from a different claim counts only if the setting claims.principal names that claim"}
 	case f.name == Username && c.NameUnverified:
-		return &facts{gap: "the provider has not verified the name as the claim [email]"}
+		return &facts{gap: "the name is an address that the provider has not verified"}
 	case f.name == Username:
 		known := &facts{values: stringValues(c.Name), whyExtra: "is only in userinfo"}
 		if slices.Equal(known.values, decode(c.Other["email"])) {
@@ -151,6 +151,8 @@ func (s *Subject) claim(f field) *facts {
 		return &facts{gap: the + " is missing"}
 	case person.IsSessionClaim(f.claim):
 		text = s.session.Claims[f.claim]
+	case slices.Contains(c.Withheld, f.claim) && f.claim == "email":
+		return &facts{gap: "the provider has not verified " + the}
 	case slices.Contains(c.Withheld, f.claim):
 		return &facts{gap: the + " is missing, too large, an object, or an address that the provider has not verified"}
 	case stored == nil:

@@ -115,17 +115,24 @@ func (r *Rule) fieldWarning(excepted bool) string {
 	return ""
 }
 
-var expressionWithoutSlashes = regexp.MustCompile(`^\^|\.[*+]$|^\.[*+]|^\([^()]+\|[^()]+\)$`)
+var (
+	expressionWithoutSlashes = regexp.MustCompile(`^\^|\.[*+]$|^\.[*+]|^\([^()]+\|[^()]+\)$`)
+	pathWithSlash            = regexp.MustCompile(`^(/[\w-]+){2,}/$`)
+)
 
 func (r *Rule) valueWarnings() (warnings []string) {
 	for _, p := range r.patterns {
 		advice := ""
 		switch _, _, isPrincipal := person.Parse(p.text); {
 		case !p.isString:
+		case pathWithSlash.MatchString(p.text) && r.field.name == Groups:
+			advice = "the final slash makes it a regular expression, so remove that slash from a group's path"
 		case isExpression(p.text):
 			advice = spelling.Common(strings.Trim(p.text, "/^$"))
 		case p.text == "":
 			advice = "it is empty"
+		case strings.HasPrefix(p.text, "@") && (r.field.name == Username || r.field.claim == "email"):
+			advice = "put * before the @ to match a whole domain"
 		case isPrincipal && r.field.name == Username:
 			advice = "give the name without oidc: and the ID, or use the field " + ClaimField("sub")
 		case expressionWithoutSlashes.MatchString(p.text) && !(strings.HasSuffix(p.text, ".*") && strings.Count(p.text, ".") > 1):

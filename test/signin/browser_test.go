@@ -2,7 +2,6 @@ package signin
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -63,24 +62,10 @@ func (b *browser) click(text string) {
 	b.do(chromedp.Click(chromedp.Search(fmt.Sprintf(`//*[self::a or self::button or self::summary][normalize-space()=%q]`, text))))
 }
 
-// fill replaces the text of the field with that name. It types again if the page replaces the field meanwhile.
+// fill types into the field with that name.
 func (b *browser) fill(field, text string) {
 	b.t.Helper()
-	text, submit := strings.CutSuffix(text, "\r")
-	input := fmt.Sprintf(`document.querySelector("input[name=%s]")`, field)
-	programtest.Eventually(b.t, "the field "+field, func() error {
-		if _, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](input+".focus(), "+input+".select(), true")); err != nil {
-			return err
-		}
-		b.do(chromedp.KeyEvent(text))
-		if typed, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](input+".value")); typed != text {
-			return errors.Join(err, fmt.Errorf("it has %q", typed))
-		}
-		return nil
-	})
-	if submit {
-		b.do(chromedp.KeyEvent("\r"))
-	}
+	b.do(chromedp.SendKeys(chromedp.CSS("input[name="+field+"]"), text))
 }
 
 // read returns the text of an element, or "" while a page loads.

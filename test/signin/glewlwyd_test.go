@@ -16,6 +16,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
+
 	"jeton/internal/programtest"
 	"jeton/internal/testkit"
 )
@@ -184,6 +186,17 @@ func (g *glewlwyd) call(method, path string, body object) {
 	}
 }
 
+// submitPassword fills and submits the form in one step, because Glewlwyd resets it whenever one of the
+// page's own requests returns.
+const submitPassword = `
+for (const [name, text] of [["username", %q], ["password", %q]]) {
+	document.getElementById(name).focus();
+	document.getElementById(name).select();
+	document.execCommand("insertText", false, text);
+}
+document.querySelector("#passwordForm [type=submit]").click();
+true`
+
 // authenticateAtGlewlwyd enters the password if Glewlwyd asks for it. It does so at the first sign-in
 // in a browser.
 func authenticateAtGlewlwyd(b *browser, username string) {
@@ -194,8 +207,8 @@ func authenticateAtGlewlwyd(b *browser, username string) {
 		return strings.Contains(page, "Please enter your login") || strings.Contains(page, "Continue")
 	})
 	if !strings.Contains(page, "Continue") {
-		b.fill("username", username)
-		b.fill("password", peoplesPassword+"\r")
+		_, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](fmt.Sprintf(submitPassword, username, peoplesPassword)))
+		must(b.t, err)
 	}
 	b.click("Continue")
 }

@@ -141,7 +141,7 @@ func choosesAnotherAccount(p *person, g *glewlwyd) {
 	login := p.laptop.startLogin()
 	p.signInFrom(login.address)
 	p.browser.click("Use another account")
-	p.browser.sees("Please enter your login", "Manage connected users") // Glewlwyd replaces the form when it has loaded the users
+	p.browser.sees("Please enter your login", "Manage connected users")
 	authenticateAtGlewlwyd(p.browser, "lee")
 	p.browser.sees("You are signed in.")
 	login.wait(0)

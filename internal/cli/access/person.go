@@ -97,6 +97,9 @@ func suggestPerson(ctx context.Context, c *cli.Client, name string, local bool, 
 	if meant := person.Meant(name, names); meant != "" {
 		return fmt.Errorf("nobody is named %s; did you mean %s? Somebody who was renamed or deleted long ago is not found under that name", cli.Visible(name), cli.Visible(meant))
 	}
+	if missing, ok := errors.AsType[*cli.MissingError](err); ok && strings.Contains(name, "@") {
+		missing.Advice = "Jeton knows a person only after they have signed in, so keep anybody else out at the provider"
+	}
 	return err
 }
 
@@ -178,6 +181,8 @@ func (change userChange) changePerson(ctx context.Context, p *cli.Program, c *cl
 	switch {
 	case change.verb == enableUser.verb:
 		more = ", and can sign in again"
+	case change.verb == disableUser.verb && who.Deleted:
+		more = ", and cannot sign in again"
 	case change.verb == deleteUser.verb && who.Enabled:
 		more += "; they can sign in again while the provider and a role mapping admit them"
 	case change.verb == deleteUser.verb:

@@ -60,11 +60,7 @@ func noteLeftBehind(ctx context.Context, p *cli.Program, c *cli.Client, principa
 			c.Explained(err), c.Command("jeton user left-behind", "", name))
 		return
 	}
-	if len(left.Credentials) > 0 {
-		_, _ = io.WriteString(p.Stderr, leftBehindText(c, name, left))
-	} else {
-		p.Notef("found nothing that they leave behind; see what Jeton cannot know with: %s", c.Command("jeton user left-behind", "", name))
-	}
+	_, _ = io.WriteString(p.Stderr, leftBehindText(c, name, left))
 	p.WarnIncomplete(left.Incomplete)
 }
 

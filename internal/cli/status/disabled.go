@@ -30,6 +30,6 @@ func disabledStatus(ctx context.Context, c *cli.Client) []string {
 	if more := len(people) - maxDisabledNamed; more > 0 {
 		people = append(people[:maxDisabledNamed], fmt.Sprintf("and %d more", more))
 	}
-	return []string{"people who were disabled under a different op.issuer or rp.client_id can sign in again if their name and sub have changed: " +
+	return []string{"people who were disabled under a different op.issuer or rp.client_id can sign in again if their name and identifiers have changed: " +
 		strings.Join(people, ", ") + "; make sure that the provider refuses them, then clear this warning with: " + c.Command("jeton user enable", "", "USERNAME")}
 }
