@@ -6,6 +6,7 @@ import (
 	"crypto/rsa"
 	"crypto/x509"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -186,29 +187,30 @@ func (g *glewlwyd) call(method, path string, body object) {
 	}
 }
 
-// submitPassword fills and submits the form in one step, because Glewlwyd resets it whenever one of the
-// page's own requests returns.
+// submitPassword fills and submits an empty form in one step, because Glewlwyd resets the form whenever one
+// of the page's own requests returns. React notices a value only if it is set in this way.
 const submitPassword = `
-for (const [name, text] of [["username", %q], ["password", %q]]) {
-	document.getElementById(name).focus();
-	document.getElementById(name).select();
-	document.execCommand("insertText", false, text);
+if (document.getElementById("password")?.value === "") {
+	for (const [name, text] of [["username", %q], ["password", %q]]) {
+		const input = document.getElementById(name);
+		Object.getOwnPropertyDescriptor(HTMLInputElement.prototype, "value").set.call(input, text);
+		input.dispatchEvent(new Event("input", {bubbles: true}));
+	}
+	document.querySelector("#passwordForm [type=submit]").click();
 }
-document.querySelector("#passwordForm [type=submit]").click();
 true`
 
 // authenticateAtGlewlwyd enters the password if Glewlwyd asks for it. It does so at the first sign-in
 // in a browser.
 func authenticateAtGlewlwyd(b *browser, username string) {
 	b.t.Helper()
-	var page string
-	testkit.Eventually(b.t, programtest.Patience, "Glewlwyd's page", func() bool {
-		page = b.read("body")
-		return strings.Contains(page, "Please enter your login") || strings.Contains(page, "Continue")
-	})
-	if !strings.Contains(page, "Continue") {
+	programtest.Eventually(b.t, "Glewlwyd's last page", func() error {
+		page := b.read("body")
+		if strings.Contains(page, "Continue") {
+			return nil
+		}
 		_, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](fmt.Sprintf(submitPassword, username, peoplesPassword)))
-		must(b.t, err)
-	}
+		return errors.Join(err, fmt.Errorf("the page has this text:\n%s", page))
+	})
 	b.click("Continue")
 }
