@@ -45,7 +45,7 @@ func (s *Service) People(ctx context.Context, who Identity, name string) ([]pers
 		// A principal never selects by name: somebody could choose another person's principal as their name.
 		if name == "" && !p.Deleted || isPrincipal && p.ID == id || !isPrincipal && hasName(p.Names(), name) {
 			shown := s.directory.lastProfile(state, p, name != "")
-			shown.OnlyClaimed = name != "" && !isPrincipal && !hasName(verifiedNames(p), name) && verifying()[p.Claims.Issuer]
+			shown.OnlyClaimed = isAddress(name) && !isPrincipal && !hasName(verifiedNames(p), name) && verifying()[p.Claims.Issuer]
 			people = append(people, shown)
 		}
 	}

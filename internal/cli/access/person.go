@@ -65,7 +65,10 @@ func findPerson(ctx context.Context, c *cli.Client, command, name string, local 
 		people = slices.DeleteFunc(people, func(p jetonclient.Person) bool { return p.Deleted && !p.Enabled })
 	}
 	if isUser { // a person must not be able to take a user's name away for good
-		people = slices.DeleteFunc(people, func(p jetonclient.Person) bool { return p.Deleted || p.OnlyClaimed && !strings.EqualFold(p.Name, name) })
+		people = slices.DeleteFunc(people, func(p jetonclient.Person) bool {
+			verifiedAddress := strings.Contains(name, "@") && !p.OnlyClaimed
+			return p.Deleted || !strings.EqualFold(p.Name, name) && !verifiedAddress
+		})
 	}
 	switch {
 	case len(people) == 0:

@@ -60,7 +60,10 @@ func noteLeftBehind(ctx context.Context, p *cli.Program, c *cli.Client, principa
 			c.Explained(err), c.Command("jeton user left-behind", "", name))
 		return
 	}
-	_, _ = io.WriteString(p.Stderr, leftBehindText(c, name, left))
+	// Scripts create and delete local users, and expect silence unless there is something to do.
+	if _, _, isPerson := person.Parse(principal); isPerson || len(left.Credentials) > 0 {
+		_, _ = io.WriteString(p.Stderr, leftBehindText(c, name, left))
+	}
 	p.WarnIncomplete(left.Incomplete)
 }
 
