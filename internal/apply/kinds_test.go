@@ -11,6 +11,11 @@ import (
 	"jeton/internal/testkit"
 )
 
+// anySettings is the struct of the kinds that only these tests have.
+type anySettings struct{}
+
+func (anySettings) CheckForm(string) []string { return nil }
+
 // addKinds adds zones, and badges that teams own and that refer to a zone.
 func addKinds(t *testing.T) {
 	before := resource.Kinds
@@ -21,6 +26,8 @@ func addKinds(t *testing.T) {
 		{Key: "active", Type: resource.Bool, Default: "true"},
 		{Key: "doors", Type: resource.Limit},
 	}}
+	zones.New = func() resource.Settings { return new(anySettings) }
+	badges.New = zones.New
 	resource.Kinds = append(slices.Clip(before), zones, badges)
 }
 
