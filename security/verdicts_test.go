@@ -120,9 +120,10 @@ func BenchmarkPerson(b *testing.B) {
 		n := oneNode(b)
 		for i := range mappings {
 			rules := fmt.Sprintf(`{"field": {"groups": %q}}`, group(198+i))
-			if i%10 == 1 {
+			switch i % 10 {
+			case 1:
 				rules = fmt.Sprintf(`{"all": [%s, {"except": {"field": {"groups": "contractors"}}}]}`, rules)
-			} else if i%10 == 2 {
+			case 2:
 				rules = fmt.Sprintf(`{"field": {"groups": "CN=project-%d-*"}}`, i)
 			}
 			n.mapping(fmt.Sprint("m", i), "viewer", rules)

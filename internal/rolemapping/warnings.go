@@ -117,6 +117,7 @@ func (r *Rule) fieldWarning(excepted bool) string {
 
 var (
 	expressionWithoutSlashes = regexp.MustCompile(`^\^|\.[*+]$|^\.[*+]|^\([^()]+\|[^()]+\)$`)
+	dottedWildcard           = regexp.MustCompile(`^[\w-]+(\.[\w-]+)+\.\*$`) // such as com.example.*
 	pathWithSlash            = regexp.MustCompile(`^(/[\w-]+){2,}/$`)
 )
 
@@ -135,7 +136,7 @@ func (r *Rule) valueWarnings() (warnings []string) {
 			advice = "put * before the @ to match a whole domain"
 		case isPrincipal && r.field.name == Username:
 			advice = "give the name without oidc: and the ID, or use the field " + ClaimField("sub")
-		case expressionWithoutSlashes.MatchString(p.text) && !(strings.HasSuffix(p.text, ".*") && strings.Count(p.text, ".") > 1):
+		case expressionWithoutSlashes.MatchString(p.text) && !dottedWildcard.MatchString(p.text):
 			advice = "put a regular expression between slashes"
 		default:
 			advice = cmp.Or(spelling.Common(p.text), spelling.List(p.text))
