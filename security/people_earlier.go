@@ -69,9 +69,13 @@ func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State,
 		if !p.Disabled {
 			continue
 		}
+		like := resembles(p, claims)
+		if like == unlike {
+			continue
+		}
 		text := safetext.Line(claims.Name) + " resembles the disabled person " + p.Principal() + ", "
 		command := shell.Command("jeton user enable", p.Principal())
-		switch like := resembles(p, claims); {
+		switch {
 		case like == sameIdentifier:
 			text += "who had the same sub or oid under an earlier op.issuer or rp.client_id. If they are the same person, this refusal is right. Otherwise it lasts while that record is disabled"
 		case known && self.LastSignIn >= p.LastSignIn && (like != sameName || hasName(self.Names(), claims.Name)):
@@ -83,8 +87,6 @@ func (s *Service) refuseIfDisabledEarlier(ctx context.Context, state *fsm.State,
 			// Anybody can get here, so the refusal names nobody.
 			text, command = "the provider sent no claim [email], by which Jeton recognizes people who were disabled under an earlier op.issuer or rp.client_id. "+
 				"Sign in with the scope email, or ask an administrator to set claims.principal", ""
-		default:
-			continue
 		}
 		s.audit.refusedSignIn(ctx, claims.Principal(), reason.AccountDisabled, text)
 		return &SignInError{reason: reason.AccountDisabled, claims: *claims, Command: command, text: text}

@@ -69,8 +69,9 @@ func (g genericStore) put(ctx context.Context, c *change) (fsm.Conditional, erro
 	if err := c.checkForm(g.checkName(c.name)...); err != nil {
 		return nil, err
 	}
-	c.warnings = resource.Warnings(c.settings)
-	if mapping, is := c.settings.(*rolemapping.Mapping); is {
+	if mapping, is := c.settings.(*rolemapping.Mapping); !is {
+		c.warnings = resource.Warnings(c.settings)
+	} else {
 		c.warnings = mapping.WarningsAt(c.s.provider)
 		if mapping.HasNestedField() {
 			if err := c.s.proposer.requireLevel(ctx, fsm.ClaimsLevel); err != nil {

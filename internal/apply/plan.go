@@ -82,7 +82,7 @@ func (p *Plan) warnAboutUnchanged(id ID, want wanted) {
 // settingsWarnings returns what the settings of any kind of record give reason to warn about.
 func settingsWarnings(kind Kind, text json.RawMessage) []string {
 	var body resource.Body
-	if row := resource.Find(kind); row != nil && row.New != nil && json.Unmarshal(text, &body) == nil {
+	if row := resource.Find(kind); row != nil && json.Unmarshal(text, &body) == nil {
 		if settings, err := row.Decode(body); err == nil {
 			return append(resource.Warnings(settings), row.NearMisses(settings)...)
 		}

@@ -139,8 +139,9 @@ var repeatCount = regexp.MustCompile(`\{\d+,\d*\}`)
 // value may list. In "team-a-guests,db-admins", team-*-admins only matches across two groups.
 func (p pattern) matchesAnItem(text string, spaced bool) bool {
 	literal := strings.ReplaceAll(repeatCount.ReplaceAllString(p.text, ""), `\s`, " ")
+	isDN := strings.Contains(text, "=")
 	items := strings.FieldsFunc(text, func(r rune) bool {
-		divides := r == ';' || r == ',' && !strings.Contains(text, "=") || r == ' ' && spaced && !strings.Contains(text, "=")
+		divides := r == ';' || !isDN && (r == ',' || r == ' ' && spaced)
 		return divides && !strings.ContainsRune(literal, r)
 	})
 	return len(items) < 2 || slices.ContainsFunc(items, func(item string) bool { return p.matches(item) || p.matches(strings.TrimSpace(item)) })

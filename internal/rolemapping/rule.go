@@ -72,10 +72,13 @@ type answer struct {
 func (r *Rule) Matches(s *Subject) bool {
 	return r.evaluate(false, func(field *Rule, excepted bool) answer {
 		known := s.facts(field.field)
-		if !excepted && !field.holds(known) {
-			return answer{truth: no} // unknown would grant no more, and telling them apart is the costly part
+		switch {
+		case excepted:
+			return field.test(known)
+		case field.holds(known):
+			return answer{truth: yes}
 		}
-		return field.test(known)
+		return answer{truth: no} // unknown would grant no more, and telling them apart is the costly part
 	}).truth == yes
 }
 
