@@ -15,17 +15,6 @@ const attributionKind = "attribution"
 // attributionPrefix begins the line of such a record.
 const attributionPrefix = `{"record":{"kind":"` + attributionKind + `",`
 
-// writersKind is the kind of the fsm.Record that carries the fsm.Writers of the next record. They are
-// no part of an attribution, because the readers of feature level 7 refuse an unknown field there.
-const (
-	writersKind   = "writers"
-	writersPrefix = `{"record":{"kind":"` + writersKind + `",`
-)
-
-type writers struct {
-	Writers fsm.Writers `json:"writers"`
-}
-
 // attribution has the fields that ordinary records gained after feature level 4. The readers of
 // that level refuse an unknown field, but count a record of an unknown kind. So a backup has these
 // fields in separate records, and an earlier jeton backup inspect still reads it.
@@ -53,30 +42,11 @@ func withAttributions(state *fsm.State) iter.Seq[fsm.Restorable] {
 					return
 				}
 			}
-			if w := detachWriters(&r); len(w.Writers) > 0 && !yield(w.record()) || !yield(r) {
+			if s, has := detachSupplement(&r); has && !yield(s.record()) || !yield(r) {
 				return
 			}
 		}
 	}
-}
-
-// detachWriters must follow detach, which has copied a user or a trust.
-func detachWriters(r *fsm.Restorable) (w writers) {
-	switch {
-	case r.Writers() == nil:
-		return w
-	case r.Issuer != nil:
-		r.Issuer = new(*r.Issuer)
-	case r.Record != nil:
-		r.Record = new(*r.Record)
-	}
-	w.Writers, *r.Writers() = *r.Writers(), nil
-	return w
-}
-
-func (w writers) record() fsm.Restorable {
-	text, _ := json.Marshal(w) // strings
-	return fsm.Restorable{Record: &fsm.Record{Kind: writersKind, Fields: fsm.Fields{Level: fsm.ClaimsLevel, JSON: text}}}
 }
 
 // usedJWTsByAccount yields the records of a state, and the used JWTs last. In the order of their
@@ -153,7 +123,7 @@ func (a attribution) record() fsm.Restorable {
 }
 
 func isAttribution(r fsm.Restorable) bool {
-	return r.Record != nil && (r.Record.Kind == attributionKind || r.Record.Kind == writersKind)
+	return r.Record != nil && (r.Record.Kind == attributionKind || r.Record.Kind == supplementKind)
 }
 
 func countAttributions(state *fsm.State) (n int) {

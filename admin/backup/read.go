@@ -121,19 +121,17 @@ func (r *Reader) Next() (fsm.Restorable, error) {
 
 // nextAfterAttributions is next, but keeps attributions for itself and takes them out of the counts.
 func (r *Reader) nextAfterAttributions() (*line, error) {
-	var w writers
+	var s supplement
 	for {
 		l, err := r.next()
 		switch {
 		case err != nil:
 			return nil, err
 		case !isAttribution(l.Restorable):
-			if into := l.Writers(); into != nil && len(w.Writers) > 0 {
-				*into = w.Writers
-			}
+			s.attach(&l.Restorable)
 			return l, nil
-		case l.Record.Kind == writersKind:
-			err = decodeKnown(l.Record.Fields.JSON, &w)
+		case l.Record.Kind == supplementKind:
+			err = decodeKnown(l.Record.Fields.JSON, &s)
 		default:
 			r.attribution = attribution{}
 			err = decodeKnown(l.Record.Fields.JSON, &r.attribution)
@@ -149,7 +147,7 @@ func (r *Reader) nextAfterAttributions() (*line, error) {
 }
 
 // decodeKnown decodes one JSON value, all of whose fields must be known.
-func decodeKnown[T line | attribution | writers](text []byte, into *T) error {
+func decodeKnown[T line | attribution | supplement](text []byte, into *T) error {
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
 	switch err := d.Decode(into); {

@@ -39,7 +39,7 @@ func Verify(from io.Reader) (meta Meta, size int64, err error) {
 		if second {
 			meta = describedBy(part)
 		}
-		if lineStart && (bytes.HasPrefix(part, []byte(attributionPrefix)) || bytes.HasPrefix(part, []byte(writersPrefix))) {
+		if lineStart && (bytes.HasPrefix(part, []byte(attributionPrefix)) || bytes.HasPrefix(part, []byte(supplementPrefix))) {
 			meta.Counts.Records--
 		}
 		problem = errCutShort
