@@ -57,7 +57,7 @@ check: PLATFORMS = windows/amd64
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
 check: RACED = ./security/... ./node ./cluster/... ./internal/guardtest ./internal/lending ./internal/localfile ./internal/oidc ./internal/outage \
-	./internal/story/consistency ./internal/story/proxy ./internal/story/renewal ./internal/story/signin jeton/client
+	./internal/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 quick: format exported ## lint and test only what differs from main, or from SINCE=commit
@@ -184,7 +184,7 @@ signin: ## people sign in at Glewlwyd and zitadel/oidc, in Chromium and with jet
 # The stories on several machines need root, and say in a line that they skip without;
 # `make test` has them too.
 faults: ## whole nodes that are broken while clients use them: stories in five minutes
-	$(GO) test ./internal/story/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
+	$(GO) test ./cmd/internal/story/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 

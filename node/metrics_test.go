@@ -273,7 +273,7 @@ func everythingMeasured(t *testing.T) measurable {
 		}
 	}
 	// Guards have metrics of their own, which their command writes from a template.
-	template, err := os.ReadFile("../internal/cli/guard/admin.go")
+	template, err := os.ReadFile("../cmd/internal/cli/guard/admin.go")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -160,7 +160,7 @@ func TestServicesOfComposeHaveOnlyThePrivilegesTheyNeed(t *testing.T) {
 }
 
 func TestComposeLetsANodeShutDownCleanlyAndRestartsIt(t *testing.T) {
-	const shutdown = 25 * time.Second // see internal/cli/server
+	const shutdown = 25 * time.Second // see cmd/internal/cli/server
 	for _, name := range composeNodes(t) {
 		s := composeService(t, name)
 		text, _ := s["stop_grace_period"].(string)

@@ -71,7 +71,7 @@ func TestSystemdAlwaysRestartsANodeThatFailed(t *testing.T) {
 	if got := u["Unit"]["StartLimitIntervalSec"]; len(got) != 1 || got[0] != "0" {
 		t.Errorf("StartLimitIntervalSec=%s: systemd gives up after some starts", got)
 	}
-	const shutdown = 25 * time.Second // see internal/cli/server
+	const shutdown = 25 * time.Second // see cmd/internal/cli/server
 	if d, err := time.ParseDuration(u.one(t, "TimeoutStopSec")); err != nil || d <= shutdown {
 		t.Errorf("TimeoutStopSec=%v, %v: a clean shutdown takes up to %v", d, err, shutdown)
 	}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"jeton/client"
-	"jeton/internal/cli"
+	"jeton/cmd/internal/cli"
 	"jeton/node/nodetest"
 )
 

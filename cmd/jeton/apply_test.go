@@ -16,7 +16,7 @@ import (
 	"sync"
 	"testing"
 
-	"jeton/internal/apply"
+	"jeton/cmd/internal/apply"
 )
 
 // applying runs commands in this process against one node.

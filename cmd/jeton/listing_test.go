@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/cli"
-	"jeton/internal/cli/tokens"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/tokens"
 )
 
 // repeated joins n members or elements.

@@ -1,5 +1,5 @@
 // Command jeton runs the nodes of a Jeton cluster and administers them. The commands are in the
-// packages below internal/cli.
+// packages below cmd/internal/cli.
 package main
 
 import (
@@ -7,7 +7,7 @@ import (
 	"os"
 	"runtime/debug"
 
-	"jeton/internal/cli/program"
+	"jeton/cmd/internal/cli/program"
 )
 
 // version is set at build time: go build -ldflags "-X main.version=1.0.0".

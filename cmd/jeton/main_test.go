@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"jeton/internal/cli"
-	"jeton/internal/cli/program"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/program"
 	"jeton/internal/programtest"
 )
 

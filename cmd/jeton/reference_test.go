@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"jeton/internal/cli"
-	"jeton/internal/cli/program"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/program"
 )
 
 var updateReference = flag.Bool("update", false, "write docs/commands.md")

@@ -28,38 +28,38 @@ type rule struct {
 var rules = []rule{
 	{
 		pkg:     "cmd/jeton",
-		ours:    []string{"internal/cli/program"},
+		ours:    []string{"cmd/internal/cli/program"},
 		foreign: []string{"golang.org/x/crypto/x509roots/fallback"},
 	},
-	commands("program", "internal/cli/...", "node"),
+	commands("program", "cmd/internal/cli/...", "node"),
 	{
-		pkg:     "internal/cli",
+		pkg:     "cmd/internal/cli",
 		ours:    []string{"client", "httpapi/response", "internal/levenshtein", "internal/localfile", "internal/shell", "internal/timevalue", "node/settings"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
-	commands("access", "internal/cli/record", "internal/person", "security/account"),
-	commands("apply", "internal/apply", "internal/resource"),
+	commands("access", "cmd/internal/cli/record", "internal/person", "security/account"),
+	commands("apply", "cmd/internal/apply", "internal/resource"),
 	commands("audit", "internal/timevalue", "security/token"),
 	commands("backup", "admin/backup"),
 	commands("cluster", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/wildcard"),
-	commands("guard", "internal/cli/renewal", "internal/connlimit", "internal/forward"),
+	commands("guard", "cmd/internal/cli/renewal", "internal/connlimit", "cmd/internal/forward"),
 	{
-		pkg:     "internal/cli/proxy",
-		ours:    []string{"client", "internal/cli", "internal/cli/renewal", "internal/forward", "internal/logthrottle"},
+		pkg:     "cmd/internal/cli/proxy",
+		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/logthrottle"},
 		foreign: []string{"github.com/spf13", "golang.org/x/sys"},
 	},
-	commands("record", "internal/person", "internal/rolemapping", "internal/wildcard", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/person", "internal/rolemapping", "internal/wildcard", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token"),
 	commands("server", "node", "node/settings", "security/token"),
 	{
-		pkg:     "internal/cli/signin",
-		ours:    []string{"client", "internal/cli", "internal/localfile", "internal/person"},
+		pkg:     "cmd/internal/cli/signin",
+		ours:    []string{"client", "cmd/internal/cli", "internal/localfile", "internal/person"},
 		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
 	},
-	commands("status", "internal/cli/record", "internal/cli/tokens"),
-	commands("tokens", "internal/cli/signin", "internal/remedy", "internal/cli/renewal", "security/keyfile", "security/token"),
+	commands("status", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
+	commands("tokens", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
 		ours:    []string{"internal/budget", "internal/clocks", "internal/logthrottle", "internal/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
@@ -286,7 +286,7 @@ var rules = []rule{
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog"},
 	},
 	{
-		pkg:     "internal/apply",
+		pkg:     "cmd/internal/apply",
 		ours:    []string{"internal/servicelint", "internal/spelling", "security/service", "client", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
@@ -336,7 +336,7 @@ var rules = []rule{
 		pkg: "internal/connlimit",
 	},
 	{
-		pkg: "internal/forward",
+		pkg: "cmd/internal/forward",
 	},
 	{
 		pkg: "internal/rawconn",
@@ -428,8 +428,8 @@ var rules = []rule{
 // commands is the rule for a group of commands. It names what the group needs beyond what all may use.
 func commands(group string, ours ...string) rule {
 	return rule{
-		pkg:     "internal/cli/" + group,
-		ours:    append(ours, "internal/cli", "client", "httpapi/response", "internal/localfile", "internal/shell"),
+		pkg:     "cmd/internal/cli/" + group,
+		ours:    append(ours, "cmd/internal/cli", "client", "httpapi/response", "internal/localfile", "internal/shell"),
 		foreign: []string{"github.com/spf13"},
 	}
 }

@@ -1,0 +1,259 @@
+// Package access has the commands role, user and whoami.
+package access
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/record"
+	"jeton/security/account"
+)
+
+const maxRoleFile = 16 << 20
+
+// roleInfo is a role in the output of -o json.
+type roleInfo struct {
+	Name       string          `json:"name"`
+	Descriptor json.RawMessage `json:"descriptor"` // as the API shows it
+
+	summary struct {
+		Cluster      []string
+		Global       account.Global
+		Applications []jetonclient.ApplicationPrivileges
+		Metadata     reservedMark
+	}
+}
+
+func (r roleInfo) row() []string {
+	var applications []string
+	for _, a := range r.summary.Applications {
+		applications = append(applications, a.Application+":"+strings.Join(a.Privileges, ","))
+	}
+	cluster := r.summary.Cluster
+	if d, ok := (account.Descriptor{Global: r.summary.Global}).Delegation(); ok {
+		cluster = append(slices.Clip(cluster), "accounts:"+strings.Join(d.Names, ","))
+	}
+	return []string{r.Name, strings.Join(cluster, ","), strings.Join(applications, " ")}
+}
+
+func RoleCommand(p *cli.Program) *cobra.Command {
+	var f cli.ClientFlags
+	cmd := p.Group(&cobra.Command{Use: "role", Short: "Create, list and delete the cluster's roles"},
+		roleCreateCommand(p, &f),
+		roleListCommand(p, &f),
+		roleShowCommand(p, &f),
+		roleDeleteCommand(p, &f),
+	)
+	f.Register(cmd.PersistentFlags())
+	return cmd
+}
+
+func roleCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var applications []string
+	var delegation account.Delegation
+	var file string
+	var replace bool
+	cmd := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Create a role",
+		Long: `Create a role, by default one without privileges: a gateway can ask for the role itself.
+With --application, it also has privileges in applications of yours, which you name as you
+like:
+
+    jeton role create inventory-read --application inventory:read
+
+With --manage, its holders manage some service accounts and their credentials themselves:
+
+    jeton role create shop-admin --manage 'shop/*' --may-grant 'shop-*'
+
+For all other privileges, such as those in the cluster itself, write the role as JSON:
+
+    echo '{"cluster":["monitor"]}' > role.json
+    jeton role create watcher --file role.json`,
+		Args: cobra.ExactArgs(1),
+	}
+	cmd.Flags().StringArrayVar(&applications, "application", nil, "`APPLICATION:PRIVILEGE[,PRIVILEGE]` on all resources; repeat it for several applications")
+	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
+	cmd.Flags().StringSliceVar(&delegation.Roles, "may-grant", nil, "`pattern` of the roles that they may give to those accounts; may be repeated")
+	cmd.Flags().StringVar(&file, "file", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
+	cmd.Flags().BoolVar(&replace, "replace", false, "replace a role that exists")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		if file != "" && len(applications) > 0 {
+			return cli.UsageErrorf("give --application or --file, not both")
+		}
+		if err := checkDelegationFlags(cmd, delegation); err != nil {
+			return err
+		}
+		if file == "" && cmd.Flags().Changed("file") { // such as an unset variable
+			return cli.UsageErrorf("the value of --file is empty; leave the flag out to create a role without privileges")
+		}
+		return nil
+	}
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		role, err := roleOfFlags(args[0], applications, delegation)
+		settings := role.Settings()
+		if err == nil && file != "" {
+			// It is sent as it was written, so that the node finds its mistakes.
+			if settings, err = p.ReadJSONObject(file, maxRoleFile, `{"cluster":["monitor"]}`); err != nil {
+				err = fmt.Errorf("--file: %w", err)
+			}
+		}
+		if err != nil {
+			return err
+		}
+		result, err := record.Create(ctx, p, c, jetonclient.RoleKind, args[0], replace, func(jetonclient.Fields) (json.Marshaler, error) { return settings, nil })
+		if err != nil {
+			return err
+		}
+		return p.Changed(output, args[0], result)
+	})
+	return cmd
+}
+
+func roleOfFlags(name string, applications []string, delegation account.Delegation) (jetonclient.Role, error) {
+	role := jetonclient.Role{Name: name}
+	for _, text := range applications {
+		application, privileges, _ := strings.Cut(text, ":")
+		if application == "" || privileges == "" {
+			return role, cli.UsageErrorf("--application must have the form APPLICATION:PRIVILEGE, such as inventory:read")
+		}
+		role.Applications = append(role.Applications, jetonclient.ApplicationPrivileges{Application: application, Privileges: strings.Split(privileges, ","), Resources: []string{"*"}})
+	}
+	if len(delegation.Names) == 0 {
+		return role, nil
+	}
+	global, err := json.Marshal(delegation.Global())
+	role.Other = map[string]json.RawMessage{"global": global}
+	return role, err
+}
+
+func checkDelegationFlags(cmd *cobra.Command, d account.Delegation) error {
+	given := cmd.Flags().Changed
+	switch {
+	case !given("manage") && !given("may-grant"):
+		return nil
+	case given("file"):
+		return cli.UsageErrorf("give --manage or --file, not both")
+	case len(d.Names) == 0:
+		return cli.UsageErrorf("name the accounts that the role manages, as in --manage 'shop/*'")
+	}
+	for _, pattern := range d.Names {
+		if !strings.ContainsAny(pattern, "/*?") {
+			return cli.UsageErrorf("--manage %s matches no account, because their names have the form NAMESPACE/SERVICE; for a whole namespace, add /*", cli.Visible(pattern))
+		}
+	}
+	return nil
+}
+
+func roleListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var all bool
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List the roles",
+		Long:  "List the roles that were created in the cluster, with --all also the built-in ones.",
+		Args:  cobra.NoArgs,
+	}
+	cmd.Flags().BoolVar(&all, "all", false, "include built-in roles")
+	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		list := cli.NewListing(p.Stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
+		roles := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
+			return c.API.DescribeRecords(ctx, jetonclient.RoleKind, jetonclient.Filter{})
+		}
+		err := list.Finish(cli.EachSorted(ctx, c, roles, func(d jetonclient.Description) string { return d.Name }, func(d jetonclient.Description) error {
+			role := roleInfo{Name: d.Name, Descriptor: d.JSON}
+			if err := json.Unmarshal(d.JSON, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
+				return err
+			}
+			return list.Add(role)
+		}))
+		if cli.IsStatus(err, http.StatusForbidden) {
+			if names, _ := c.RoleNames(ctx); len(names) > 0 { // only a team gets any
+				return fmt.Errorf("%w\nyou may grant these roles: %s", err, cli.RoleList(names))
+			}
+		}
+		return err
+	})
+	return cmd
+}
+
+// reservedMark is in the metadata of built-in roles and users.
+type reservedMark struct {
+	Reserved bool `json:"_reserved"`
+}
+
+func roleShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "show NAME",
+		Short: "Print a role as JSON, as 'jeton role create --file' takes it",
+		Args:  cobra.ExactArgs(1),
+	}
+	cli.OutputFlag(cmd.Flags(), "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		descriptor, err := c.Role(ctx, args[0])
+		if err != nil {
+			return err
+		}
+		return cli.WriteJSON(p.Stdout, descriptor)
+	})
+	return cmd
+}
+
+func roleDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "delete NAME",
+		Short: "Delete a role: accounts and users that have it are named, and lose its privileges at once",
+		Args:  cobra.ExactArgs(1),
+	}
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		err := c.Explained(c.API.DeleteRole(ctx, args[0]))
+		if errors.Is(err, jetonclient.ErrNotFound) {
+			err = c.Missing("role", args[0])
+		}
+		if err != nil {
+			return err
+		}
+		noteHolders(ctx, p, c, args[0])
+		return p.Changed(output, args[0], "deleted")
+	})
+	return cmd
+}
+
+// noteHolders says who still has a role that was deleted.
+func noteHolders(ctx context.Context, p *cli.Program, c *cli.Client, role string) {
+	h, err := c.API.RoleHolders(ctx, role)
+	if err != nil {
+		p.Notef("warning: cannot tell who had the role: %v", c.Explained(err))
+		return
+	}
+	var groups []string
+	for _, g := range []struct {
+		kind  string
+		names []string
+	}{{"account", h.Accounts}, {"user", h.Users}, {"file user", h.FileUsers}, {"role mapping", h.RoleMappings}} {
+		const shown = 20
+		switch n := len(g.names); {
+		case n == 1:
+			groups = append(groups, "the "+g.kind+" "+g.names[0])
+		case n > shown:
+			groups = append(groups, fmt.Sprintf("the %ss %s and %d more", g.kind, strings.Join(g.names[:shown], ", "), n-shown))
+		case n > 1:
+			groups = append(groups, "the "+g.kind+"s "+strings.Join(g.names, ", "))
+		}
+	}
+	if groups != nil {
+		p.Notef("warning: the role is still assigned, and counts again if it is created again, for %s", strings.Join(groups, "; "))
+	}
+}

@@ -1,0 +1,234 @@
+package access
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/record"
+	"jeton/internal/shell"
+)
+
+func UserCommand(p *cli.Program) *cobra.Command {
+	var f cli.ClientFlags
+	cmd := p.Group(&cobra.Command{
+		Use:   "user",
+		Short: "Create, list, disable and delete the cluster's users",
+		Long: `Create, list, disable and delete the cluster's users, whom every node accepts. These commands also
+manage the people who sign in through an identity provider. For machines and programs use
+service accounts: 'jeton account'.`,
+	},
+		userCreateCommand(p, &f),
+		userListCommand(p, &f),
+		userShowCommand(p, &f),
+		userPasswordCommand(p, &f),
+		userChangeCommand(p, &f, enableUser),
+		userChangeCommand(p, &f, disableUser),
+		userChangeCommand(p, &f, deleteUser),
+		userLeftBehindCommand(p, &f),
+	)
+	f.Register(cmd.PersistentFlags())
+	return cmd
+}
+
+// getUser returns a user. The error is a *MissingError if it does not exist.
+func getUser(ctx context.Context, c *cli.Client, name string) (jetonclient.User, error) {
+	u, err := c.API.User(ctx, name)
+	if cli.IsNotFound(err) {
+		return u, c.Missing("user", name)
+	}
+	return u, c.Explained(err)
+}
+
+// changed prints the result of a request that changes a user.
+func changed(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, name, result string, err error) error {
+	if err != nil {
+		lookup := func(ctx context.Context, name string) (jetonclient.User, error) { return getUser(ctx, c, name) }
+		return cli.MissingOr(ctx, c.Explained(err), lookup, name)
+	}
+	return p.Changed(output, name, result)
+}
+
+const newPasswordHelp = `The command asks for the new password twice. Without a terminal, stdin contains it.
+--password-file has your own password, not the new one.`
+
+// newPassword reads the file, or asks.
+func newPassword(p *cli.Program, user, file string) (password string, err error) {
+	if file == "" {
+		password, err = p.AskNewPassword("new password for "+cli.Visible(user)+": ", "again: ")
+	} else if password, err = p.ReadSecret(file); err != nil {
+		err = fmt.Errorf("--new-password-file: %w", err)
+	}
+	if err != nil {
+		return "", err
+	}
+	warnings, err := cli.CheckNewPassword(password)
+	p.Warn(warnings)
+	return password, err
+}
+
+func userCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var file string
+	var replace bool
+	cmd := &cobra.Command{
+		Use:   "create NAME",
+		Short: "Create a user",
+		Long:  "Create a user. " + newPasswordHelp,
+		Args:  cobra.ExactArgs(1),
+	}
+	roleValues := cli.RoleFlag(cmd.Flags(), "user")
+	cmd.Flags().StringVar(&file, "new-password-file", "", "`file` with the new password, - for stdin")
+	cmd.Flags().BoolVar(&replace, "replace", false, "change a user who exists: the roles, if you give them")
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+		if replace && file != "" {
+			return cli.UsageErrorf("--replace keeps the password; change it with: %s",
+				shell.CommandWithFlags("jeton user password", strings.TrimSpace("--new-password-file "+shell.Quote(file)+" "+f.Words()), args[0]))
+		}
+		return nil
+	}
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		u, err := getUser(ctx, c, args[0])
+		result, err := record.CreatedOrReplaced("user", args[0], replace, err)
+		if err != nil {
+			return err
+		}
+		roles, err := p.Roles(ctx, c, *roleValues, u.Roles)
+		if err != nil {
+			return err
+		}
+		var password string // none: it stays
+		u.Username = args[0]
+		if result == "created" || cmd.Flags().Changed("role") {
+			u.Roles = roles
+		}
+		if result == "created" {
+			u.Enabled = true
+			if password, err = newPassword(p, args[0], file); err != nil {
+				return err
+			}
+			// Somebody may have created the user while this command waited for the password.
+			_, err = getUser(ctx, c, args[0])
+			if _, err := record.CreatedOrReplaced("user", args[0], false, err); err != nil {
+				return err
+			}
+		}
+		created, err := c.API.PutUser(ctx, u, jetonclient.Secret(password))
+		if err != nil {
+			return c.Explained(err)
+		}
+		if result, err = record.PutResult(created, result); err != nil {
+			return err
+		}
+		p.WarnMissingRoles(ctx, c, roles)
+		return p.Changed(output, args[0], result)
+	})
+	return cmd
+}
+
+// listedUser is a local user, or a person in the same form.
+type listedUser struct {
+	jetonclient.User
+	Person *jetonclient.Person `json:"person,omitempty"`
+}
+
+func listedPerson(p jetonclient.Person) listedUser {
+	return listedUser{jetonclient.User{Username: p.Username, Roles: p.Roles, FullName: &p.Name, Enabled: p.Enabled}, &p}
+}
+
+func (u listedUser) row() []string {
+	row := []string{u.Username, cli.YesNo(u.Enabled), cli.RoleList(u.Roles)}
+	if u.Person != nil {
+		row = append(row, cli.Minute(u.Person.LastSignIn))
+	}
+	return row
+}
+
+// Cells implements cli.CSVRow.
+func (u listedUser) Cells() cli.Cells {
+	person := cmp.Or(u.Person, new(jetonclient.Person))
+	return cli.Cells{
+		{"username", u.Username}, {"enabled", strconv.FormatBool(u.Enabled)}, {"roles", cli.RoleList(u.Roles)},
+		{"full_name", *cmp.Or(u.FullName, new(string))}, {"email", *cmp.Or(u.Email, new(string))},
+		{"groups", strings.Join(person.Groups, "\n")}, {"last_sign_in", cli.CSVTime(person.LastSignIn)},
+	}
+}
+
+func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "list",
+		Short: "List the users, and the people who have signed in",
+		Args:  cobra.NoArgs,
+	}
+	output := cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES", "LAST SIGN-IN" + cli.OptionalColumn}, listedUser.row)
+		if output.Value == "csv" {
+			p.Notef("the users in the nodes' files are not in this list; 'jeton users list' shows them on each node")
+		}
+		add := func(u jetonclient.User) error { return list.Add(listedUser{User: u}) }
+		if err := cli.EachSorted(ctx, c, c.API.Users, func(u jetonclient.User) string { return u.Username }, add); err != nil {
+			return err
+		}
+		err := cli.Each(ctx, c, c.API.People, func(p jetonclient.Person) error { return list.Add(listedPerson(p)) })
+		if peopleHidden(err) {
+			p.Notef("warning: people are not in this list: %v", err)
+		}
+		if withoutPeople(err) || peopleHidden(err) {
+			err = nil
+		}
+		return list.Finish(err)
+	})
+	return cmd
+}
+
+func userPasswordCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var file string
+	cmd := &cobra.Command{
+		Use:   "password NAME",
+		Short: "Change the password of a user",
+		Long: "Change the password of a user. " + newPasswordHelp + `
+
+If you do not know any password, use 'jeton reset-password' on a node's machine.`,
+		Args: cobra.ExactArgs(1),
+	}
+	cmd.Flags().StringVar(&file, "new-password-file", "", "`file` with the new password, - for stdin")
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		password, err := newPassword(p, args[0], file)
+		if err != nil {
+			return err
+		}
+		return changed(ctx, p, c, output, args[0], "updated", c.API.SetPassword(ctx, args[0], jetonclient.Secret(password)))
+	})
+	return cmd
+}
+
+func userChangeCommand(p *cli.Program, f *cli.ClientFlags, change userChange) *cobra.Command {
+	cmd := &cobra.Command{Use: change.verb + " NAME", Short: change.short, Long: change.short + ".\n" + change.long + "\n\n" + nameHelp, Args: cobra.ExactArgs(1)}
+	local := localFlag(cmd)
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		principal := args[0]
+		person, err := findPerson(ctx, c, "jeton user "+change.verb, principal, *local)
+		switch {
+		case err != nil:
+		case person != nil:
+			noteName(p, principal, person)
+			principal, err = person.Username, change.changePerson(ctx, p, c, output, person)
+		default:
+			err = changed(ctx, p, c, output, principal, change.verb+"d", change.user(c.API, ctx, principal))
+		}
+		if err == nil && change.verb != enableUser.verb {
+			noteLeftBehind(ctx, p, c, principal)
+		}
+		return suggestPerson(ctx, c, args[0], *local, err)
+	})
+	return cmd
+}

@@ -1,0 +1,94 @@
+package apply
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/apply"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/resource"
+)
+
+// configAPI is the cluster as package apply needs it.
+type configAPI struct{ client *cli.Client }
+
+func newConfigAPI(c *cli.Client) configAPI {
+	if t, ok := c.HTTP.Transport.(*http.Transport); ok {
+		t.MaxIdleConns, t.MaxIdleConnsPerHost = apply.Width, apply.Width
+	}
+	return configAPI{c}
+}
+
+// Config implements apply.Cluster.
+func (a configAPI) Config(ctx context.Context) (jetonclient.Configuration, error) {
+	config, err := a.client.API.Configuration(cli.Streaming(ctx))
+	return config, a.client.ExplainedStream(err, len(config.Records) > 0)
+}
+
+// Check implements apply.Cluster.
+func (a configAPI) Check(ctx context.Context, changes []jetonclient.Record) ([]jetonclient.CheckedChange, error) {
+	checked, err := a.client.API.CheckChanges(ctx, changes)
+	for i, change := range checked {
+		// The files have only the fields and kinds that this release knows.
+		if strings.Contains(change.Error, "] unknown field [") || strings.HasPrefix(change.Error, "a change must put ") {
+			checked[i].Error += "; " + cli.UpgradeAdvice
+		}
+	}
+	return checked, markBusy(a.client.Explained(err))
+}
+
+// Do implements apply.Cluster.
+func (a configAPI) Do(ctx context.Context, s apply.Step) error {
+	switch err := a.client.Explained(send(ctx, a.client.API, s)); {
+	case s.Kind == apply.Token && cli.IsNotFound(err):
+		return nil
+	case cli.IsStatus(err, http.StatusPreconditionFailed):
+		return apply.ErrConflict
+	case mayHaveHappened(err):
+		return &apply.UnknownError{Err: err}
+	default:
+		return markBusy(err)
+	}
+}
+
+// markBusy marks a 503 that has changed nothing. That of a proxy does not say so.
+func markBusy(err error) error {
+	if cli.IsStatus(err, http.StatusServiceUnavailable) && errors.Is(err, jetonclient.ErrUnavailable) {
+		return &apply.BusyError{Err: err}
+	}
+	return err
+}
+
+// mayHaveHappened reports whether a change may have been made in spite of its error.
+func mayHaveHappened(err error) bool {
+	if status := cli.Status(err); status != 0 {
+		return status >= http.StatusInternalServerError && status != http.StatusServiceUnavailable
+	}
+	return errors.Is(err, cli.ErrNotExpected) || errors.Is(err, jetonclient.ErrOutcomeUnknown)
+}
+
+func send(ctx context.Context, api *jetonclient.Client, s apply.Step) error {
+	if s.Kind == apply.Token {
+		account, name := s.Split()
+		return api.RevokeToken(ctx, account, name)
+	}
+	kind := jetonclient.RoleKind
+	if row := resource.Find(s.Kind); row != nil {
+		kind = jetonclient.Kind{Name: row.Name, Path: row.Path}
+	}
+	condition := jetonclient.Condition{IfMatch: s.ETag}
+	if s.Action == apply.Create {
+		condition = jetonclient.Condition{IfAbsent: true}
+	} else if s.ETag == "" { // the change would have no condition
+		return fmt.Errorf("the node gave no ETag for %s", s.ID)
+	}
+	if s.Action == apply.Delete {
+		return api.DeleteRecord(ctx, kind, s.Name, jetonclient.DeleteOptions{Condition: condition})
+	}
+	_, err := api.PutRecord(ctx, kind, s.Name, s.Body, condition)
+	return err
+}

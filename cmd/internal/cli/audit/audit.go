@@ -1,0 +1,132 @@
+// Package audit has the command audit.
+package audit
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/timevalue"
+	"jeton/security/token"
+)
+
+func AuditCommand(p *cli.Program) *cobra.Command {
+	var f cli.ClientFlags
+	var account, tokenName, service, requestID, action string
+	var since, until moment
+	var limit int
+	only := &cli.Choice{Choices: []string{"changes", "refusals", "unknown"}}
+	cmd := &cobra.Command{
+		Use:   "audit",
+		Short: "Search the audit logs of all nodes",
+		Long: `Search the audit logs of all nodes, and print the newest events first. A warning names
+each node that may lack events, and says before which time.
+
+    jeton audit --only changes --since 24h
+    jeton audit --account apps/ci --token-name build
+    jeton audit --service shop/orders --only refusals`,
+		Args: cobra.NoArgs,
+	}
+	flags := cmd.Flags()
+	f.Register(flags)
+	flags.StringVar(&account, "account", "", "events by or about this account or user; the `name` may have * and ?")
+	flags.StringVar(&tokenName, "token-name", "", "events by or about the service token with this `name`")
+	flags.StringVar(&service, "service", "", "calls and changes of this service; the `name` may have * and ?")
+	flags.StringVar(&requestID, "request", "", "events of the request whose response had this `id` in X-Request-Id")
+	flags.StringVar(&action, "action", "", "events whose action contains this `text`, such as delete_service_token")
+	flags.Var(only, "only", "only changes, refusals, or changes whose outcome is unknown")
+	flags.Var(&since, "since", "events from this time on: an age such as 2h, or '2026-05-04 13:00' in local time")
+	flags.Var(&until, "until", "events up to this time")
+	flags.IntVar(&limit, "limit", 100, "how many events to print at most")
+	output := cli.OutputFlag(flags, "table", "json")
+	cmd.PreRunE = func(*cobra.Command, []string) error {
+		// --token is the caller's own credential in every command, and easily taken for a filter.
+		if own := flags.Lookup("token"); own != nil && own.Changed && len(own.Value.String()) < 20 {
+			return cli.UsageErrorf("--token is your own credential; to see the events of a token, give --token-name")
+		}
+		if slices.ContainsFunc([]string{account, tokenName, service, requestID, action}, token.HasSecret) {
+			return cli.UsageErrorf("a filter has the value of a token, and takes only names; find them with: jeton token inspect --value-file -")
+		}
+		if limit < 1 {
+			return cli.UsageErrorf("--limit must be at least 1")
+		}
+		return nil
+	}
+	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		result, err := c.API.SearchAudit(ctx, jetonclient.AuditQuery{
+			Account: account, TokenName: tokenName, Action: action, Only: only.Value, Since: string(since), Until: string(until), Limit: limit,
+			Service: service, RequestID: strings.TrimSpace(requestID),
+		})
+		if err != nil {
+			return c.Explained(err)
+		}
+		return printAudit(p, output, result)
+	})
+	return cmd
+}
+
+func printAudit(p *cli.Program, output *cli.Choice, result jetonclient.AuditResult) error {
+	searched := slices.ContainsFunc(result.Nodes, func(n jetonclient.AuditNode) bool { return n.Status == "searched" || n.Status == "partial" })
+	t := cli.Table{Header: []string{"TIME", "NODE", "FROM", "ACTION", "EVENT", "REASON" + cli.OptionalColumn}}
+	for _, e := range result.Events {
+		from := e.Address
+		if e.Claimed != "" {
+			from = e.Claimed + " (claimed by " + e.Address + ")"
+		}
+		row := []string{time.UnixMilli(e.Time).Format(time.DateTime), e.Node, from, e.Action, e.Sentence}
+		if e.Reason != "" {
+			row = append(row, e.Reason)
+		}
+		t.Rows = append(t.Rows, row)
+	}
+	if searched || output.Value == "json" {
+		if err := p.Print(output, result, t.Write); err != nil {
+			return err
+		}
+	}
+	for _, n := range result.Nodes {
+		if n.Problem != "" {
+			p.Notef("warning: %s", n.Problem)
+		}
+	}
+	for _, note := range result.Notes {
+		p.Notef("note: %s", note)
+	}
+	if searched && result.Complete != nil && !*result.Complete {
+		p.Notef("warning: the result is incomplete, so a missing event may still have happened")
+	}
+	if n := len(result.Events); result.More && n > 0 {
+		p.Notef("older events match too: raise --limit, or go on with --until %s", time.UnixMilli(result.Events[n-1].Time).UTC().Format(time.RFC3339Nano))
+	}
+	if !searched {
+		return errors.New("no node's audit log could be searched")
+	}
+	return nil
+}
+
+// moment is the value of a flag with a point in time, in the form that the API reads.
+type moment string
+
+func (m *moment) String() string { return string(*m) }
+
+func (m *moment) Type() string { return "time" }
+
+func (m *moment) Set(text string) error {
+	if ago, err := timevalue.Parse("", text); err == nil && ago >= 0 {
+		*m = moment(text)
+		return nil
+	}
+	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05", "2006-01-02T15:04", time.DateOnly} {
+		if t, err := time.ParseInLocation(layout, strings.Replace(text, " ", "T", 1), time.Local); err == nil {
+			*m = moment(t.UTC().Format(time.RFC3339Nano))
+			return nil
+		}
+	}
+	return errors.New("must be an age such as 2h or 7d, or a time such as 2026-05-04, '2026-05-04 13:00' or 2026-05-04T13:00:00Z")
+}

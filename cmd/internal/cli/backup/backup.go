@@ -1,0 +1,248 @@
+// Package backup has the command backup.
+package backup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"jeton/admin/backup"
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/httpapi/response"
+)
+
+func BackupCommand(p *cli.Program) *cobra.Command {
+	var f cli.ClientFlags
+	cmd := p.Group(&cobra.Command{Use: "backup", Short: "Save and restore the cluster's users, roles and tokens"},
+		backupSaveCommand(p, &f),
+		backupRestoreCommand(p, &f),
+		backupInspectCommand(p),
+	)
+	f.Register(cmd.PersistentFlags())
+	return cmd
+}
+
+const passphraseUsage = "`file` with the passphrase that encrypts the CA's key in the backup, - for stdin"
+
+// backupInfo is the output of backup inspect -o json.
+type backupInfo struct {
+	File        string         `json:"file"`
+	ClusterName string         `json:"cluster_name"`
+	ClusterUUID string         `json:"cluster_uuid"`
+	Former      []string       `json:"former_cluster_uuids"`
+	Index       uint64         `json:"index"`
+	Made        string         `json:"made"` // RFC 3339, UTC
+	Version     string         `json:"version"`
+	CAKey       bool           `json:"ca_key"` // whether the backup has it, encrypted
+	Settings    backupSettings `json:"settings"`
+	Counts      backupCounts   `json:"counts"`
+
+	namedCounts iter.Seq2[string, int] // for the table
+}
+
+// backupCounts has the services and role mappings beside the counts in the header, where they are among Records.
+type backupCounts struct {
+	response.Counts
+	Services     int `json:"services,omitempty"`
+	RoleMappings int `json:"role_mappings,omitempty"`
+}
+
+// backupSettings are cluster settings; "" or 0 is the default.
+type backupSettings struct {
+	Consistency string `json:"auth.consistency"`
+	Lease       int64  `json:"auth.lease_in_millis"`
+	MaxAge      int64  `json:"auth.available.max_age_in_millis"`
+
+	Issuer      string   `json:"oauth.issuer,omitempty"`
+	Audiences   []string `json:"oauth.audiences,omitempty"`
+	MaxLifetime int64    `json:"service_token.max_lifetime_in_millis,omitempty"`
+}
+
+func newBackupInfo(file string, r *backup.Reader) backupInfo {
+	meta, settings, tokens := r.Meta(), r.Settings(), r.TokenSettings()
+	return backupInfo{
+		File: file, ClusterName: meta.ClusterName, ClusterUUID: meta.ClusterUUID, Former: append([]string{}, meta.Lineage...),
+		Index: meta.Index, Made: meta.MadeAt().Format(time.RFC3339), Version: meta.Version, CAKey: r.CA().Key != nil,
+		Settings: backupSettings{settings.Consistency, settings.Lease, settings.MaxAge, tokens.Issuer, tokens.Audiences, tokens.MaxLifetime},
+		Counts:   backupCounts{response.Counts(meta.Counts), r.Services(), r.Records(jetonclient.RoleMappingKind.Name)}, namedCounts: meta.Counts.Named,
+	}
+}
+
+func backupSaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var passphraseFile string
+	var force bool
+	cmd := &cobra.Command{
+		Use:   "save FILE|-",
+		Short: "Save a backup of the cluster's state to a file, or to stdout",
+		Long: `Save a backup of the cluster's state: users, people, roles, role mappings, service accounts,
+tokens, issuers, trusts, services and settings. Any node can make it, and asks the leader for
+the latest state first.
+
+Only you can read the file: it contains hashes of passwords and tokens. It contains
+the key of the cluster's CA only with --passphrase-file, encrypted. An incomplete or
+damaged backup is not kept.`,
+		Args: cobra.ExactArgs(1),
+	}
+	cmd.Flags().StringVar(&passphraseFile, "passphrase-file", "", passphraseUsage)
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error { return cli.CheckParentDir(args[0]) }
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		var passphrase string
+		if passphraseFile != "" {
+			var err error
+			if passphrase, err = p.ReadPassphrase(passphraseFile); err != nil {
+				return err
+			}
+		}
+		if args[0] != "-" {
+			var stop func()
+			ctx, stop = cli.UntilSignal(ctx) // an interrupted save must remove its file, which has hashes already
+			defer stop()
+		}
+		download := func(to io.Writer) error {
+			written, err := c.API.SaveBackup(cli.Streaming(ctx), to, jetonclient.Secret(passphrase))
+			return c.ExplainedStream(err, written > 0)
+		}
+		if args[0] == "-" {
+			return saveToStdout(p, download)
+		}
+		return saveToFile(p, args[0], force, download)
+	})
+	return cmd
+}
+
+func saveToFile(p *cli.Program, path string, force bool, download func(io.Writer) error) error {
+	meta, size, err := backup.WriteFile(path, force, download)
+	if errors.Is(err, backup.ErrFileExists) {
+		return fmt.Errorf("%w; nothing was written: use another name, or --force", err)
+	}
+	if err != nil {
+		return fmt.Errorf("no backup was saved: %w", err)
+	}
+	fmt.Fprintf(p.Stderr, "saved %s: %d bytes, %d records, log index %d of cluster %s\n", cli.Visible(path), size, meta.Counts.All(), meta.Index, cli.Visible(meta.ClusterName))
+	warnIfTooLarge(p, size)
+	return nil
+}
+
+// warnIfTooLarge reports a backup that cannot be restored. The backup is kept, because it may
+// be the only copy of its records.
+func warnIfTooLarge(p *cli.Program, size int64) {
+	if err := backup.CheckSize(size); err != nil {
+		p.Warn([]string{"this backup cannot be restored: " + err.Error() + "; delete records that are not needed, and save again"})
+	}
+}
+
+// saveToStdout checks the backup while it prints it. The exit code has the result.
+func saveToStdout(p *cli.Program, download func(io.Writer) error) error {
+	checked, feed := io.Pipe()
+	result := make(chan error, 1)
+	var size int64
+	go func() {
+		var err error
+		_, size, err = backup.Verify(checked)
+		_, _ = io.Copy(io.Discard, checked) // after an error, so that the download does not block
+		result <- err
+	}()
+	err := download(io.MultiWriter(p.Stdout, feed))
+	_ = feed.Close()
+	// A failed download is the cause of whatever the check finds.
+	if err = cmp.Or(err, <-result); err != nil {
+		return fmt.Errorf("no backup was saved: %w", err)
+	}
+	warnIfTooLarge(p, size)
+	return nil
+}
+
+func backupInspectCommand(p *cli.Program) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "inspect FILE|-",
+		Short: "Check a backup and show what it contains, without a node",
+		Args:  cobra.ExactArgs(1),
+	}
+	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		f, err := openBackup(p, args[0])
+		if err != nil {
+			return err
+		}
+		defer f.Close()
+		r, err := backup.Check(f)
+		if err != nil {
+			return fmt.Errorf("%s: %w", args[0], err)
+		}
+		info := newBackupInfo(args[0], r)
+		return p.Print(output, info, info.table().Write)
+	}
+	return cmd
+}
+
+func (i backupInfo) table() cli.Table {
+	t := cli.Table{Header: []string{"BACKUP", i.File}}
+	add := func(name, value string) { t.Rows = append(t.Rows, []string{name, value}) }
+	add("cluster", i.ClusterName)
+	add("cluster uuid", i.ClusterUUID)
+	add("previous clusters", strings.Join(i.Former, " "))
+	add("log index", strconv.FormatUint(i.Index, 10))
+	add("made", i.Made)
+	add("by jeton", i.Version)
+	add("CA key", map[bool]string{true: "encrypted", false: "not included"}[i.CAKey])
+	add("auth.consistency", i.Settings.Consistency)
+	add("oauth.issuer", i.Settings.Issuer)
+	for name, count := range i.namedCounts {
+		add(name, strconv.Itoa(count))
+	}
+	add("services", strconv.Itoa(i.Counts.Services))
+	add("role mappings", strconv.Itoa(i.Counts.RoleMappings))
+	return t
+}
+
+// openBackup opens the file, or stdin for "-". It refuses a file above the size limit unread.
+func openBackup(p *cli.Program, path string) (io.ReadCloser, error) {
+	if path == "-" {
+		return io.NopCloser(p.Stdin), checkFileSize(path, p.Stdin)
+	}
+	f, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("the backup %s does not exist: 'jeton backup save FILE' makes one, - is stdin", path)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := checkFileSize(path, f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return f, nil
+}
+
+// checkFileSize fails if from is a regular file that is too large to restore.
+func checkFileSize(path string, from io.Reader) error {
+	info, regular := regularFile(from)
+	if !regular {
+		return nil
+	}
+	if err := backup.CheckSize(info.Size()); err != nil {
+		return fmt.Errorf("%s has %d bytes: %w; nothing was changed", path, info.Size(), err)
+	}
+	return nil
+}
+
+// regularFile reports whether from is a file on a disk, unlike a pipe or a terminal.
+func regularFile(from io.Reader) (fs.FileInfo, bool) {
+	f, ok := from.(*os.File)
+	if !ok {
+		return nil, false
+	}
+	info, err := f.Stat()
+	return info, err == nil && info.Mode().IsRegular()
+}

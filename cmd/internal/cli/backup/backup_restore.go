@@ -1,0 +1,164 @@
+package backup
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/admin/backup"
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/shell"
+)
+
+type restoreFlags struct {
+	jetonclient.RestoreOptions
+	passphraseFile string
+}
+
+func backupRestoreCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var r restoreFlags
+	cmd := &cobra.Command{
+		Use:   "restore FILE|-",
+		Short: "Restore a backup from a file or stdin",
+		Long: `Replace the cluster's users, people, roles, role mappings, service accounts, tokens, issuers,
+trusts and services with those of a backup, on all nodes at once. What this cluster has
+revoked since the backup stays revoked. What was created since is deleted. The output lists
+both. The members and the cluster settings that are set stay as they are, and so does the CA
+unless you give the backup's passphrase. Existing trusts, services and role mappings keep
+their settings unless you give --bring-back. Try it with --dry-run first.`,
+		Args: cobra.ExactArgs(1),
+	}
+	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
+	cmd.Flags().StringVar(&r.ID, "id", "", "name of the restore; use the same name to repeat it safely (default a random one)")
+	cmd.Flags().BoolVar(&r.BringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
+	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what the restore would do, and change nothing")
+	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+		if args[0] == "-" && (r.passphraseFile == "-" || f.PasswordFile == "-" || f.TokenFile == "-") {
+			return cli.UsageErrorf("the backup and a secret cannot both come from stdin: give one of them in a file")
+		}
+		return nil
+	}
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		body, err := restoreBody(p, args[0], &r)
+		if err != nil {
+			return err
+		}
+		defer body.Close()
+		answer, err := c.API.RestoreBackup(cli.Streaming(ctx), body, r.RestoreOptions)
+		if err != nil {
+			return c.Explained(err)
+		}
+		err = p.Print(output, answer, func(w io.Writer) error {
+			explainRestore(p.Stderr, answer)
+			if len(answer.Records) == 0 {
+				return cli.Text("no differences\n")(w)
+			}
+			return restoreTable(answer).Write(w)
+		})
+		if err == nil && answer.CA == "rotation_failed" {
+			err = fmt.Errorf("the CA of the backup was not restored: repeat the command with --id=%s to try again", shell.Quote(answer.ID))
+		}
+		return err
+	})
+	return cmd
+}
+
+// restoreBody opens the backup, and reads its passphrase into r if there is one.
+func restoreBody(p *cli.Program, path string, r *restoreFlags) (io.ReadCloser, error) {
+	f, err := openBackup(p, path)
+	if err != nil {
+		return nil, err
+	}
+	text := bufio.NewReaderSize(f, 128<<10) // the lines before the records fit
+	if _, regular := regularFile(f); regular {
+		err = checkBackup(f.(io.ReadSeeker))
+	} else if _, err = text.Peek(1); err != nil {
+		// A pipe is not checked here: the node checks all of it before it changes anything.
+		// Waiting for the first byte now takes none of the time that the node allows.
+		err = fmt.Errorf("the backup is empty: %w", err)
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("%s: %w; nothing was changed", path, err), f.Close())
+	}
+	if r.passphraseFile != "" {
+		if r.Passphrase, err = restorePassphrase(p, r.passphraseFile, text); err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{text, f}, nil
+}
+
+// checkBackup reads the file to its end, and seeks back to its start. It leaves the records to
+// the node, whose release may be newer.
+func checkBackup(file io.ReadSeeker) error {
+	if _, _, err := backup.Verify(file); err != nil {
+		return err
+	}
+	_, err := file.Seek(0, io.SeekStart)
+	return err
+}
+
+// outcomeText has the texts for jetonclient.RestoredRecords.What.
+var outcomeText = map[string]string{
+	"stays_revoked": "stays revoked",
+	"stays_as_is":   "keeps its later change",
+	"returned":      "restored",
+	"overwritten":   "reset to the backup",
+	"dropped":       "deleted: created later",
+}
+
+const maxShown = 20 // names in a row of the table; -o json has them all
+
+func restoreTable(r jetonclient.Restore) cli.Table {
+	t := cli.Table{Header: []string{"KIND", "OUTCOME", "TOTAL", "NAMES"}}
+	for _, l := range r.Records {
+		what, known := outcomeText[l.What]
+		if !known {
+			what = l.What
+		}
+		names := strings.Join(l.Names[:min(len(l.Names), maxShown)], " ")
+		if l.Total > min(len(l.Names), maxShown) {
+			names += " …"
+		}
+		t.Rows = append(t.Rows, []string{strings.ReplaceAll(l.Kind, "_", " "), what, fmt.Sprint(l.Total), names})
+	}
+	return t
+}
+
+// explainRestore prints what is not in the table.
+func explainRestore(w io.Writer, r jetonclient.Restore) {
+	done := "restored"
+	if r.DryRun {
+		done = "nothing was changed; this would restore"
+	}
+	fmt.Fprintf(w, "%s: backup of cluster %s, log index %d, made %s (restore ID %s)\n", done, cli.Visible(r.Backup.ClusterName), r.Backup.Index, r.Backup.Made, cli.Visible(r.ID))
+	if r.Foreign {
+		fmt.Fprintf(w, "The backup is from another cluster. Credentials that were revoked there after %s are valid after the restore.\n"+
+			"Compare with that cluster, or rotate them: 'jeton token list' and 'GET /_security/user' list them.\n", r.Backup.Made)
+	}
+	if r.ElasticPassword == "from_backup" {
+		fmt.Fprintln(w, "After the restore, the user elastic has the password of the backup; 'jeton reset-password -u elastic' sets a new one.")
+	}
+	switch r.CA {
+	case "kept":
+		fmt.Fprintln(w, "The cluster keeps its CA. The backup has a different one.")
+	case "stays_replaced":
+		fmt.Fprintln(w, "The cluster keeps its CA, which replaced the CA of the backup. --bring-back switches to the CA of the backup.")
+	case "rotation_started":
+		fmt.Fprintln(w, "The cluster is switching to the CA of the backup: 'jeton ca status' shows the progress.")
+	case "would_rotate":
+		fmt.Fprintln(w, "The cluster would switch to the CA of the backup.")
+	case "rotation_failed":
+		fmt.Fprintln(w, "The records are restored, but the switch to the CA of the backup did not start; the log of the node has the reason.")
+	}
+}

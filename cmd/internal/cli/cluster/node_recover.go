@@ -1,0 +1,149 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"log/slog"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/localfile"
+	"jeton/node"
+	"jeton/node/settings"
+)
+
+// recovered is the output of -o json: Survivor without --confirm, Recovered with it.
+type recovered struct {
+	Survivor  *node.Survivor  `json:"survivor,omitempty"`
+	Recovered *node.Recovered `json:"recovered,omitempty"`
+}
+
+func nodeRecoverCommand(p *cli.Program) *cobra.Command {
+	var f cli.ConfigFlags
+	var confirm bool
+	cmd := &cobra.Command{
+		Use:   "recover",
+		Short: "Make a new cluster from one node's disk after the majority is lost for good",
+		Long: `Make a new cluster from the path.data of one surviving node, after the majority of
+the voters is lost for good. The node must be stopped.
+
+Without --confirm, the command only prints what the disk contains. Run it on every
+surviving node, and choose the one with the highest last term, then the highest last
+index. On that node only, run it with --confirm, then start the node. On the others,
+copy path.data to a safe place, delete it, and let them join again.
+
+Changes that the lost majority acknowledged after the last index of the chosen node
+are lost. For example, a token that was deleted then is valid again.`,
+		Args: cobra.NoArgs,
+	}
+	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	f.Register(cmd.Flags())
+	cmd.Flags().BoolVar(&confirm, "confirm", false, "make the new cluster; the previous log is kept beside the new one")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		dir, err := p.SettingsDir(f)
+		if err != nil {
+			return err
+		}
+		s, _, err := settings.Read(dir, f.Settings, p.Environ)
+		if err != nil {
+			return err
+		}
+		if err := localfile.ActAsOwner(s.PathData); err != nil {
+			return err
+		}
+		logger := cli.NewLogger(p.Stderr, slog.LevelWarn, "text")
+		if confirm {
+			return recoverNode(cmd.Context(), p, s.PathData, logger, output)
+		}
+		survivor, err := node.Inspect(s.PathData, logger)
+		if err != nil {
+			return err
+		}
+		return p.Print(output, recovered{Survivor: &survivor}, func(w io.Writer) error { return printSurvivor(p, w, survivor) })
+	}
+	return cmd
+}
+
+func printSurvivor(p *cli.Program, w io.Writer, s node.Survivor) error {
+	last, snapshot := "unknown", "none"
+	if s.LastChange != nil {
+		last = s.LastChange.Format(time.RFC3339)
+	}
+	if s.CertainIndex != 0 {
+		snapshot = "index " + strconv.FormatUint(s.CertainIndex, 10)
+	}
+	for _, row := range [][2]string{
+		{"cluster", s.ClusterName + " (" + s.ClusterUUID + ")"},
+		{"node", s.NodeName + " (" + s.NodeID + ")"},
+		{"last term, index", fmt.Sprintf("%d, %d", s.LastTerm, s.LastIndex)},
+		{"last snapshot", snapshot}, // a majority certainly had everything up to here
+		{"last change", last},
+	} {
+		fmt.Fprintf(w, "%-18s%s\n", row[0], cli.Visible(row[1]))
+	}
+	fmt.Fprintln(w)
+	t := cli.Table{Header: []string{"NAME", "ROLE", "TRANSPORT", "HTTP", "ID"}}
+	for _, m := range s.Members {
+		t.Rows = append(t.Rows, []string{m.Name, m.Role, m.TransportAddress, m.HTTPAddress, m.ID})
+	}
+	if err := t.Write(w); err != nil {
+		return err
+	}
+	fmt.Fprint(p.Stderr, `
+Nothing was changed. Only if the majority of the voters is lost for good:
+  1. Run this on every surviving node. Choose the one with the highest last term, then
+     the highest last index.
+  2. On that node only, run it with --confirm, then start the node.
+  3. On the others, copy path.data to a safe place, delete it, and let them join again.
+`)
+	return nil
+}
+
+func waitingForLeases(p *cli.Program, wait, rest time.Duration) {
+	if rest == 0 {
+		fmt.Fprintf(p.Stderr, "waiting %s until every lease of the previous cluster has expired\n", wait.Round(100*time.Millisecond))
+		return
+	}
+	fmt.Fprintf(p.Stderr, `waiting %s for the leases of the previous cluster
+A node of the previous cluster that still runs may accept credentials for up to %s
+after that. Stop or isolate the other nodes first.
+`, wait.Round(100*time.Millisecond), rest.Round(time.Second))
+}
+
+func recoverNode(ctx context.Context, p *cli.Program, dir string, logger *slog.Logger, output *cli.Choice) error {
+	done, err := node.Recover(ctx, node.RecoverOptions{Dir: dir, Logger: logger, Waiting: func(wait, rest time.Duration) { waitingForLeases(p, wait, rest) }})
+	if err != nil {
+		return err
+	}
+	if done.Before != nil {
+		return p.Print(output, recovered{Recovered: &done}, cli.Text(recoveredBefore(done)))
+	}
+	if err := p.Print(output, recovered{Recovered: &done}, cli.Text(fmt.Sprintf(
+		"%s is now the only member of the new cluster %s, with the new node id %s\nthe previous log is kept in %s\n",
+		cli.Visible(done.NodeName), done.ClusterUUID, done.NodeID, cli.Visible(done.Kept)))); err != nil {
+		return err
+	}
+	fmt.Fprint(p.Stderr, `
+The new cluster may have changes that were never acknowledged. It lacks those that the
+lost majority acknowledged after this disk's last index: a token that was deleted then,
+or a password that was changed, is valid again. List the tokens with
+'jeton token list NAMESPACE/SERVICE', and revoke or rotate those in doubt.
+
+Start the node now. Delete path.data of every other node of the previous cluster before
+you start it: two of them together could still be the previous cluster.
+`)
+	return nil
+}
+
+// recoveredBefore is the text for an earlier recovery. Repeating the command is no failure.
+func recoveredBefore(done node.Recovered) string {
+	s := fmt.Sprintf("this disk was already recovered as cluster %s on %s: start the node\n", done.ClusterUUID, done.Before.Format(time.RFC3339))
+	if done.Kept != "" {
+		s += fmt.Sprintf("the previous log is kept in %s\n", cli.Visible(done.Kept))
+	}
+	return s
+}

@@ -1,0 +1,109 @@
+// Package filetools has the copies of Elasticsearch's tools, which edit a node's files: service-tokens,
+// users and reset-password.
+package filetools
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/localfile"
+	"jeton/node/settings"
+)
+
+// packageConfigDir is the config directory of the deb and rpm packages.
+const packageConfigDir = "/etc/jeton"
+
+// findToolConfig lets a command that copies an Elasticsearch tool find its config directory as
+// that tool does: in ES_PATH_CONF or, under the tool's own name, where the packages have it.
+//
+// `jeton users` and `jeton service-tokens` prefer an existing ./config, so that they do not
+// start to edit the files of an Elasticsearch on the same machine.
+func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) {
+	if p.IsConfigDirNamed(c) {
+		return
+	}
+	byToolName := strings.HasPrefix(cmd.Root().Name(), "elasticsearch-")
+	hasLocal := cli.Exists(p.ConfigDir(c))
+	switch dir := p.Getenv("ES_PATH_CONF"); {
+	case dir != "" && (byToolName || cmd.Name() == "reset-password" || !hasLocal):
+		others := slices.DeleteFunc(slices.Clone(p.Environ), func(e string) bool { return strings.HasPrefix(e, "ES_PATH_CONF=") })
+		p.Environ = append(others, "JETON_PATH_CONF="+dir)
+	case byToolName && !hasLocal && cli.Exists(packageConfigDir):
+		p.Environ = append(slices.Clip(p.Environ), "JETON_PATH_CONF="+packageConfigDir)
+	}
+}
+
+// localTool is a command that edits files in a config directory. Its texts and exit codes
+// are those of the Elasticsearch tool that it copies. Its flags apply to all its commands.
+type localTool struct {
+	*cli.Program
+	config  cli.ConfigFlags
+	silent  bool
+	verbose bool
+}
+
+// complete adds the tool's flags and commands.
+func (t *localTool) complete(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
+	cmd.Args = cobra.ArbitraryArgs
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return toolUsageError(cmd, "Missing command")
+		}
+		return toolUsageError(cmd, fmt.Sprintf("Unknown command [%s]", cli.UnknownCommand(cmd, args[0])))
+	}
+	cmd.AddCommand(commands...)
+	cmd.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return toolUsageError(cmd, cli.ParseError(cmd, err)) })
+	cmd.CompletionOptions.HiddenDefaultCmd = true
+	flags := cmd.PersistentFlags()
+	t.config.Register(flags)
+	flags.BoolVarP(&t.silent, "silent", "s", false, "show minimal output: no warnings")
+	flags.BoolVarP(&t.verbose, "verbose", "v", false, "show verbose output")
+	return cmd
+}
+
+// prepare finds the config directory and reads its settings. noDir is the exit code when
+// there is no such directory.
+func (t *localTool) prepare(cmd *cobra.Command, noDir int) (dir string, s settings.Settings, err error) {
+	if t.silent && t.verbose {
+		return "", s, toolUsageError(cmd, "Options -s and -v exclude each other")
+	}
+	findToolConfig(t.Program, cmd, t.config)
+	dir = t.ConfigDir(t.config)
+	if err := cli.CheckConfigDir(dir); err != nil {
+		return "", s, &cli.ToolError{Code: noDir, Message: fmt.Sprintf("The config directory cannot be used, name it with --config: %v", err)}
+	}
+	s, warnings, err := settings.Read(dir, t.config.Settings, t.Environ)
+	if err != nil {
+		return "", s, &cli.ToolError{Code: exitConfig, Message: err.Error()}
+	}
+	if err := localfile.ActAsOwner(dir); err != nil {
+		return "", s, &cli.ToolError{Code: noDir, Message: err.Error()}
+	}
+	if t.verbose {
+		t.warn(warnings)
+	}
+	return dir, s, nil
+}
+
+func (t *localTool) warn(warnings []string) {
+	if !t.silent {
+		t.Warn(warnings)
+	}
+}
+
+// Exit codes of the Elasticsearch tools.
+const (
+	exitData   = 65
+	exitNoUser = 67
+	exitCode   = 70
+	exitIO     = 74
+	exitConfig = 78
+)
+
+func toolUsageError(cmd *cobra.Command, message string) error {
+	return &cli.ToolError{Code: cli.ExitUsage, Message: message, Help: cmd.Short + "\n\n" + cmd.UsageString()}
+}

@@ -1,0 +1,65 @@
+package gateway
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/gateway"
+	"jeton/internal/requirement"
+	"jeton/internal/resource"
+	"jeton/internal/wildcard"
+)
+
+// matchingServices returns the services that the caller may see, and whose names match one of the
+// patterns, which commas separate.
+func matchingServices(ctx context.Context, c *cli.Client, patterns string) (services []gateway.Service, err error) {
+	kind := jetonclient.Kind{Name: resource.Services.Name, Path: resource.Services.Path}
+	for record, err := range c.API.DescribeRecords(ctx, kind, jetonclient.Filter{}) {
+		var service gateway.Service
+		if err == nil {
+			err = json.Unmarshal(record.JSON, &service)
+		}
+		if err != nil {
+			return nil, c.Explained(err)
+		}
+		service.Name = record.Name
+		for pattern := range strings.SplitSeq(patterns, ",") {
+			if wildcard.MatchStars(strings.TrimSpace(pattern), service.Name) {
+				services = append(services, service)
+				break
+			}
+		}
+	}
+	return services, nil
+}
+
+// requiredService returns the record of the service that a requirement names, if there is one.
+func requiredService(ctx context.Context, c *cli.Client, r requirement.Requirement) ([]gateway.Service, error) {
+	i := slices.IndexFunc(r, func(p requirement.Parameter) bool { return p.Name == requirement.Service })
+	if i < 0 {
+		return nil, nil
+	}
+	return matchingServices(ctx, c, r[i].Value)
+}
+
+// warnUnmatched names misspelt patterns, whose services the configuration would silently lack.
+func warnUnmatched(p *cli.Program, o gateway.Options) {
+	for pattern := range strings.SplitSeq(o.Pattern, ",") {
+		pattern = strings.TrimSpace(pattern)
+		if pattern != "" && !slices.ContainsFunc(o.Services, func(s gateway.Service) bool { return wildcard.MatchStars(pattern, s.Name) }) {
+			p.Notef("warning: --services %s matches no service that you may see; jeton service list shows them", cli.Visible(pattern))
+		}
+	}
+}
+
+func serviceNames(ctx context.Context, c *cli.Client) (names []string, err error) {
+	services, err := matchingServices(ctx, c, "*")
+	for _, service := range services {
+		names = append(names, service.Name)
+	}
+	return names, err
+}

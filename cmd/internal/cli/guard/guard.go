@@ -1,0 +1,118 @@
+// Package guard is the command guard: a reverse proxy behind client.Guard, which makes every decision
+// about a caller.
+package guard
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/forward"
+	"jeton/internal/shell"
+)
+
+type options struct {
+	service             string
+	nodes               cli.ClientFlags
+	caCert              string
+	token, tokenFile    string
+	listen, adminListen forward.Address
+	upstream            string
+	trusted             cli.TrustedProxies
+	tlsCert, tlsKey     string
+	accessLog           string
+}
+
+// Command returns the command guard.
+func Command(p *cli.Program) *cobra.Command {
+	var o options
+	cmd := &cobra.Command{
+		Use:   "guard NAMESPACE/NAME --listen [ADDRESS:]PORT",
+		Short: "Protect one service with a reverse proxy that ends a revoked caller's open requests",
+		Long: `Run a reverse proxy that passes on only the requests that the rules of a service
+admit. It asks a node about each credential once. A revocation still takes effect
+before it is acknowledged, and also ends the caller's open requests.
+
+The guard logs in as the account with the service's name, and ignores JETON_USER
+and JETON_PASSWORD. It exits if the cluster refuses its first login. If no node
+can be reached, it answers 503 and keeps trying. It renews a renewable token in
+--token-file by itself.
+
+After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
+the access log.`,
+		Example: `  jeton token create shop/orders guard --output-file guard.token
+  jeton guard shop/orders --token-file guard.token --listen 8000 --upstream http://127.0.0.1:8080`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			o.service, o.caCert = args[0], cmp.Or(cmd.Flag("cacert").Value.String(), p.Getenv("JETON_CACERT"))
+			switch {
+			case o.listen == "":
+				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")
+			case strings.TrimSuffix(o.upstream, "/") == "http://"+string(o.listen):
+				return cli.UsageErrorf("--upstream is the guard's own address: give that of the service")
+			case (o.tlsCert == "") != (o.tlsKey == ""):
+				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
+			}
+			return run(cmd.Context(), p, o)
+		},
+	}
+	flags := cmd.Flags()
+	o.nodes.RegisterAddress(flags)
+	flags.StringVar(&o.token, "token", "", "a token of the service's account; others may see it in the list of processes (JETON_TOKEN)")
+	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
+	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
+	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
+	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record); SSL_CERT_FILE can name its CA")
+	o.trusted.Register(flags)
+	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
+	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")
+	flags.StringVar(&o.accessLog, "access-log", "", "append a line of JSON for each request to this `file`, - for stdout")
+	return cmd
+}
+
+// credential returns the guard's own credential, after it has read it once.
+func (o options) credential(p *cli.Program) (client.Source, error) {
+	token := strings.TrimSpace(cmp.Or(o.token, p.Getenv("JETON_TOKEN")))
+	switch {
+	case o.token != "" && o.tokenFile != "":
+		return nil, cli.UsageErrorf("--token and --token-file exclude each other")
+	case o.tokenFile != "":
+		return p.FollowToken("--token-file", o.tokenFile)
+	case token == "":
+		return nil, cli.UsageErrorf("a guard logs in with a token of the account %s, never with a user's password; %s", o.service, o.tokenAdvice())
+	}
+	return client.Static(token), cli.CheckToken(token)
+}
+
+// tokenAdvice gives the new token no name, because a refused token may still exist under the usual one.
+func (o options) tokenAdvice() string {
+	return fmt.Sprintf("run '%s', and give --token-file guard.token", shell.CommandWithFlags("jeton token create", "--output-file guard.token", o.service))
+}
+
+// refusal returns an error with advice if err is the cluster's refusal of the guard, and otherwise nil.
+func (o options) refusal(err error) error {
+	for _, one := range unjoined(err) {
+		switch e, _ := errors.AsType[*client.Error](one); {
+		case errors.Is(one, client.ErrUnauthenticated):
+			return fmt.Errorf("the cluster does not accept the guard's credential: %s; for a JWT, see 'jeton trust explain'; for a new token, %s", e.Reason, o.tokenAdvice())
+		case errors.Is(one, client.ErrForbidden):
+			return fmt.Errorf("%s; check the service's name, or else %s", e.Reason, o.tokenAdvice())
+		case errors.Is(one, client.ErrNotFound):
+			return fmt.Errorf("the service %s does not exist; create it with 'jeton service create'", o.service)
+		}
+	}
+	return nil
+}
+
+// unjoined returns the error of each node.
+func unjoined(err error) []error {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return joined.Unwrap()
+	}
+	return []error{err}
+}

@@ -1,0 +1,80 @@
+package guard
+
+import (
+	"errors"
+	"log/slog"
+	"net/http"
+	"sync/atomic"
+	"time"
+
+	"jeton/client"
+	"jeton/cmd/internal/forward"
+)
+
+// upstreamIdleTimeout is shorter than the keep-alive of common servers, such as gunicorn's two seconds and
+// Node's five.
+const upstreamIdleTimeout = 900 * time.Millisecond
+
+// proxy is the handler behind the Guard. It passes requests on to the upstream.
+type proxy struct {
+	upstream  atomic.Pointer[upstream] // nil until it is known
+	transport *forward.Transport
+	forward   *forward.Handler
+	log       *slog.Logger
+	logged    atomic.Int64 // the Unix second of the last log line
+}
+
+// newProxy takes the upstream of --upstream, or nil.
+func newProxy(own forward.Address, given *upstream, log *slog.Logger) *proxy {
+	p, socket := &proxy{log: log}, ""
+	if p.upstream.Store(given); given != nil {
+		socket = given.socket
+	}
+	p.transport = forward.NewTransport(own, socket, upstreamIdleTimeout)
+	p.forward = forward.NewHandler(forward.Options{Transport: p, Fail: p.fail, Log: log})
+	return p
+}
+
+// ServeHTTP implements http.Handler.
+func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	x := exchangeOf(r)
+	caller, _ := client.CallerFrom(r.Context())
+	x.admitted(caller.Name)
+	if p.upstream.Load() == nil {
+		http.Error(w, "the guard is starting", http.StatusServiceUnavailable)
+		return
+	}
+	x.unfinished = true // stays so after a panic
+	p.forward.ServeHTTP(w, r)
+	x.unfinished = false
+}
+
+// RoundTrip implements http.RoundTripper.
+func (p *proxy) RoundTrip(r *http.Request) (*http.Response, error) {
+	x, upstream := exchangeOf(r), p.upstream.Load()
+	r.URL.Scheme, r.URL.Host = upstream.scheme, upstream.host
+	x.origin.replaceHeaders(r.Header)
+	response, err := p.transport.RoundTrip(r)
+	if err != nil {
+		return nil, err
+	}
+	delete(response.Header, forward.UndecidedHeader)
+	if response.StatusCode == http.StatusSwitchingProtocols { // is sent without WriteHeader
+		x.status.CompareAndSwap(0, http.StatusSwitchingProtocols)
+	}
+	return response, nil
+}
+
+func (p *proxy) fail(w http.ResponseWriter, r *http.Request, err error) {
+	switch {
+	case errors.Is(err, forward.ErrMalformedBody):
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	case errors.Is(err, forward.ErrOwnAddress): // a service's record may name it for the sake of a proxy in front
+		err = errors.New("the upstream is the guard's own address: give that of the service with --upstream")
+	}
+	if now := time.Now().Unix(); p.logged.Swap(now) != now {
+		p.log.Error("no response from the upstream, responding with 502", "upstream", p.upstream.Load().String(), "error", exchangeOf(r).secrets().redact(err.Error()))
+	}
+	http.Error(w, http.StatusText(http.StatusBadGateway), http.StatusBadGateway)
+}

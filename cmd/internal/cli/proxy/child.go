@@ -1,0 +1,99 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+)
+
+// These are the exit codes of a shell.
+const (
+	exitCannotRun = 126
+	exitNotFound  = 127
+	exitSignaled  = 128 // plus the signal's number
+)
+
+// newChild prepares the command after --. It must precede the logger, which replaces p.Stderr.
+func newChild(ctx context.Context, p *cli.Program, command []string, l client.Login) (*exec.Cmd, error) {
+	source := l.Token
+	if source == nil {
+		source = l.JWT
+	}
+	secret, err := source(ctx)
+	if err != nil {
+		return nil, err
+	}
+	child := exec.Command(command[0], command[1:]...)
+	child.Stdin, child.Stdout, child.Stderr = p.Stdin, p.Stdout, p.Stderr
+	child.Env = []string{} // nil would inherit everything
+	for _, variable := range p.Environ {
+		if !mayHoldCredential(variable) && !strings.Contains(variable, strings.TrimSpace(secret.Reveal())) {
+			child.Env = append(child.Env, variable)
+		}
+	}
+	return child, nil
+}
+
+// mayHoldCredential also covers the variables with which a job of GitHub or Forgejo requests a JWT.
+func mayHoldCredential(variable string) bool {
+	name, _, _ := strings.Cut(strings.ToUpper(variable), "=") // Windows ignores the case
+	return name != "JETON_URL" && name != "JETON_CACERT" &&
+		slices.ContainsFunc([]string{"JETON_", "ELASTIC_PASSWORD", "ACTIONS_ID_TOKEN_REQUEST_"}, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+}
+
+// runChild runs the command to its end, unless a signal has ended ctx already.
+func runChild(ctx context.Context, child *exec.Cmd) error {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // the child would inherit that it is ignored
+	signals := make(chan os.Signal, len(passedSignals))
+	for _, s := range passedSignals {
+		if !signal.Ignored(s) { // as under nohup
+			signal.Notify(signals, s)
+		}
+	}
+	defer signal.Stop(signals)
+	if ctx.Err() != nil {
+		return errors.New("a signal arrived before the command was started")
+	}
+	hideFromChild()
+	if err := child.Start(); err != nil {
+		code := exitCannotRun
+		if errors.Is(err, exec.ErrNotFound) || errors.Is(err, fs.ErrNotExist) {
+			code = exitNotFound
+		}
+		return &cli.ExitError{Code: code, Message: fmt.Sprint("cannot run the command: ", err)}
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- child.Wait() }()
+	for {
+		select {
+		case s := <-signals:
+			// A terminal has sent Ctrl-C to the child too, and many programs give up at once after a second one.
+			if typed := s == os.Interrupt || s == syscall.SIGQUIT; !typed || !isInForeground(child.Stdin) {
+				_ = child.Process.Signal(s) // it may have ended
+			}
+		case err := <-ended:
+			return exitOf(err)
+		}
+	}
+}
+
+func exitOf(err error) error {
+	exit, ok := errors.AsType[*exec.ExitError](err)
+	if !ok {
+		return err
+	}
+	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+		return &cli.ExitError{Code: exitSignaled + int(status.Signal())}
+	}
+	return &cli.ExitError{Code: exit.ExitCode()}
+}

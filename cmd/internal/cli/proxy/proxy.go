@@ -1,0 +1,158 @@
+// Package proxy is the command proxy: a local port for each service that a program calls. It adds an access
+// token that is confined to that service, so the program needs no credential.
+package proxy
+
+import (
+	"cmp"
+	"errors"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/forward"
+)
+
+type options struct {
+	ports              []port
+	command            []string // of the child, if there is one
+	nodes              cli.ClientFlags
+	account            string
+	tokenFile, jwtFile string
+	allowedHosts       []string
+	allowPlainHTTP     bool
+	adminListen        forward.Address
+}
+
+// port says where the callers of one service connect.
+type port struct {
+	service string
+	address forward.Address // empty for a Unix socket
+	socket  string
+	to      *url.URL // nil without --to
+}
+
+// Command returns the command proxy.
+func Command(p *cli.Program) *cobra.Command {
+	var o options
+	var to []string
+	cmd := &cobra.Command{
+		Use:   "proxy SERVICE=[ADDRESS:]PORT... --account NAMESPACE/NAME [-- COMMAND...]",
+		Short: "Let a program call services through local ports, without a credential of its own",
+		Long: `Listen on a port for each service, and pass requests on to the service's url with
+an access token that is useless anywhere else. Whoever reaches a port acts as the
+account. A port alone means 127.0.0.1, and SERVICE=unix:PATH is a Unix socket.
+
+The proxy logs in with --token-file or --jwt-file, or else with JETON_TOKEN,
+JETON_JWT_FILE or JETON_JWT. It never logs in as a person. It exits if the cluster
+refuses its first login. If no node can be reached, it answers 503 and keeps trying.
+
+With a COMMAND, the proxy starts it once the ports work, or fails after 30 seconds.
+The command gets the proxy's signals, but not Jeton's credentials from the
+environment. The proxy ends with it, and has its exit code.`,
+		Example: `  jeton token create shop/web host1 --expires 30d --renewable --output-file web.token
+  jeton proxy shop/orders=8001 --account shop/web --token-file web.token -- curl http://127.0.0.1:8001/orders`,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if dash := cmd.ArgsLenAtDash(); dash == len(args) {
+				return cli.UsageErrorf("the command after -- is missing")
+			} else if dash >= 0 {
+				args, o.command = args[:dash], p.LastArgs(len(args)-dash)
+			}
+			// An unset variable must not result in a different identity.
+			for _, name := range []string{"token-file", "jwt-file"} {
+				if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
+					return cli.UsageErrorf("the value of --%s is empty", name)
+				}
+			}
+			if !isName(o.account) {
+				return cli.UsageErrorf("give the caller's account with --account NAMESPACE/NAME, such as shop/web")
+			}
+			if o.ports, err = parsePorts(args, to); err != nil {
+				return err
+			}
+			return run(cmd.Context(), p, o)
+		},
+	}
+	flags := cmd.Flags()
+	o.nodes.RegisterAddress(flags)
+	flags.StringVar(&o.account, "account", "", "the account to log in as, `NAMESPACE/NAME`")
+	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with a token of the account, which is renewed if it is renewable; - for stdin")
+	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with a workload's JWT, read for each login; - for stdin (JETON_JWT_FILE)")
+	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`; SSL_CERT_FILE can name its CA")
+	flags.BoolVar(&o.allowPlainHTTP, "allow-plain-http", false, "send tokens to services and nodes on other machines without TLS")
+	flags.StringSliceVar(&o.allowedHosts, "allow-host", nil, "a further `name` by which callers may reach the ports")
+	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez and /readyz, without authentication")
+	return cmd
+}
+
+func isName(text string) bool {
+	namespace, name, _ := strings.Cut(text, "/")
+	return namespace != "" && name != "" && !strings.Contains(name, "/")
+}
+
+// parsePorts reads the arguments and the values of --to. Its errors repeat neither, because a misplaced
+// word may be a secret.
+func parsePorts(args, to []string) ([]port, error) {
+	if len(args) == 0 {
+		return nil, cli.UsageErrorf("name a service and its local port, such as shop/orders=8001")
+	}
+	ports := make([]port, len(args))
+	for i, arg := range args {
+		service, at, _ := strings.Cut(arg, "=")
+		ports[i].service = service
+		if path, ok := strings.CutPrefix(at, "unix:"); ok {
+			ports[i].socket = strings.TrimPrefix(path, "//")
+		}
+		if !isName(service) || ports[i].socket == "" && ports[i].address.Set(at) != nil {
+			return nil, cli.UsageErrorf("write argument %d like shop/orders=8001 or shop/orders=unix:PATH, and put -- before a command", i+1)
+		}
+	}
+	for _, value := range to {
+		service, address, _ := strings.Cut(value, "=")
+		target, used := parseTarget(address), false
+		for i := range ports {
+			if ports[i].service == service {
+				ports[i].to, used = target, true
+			}
+		}
+		if target == nil || !used {
+			return nil, cli.UsageErrorf("--to needs a service that has a port, and a URL without a user or a query, such as shop/orders=https://orders.example")
+		}
+	}
+	return ports, nil
+}
+
+// credential returns the account with its secret, after it has read that once. Flags take precedence over the
+// environment.
+func (o options) credential(p *cli.Program) (l client.Login, err error) {
+	l.Account = o.account
+	token, jwtFile, jwt := p.Getenv("JETON_TOKEN"), p.Getenv("JETON_JWT_FILE"), p.Getenv("JETON_JWT")
+	switch {
+	case o.tokenFile != "" && o.jwtFile != "":
+		err = cli.UsageErrorf("--token-file and --jwt-file exclude each other")
+	case o.tokenFile != "":
+		l.Token, err = p.FollowToken("--token-file", o.tokenFile)
+	case o.jwtFile != "" || token == "" && jwtFile != "":
+		l.JWT, err = p.FollowToken("the JWT of --jwt-file or JETON_JWT_FILE", cmp.Or(o.jwtFile, jwtFile))
+	case token != "":
+		l.Token = client.Static(token)
+	case jwt != "":
+		l.JWT = client.Static(jwt)
+	default:
+		err = cli.UsageErrorf("the proxy logs in as the account %s, never as a person: give --token-file or --jwt-file", o.account)
+	}
+	return l, err
+}
+
+// advice says what to do about a login that has failed.
+func advice(l client.Login, err error) string {
+	switch {
+	case !errors.Is(err, client.ErrUnauthenticated):
+		return ""
+	case l.JWT != nil:
+		return "; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'"
+	}
+	return "; check --account; a value that has expired or was replaced needs 'jeton token rotate', and a revoked token 'jeton token create --renewable'"
+}

@@ -1,0 +1,225 @@
+package proxy
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/cmd/internal/forward"
+	"jeton/internal/logthrottle"
+	"jeton/internal/safetext"
+)
+
+const (
+	// errorHeader marks the proxy's own responses, and names their cause. No service can send it.
+	errorHeader = "X-Jeton-Proxy-Error"
+	// maxRepeatable is the size of the largest body that is kept, so that its request can be repeated.
+	maxRepeatable = 64 << 10
+	// idleTimeout is shorter than the keep-alive of gateways, of which Apache's five seconds are the shortest.
+	idleTimeout = 4 * time.Second
+)
+
+// route passes the requests of one port on to its service.
+type route struct {
+	port
+	process   *process
+	hosts     []string // that callers may name, besides the machine's own addresses
+	listener  net.Listener
+	server    *http.Server
+	session   *session
+	forward   *forward.Handler
+	transport *forward.Transport
+	logged    logthrottle.Each
+}
+
+type connKey struct{}
+
+// errForeignRedirect keeps a service from using its caller's tokens for other services.
+var errForeignRedirect = errors.New("the service redirects to the proxy's port for a different service")
+
+// newRoute opens a port. Its requests wait until serve.
+func (x *process) newRoute(p port) (*route, error) {
+	listener, err := p.listen()
+	if err != nil {
+		return nil, err
+	}
+	r := &route{port: p, process: x, hosts: x.allowedHosts, listener: listener}
+	if tcp, ok := listener.Addr().(*net.TCPAddr); ok {
+		if host, _, _ := net.SplitHostPort(string(p.address)); !tcp.IP.IsUnspecified() {
+			r.hosts = slices.Concat(r.hosts, []string{host})
+		}
+		if r.address = forward.Address(tcp.String()); !tcp.IP.IsLoopback() {
+			x.log.Warn("whoever reaches this address acts as the account", "address", r.address, "account", x.account)
+		}
+	}
+	r.session = &session{now: wallClock, log: x.log.With("service", p.service), login: func(ctx context.Context) (*grant, error) { return x.logIn(ctx, p) }}
+	r.transport = forward.NewTransport(r.address, "", idleTimeout)
+	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
+	r.server = forward.NewServer(r, x.log)
+	r.server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }
+	return r, nil
+}
+
+func (r *route) serve() { _ = r.server.Serve(callers{r.listener}) }
+
+func (r *route) url() string {
+	if r.socket != "" {
+		return "unix:" + r.socket
+	}
+	return "http://" + string(r.address)
+}
+
+// close also removes a Unix socket, even if the server has not started yet.
+func (r *route) close() {
+	_ = r.server.Close()
+	_ = r.listener.Close()
+}
+
+// ServeHTTP implements http.Handler.
+func (r *route) ServeHTTP(w http.ResponseWriter, req *http.Request) {
+	r.process.open.Add(1)
+	defer r.process.open.Add(-1)
+	conn := req.Context().Value(connKey{}).(*forward.Conn)
+	conn.Received(req)
+	switch status, message := forward.Check(req); {
+	case !isOwnHost(req.Host, conn.LocalAddr(), r.hosts):
+		respond(w, req, http.StatusForbidden, "foreign_host", "the request's Host is not this proxy: call it by its address, or allow the name with --allow-host")
+	case isFromOtherSite(req):
+		respond(w, req, http.StatusForbidden, "foreign_origin", "the request comes from a web page of another origin, which must not act as the account")
+	case req.Method == http.MethodTrace:
+		respond(w, req, http.StatusMethodNotAllowed, "invalid_request", "TRACE is not supported, because its response would show the token")
+	case status != 0:
+		respond(w, req, status, "invalid_request", message)
+	default:
+		r.forward.ServeHTTP(w, req)
+	}
+}
+
+// RoundTrip implements http.RoundTripper. It repeats a request only if the service has not received it, or has
+// refused its token.
+func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
+	g, err := r.session.token(req.Context())
+	if err != nil {
+		return nil, err
+	}
+	if err := keepSmallBody(req); err != nil {
+		return nil, err
+	}
+	response, err := r.send(req, g)
+	repeatWith := func(other *grant) {
+		if other != g && (req.Body == nil || req.GetBody != nil) {
+			_ = response.Body.Close()
+			g = other
+			response, err = r.send(req, g)
+		}
+	}
+	if err == nil && isUndecided(response) {
+		repeatWith(r.session.fallBack(g))
+	}
+	if err == nil && response.StatusCode == http.StatusUnauthorized {
+		ctx, cancel := context.WithTimeout(req.Context(), urgentPause) // the nodes may hang
+		defer cancel()
+		if fresh, err := r.session.replace(ctx, g); err == nil { // otherwise the service's response stands
+			repeatWith(fresh)
+		}
+	}
+	if err == nil {
+		delete(response.Header, errorHeader)
+		delete(response.Header, forward.UndecidedHeader)
+	}
+	return response, err
+}
+
+func isUndecided(r *http.Response) bool {
+	return r.StatusCode == http.StatusServiceUnavailable && r.Header[forward.UndecidedHeader] != nil
+}
+
+// keepSmallBody sets GetBody. A body of unknown length is never kept, because its caller may wait for the
+// response before it sends the rest.
+func keepSmallBody(req *http.Request) error {
+	if req.ContentLength <= 0 || req.ContentLength > maxRepeatable {
+		return nil
+	}
+	body := make([]byte, req.ContentLength)
+	if _, err := io.ReadFull(req.Body, body); err != nil {
+		return forward.ErrMalformedBody
+	}
+	delete(req.Header, "Expect")
+	req.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
+	return nil
+}
+
+// send sends a copy of the request with one token.
+func (r *route) send(req *http.Request, g *grant) (*http.Response, error) {
+	out := *req
+	out.URL, out.Host, out.Header = atTarget(g.target, *req.URL), "", maps.Clone(req.Header)
+	out.Header[g.header] = []string{g.value.Reveal()}
+	if out.Header["Origin"] != nil { // it is the proxy's own, and servers of WebSockets compare it with Host
+		out.Header.Set("Origin", g.target.Scheme+"://"+g.target.Host)
+	}
+	if req.GetBody != nil {
+		out.Body, _ = req.GetBody() // cannot fail
+	}
+	response, err := r.transport.RoundTrip(&out)
+	if err != nil {
+		return nil, fmt.Errorf("no response from %s at %s: %w", r.service, g.target, err)
+	}
+	// A 5xx may come from a load balancer, before any guard has seen the token.
+	if response.StatusCode != http.StatusUnauthorized && response.StatusCode < http.StatusInternalServerError {
+		r.session.accepted(g)
+	}
+	if location := response.Header.Get("Location"); location != "" {
+		location = localLocation(location, out.URL, req.Host, g.target, g.recorded)
+		if slices.ContainsFunc(r.process.routes, func(other *route) bool { return other != r && mayLeadTo(location, other.listener.Addr()) }) {
+			_ = response.Body.Close()
+			return nil, errForeignRedirect
+		}
+		response.Header.Set("Location", location)
+	}
+	return response, nil
+}
+
+func (r *route) fail(w http.ResponseWriter, req *http.Request, err error) {
+	// An error may quote a malformed response, in which the service has echoed the token.
+	status, cause, message := http.StatusBadGateway, "service_unreachable", safetext.Redact(err.Error())
+	switch {
+	case errors.Is(err, forward.ErrMalformedBody):
+		status, cause = http.StatusBadRequest, "invalid_request"
+	case errors.Is(err, errForeignRedirect):
+		cause = "foreign_redirect"
+	case errors.Is(err, errOutage):
+		status, cause = http.StatusServiceUnavailable, "jeton_unavailable"
+	case errors.As(err, new(loginError)): // not a 401, at which the caller would ask for a password
+		cause = "login_failed"
+	case r.logged.Due(message, logthrottle.Others):
+		r.process.log.Error("responding with 502", "error", message)
+	}
+	respond(w, req, status, cause, message)
+}
+
+// respond sends one of the proxy's own errors.
+func respond(w http.ResponseWriter, req *http.Request, status int, cause, message string) {
+	message = "jeton proxy: " + message
+	w.Header().Set(errorHeader, cause)
+	if !forward.IsGRPC(req) {
+		http.Error(w, message, status)
+		return
+	}
+	code := "14" // Unavailable
+	if status == http.StatusForbidden {
+		code = "7" // PermissionDenied
+	}
+	w.Header().Set("Content-Type", "application/grpc")
+	w.Header().Set("Grpc-Status", code)
+	w.Header().Set("Grpc-Message", strings.ReplaceAll(url.PathEscape(message), "%20", " "))
+	w.WriteHeader(status)
+}

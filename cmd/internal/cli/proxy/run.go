@@ -1,0 +1,165 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"os/exec"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/renewal"
+	"jeton/cmd/internal/forward"
+)
+
+const (
+	// drainTimeout is how long open requests may take after a signal. Streams rarely end by themselves.
+	drainTimeout = 10 * time.Second
+	// startTimeout is how long a child waits for a node. Nobody may be watching a job.
+	startTimeout = 30 * time.Second
+	pollEvery    = 10 * time.Millisecond
+)
+
+// process is a running proxy.
+type process struct {
+	options
+	log    *slog.Logger
+	jeton  *cli.Client
+	login  client.Login
+	routes []*route
+
+	ready atomic.Bool  // each service has had an access token
+	open  atomic.Int64 // requests in progress
+}
+
+func run(ctx context.Context, p *cli.Program, o options) (err error) {
+	x := &process{options: o}
+	if err := x.connect(p); err != nil {
+		return err
+	}
+	var child *exec.Cmd
+	level := slog.LevelInfo
+	if o.command != nil {
+		if child, err = newChild(ctx, p, o.command, x.login); err != nil {
+			return err
+		}
+		level = slog.LevelWarn // standard error belongs to the child
+	}
+	x.log = p.ServerLogger(level, "")
+
+	// A signal does not end ctx, because open requests and the child still need tokens.
+	ctx, cancel := context.WithCancel(ctx)
+	awaitRenewal := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.log)
+	defer awaitRenewal()
+	defer cancel()
+	signaled, restoreSignals := cli.UntilSignal(ctx)
+	defer restoreSignals()
+
+	for _, port := range o.ports {
+		r, err := x.newRoute(port)
+		if err != nil {
+			return fmt.Errorf("cannot listen for %s: %w", port.service, err)
+		}
+		defer r.close()
+		x.routes = append(x.routes, r)
+	}
+	for _, r := range x.routes {
+		go r.session.keep(ctx)
+		go r.serve()
+	}
+	if o.adminListen != "" {
+		admin, err := x.serveAdmin()
+		if err != nil {
+			return fmt.Errorf("--admin-listen: %w", err)
+		}
+		defer admin.Close()
+	}
+	if err := x.awaitLogins(signaled); err != nil {
+		return err
+	}
+	if child != nil {
+		return runChild(signaled, child)
+	}
+	<-signaled.Done()
+	restoreSignals() // so that a second signal ends the process
+	x.drain()
+	return nil
+}
+
+// connect prepares the logins, but sends nothing.
+func (x *process) connect(p *cli.Program) (err error) {
+	if x.login, err = x.credential(p); err != nil {
+		return err
+	}
+	if x.jeton, err = p.AnonymousClient(x.nodes); err != nil {
+		return err
+	}
+	x.jeton.Unattended = true
+	for _, node := range x.jeton.Nodes {
+		if err := x.checkEncrypted(node); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *process) serveAdmin() (*http.Server, error) {
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /livez", func(http.ResponseWriter, *http.Request) {})
+	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
+		if !x.ready.Load() {
+			http.Error(w, "the proxy has not logged in, or is stopping; its log says why", http.StatusServiceUnavailable)
+		}
+	})
+	listener, err := net.Listen("tcp", string(x.adminListen))
+	if err != nil {
+		return nil, err
+	}
+	server := forward.NewServer(mux, x.log)
+	go func() { _ = server.Serve(listener) }()
+	return server, nil
+}
+
+// awaitLogins waits until each service has an access token, or ctx ends. It returns an error only for a
+// mistake that shows at the start. Later, an administrator's correction is worth waiting for.
+func (x *process) awaitLogins(ctx context.Context) error {
+	began := time.Now()
+	for _, r := range x.routes {
+		s := r.session.poll(false)
+		for ; s.latest == nil; s = r.session.poll(false) {
+			overdue := x.command != nil && time.Since(began) > startTimeout
+			if s.err != nil && (overdue || !errors.Is(s.err, errOutage)) {
+				return s.err
+			}
+			if !cli.Pause(ctx, pollEvery) {
+				return nil
+			}
+		}
+	}
+	x.ready.Store(true)
+	for _, r := range x.routes {
+		x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.session.poll(false).latest.target.String())
+	}
+	return nil
+}
+
+// drain waits for the open requests.
+func (x *process) drain() {
+	x.ready.Store(false)
+	x.log.Info("stopping", "open_requests", x.open.Load())
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
+	defer cancel()
+	var servers sync.WaitGroup
+	for _, r := range x.routes {
+		servers.Go(func() { _ = r.server.Shutdown(ctx) }) // does not wait for WebSockets
+	}
+	servers.Wait()
+	for x.open.Load() > 0 && cli.Pause(ctx, pollEvery) {
+	}
+}

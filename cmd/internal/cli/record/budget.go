@@ -1,0 +1,75 @@
+package record
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/bytesize"
+)
+
+// BudgetCommand returns the command that shows the usage of budgets.
+func BudgetCommand(p *cli.Program) *cobra.Command {
+	var f cli.ClientFlags
+	cmd := &cobra.Command{
+		Use:   "budget",
+		Short: "Show how much of its budget each namespace uses",
+		Long: `Show what each namespace has stored, and how much of the limit for access tokens it uses.
+A team sees its own namespaces. The cluster setting namespace.budget sets the budget.`,
+		Args: cobra.NoArgs,
+	}
+	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	f.Register(cmd.Flags())
+	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		budgets, err := c.API.Budgets(ctx)
+		if err != nil {
+			return c.Explained(err)
+		}
+		return p.Print(output, budgets, func(w io.Writer) error { return writeBudgets(w, c, budgets) })
+	})
+	return cmd
+}
+
+func writeBudgets(w io.Writer, c *cli.Client, b jetonclient.Budgets) error {
+	share := func(used, limit int64) string {
+		return fmt.Sprintf("%s of %s (%d%%)", bytesize.Rounded(used), bytesize.Rounded(limit), 100*used/limit)
+	}
+	t := cli.Table{Header: []string{"NAMESPACE", "STORED", "MOSTLY", "ACCESS TOKENS"}}
+	for _, u := range b.Namespaces {
+		t.Rows = append(t.Rows, []string{u.Name, share(u.Stored, b.Budget), u.Largest, share(u.Logins, b.LoginLimit)})
+	}
+	if err := t.Write(w); err != nil {
+		return err
+	}
+	for _, warning := range budgetWarnings(c, b) {
+		fmt.Fprintf(w, "\n%s\n", cli.Visible(warning))
+	}
+	return nil
+}
+
+// BudgetStatus returns what needs attention among the budgets.
+func BudgetStatus(ctx context.Context, c *cli.Client) []string {
+	budgets, err := c.API.Budgets(ctx)
+	if err == nil {
+		return budgetWarnings(c, budgets)
+	}
+	if err := unlessUnavailable(c.Explained(err)); err != nil {
+		return []string{"the budgets are not shown: " + err.Error()}
+	}
+	return nil
+}
+
+func budgetWarnings(c *cli.Client, b jetonclient.Budgets) (warnings []string) {
+	for _, u := range b.Namespaces {
+		warnings = append(warnings, u.Warnings...)
+	}
+	if !b.Enforced {
+		warnings = append(warnings, "budgets only warn in this upgraded cluster, so one team can exhaust the memory of all nodes; "+
+			"once all nodes are upgraded, enforce them with: "+c.Command("jeton settings set", "", "namespace.budget="+bytesize.Text(b.Budget)))
+	}
+	return warnings
+}

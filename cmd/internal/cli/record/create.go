@@ -1,0 +1,184 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/resource"
+)
+
+// creation has what is special about the command create of a kind. All of it is optional.
+type creation struct {
+	replaceUsage string
+	withoutFlag  string // the key of a field that other commands set
+	// complete may add to the fields of the flags, before the command has a client.
+	complete func(given resource.Body, replace bool) error
+	// before may change the current settings before the flags do. They are empty for a new record.
+	before func(ctx context.Context, c *cli.Client, name string, current resource.Body) error
+	// rehearse reports whether the change needs confirmChange. current is empty for a new record.
+	rehearse func(current, given resource.Body) bool
+	// after may print warnings. given has the fields of the flags, and stored all that was put.
+	after func(ctx context.Context, c *cli.Client, name string, given, stored resource.Body)
+}
+
+// create returns the command create, with a flag for each field. With --replace, it changes only
+// the fields whose flags are given.
+func (g *group) create(special creation) *cobra.Command {
+	var replace bool
+	var flags fieldFlags
+	var given resource.Body
+	cmd := g.changing("create", "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
+		var resolved, stored resource.Body
+		result, err := g.put(ctx, c, clientKind(g.kind), name, replace, func(current jetonclient.Fields) (_ json.Marshaler, err error) {
+			stored = resource.Body{}
+			maps.Copy(stored, current)
+			if special.before != nil {
+				if err := special.before(ctx, c, name, stored); err != nil {
+					return nil, err
+				}
+			}
+			if resolved, err = withRoles(ctx, g.p, c, given, stored); err != nil {
+				return nil, err
+			}
+			settings := changed(g.kind, stored, resolved)
+			if special.rehearse != nil && special.rehearse(resource.Body(current), given) {
+				err = g.confirmChange(ctx, c, name, settings)
+			}
+			return settings, err
+		})
+		if g.kind.Parent == resource.Accounts {
+			err = cli.MissingOr(ctx, err, c.Account, g.kind.Owner(g.kind.Split(name)))
+		}
+		if err == nil && special.after != nil {
+			special.after(ctx, c, name, resolved, stored)
+		}
+		return result, err
+	})
+	flags = addFieldFlags(cmd.Flags(), g.kind, special.withoutFlag)
+	cmd.Flags().BoolVar(&replace, "replace", false, cmp.Or(special.replaceUsage, "change "+g.kind.WithArticle()+" that exists, in what you give"))
+	return preceded(cmd, func() (err error) {
+		if given, err = flags.read(g.p); err == nil && special.complete != nil {
+			err = special.complete(given, replace)
+		}
+		if err != nil || replace {
+			return err
+		}
+		return checkRequired(g.kind, given)
+	})
+}
+
+// preceded makes a command run first before it has a client. Unlike a PreRunE, first runs after
+// cobra has checked the groups of flags.
+func preceded(cmd *cobra.Command, first func() error) *cobra.Command {
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if err := first(); err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+	return cmd
+}
+
+// withRoles returns the given fields with the roles that the values of --role name.
+func withRoles(ctx context.Context, p *cli.Program, c *cli.Client, given, current resource.Body) (resource.Body, error) {
+	if given["roles"] == nil {
+		return given, nil
+	}
+	roles, err := p.Roles(ctx, c, resource.Value[[]string](given, "roles"), resource.Value[[]string](current, "roles"))
+	given = maps.Clone(given)
+	resource.Set(given, "roles", roles)
+	return given, err
+}
+
+// changed writes the given fields into settings, and returns these. It leaves out a given default,
+// so that a node of an earlier release accepts a record that does not use a newer field.
+func changed(kind *resource.Kind, settings, given resource.Body) jetonclient.Fields {
+	for _, f := range kind.Fields {
+		switch value, set := given[f.Key]; {
+		case set && !f.Required && (f.IsDefault(string(value)) || string(value) == `""`):
+			delete(settings, f.Key)
+		case set:
+			settings[f.Key] = value
+		case f.Required && f.Type == resource.Names && settings[f.Key] == nil:
+			resource.Set(settings, f.Key, []string{})
+		}
+	}
+	return jetonclient.Fields(settings)
+}
+
+// Create creates a record or a role, or replaces it if replace is set, and says which it did.
+// settings is as for update.
+func Create(ctx context.Context, p *cli.Program, c *cli.Client, kind jetonclient.Kind, name string, replace bool, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
+	return (&group{p: p}).put(ctx, c, kind, name, replace, settings)
+}
+
+func (g *group) put(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name string, replace bool, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
+	put, err := update(ctx, c, kind, name, func(current jetonclient.Fields) (json.Marshaler, error) {
+		var lookup error
+		if current == nil {
+			lookup = c.Missing(noun(kind), name)
+		}
+		if result, err = CreatedOrReplaced(noun(kind), name, replace, lookup); err != nil {
+			return nil, err
+		}
+		return settings(current)
+	})
+	if err != nil {
+		return "", err
+	}
+	g.warn(put.Warnings)
+	return PutResult(put.Created, result)
+}
+
+// noun is resource.Kind.Noun for a kind that may have no row.
+func noun(kind jetonclient.Kind) string { return strings.ReplaceAll(kind.Name, "_", " ") }
+
+// update is UpdateRecord with the errors of a command. change may be called several times.
+func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name string, change func(current jetonclient.Fields) (json.Marshaler, error)) (jetonclient.PutResult, error) {
+	var refused error // it is explained already
+	result, err := c.API.UpdateRecord(ctx, kind, name, func(current jetonclient.Fields) (settings json.Marshaler, _ error) {
+		settings, refused = change(current)
+		return settings, refused
+	})
+	switch {
+	case refused != nil:
+		return result, refused
+	case errors.Is(err, jetonclient.ErrConflict):
+		return result, fmt.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
+	}
+	return result, c.Explained(err)
+}
+
+// CreatedOrReplaced is the result of a create command, from the error of looking for what it
+// creates. The API would replace what exists without asking.
+func CreatedOrReplaced(kind, name string, replace bool, lookup error) (result string, err error) {
+	switch {
+	case cli.IsMissing(lookup):
+		return "created", nil
+	case lookup == nil && !replace:
+		return "", fmt.Errorf("%s %s already exists; add --replace to change it, or choose another name", kind, cli.Visible(name))
+	}
+	return "replaced", lookup
+}
+
+// PutResult says what a PUT really did. expected is the result of CreatedOrReplaced: another
+// client can get in between that lookup and the PUT.
+func PutResult(created bool, expected string) (result string, err error) {
+	switch {
+	case created:
+		return "created", nil
+	case expected == "created":
+		return "", errors.New("another request created the same name a moment ago, and this command has replaced its definition; check that the result is what both intended")
+	}
+	return "replaced", nil
+}

@@ -1,0 +1,54 @@
+package record
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/timevalue"
+)
+
+// outageStatus returns the outage times that services have chosen, and what needs attention among them.
+func outageStatus(outages []jetonclient.Outage) (chosen map[string]string, attention []string) {
+	chosen = map[string]string{}
+	var atNodes, atGuards, withoutEffect []string
+	left := func(service string, until time.Time) string {
+		return fmt.Sprintf("%s (%s left)", service, time.Until(until).Round(time.Second))
+	}
+	for _, o := range outages {
+		if o.Length > 0 {
+			chosen[o.Service] = timevalue.Text(o.Length)
+		}
+		if o.NoEffect && o.Length > 0 {
+			withoutEffect = append(withoutEffect, o.Service)
+		}
+		if !o.NodeUntil.IsZero() {
+			atNodes = append(atNodes, left(o.Service, o.NodeUntil))
+		}
+		if !o.GuardUntil.IsZero() {
+			atGuards = append(atGuards, left(o.Service, o.GuardUntil))
+		}
+	}
+	if atNodes != nil {
+		attention = append(attention, "services that may run on their outage time at a node that is down or cut off: "+someOf(atNodes)+"; start that node, or repair its network")
+	}
+	if atGuards != nil {
+		attention = append(attention, "services that may run on their outage time at a guard that has crashed or is cut off: "+someOf(atGuards)+"; revocations warn about them until then")
+	}
+	if withoutEffect != nil {
+		attention = append(attention, "services whose outage time has no effect, because auth.consistency is quorum: "+someOf(withoutEffect))
+	}
+	return chosen, attention
+}
+
+// OutageLine returns a line for jeton status.
+func (n GuardCount) OutageLine() string {
+	var services []string
+	for _, name := range slices.Sorted(maps.Keys(n.Outages)) {
+		services = append(services, fmt.Sprintf("%s (%s)", name, n.Outages[name]))
+	}
+	return cli.Visible("services that outlast an outage: " + someOf(services))
+}

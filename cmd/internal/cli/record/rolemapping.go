@@ -1,0 +1,207 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/person"
+	"jeton/internal/resource"
+	"jeton/internal/rolemapping"
+)
+
+func roleMappingCommand(g *group) *cobra.Command {
+	return g.command("Give roles to the people who sign in through the identity provider",
+		g.kind.Help+"\n\nA change applies at once at every node, also to people who are signed in.",
+		roleMappingCreateCommand(g), roleMappingListCommand(g), roleMappingShowCommand(g), roleMappingDeleteCommand(g))
+}
+
+func roleMappingDeleteCommand(g *group) *cobra.Command {
+	return g.delete("", func(ctx context.Context, c *cli.Client, name string, force bool) error {
+		lost, _, _ := c.RolesLostWithout(ctx, name) // a failure here must not prevent a revocation
+		if err := deleteRecord(ctx, c, g.kind, name, force); err != nil {
+			return err
+		}
+		for _, role := range lost {
+			g.p.Notef("warning: you have lost the role %s, which only this mapping gave you; a local user such as elastic can create the mapping again", cli.Visible(role))
+		}
+		return nil
+	})
+}
+
+func roleMappingCreateCommand(g *group) *cobra.Command {
+	var who audience
+	cmd := g.create(creation{
+		complete: who.addTo,
+		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
+			g.p.WarnMissingRoles(ctx, c, resource.Value[[]string](given, "roles"))
+		},
+	})
+	cmd.Flags().StringArrayVar(&who.groups, "group", nil, "give the roles to the members of this `group`; repeat it")
+	cmd.Flags().StringArrayVar(&who.usernames, "username", nil, "give the roles to the person with this `name` at the provider; repeat it")
+	cmd.Flags().StringArrayVar(&who.claims, "claim", nil, "require a claim, as `NAME=VALUE`; repeat it for other claims, or for other values of one")
+	for _, flag := range []string{"group", "username", "claim"} {
+		cmd.MarkFlagsMutuallyExclusive(flag, "rules-file")
+	}
+	return described(cmd, cmd.Short, `Create a role mapping:
+
+  jeton role-mapping create platform --group platform-team --role superuser
+  jeton role-mapping create staff --claim hd=example.com --role viewer
+
+A person needs one of the groups or one of the names, and every claim. In a value, * stands for
+any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
+--claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.
+With --replace, these flags replace all rules of the mapping.`)
+}
+
+// audience has the flags that say whom a mapping is for.
+type audience struct{ groups, usernames, claims []string }
+
+// rule is the JSON of one rule.
+type rule struct {
+	Any   []rule                       `json:"any,omitempty"`
+	All   []rule                       `json:"all,omitempty"`
+	Field map[string][]json.RawMessage `json:"field,omitempty"`
+}
+
+// addTo adds the rules that the flags describe to the given fields.
+func (a *audience) addTo(given resource.Body, replace bool) error {
+	if slices.Contains(slices.Concat(a.groups, a.usernames), "") {
+		return cli.UsageErrorf("--group and --username need a value")
+	}
+	required, err := a.claimRules()
+	if err != nil {
+		return err
+	}
+	groups, names := fieldRule(rolemapping.Groups, a.groups), fieldRule(rolemapping.Username, a.usernames)
+	switch {
+	case a.groups != nil && a.usernames != nil:
+		required = append(required, rule{Any: []rule{groups, names}})
+	case a.groups != nil:
+		required = append(required, groups)
+	case a.usernames != nil:
+		required = append(required, names)
+	}
+	if len(required) > 1 {
+		required = []rule{{All: required}}
+	}
+	if required != nil {
+		given["rules"], _ = json.Marshal(required[0]) // its values are JSON
+	}
+	if !replace && (given["rules"] == nil || given["roles"] == nil) {
+		return cli.UsageErrorf("a role mapping needs --role, and one of --group, --username, --claim and --rules-file")
+	}
+	return nil
+}
+
+// claimRules returns a rule for each claim. A flag cannot say whether 42 or true is a string, so it matches both.
+func (a *audience) claimRules() (rules []rule, _ error) {
+	values := map[string][]string{}
+	for _, claim := range a.claims {
+		name, value, _ := strings.Cut(claim, "=")
+		if name == "" || value == "" {
+			return nil, cli.UsageErrorf("--claim must have the form NAME=VALUE, such as hd=example.com")
+		}
+		values[name] = append(values[name], value)
+	}
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		field := rolemapping.ClaimField(name)
+		if path, nested := strings.CutPrefix(name, "."); nested {
+			field = rolemapping.NestedField(path)
+		}
+		r := fieldRule(field, values[name])
+		for _, value := range values[name] {
+			if value == "true" || value == "false" || json.Valid([]byte(value)) && strings.ContainsAny(value[:1], "-0123456789") {
+				r.Field[field] = append(r.Field[field], json.RawMessage(value))
+			}
+		}
+		rules = append(rules, r)
+	}
+	return rules, nil
+}
+
+func fieldRule(field string, values []string) rule {
+	r := rule{Field: map[string][]json.RawMessage{}}
+	for _, value := range values {
+		text, _ := json.Marshal(value) // a string cannot fail
+		r.Field[field] = append(r.Field[field], text)
+	}
+	return r
+}
+
+// namedMapping is a mapping with its name, which Elasticsearch's JSON has only as a key.
+type namedMapping struct {
+	Name string `json:"name"`
+	rolemapping.Mapping
+}
+
+func roleMappingListCommand(g *group) *cobra.Command {
+	row := func(m namedMapping) []string {
+		return []string{m.Name, cli.YesNo(m.Enabled), cli.RoleList(m.Roles), resource.Readable(m.Rules, "")}
+	}
+	return listCommand(g, []string{"NAME", "ENABLED", "ROLES", "RULES"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(namedMapping) error) error {
+		return each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
+			for _, warning := range s.value.Warnings() {
+				g.p.Notef("warning: role mapping %s: %s", s.Name, warning)
+			}
+			return add(namedMapping{s.Name, s.value})
+		})
+	})
+}
+
+func roleMappingShowCommand(g *group) *cobra.Command {
+	var output *cli.Choice
+	cmd := g.onRecord("show", "Show one role mapping", func(ctx context.Context, c *cli.Client, name string) error {
+		s, err := describe[rolemapping.Mapping](ctx, c, g.kind, name)
+		if err != nil {
+			return err
+		}
+		g.warn(s.value.Warnings())
+		return g.p.Print(output, namedMapping{name, s.value}, append(details{{"name", name}}, fieldDetails(g.kind, s.JSON)...).write)
+	})
+	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	return cmd
+}
+
+// RoleMappingStatus returns what needs attention among the role mappings.
+func RoleMappingStatus(ctx context.Context, c *cli.Client, nodes []jetonclient.Member) (attention []string) {
+	var open, doubtful []string
+	var first string
+	provider := providerOf(nodes)
+	err := each(ctx, c, resource.RoleMappings, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
+		if s.value.MatchesEverybody() {
+			open = append(open, s.Name)
+		} else if warnings := s.value.WarningsAt(provider); warnings != nil {
+			doubtful, first = append(doubtful, s.Name), cmp.Or(first, warnings[0])
+		}
+		return nil
+	})
+	if open != nil {
+		attention = append(attention, "role mappings that match everybody who can sign in at the provider: "+someOf(open))
+	}
+	if doubtful != nil {
+		attention = append(attention, "role mappings with warnings: "+someOf(doubtful)+"; in "+doubtful[0]+", "+cli.Visible(first))
+	}
+	if err := unlessUnavailable(err); err != nil {
+		attention = append(attention, "not all role mappings are shown: "+err.Error())
+	}
+	return attention
+}
+
+// providerOf returns the provider of the first node that has one.
+func providerOf(nodes []jetonclient.Member) person.Provider {
+	for _, n := range nodes {
+		if n.Provider != nil {
+			s := n.Provider.Settings
+			return person.Provider{Name: s["name"], Issuer: s["op.issuer"], GroupClaim: s["claims.groups"], TrustEmail: s["claims.trust_email"] == "true"}
+		}
+	}
+	return person.Provider{}
+}

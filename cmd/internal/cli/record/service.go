@@ -1,0 +1,239 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/levenshtein"
+	"jeton/internal/resource"
+	"jeton/internal/servicelint"
+	"jeton/internal/spelling"
+	"jeton/security/service"
+)
+
+func serviceCommand(g *group) *cobra.Command {
+	cmd := g.command("Say who may call a service, and see who does", `Say who may call a service, and see who does. To put Jeton in front of a live service,
+observe it first:
+
+    jeton service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe
+    jeton gateway nginx --services '*/*' > /etc/nginx/conf.d/jeton.conf
+    jeton service callers shop/orders
+    jeton service suggest shop/orders > orders.yml
+    jeton apply -f orders.yml
+
+If the service checks its callers' keys itself, add --forward-keys to the first command.`,
+		g.asking(serviceCreateCommand(g)),
+		serviceListCommand(g),
+		serviceShowCommand(g),
+		serviceCallersCommand(g),
+		serviceSuggestCommand(g),
+		serviceExplainCommand(g),
+		g.asking(g.delete("", func(ctx context.Context, c *cli.Client, name string, force bool) error {
+			if err := g.confirmChange(ctx, c, name, nil); err != nil {
+				return err
+			}
+			return deleteRecord(ctx, c, g.kind, name, force)
+		})),
+	)
+	g.flags.RegisterNodeURL(cmd.PersistentFlags())
+	return cmd
+}
+
+// adviceAboutURL matches the errors that tell the user to change the address of the node.
+var adviceAboutURL = regexp.MustCompile(`(with|in|from) --url`)
+
+// serviceCreateCommand has its own flag --url, which hides that of the node.
+func serviceCreateCommand(g *group) *cobra.Command {
+	var cmd *cobra.Command
+	var observe bool
+	var removed []string
+	added := rulesFlag{}
+	cmd = g.create(creation{
+		withoutFlag: "allow",
+		before: func(_ context.Context, _ *cli.Client, _ string, current resource.Body) error {
+			if cmd.Flags().Changed("observe") {
+				resource.Set(current, "mode", map[bool]string{true: service.Observe, false: service.Enforce}[observe])
+			}
+			return changeRules(current, added, removed)
+		},
+		rehearse: func(_, _ resource.Body) bool { return true },
+	})
+	cmd.Long = `Create a service. Here --url is the address of the service; that of Jeton is JETON_URL or
+--node-url. With --replace, the command changes only what you give, and keeps the other rules.
+
+    jeton service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe
+    jeton service create shop/orders --replace --rule 'web: accounts=shop/web'
+    jeton service create shop/orders --replace --rule 'reports: accounts=billing/* methods=GET paths=/orders'
+    jeton service create shop/orders --replace --remove-rule web`
+	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
+	cmd.Flags().Var(added, "rule", "add or replace a rule; the keys are accounts, roles, methods and paths; repeat it for each rule")
+	cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
+	cmd.MarkFlagsMutuallyExclusive("observe", "mode")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		url := service.NormalURL(cmd.Flags().Lookup("url").Value.String())
+		if url != "" && slices.ContainsFunc(g.p.Addresses(g.flags), func(node string) bool { return service.NormalURL(node) == url }) {
+			return cli.UsageErrorf("here --url is the address of the service, and cannot be that of Jeton; give Jeton's in JETON_URL or --node-url")
+		}
+		err := run(cmd, args)
+		if err != nil && adviceAboutURL.MatchString(err.Error()) {
+			return fmt.Errorf("%w; in this command, that flag is --node-url", err)
+		}
+		return err
+	}
+	return cmd
+}
+
+// rulesFlag is the value of --rule. Only the node checks the values of a rule.
+type rulesFlag map[string]resource.Body
+
+func (rulesFlag) Type() string { return "'NAME: KEY=VALUE,VALUE ...'" }
+
+func (rulesFlag) String() string { return "" }
+
+func (rules rulesFlag) Set(text string) error {
+	name, conditions, ok := strings.Cut(text, ":")
+	if _, twice := rules[name]; !ok || twice {
+		return errors.New("must have a name of its own and conditions, such as 'web: accounts=shop/web,shop/app methods=GET'")
+	}
+	rule := resource.Body{}
+	allow, _ := resource.Lookup(resource.Services.Fields, "allow")
+	for _, condition := range strings.Fields(conditions) {
+		key, values, _ := strings.Cut(condition, "=")
+		if _, known := resource.Lookup(allow.Fields, key); !known {
+			if levenshtein.Negations(key) > 0 {
+				return errors.New(spelling.NoNegations)
+			}
+			return errors.New("each condition must begin with accounts=, roles=, methods= or paths=, and have no space")
+		}
+		resource.Set(rule, key, append(resource.Value[[]string](rule, key), strings.Split(values, ",")...))
+	}
+	rules[name] = rule
+	return nil
+}
+
+func changeRules(settings resource.Body, added rulesFlag, removed []string) error {
+	had := resource.Value[map[string]resource.Body](settings, "allow")
+	rules := map[string]resource.Body{}
+	maps.Copy(rules, had)
+	for _, name := range removed {
+		if _, exists := had[name]; !exists { // a misspelt name must not look like a revocation
+			return fmt.Errorf("the service has no rule %s, so nothing was changed; 'jeton service show' lists its rules", cli.Visible(name))
+		}
+		delete(rules, name)
+	}
+	maps.Copy(rules, added)
+	resource.Set(settings, "allow", rules)
+	return nil
+}
+
+func serviceListCommand(g *group) *cobra.Command {
+	row := func(s shown[service.Service]) []string {
+		mode := s.value.Mode
+		if mode != service.Observe && servicelint.Unprotected(s.value) {
+			mode += ",not-protected" // one word, for scripts that split the row
+		}
+		return []string{s.Name, mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description}
+	}
+	return listCommand(g, []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(shown[service.Service]) error) error {
+		return each(ctx, c, g.kind, jetonclient.Filter{}, add)
+	})
+}
+
+func serviceShowCommand(g *group) *cobra.Command {
+	var output *cli.Choice
+	cmd := g.onRecord("show", "Show a service, its rules and its guards", func(ctx context.Context, c *cli.Client, name string) error {
+		s, err := describe[service.Service](ctx, c, g.kind, name)
+		if err != nil {
+			return err
+		}
+		g.warn(servicelint.Warnings(s.value))
+		guards, err := guardsOf(ctx, c, name)
+		if err != nil {
+			g.p.Notef("warning: the guards are not shown: %v", err)
+		} else if guards != nil && !guards.Complete {
+			g.p.Notef("warning: the list of guards is incomplete: any guards at %s are missing", cli.Visible(someOf(guards.MissingNodes)))
+		}
+		guarded := guardedService{s, guards}
+		return g.p.Print(output, guarded, func(w io.Writer) error {
+			lines := details{{"name", name}, {"mode", s.value.Mode}}
+			if s.value.Mode == service.Observe {
+				lines[1][1] += ": not protected, every request passes"
+			} else if path := servicelint.OpenPath(s.value); path != "" {
+				lines[1][1] += ": not protected, the public path " + path + " covers everything below it"
+			}
+			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).write(w), writeRules(w, s.value.Allow), guarded.writeGuards(w))
+		})
+	})
+	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	return cmd
+}
+
+func writeRules(w io.Writer, rules map[string]service.Rule) error {
+	if fmt.Fprintln(w); len(rules) == 0 {
+		return cli.Text("It has no rules.\n")(w)
+	}
+	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS"}}
+	for _, name := range slices.Sorted(maps.Keys(rules)) {
+		r := rules[name]
+		t.Rows = append(t.Rows, []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths)})
+	}
+	return t.Write(w)
+}
+
+// anyOr shows a condition of a rule.
+func anyOr(values []string) string { return cmp.Or(cli.RoleList(values), "(any)") }
+
+func serviceExplainCommand(g *group) *cobra.Command {
+	var q jetonclient.ServiceQuestion
+	var output *cli.Choice
+	cmd := g.onRecord("explain", "Show which rule admits a request, or why none does", func(ctx context.Context, c *cli.Client, name string) error {
+		q.Method = strings.ToUpper(q.Method)
+		e, err := c.API.ExplainService(ctx, name, q)
+		if err != nil {
+			return serviceError(c, name, err)
+		}
+		text := e.Outcome + "\n"
+		for _, reason := range e.Reasons {
+			text += "  " + cli.Visible(reason) + "\n"
+		}
+		if err := g.p.Print(output, e, cli.Text(text)); err != nil || e.Outcome == "allowed" || e.Outcome == "public" {
+			return err
+		}
+		if e.Outcome == "refused" {
+			return errors.New("this request would be refused")
+		}
+		return errors.New("no rule is known to admit this request")
+	})
+	cmd.Long = `Show which rule admits a request, or why none does. No request is sent to the service.
+
+    jeton service explain shop/orders --account billing/report --method GET --path /orders/7/invoice
+
+The exit code is 1 unless a rule admits the request or its path is public, also in mode observe.`
+	cmd.Flags().StringVar(&q.Account, "account", "", "the caller, as `NAMESPACE/SERVICE`; without it, a caller without a credential")
+	cmd.Flags().StringArrayVar(&q.Roles, "role", nil, "a `role` to which the caller's token is narrowed; repeat it for several")
+	cmd.Flags().StringVar(&q.Method, "method", "GET", "the request's `method`")
+	cmd.Flags().StringVar(&q.Path, "path", "/", "the request's `path`, as the caller sends it")
+	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	return cmd
+}
+
+// serviceError explains the error of a request about one service.
+func serviceError(c *cli.Client, name string, err error) error {
+	if cli.IsNotFound(err) {
+		return unlisted(c, resource.Services, name)
+	}
+	return c.Explained(err)
+}

@@ -1,0 +1,136 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/apply"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/reason"
+	"jeton/internal/resource"
+	"jeton/internal/servicelint"
+	"jeton/security/service"
+)
+
+func serviceSuggestCommand(g *group) *cobra.Command {
+	var output *cli.Choice
+	cmd := g.onRecord("suggest", "Print a file for 'jeton apply' that admits exactly the accounts that called", func(ctx context.Context, c *cli.Client, name string) error {
+		callers, err := callersOf(ctx, c, name) // first, because only its refusal shows that a node has no services
+		if err != nil {
+			return err
+		}
+		record, err := c.API.Record(ctx, jetonclient.ServiceKind, name)
+		if err != nil {
+			return serviceError(c, name, err)
+		}
+		var body resource.Body
+		var present service.Service
+		if err := cmp.Or(json.Unmarshal(record.Body, &body), json.Unmarshal(record.Body, &present)); err != nil {
+			return fmt.Errorf("cannot read what the node says about %s: %w", cli.Visible(name), err)
+		}
+		rules, notes := suggest(service.Compile(present), resource.Value[map[string]resource.Body](body, "allow"), callers)
+		if warning := servicelint.OpenWarning(present); warning != "" {
+			notes = append(notes, "Even with this file, "+warning+".")
+		}
+		resource.Set(body, "mode", service.Enforce)
+		resource.Set(body, "allow", rules)
+		for _, note := range notes {
+			g.p.Notef("%s", note)
+		}
+		file, err := apply.ExportRecord(g.kind, name, body, notes)
+		if err != nil {
+			return err
+		}
+		return g.p.Print(output, map[string]map[string]resource.Body{g.kind.Plural(): {name: body}}, cli.Text(string(file)))
+	})
+	cmd.Long = `Print the service as a file for 'jeton apply', in mode enforce, with rules for exactly the
+accounts that called. A rule that admits calls keeps its roles, methods and paths. An account
+with other calls gets a new rule for all methods and paths. Review the file before you apply it.`
+	output = cli.OutputFlag(cmd.Flags(), "yaml", "json")
+	return cmd
+}
+
+// suggest returns rules for the callers, and sentences for the person who reviews them. present has
+// the rules of the policy, with the conditions that this release does not know.
+func suggest(policy *service.Policy, present map[string]resource.Body, callers service.Callers) (rules map[string]resource.Body, notes []string) {
+	rules = map[string]resource.Body{}
+	var added, bound, invalid, unknown []string
+	for _, c := range callers.Callers {
+		switch name, admitted := admittingRule(policy, c); {
+		case c.Account == service.OtherCallers: // the first note says that callers are missing
+		case admitted && name == "": // the path has become public
+		case c.Account == "":
+			unknown = append(unknown, cmp.Or(c.Address, "an unknown address"))
+		case c.Token == service.BoundToken:
+			bound = append(bound, c.Account)
+		case !reason.RuleCanHelp(c.Reason):
+			invalid = append(invalid, c.Account+" ("+c.Reason+")")
+		case admitted:
+			rule := maps.Clone(present[name])
+			resource.Set(rule, "accounts", sortedSet(append(resource.Value[[]string](rules[name], "accounts"), c.Account)))
+			rules[name] = rule
+		default:
+			added = append(added, c.Account)
+		}
+	}
+	for _, account := range sortedSet(added) {
+		rule := resource.Body{}
+		resource.Set(rule, "accounts", []string{account})
+		rules[service.NewRuleName(account, rules)] = rule
+	}
+
+	notes = []string{coverageText(callers.Coverage)}
+	note := func(text string, names []string) {
+		if len(names) > 0 {
+			notes = append(notes, text+someOf(names))
+		}
+	}
+	note("These accounts made calls that no rule admits now, and get all methods and paths: ", added)
+	note("NOT ADMITTED: callers without a valid credential of a service account, from ", unknown)
+	note("NOT ADMITTED: calls with a token that is bound to a different service, by ", bound)
+	note("NOT ADMITTED: calls with a credential that is no longer valid, by ", invalid)
+	switch {
+	case len(rules) == 0:
+		notes = append(notes, "No account can be admitted, so these settings refuse every request whose path is not public.")
+	case len(rules) > service.MaxRules:
+		notes = append(notes, fmt.Sprintf("A service may have at most %d rules: merge some before you apply this.", service.MaxRules))
+	}
+	return rules, notes
+}
+
+// admittingRule returns a rule that now admits all of the calls, or "" and true if they are public.
+func admittingRule(policy *service.Policy, c service.Calls) (name string, admitted bool) {
+	if rule, exists := policy.Allow[c.Rule]; exists {
+		if _, stillNamed := policy.Naming(service.Caller{Account: c.Account, Roles: rule.Roles})[c.Rule]; stillNamed {
+			return c.Rule, true
+		}
+	}
+	// What covers the first segment of a path covers the whole path.
+	request := service.Request{Method: c.Method, Target: c.Path}
+	if policy.IsPublic(request) {
+		return "", true
+	}
+	if c.Account == "" || c.Token == service.BoundToken {
+		return "", false
+	}
+	return policy.Admits(service.Caller{Account: c.Account}, request)
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// someOf lists the first of the names, each once.
+func someOf(names []string) string {
+	const shown = 20
+	if names = sortedSet(names); len(names) > shown {
+		names = append(names[:shown], fmt.Sprintf("and %d more", len(names)-shown))
+	}
+	return cli.Visible(strings.Join(names, ", "))
+}

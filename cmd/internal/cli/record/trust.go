@@ -1,0 +1,148 @@
+package record
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/resource"
+	"jeton/security/trust"
+)
+
+func trustCommand(g *group) *cobra.Command {
+	create := g.create(creation{
+		replaceUsage: "change a trust that exists, in what you give, and revoke what was obtained through it; --claim replaces all claims",
+		after: func(ctx context.Context, c *cli.Client, name string, given, _ resource.Body) {
+			warnForeignRoles(ctx, g.p, c, g.kind.Owner(g.kind.Split(name)), resource.Value[[]string](given, "roles"))
+		},
+	})
+	create.Long = `Create a trust. A JWT matches if it has all of the claims. A * in a value matches any
+text, and a name that begins with / is a JSON pointer to a nested claim.
+
+    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push
+    jeton trust create apps/shop pods --issuer cluster --claim sub=system:serviceaccount:shop:web
+
+A trust that would admit strangers is refused.`
+	return g.command("Let CI jobs and pods act as a service account, without a stored secret", `Let CI jobs and pods act as a service account, without a stored secret. A trust names an
+issuer, and the claims that a JWT of that issuer must have.`,
+		create,
+		trustListCommand(g),
+		showCommand(g, trustDetails, "description", "issuer", "claims", "roles", "single_use"),
+		described(g.delete("", nil), "Delete a trust: no node accepts its JWTs, or what was obtained with them", ""),
+		trustExplainCommand(g.p, &g.flags),
+	)
+}
+
+// warnForeignRoles names the roles of a trust that its account does not have. It may get them later.
+func warnForeignRoles(ctx context.Context, p *cli.Program, c *cli.Client, account string, roles []string) {
+	if len(roles) == 0 {
+		return
+	}
+	a, err := c.Account(ctx, account)
+	for _, role := range roles {
+		if err == nil && !slices.Contains(a.Roles, role) {
+			p.Notef("warning: account %s does not have the role %s, so the trust does not give it", account, cli.Visible(role))
+		}
+	}
+}
+
+func trustListCommand(g *group) *cobra.Command {
+	var issuer string
+	var unused cli.APITime
+	cmd := listCommand(g, trustHeader, trustRow, func(ctx context.Context, c *cli.Client, args []string, add func(shown[trust.Info]) error) error {
+		account, empty := strings.Join(args, ""), true
+		filter := jetonclient.Filter{Parent: account, Parameters: map[string]string{"issuer": issuer, "unused_for": string(unused)}}
+		err := each(ctx, c, g.kind, filter, func(t shown[trust.Info]) error {
+			empty = false
+			return add(t)
+		})
+		if err == nil && empty && account != "" {
+			return c.MissingAccount(ctx, account)
+		}
+		return err
+	})
+	cmd.Use, cmd.Args = "list [NAMESPACE/SERVICE]", cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg)
+	cmd.Flags().StringVar(&issuer, "issuer", "", "list only the trusts of the issuer with this `name`")
+	cmd.Flags().Var(&unused, "unused", "list only trusts that were neither used nor created within this `time`, such as 90d; at least 1h")
+	return described(cmd, "List the trusts of a service account, or of all accounts", `List the trusts of a service account, or of all accounts.
+
+Uses are recorded by the hour, and shown after about a minute.`)
+}
+
+var trustHeader = []string{"TRUST", "ISSUER", "ROLES", "LAST USED", "CLAIMS"}
+
+func trustRow(s shown[trust.Info]) []string {
+	t := s.value
+	return []string{s.Name, t.Issuer, limitText(t.Roles), cli.UsedHour(t.LastUsed), claimsFlag(t.Claims).String()}
+}
+
+func trustDetails(t trust.Info) details {
+	d := details{{"account", t.Account}, {"name", t.Name}, {"description", t.Description}, {"issuer", t.Issuer}}
+	for _, claim := range claimsFlag(t.Claims).list() {
+		d = append(d, [2]string{"claim", claim})
+	}
+	d = append(d, details{
+		{"roles", limitText(t.Roles)}, {"single use", cli.YesNo(t.SingleUse)},
+		{"created", cli.Minute(t.Created) + " by " + t.Creator.Principal}, {"last used", cmp.Or(cli.UsedHour(t.LastUsed), "not since it was created or changed")},
+	}...)
+	for _, warning := range t.Warnings {
+		d = append(d, [2]string{"warning", warning})
+	}
+	return d
+}
+
+// trustsOf returns an account's trusts. There are none for a user who may not see them, and on a
+// node whose release has no trusts.
+func trustsOf(ctx context.Context, c *cli.Client, account string) (trusts []shown[trust.Info], err error) {
+	err = each(ctx, c, resource.Trusts, jetonclient.Filter{Parent: account}, func(t shown[trust.Info]) error {
+		trusts = append(trusts, t)
+		return nil
+	})
+	return trusts, unlessUnavailable(err)
+}
+
+// unlessUnavailable drops the errors of a user who may not see issuers and trusts, and of a node
+// whose release does not have them.
+func unlessUnavailable(err error) error {
+	for _, status := range []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed} {
+		if cli.IsStatus(err, status) {
+			return nil
+		}
+	}
+	return err
+}
+
+// TrustStatus returns what needs attention among the issuers and trusts.
+func TrustStatus(ctx context.Context, c *cli.Client) (attention []string) {
+	issuers, unused := 0, 0
+	err := each(ctx, c, resource.Issuers, jetonclient.Filter{}, func(s shown[trust.IssuerInfo]) error {
+		i := s.value
+		issuers++
+		switch show := c.Command("jeton issuer show", "", i.Name); i.Keys.State {
+		case trust.Failing:
+			attention = append(attention, fmt.Sprintf("the keys of issuer %s cannot be fetched, and its JWTs will be refused from %s; see: %s", i.Name, cli.Minute(i.Keys.Expires), show))
+		case trust.Stale, trust.Missing:
+			attention = append(attention, fmt.Sprintf("issuer %s has no usable keys, so its JWTs are refused; see: %s", i.Name, show))
+		case trust.Pasted, trust.Pending, trust.Fresh:
+		}
+		return nil
+	})
+	days := fmt.Sprint(cli.UnusedDays, "d")
+	if err == nil && issuers > 0 {
+		err = each(ctx, c, resource.Trusts, jetonclient.Filter{Parameters: map[string]string{"unused_for": days}}, func(shown[struct{}]) error { unused++; return nil })
+	}
+	if unused > 0 {
+		attention = append(attention, fmt.Sprintf("trusts that were not used for %s: %d; list them with: %s", days, unused, c.Command("jeton trust list", "--unused "+days)))
+	}
+	if err := unlessUnavailable(err); err != nil {
+		attention = append(attention, "issuers and trusts are not shown: "+err.Error())
+	}
+	return attention
+}

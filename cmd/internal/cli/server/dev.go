@@ -1,0 +1,447 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"text/template"
+
+	"github.com/spf13/cobra"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/shell"
+	"jeton/node/settings"
+)
+
+type devOptions struct {
+	nodes     int // 0 for all nodes in data, or 3 for a new cluster
+	http      devPorts
+	transport devPorts
+	data      string // "" for a temporary directory
+	logLevel  slog.Level
+	settings  []string // of every node, as name=value
+}
+
+// sets reports whether -E has the setting.
+func (o devOptions) sets(name string) bool {
+	return slices.ContainsFunc(o.settings, func(s string) bool { return strings.HasPrefix(s, name+"=") })
+}
+
+type devOwnSetting struct{ name, instead string }
+
+// devOwnSettings are the settings that the nodes of a dev cluster cannot share.
+var devOwnSettings = []devOwnSetting{
+	{"node.name", ""},
+	{"path.data", "; use --data"},
+	{"path.logs", "; with --data DIR, the logs are in DIR/NODE/data/logs"},
+	{"http.port", "; use --http-port"},
+	{"transport.port", "; use --transport-port"},
+}
+
+func DevCommand(p *cli.Program) *cobra.Command {
+	o := devOptions{http: devPorts{flag: "http-port"}, transport: devPorts{flag: "transport-port"}}
+	var verbose bool
+	cmd := &cobra.Command{
+		Use:   "dev",
+		Short: "Run a whole cluster on this machine, to try Jeton",
+		Long: `Run a whole cluster on this machine, to try Jeton. Ctrl-C stops it and deletes its data.
+
+With --data, the data is kept: the next 'jeton dev' with the same directory starts the
+cluster again, on the same ports. Each node has its own directory, client port and
+cluster port.
+
+It prints each node's config directory, and a command that joins a further node as a
+separate process. That node gets the settings in node0's jeton.yml, and those of -E. The
+next 'jeton dev' with the same --data starts it too, unless it is still running.
+The export line sets DEV_DIR to the directory that holds all nodes.
+
+-E gives every node a setting, for this run:
+
+    jeton dev -E xpack.security.audit.enabled=true
+
+To let people sign in, register http://127.0.0.1:9200/_jeton/login/callback at your OpenID
+Connect provider, and put the client's secret into a file with mode 0600:
+
+    oidc=xpack.security.authc.realms.oidc.company
+    jeton dev -E $oidc.op.issuer=https://id.example.com -E $oidc.rp.client_id=jeton \
+        -E "$oidc.rp.client_secret_file=$PWD/client_secret"
+
+Then, in another terminal with the export line that it prints:
+
+    jeton settings set oauth.issuer=http://127.0.0.1:9200
+    jeton role-mapping create platform --group platform-team --role superuser
+    unset JETON_USER JETON_PASSWORD
+    jeton login`,
+		Args: cobra.NoArgs,
+	}
+	flags := cmd.Flags()
+	flags.IntVar(&o.nodes, "nodes", 0, "number of nodes (default 3, or all nodes in --data)")
+	flags.Uint16Var(&o.http.first, o.http.flag, 9200, "client port of node0; the other nodes use the next ones; 0 for any free ports")
+	flags.Uint16Var(&o.transport.first, o.transport.flag, 9300, "cluster port of node0; the other nodes use the next ones; 0 for any free ports")
+	flags.StringVar(&o.data, "data", "", "`directory` of the cluster (default a temporary one, which is deleted at the end)")
+	flags.StringArrayVarP(&o.settings, "setting", "E", nil, "a setting of every node, as `name=value`; may be repeated")
+	flags.TextVar(&o.logLevel, "log-level", slog.LevelWarn, "lowest `level` to log to stderr: error, warn, info, debug")
+	flags.BoolVarP(&verbose, "verbose", "v", false, "log at level info")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if flags.Changed("nodes") && (o.nodes < 1 || o.nodes > maxDevNodes) {
+			return cli.UsageErrorf("--nodes must be from 1 to %d", maxDevNodes)
+		}
+		for _, own := range devOwnSettings {
+			if o.sets(own.name) {
+				return cli.UsageErrorf("-E cannot set %s, which differs from node to node%s", own.name, own.instead)
+			}
+		}
+		if verbose {
+			o.logLevel = min(o.logLevel, slog.LevelInfo)
+		}
+		o.http.given, o.transport.given = flags.Changed(o.http.flag), flags.Changed(o.transport.flag)
+		return runDev(cmd.Context(), p, o)
+	}
+	return cmd
+}
+
+func runDev(ctx context.Context, p *cli.Program, o devOptions) (err error) {
+	ctx, ignoreSignals := cli.UntilSignal(ctx)
+	defer ignoreSignals()
+	password, err := p.ElasticPassword()
+	if err != nil {
+		return err
+	}
+	dir, removeDir, err := devDirectory(o.data)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, removeDir()) }()
+	plan, err := planDev(dir, o)
+	if err != nil {
+		return err
+	}
+	cluster := newDevCluster(plan, password, p.Version, p.ServerLogger(o.logLevel, ""))
+	defer func() {
+		ignoreSignals() // so that a second signal ends the process
+		err = errors.Join(err, cluster.stop())
+	}()
+	switch err := cluster.start(ctx); {
+	case ctx.Err() != nil:
+		return errors.New("interrupted before the cluster was ready")
+	case err != nil:
+		return err
+	}
+	w := cluster.welcome(p.Getenv)
+	w.Data = o.data
+	if w.Join, err = prepareJoin(plan, o); err != nil {
+		return err
+	}
+	if err := w.write(p.Stdout); err != nil {
+		return err
+	}
+	return cluster.wait(ctx)
+}
+
+// devDirectory returns the directory of the cluster, and a function to call at the end.
+func devDirectory(data string) (dir string, remove func() error, err error) {
+	if data != "" {
+		return data, func() error { return nil }, os.MkdirAll(data, 0o700)
+	}
+	if dir, err = os.MkdirTemp("", "jeton-dev-"); err != nil {
+		err = fmt.Errorf("cannot create a temporary directory, name another with --data: %w", err)
+	}
+	return dir, func() error { return os.RemoveAll(dir) }, err
+}
+
+const maxDevNodes = 99
+
+// devTokenService is on in a dev cluster. Elsewhere it needs TLS for clients.
+const devTokenService = "xpack.security.authc.token.enabled"
+
+const devTokenServiceOn = devTokenService + ": true\n"
+
+// devNode is one node of a dev cluster, in DIR/nodeN. The jeton.yml in its config directory
+// has its ports.
+type devNode struct {
+	name      string
+	configDir string
+	settings  settings.Settings
+	member    bool // it has joined a cluster, or started to bootstrap one
+}
+
+// clusterDir returns DIR, as an absolute path.
+func (n devNode) clusterDir() string { return filepath.Dir(filepath.Dir(n.configDir)) }
+
+// planDev creates the directories of all nodes, finds free ports, and loads the settings.
+func planDev(dir string, o devOptions) ([]devNode, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	count, err := devCount(dir, o.nodes)
+	if err != nil {
+		return nil, err
+	}
+	var reserved reservedPorts
+	defer reserved.release()
+	var plan []devNode
+	for i := range count {
+		n, err := planDevNode(dir, i, o, &reserved)
+		switch {
+		case errors.Is(err, errStillRunning): // it reconnects by itself
+		case err != nil:
+			return nil, err
+		default:
+			plan = append(plan, n)
+		}
+	}
+	return plan, nil
+}
+
+// devCount is the number of nodes to start: at least all that exist.
+func devCount(dir string, wanted int) (int, error) {
+	existing := 0
+	for i := range maxDevNodes + 1 { // a further node may have joined the largest cluster
+		if devExists(dir, i) {
+			existing = i + 1
+		}
+	}
+	switch {
+	case wanted == 0 && existing == 0:
+		return 3, nil
+	case wanted == 0:
+		return existing, nil
+	case wanted < existing:
+		return 0, fmt.Errorf("%s has a cluster of %d nodes, which needs a majority of them: leave out --nodes to start all, or name another directory with --data", dir, existing)
+	}
+	return wanted, nil
+}
+
+var errStillRunning = errors.New("the node is still running as a separate process")
+
+func planDevNode(dir string, i int, o devOptions, reserved *reservedPorts) (devNode, error) {
+	home := devHome(dir, i)
+	n := devNode{name: filepath.Base(home), configDir: filepath.Join(home, "config")}
+	data := filepath.Join(home, "data")
+	n.member = cli.Exists(filepath.Join(data, "ca.crt"))
+	file := devSettings(dir, i)
+	isNew := !devExists(dir, i)
+	var previous settings.Settings
+	if !isNew {
+		var err error
+		if previous, _, err = settings.Read(n.configDir, nil, nil); err != nil {
+			return devNode{}, err
+		}
+	}
+	if !isNew && isFurtherNode(dir, i) {
+		if portInUse(previous.TransportPort) {
+			return devNode{}, errStillRunning
+		}
+		o.transport.given = false // the flag did not choose its port, which the other nodes know
+	}
+	if port := previous.TransportPort; port != 0 && o.transport.of(i, port) != port {
+		return devNode{}, fmt.Errorf("%s cannot change its cluster port: the other nodes in %s would not find it; leave out --%s", n.name, dir, o.transport.flag)
+	}
+	httpPort, err := reserved.take(o.http, i, previous.HTTPPort)
+	if err != nil {
+		return devNode{}, err
+	}
+	transportPort, err := reserved.take(o.transport, i, previous.TransportPort)
+	if err != nil {
+		return devNode{}, err
+	}
+	if isNew {
+		if err := writeDevSettings(file, ownSettings(home, httpPort, transportPort)+devTokenServiceOn); err != nil {
+			return devNode{}, err
+		}
+	}
+	overrides := []string{
+		"path.data=" + data, // dir may have been moved
+		fmt.Sprint("http.port=", httpPort),
+		fmt.Sprint("transport.port=", transportPort),
+	}
+	if previous.TokenEnabled == nil && !o.sets(devTokenService) { // from a release without the token service
+		overrides = append(overrides, devTokenService+"=true")
+	}
+	n.settings, _, err = settings.Load(n.configDir, append(overrides, o.settings...), nil)
+	return n, err
+}
+
+func devHome(dir string, i int) string { return filepath.Join(dir, fmt.Sprint("node", i)) }
+
+func devSettings(dir string, i int) string {
+	return filepath.Join(devHome(dir, i), "config", "jeton.yml")
+}
+
+// ownSettings returns the lines of jeton.yml that differ from node to node.
+func ownSettings(home string, httpPort, transportPort int) string {
+	return fmt.Sprintf("node.name: %s\npath.data: %q\nhttp.port: %d\ntransport.port: %d\n", filepath.Base(home), filepath.Join(home, "data"), httpPort, transportPort)
+}
+
+// writeDevSettings creates a config directory that also works with 'jeton start'.
+func writeDevSettings(file, text string) error {
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(file, []byte(text), 0o600)
+}
+
+// devPorts is the value of --http-port or --transport-port.
+type devPorts struct {
+	flag  string
+	first uint16 // port of node0; 0 for any free ports
+	given bool   // the user gave the flag
+}
+
+// of is the port of node i, or 0 for any. The flag has precedence over the previous port,
+// and that over the default.
+func (d devPorts) of(i, previous int) int {
+	switch {
+	case previous != 0 && (!d.given || d.first == 0):
+		return previous
+	case d.first == 0:
+		return 0
+	}
+	return int(d.first) + i
+}
+
+// reservedPorts occupies the ports found so far, so that none is found twice. The nodes listen
+// on them after release.
+type reservedPorts struct{ listeners []net.Listener }
+
+func (h *reservedPorts) take(d devPorts, i, previous int) (int, error) {
+	port := d.of(i, previous)
+	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	switch {
+	case errors.Is(err, syscall.EADDRINUSE):
+		return 0, fmt.Errorf("port %d for node%d is in use: give another first port with --%s, or 0 for any free ports", port, i, d.flag)
+	case err != nil:
+		return 0, fmt.Errorf("node%d cannot use port %d (see --%s): %w", i, port, d.flag, err)
+	}
+	h.listeners = append(h.listeners, l)
+	return l.Addr().(*net.TCPAddr).Port, nil
+}
+
+func (h *reservedPorts) release() {
+	for _, l := range h.listeners {
+		_ = l.Close() // it was never used
+	}
+}
+
+func portInUse(port int) bool {
+	l, err := net.Listen("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	if err == nil {
+		_ = l.Close() // it was never used
+	}
+	return errors.Is(err, syscall.EADDRINUSE)
+}
+
+// welcome is what a dev cluster prints when it is ready.
+type welcome struct {
+	Nodes    []welcomeNode
+	Data     string // the directory that is kept; "" if Ctrl-C deletes everything
+	Password string // "" for a cluster from an earlier run
+	File     string // has the first password; "" if there is none
+	Export   string // sets the environment of the jeton commands, and lets the shell find this program
+	Curl     string // with the CA, if the nodes use TLS
+	Join     string // starts a further node
+}
+
+type welcomeNode struct{ Name, URL, ConfigDir string }
+
+var welcomeText = template.Must(template.New("welcome").Parse(
+	`A Jeton cluster with {{len .Nodes}} node{{if gt (len .Nodes) 1}}s{{end}} runs on this machine.
+{{if .Data}}Ctrl-C stops it. Its data stays in {{.Data}}.{{else}}Ctrl-C stops it and deletes its data. To keep the data, start it with --data DIR.{{end}}
+
+{{range .Nodes}}  {{.Name}}  {{.URL}}  config: {{.ConfigDir}}
+{{end}}
+  browser   {{.URL 0}}/_console
+  user      elastic
+  password  {{if .Password}}{{.Password}}{{else}}as shown when this cluster first started{{if .File}}, in {{.File}}{{end}}{{end}}
+
+In another terminal, enter this line, so that jeton commands find the cluster:
+
+  {{.Export}}
+
+Create a service account, let it call a service, ask another node as a gateway would,
+see who called, and revoke the token everywhere:
+
+  jeton account create apps/ci
+  jeton service create apps/api --rule 'ci: accounts=apps/ci'
+  TOKEN=$(jeton token create apps/ci build)
+  {{.Curl}} -H "Authorization: Bearer $TOKEN" '{{.URL 1}}/_security/_authenticate?pretty'
+  {{.Curl}} -H "Authorization: Bearer $TOKEN" -i '{{.URL 1}}/_jeton/check/apps/api'
+  jeton service callers apps/api
+  jeton token revoke apps/ci build
+
+To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
+To let people sign in with your identity provider, see 'jeton dev --help'.
+
+To join a further node, enter the export line and then:
+
+  {{.Join}}
+`))
+
+// URL is the address of node i, or of an earlier one in a smaller cluster.
+func (w welcome) URL(i int) string { return w.Nodes[i%len(w.Nodes)].URL }
+
+func (w welcome) write(out io.Writer) error { return welcomeText.Execute(out, w) }
+
+func (c *devCluster) welcome(getenv func(string) string) welcome {
+	w := welcome{Curl: "curl"}
+	for i, n := range c.nodes {
+		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL(), shell.Quote(c.plan[i].configDir)})
+	}
+	data := c.plan[0].settings.PathData
+	w.Export = "export JETON_URL=" + shell.Quote(w.URL(0)) + " JETON_USER=elastic"
+	// The other terminal probably has the same variables, which are for another cluster.
+	for _, name := range []string{"JETON_TOKEN", "JETON_CACERT"} {
+		if getenv(name) != "" {
+			w.Export += " " + name + "="
+		}
+	}
+	if strings.HasPrefix(w.URL(0), "https:") {
+		ca := shell.Quote(filepath.Join(data, "ca.crt"))
+		w.Curl = "curl --cacert " + ca
+		w.Export += " JETON_CACERT=" + ca
+	}
+	if c.bootstrapped {
+		w.Password = c.password
+		w.Export += " JETON_PASSWORD=" + shell.Quote(c.password)
+	} else if file := filepath.Join(data, "initial_password"); cli.Exists(file) {
+		w.File = file
+		w.Export += ` JETON_PASSWORD="$(cat ` + shell.Quote(file) + `)"`
+	}
+	// The name does not start with JETON_, because a node would warn about an unknown setting.
+	w.Export += " DEV_DIR=" + shell.Quote(c.plan[0].clusterDir()) + findProgram()
+	return w
+}
+
+// findProgram returns what a shell needs after "export" to run this program as jeton. After
+// "go run", the program is in Go's build cache, and PATH may have another release.
+func findProgram() string {
+	program, err := os.Executable()
+	if err != nil {
+		return ""
+	}
+	if found, err := exec.LookPath("jeton"); err == nil && sameFile(found, program) {
+		return ""
+	}
+	dir, name := filepath.Dir(program), strings.TrimSuffix(filepath.Base(program), ".exe")
+	if name != "jeton" {
+		return "; jeton() { " + shell.Quote(program) + ` "$@"; }`
+	}
+	return " PATH=" + shell.Quote(dir) + `:"$PATH"`
+}
+
+func sameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}

@@ -1,0 +1,79 @@
+package server
+
+import (
+	"crypto/rand"
+	"fmt"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/localfile"
+	"jeton/security/token"
+)
+
+// minJoinSecret is the minimum length of cluster.join_secret, in characters.
+const minJoinSecret = 32
+
+func JoinSecretCommand(p *cli.Program) *cobra.Command {
+	return &cobra.Command{
+		Use:   "join-secret FILE",
+		Short: "Create a file with the secret that lets nodes join",
+		Long: `Write a random secret to FILE, unless the file already contains one. So the command
+can run before every start. It prints nothing.
+
+Give the same file to all nodes, as cluster.join_secret_file. Anyone who has it can
+make a machine a member of the cluster.`,
+		Args: cobra.ExactArgs(1),
+		RunE: func(_ *cobra.Command, args []string) error { return createJoinSecret(p, args[0]) },
+	}
+}
+
+// createJoinSecret creates the file under a lock, so that two calls at once do not replace
+// each other's secret.
+func createJoinSecret(p *cli.Program, path string) error {
+	if err := cli.CheckParentDir(path); err != nil {
+		return err
+	}
+	if err := localfile.ActAsOwner(filepath.Dir(path)); err != nil {
+		return err
+	}
+	unlock, warnings, err := localfile.LockForEdit(path)
+	p.Warn(warnings)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	data, err := localfile.ReadOrAbsent(path)
+	if err != nil {
+		return err
+	}
+	if len(data) > 0 { // an empty file may have been created to be mounted
+		return checkJoinSecret(path, data)
+	}
+	warnings, err = localfile.WriteShared(path, []byte(newJoinSecret().Reveal()+"\n"))
+	p.Warn(warnings)
+	return err
+}
+
+// checkJoinSecret checks an existing file. It does not replace a bad secret, which other
+// nodes may have too.
+func checkJoinSecret(path string, data []byte) error {
+	secret, err := localfile.Secret(data)
+	if err != nil {
+		return fmt.Errorf("%s already exists, but %w", path, err)
+	}
+	if !utf8.ValidString(secret) {
+		return fmt.Errorf("%s already exists, but %s: save it as UTF-8", path, localfile.Doubt(secret))
+	}
+	if n := utf8.RuneCountInString(strings.TrimSpace(secret)); n < minJoinSecret {
+		return fmt.Errorf("%s already exists with %d characters, but a join secret needs at least %d: delete the file if no cluster uses it, then run this again", path, n, minJoinSecret)
+	}
+	return nil
+}
+
+// newJoinSecret has more than 256 random bits, because an attacker who records a join can
+// try secrets offline.
+func newJoinSecret() token.Secret { return token.SecretFrom(rand.Text() + rand.Text()) }

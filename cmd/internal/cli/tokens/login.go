@@ -1,0 +1,205 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/url"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/signin"
+)
+
+type loginOptions struct {
+	cluster     cli.ClientFlags // only the address, the CA and the token file
+	jwtFile     string
+	jwtAudience string
+	roles       []string
+	scope       string
+	audience    string
+	service     string
+	noBrowser   bool
+}
+
+func LoginCommand(p *cli.Program) *cobra.Command {
+	var o loginOptions
+	cmd := &cobra.Command{
+		Use:   "login [NAMESPACE/SERVICE]",
+		Short: "Sign in with your browser, or exchange the JWT of a job for an access token",
+		Long: `Without an account, sign in with your browser: through the cluster's identity provider,
+or as a local user. Later commands use that session unless flags or the environment give
+them credentials. It is stored for this cluster only, in jeton/logins below your
+configuration directory, and lasts eight hours by default. 'jeton logout' ends it.
+The variable BROWSER names the program that opens the page.
+
+With an account, exchange the JWT of a CI job or a pod for an access token of that service
+account, which must trust it. Only the access token is printed to stdout, and nothing is
+stored:
+
+    curl -H "Authorization: Bearer $(jeton login apps/deploy)" https://api.example/deploy
+
+The JWT comes from the first of these that is present:
+
+    a file            --jwt-file or JETON_JWT_FILE, such as a pod's projected token
+    GitLab CI         JETON_JWT, which you declare under id_tokens
+    GitHub, Forgejo   the runner, if the job has 'permissions: id-token: write' (GitHub)
+                      or 'enable-openid-connect: true' (Forgejo)
+
+The JWT's audience must be the cluster setting oauth.issuer, unless its issuer in Jeton
+names another.`,
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg)(cmd, args)
+		},
+	}
+	flags := cmd.Flags()
+	o.cluster.RegisterAddress(flags)
+	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with the JWT, - for stdin (JETON_JWT_FILE)")
+	flags.StringVar(&o.jwtAudience, "jwt-audience", "", "`audience` of the JWT to request from GitHub or Forgejo (default the issuer in the cluster's discovery document)")
+	flags.StringVar(&o.cluster.TokenFile, "token-file", "", "`file` with a token of the account, to use instead of a JWT; - for stdin")
+	flags.StringSliceVar(&o.roles, "role", nil, "limit the access token to this `role`; repeat it, or separate several by commas")
+	flags.StringVar(&o.scope, "scope", "", "like --role, with the `roles` separated by spaces")
+	flags.StringVar(&o.audience, "audience", "", "bind the access token to this `service` of the setting oauth.audiences")
+	flags.StringVar(&o.service, "service", "", "confine the access token to this service, `NAMESPACE/NAME`; nothing else accepts it")
+	flags.BoolVar(&o.noBrowser, "no-browser", false, "without an account: print the address to open on any machine, and ask for the code that its page shows")
+	output := cli.OutputFlag(flags, "value", "json")
+	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
+		// An unset variable must not result in a wider token, or in another identity.
+		for _, name := range []string{"jwt-file", "jwt-audience", "token-file", "role", "scope", "audience", "service"} {
+			if flags.Changed(name) && strings.Trim(flags.Lookup(name).Value.String(), "[] ") == "" {
+				return cli.UsageErrorf("the value of --%s is empty", name)
+			}
+			if flags.Changed(name) && len(args) == 0 {
+				return cli.UsageErrorf("--%s needs an account: jeton login NAMESPACE/SERVICE", name)
+			}
+		}
+		if o.noBrowser && len(args) > 0 {
+			return cli.UsageErrorf("--no-browser is for a person's sign-in: leave out the account")
+		}
+		if o.cluster.TokenFile != "" && o.jwtFile+o.jwtAudience != "" {
+			return cli.UsageErrorf("give --token-file or a JWT, not both")
+		}
+		return nil
+	}
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return signin.Login(cmd.Context(), p, o.cluster, o.noBrowser, output)
+		}
+		token, err := login(cmd.Context(), p, args[0], o)
+		if refused, ok := errors.AsType[*jetonclient.Error](err); ok && strings.Contains(refused.Reason, "security tokens are not enabled") {
+			return fmt.Errorf("%w; an administrator must set xpack.security.authc.token.enabled: true on every node", err)
+		}
+		if err != nil {
+			return err
+		}
+		if o.audience != "" && len(token.Audiences) == 0 {
+			p.Notef("warning: the access token is not bound, because no service has that url, and the cluster setting oauth.audiences does not list it")
+		}
+		view := struct {
+			AccessToken string   `json:"access_token"`
+			Roles       []string `json:"roles"`
+			Expiration  int64    `json:"expiration"` // Unix milliseconds
+		}{token.Value.Reveal(), token.Roles, token.Expires.UnixMilli()}
+		return p.Print(output, view, func(w io.Writer) error {
+			_, err := fmt.Fprintln(w, cli.Visible(view.AccessToken))
+			return err
+		})
+	}
+	return cmd
+}
+
+func login(ctx context.Context, p *cli.Program, account string, o loginOptions) (none jetonclient.AccessToken, err error) {
+	c, err := p.AnonymousClient(o.cluster)
+	if err != nil {
+		return none, err
+	}
+	l := jetonclient.Login{Account: account, Roles: append(o.roles, strings.Fields(o.scope)...), Audience: o.audience, Service: o.service}
+	if o.cluster.TokenFile != "" {
+		token, err := p.ReadToken(o.cluster.TokenFile)
+		if err != nil {
+			return none, fmt.Errorf("--token-file: %w", err)
+		}
+		l.Token = jetonclient.Static(token)
+	} else {
+		jwt, err := workloadJWT(ctx, p, c, o)
+		if err != nil {
+			return none, err
+		}
+		l.JWT = jetonclient.Static(jwt)
+	}
+	token, err := c.API.Login(ctx, l)
+	err = c.Explained(err)
+	switch {
+	case errors.Is(err, jetonclient.ErrOutcomeUnknown):
+		return none, fmt.Errorf("no access token arrived from %s; log in again, with a new JWT if the trust is for single use", c.Where(err))
+	case errors.Is(err, jetonclient.ErrUnauthenticated) && l.JWT != nil:
+		return none, fmt.Errorf("cannot log in as %s: %w; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'", account, err)
+	case err != nil:
+		return none, fmt.Errorf("cannot log in as %s: %w", account, err)
+	}
+	return token, nil
+}
+
+// workloadJWT finds the JWT that the platform has given to this process.
+func workloadJWT(ctx context.Context, p *cli.Program, c *cli.Client, o loginOptions) (string, error) {
+	file, variable := cmp.Or(o.jwtFile, p.Getenv("JETON_JWT_FILE")), p.Getenv("JETON_JWT")
+	requestURL := p.Getenv("ACTIONS_ID_TOKEN_REQUEST_URL")
+	switch {
+	case o.jwtAudience != "" && file+variable != "":
+		return "", cli.UsageErrorf("--jwt-audience cannot change a JWT in a file or in JETON_JWT: set the audience where that JWT is declared")
+	case file != "":
+		jwt, err := p.ReadToken(file)
+		if err != nil {
+			return "", fmt.Errorf("the JWT of --jwt-file or JETON_JWT_FILE: %w", err)
+		}
+		return jwt, nil
+	case variable != "":
+		return variable, nil
+	case requestURL == "":
+		return "", errors.New("found no JWT: " + howToGetJWT(p))
+	}
+	audience := o.jwtAudience
+	if audience == "" {
+		var err error
+		if audience, err = discoveredIssuer(ctx, c); err != nil {
+			return "", err
+		}
+	}
+	jwt, err := jetonclient.ActionsJWT(requestURL, p.Getenv("ACTIONS_ID_TOKEN_REQUEST_TOKEN"), audience)(ctx)
+	return jwt.Reveal(), err
+}
+
+// howToGetJWT gives the advice for the platform that this process seems to run on.
+func howToGetJWT(p *cli.Program) string {
+	switch {
+	case p.Getenv("FORGEJO_ACTIONS") != "": // before GitHub, whose variables Forgejo sets too
+		return "add 'enable-openid-connect: true' to the workflow"
+	case p.Getenv("GITHUB_ACTIONS") != "":
+		return "give the job 'permissions: id-token: write'"
+	case p.Getenv("GITLAB_CI") != "":
+		return "add 'id_tokens: {JETON_JWT: {aud: AUDIENCE}}' to the job, with the cluster setting oauth.issuer as AUDIENCE"
+	case p.Getenv("KUBERNETES_SERVICE_HOST") != "":
+		return "mount a projected service account token whose audience is the cluster setting oauth.issuer, and name it with --jwt-file or JETON_JWT_FILE"
+	}
+	return "give one with --jwt-file or JETON_JWT, or run this command in a job of GitHub Actions, Forgejo Actions or GitLab CI"
+}
+
+// discoveredIssuer returns the cluster's name, which is the default audience of JWTs.
+func discoveredIssuer(ctx context.Context, c *cli.Client) (string, error) {
+	issuer, err := c.API.OAuthIssuer(ctx)
+	if err != nil {
+		return "", fmt.Errorf("cannot read the cluster's discovery document: %w", c.Explained(err))
+	}
+	if u, err := url.Parse(issuer); err != nil || u.Host == "" {
+		return "", fmt.Errorf("the discovery document of %s names no issuer: give the JWT's audience with --jwt-audience", c.Where(nil))
+	}
+	return issuer, nil
+}

@@ -1,0 +1,179 @@
+// Package tokens has the commands token and login.
+package tokens
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+)
+
+func TokenCommand(p *cli.Program) *cobra.Command {
+	var f cli.ClientFlags
+	cmd := p.Group(&cobra.Command{Use: "token", Short: "Create, list, rotate and revoke the tokens of service accounts"},
+		tokenCreateCommand(p, &f),
+		tokenListCommand(p, &f),
+		tokenRotateCommand(p, &f),
+		tokenRenewCommand(p, &f),
+		orByValue(p, &f, tokenRevokeCommand(p, &f)),
+		orByValue(p, &f, tokenInspectCommand(p, &f)),
+		tokenImportCommand(p, &f),
+	)
+	f.Register(cmd.PersistentFlags())
+	return cmd
+}
+
+func tokenCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var expires cli.APITime
+	cmd := &cobra.Command{
+		Use:   "create NAMESPACE/SERVICE [NAME]",
+		Short: "Create a token and print its bearer value",
+		Long: `Create a token, with a random name if you give none. Only its bearer value is printed to
+stdout, or written to --output-file. It is not shown again.
+
+The token has all roles of its account. With --role it has only those that you name, and
+only while the account has them; --role '' gives it none.`,
+		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), cli.AccountArg),
+	}
+	cmd.Flags().Var(&expires, "expires", "`time` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
+	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
+	roles := cli.RoleFlag(cmd.Flags(), "token")
+	output := tokenOutputFlags(cmd.Flags())
+	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
+		o := jetonclient.TokenOptions{Renewable: *renewable}
+		if o.Lifetime, err = lifetime(expires); err != nil {
+			return err
+		}
+		if cmd.Flags().Changed("role") {
+			if o.Roles, err = tokenRoles(ctx, p, c, args[0], *roles); err != nil {
+				return err
+			}
+		}
+		token, err := c.API.CreateToken(ctx, args[0], strings.Join(args[1:], ""), o)
+		if err = c.Explained(err); errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
+			err = fmt.Errorf("token %s/%s already exists; give it a new value with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c))
+		}
+		if err != nil {
+			return cli.MissingOr(ctx, err, c.Account, args[0])
+		}
+		return printToken(p, c, output, "created", args[0], token)
+	}))
+	return cmd
+}
+
+// lifetime returns the value of --expires. To the client, 0 would mean never.
+func lifetime(expires cli.APITime) (time.Duration, error) {
+	if expires != "" && expires.Duration() <= 0 {
+		return 0, fmt.Errorf("--expires must be greater than zero, but was %s: give a time such as 90d, or leave the flag out", expires)
+	}
+	return expires.Duration(), nil
+}
+
+// tokenRoles resolves --role, and warns about roles that the token will not have for now.
+func tokenRoles(ctx context.Context, p *cli.Program, c *cli.Client, account string, values []string) ([]string, error) {
+	a, unread := c.Account(ctx, account) // the caller may not be allowed to read it
+	roles, err := p.Roles(ctx, c, values, a.Roles)
+	for _, role := range roles {
+		if unread == nil && !strings.HasPrefix(account, "elastic/") && !slices.Contains(a.Roles, role) {
+			p.Notef("warning: %s does not have the role %s, so the token lacks it until the account gets it", account, role)
+		}
+	}
+	return roles, err
+}
+
+func tokenRotateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var grace, expires cli.APITime
+	var yes bool
+	cmd := &cobra.Command{
+		Use:   "rotate NAMESPACE/SERVICE NAME",
+		Short: "Give a token a new value and print it; with --expires, also renew it",
+		Long: `Give a token a new value. Only that is printed to stdout, or written to --output-file. It
+is not shown again.
+
+The old value works until the end of --grace: replace it everywhere before. If the output
+is lost, rotate again. That revokes the oldest value at once; on a terminal, the command
+asks first if that value is in use. The token keeps its roles. Without --expires it also
+keeps the time at which it expires.
+
+A renewable token stays renewable, and gets its whole lifetime again. Its old value never
+renews, and works for at most half of that lifetime. Give --expires with --renewable,
+or the time that the token has left becomes the lifetime of all its values.`,
+		Args: cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg),
+	}
+	cmd.Flags().Var(&grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
+	cmd.Flags().Var(&expires, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
+	renewable := cmd.Flags().Bool("renewable", false, "let the new value replace itself with 'jeton token renew'; --renewable=false ends that")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking an old value that is in use")
+	output := tokenOutputFlags(cmd.Flags())
+	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
+		o := jetonclient.RotateOptions{Grace: grace.Duration()}
+		if cmd.Flags().Changed("renewable") {
+			o.Renewable = renewable
+		}
+		switch {
+		case o.Grace < 0:
+			return errors.New("--grace must not be negative: 0 revokes the old value at once")
+		case o.Grace == 0 && grace != "":
+			o.Grace = jetonclient.NoGrace
+		}
+		if o.Lifetime, err = lifetime(expires); err != nil {
+			return err
+		}
+		if !yes {
+			if err := confirmRotation(ctx, p, c, args[0], args[1]); err != nil {
+				return err
+			}
+		}
+		token, err := c.API.RotateToken(ctx, args[0], args[1], o)
+		err = cli.MissingOr(ctx, c.Explained(err), c.Account, args[0])
+		if cli.IsStatus(err, http.StatusNotFound) {
+			err = fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args...))
+		}
+		if err != nil {
+			return err
+		}
+		if err := printToken(p, c, output, "rotated", args[0], token); err != nil {
+			return err
+		}
+		if expires == "" && !token.Renewable && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
+			p.Notef("warning: the new value expires %s; to renew the token, rotate it with --expires once its callers have this value, because that revokes the old one", cli.Minute(cli.UnixMilli(token.Expires)))
+		}
+		return nil
+	}))
+	return cmd
+}
+
+func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "revoke NAMESPACE/SERVICE NAME",
+		Short: "Revoke a token permanently, on all nodes",
+		Long: `Revoke a token permanently, on all nodes: by its name, or with --value-file by its value.
+
+If the value is the old one of a rotation, only that is revoked. So to keep a leaked token's
+callers running, rotate it, give them the new value, and then revoke the leaked one.`,
+		Args: cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg),
+	}
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		name := args[0] + "/" + args[1]
+		err := cli.MissingOr(ctx, c.Explained(c.API.RevokeToken(ctx, args[0], args[1])), c.Account, args[0])
+		if cli.IsNotFound(err) {
+			return fmt.Errorf("there is no token %s in the cluster (a file token is deleted on its node, with 'jeton service-tokens delete'); list the tokens with: %s", name, c.Command("jeton token list", "", args[0]))
+		}
+		if err != nil {
+			return err
+		}
+		return p.Changed(output, name, "revoked")
+	})
+	return cmd
+}
+
+const ExpiresSoon = 30 * 24 * time.Hour

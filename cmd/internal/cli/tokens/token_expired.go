@@ -1,0 +1,36 @@
+package tokens
+
+import (
+	"context"
+	"fmt"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/remedy"
+)
+
+// ExpiredWarning says that callers still send an expired token, and how to repair that.
+func (t TokenInfo) ExpiredWarning(c *cli.Client) string {
+	return fmt.Sprintf("the token %s/%s expired %s and is still being sent; give its callers a new value from: %s",
+		t.ServiceAccount, t.Name, cli.Minute(t.Expires), t.rotateCommand(c))
+}
+
+// rotateCommand returns the command that gives the token a new value that works.
+func (t TokenInfo) rotateCommand(c *cli.Client) string {
+	r := remedy.Rotate(t.ServiceAccount, t.Name)
+	if t.Expired {
+		r = remedy.Repair(t.ServiceAccount, t.Name, t.Renewable)
+	}
+	return c.Command(r.Command, r.Flags, r.Operands...)
+}
+
+// findToken returns an index token. If it cannot be read, the result has only its name.
+func findToken(ctx context.Context, c *cli.Client, account, name string) TokenInfo {
+	found := TokenInfo{ServiceAccount: account, Name: name}
+	_, _ = tokensOf(ctx, c, account, func(t TokenInfo) error {
+		if t.Name == name && t.Type == "index" {
+			found = t
+		}
+		return nil
+	})
+	return found
+}

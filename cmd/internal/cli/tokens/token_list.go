@@ -1,0 +1,308 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+)
+
+// TokenInfo is a token in the output of -o json.
+type TokenInfo struct {
+	ServiceAccount string   `json:"service_account"`
+	Name           string   `json:"name"`
+	Type           string   `json:"type"`  // index or file
+	Nodes          []string `json:"nodes"` // with the file token; empty for an index token, which is on every node
+	Expired        bool     `json:"expired"`
+	tokenRecord
+}
+
+// tokenRecord is what the API lists about an index token.
+type tokenRecord struct {
+	tokenTimes
+	Roles       []string `json:"roles,omitzero"`     // to which it is narrowed; nil: it has all of its account's
+	Imported    bool     `json:"imported,omitempty"` // an imported key is its value, or its old value
+	KeyLastUsed int64    `json:"imported_key_last_used,omitempty"`
+
+	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
+	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
+	ExpiredInUse     bool  `json:"expired_in_use,omitempty"`
+
+	Renewable      bool         `json:"renewable,omitempty"`
+	RenewalOverdue bool         `json:"renewal_overdue,omitempty"`
+	SecondHolder   secondHolder `json:"second_holder,omitzero"`
+
+	CreatedBy       string `json:"created_by,omitempty"`
+	GivenTo         string `json:"given_to,omitempty"` // "": it was not recorded
+	PreviousGivenTo string `json:"previous_secret_given_to,omitempty"`
+}
+
+// tokenTimes are Unix milliseconds, as in the API. 0 is never or, for a file token, not known.
+type tokenTimes struct {
+	Created       int64 `json:"creation,omitempty"`
+	Expires       int64 `json:"expiration,omitempty"`
+	LastUsed      int64 `json:"last_used,omitempty"`
+	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
+}
+
+func indexToken(t jetonclient.Token) TokenInfo {
+	times := tokenTimes{cli.UnixMilli(t.Created), cli.UnixMilli(t.Expires), cli.UnixMilli(t.LastUsed), cli.UnixMilli(t.PreviousUntil)}
+	expired := times.Expires != 0 && times.Expires <= time.Now().UnixMilli()
+	return TokenInfo{t.Account, t.Name, "index", []string{}, expired,
+		tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse, t.ExpiredInUse,
+			t.Renewable, t.RenewalOverdue, secondHolder{cli.UnixMilli(t.SecondHolder.Time), t.SecondHolder.RenewedFrom, t.SecondHolder.RefusedFrom},
+			t.CreatedBy.Username, t.GivenTo.Username, t.PreviousGivenTo.Username}}
+}
+
+var (
+	errUnusedTooShort   = errors.New("--unused must be at least 1h: uses are recorded by the hour")
+	errExpiringTooShort = cli.UsageErrorf("--expiring must be greater than zero: give a time such as 30d")
+)
+
+func tokenListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	var unused, expiring cli.APITime
+	var imported bool
+	var createdBy string
+	cmd := &cobra.Command{
+		Use:   "list [NAMESPACE/SERVICE]",
+		Short: "List the tokens of a service account, or of all accounts",
+		Long: `List the tokens of a service account, or of all accounts.
+
+File tokens are listed only if you name their account, and without a filter. NODES says
+which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
+
+Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
+not recorded. An expired token stays in the list for a week. A warning names each old
+value of a rotation that is still in use.
+
+GIVEN TO is who has seen the token's value, by creating or last rotating it. A question
+mark follows the creator of a token whose rotations Jeton did not record yet.`,
+		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg),
+	}
+	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
+	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the old value of a rotation")
+	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `time`, such as 30d; renewable ones only if they are overdue")
+	cmd.Flags().StringVar(&createdBy, "created-by", "", "list only tokens whose value, or old value, was given to the user or person with this `name`")
+	output := cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		switch {
+		case imported && expiring != "":
+			return cli.UsageErrorf("give either --imported or --expiring")
+		case imported && cmd.Flags().Changed("created-by"):
+			return cli.UsageErrorf("give either --imported or --created-by")
+		case cmd.Flags().Changed("created-by"):
+			return listCreatedBy(ctx, p, c, output, creatorFilter{createdBy, strings.Join(args, ""), unused, expiring})
+		case imported:
+			return listImported(ctx, p, c, output, strings.Join(args, ""), string(unused))
+		case expiring != "":
+			return listExpiring(ctx, p, c, output, strings.Join(args, ""), string(unused), expiring.Duration())
+		}
+		if len(args) == 0 {
+			if output.Value == "csv" {
+				p.Notef("file tokens are not in this list; name an account to see its file tokens")
+			}
+			list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
+			return list.finish(IndexTokens(ctx, c, string(unused), list.add))
+		}
+		return listTokensOf(ctx, p, c, output, args[0], string(unused))
+	})
+	return cmd
+}
+
+func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) (err error) {
+	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.row, [2]string{"service_account", account})
+	var asked nodesAsked
+	if unused == "" {
+		asked, err = tokensOf(ctx, c, account, list.add)
+	} else {
+		err = IndexTokens(ctx, c, unused, func(t TokenInfo) error {
+			if t.ServiceAccount != account {
+				return nil
+			}
+			return list.add(t)
+		})
+	}
+	if err == nil && list.Count == 0 {
+		err = c.MissingAccount(ctx, account)
+	}
+	if err == nil && asked.Failed > 0 {
+		p.Notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
+		if list.JSON != nil {
+			list.JSON.Close()
+			err = list.JSON.Value("failed_nodes", asked.Failed)
+		}
+	}
+	return list.finish(err)
+}
+
+// listExpiring lists the tokens that expire within a time: those of the account, or all for "".
+func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string, within time.Duration) error {
+	if within <= 0 {
+		return errExpiringTooShort
+	}
+	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
+	err := IndexTokens(ctx, c, unused, func(t TokenInfo) error {
+		switch {
+		case account != "" && t.ServiceAccount != account:
+		case t.ExpiresWithin(within):
+			return list.add(t)
+		case time.Until(time.UnixMilli(t.PreviousUntil)) < within:
+			list.old.Add(t) // only its old value expires
+		}
+		return nil
+	})
+	if err == nil && list.Count == 0 && account != "" {
+		err = c.MissingAccount(ctx, account)
+	}
+	return list.finish(err)
+}
+
+// ExpiresWithin is false for a renewable token unless its renewal is overdue.
+func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
+	return (!t.Renewable || t.RenewalOverdue) && t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
+}
+
+// listImported lists the tokens with an imported key: those of the account, or all for "".
+func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) error {
+	var report jetonclient.TokenReport
+	imported := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.ImportedTokens(ctx, unused, &report)
+	}
+	list := newTokenListing(p, c, output, importedHeader, TokenInfo.importedRow)
+	err := cli.Each(ctx, c, imported, func(t jetonclient.Token) error {
+		if account != "" && t.Account != account {
+			return nil
+		}
+		return list.add(indexToken(t))
+	})
+	if err == nil && list.Count == 0 && account != "" {
+		err = c.MissingAccount(ctx, account)
+	}
+	noteMissingUses(p, report.UsesMissingFrom)
+	return list.finish(err)
+}
+
+func noteMissingUses(p *cli.Program, nodes []string) {
+	if len(nodes) > 0 {
+		p.Notef("warning: no answer from %s, so uses there in the last minute are missing", cli.Visible(strings.Join(nodes, ", ")))
+	}
+}
+
+// nodesAsked counts the nodes that were asked for their file tokens.
+type nodesAsked struct{ Total, Failed int }
+
+// tokensOf yields the tokens of an account: the index tokens, then the file tokens, each sorted
+// by name.
+func tokensOf(ctx context.Context, c *cli.Client, account string, yield func(TokenInfo) error) (nodesAsked, error) {
+	var report jetonclient.TokenReport
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.ClusterTokens(ctx, account, &report)
+	}
+	err := cli.EachSorted(ctx, c, list, func(t jetonclient.Token) string { return t.Name }, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+	for _, name := range slices.Sorted(maps.Keys(report.Files.ByName)) {
+		if err == nil {
+			err = yield(TokenInfo{ServiceAccount: account, Name: name, Type: "file", Nodes: report.Files.ByName[name].Nodes})
+		}
+	}
+	return report.Files.Asked, err
+}
+
+// IndexTokens yields the tokens of all accounts, without file tokens. If unused is a time, it
+// yields only those that nobody has used for it.
+func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(TokenInfo) error) error {
+	if unused != "" && cli.APITime(unused).Duration() == 0 { // to the client, 0 means all tokens
+		return errUnusedTooShort
+	}
+	list := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
+		return c.API.AllTokens(ctx, cli.APITime(unused).Duration())
+	}
+	return cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
+}
+
+var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "GIVEN TO", "ONLY ROLES" + cli.OptionalColumn}
+
+func (t TokenInfo) row() []string {
+	nodes, expires, used, old := "all", "", cli.UsedHour(t.LastUsed), ""
+	if t.Type == "file" {
+		nodes, used = strings.Join(t.Nodes, ","), "unknown"
+	}
+	if t.Expires != 0 {
+		expires = cli.Minute(t.Expires)
+	}
+	switch {
+	case t.ExpiredInUse:
+		expires = "expired " + expires + " (still sent)"
+	case t.Expired:
+		expires = "expired " + expires
+	case t.RenewalOverdue:
+		expires += " (renewal overdue)"
+	case t.Renewable:
+		expires += " (renewable)"
+	}
+	if t.PreviousUntil != 0 {
+		old = cli.Minute(t.PreviousUntil)
+	}
+	switch {
+	case t.PreviousInUse:
+		old += " (in use)"
+	case t.PreviousLastUsed != 0:
+		old += " (last used " + cli.UsedHour(t.PreviousLastUsed) + ")"
+	}
+	row := []string{t.Name, nodes, expires, used, old, t.givenTo()}
+	if t.Roles != nil {
+		row = append(row, cmp.Or(cli.RoleList(t.Roles), "(none)"))
+	}
+	return row
+}
+
+// Cells implements cli.CSVRow.
+func (t TokenInfo) Cells() cli.Cells {
+	roles := ""
+	if t.Roles != nil {
+		roles = cmp.Or(cli.RoleList(t.Roles), "(none)")
+	}
+	return cli.Cells{
+		{"service_account", t.ServiceAccount}, {"name", t.Name}, {"type", t.Type}, {"nodes", strings.Join(t.Nodes, ",")}, {"only_roles", roles},
+		{"creation", cli.CSVTime(t.Created)}, {"expiration", cli.CSVTime(t.Expires)}, {"expired", strconv.FormatBool(t.Expired)},
+		{"expired_in_use", strconv.FormatBool(t.ExpiredInUse)}, {"renewable", strconv.FormatBool(t.Renewable)}, {"last_used", cli.CSVTime(t.LastUsed)},
+		{"previous_secret_valid_until", cli.CSVTime(t.PreviousUntil)}, {"previous_secret_last_used", cli.CSVTime(t.PreviousLastUsed)},
+		{"imported", strconv.FormatBool(t.Imported)}, {"imported_key_last_used", cli.CSVTime(t.KeyLastUsed)},
+		{"created_by", t.CreatedBy}, {"given_to", t.GivenTo}, {"previous_secret_given_to", t.PreviousGivenTo},
+	}
+}
+
+var importedHeader = []string{"NAME", "KEY LAST USED", "ROTATED", "KEY VALID UNTIL"}
+
+// importedRow is about the imported key alone, not about the value that has replaced it.
+func (t TokenInfo) importedRow() []string {
+	until := ""
+	if end := cmp.Or(t.PreviousUntil, t.Expires); end != 0 {
+		until = cli.Minute(end)
+	}
+	return []string{t.ServiceAccount + "/" + t.Name, cli.UsedHour(t.KeyLastUsed), cli.YesNo(t.PreviousUntil != 0), until}
+}
+
+// QualifiedRow is the row in a table with the tokens of several accounts.
+func (t TokenInfo) QualifiedRow() []string {
+	t.Name = t.ServiceAccount + "/" + t.Name
+	return t.row()
+}
+
+// LastTouched is the end of the hour in which the token was last used, or else its creation.
+// The API's unused_for counts from the same time.
+func (t tokenTimes) LastTouched() time.Time {
+	if t.LastUsed == 0 {
+		return time.UnixMilli(t.Created)
+	}
+	return time.UnixMilli(t.LastUsed).Add(time.Hour)
+}

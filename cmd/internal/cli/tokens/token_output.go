@@ -1,0 +1,120 @@
+package tokens
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/spf13/pflag"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/localfile"
+)
+
+// tokenOutput is how and where a command shows a new value of a token.
+type tokenOutput struct {
+	format *cli.Choice
+	flags  *pflag.FlagSet
+	path   string
+	file   *localfile.Reserved // nil: stdout
+}
+
+func tokenOutputFlags(flags *pflag.FlagSet) *tokenOutput {
+	o := &tokenOutput{format: cli.OutputFlag(flags, "value", "json"), flags: flags}
+	flags.StringVar(&o.path, "output-file", "", "write to this `file` instead of stdout, in one step and with mode 0600; after a failure the file is unchanged")
+	return o
+}
+
+// reserving makes sure that the file can be written before run changes anything.
+func (o *tokenOutput) reserving(run func(context.Context, *cli.Client, []string) error) func(context.Context, *cli.Client, []string) error {
+	return func(ctx context.Context, c *cli.Client, args []string) (err error) {
+		switch {
+		case o.path == "" && o.flags.Changed("output-file"): // an unset variable must not put the value into a log
+			return cli.UsageErrorf("--output-file is empty: name a file, or - for stdout")
+		case o.path == "" || o.path == "-":
+			return run(ctx, c, args)
+		}
+		if o.file, err = localfile.Reserve(o.path); err != nil {
+			return fmt.Errorf("cannot write %s, and nothing was changed: %w", o.path, err)
+		}
+		defer o.file.Release()
+		return run(ctx, c, args)
+	}
+}
+
+// issuedToken is the output of -o json, in the form of the API's response.
+type issuedToken struct {
+	Created bool `json:"created,omitempty"`
+	Rotated bool `json:"rotated,omitempty"`
+	Token   struct {
+		Name    string `json:"name"`
+		Value   string `json:"value"`
+		Expires int64  `json:"expiration,omitempty"`
+
+		Renewable bool `json:"renewable,omitempty"`
+	} `json:"token"`
+	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
+
+	Revoked *revokedSecret `json:"revoked_secret,omitempty"`
+}
+
+// revokedSecret is the old value of an earlier rotation, which this one has revoked.
+type revokedSecret struct {
+	LastUsed int64 `json:"last_used,omitempty"`
+}
+
+// printToken shows a token that was created or rotated, or only its value.
+func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account string, token jetonclient.IssuedToken) error {
+	response := issuedToken{Created: verb == "created", Rotated: verb == "rotated", PreviousUntil: cli.UnixMilli(token.PreviousUntil)}
+	response.Token.Name, response.Token.Value, response.Token.Expires = token.Name, token.Value.Reveal(), cli.UnixMilli(token.Expires)
+	name := account + "/" + token.Name
+	done := verb + " " + name
+	if at := response.Token.Expires; at != 0 {
+		done += ", which expires " + cli.Minute(at)
+	}
+	if response.Token.Renewable = token.Renewable; token.Renewable {
+		done += " unless it is renewed"
+	}
+	replaced := "the old value"
+	if token.RevokedOldest {
+		response.Revoked, replaced = &revokedSecret{cli.UnixMilli(token.OldestLastUsed)}, "the value from the last rotation"
+		done += "; the value from before the last rotation is now revoked"
+	}
+	if at := response.PreviousUntil; at != 0 {
+		done += "; " + replaced + " works until " + cli.Minute(at)
+	} else if token.RevokedOldest {
+		done += ", and so is " + replaced
+	}
+	if used := cli.UsedHour(cli.UnixMilli(token.OldestLastUsed)); used != "" {
+		defer p.Notef("warning: the value that is now revoked was last used %s: callers that still send it are refused until they get the new value", used)
+	}
+	var text bytes.Buffer
+	if o.format.Value == "json" {
+		_ = cli.WriteJSON(&text, response) // a Buffer does not fail
+	} else {
+		p.Notef("%s", done)
+		text.WriteString(cli.Visible(response.Token.Value) + "\n")
+	}
+	var notSaved error
+	if o.file != nil {
+		savedIn, err := o.file.Commit(text.Bytes())
+		switch {
+		case err == nil:
+			return nil
+		case savedIn != "":
+			return fmt.Errorf("token %s was %s, but writing %s failed: %w; the value is in %s", name, verb, o.path, err, savedIn)
+		case response.Created: // stdout may be a log, and nothing depends on this token yet
+			return fmt.Errorf("token %s was created, but writing %s failed: %w; get a new value with: %s",
+				name, o.path, err, c.Command("jeton token rotate", "--grace 0", account, response.Token.Name))
+		}
+		// Rotating again would revoke the value that is in use, so this one must not be lost.
+		notSaved = fmt.Errorf("token %s was %s, but writing %s failed: %w; the value was printed to stdout instead", name, verb, o.path, err)
+	}
+	if _, err := io.Copy(p.Stdout, &text); err != nil {
+		return fmt.Errorf("token %s was %s, but its value could not be printed: %w; revoke every earlier value and get a new one with: %s",
+			name, verb, err, c.Command("jeton token rotate", "--grace 0", account, response.Token.Name))
+	}
+	return notSaved
+}

@@ -1,0 +1,66 @@
+package tokens
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/renewal"
+)
+
+func tokenRenewCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "renew --file FILE",
+		Short: "Let the renewable token in a file replace itself, if it is due",
+		Long: `Log in with the token in a file, and replace it if half of its life has passed. The token
+must have been created or rotated with --renewable. The command sends only that token.
+
+The exit code is 0 whether or not the token was due. The command is safe to run from a timer,
+and to repeat after a crash. The file keeps its owner and mode, and its directory must be
+writable. The old value works until its own expiry. On a file system without locks, such as
+NFS, only one process may renew a file.`,
+		Args: cobra.NoArgs,
+	}
+	path := cmd.Flags().String("file", "", "`file` with the token")
+	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *path == "" || *path == "-" {
+			return cli.UsageErrorf("--file must name the file with the token")
+		}
+		c, err := p.AnonymousClient(*f)
+		if err != nil {
+			return err
+		}
+		result, err := renewal.Renew(cmd.Context(), c.API, *path)
+		switch {
+		case errors.Is(err, jetonclient.ErrUnauthenticated):
+			return fmt.Errorf("the token in %s has expired, was revoked or rotated, or its account is disabled; get a new value with 'jeton token rotate --output-file'", *path)
+		case err != nil:
+			return c.Explained(err)
+		case !result.Renewable:
+			return fmt.Errorf("cannot renew %s: %s", result.Token, cli.Visible(result.Reason))
+		}
+		text := fmt.Sprintf("%s is not due until %s, and expires %s\n", result.Token, cli.Minute(time.Now().UnixMilli()+result.DueInMillis), cli.Minute(result.Expiration))
+		if result.Renewed {
+			text = fmt.Sprintf("renewed %s, which expires %s\n", result.Token, cli.Minute(result.Expiration))
+		}
+		return p.Print(output, result, cli.Text(text))
+	}
+	return cmd
+}
+
+// secondHolder is what the API lists about a refused renewal.
+type secondHolder struct {
+	At          int64  `json:"time"`
+	RenewedFrom string `json:"renewed_from"`
+	RefusedFrom string `json:"refused_from"`
+}
+
+func (s secondHolder) warning(t TokenInfo) string {
+	return fmt.Sprintf("the token %s/%s has two holders: it was renewed from %s, and a second renewal from %s was refused %s; rotate it with --grace 0, and give each machine its own token",
+		t.ServiceAccount, t.Name, s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
+}

@@ -1,0 +1,148 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	jetonclient "jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/localfile"
+	"jeton/security/keyfile"
+	"jeton/security/token"
+)
+
+// orByValue gives the command inspect or revoke a second form, which takes a token's value instead
+// of the command's arguments.
+func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Command {
+	path := cmd.Flags().String("value-file", "", "`file` with the value of a token of any kind, or - for stdin, instead of the arguments")
+	checkNames, byName := cmd.Args, cmd.RunE
+	cmd.Example = "  jeton token " + cmd.Name() + " --value-file leaked.txt"
+	cmd.Args = func(cmd *cobra.Command, args []string) error {
+		switch {
+		case *path != "" && len(args) > 0:
+			return errors.New("--value-file takes the place of the arguments: leave them out")
+		case *path != "":
+			return nil
+		case len(args) == 1 && looksLikeValue(args[0]):
+			return errors.New("give a token's value with --value-file FILE, or on stdin with --value-file -")
+		}
+		return checkNames(cmd, args)
+	}
+	byValue := p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		return byValue(ctx, p, c, cmd.Name(), *path, &cli.Choice{Value: cmd.Flag("output").Value.String()})
+	})
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *path == "" {
+			return byName(cmd, args)
+		}
+		return byValue(cmd, args)
+	}
+	return cmd
+}
+
+// looksLikeValue reports whether an argument is a token, or could be an imported key and no account.
+func looksLikeValue(arg string) bool {
+	return token.Redact(arg) != arg || keyfile.Fits(arg) && !strings.Contains(arg, "/")
+}
+
+func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path string, output *cli.Choice) error {
+	value, err := p.ReadText(path, cli.MaxSecretFile)
+	if err != nil {
+		return err
+	}
+	if strings.Contains(strings.TrimSpace(value), "\n") {
+		// A single line goes as it is, because the node also finds a token inside a URL or an assignment.
+		if value, err = localfile.Token([]byte(value)); err != nil || value == "" {
+			return errors.New("--value-file has several lines: give one token, on one line")
+		}
+	}
+	ask := c.API.RevokeValue
+	if verb == "inspect" {
+		ask = c.API.InspectToken
+	}
+	f, err := ask(ctx, jetonclient.Secret(value))
+	if err != nil {
+		return c.Explained(err)
+	}
+	if err := p.Print(output, f, cli.Text(findingText(f, verb == "inspect"))); err != nil {
+		return err
+	}
+	noteMissingUses(p, f.UsesMissingFrom)
+	if len(f.DifferentNodes) > 0 {
+		p.Notef("warning: the file token of this name has a different value on %s; if they should accept this one, copy its line in service_tokens to them", cli.Visible(strings.Join(f.DifferentNodes, ", ")))
+	}
+	if f.RenewedFrom != "" {
+		p.Notef("warning: this value was renewed from %s, which has the token's current value; unless that is its owner, rotate the token with --grace 0", cli.Visible(f.RenewedFrom))
+	}
+	switch {
+	case !f.Found && f.Advice != "":
+		return fmt.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
+	case !f.Found:
+		return errors.New("no token that you may see has this value: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
+	case f.Advice != "" && verb == "revoke":
+		return errors.New(cli.Visible(f.Advice))
+	case f.Advice != "":
+		p.Notef("%s", cli.Visible(f.Advice))
+	}
+	return nil
+}
+
+// findingText describes a finding. With gathered, the nodes were asked for their latest uses.
+func findingText(f jetonclient.Finding, gathered bool) string {
+	var b strings.Builder
+	line := func(label, value string) {
+		if value != "" {
+			fmt.Fprintf(&b, "%-10s %s\n", label+":", cli.Visible(value))
+		}
+	}
+	if !f.Found {
+		line("Fingerprint", f.Fingerprint)
+		return b.String()
+	}
+	at := func(millis int64) string {
+		if millis == 0 {
+			return ""
+		}
+		return cli.Minute(millis)
+	}
+	kind, used, state := strings.ReplaceAll(string(f.Kind), "_", " "), cmp.Or(at(f.LastUsed), "not recorded"), "not accepted"
+	if f.Previous {
+		kind += ", the value before the last rotation"
+	}
+	if k := token.Kind(f.Kind); k == token.KindService || k == token.KindImported || k == token.KindJWT {
+		unused := "never"
+		if k == token.KindJWT {
+			unused = "not since the trust was created or changed"
+		}
+		used = cmp.Or(cli.UsedHour(f.LastUsed), unused)
+		if !gathered || f.UsesMissingFrom != nil {
+			used += " (not counting the last minute)"
+		}
+	}
+	switch {
+	case f.Active:
+		state = "valid"
+	case f.Revoked:
+		state = "revoked on all nodes"
+	case f.Unanswered != nil:
+		state = "unknown on " + strings.Join(f.Unanswered, ", ")
+	case f.Expires != 0 && time.UnixMilli(f.Expires).Before(time.Now()):
+		state += ", because it has expired"
+	}
+	line("Kind", kind)
+	line("Owner", f.Owner)
+	line("Name", f.Name)
+	line("Nodes", strings.Join(f.Nodes, ", "))
+	line("Created", at(f.Created))
+	line("Expires", at(f.Expires))
+	line("Last used", used)
+	line("State", state)
+	line("Fingerprint", f.Fingerprint)
+	return b.String()
+}

@@ -1,0 +1,18 @@
+// Stories of every kind of credential at every entrance.
+package conformance_test
+
+import (
+	"os"
+	"testing"
+
+	"jeton/cmd/internal/cli/program"
+	"jeton/internal/story"
+	"jeton/internal/testkit"
+)
+
+func TestMain(m *testing.M) {
+	if testkit.IsProgram() {
+		os.Exit(program.Run("test", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ()))
+	}
+	story.Main(m)
+}

@@ -1,0 +1,16 @@
+// Stories of clusters whose nodes are processes: crashes, copies, machines and the README's commands.
+package processes_test
+
+import (
+	"os"
+	"testing"
+
+	"jeton/cmd/internal/cli/program"
+	"jeton/internal/programtest"
+)
+
+const exitOK, exitFailed = 0, 1
+
+func TestMain(m *testing.M) {
+	programtest.Main(m, func() { os.Exit(program.Run("dev", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ())) })
+}

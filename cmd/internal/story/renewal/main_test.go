@@ -1,0 +1,63 @@
+// Package renewal has the stories of renewable tokens, and of access tokens that are confined to a service.
+package renewal
+
+import (
+	"bytes"
+	"net/http"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/cmd/internal/cli/program"
+	"jeton/internal/story"
+	"jeton/internal/testkit"
+	"jeton/node"
+	"jeton/node/nodetest"
+)
+
+func TestMain(m *testing.M) {
+	if testkit.IsProgram() {
+		os.Exit(program.Run("test", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ()))
+	}
+	story.Main(m)
+}
+
+// world is a cluster with the account shop/web, which the service shop/orders admits.
+type world struct {
+	*nodetest.Cluster
+	node *nodetest.Node
+}
+
+func newWorld(t *testing.T, nodes int) world {
+	c := nodetest.StartWith(t, nodes, nodetest.Options{
+		Settings: []string{story.TokenServiceOn, "xpack.security.audit.enabled=true"},
+		Tune:     func(_ string, o *node.Options) { o.UpkeepInterval = 200 * time.Millisecond },
+	})
+	w := world{c, c.Nodes[nodes-1]}
+	for _, account := range []string{"shop/web", "shop/orders", "shop/other"} {
+		story.Must(t, w.node, http.MethodPut, "/_security/service/"+account, `{"roles":[]}`)
+	}
+	story.Must(t, w.node, http.MethodPut, "/_jeton/service/shop/orders", `{"url":"https://orders.example","allow":{"web":{"accounts":["shop/web"]}}}`)
+	return w
+}
+
+// jeton runs a command as the administrator, and returns all that it has printed.
+func (w world) jeton(t *testing.T, wantCode int, args ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	environ := []string{"JETON_URL=" + w.node.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + w.Password}
+	if code := program.Run("test", append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, environ); code != wantCode {
+		t.Fatalf("jeton %s exited with %d, want %d: %s", args, code, wantCode, &out)
+	}
+	return out.String()
+}
+
+func wantIn(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is not in %s", part, text)
+		}
+	}
+}
