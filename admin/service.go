@@ -7,9 +7,9 @@ import (
 	"sync"
 	"time"
 
+	"jeton/admin/internal/memory"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/memory"
 	"jeton/security"
 	"jeton/security/token"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"jeton/internal/connlimit"
-	"jeton/internal/rawconn"
+	"jeton/node/internal/rawconn"
 )
 
 // Limits of the client port that no setting changes.

@@ -3,7 +3,7 @@ package node
 import (
 	"github.com/prometheus/client_golang/prometheus"
 
-	"jeton/internal/keyfetch"
+	"jeton/node/internal/keyfetch"
 	"jeton/security"
 )
 

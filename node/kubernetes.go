@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"jeton/admin"
-	"jeton/internal/kubernetes"
+	"jeton/node/internal/kubernetes"
 )
 
 const (

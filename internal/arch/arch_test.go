@@ -62,7 +62,7 @@ var rules = []rule{
 	commands("tokens", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/clocks", "internal/logthrottle", "internal/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "internal/kubernetes", "internal/connlimit", "internal/rawconn", "internal/shell", "internal/oidc", "internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/budget", "internal/clocks", "internal/logthrottle", "internal/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "node/internal/kubernetes", "internal/connlimit", "node/internal/rawconn", "internal/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -89,7 +89,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/clocks", "internal/unreachable", "internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
+		ours: []string{"admin/backup", "internal/clocks", "internal/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
 	},
 	{
 		pkg:     "security",
@@ -241,7 +241,7 @@ var rules = []rule{
 		ours: []string{"internal/spelling", "security/token", "security/workload", "internal/wildcard"},
 	},
 	{
-		pkg:  "internal/keyfetch",
+		pkg:  "node/internal/keyfetch",
 		ours: []string{"security/trust", "internal/localfile"},
 	},
 	{
@@ -313,10 +313,10 @@ var rules = []rule{
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
-		pkg: "internal/memory",
+		pkg: "admin/internal/memory",
 	},
 	{
-		pkg: "internal/kubernetes",
+		pkg: "node/internal/kubernetes",
 	},
 	{
 		pkg: "internal/freshness",
@@ -339,7 +339,7 @@ var rules = []rule{
 		pkg: "cmd/internal/forward",
 	},
 	{
-		pkg: "internal/rawconn",
+		pkg: "node/internal/rawconn",
 	},
 	{
 		pkg:     "internal/localfile",
