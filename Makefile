@@ -56,7 +56,7 @@ check: SHORT = -short
 check: PLATFORMS = windows/amd64
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
-check: RACED = ./security/... ./node ./cluster/... ./internal/guardtest ./internal/lending ./internal/localfile ./internal/oidc ./internal/outage \
+check: RACED = ./security/... ./node ./cluster/... ./internal/guardtest ./internal/lending ./internal/system/localfile ./internal/oidc ./internal/outage \
 	./internal/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
@@ -64,7 +64,7 @@ quick: format exported ## lint and test only what differs from main, or from SIN
 	GO="$(GO)" TIMEOUT=$(TIMEOUT) sh tools/lint/quick.sh $(SINCE)
 
 generate: ## write the client's types and the generated documents again
-	$(GO) test ./internal/resource ./internal/localfile ./httpapi/response ./internal/openapi ./internal/gateway -update
+	$(GO) test ./internal/resource ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway -update
 	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 

@@ -9,7 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 	"jeton/security"
 	"jeton/security/account"
 )

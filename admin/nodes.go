@@ -11,7 +11,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
 	"jeton/internal/person"
-	"jeton/internal/unreachable"
+	"jeton/internal/system/unreachable"
 	"jeton/security"
 	"jeton/security/account"
 )

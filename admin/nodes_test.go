@@ -7,7 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
-	"jeton/internal/unreachable"
+	"jeton/internal/system/unreachable"
 	"jeton/security"
 )
 

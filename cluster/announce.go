@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"jeton/cluster/peer"
-	"jeton/internal/logthrottle"
+	"jeton/internal/system/logthrottle"
 )
 
 // announcer keeps this node's addresses known: it announces them to the other nodes until

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/logthrottle"
+	"jeton/internal/system/logthrottle"
 )
 
 // Two nodes that run on copies of one data directory have the same id and key. Both could

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/logthrottle"
-	"jeton/internal/shell"
+	"jeton/internal/system/logthrottle"
+	"jeton/internal/text/shell"
 )
 
 // admission lets new nodes into the cluster, while this node leads. A new node has proven a

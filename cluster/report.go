@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/logthrottle"
-	"jeton/internal/unreachable"
+	"jeton/internal/system/logthrottle"
+	"jeton/internal/system/unreachable"
 )
 
 // unreachableAfter is for how many heartbeats there must be no leader, or no answer of a

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"jeton/internal/resource"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/service"

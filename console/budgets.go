@@ -3,7 +3,7 @@ package console
 import (
 	"errors"
 
-	"jeton/internal/bytesize"
+	"jeton/internal/text/bytesize"
 )
 
 // maxBudgetRows is how many budgets the overview lists. It warns about all of them.

@@ -23,7 +23,7 @@ import (
 	"jeton/admin"
 	"jeton/internal/oidc"
 	"jeton/internal/resource"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/token"

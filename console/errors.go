@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security"
 	"jeton/security/account"
 )

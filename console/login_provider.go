@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"net/url"
 
-	"jeton/internal/connlimit"
 	"jeton/internal/oidc"
 	"jeton/internal/person"
+	"jeton/internal/system/connlimit"
 	"jeton/security/token"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/node/nodetest"
 	"jeton/security/token"
 )

@@ -15,8 +15,8 @@ import (
 
 	"jeton/internal/reason"
 	"jeton/internal/remedy"
-	"jeton/internal/safetext"
-	"jeton/internal/shell"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/shell"
 )
 
 // staticPath changes with the files, so that browsers may keep them.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 	"jeton/security"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 	"jeton/security/audit"
 )
 

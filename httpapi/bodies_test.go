@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 	"jeton/security"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"jeton/admin"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // column is one column of a _cat table. Its value is "" if it is not known.

@@ -9,7 +9,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/admin"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // catJSON returns every value as a string, or null if it is not known.

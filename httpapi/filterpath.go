@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // filterPath is the parameter `filter_path`, which selects parts of a response. It first removes

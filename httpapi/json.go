@@ -8,7 +8,7 @@ import (
 	"iter"
 	"strings"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // object is a JSON object whose keys keep their order.

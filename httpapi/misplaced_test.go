@@ -13,8 +13,8 @@ import (
 	"testing"
 
 	"jeton/httpapi"
-	"jeton/internal/safetext"
 	"jeton/internal/testkit"
+	"jeton/internal/text/safetext"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

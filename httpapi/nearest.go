@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/internal/clustersettings"
-	"jeton/internal/levenshtein"
+	"jeton/internal/text/levenshtein"
 )
 
 // didYouMean suggests the known words that are similar to an unknown one, best first. It returns

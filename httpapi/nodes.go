@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"jeton/admin"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security"
 )
 

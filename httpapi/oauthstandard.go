@@ -12,7 +12,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/internal/logthrottle"
+	"jeton/internal/system/logthrottle"
 	"jeton/security"
 	"jeton/security/workload"
 )

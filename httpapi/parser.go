@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"unicode/utf8"
 
-	"jeton/internal/strictjson"
+	"jeton/internal/text/strictjson"
 )
 
 // decodeBody reads an optional body; without one the fields stay as they are.

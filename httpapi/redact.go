@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // Errors quote what a client has sent, and clients put tokens where names and values belong.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security"
 )
 

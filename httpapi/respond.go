@@ -8,7 +8,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // answer is what a handler returns: JSON, text or a stream.

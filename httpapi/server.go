@@ -11,8 +11,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"jeton/admin"
-	"jeton/internal/connlimit"
-	"jeton/internal/logthrottle"
+	"jeton/internal/system/connlimit"
+	"jeton/internal/system/logthrottle"
 	"jeton/security"
 )
 

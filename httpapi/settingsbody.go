@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"jeton/internal/clustersettings"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // settingsParser reads the settings of a body, which may be nested, flat, or

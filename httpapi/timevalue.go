@@ -3,7 +3,7 @@ package httpapi
 import (
 	"time"
 
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 )
 
 // MinTimeout and MaxTimeout limit a request's `timeout`.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"jeton/admin"
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/query"

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"jeton/admin/backup"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/node/settings"
 	"jeton/security/token"
 )

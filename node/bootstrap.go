@@ -12,7 +12,7 @@ import (
 	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

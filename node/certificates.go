@@ -17,7 +17,7 @@ import (
 	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/node/settings"
 )
 

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 	"jeton/node/internal/rawconn"
 )
 

@@ -14,7 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 )
 
 // limitedServer allows few requests. It never finishes the answer to /endless.

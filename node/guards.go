@@ -8,7 +8,7 @@ import (
 
 	"jeton/cluster"
 	"jeton/internal/lending"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // lentFile is an empty file in the data directory. It exists while guards may hold leases from this node,

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"jeton/cluster/peer"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Names in path.data.

@@ -14,7 +14,7 @@ import (
 
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
-	"jeton/internal/logthrottle"
-	"jeton/internal/unreachable"
+	"jeton/internal/system/logthrottle"
+	"jeton/internal/system/unreachable"
 )
 
 // contactLasts is how long a contact with another cluster is reported. Every member connects to

@@ -17,7 +17,7 @@ import (
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

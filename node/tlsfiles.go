@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // tlsFilesGrace is how long files that belong together may not match: they are replaced

@@ -13,7 +13,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // trust are the CAs that may sign other nodes' certificates. It is immutable.

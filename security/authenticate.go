@@ -9,7 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/reason"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/account"
 	"jeton/security/internal/lastuse"
 	"jeton/security/internal/replica"

@@ -10,7 +10,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
-	"jeton/internal/spelling"
+	"jeton/internal/text/spelling"
 	"jeton/security/internal/reduction"
 	"jeton/security/internal/stored"
 	"jeton/security/service"

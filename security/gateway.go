@@ -8,7 +8,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/reason"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
 )

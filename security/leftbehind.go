@@ -14,7 +14,7 @@ import (
 	"jeton/internal/remedy"
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 	"jeton/security/account"
 	"jeton/security/internal/stored"
 )

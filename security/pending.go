@@ -12,7 +12,7 @@ import (
 	"jeton/internal/clustersettings"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 const (

@@ -9,8 +9,8 @@ import (
 	"jeton/fsm"
 	"jeton/internal/person"
 	"jeton/internal/reason"
-	"jeton/internal/safetext"
-	"jeton/internal/shell"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/shell"
 	"jeton/security/account"
 )
 

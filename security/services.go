@@ -9,7 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/lending"
 	"jeton/internal/reason"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/audit"
 	"jeton/security/service"
 	"jeton/security/token"

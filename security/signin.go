@@ -9,7 +9,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/person"
 	"jeton/internal/reason"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 	"jeton/security/account"
 	"jeton/security/audit"
 )

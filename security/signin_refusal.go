@@ -5,8 +5,8 @@ import (
 
 	"jeton/internal/person"
 	"jeton/internal/reason"
-	"jeton/internal/safetext"
-	"jeton/internal/shell"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/shell"
 )
 
 // SignInError refuses a person whom the provider has authenticated. Its text is for that person.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // ErrFileExists: the file exists, and replacing it was not requested.

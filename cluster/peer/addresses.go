@@ -11,7 +11,7 @@ import (
 	"strings"
 	"sync"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // AddressBook holds the last known addresses of the other nodes. It is on disk because a

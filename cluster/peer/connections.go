@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"jeton/internal/connlimit"
-	"jeton/internal/unreachable"
+	"jeton/internal/system/connlimit"
+	"jeton/internal/system/unreachable"
 )
 
 // peers decides which nodes are members, and tracks the open connections with them, in

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/connlimit"
-	"jeton/internal/logthrottle"
-	"jeton/internal/unreachable"
+	"jeton/internal/system/connlimit"
+	"jeton/internal/system/logthrottle"
+	"jeton/internal/system/unreachable"
 )
 
 // The cluster port is one TCP port for several protocols, selected by ALPN. The first two

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 )
 
 // The members' questions to each other are HTTP/1.1 requests over the cluster port's

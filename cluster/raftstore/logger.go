@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/internal/logthrottle"
+	"jeton/internal/system/logthrottle"
 )
 
 // Logger passes the log of hashicorp/raft to slog. Its lines are written for Raft's

@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"jeton/internal/logthrottle"
+	"jeton/internal/system/logthrottle"
 )
 
 func newTestLogger(level slog.Level) (l *Logger, text *strings.Builder, quiet *bool) {

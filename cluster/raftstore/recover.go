@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Contents describe the store of a stopped node.

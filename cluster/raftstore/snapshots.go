@@ -9,7 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // syncedSnapshots also syncs the directory of each snapshot. FileSnapshotStore syncs the

@@ -17,7 +17,7 @@ import (
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Store is what Raft must not lose.

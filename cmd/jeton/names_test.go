@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/safetext"
 	"jeton/internal/testkit"
+	"jeton/internal/text/safetext"
 	"jeton/node/nodetest"
 )
 

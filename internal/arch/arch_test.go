@@ -34,40 +34,40 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"client", "httpapi/response", "internal/levenshtein", "internal/localfile", "internal/shell", "internal/timevalue", "node/settings"},
+		ours:    []string{"client", "httpapi/response", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "node/settings"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	commands("access", "cmd/internal/cli/record", "internal/person", "security/account"),
 	commands("apply", "cmd/internal/apply", "internal/resource"),
-	commands("audit", "internal/timevalue", "security/token"),
+	commands("audit", "internal/text/timevalue", "security/token"),
 	commands("backup", "admin/backup"),
 	commands("cluster", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
-	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/wildcard"),
-	commands("guard", "cmd/internal/cli/renewal", "internal/connlimit", "cmd/internal/forward"),
+	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
+	commands("guard", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
 	{
 		pkg:     "cmd/internal/cli/proxy",
-		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/logthrottle"},
+		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle"},
 		foreign: []string{"github.com/spf13", "golang.org/x/sys"},
 	},
-	commands("record", "internal/person", "internal/rolemapping", "internal/wildcard", "internal/bytesize", "internal/timevalue", "internal/levenshtein", "internal/servicelint", "internal/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
+	commands("record", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token"),
 	commands("server", "node", "node/settings", "security/token"),
 	{
 		pkg:     "cmd/internal/cli/signin",
-		ours:    []string{"client", "cmd/internal/cli", "internal/localfile", "internal/person"},
+		ours:    []string{"client", "cmd/internal/cli", "internal/system/localfile", "internal/person"},
 		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
 	},
 	commands("status", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
 	commands("tokens", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/clocks", "internal/logthrottle", "internal/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/localfile", "internal/freshness", "node/internal/kubernetes", "internal/connlimit", "node/internal/rawconn", "internal/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "internal/system/connlimit", "node/internal/rawconn", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
 		pkg:     "node/settings",
-		ours:    []string{"internal/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/localfile", "internal/levenshtein", "internal/oidc", "internal/shell", "internal/timevalue", "internal/yamltext"},
+		ours:    []string{"internal/text/bytesize", "security/audit", "security/token", "cluster/peer", "internal/clustersettings", "internal/system/localfile", "internal/text/levenshtein", "internal/oidc", "internal/text/shell", "internal/text/timevalue", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
@@ -76,7 +76,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/levenshtein", "internal/connlimit", "internal/logthrottle", "internal/requirement", "internal/strictjson", "internal/wildcard", "internal/clustersettings", "internal/timevalue", "cluster/peer", "internal/shell", "security/trust", "internal/lending"},
+		ours:    []string{"httpapi/response", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -85,15 +85,15 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/remedy", "internal/connlimit", "internal/oidc", "internal/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/shell"},
+		ours: []string{"internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/clocks", "internal/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/shell"},
+		ours: []string{"admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/timevalue", "internal/wildcard", "cluster/peer", "internal/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
+		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -101,7 +101,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/oidc",
-		ours:    []string{"internal/connlimit", "internal/localfile", "internal/person", "security/token", "security/trust", "security/workload"},
+		ours:    []string{"internal/system/connlimit", "internal/system/localfile", "internal/person", "security/token", "security/trust", "security/workload"},
 		foreign: []string{"golang.org/x/oauth2", "golang.org/x/sync/singleflight"},
 	},
 	{
@@ -111,11 +111,11 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/person",
-		ours: []string{"internal/levenshtein"},
+		ours: []string{"internal/text/levenshtein"},
 	},
 	{
 		pkg:  "internal/clocks",
-		ours: []string{"cluster/peer", "internal/localfile"},
+		ours: []string{"cluster/peer", "internal/system/localfile"},
 	},
 	{
 		pkg:  "internal/filecompare",
@@ -148,7 +148,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/calls",
-		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/wildcard", "security/keyfile", "security/service"},
+		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/text/wildcard", "security/keyfile", "security/service"},
 	},
 	{
 		pkg:  "security/internal/rolecache",
@@ -164,7 +164,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/issuerkeys",
-		ours: []string{"fsm", "internal/safetext", "security/internal/stored", "security/token", "security/trust", "security/workload"},
+		ours: []string{"fsm", "internal/text/safetext", "security/internal/stored", "security/token", "security/trust", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/jwtverify",
@@ -172,7 +172,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/trustindex",
-		ours: []string{"fsm", "internal/wildcard", "security/trust", "security/workload"},
+		ours: []string{"fsm", "internal/text/wildcard", "security/trust", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/guarduses",
@@ -200,11 +200,11 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/lifetime",
-		ours: []string{"fsm", "internal/timevalue"},
+		ours: []string{"fsm", "internal/text/timevalue"},
 	},
 	{
 		pkg:  "security/internal/reduction",
-		ours: []string{"security/service", "security/trust", "internal/wildcard", "security/workload"},
+		ours: []string{"security/service", "security/trust", "internal/text/wildcard", "security/workload"},
 	},
 	{
 		pkg:  "security/internal/keyimport",
@@ -216,37 +216,37 @@ var rules = []rule{
 	},
 	{
 		pkg:     "admin/backup",
-		ours:    []string{"fsm", "internal/localfile"},
+		ours:    []string{"fsm", "internal/system/localfile"},
 		foreign: []string{"golang.org/x/crypto"},
 	},
 	{
 		pkg:  "security/audit",
-		ours: []string{"internal/localfile", "internal/person", "internal/wildcard", "security/token"},
+		ours: []string{"internal/system/localfile", "internal/person", "internal/text/wildcard", "security/token"},
 	},
 	{
 		pkg:  "security/userfile",
-		ours: []string{"internal/levenshtein", "security/token", "security/account", "internal/localfile"},
+		ours: []string{"internal/text/levenshtein", "security/token", "security/account", "internal/system/localfile"},
 	},
 	{
 		pkg:     "security/rolefile",
-		ours:    []string{"security/account", "internal/localfile", "internal/yamltext"},
+		ours:    []string{"security/account", "internal/system/localfile", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
 		pkg:  "security/keyfile",
-		ours: []string{"security/token", "security/workload", "internal/localfile"},
+		ours: []string{"security/token", "security/workload", "internal/system/localfile"},
 	},
 	{
 		pkg:  "security/trust",
-		ours: []string{"internal/spelling", "security/token", "security/workload", "internal/wildcard"},
+		ours: []string{"internal/text/spelling", "security/token", "security/workload", "internal/text/wildcard"},
 	},
 	{
 		pkg:  "node/internal/keyfetch",
-		ours: []string{"security/trust", "internal/localfile"},
+		ours: []string{"security/trust", "internal/system/localfile"},
 	},
 	{
 		pkg:      "security/workload",
-		ours:     []string{"internal/wildcard"},
+		ours:     []string{"internal/text/wildcard"},
 		foreign:  []string{"github.com/go-jose/go-jose/v4"},
 		noStdlib: []string{"net", "os"},
 	},
@@ -256,11 +256,11 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/query",
-		ours: []string{"internal/wildcard", "internal/strictjson"},
+		ours: []string{"internal/text/wildcard", "internal/text/strictjson"},
 	},
 	{
 		pkg:  "security/tokenfile",
-		ours: []string{"security/token", "security/account", "internal/localfile"},
+		ours: []string{"security/token", "security/account", "internal/system/localfile"},
 	},
 	{
 		pkg:     "security/token",
@@ -268,7 +268,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/account",
-		ours: []string{"internal/wildcard", "internal/strictjson"},
+		ours: []string{"internal/text/wildcard", "internal/text/strictjson"},
 	},
 	{
 		pkg:      "fsm",
@@ -277,31 +277,31 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/logthrottle", "internal/shell", "internal/unreachable"},
+		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
 		pkg:     "cluster/raftstore",
-		ours:    []string{"cluster/peer", "internal/localfile", "internal/logthrottle"},
+		ours:    []string{"cluster/peer", "internal/system/localfile", "internal/system/logthrottle"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog"},
 	},
 	{
 		pkg:     "cmd/internal/apply",
-		ours:    []string{"internal/servicelint", "internal/spelling", "security/service", "client", "internal/resource", "security/rolefile", "security/trust", "internal/levenshtein", "internal/localfile", "internal/yamltext"},
+		ours:    []string{"internal/servicelint", "internal/text/spelling", "security/service", "client", "internal/resource", "security/rolefile", "security/trust", "internal/text/levenshtein", "internal/system/localfile", "internal/text/yamltext"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
 		pkg:  "internal/resource",
-		ours: []string{"internal/rolemapping", "internal/spelling", "security/account", "security/service", "security/trust"},
+		ours: []string{"internal/rolemapping", "internal/text/spelling", "security/account", "security/service", "security/trust"},
 	},
 	{
 		pkg:     "internal/rolemapping",
-		ours:    []string{"internal/person", "internal/spelling", "internal/strictjson", "internal/wildcard", "security/account"},
+		ours:    []string{"internal/person", "internal/text/spelling", "internal/text/strictjson", "internal/text/wildcard", "security/account"},
 		foreign: []string{"golang.org/x/text/unicode/norm"},
 	},
 	{
 		pkg:     "security/service",
-		ours:    []string{"internal/spelling", "security/account", "security/token", "internal/headers", "internal/wildcard", "internal/timevalue"},
+		ours:    []string{"internal/text/spelling", "security/account", "security/token", "internal/headers", "internal/text/wildcard", "internal/text/timevalue"},
 		foreign: []string{"golang.org/x/text/unicode/norm"},
 	},
 	{
@@ -323,17 +323,17 @@ var rules = []rule{
 	},
 	{
 		pkg:  "cluster/peer",
-		ours: []string{"internal/connlimit", "internal/localfile", "internal/logthrottle", "internal/unreachable"},
+		ours: []string{"internal/system/connlimit", "internal/system/localfile", "internal/system/logthrottle", "internal/system/unreachable"},
 	},
 	{
-		pkg: "internal/unreachable",
+		pkg: "internal/system/unreachable",
 	},
 	{
 		pkg:  "cluster/formation",
 		ours: []string{"cluster/peer"},
 	},
 	{
-		pkg: "internal/connlimit",
+		pkg: "internal/system/connlimit",
 	},
 	{
 		pkg: "cmd/internal/forward",
@@ -342,26 +342,26 @@ var rules = []rule{
 		pkg: "node/internal/rawconn",
 	},
 	{
-		pkg:     "internal/localfile",
+		pkg:     "internal/system/localfile",
 		foreign: []string{"github.com/fsnotify/fsnotify", "golang.org/x/sys"},
 	},
 	{
 		pkg:  "internal/budget",
-		ours: []string{"fsm", "internal/bytesize", "internal/clustersettings", "security/account"},
+		ours: []string{"fsm", "internal/text/bytesize", "internal/clustersettings", "security/account"},
 	},
 	{
-		pkg: "internal/bytesize",
+		pkg: "internal/text/bytesize",
 	},
 	{
 		pkg:  "internal/clustersettings",
-		ours: []string{"fsm", "internal/bytesize", "internal/timevalue"},
+		ours: []string{"fsm", "internal/text/bytesize", "internal/text/timevalue"},
 	},
 	{
 		pkg:  "internal/servicetest",
 		ours: []string{"fsm", "internal/resource", "security/token", "security/audit", "internal/freshness", "cluster/peer"},
 	},
 	{
-		pkg: "internal/timevalue",
+		pkg: "internal/text/timevalue",
 	},
 	{
 		pkg:  "internal/gateway",
@@ -371,44 +371,44 @@ var rules = []rule{
 		pkg: "internal/requirement",
 	},
 	{
-		pkg:     "internal/yamltext",
-		ours:    []string{"internal/localfile"},
+		pkg:     "internal/text/yamltext",
+		ours:    []string{"internal/system/localfile"},
 		foreign: []string{"go.yaml.in/yaml/v3"},
 	},
 	{
-		pkg: "internal/levenshtein",
+		pkg: "internal/text/levenshtein",
 	},
 	{
-		pkg: "internal/spelling",
+		pkg: "internal/text/spelling",
 	},
 	{
 		pkg:  "internal/servicelint",
-		ours: []string{"internal/spelling", "security/service"},
+		ours: []string{"internal/text/spelling", "security/service"},
 	},
 	{
-		pkg: "internal/logthrottle",
+		pkg: "internal/system/logthrottle",
 	},
 	{
 		pkg:  "internal/remedy",
-		ours: []string{"internal/shell"},
+		ours: []string{"internal/text/shell"},
 	},
 	{
-		pkg: "internal/shell",
+		pkg: "internal/text/shell",
 	},
 	{
-		pkg: "internal/safetext",
+		pkg: "internal/text/safetext",
 	},
 	{
 		pkg: "internal/reason",
 	},
 	{
-		pkg: "internal/wildcard",
+		pkg: "internal/text/wildcard",
 	},
 	{
 		pkg: "internal/testkit",
 	},
 	{
-		pkg: "internal/strictjson",
+		pkg: "internal/text/strictjson",
 	},
 	{
 		pkg: "internal/history",
@@ -429,7 +429,7 @@ var rules = []rule{
 func commands(group string, ours ...string) rule {
 	return rule{
 		pkg:     "cmd/internal/cli/" + group,
-		ours:    append(ours, "cmd/internal/cli", "client", "httpapi/response", "internal/localfile", "internal/shell"),
+		ours:    append(ours, "cmd/internal/cli", "client", "httpapi/response", "internal/system/localfile", "internal/text/shell"),
 		foreign: []string{"github.com/spf13"},
 	}
 }
@@ -485,7 +485,7 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
 		// Every package that shows text to people needs safetext and the reasons. The state shows none.
-		if pkg == "internal/safetext" || pkg == "internal/reason" {
+		if pkg == "internal/text/safetext" || pkg == "internal/reason" {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/internal/bytesize"
 	"jeton/internal/clustersettings"
+	"jeton/internal/text/bytesize"
 )
 
 // Change is a change that a delegation has authorized.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/internal/bytesize"
 	"jeton/internal/clustersettings"
+	"jeton/internal/text/bytesize"
 )
 
 // kindNames are the names of the stored kinds, by fsm.Usage.

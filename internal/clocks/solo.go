@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 const (

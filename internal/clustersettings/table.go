@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/bytesize"
-	"jeton/internal/timevalue"
+	"jeton/internal/text/bytesize"
+	"jeton/internal/text/timevalue"
 )
 
 // row describes a setting. All nodes share it, because a single node with a longer lease,

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"jeton/internal/person"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/token"
 	"jeton/security/workload"
 )

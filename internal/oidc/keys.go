@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/workload"
 )
 

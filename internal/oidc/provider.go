@@ -19,8 +19,8 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
-	"jeton/internal/connlimit"
 	"jeton/internal/person"
+	"jeton/internal/system/connlimit"
 	"jeton/security/token"
 	"jeton/security/trust"
 	"jeton/security/workload"

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/localfile"
 	"jeton/internal/person"
+	"jeton/internal/system/localfile"
 )
 
 // The limits of one request to the provider.

@@ -3,7 +3,7 @@ package person
 import (
 	"strings"
 
-	"jeton/internal/levenshtein"
+	"jeton/internal/text/levenshtein"
 )
 
 // Meant returns the first of the names that is an address of name, or else one that name may be a

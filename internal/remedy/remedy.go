@@ -1,7 +1,7 @@
 // Package remedy builds the commands that nodes, the console and the jeton command suggest for a credential.
 package remedy
 
-import "jeton/internal/shell"
+import "jeton/internal/text/shell"
 
 // String returns the command for copying into a shell.
 func (c Command) String() string { return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...) }

@@ -3,8 +3,8 @@ package resource
 import (
 	"fmt"
 
-	"jeton/internal/safetext"
-	"jeton/internal/spelling"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/spelling"
 )
 
 // NearMisses returns a message for each value that has one of the mistakes that spelling.Common knows.

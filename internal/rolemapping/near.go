@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // A near match is one that the author of a rule may have meant: Contractors, /org/contractors,

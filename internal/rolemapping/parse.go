@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/internal/strictjson"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/strictjson"
+	"jeton/internal/text/wildcard"
 )
 
 // Each session evaluates all rules after each change of a mapping, so these limits bound that cost.

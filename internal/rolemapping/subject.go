@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"jeton/internal/person"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // Subject is a person in one session, as rules see them. It reads each field once, however many rules

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"jeton/internal/person"
-	"jeton/internal/spelling"
+	"jeton/internal/text/spelling"
 )
 
 const maxWarnings = 10

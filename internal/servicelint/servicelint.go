@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/safetext"
-	"jeton/internal/spelling"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/spelling"
 	"jeton/security/service"
 )
 

@@ -3,7 +3,7 @@ package settings
 import (
 	"strconv"
 
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 )
 
 // MustAgree returns the effective values of the settings that must be the same on all nodes, by name.

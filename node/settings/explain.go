@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"jeton/internal/clustersettings"
-	"jeton/internal/levenshtein"
+	"jeton/internal/text/levenshtein"
 )
 
 func unknownSetting(name, origin string) error {

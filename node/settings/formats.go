@@ -14,7 +14,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"jeton/internal/bytesize"
+	"jeton/internal/text/bytesize"
 	"jeton/security/audit"
 	"jeton/security/token"
 )

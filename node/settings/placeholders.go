@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Bounds that keep a few placeholders from expanding to more than fits in memory.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
 	"jeton/internal/oidc"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"jeton/internal/localfile"
-	"jeton/internal/shell"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/shell"
 	"jeton/security/token"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // sources are the values that were set, and where.

@@ -8,8 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/localfile"
-	"jeton/internal/yamltext"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/yamltext"
 )
 
 // FileName is the name of the file in the config directory.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // Grants reports whether the descriptor's cluster privileges grant the action.

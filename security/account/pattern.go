@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 func anyMatches(patterns []string, s string) bool {

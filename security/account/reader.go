@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"jeton/internal/strictjson"
+	"jeton/internal/text/strictjson"
 )
 
 // Limits of what is read.

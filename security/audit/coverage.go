@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Gap says that a log may lack events from before a time.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/token"
 )
 

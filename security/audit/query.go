@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/internal/person"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // Query selects events. Its zero fields select everything.

@@ -15,7 +15,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

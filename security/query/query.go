@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // clause reports whether a record matches.

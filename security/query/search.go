@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"jeton/internal/strictjson"
+	"jeton/internal/text/strictjson"
 )
 
 // The limits of a search.

@@ -12,7 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/yamltext"
+	"jeton/internal/text/yamltext"
 )
 
 // maxDepth limits the nesting of lists and mappings. A role needs six levels, its

@@ -13,8 +13,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/localfile"
-	"jeton/internal/yamltext"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/yamltext"
 	"jeton/security/account"
 )
 

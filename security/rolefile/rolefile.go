@@ -16,7 +16,7 @@ import (
 	"reflect"
 	"slices"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/account"
 )
 

@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"jeton/internal/headers"
-	"jeton/internal/spelling"
+	"jeton/internal/text/spelling"
 	"jeton/security/account"
 	"jeton/security/token"
 )

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"time"
 
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 )
 
 // ParseOutage reads the Outage of a Service, and reports whether it is valid.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"slices"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // Policy is a valid service in the form that decides about requests. It never changes.

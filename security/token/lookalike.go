@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // HasSecret reports whether a text may contain a credential or a part of one. Unlike Redact, it

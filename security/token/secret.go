@@ -9,7 +9,7 @@ import (
 	"regexp"
 	"strings"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // MinSecretLength is the length in bytes below which a secret is refused without a

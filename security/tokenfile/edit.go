@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/account"
 	"jeton/security/token"
 )

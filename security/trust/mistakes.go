@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/spelling"
+	"jeton/internal/text/spelling"
 )
 
 // shape is what a platform's JWTs can have in a claim. A condition of another shape is harmless,

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/workload"
 )
 

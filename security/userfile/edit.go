@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // files has the text of both files, nil for one that does not exist, and their parsed

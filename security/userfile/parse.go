@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/account"
 	"jeton/security/token"
 )

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

@@ -6,8 +6,8 @@ import (
 	"math"
 	"strings"
 
-	"jeton/internal/levenshtein"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/levenshtein"
 	"jeton/security/account"
 	"jeton/security/token"
 )

@@ -20,7 +20,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4/json"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // maxPointer limits the name of a claim, as a JSON pointer. It also bounds the memory of Claims.

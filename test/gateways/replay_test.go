@@ -10,7 +10,7 @@ import (
 
 	generator "jeton/internal/gateway"
 	"jeton/internal/headers"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/node/nodetest"
 )
 

@@ -9,9 +9,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/levenshtein"
-	"jeton/internal/safetext"
-	"jeton/internal/spelling"
+	"jeton/internal/text/levenshtein"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/spelling"
 )
 
 // unknown reports a key that is not among the known ones. value may be nil.

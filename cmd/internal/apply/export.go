@@ -15,7 +15,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/resource"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // Export returns a file that applies to the cluster without a change. With namespaces, it has

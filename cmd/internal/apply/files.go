@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // File is the content of an input file.

@@ -9,7 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"jeton/client"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/account"
 )
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"jeton/internal/resource"
-	"jeton/internal/safetext"
 	"jeton/internal/servicelint"
+	"jeton/internal/text/safetext"
 	"jeton/security/service"
 )
 

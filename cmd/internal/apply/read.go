@@ -10,9 +10,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/localfile"
 	"jeton/internal/resource"
-	"jeton/internal/yamltext"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/yamltext"
 	"jeton/security/rolefile"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // object is a decoded JSON object. Its numbers are json.Number.

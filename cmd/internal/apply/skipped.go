@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // nameKey finds the last two parts of a name that is a key, or the section of role mappings.

@@ -8,9 +8,9 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/localfile"
 	"jeton/internal/resource"
-	"jeton/internal/yamltext"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/yamltext"
 )
 
 // members yields the keys and values of a map. A missing value is an empty map.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	jetonclient "jeton/client"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 )
 
 const (

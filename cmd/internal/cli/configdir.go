@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // ConfigFlags say where a node's settings are.

@@ -19,8 +19,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"jeton/internal/localfile"
-	"jeton/internal/shell"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/shell"
 )
 
 const defaultURL = "http://127.0.0.1:9200"

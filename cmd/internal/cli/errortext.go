@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"jeton/internal/safetext"
-	"jeton/internal/shell"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/shell"
 )
 
 // Errors end up in the logs of build jobs, and people put secrets in the wrong place on a

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // NewLogger logs to w. format is "text", "json", or "" for text on a terminal and JSON

@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"jeton/internal/safetext"
-	"jeton/internal/timevalue"
+	"jeton/internal/text/safetext"
+	"jeton/internal/text/timevalue"
 )
 
 // Choice is the value of a flag that takes one of a few words.

@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	jetonclient "jeton/client"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Exit codes of all commands but service-tokens and users, which have those of the

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"jeton/internal/levenshtein"
+	"jeton/internal/text/levenshtein"
 )
 
 // RoleNames returns the roles that exist; for a delegate, those that it may grant.

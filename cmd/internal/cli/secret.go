@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	jetonclient "jeton/client"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 const MinPassword = 6 // characters

@@ -15,7 +15,7 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // Session is what `jeton login` stores, in one file for each address that it was given.

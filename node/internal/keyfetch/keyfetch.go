@@ -22,7 +22,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/trust"
 )
 

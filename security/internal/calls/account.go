@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"jeton/fsm"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
 

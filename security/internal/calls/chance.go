@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"jeton/internal/reason"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
 

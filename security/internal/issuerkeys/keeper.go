@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/internal/stored"
 	"jeton/security/token"
 	"jeton/security/trust"

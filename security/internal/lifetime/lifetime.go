@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 )
 
 // MaxExpiration is the longest lifetime that a caller can ask for.

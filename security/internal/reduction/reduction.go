@@ -7,7 +7,7 @@ package reduction
 import (
 	"slices"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/workload"
 )
 

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"slices"
 
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
 

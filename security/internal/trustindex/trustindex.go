@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/workload"
 )
 

@@ -12,7 +12,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/record"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 )
 
 func UserCommand(p *cli.Program) *cobra.Command {

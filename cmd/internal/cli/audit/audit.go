@@ -12,7 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 	"jeton/security/token"
 )
 

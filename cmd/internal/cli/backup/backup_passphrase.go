@@ -9,7 +9,7 @@ import (
 	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // restorePassphrase reads the passphrase of a backup.

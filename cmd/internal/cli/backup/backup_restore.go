@@ -13,7 +13,7 @@ import (
 	"jeton/admin/backup"
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 )
 
 type restoreFlags struct {

@@ -14,7 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/node"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
-	"jeton/internal/shell"
+	"jeton/internal/system/localfile"
+	"jeton/internal/text/shell"
 	"jeton/node"
 	"jeton/node/settings"
 	"jeton/security/token"

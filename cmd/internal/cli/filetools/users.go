@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/node/settings"
 	"jeton/security/account"
 	"jeton/security/rolefile"

@@ -13,7 +13,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/internal/gateway"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 )
 
 func GatewayCommand(p *cli.Program) *cobra.Command {

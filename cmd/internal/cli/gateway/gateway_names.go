@@ -9,7 +9,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/internal/requirement"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // warnUnknownNames names what a requirement asks for and the cluster lacks. It may be created later.

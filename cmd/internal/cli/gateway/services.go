@@ -11,7 +11,7 @@ import (
 	"jeton/internal/gateway"
 	"jeton/internal/requirement"
 	"jeton/internal/resource"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 )
 
 // matchingServices returns the services that the caller may see, and whose names match one of the

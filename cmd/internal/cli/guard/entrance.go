@@ -12,7 +12,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
-	"jeton/internal/connlimit"
+	"jeton/internal/system/connlimit"
 )
 
 // statusHungUp is nginx's status, only for the access log, of a request whose caller has left before the response.

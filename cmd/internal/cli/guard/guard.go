@@ -13,7 +13,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 )
 
 type options struct {

@@ -7,7 +7,7 @@ import (
 	"regexp"
 	"strings"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // minSecret is the length below which a header's value is too likely to be a part of a path by chance.

@@ -12,8 +12,8 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/forward"
-	"jeton/internal/connlimit"
-	"jeton/internal/localfile"
+	"jeton/internal/system/connlimit"
+	"jeton/internal/system/localfile"
 )
 
 const (

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"jeton/cmd/internal/forward"
-	"jeton/internal/logthrottle"
-	"jeton/internal/safetext"
+	"jeton/internal/system/logthrottle"
+	"jeton/internal/text/safetext"
 )
 
 const (

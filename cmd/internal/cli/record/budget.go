@@ -9,7 +9,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/bytesize"
+	"jeton/internal/text/bytesize"
 )
 
 // BudgetCommand returns the command that shows the usage of budgets.

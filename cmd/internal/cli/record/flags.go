@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
 	"jeton/internal/resource"
+	"jeton/internal/system/localfile"
 	"jeton/security/trust"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/timevalue"
+	"jeton/internal/text/timevalue"
 )
 
 // outageStatus returns the outage times that services have chosen, and what needs attention among them.

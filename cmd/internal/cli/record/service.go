@@ -16,10 +16,10 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/levenshtein"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
-	"jeton/internal/spelling"
+	"jeton/internal/text/levenshtein"
+	"jeton/internal/text/spelling"
 	"jeton/security/service"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/wildcard"
+	"jeton/internal/text/wildcard"
 	"jeton/security/service"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 const (

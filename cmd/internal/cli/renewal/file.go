@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

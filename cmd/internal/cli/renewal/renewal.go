@@ -16,7 +16,7 @@ import (
 
 	"jeton/client"
 	"jeton/httpapi/response"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 

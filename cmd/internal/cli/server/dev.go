@@ -19,7 +19,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 	"jeton/node/settings"
 )
 

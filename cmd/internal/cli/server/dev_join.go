@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 	"jeton/node"
 	"jeton/node/settings"
 )

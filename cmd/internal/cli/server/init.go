@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/node"
 )
 

@@ -14,8 +14,8 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
 	"jeton/internal/person"
+	"jeton/internal/system/localfile"
 )
 
 // signIn is one run of `jeton login` without an account.

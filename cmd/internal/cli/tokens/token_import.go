@@ -11,7 +11,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/security/keyfile"
 )
 

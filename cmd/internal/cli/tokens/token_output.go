@@ -10,7 +10,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // tokenOutput is how and where a command shows a new value of a token.

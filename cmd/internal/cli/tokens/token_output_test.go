@@ -8,7 +8,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // stdout may be a pipeline's log, so it gets a value only if losing that would cause an outage.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/shell"
+	"jeton/internal/text/shell"
 )
 
 // The cluster of one node and a further one needs both, so a restart must not forget the second.

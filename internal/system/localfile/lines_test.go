@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/internal/testkit"
 )
 

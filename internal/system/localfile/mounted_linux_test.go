@@ -8,7 +8,7 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // mount mounts a file or directory over itself, as containers do with single files.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // The config directory belongs to the server's user. A link there must not make root create or change

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 )
 
 // Spaces is the advice for a value with surrounding spaces.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/internal/testkit"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/strictjson"
+	"jeton/internal/text/strictjson"
 )
 
 type words struct{}

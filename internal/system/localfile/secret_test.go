@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 	"jeton/internal/testkit"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // parseNonUTF8 accepts bytes of another encoding in comments only. Guessing the encoding of a

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/safetext"
+	"jeton/internal/text/safetext"
 	"jeton/security/token"
 )
 

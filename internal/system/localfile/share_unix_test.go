@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 // writeAs is the variable with the file that the test binary writes when a test starts it as

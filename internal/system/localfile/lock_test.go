@@ -9,7 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 func TestEditorsUnderALockLoseNoEdit(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 func expectContent(t *testing.T, path, want string) {

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"jeton/internal/localfile"
+	"jeton/internal/system/localfile"
 )
 
 func TestAReservedFileIsWrittenBehindItsLinkAndMadePrivate(t *testing.T) {
