@@ -33,7 +33,7 @@ PLATFORM  =
 # this machine has. RELEASE_GO=local takes this machine's.
 RELEASE_GO ?= $(shell sed -n 's/^toolchain //p' go.mod)
 STORY     ?= .
-RACED     ?= ./cmd/jeton ./node ./internal/story/... ./... jeton/client
+RACED     ?= ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
 CADDY     ?= v2.11.9
 BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Benchmark' . | xargs -r -n 1 dirname | sort -u)
 
@@ -56,8 +56,8 @@ check: SHORT = -short
 check: PLATFORMS = windows/amd64
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
-check: RACED = ./security/... ./node ./cluster/... ./internal/guardtest ./internal/lending ./internal/system/localfile ./internal/oidc ./internal/outage \
-	./internal/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
+check: RACED = ./security/... ./node ./cluster/... ./internal/testing/guardtest ./internal/lending ./internal/system/localfile ./internal/oidc ./internal/outage \
+	./internal/testing/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
 check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
 
 quick: format exported ## lint and test only what differs from main, or from SINCE=commit
@@ -103,7 +103,7 @@ cross: ## build the program for every platform of PLATFORMS
 # The packages that take longest begin first. -vet=off, here and below: `make vet` has run, and
 # go test would analyse all dependencies a second time.
 test: ## all package tests, in eight minutes; seeds of fuzz tests included
-	$(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/story/... ./... jeton/client
+	$(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
 
 # With Go's own limit of ten minutes for each package.
 busy: ## go test ./... beside four busy loops, never from the cache

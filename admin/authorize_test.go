@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security"
 	"jeton/security/token"
 )

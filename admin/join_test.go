@@ -10,7 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security"
 	"jeton/security/token"
 )

@@ -9,7 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 )
 
 // texts are new values of settings, as name=value; a name alone resets it.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security"
 	"jeton/security/rolefile"
 	"jeton/security/token"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // soon is how long Close may take. It must not wait for anything.

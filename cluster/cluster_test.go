@@ -10,7 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestThreeNodesFormACluster(t *testing.T) {

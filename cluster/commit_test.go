@@ -13,7 +13,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestCommitReturnsOnceTheNodesOwnMachineHoldsTheEntry(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // stallDisk makes the node's writes hang until recover is called.

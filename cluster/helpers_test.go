@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // wait lets time pass: the length of a disturbance.

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestAFollowerPassesAJoinOnToTheLeader(t *testing.T) {

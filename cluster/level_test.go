@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // restartWithLevels restarts the members, each with its level.

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func wantRefusal(t *testing.T, err error, parts ...string) {

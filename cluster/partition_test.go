@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // cuts are the ways in which a leader can lose the others so that they elect another one.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // Its heartbeats arrive, so Raft alone would keep it, and no other node could answer.

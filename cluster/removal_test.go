@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // removing removes a member in the background.

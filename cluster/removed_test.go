@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // wantRunning fails if the node has stopped or left the cluster, or cannot be restarted.

@@ -11,7 +11,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/freshness"
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // client sends requests, one after the other, each to a random node.

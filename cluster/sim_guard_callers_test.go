@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 const (

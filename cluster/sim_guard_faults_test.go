@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/history"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/history"
+	"jeton/internal/testing/testkit"
 )
 
 // guardProfiles are chosen only by name. Guards delay revocations, which would hide other bugs.

@@ -10,8 +10,8 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/freshness"
-	"jeton/internal/history"
 	"jeton/internal/outage"
+	"jeton/internal/testing/history"
 )
 
 // This file is a node's side of outages. The keeper and the rows are the real ones. The rest stands in for

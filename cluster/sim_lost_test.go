@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // Members lose their disks, and new nodes replace them. More runs: TestSimulation

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // In a profile with outages, each guard and its successors have one service. Clients also ask nodes about

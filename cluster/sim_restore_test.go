@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/history"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/history"
+	"jeton/internal/testing/testkit"
 )
 
 // Backups are restored: one revocation deletes everything that the backup lacks. More runs:

@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 var (

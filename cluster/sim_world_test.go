@@ -12,7 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // simWorld is one simulated run: a cluster, its clients and its faults, in a bubble of

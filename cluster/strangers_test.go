@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // outsider sends Raft's messages to members with the certificate of a removed node.

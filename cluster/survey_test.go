@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // surveyWithDead returns a survey in which the member has been unreachable for long.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // hashicorp/raft can miss the end of a hand-over, if several go to a follower that hangs and

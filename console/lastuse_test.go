@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -3,7 +3,7 @@ package console_test
 import (
 	"testing"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
 

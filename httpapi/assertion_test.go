@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"jeton/httpapi"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/internal/text/safetext"
 	"jeton/node"
 	"jeton/node/nodetest"

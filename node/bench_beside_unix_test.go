@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
 

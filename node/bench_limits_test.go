@@ -16,7 +16,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"jeton/fsm"
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 	"jeton/security/token"
 )

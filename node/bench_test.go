@@ -18,7 +18,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node"
 	"jeton/node/nodetest"
 	"jeton/security/token"

@@ -7,7 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func newCASearch(t testing.TB, z size) *caSearch {

@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

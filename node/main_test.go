@@ -3,7 +3,7 @@ package node_test
 import (
 	"testing"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 )
 
 func TestMain(m *testing.M) { story.Main(m) }

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 	"jeton/security/service"
 )

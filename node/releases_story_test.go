@@ -15,8 +15,8 @@ import (
 
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

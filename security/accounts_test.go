@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 	"jeton/security/token"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"jeton/internal/resource"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 )
 
 // These tests make sure that every decision is audited, also in future code.

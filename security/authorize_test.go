@@ -7,7 +7,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 	"jeton/security/audit"
 	"jeton/security/keyfile"

@@ -13,7 +13,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/internal/trustindex"
 	"jeton/security/keyfile"
 	"jeton/security/service"

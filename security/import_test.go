@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/keyfile"
 	"jeton/security/token"
 )

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/trust"
 )
 

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/audit"
 	"jeton/security/internal/jwtverify"
 	"jeton/security/token"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/trust"
 )
 

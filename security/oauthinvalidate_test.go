@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/internal/oauthledger"
 	"jeton/security/token"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 	"jeton/security/internal/bulk"
 )

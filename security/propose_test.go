@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/resource"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/service"
 )
 

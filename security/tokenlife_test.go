@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 	"jeton/security/internal/lifetime"
 	"jeton/security/token"

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 	"jeton/security/token"
 )

@@ -13,7 +13,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/lending"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 	"jeton/security/rolefile"
 	"jeton/security/token"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // secret is the join secret of all nodes. It takes a while to derive.

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // patience is how long a test waits for what must happen.

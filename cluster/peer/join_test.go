@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 
 	"pgregory.net/rapid"
 )

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // awaitInFile returns the content of a file once it has the text.

@@ -23,7 +23,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // shop is a node with the service shop/orders, which shop/web may call.

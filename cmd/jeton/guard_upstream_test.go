@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestAGuardCompletesAResponseWhileTheCallerStillUploads(t *testing.T) {

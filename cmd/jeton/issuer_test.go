@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 // No issuer here is fetched from anywhere but loopback: those with a public URL have pasted keys.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func joinSecretIn(t *testing.T, path string) string {

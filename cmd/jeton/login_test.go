@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

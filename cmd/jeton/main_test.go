@@ -14,7 +14,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/programtest"
+	"jeton/internal/testing/programtest"
 )
 
 // Scripts rely on these exit codes.

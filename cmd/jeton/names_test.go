@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/internal/text/safetext"
 	"jeton/node/nodetest"
 )

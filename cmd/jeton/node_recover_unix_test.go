@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // The node has its own user account, and root runs the recovery. The account must not gain

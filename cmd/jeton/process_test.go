@@ -4,8 +4,8 @@ import (
 	"os/exec"
 	"testing"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestMain(m *testing.M) { programtest.Main(m, main) }

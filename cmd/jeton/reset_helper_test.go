@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/userfile"
 )

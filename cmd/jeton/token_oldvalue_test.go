@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

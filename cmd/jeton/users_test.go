@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/userfile"
 )

@@ -12,7 +12,7 @@ import (
 
 	"jeton/internal/person"
 	"jeton/internal/rolemapping"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 func claimsOf(s said) (c claims) {

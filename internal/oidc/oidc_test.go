@@ -21,8 +21,8 @@ import (
 	"time"
 
 	"jeton/internal/person"
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 )
 

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 )
 

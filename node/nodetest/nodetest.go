@@ -26,7 +26,7 @@ import (
 	"time"
 
 	"jeton/cluster"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/settings"
 )

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 const providerFile = `

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestSettingsAreTheSameHoweverTheyAreSaved(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 var moment = time.Date(2026, 5, 4, 12, 0, 0, 7_000_000, time.UTC)

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func covers(pattern, target string) bool {

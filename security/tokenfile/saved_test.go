@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/tokenfile"
 )
 

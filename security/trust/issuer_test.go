@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 func TestValidIssuers(t *testing.T) {

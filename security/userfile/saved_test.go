@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
 )
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
 )
 

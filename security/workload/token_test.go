@@ -14,7 +14,7 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 const audience = "https://jeton.example"

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 const tokenService = "/_security/oauth2/token"

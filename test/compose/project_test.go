@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // budget is the time limit of a whole run.

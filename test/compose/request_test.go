@@ -16,7 +16,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // cluster is the project as its clients see it.

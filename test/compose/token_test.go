@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // tokenLife creates a token, presents it to all nodes, and deletes it. Every fourth token is

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 const account = "elastic/fleet-server"

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // conclude stops the clients, then asks every node about every token and for the list of tokens.

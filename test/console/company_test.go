@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"testing"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/common/config"
 	"go.yaml.in/yaml/v3"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestExamples(t *testing.T) {

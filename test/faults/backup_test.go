@@ -12,7 +12,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // restorer is the client that restores backups.

@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // operations are what operators do, while the cluster is also broken in other ways.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // smallDisk mounts a small disk for the node's data.

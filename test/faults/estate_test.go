@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // adminPort is where a guard serves /readyz and /metrics.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // These tests show that the checks find violations.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 const tokenService = "/_security/oauth2/token"

@@ -10,7 +10,7 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // accounts are the accounts whose tokens are created. Each has its own list of tokens.

@@ -8,7 +8,7 @@ import (
 	"net/http"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // login is a user with one password. In the history, the two together are created and revoked.

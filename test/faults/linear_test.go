@@ -11,7 +11,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // The operations on a token's name are linearizable, and so are those on a refresh

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // request is a request to one node: with a bearer token, as a user, or as elastic. It is sent

@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // attempts is how often an official client sends a request: once, and up to three retries.

@@ -16,7 +16,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // ownDisk gives the node a file system of its own for its data, which can be frozen. Every write

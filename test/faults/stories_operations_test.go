@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/history"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/history"
+	"jeton/internal/testing/testkit"
 )
 
 // These tests run in parallel: together they take no longer than one.

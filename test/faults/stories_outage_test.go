@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/history"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/history"
+	"jeton/internal/testing/testkit"
 )
 
 // outageLease is auth.lease in these stories.

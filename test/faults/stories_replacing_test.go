@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // These stories follow docs/recovery.md: lose a disk, start the node again, wait for

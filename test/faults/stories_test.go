@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/history"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/history"
+	"jeton/internal/testing/testkit"
 )
 
 // threeNodes starts a cluster of the real program, with a short lease.

@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // traffic is a set of clients that use all nodes, and the responses they got.

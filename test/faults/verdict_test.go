@@ -13,7 +13,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
-	"jeton/internal/history"
+	"jeton/internal/testing/history"
 )
 
 // verdict is the result of checking the responses that the clients got.

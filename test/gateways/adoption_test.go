@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -20,7 +20,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestACompanyMovesInAndHandlesALeak(t *testing.T) {

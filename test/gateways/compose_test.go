@@ -13,7 +13,7 @@ import (
 	"time"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // startTogether runs one gateway with a configuration for each of the options.

@@ -16,7 +16,7 @@ import (
 
 	"jeton/client"
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // The controller needs Kubernetes. What it copies from the two ConfigMaps into nginx's

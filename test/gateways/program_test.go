@@ -15,7 +15,7 @@ import (
 	"time"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

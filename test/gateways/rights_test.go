@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // documentedRights returns the map of docs/gateways.md, and its lines for the two locations.

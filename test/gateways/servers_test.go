@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // gunicorn runs a Flask application. It believes the header SCRIPT_NAME from loopback.

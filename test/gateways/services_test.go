@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 const allowCI = `"allow":{"ci":{"accounts":["apps/ci"]}}`

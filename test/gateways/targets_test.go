@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // newLenientService answers 200 and the target to any request, also to what Go's server would refuse.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 func TestOnlyJetonNamesTheTrustAndTheSubject(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	generator "jeton/internal/gateway"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 func TestAWorkloadPassesWithItsTrustAndSubject(t *testing.T) {

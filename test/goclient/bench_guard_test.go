@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -14,7 +14,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // slowHealth has streams that send one message, and unary calls that report themselves and never respond.

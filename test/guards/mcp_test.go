@@ -11,7 +11,7 @@ import (
 	"github.com/modelcontextprotocol/go-sdk/mcp"
 	"github.com/modelcontextprotocol/go-sdk/oauthex"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // tools is an MCP server with the tool whoami. The tool wait sends a channel to waiting, and responds when

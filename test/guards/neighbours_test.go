@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"jeton/client"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // waiter responds at once, except below /wait. There it reports the request, and ignores its context.

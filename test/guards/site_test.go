@@ -18,7 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"jeton/client"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -29,7 +29,7 @@ import (
 	"google.golang.org/grpc/reflection/grpc_reflection_v1"
 	"google.golang.org/grpc/status"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // stream is an open request that is idle until prompt makes the service send one message.

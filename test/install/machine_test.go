@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 var runFlag = flag.Bool("install", false, "install Jeton in namespaces: needs root, and takes minutes")

@@ -118,7 +118,7 @@ func only(t *testing.T, dir, pattern string) string {
 // relativeLink matches the file of a Markdown link that has no scheme.
 var relativeLink = regexp.MustCompile(`\]\(([^):#\s]+)[)#]`)
 
-// linkedFiles returns the targets of the links in all pages. internal/arch checks their anchors.
+// linkedFiles returns the targets of the links in all pages. internal/testing/arch checks their anchors.
 func linkedFiles(t *testing.T, root fs.FS) (names []string) {
 	t.Helper()
 	err := fs.WalkDir(root, ".", func(page string, _ fs.DirEntry, err error) error {

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"jeton/internal/gateway"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 // idleConnections is what the manual advises for nginx in front of a busy service.

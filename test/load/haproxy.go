@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 // verifyingHAProxy checks a JWT's signature, issuer, audience and expiry, and no rule. Like a

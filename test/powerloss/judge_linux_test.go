@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 )
 

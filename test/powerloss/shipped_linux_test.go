@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/test/powerloss"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
 	"jeton/security/userfile"

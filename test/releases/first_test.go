@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {

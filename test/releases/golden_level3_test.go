@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 // used has what works only once. node/releases_story_test.go tries each again.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 // importCopies imports a service token and a JWT as keys, and deletes their originals. Only the

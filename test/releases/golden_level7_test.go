@@ -11,8 +11,8 @@ import (
 	"strings"
 	"syscall"
 
-	"jeton/internal/signintest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/testkit"
 )
 
 // level7 is what a release has stored of feature levels 5 to 7. Sessions, renewed tokens and outage

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 var golden = flag.String("golden", "", "write the golden data directories and backups of this commit")

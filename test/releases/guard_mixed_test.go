@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/guardtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/guardtest"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"jeton/internal/signintest"
+	"jeton/internal/testing/signintest"
 	"jeton/security/token"
 )
 

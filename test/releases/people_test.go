@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/signintest"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/signintest"
+	"jeton/internal/testing/signintest"
 )
 
 // writer creates tokens at all nodes in turn, and revokes every third one.

@@ -13,8 +13,8 @@ import (
 
 	"golang.org/x/oauth2"
 
-	"jeton/internal/signintest"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/testissuer"
 )
 
 // toNode sends a browser's requests for clusterURL to one node. The browser of package signintest

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"jeton/internal/programtest"
+	"jeton/internal/testing/programtest"
 )
 
 var screenshots = flag.String("screenshots", "", "save pictures of the pages of a sign-in in this `directory`")

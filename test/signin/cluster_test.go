@@ -11,8 +11,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 // nodeConfig needs the provider's name, its issuer, the file of its CA and one more setting.

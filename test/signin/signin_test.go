@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/programtest"
+	"jeton/internal/testing/programtest"
 )
 
 func TestZitadel(t *testing.T) {

@@ -10,7 +10,7 @@ import (
 	"github.com/zitadel/oidc/v3/example/server/exampleop"
 	"github.com/zitadel/oidc/v3/example/server/storage"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // startZitadel starts the example server of zitadel/oidc. It has no groups, and gives names and

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 	"golang.org/x/oauth2/google/externalaccount"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/trust"
 )
 

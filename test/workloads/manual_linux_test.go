@@ -28,8 +28,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"jeton/client"
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/oauth2"
 	"golang.org/x/oauth2/clientcredentials"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/trust"
 )
 

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 	"jeton/security/trust"
 )

@@ -17,8 +17,8 @@ import (
 
 // harmless are the findings that cannot affect Jeton, each with the reason.
 var harmless = map[string]string{
-	"GO-2026-6872": "echo v4.16.3 fixes it, which the database does not say; and internal/arch refuses Context.RealIP",
-	"GO-2026-6875": "echo v4.16.3 fixes it, which the database does not say; and internal/arch refuses echo's middleware",
+	"GO-2026-6872": "echo v4.16.3 fixes it, which the database does not say; and internal/testing/arch refuses Context.RealIP",
+	"GO-2026-6875": "echo v4.16.3 fixes it, which the database does not say; and internal/testing/arch refuses echo's middleware",
 }
 
 // finding is a finding of govulncheck. Its trace begins with the vulnerable function, or with

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // numbered repeats a format that has one %d.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security/account"
 )
 

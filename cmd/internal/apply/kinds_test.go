@@ -8,7 +8,7 @@ import (
 
 	"jeton/client"
 	"jeton/internal/resource"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // anySettings is the struct of the kinds that only these tests have.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/security"
 	"jeton/security/trust"
 )

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // interrupted is a cluster during whose first change the user presses Ctrl-C.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"jeton/internal/system/localfile"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestATextIsTheSameHoweverItIsSaved(t *testing.T) {

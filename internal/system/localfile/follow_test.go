@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 // quick is for tests that do not depend on change notifications.

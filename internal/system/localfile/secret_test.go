@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"jeton/internal/system/localfile"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 )
 
 func TestTextRemovesByteOrderMarksAndLineBreaks(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/servicetest"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/trust"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/testissuer"
 	"jeton/security/workload"
 )
 

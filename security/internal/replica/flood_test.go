@@ -12,7 +12,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/freshness"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 )
 
 func knownCredential(*fsm.State) (bool, error) { return true, nil }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/servicetest"
+	"jeton/internal/testing/servicetest"
 	"jeton/security/account"
 )
 

@@ -7,7 +7,7 @@ import (
 )
 
 // readsEverything checks the imports and links of all files.
-const readsEverything = "internal/arch"
+const readsEverything = "internal/testing/arch"
 
 // touchedBy returns the directories of the packages with tests that the changed files can affect.
 func (r repository) touchedBy(changed []string) (dirs []string) {

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node/settings"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/guardtest"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/guardtest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

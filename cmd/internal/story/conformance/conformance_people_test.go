@@ -4,8 +4,8 @@ import (
 	"net/http"
 	"net/url"
 
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

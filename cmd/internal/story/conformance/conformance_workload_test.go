@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

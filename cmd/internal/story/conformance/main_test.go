@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 )
 
 func TestMain(m *testing.M) {

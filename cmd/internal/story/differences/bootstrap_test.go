@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 	"jeton/node/settings"

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

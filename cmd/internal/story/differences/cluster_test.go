@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"jeton/cluster/peer"
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
 

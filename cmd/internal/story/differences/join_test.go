@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"jeton/cluster/peer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

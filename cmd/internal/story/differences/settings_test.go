@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node"
 	"jeton/node/settings"
 )

@@ -5,9 +5,9 @@ import (
 	"regexp"
 	"testing"
 
-	"jeton/internal/signintest"
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 )
 
 const doubtfulMappings = `role_mappings:

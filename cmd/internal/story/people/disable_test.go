@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"jeton/fsm"
-	"jeton/internal/signintest"
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/signintest"
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
 

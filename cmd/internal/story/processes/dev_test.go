@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestDevRunsAClusterAndItsLinesCanBeCopied(t *testing.T) {

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/programtest"
+	"jeton/internal/testing/programtest"
 )
 
 func initialize(t *testing.T, p *programtest.Process) programtest.Outcome {

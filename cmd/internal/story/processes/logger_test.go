@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 // A pipe holds 64 KiB. The node must not wait for a reader of more.

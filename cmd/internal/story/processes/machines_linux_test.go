@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 // machines are network namespaces on one bridge. Each has its own address and can be cut off.

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/programtest"
+	"jeton/internal/testing/programtest"
 )
 
 const exitOK, exitFailed = 0, 1

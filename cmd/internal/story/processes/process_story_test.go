@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 const (

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"testing"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 	"jeton/node/settings"
 )
 

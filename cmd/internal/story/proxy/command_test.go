@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestTheCommand(t *testing.T) {

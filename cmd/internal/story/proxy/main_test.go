@@ -18,8 +18,8 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/programtest"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestMain(m *testing.M) {

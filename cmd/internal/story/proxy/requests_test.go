@@ -19,9 +19,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/programtest"
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 )
 
 func TestRequests(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"jeton/client"
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
 

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"jeton/cmd/internal/cli/program"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

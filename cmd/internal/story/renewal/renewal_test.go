@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/programtest"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/token"
 )

@@ -4,7 +4,7 @@ package review_test
 import (
 	"testing"
 
-	"jeton/internal/story"
+	"jeton/internal/testing/story"
 )
 
 func TestMain(m *testing.M) { story.Main(m) }

@@ -9,9 +9,9 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"jeton/internal/signintest"
-	"jeton/internal/story"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -14,10 +14,10 @@ import (
 	"golang.org/x/oauth2"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/signintest"
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )

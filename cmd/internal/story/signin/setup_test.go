@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/internal/signintest"
-	"jeton/internal/story"
-	"jeton/internal/testissuer"
-	"jeton/internal/testkit"
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 

@@ -1,0 +1,27 @@
+package greedy_test
+
+import (
+	"net/http"
+	"time"
+
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+	"jeton/security/token"
+)
+
+// renewsAndCopies renews a token in a full namespace, and then keeps trying as a second holder.
+func renewsAndCopies(p *player) {
+	created := p.at(p.t, "PUT "+tokenPath, administrator).must(request{name: "renewed", body: `{"expiration":"12s","renewable":true}`})
+	defer p.on("DELETE " + tokenPath).must(request{name: "renewed"})
+	holder := []nodetest.Option{nodetest.Bearer(story.BearerOf(p.t, created))}
+	renew := func() int {
+		return p.try(request{body: encode(object{"hash": token.HashFast(token.NewSecret()).Text()}), options: holder}).Status
+	}
+	testkit.Eventually(p.t, time.Minute, "the token renews", func() bool { return renew() == http.StatusOK })
+	for range repetitions {
+		if renew() == http.StatusOK {
+			p.t.Fatal("a value has renewed twice")
+		}
+	}
+}
