@@ -306,7 +306,7 @@ func (n *Node) checkDates(logged map[string]string) {
 		logged[what] = problem
 	}
 	check("the certificate of the cluster's CA", n.certs.follow().certs[0], "check this machine's clock; if it is right, run `jeton ca rotate`")
-	if given := n.client.given.Load(); given != nil {
+	if given := n.client.Given(); given != nil {
 		check("the certificate of xpack.security.http.ssl.certificate", given.Leaf, "check this machine's clock; if it is right, replace the file")
 	}
 }

@@ -75,7 +75,7 @@ func (p *pod) shedClients() {
 		defer cancel()
 		before := failed // one failure may be an election
 		failed = p.n.security.Ready(ctx) != nil
-		p.n.client.drain.unready.Store(before && failed)
+		p.n.client.Shed(before && failed)
 	})
 }
 

@@ -2,6 +2,7 @@ package node
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/x509"
 	"net/http"
 	"runtime"
@@ -215,11 +216,11 @@ func (n *Node) certReading() certReading {
 		r.node = own.Leaf
 		r.ca = n.certs.follow().certs[0]
 	}
-	if shown := n.client.certificate(n.certs); shown != nil && n.opts.Settings.HTTPTLS() {
+	if shown := cmp.Or(n.client.Given(), n.certs.certificate()); shown != nil && n.opts.Settings.HTTPTLS() {
 		r.http = shown.Leaf
 	}
-	r.pairBad, r.pairFailures = n.client.pairFiles.health()
-	r.casBad, r.casFailures = n.client.caFiles.health()
+	r.pairBad, r.pairFailures = n.client.PairHealth()
+	r.casBad, r.casFailures = n.client.CAHealth()
 	return r
 }
 

@@ -13,6 +13,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
+	"jeton/node/internal/clientport"
 )
 
 // reading has the values for one scrape.
@@ -21,7 +22,7 @@ type reading struct {
 	settings    clustersettings.Auth
 	level       int // the cluster's feature level
 	backups     backupStats
-	clients     clientStats
+	clients     clientport.Stats
 	clockOffset time.Duration
 	sawOther    bool // a node of another cluster
 	expiring    expiringTokens
@@ -88,7 +89,7 @@ func (a *adapter) reading() reading {
 func (n *Node) reading() reading {
 	r := n.adapter.reading()
 	r.backups = n.backups.read()
-	r.clients = n.client.limits.stats()
+	r.clients = n.client.Stats()
 	r.clockOffset = n.clock.Offset()
 	r.sawOther = n.seesOtherCluster()
 	return r
@@ -156,10 +157,10 @@ func nodeNumbers() []nodeNumber {
 		{name: mode, help: modeHelp, label: "mode", value: clustersettings.Available, kind: gauge, always: true, of: inMode(clustersettings.Available)},
 		{name: "jeton_lease_duration_seconds", help: "The setting auth.lease.", kind: gauge, always: true, of: func(r reading) float64 { return r.settings.Lease.Seconds() }},
 
-		{name: "jeton_http_connections", help: "Connections of clients that are open.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.clients.connections) }},
-		{name: "jeton_http_requests_in_flight", help: "Requests whose answers have not been received yet.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.clients.requests) }},
-		{name: evictions, help: evictionsHelp, label: "of", value: "connection", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.evictedConnections) }},
-		{name: evictions, help: evictionsHelp, label: "of", value: "request", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.evictedRequests) }},
+		{name: "jeton_http_connections", help: "Connections of clients that are open.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.clients.Connections) }},
+		{name: "jeton_http_requests_in_flight", help: "Requests whose answers have not been received yet.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.clients.Requests) }},
+		{name: evictions, help: evictionsHelp, label: "of", value: "connection", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.EvictedConnections) }},
+		{name: evictions, help: evictionsHelp, label: "of", value: "request", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.EvictedRequests) }},
 
 		{name: "jeton_backup_interval_seconds", help: "The setting backup.interval; 0: this node makes no backups by itself.", kind: gauge, always: true, of: func(r reading) float64 { return r.backups.interval.Seconds() }},
 		{name: "jeton_backup_last_success_timestamp_seconds", help: "When this node's newest backup was made, in Unix time; 0: there is none.", kind: gauge, always: true, of: func(r reading) float64 { return unixSeconds(r.backups.last) }},

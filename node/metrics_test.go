@@ -29,6 +29,7 @@ import (
 	"jeton/httpapi"
 	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
+	"jeton/node/internal/clientport"
 	"jeton/node/settings"
 	"jeton/security/audit"
 	"jeton/security/service"
@@ -41,7 +42,7 @@ func measured() *metrics {
 			index:      101,
 			shedSource: 113, shedNode: 110,
 			backups:  backupStats{interval: 114 * time.Second, last: time.UnixMilli(115500), failures: 116, size: 117, took: 1180 * time.Millisecond},
-			clients:  clientStats{connections: 119, requests: 120, evictedConnections: 121, evictedRequests: 122},
+			clients:  clientport.Stats{Connections: 119, Requests: 120, EvictedConnections: 121, EvictedRequests: 122},
 			expiring: expiringTokens{day: 131, week: 132, month: 133, oldValues: struct{ day, week, month int }{141, 142, 143}},
 			holders:  []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
 			settings: clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},

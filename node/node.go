@@ -29,6 +29,7 @@ import (
 	"jeton/internal/clocks"
 	"jeton/internal/oidc"
 	"jeton/internal/system/localfile"
+	"jeton/node/internal/clientport"
 	"jeton/node/settings"
 	"jeton/security"
 	"jeton/security/rolefile"
@@ -88,7 +89,8 @@ type Node struct {
 	security *security.Service
 	admin    *admin.Service
 	cluster  *cluster.Cluster
-	client   *clientPort // nil until it listens
+	client   *clientport.Port // nil until it listens
+	url      string           // for clients
 	metrics  *metrics
 	rates    console.Rates
 	provider *oidc.Provider // nil: the settings name none
@@ -156,8 +158,14 @@ func (n *Node) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if n.client, err = listenClients(s); err != nil {
+	clients, err := listen("http", s.HTTPBind())
+	if err != nil {
 		return errors.Join(err, peers.Close())
+	}
+	published := publishAddress(s.HTTPPublish(), s.HTTPPublishPort, clients)
+	n.client, n.url = clientport.New(s, clients), "http://"+published
+	if s.HTTPTLS() {
+		n.url = "https://" + published
 	}
 	if n.opts.Now == nil {
 		n.opts.Now = time.Now
@@ -170,7 +178,7 @@ func (n *Node) start(ctx context.Context) error {
 			ID:               n.id.ID,
 			Name:             s.NodeName,
 			TransportAddress: publishAddress(s.TransportPublish(), s.TransportPublishPort, peers),
-			HTTPAddress:      n.client.publish,
+			HTTPAddress:      published,
 		},
 		opened:  make(chan struct{}),
 		closing: n.ctx.Done(),
@@ -178,7 +186,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.clock = n.openClock()
 	n.certs.now = n.clock.Now
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
-		"transport", n.adapter.self.TransportAddress, "http", n.client.publish, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
+		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
 	if n.audit, err = openAudit(n.opts, n.id.ID, n.log); err != nil {
 		return errors.Join(err, peers.Close())
 	}
@@ -199,14 +207,14 @@ func (n *Node) start(ctx context.Context) error {
 		RequestTimeout:   s.RequestTimeout,
 		MaxContentLength: s.HTTPMaxContentLength,
 		TokenService:     s.TokenService(),
-		URL:              n.client.url(),
+		URL:              n.url,
 		Metrics:          n.metrics.expose,
 		Observe:          n.observe,
 		Console:          n.console(),
 		Login:            n.loginPages(),
-		Stopping:         n.client.drain.stopping.Load,
+		Stopping:         n.client.Stopping,
 	})
-	if err := n.client.serve(handler, n.certs, n.log); err != nil {
+	if err := n.client.Serve(handler, n.certs.forClients, n.log); err != nil {
 		return errors.Join(err, peers.Close())
 	}
 	if err := how.run(ctx, peers); err != nil {
@@ -363,7 +371,7 @@ func (n *Node) Name() string { return n.adapter.self.Name }
 func (n *Node) ID() string { return n.id.ID }
 
 // URL is where clients reach the node.
-func (n *Node) URL() string { return n.client.url() }
+func (n *Node) URL() string { return n.url }
 
 // TransportAddress is where other nodes reach it: host:port.
 func (n *Node) TransportAddress() string { return n.adapter.own().TransportAddress }
@@ -435,7 +443,7 @@ func (n *Node) Err() error {
 // the next leader, and the other nodes do not wait for this node's slow clients.
 func (n *Node) Stop(ctx context.Context) error {
 	if n.client != nil {
-		n.client.announce()
+		n.client.Announce()
 	}
 	if n.cluster != nil {
 		// First, because the guards report their last uses as they leave.
@@ -455,7 +463,7 @@ func (n *Node) close(ctx context.Context) error {
 	n.cancel()
 	var errs []error
 	if n.client != nil {
-		errs = append(errs, n.client.close(ctx))
+		errs = append(errs, n.client.Close(ctx))
 	}
 	if n.cluster != nil {
 		n.recordCalls(ctx, time.Second) // those that were served during the stop

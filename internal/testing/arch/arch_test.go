@@ -62,7 +62,7 @@ var rules = []rule{
 	commands("tokens", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "internal/system/connlimit", "node/internal/rawconn", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -337,6 +337,10 @@ var rules = []rule{
 	},
 	{
 		pkg: "cmd/internal/forward",
+	},
+	{
+		pkg:  "node/internal/clientport",
+		ours: []string{"httpapi", "internal/system/connlimit", "internal/system/localfile", "node/internal/rawconn", "node/settings"},
 	},
 	{
 		pkg: "node/internal/rawconn",

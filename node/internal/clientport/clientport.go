@@ -1,4 +1,6 @@
-package node
+// Package clientport serves a node's HTTP port: it limits clients, reloads the configured TLS files, and
+// lets open requests finish when the node stops.
+package clientport
 
 import (
 	"context"
@@ -17,11 +19,13 @@ import (
 	"jeton/node/settings"
 )
 
-// clientPort is the HTTP port.
-type clientPort struct {
+// OwnCertificate is the node's certificate from the cluster's CA, or why it has none yet.
+type OwnCertificate func() (*tls.Certificate, error)
+
+// Port is the HTTP port.
+type Port struct {
 	settings settings.Settings
 	listener net.Listener
-	publish  string // host:port for clients
 	server   *http.Server
 	drain    drain
 	limits   *clientLimits
@@ -30,23 +34,13 @@ type clientPort struct {
 	pairFiles, caFiles *tlsFiles
 }
 
-func listenClients(s settings.Settings) (*clientPort, error) {
-	l, err := listen("http", s.HTTPBind())
-	if err != nil {
-		return nil, err
-	}
-	return &clientPort{settings: s, listener: l, limits: newClientLimits(), publish: publishAddress(s.HTTPPublish(), s.HTTPPublishPort, l)}, nil
+// New takes over the listener.
+func New(s settings.Settings, l net.Listener) *Port {
+	return &Port{settings: s, listener: l, limits: newClientLimits()}
 }
 
-func (p *clientPort) url() string {
-	if p.settings.HTTPTLS() {
-		return "https://" + p.publish
-	}
-	return "http://" + p.publish
-}
-
-// serve starts to serve clients.
-func (p *clientPort) serve(handler *httpapi.Handler, own *certificates, log *slog.Logger) error {
+// Serve starts to serve clients.
+func (p *Port) Serve(handler *httpapi.Handler, own OwnCertificate, log *slog.Logger) error {
 	p.server = &http.Server{
 		Handler:           p.limits.limit(p.drain.last(handler)),
 		ReadHeaderTimeout: p.settings.HTTPReadHeaderTimeout,
@@ -80,14 +74,14 @@ func (p *clientPort) serve(handler *httpapi.Handler, own *certificates, log *slo
 // tlsConfig uses the configured certificate, else the node's own from the cluster's CA.
 // Configured files are reloaded when they change; if a new one is invalid, the old one
 // stays in use.
-func (p *clientPort) tlsConfig(own *certificates, log *slog.Logger) (*tls.Config, error) {
+func (p *Port) tlsConfig(own OwnCertificate, log *slog.Logger) (*tls.Config, error) {
 	config := &tls.Config{
 		MinVersion: tls.VersionTLS12,
 		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			if cert := p.certificate(own); cert != nil {
+			if cert := p.Given(); cert != nil {
 				return cert, nil
 			}
-			return own.forClients()
+			return own()
 		},
 	}
 	if p.settings.HTTPSSLCertificate != "" {
@@ -105,7 +99,7 @@ func (p *clientPort) tlsConfig(own *certificates, log *slog.Logger) (*tls.Config
 
 // withClientCAs verifies client certificates against the configured CAs. Clients without a
 // certificate are accepted.
-func (p *clientPort) withClientCAs(config *tls.Config, log *slog.Logger, paths []string) (*tls.Config, error) {
+func (p *Port) withClientCAs(config *tls.Config, log *slog.Logger, paths []string) (*tls.Config, error) {
 	var pool atomic.Pointer[x509.CertPool]
 	load := func() error {
 		cas := x509.NewCertPool()
@@ -136,7 +130,7 @@ func (p *clientPort) withClientCAs(config *tls.Config, log *slog.Logger, paths [
 	return config, nil
 }
 
-func (p *clientPort) loadGiven() error {
+func (p *Port) loadGiven() error {
 	certificate, err := readPEM(p.settings.HTTPSSLCertificate)
 	key, keyErr := readPEM(p.settings.HTTPSSLKey)
 	pair := tls.Certificate{}
@@ -150,21 +144,28 @@ func (p *clientPort) loadGiven() error {
 	return nil
 }
 
-// certificate is the one that clients see; nil before there is one.
-func (p *clientPort) certificate(own *certificates) *tls.Certificate {
-	if given := p.given.Load(); given != nil {
-		return given
-	}
-	return own.certificate()
-}
+// Given is the certificate of the configured files; nil without them.
+func (p *Port) Given() *tls.Certificate { return p.given.Load() }
 
-// announce makes /readyz and every answer say that the node is stopping. The node still
+// PairHealth reports whether the configured certificate and key are invalid now, and how often that was reported.
+func (p *Port) PairHealth() (bad bool, failures uint64) { return p.pairFiles.health() }
+
+// CAHealth is PairHealth for the configured certificate authorities.
+func (p *Port) CAHealth() (bad bool, failures uint64) { return p.caFiles.health() }
+
+// Announce makes /readyz and every answer say that the node is stopping. The node still
 // serves clients.
-func (p *clientPort) announce() { p.drain.stopping.Store(true) }
+func (p *Port) Announce() { p.drain.stopping.Store(true) }
 
-// close finishes open requests for as long as ctx allows.
-func (p *clientPort) close(ctx context.Context) error {
-	p.announce()
+// Stopping reports whether Announce was called.
+func (p *Port) Stopping() bool { return p.drain.stopping.Load() }
+
+// Shed closes each connection after its next response, for as long as on is true.
+func (p *Port) Shed(on bool) { p.drain.unready.Store(on) }
+
+// Close finishes open requests for as long as ctx allows.
+func (p *Port) Close(ctx context.Context) error {
+	p.Announce()
 	var errs []error
 	errs = append(errs, p.listener.Close())
 	if p.server != nil {
@@ -176,9 +177,9 @@ func (p *clientPort) close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-func (p *clientPort) shutdown(ctx context.Context) error {
+func (p *Port) shutdown(ctx context.Context) error {
 	err := p.server.Shutdown(ctx)
-	if err != nil && !errors.Is(err, net.ErrClosed) { // close has closed the listener
+	if err != nil && !errors.Is(err, net.ErrClosed) { // Close has closed the listener
 		return errors.Join(fmt.Errorf("open requests were cut off: %w", err), p.server.Close())
 	}
 	return nil
@@ -189,7 +190,7 @@ func (p *clientPort) shutdown(ctx context.Context) error {
 // none when it is called.
 type drain struct {
 	stopping atomic.Bool
-	unready  atomic.Bool // set by pod.shedClients
+	unready  atomic.Bool // set by Shed
 	mu       sync.Mutex
 	open     map[net.Conn]http.ConnState
 }

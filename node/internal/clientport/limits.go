@@ -1,4 +1,4 @@
-package node
+package clientport
 
 import (
 	"context"
@@ -44,15 +44,16 @@ func newClientLimits() *clientLimits {
 	return &clientLimits{connections: connlimit.New(int(places)), requests: connlimit.New(requestsEach * int(places))}
 }
 
-// clientStats are the numbers of the metrics about the limits.
-type clientStats struct {
-	connections, requests               int
-	evictedConnections, evictedRequests uint64
+// Stats are the numbers of the metrics about the limits.
+type Stats struct {
+	Connections, Requests               int
+	EvictedConnections, EvictedRequests uint64
 }
 
-func (l *clientLimits) stats() (s clientStats) {
-	s.connections, s.evictedConnections = l.connections.Stats()
-	s.requests, s.evictedRequests = l.requests.Stats()
+// Stats returns the present numbers.
+func (p *Port) Stats() (s Stats) {
+	s.Connections, s.EvictedConnections = p.limits.connections.Stats()
+	s.Requests, s.EvictedRequests = p.limits.requests.Stats()
 	return s
 }
 
