@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -30,6 +31,11 @@ type Config struct {
 	// default uses the proxy of the environment, and waits ten seconds for a connection and a
 	// minute for a response.
 	Transport http.RoundTripper
+
+	// Dialer, if set, opens the connections of the default transport, and must limit how long that takes.
+	Dialer interface {
+		DialContext(ctx context.Context, network, address string) (net.Conn, error)
+	}
 
 	// Token, or User with Password, authenticates the calls that read and change the cluster.
 	// Protect, Login and Transport never send them.
@@ -87,10 +93,14 @@ func New(config Config) (*Client, error) {
 		c.nodes = append(c.nodes, node)
 	}
 	if c.transport == nil {
-		var err error
-		if c.transport, err = newTransport(config.CAFile); err != nil {
+		transport, err := newTransport(config.CAFile)
+		if err != nil {
 			return nil, err
 		}
+		if config.Dialer != nil {
+			transport.DialContext = config.Dialer.DialContext
+		}
+		c.transport = transport
 	}
 	return c, nil
 }

@@ -31,7 +31,7 @@ func stacks() string {
 
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	testkit.Eventually(t, patience, what, holds)
+	testkit.Eventually(t, what, holds)
 }
 
 var (

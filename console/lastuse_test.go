@@ -3,7 +3,6 @@ package console_test
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -20,7 +19,7 @@ func TestTheConsoleWarnsOfAPreviousSecretAndNeverCallsItsAccountUnused(t *testin
 	ann.expect(200, "No token matches")(ann.open("tokens?show=previous"))
 
 	n.Do("GET", "/_security/_authenticate", "", nodetest.Bearer(old))
-	testkit.Eventually(t, 10*time.Second, "the warning on the overview", func() bool {
+	testkit.Eventually(t, "the warning on the overview", func() bool {
 		_, overview := ann.open("")
 		return strings.Contains(overview, "1 token is still used with its previous secret")
 	})

@@ -23,7 +23,7 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 	renew := func(end bool) nodetest.Answer {
 		return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t}`, session, end), own)
 	}
-	testkit.Eventually(t, nodetest.Patience, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
+	testkit.Eventually(t, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
 	renew(true)
 
 	s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))

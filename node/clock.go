@@ -28,3 +28,14 @@ func (n *Node) openClock() *clocks.Clock {
 		Logger:  n.log,
 	})
 }
+
+// leaseClock returns nil for the clocks of the operating system.
+func (n *Node) leaseClock() func() cluster.Reading {
+	boot := n.opts.Machine.Clock
+	if boot == nil {
+		return nil
+	}
+	return func() cluster.Reading {
+		return cluster.Reading{Boot: boot(), Wall: time.Duration(time.Now().UnixNano())}
+	}
+}

@@ -9,7 +9,9 @@ import (
 
 // keepKeys fetches the keys of issuers while this node leads.
 func (n *Node) keepKeys() {
-	n.security.KeepKeys(n.ctx, security.KeySource{Fetch: keyfetch.New(n.opts.ConfigDir).Fetch, Leads: n.Leads, Log: n.log})
+	fetcher := keyfetch.New(n.opts.ConfigDir)
+	fetcher.Dial = n.opts.Machine.DialContext
+	n.security.KeepKeys(n.ctx, security.KeySource{Fetch: fetcher.Fetch, Leads: n.Leads, Log: n.log})
 }
 
 // keyCollector has the metrics of the issuers whose keys are fetched. They come from the

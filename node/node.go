@@ -29,6 +29,7 @@ import (
 	"jeton/internal/clocks"
 	"jeton/internal/oidc"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
 	"jeton/security"
@@ -71,6 +72,8 @@ type Options struct {
 	DefaultIssuer string
 	// AuditRoom is how many audit events may be queued; 0 is the default.
 	AuditRoom int
+	// Machine is what the node runs on. Only tests set it.
+	Machine machine.Machine
 }
 
 // Node is one running node.
@@ -149,21 +152,21 @@ func (n *Node) start(ctx context.Context) error {
 	if err := os.MkdirAll(n.opts.ConfigDir, 0o700); err != nil {
 		n.log.Debug("cannot create the config directory", "error", err)
 	}
-	n.files = tokenfile.Open(filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)
-	n.users = userfile.OpenWithRecovery(n.opts.ConfigDir, s.PathData, n.log)
-	n.roles = rolefile.Open(filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
+	n.files = tokenfile.OpenOn(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "service_tokens"), n.log)
+	n.users = userfile.OpenOn(n.opts.Machine, n.opts.ConfigDir, s.PathData, n.log)
+	n.roles = rolefile.OpenOn(n.opts.Machine, filepath.Join(n.opts.ConfigDir, "roles.yml"), n.log)
 	// Bind both ports before publishing any address: with port 0 only the listener
 	// knows the port.
-	peers, err := listen("transport", s.TransportBind())
+	peers, err := n.listen("transport", s.TransportBind())
 	if err != nil {
 		return err
 	}
-	clients, err := listen("http", s.HTTPBind())
+	clients, err := n.listen("http", s.HTTPBind())
 	if err != nil {
 		return errors.Join(err, peers.Close())
 	}
 	published := publishAddress(s.HTTPPublish(), s.HTTPPublishPort, clients)
-	n.client, n.url = clientport.New(s, clients), "http://"+published
+	n.client, n.url = clientport.New(n.opts.Machine, s, clients), "http://"+published
 	if s.HTTPTLS() {
 		n.url = "https://" + published
 	}
@@ -248,6 +251,7 @@ func (n *Node) openServices() error {
 	}
 	provider, ok := s.Provider()
 	if ok {
+		provider.Machine = n.opts.Machine
 		n.provider = oidc.New(provider)
 	}
 	var auditor security.Auditor
@@ -315,6 +319,8 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Moved:       n.opts.Settings.Moved,
 		Dir:         dir,
 		Listener:    peers,
+		Dial:        n.opts.Machine.DialContext,
+		Clock:       n.leaseClock(),
 		Certificate: n.certs.certificate,
 		Roots:       n.certs.pool,
 		Bootstrap:   bootstrap,
@@ -483,8 +489,8 @@ func (n *Node) close(ctx context.Context) error {
 }
 
 // listen binds a port; setting is the prefix of the settings that the error names.
-func listen(setting, address string) (net.Listener, error) {
-	l, err := net.Listen("tcp", address)
+func (n *Node) listen(setting, address string) (net.Listener, error) {
+	l, err := n.opts.Machine.Listen(address)
 	if err != nil {
 		return nil, fmt.Errorf("cannot listen on %s: %w; set [%s.host] (or [network.host]) to an address of this machine and [%s.port] to a free port", address, err, setting, setting)
 	}

@@ -214,7 +214,7 @@ func isTimeout(err error) bool {
 
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
-	testkit.Eventually(t, patience, what, holds)
+	testkit.Eventually(t, what, holds)
 }
 
 var (

@@ -16,6 +16,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"jeton/internal/system/machine"
 )
 
 // joinTokenPrefix names the form and its version.
@@ -127,13 +129,18 @@ type Joined struct {
 // (AnswerCallBacks). A *Refusal is final; any other error may be retried. The answer must
 // be kept (KeepJoined) before the cluster is opened.
 func RequestJoin(ctx context.Context, token JoinToken, node Node, level int, csr []byte) (Joined, error) {
+	return RequestJoinWith(ctx, new(net.Dialer).DialContext, token, node, level, csr)
+}
+
+// RequestJoinWith is RequestJoin over the connections of dial.
+func RequestJoinWith(ctx context.Context, dial DialFunc, token JoinToken, node Node, level int, csr []byte) (Joined, error) {
 	body, err := json.Marshal(JoinRequest{TokenID: token.ID, Secret: token.Secret, Node: node, Level: level, CSR: csr})
 	if err != nil {
 		return Joined{}, err
 	}
 	var errs []error
 	for _, address := range token.Addresses {
-		joined, err := requestJoin(ctx, address, token, body)
+		joined, err := requestJoin(ctx, dial, address, token, body)
 		var refusal *Refusal
 		var notYet *NotYet
 		if err == nil || errors.As(err, &refusal) || errors.As(err, &notYet) {
@@ -194,11 +201,11 @@ func isOtherProtocol(err error) bool {
 	return errors.As(err, new(tls.RecordHeaderError)) || strings.Contains(err.Error(), "no application protocol")
 }
 
-func requestJoin(ctx context.Context, address string, token JoinToken, body []byte) (Joined, error) {
+func requestJoin(ctx context.Context, dial DialFunc, address string, token JoinToken, body []byte) (Joined, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	data, err := askOnce(ctx, RPCJoin, body, func(ctx context.Context) (net.Conn, error) {
-		conn, err := dialJoin(ctx, address, token.fingerprints()...)
+		conn, err := dialJoin(ctx, dial, address, token.fingerprints()...)
 		if err != nil {
 			return nil, err
 		}
@@ -218,7 +225,7 @@ func requestJoin(ctx context.Context, address string, token JoinToken, body []by
 // dialJoin connects to a member that this node does not know yet. The member's
 // certificate must come from a CA whose fingerprint the token holds. The token's secret
 // is sent only after that.
-func dialJoin(ctx context.Context, address string, fingerprints ...string) (*tls.Conn, error) {
+func dialJoin(ctx context.Context, dial DialFunc, address string, fingerprints ...string) (*tls.Conn, error) {
 	config := &tls.Config{
 		MinVersion:         tls.VersionTLS13,
 		NextProtos:         []string{protoJoin},
@@ -235,11 +242,7 @@ func dialJoin(ctx context.Context, address string, fingerprints ...string) (*tls
 			return errOtherCA
 		},
 	}
-	conn, err := (&tls.Dialer{Config: config}).DialContext(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
-	}
-	return conn.(*tls.Conn), nil
+	return machine.DialTLS(ctx, dial, address, config)
 }
 
 // KeepJoined writes the addresses and the list of members to the directory that Open will

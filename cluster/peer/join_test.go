@@ -198,7 +198,7 @@ func TestAMemberPresentsItsCAToNewNodes(t *testing.T) {
 	t.Parallel()
 	member := newNodes(t, 1)[0]
 	ca := parse(t, member.ca.Certificate)
-	conn, err := dialJoin(within(t, patience), member.address, Fingerprint(ca.Raw))
+	conn, err := dialJoin(within(t, patience), testkit.Machine(t).DialContext, member.address, Fingerprint(ca.Raw))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -206,6 +206,6 @@ func TestAMemberPresentsItsCAToNewNodes(t *testing.T) {
 	if chain := conn.ConnectionState().PeerCertificates; len(chain) != 2 || !chain[1].Equal(ca) {
 		t.Errorf("a chain of %d", len(chain))
 	}
-	_, err = dialJoin(within(t, patience), member.address, strings.Repeat("0", 64))
+	_, err = dialJoin(within(t, patience), testkit.Machine(t).DialContext, member.address, strings.Repeat("0", 64))
 	wantError(t, err, "does not belong to the cluster that the join token is for")
 }

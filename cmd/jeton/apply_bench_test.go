@@ -14,6 +14,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/commandtest"
 	"jeton/node/nodetest"
 )
 
@@ -64,7 +65,7 @@ func BenchmarkApply(b *testing.B) {
 		applies += timed(func(namespace string) error {
 			var stderr strings.Builder
 			file := strings.NewReader(accountsFile(namespace, accounts, "roles: [viewer]"))
-			if run([]string{"jeton", "apply", "-f", "-"}, file, io.Discard, &stderr, env) != exitOK {
+			if commandtest.Run(b, []string{"jeton", "apply", "-f", "-"}, file, io.Discard, &stderr, env) != exitOK {
 				return fmt.Errorf("apply: %s", &stderr)
 			}
 			return nil

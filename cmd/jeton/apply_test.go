@@ -17,6 +17,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/apply"
+	"jeton/cmd/internal/commandtest"
 )
 
 // applying runs commands in this process against one node.
@@ -208,7 +209,7 @@ func pruningAsksFirst(a applying) {
 		return 0, io.EOF
 	}), strings.NewReader("y\n"))
 	var out strings.Builder
-	code := run([]string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.env())
+	code := commandtest.Run(t, []string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.env())
 	a.has(outcome{code, out.String(), ""}, exitFailed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
 	if !a.accepts(pruned) {
 		a.Error("the token was revoked without consent")

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"jeton/cmd/internal/commandtest"
 )
 
 func TestAFailureThroughAProxyNamesTheProxy(t *testing.T) {
@@ -63,7 +65,7 @@ func TestOutputThatCannotBeWrittenIsAFailure(t *testing.T) {
 	o := newOperator(t)
 	toFullDisk := func(args ...string) string {
 		var stderr strings.Builder
-		if code := run(append([]string{"jeton"}, args...), io.MultiReader(), fullDisk{}, &stderr, o.env); code == exitOK || code == exitUsage {
+		if code := commandtest.Run(t, append([]string{"jeton"}, args...), io.MultiReader(), fullDisk{}, &stderr, o.env); code == exitOK || code == exitUsage {
 			t.Errorf("%v: exit code %d: %s", args, code, &stderr)
 		}
 		return stderr.String()

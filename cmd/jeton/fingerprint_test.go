@@ -45,7 +45,7 @@ func TestAPasswordGetsNoFingerprintAtAnyEntrance(t *testing.T) {
 	}
 	for _, args := range [][]string{{"audit"}, {"service", "callers", "shop/orders"}, {"service", "callers", "shop/carts"}} {
 		var out string
-		testkit.Eventually(t, nodetest.Patience, "the refusals are listed", func() bool {
+		testkit.Eventually(t, "the refusals are listed", func() bool {
 			out = w.must(append(args, "-o", "json")...)
 			return strings.Contains(out, "unknown_credential")
 		})

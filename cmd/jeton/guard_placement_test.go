@@ -52,7 +52,7 @@ func TestAGuardBelievesOnlyTrustedProxies(t *testing.T) {
 	awaitInFile(t, log, `"address":"192.0.2.7"`)
 
 	balanced.dial().ask(t, "GET /", "wrong", claims)
-	testkit.Eventually(t, patience, "the node knows the caller's address", func() bool {
+	testkit.Eventually(t, "the node knows the caller's address", func() bool {
 		return strings.Contains(s.jeton("service", "callers", "shop/orders", "-o", "json"), `"192.0.2.7"`)
 	})
 }
@@ -101,7 +101,7 @@ func TestSIGHUPReopensTheAccessLogOfAGuard(t *testing.T) {
 		if err := g.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		testkit.Eventually(t, patience, line, func() bool { return g.Logged(line) })
+		testkit.Eventually(t, line, func() bool { return g.Logged(line) })
 		answers(t, "http://"+g.address+"/after", s.web, http.StatusOK, "")
 	}
 	if log := awaitInFile(t, file, "/after"); strings.Contains(log, "/before") {

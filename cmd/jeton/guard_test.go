@@ -292,7 +292,7 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 	answers(t, g.admin+"/livez", "", http.StatusOK, "")
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "no node accepts")
 	answers(t, service, s.web, http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("the node is down, or its address in --url") })
+	testkit.Eventually(t, "advice in the log", func() bool { return g.Logged("the node is down, or its address in --url") })
 
 	s.node.Start()
 	answers(t, g.admin+"/readyz", "", http.StatusOK, "")
@@ -300,7 +300,7 @@ func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 
 	s.jeton("token", "revoke", "shop/orders", "guard")
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("does not accept the guard's credential") })
+	testkit.Eventually(t, "advice in the log", func() bool { return g.Logged("does not accept the guard's credential") })
 	writeFile(t, file, s.jeton("token", "create", "shop/orders", "second"))
 	answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 
@@ -336,7 +336,7 @@ func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 		t.Errorf("after the revocation: %v", err)
 	}
 	answers(t, g.admin+"/metrics", "", http.StatusOK, `jeton_guard_aborted_requests_total{reason="revoked"} 1`)
-	testkit.Eventually(t, patience, "the WebSocket in the log", func() bool { return strings.Contains(readFile(t, file), `"status":101`) })
+	testkit.Eventually(t, "the WebSocket in the log", func() bool { return strings.Contains(readFile(t, file), `"status":101`) })
 
 	var got []string
 	log := readFile(t, file)
@@ -407,7 +407,7 @@ func TestStrangersPushOutOnlyEachOtherAtAGuard(t *testing.T) {
 	for range limit {
 		g.echo(shared, "/public/echo", "none", "application/grpc")
 	}
-	testkit.Eventually(t, patience, "the end of the oldest request of a stranger", func() bool { return !oldest.echoes() })
+	testkit.Eventually(t, "the end of the oldest request of a stranger", func() bool { return !oldest.echoes() })
 
 	if status, _ := g.dial().ask(t, "GET /", s.web, "Cookie: "+strings.Repeat("x", 40<<10)+"\n"); status != http.StatusRequestHeaderFieldsTooLarge {
 		t.Errorf("a large header: %d", status)
@@ -448,7 +448,7 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 	first := issue()
 	g := s.guard("--tls-cert", certFile, "--tls-key", keyFile)
 	writeFile(t, keyFile, "damaged")
-	testkit.Eventually(t, patience, "a warning", func() bool { return g.Logged("the previous certificate stays in use") })
+	testkit.Eventually(t, "a warning", func() bool { return g.Logged("the previous certificate stays in use") })
 	if err := first(g.Ready()); err != nil {
 		t.Error(err)
 	}

@@ -77,7 +77,7 @@ func TestAGuardDoesNotFollowItsRecordToItself(t *testing.T) {
 	g := s.guard()
 	s.jeton("service", "create", "shop/orders", "--replace", "--upstream", "http://"+strings.Replace(g.address, "127.0.0.1", "localhost", 1))
 	answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("the guard's own address: give that of the service with --upstream") })
+	testkit.Eventually(t, "advice in the log", func() bool { return g.Logged("the guard's own address: give that of the service with --upstream") })
 }
 
 func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
@@ -90,7 +90,7 @@ func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
 	t.Cleanup(secure.Close)
 	g := s.guard("--upstream", secure.URL)
 	answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
-	testkit.Eventually(t, patience, "advice in the log", func() bool { return g.Logged("name the upstream's CA in SSL_CERT_FILE") })
+	testkit.Eventually(t, "advice in the log", func() bool { return g.Logged("name the upstream's CA in SSL_CERT_FILE") })
 
 	ca := filepath.Join(t.TempDir(), "ca.pem")
 	writeFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})))

@@ -3,8 +3,6 @@
 package main
 
 import (
-	"io"
-	"os"
 	"runtime/debug"
 
 	"jeton/cmd/internal/cli/program"
@@ -13,13 +11,7 @@ import (
 // version is set at build time: go build -ldflags "-X main.version=1.0.0".
 var version string
 
-func main() {
-	os.Exit(run(os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ()))
-}
-
-func run(args []string, stdin io.Reader, stdout, stderr io.Writer, environ []string) int {
-	return program.Run(jetonVersion(), args, stdin, stdout, stderr, environ)
-}
+func main() { program.Main(jetonVersion()) }
 
 // jetonVersion is the version set at build time, else the module's as the Go tool stamped
 // it, else "dev".

@@ -14,6 +14,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/programtest"
 )
 
@@ -54,7 +55,7 @@ func jeton(t *testing.T, env []string, stdin string, args ...string) outcome {
 func called(t *testing.T, name string, env []string, stdin string, args ...string) outcome {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	code := run(append([]string{name}, args...), strings.NewReader(stdin), &stdout, &stderr, env)
+	code := commandtest.Run(t, append([]string{name}, args...), strings.NewReader(stdin), &stdout, &stderr, env)
 	return outcome{code, stdout.String(), stderr.String()}
 }
 

@@ -31,7 +31,7 @@ func operatorAt(t *testing.T, n *nodetest.Node) operator {
 func (o operator) run(args ...string) outcome {
 	o.t.Helper()
 	var got outcome
-	testkit.Eventually(o.t, patience, "a decision", func() bool { // as nodetest's Do, for a busy machine
+	testkit.Eventually(o.t, "a decision", func() bool { // as nodetest's Do, for a busy machine
 		got = jeton(o.t, o.env, "a-new-password\n", args...)
 		return got.code != exitFailed || !strings.Contains(got.stderr, "(HTTP 503)")
 	})

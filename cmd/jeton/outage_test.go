@@ -25,7 +25,7 @@ func TestCommandsNameTheServiceOfAGuardThatHasVanished(t *testing.T) {
 		return w.node.Do(http.MethodPost, "/_jeton/service/shop/catalog/_lease", `{"level":5,"floor":0`+message+`}`, nodetest.Bearer(w.tokens["shop/catalog"]))
 	}
 	session := fmt.Sprintf(`,"session":%q`, send("").JSON(t)["session"])
-	testkit.Eventually(t, nodetest.Patience, "the guard has outage time", func() bool { return send(session).JSON(t)["outage"] != nil })
+	testkit.Eventually(t, "the guard has outage time", func() bool { return send(session).JSON(t)["outage"] != nil })
 	send(session + `,"end":true`)
 
 	const warning = "warning: a guard of shop/catalog is unreachable, and may admit it until "

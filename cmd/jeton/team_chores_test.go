@@ -5,7 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -52,7 +51,7 @@ func TestTheAuditLogTellsAnOldKeyFromItsReplacement(t *testing.T) {
 	for _, value := range []string{key, replacement} {
 		n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Header("Authorization", "Bearer "+value))
 	}
-	testkit.Eventually(t, 10*time.Second, "one event for each value", func() bool {
+	testkit.Eventually(t, "one event for each value", func() bool {
 		log := o.must("audit", "--token-name", "a")
 		return strings.Count(log, "(token a, old value) was allowed") == 1 && strings.Count(log, "(token a) was allowed") == 1
 	})

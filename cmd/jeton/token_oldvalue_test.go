@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -22,7 +21,7 @@ func withOldValuesInUse(t *testing.T, tokens int) (operator, *nodetest.Node) {
 		o.must("token", "rotate", "shop/api", name)
 		n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Bearer(old))
 	}
-	testkit.Eventually(t, 10*time.Second, "the uses of the old values", func() bool {
+	testkit.Eventually(t, "the uses of the old values", func() bool {
 		return strings.Count(o.must("token", "list"), "(in use)") == tokens
 	})
 	return o, n

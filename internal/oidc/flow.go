@@ -190,7 +190,7 @@ func (p *Provider) exchange(ctx context.Context, m *metadata, a Attempt, code st
 	}
 	client := p.client(m, a)
 	client.ClientSecret = secret.Reveal()
-	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: transport{p.cfg.CAFiles}})
+	ctx = context.WithValue(ctx, oauth2.HTTPClient, &http.Client{Transport: transport{&p.cfg}})
 	tokens, err := client.Exchange(ctx, code, oauth2.VerifierOption(a.derive("verifier")))
 	refused, ok := errors.AsType[*oauth2.RetrieveError](err)
 	if ok && refusesClient(refused) {

@@ -288,7 +288,7 @@ func TestOneSourceCannotTakeAllExchanges(t *testing.T) {
 	for range maxExchanges / 2 {
 		strangers.Go(func() { _, _ = p.Finish(t.Context(), a, invented, "stranger") })
 	}
-	testkit.Eventually(t, time.Minute, "the stranger has half of the places", func() bool { return waiting.Load() == maxExchanges/2 })
+	testkit.Eventually(t, "the stranger has half of the places", func() bool { return waiting.Load() == maxExchanges/2 })
 	if _, err := p.Finish(t.Context(), a, invented, "stranger"); !errors.Is(err, ErrBusy) || op.Exchanges() != 0 {
 		t.Errorf("got %v after %d exchanges", err, op.Exchanges())
 	}
@@ -317,7 +317,7 @@ func TestAProviderThatIsDownIsAskedRarelyAndRecovers(t *testing.T) {
 	defer watching.Wait()
 	defer stop()
 	watching.Go(func() { p.Watch(ctx, slog.New(slog.DiscardHandler)) })
-	testkit.Eventually(t, time.Minute, "the provider is reached", func() bool { return p.Problem() == "" })
+	testkit.Eventually(t, "the provider is reached", func() bool { return p.Problem() == "" })
 	must(signIn(t, p))
 }
 

@@ -6,7 +6,6 @@ import (
 	"net/url"
 	"strings"
 	"testing"
-	"time"
 
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
@@ -43,7 +42,7 @@ func TestARefusedSecretIsAProblemUntilItChangesOrWorks(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	go p.Watch(ctx, slog.New(slog.NewTextHandler(&log, nil)))
-	testkit.Eventually(t, time.Minute, "the node warns", func() bool { return strings.Contains(log.String(), "[rp.client_secret_file]") })
+	testkit.Eventually(t, "the node warns", func() bool { return strings.Contains(log.String(), "[rp.client_secret_file]") })
 
 	op.Set(behavior{Secret: "new", IDToken: ann(nil)})
 	must(signIn(t, p))

@@ -21,6 +21,7 @@ import (
 
 	"jeton/internal/person"
 	"jeton/internal/system/connlimit"
+	"jeton/internal/system/machine"
 	"jeton/security/token"
 	"jeton/security/trust"
 	"jeton/security/workload"
@@ -47,6 +48,7 @@ type Config struct {
 	Userinfo       bool
 	CAFiles        []string // none: the system's
 	KeySet         string   // an https URL or a file that replaces the discovery document's jwks_uri
+	Machine        machine.Machine
 }
 
 // Described returns the settings that say how to read the people whom the cluster remembers.

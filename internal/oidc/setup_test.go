@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
@@ -165,7 +164,7 @@ func TestASecretInAWrapperGetsAWarningUntilItWorks(t *testing.T) {
 	defer cancel()
 	p := clientOf(t, op, func(c *Config) { c.Secret = func() (token.Secret, error) { return token.SecretFrom("A=s3cret"), nil } })
 	go p.Watch(ctx, slog.New(slog.NewTextHandler(&log, nil)))
-	testkit.Eventually(t, 20*time.Second, "the node warns", func() bool { return strings.Contains(log.String(), "NAME=value") })
+	testkit.Eventually(t, "the node warns", func() bool { return strings.Contains(log.String(), "NAME=value") })
 	if strings.Contains(log.String(), "s3cret") {
 		t.Error(log.String())
 	}

@@ -38,7 +38,7 @@ var (
 
 // transport sends requests to the provider: by HTTPS only, without redirects, and within the
 // limits. It reads the CA files for each request, so they can be replaced.
-type transport struct{ caFiles []string }
+type transport struct{ cfg *Config }
 
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
@@ -59,12 +59,13 @@ func (t transport) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // send returns a response whose body is in memory.
 func (t transport) send(req *http.Request) (*http.Response, error) {
-	roots, err := readRoots(t.caFiles)
+	roots, err := readRoots(t.cfg.CAFiles)
 	if err != nil {
 		return nil, fmt.Errorf("the setting [ssl.certificate_authorities]: %w", err)
 	}
 	resp, err := (&http.Transport{
 		Proxy:                  http.ProxyFromEnvironment,
+		DialContext:            t.cfg.Machine.DialContext,
 		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:    requestTimeout, // a handshake can outlast its request
 		DisableKeepAlives:      true,
@@ -131,7 +132,7 @@ func (p *Provider) fetch(ctx context.Context, method, address string, header htt
 		return doc, errors.New("its address is not a URL")
 	}
 	req.Header = header
-	resp, err := transport{p.cfg.CAFiles}.RoundTrip(req)
+	resp, err := transport{&p.cfg}.RoundTrip(req)
 	if err != nil {
 		return doc, err
 	}

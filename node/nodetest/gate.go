@@ -1,14 +1,18 @@
 package nodetest
 
 import (
+	"context"
 	"io"
 	"net"
 	"sync"
+
+	"jeton/internal/system/machine"
 )
 
 // gate is a proxy for a node's cluster port, at the address that the node publishes. While it is
 // shut, it closes all open and new connections.
 type gate struct {
+	machine  machine.Machine
 	listener net.Listener
 	target   string // the cluster port
 
@@ -19,12 +23,12 @@ type gate struct {
 }
 
 // openGate listens on a free port, and forwards to the same port of another loopback address.
-func openGate(host string) (*gate, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+func openGate(on machine.Machine, host string) (*gate, error) {
+	l, err := on.Listen("127.0.0.1:0")
 	if err != nil {
 		return nil, err
 	}
-	g := &gate{listener: l, conns: map[net.Conn]bool{}}
+	g := &gate{machine: on, listener: l, conns: map[net.Conn]bool{}}
 	g.target = net.JoinHostPort(host, g.port())
 	g.serving.Go(g.serve)
 	return g, nil
@@ -91,7 +95,7 @@ func (g *gate) join(near net.Conn) {
 	if !g.track(near) {
 		return
 	}
-	far, err := net.Dial("tcp", g.target)
+	far, err := g.machine.DialContext(context.Background(), "tcp", g.target)
 	if err != nil {
 		return
 	}

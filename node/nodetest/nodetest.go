@@ -33,7 +33,7 @@ import (
 
 // Patience is how long a test waits for something that must happen. It is long, so that slow
 // machines do not fail.
-const Patience = 60 * time.Second
+const Patience = testkit.Patience
 
 // Password is the password of the user elastic in every cluster of this package.
 const Password = "correct-horse-battery"
@@ -139,7 +139,7 @@ func (c *Cluster) Prepare(name string) *Node {
 	n := &Node{Name: name, Dir: filepath.Join(c.dir, strconv.Itoa(i), name), c: c}
 	if c.opts.Gates {
 		var err error
-		if n.gate, err = openGate(fmt.Sprintf("127.0.0.%d", i+2)); err != nil {
+		if n.gate, err = openGate(testkit.Machine(c.t), fmt.Sprintf("127.0.0.%d", i+2)); err != nil {
 			c.t.Fatalf("a gate for %s: %v", name, err)
 		}
 	}
@@ -229,6 +229,7 @@ func (n *Node) options(joinToken string, more ...string) (node.Options, error) {
 		JoinToken: joinToken,
 		Password:  Password,
 		Version:   "test",
+		Machine:   testkit.Machine(n.c.t),
 		Timing:    cluster.Timing{Stabilization: 100 * time.Millisecond},
 		Logger:    slog.New(slog.NewTextHandler(n.c.log, &slog.HandlerOptions{Level: slog.LevelInfo})).With("node", n.Name),
 	}
@@ -338,17 +339,7 @@ func (c *Cluster) WaitReady() {
 // Eventually waits until the condition's error is nil.
 func (c *Cluster) Eventually(what string, condition func() error) {
 	c.t.Helper()
-	deadline := time.Now().Add(Patience)
-	for {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			c.t.Fatalf("waited %s in vain for %s: %v", Patience, what, err)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	testkit.Eventually(c.t, what, condition)
 }
 
 // CACert is the PEM of the cluster's CA.
@@ -365,10 +356,9 @@ func (c *Cluster) CACert() []byte {
 func (c *Cluster) Trust(cas []byte) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cas)
-	c.http = &http.Client{Timeout: 40 * time.Second, Transport: &http.Transport{
-		MaxIdleConnsPerHost: 128,
-		TLSClientConfig:     &tls.Config{RootCAs: roots},
-	}}
+	transport := testkit.Transport(c.t)
+	transport.TLSClientConfig = &tls.Config{RootCAs: roots}
+	c.http = &http.Client{Timeout: 40 * time.Second, Transport: transport}
 }
 
 // finish verifies what must hold at the end of every test, and stops all nodes.

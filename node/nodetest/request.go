@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 // Answer is a node's answer to a request.
@@ -78,13 +80,13 @@ func (n *Node) Try(method, path, body string, options ...Option) (Answer, error)
 
 // Do is Try for requests that must be answered.
 //
-// A 503 means that nothing happened. From a node that can reach a majority, it only shows that the
-// machine is busy or that an election is under way, so Do asks again. Use Try to see such a 503.
-// The answer of /readyz is always returned.
+// A 503 means that nothing happened. On the real clock, a busy machine causes one even at a node that
+// can reach a majority, so Do asks again, except at /readyz. Use Try to see such a 503. In virtual
+// time, every 503 has a cause in the story, and Do returns it.
 func (n *Node) Do(method, path, body string, options ...Option) Answer {
 	n.c.t.Helper()
 	for deadline := time.Now().Add(Patience); ; time.Sleep(10 * time.Millisecond) {
-		again := n.reachesMajority() && !strings.HasPrefix(path, "/readyz") && time.Now().Before(deadline)
+		again := !testkit.IsVirtual(n.c.t) && n.reachesMajority() && !strings.HasPrefix(path, "/readyz") && time.Now().Before(deadline)
 		a, err := n.Try(method, path, body, options...)
 		if err != nil {
 			n.c.t.Fatalf("%s %s at %s: %v", method, path, n.Name, err)

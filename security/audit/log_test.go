@@ -160,7 +160,7 @@ func TestAHangingDiskBlocksNoRequestAndLeavesAGap(t *testing.T) {
 		t.Errorf("%+v while the disk hangs", s)
 	}
 	close(g.open)
-	testkit.Eventually(t, 20*time.Second, "the queue is empty", func() bool { return l.Stats().Queued == 0 })
+	testkit.Eventually(t, "the queue is empty", func() bool { return l.Stats().Queued == 0 })
 	l.Record(event(105))
 	closed(t, l)
 	text := g.text.String()
@@ -273,7 +273,7 @@ func TestAFullDiskLosesNothingAsLongAsTheQueueHasRoom(t *testing.T) {
 	for i := range 3 {
 		l.Record(event(i))
 	}
-	testkit.Eventually(t, 20*time.Second, "several attempts have failed", func() bool { return l.Stats().WriteErrors > 2 })
+	testkit.Eventually(t, "several attempts have failed", func() bool { return l.Stats().WriteErrors > 2 })
 	latest().makeRoom()
 	closed(t, l)
 	if got := actionsIn(t, filepath.Join(o.Dir, "jeton_audit.json")); got != "0 1 2" {
@@ -288,13 +288,13 @@ func TestAPartlyWrittenLineIsRepeatedInANewFile(t *testing.T) {
 	for i := range 3 {
 		l.Record(event(i))
 	}
-	testkit.Eventually(t, 20*time.Second, "an attempt has failed", func() bool { return l.Stats().WriteErrors > 0 })
+	testkit.Eventually(t, "an attempt has failed", func() bool { return l.Stats().WriteErrors > 0 })
 	renamed := latest() // stays full, so the rest cannot go there
 	path := filepath.Join(o.Dir, "jeton_audit.json")
 	if err := os.Rename(path, path+".1"); err != nil {
 		t.Fatal(err)
 	}
-	testkit.Eventually(t, 20*time.Second, "there is another file", func() bool {
+	testkit.Eventually(t, "there is another file", func() bool {
 		if file := latest(); file != renamed {
 			file.makeRoom()
 		}
@@ -331,7 +331,7 @@ func TestARemovedFileIsCreatedAgain(t *testing.T) {
 			o := options(t)
 			l := opened(t, o)
 			l.Record(event(1))
-			testkit.Eventually(t, 20*time.Second, "it is written", func() bool { return l.Stats().Events == 1 })
+			testkit.Eventually(t, "it is written", func() bool { return l.Stats().Events == 1 })
 			path := filepath.Join(o.Dir, "jeton_audit.json")
 			if err := take(path); err != nil {
 				t.Fatal(err)
@@ -380,7 +380,7 @@ func TestALongFileIsRolledOverAndTheOldestIsRemoved(t *testing.T) {
 	}
 	for i := range 3 {
 		l.Record(event(i))
-		testkit.Eventually(t, 20*time.Second, "it is written", func() bool { return l.Stats().Events == uint64(i+1) })
+		testkit.Eventually(t, "it is written", func() bool { return l.Stats().Events == uint64(i+1) })
 	}
 	closed(t, l)
 	names := strings.Join(namesIn(t, o.Dir), " ")

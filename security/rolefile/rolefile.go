@@ -17,6 +17,7 @@ import (
 	"slices"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/security/account"
 )
 
@@ -63,7 +64,10 @@ type latest = localfile.Latest[Roles]
 // need not exist. If the file exists but cannot be read, Open logs that and keeps the
 // previous roles, at first none: an unreadable file must not prevent a node from
 // starting.
-func Open(path string, log *slog.Logger) *Store {
+func Open(path string, log *slog.Logger) *Store { return OpenOn(machine.Machine{}, path, log) }
+
+// OpenOn is Open on a given machine.
+func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
 	parse := func(data []byte) *Roles {
 		roles, wrong := Parse(data)
 		for _, e := range wrong {
@@ -72,5 +76,5 @@ func Open(path string, log *slog.Logger) *Store {
 		return roles
 	}
 	loaded := func(r *Roles) { log.Info("loaded the roles of the file", "path", path, "roles", r.Len()) }
-	return &Store{localfile.FollowParsed(path, log, parse, (*Roles).equal, loaded)}
+	return &Store{localfile.FollowParsed(on, path, log, parse, (*Roles).equal, loaded)}
 }

@@ -36,7 +36,7 @@ func open(t *testing.T, path string) (*rolefile.Store, *testkit.Log) {
 
 func expectLive(t *testing.T, store *rolefile.Store, names ...string) {
 	t.Helper()
-	testkit.Eventually(t, limit, strings.Join(names, ", "), func() bool { return slices.Equal(store.Current().Names(), names) })
+	testkit.EventuallyWithin(t, limit, strings.Join(names, ", "), func() bool { return slices.Equal(store.Current().Names(), names) })
 }
 
 func TestWithoutAFileThereAreNoRoles(t *testing.T) {
@@ -85,7 +85,7 @@ func TestAnIrrelevantChangeCausesNoReload(t *testing.T) {
 
 	// The malformed role proves that the rest was read.
 	write(t, path, "# comment\na:\n  cluster: all\n  metadata:\n    n:\n    - 1\nrubbish\n")
-	testkit.Eventually(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "line=7") })
+	testkit.EventuallyWithin(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "line=7") })
 	if store.Current() != previous {
 		t.Error("the roles were replaced by equal ones")
 	}

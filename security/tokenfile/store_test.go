@@ -25,7 +25,7 @@ func open(t *testing.T, path string) (*tokenfile.Store, *testkit.Log) {
 
 func expectLive(t *testing.T, store *tokenfile.Store, names ...string) {
 	t.Helper()
-	testkit.Eventually(t, limit, strings.Join(names, ", "), func() bool { return slices.Equal(store.Current().Names(account), names) })
+	testkit.EventuallyWithin(t, limit, strings.Join(names, ", "), func() bool { return slices.Equal(store.Current().Names(account), names) })
 }
 
 func TestWithoutAFileThereAreNoTokens(t *testing.T) {
@@ -58,7 +58,7 @@ func TestChangesAreLiveWithin5s(t *testing.T) {
 	// A line is damaged by hand: the others remain valid.
 	write(t, path, line("elastic/kibana/a", hashA)+"elastic/kibana/b hunter2\n"+line("elastic/kibana/c", hashB))
 	expectLive(t, store, "a", "c")
-	testkit.Eventually(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "level=WARN") })
+	testkit.EventuallyWithin(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "level=WARN") })
 	for _, want := range []string{"line=2", path, "tokens=2"} {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("%q is not in the log: %s", want, log)
@@ -92,7 +92,7 @@ func TestAnIrrelevantChangeCausesNoReload(t *testing.T) {
 
 	// The malformed line proves that the blank one was read.
 	write(t, path, "\n# comment\n"+line("elastic/kibana/a", hashA)+"rubbish\n")
-	testkit.Eventually(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "line=4") })
+	testkit.EventuallyWithin(t, limit, "a warning", func() bool { return strings.Contains(log.String(), "line=4") })
 	if store.Current() != previous {
 		t.Error("the tokens were replaced by equal ones")
 	}

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/security/token"
 )
 
@@ -67,7 +68,10 @@ type latest = localfile.Latest[Tokens]
 // need not exist. If the file exists but cannot be read, Open logs that and keeps the
 // previous tokens, at first none: an unreadable file must not prevent a node from
 // starting.
-func Open(path string, log *slog.Logger) *Store {
+func Open(path string, log *slog.Logger) *Store { return OpenOn(machine.Machine{}, path, log) }
+
+// OpenOn is Open on a given machine.
+func OpenOn(on machine.Machine, path string, log *slog.Logger) *Store {
 	parse := func(data []byte) *Tokens {
 		tokens, wrong := Parse(data)
 		for _, e := range wrong {
@@ -76,5 +80,5 @@ func Open(path string, log *slog.Logger) *Store {
 		return tokens
 	}
 	loaded := func(t *Tokens) { log.Info("loaded the service tokens of the file", "path", path, "tokens", t.Len()) }
-	return &Store{localfile.FollowParsed(path, log, parse, (*Tokens).equal, loaded)}
+	return &Store{localfile.FollowParsed(on, path, log, parse, (*Tokens).equal, loaded)}
 }

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/security/token"
 )
 
@@ -21,7 +22,12 @@ const RecoveryFile = "recovery_users"
 // dataDir. It first deletes that file, so that a user of a killed command does not survive a
 // restart, or return with a copy of the directory.
 func OpenWithRecovery(configDir, dataDir string, log *slog.Logger) *Store {
-	s := Open(configDir, log)
+	return OpenOn(machine.Machine{}, configDir, dataDir, log)
+}
+
+// OpenOn is OpenWithRecovery on a given machine.
+func OpenOn(on machine.Machine, configDir, dataDir string, log *slog.Logger) *Store {
+	s := open(on, configDir, log)
 	path := filepath.Join(dataDir, RecoveryFile)
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		log.Warn("cannot delete the temporary users of `jeton reset-password`; the file is ignored until the next start", "error", err)

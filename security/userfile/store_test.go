@@ -27,7 +27,7 @@ func open(t *testing.T, dir string) (*userfile.Store, *testkit.Log) {
 // expectRoles waits until the user is there with these roles.
 func expectRoles(t *testing.T, store *userfile.Store, name string, roles ...string) {
 	t.Helper()
-	testkit.Eventually(t, limit, name+" with the roles "+strings.Join(roles, ","), func() bool {
+	testkit.EventuallyWithin(t, limit, name+" with the roles "+strings.Join(roles, ","), func() bool {
 		user, ok := store.Current().Lookup(name)
 		return ok && slices.Equal(user.Roles, roles)
 	})
@@ -35,7 +35,7 @@ func expectRoles(t *testing.T, store *userfile.Store, name string, roles ...stri
 
 func expectGone(t *testing.T, store *userfile.Store, name string) {
 	t.Helper()
-	testkit.Eventually(t, limit, name+" gone", func() bool { _, ok := store.Current().Lookup(name); return !ok })
+	testkit.EventuallyWithin(t, limit, name+" gone", func() bool { _, ok := store.Current().Lookup(name); return !ok })
 }
 
 func TestWithoutFilesThereAreNoUsers(t *testing.T) {
@@ -68,7 +68,7 @@ func TestChangesOfBothFilesAreLiveWithin5s(t *testing.T) {
 
 	// A changed password is a change of the user.
 	done(t)(userfile.SetPassword(dir, "jane", hashB))
-	testkit.Eventually(t, limit, "the new password", func() bool {
+	testkit.EventuallyWithin(t, limit, "the new password", func() bool {
 		user, _ := store.Current().Lookup("jane")
 		return user.Hash.Verify(passwordB)
 	})
@@ -110,7 +110,7 @@ func TestAnIrrelevantChangeCausesNoReload(t *testing.T) {
 	// The malformed lines prove that the files were read.
 	write(t, dir, "users", "\n# comment\n"+line("jane", hashA)+"rubbish\n")
 	write(t, dir, "users_roles", "writers:ghost\n\nrubbish\n")
-	testkit.Eventually(t, limit, "two warnings", func() bool {
+	testkit.EventuallyWithin(t, limit, "two warnings", func() bool {
 		return strings.Contains(log.String(), "line=4") && strings.Contains(log.String(), "line=3")
 	})
 	if store.Current() != previous {

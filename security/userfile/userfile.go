@@ -21,6 +21,7 @@ import (
 	"sync/atomic"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/security/token"
 )
 
@@ -67,6 +68,7 @@ func (u *Users) equal(other *Users) bool { return maps.EqualFunc(u.byName, other
 
 // Store has the current users of a node's two files.
 type Store struct {
+	machine   machine.Machine
 	log       *slog.Logger
 	current   atomic.Pointer[Users]
 	followers []*localfile.Follower
@@ -87,8 +89,10 @@ type Store struct {
 // The files and the directory need not exist. If a file exists but cannot be read, Open
 // logs that and keeps its previous content, at first none: an unreadable file must not
 // prevent a node from starting.
-func Open(dir string, log *slog.Logger) *Store {
-	s := &Store{log: log, dir: dir, commentLike: map[string]bool{}}
+func Open(dir string, log *slog.Logger) *Store { return open(machine.Machine{}, dir, log) }
+
+func open(on machine.Machine, dir string, log *slog.Logger) *Store {
+	s := &Store{machine: on, log: log, dir: dir, commentLike: map[string]bool{}}
 	s.current.Store(&Users{})
 	s.follow(filepath.Join(dir, RolesFile), func(data []byte) (wrong []LineError) {
 		s.roles = data
@@ -107,7 +111,7 @@ func Open(dir string, log *slog.Logger) *Store {
 
 // follow calls load with each new content of a file, and then publishes the users.
 func (s *Store) follow(path string, load func(data []byte) []LineError) {
-	s.followers = append(s.followers, localfile.Follow(path, s.log, func(data []byte) {
+	s.followers = append(s.followers, localfile.Follow(s.machine, path, s.log, func(data []byte) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		s.publish(path, load(data))

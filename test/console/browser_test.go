@@ -87,7 +87,7 @@ func (b *tab) focused() string {
 // when it renders the page, which may be after the page has loaded.
 func (b *tab) awaitFocus(field string) {
 	b.t.Helper()
-	testkit.Eventually(b.t, nodetest.Patience, fmt.Sprintf("%q to have the focus", field), func() bool { return b.focused() == field })
+	testkit.Eventually(b.t, fmt.Sprintf("%q to have the focus", field), func() bool { return b.focused() == field })
 }
 
 // tabTo presses Tab until the link, the button or the field with that text or name has the focus.
@@ -119,7 +119,7 @@ func (b *tab) sees(text string) {
 			b.t.Logf("the page has this text:\n%s", last)
 		}
 	}()
-	testkit.Eventually(b.t, nodetest.Patience, fmt.Sprintf("the page to say %q", text), func() bool {
+	testkit.Eventually(b.t, fmt.Sprintf("the page to say %q", text), func() bool {
 		last = b.text()
 		return strings.Contains(last, text)
 	})

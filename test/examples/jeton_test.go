@@ -46,7 +46,7 @@ func startJeton(t *testing.T) *jeton {
 	start(t, []string{"ELASTIC_PASSWORD=" + password}, filepath.Join(j.bin, "jeton"), "start", "--bootstrap", "--config", dir, "-E", "path.data="+dir,
 		"-E", "http.port="+port, "-E", "transport.port=0", "-E", "xpack.security.http.ssl.enabled=true",
 		"-E", "xpack.security.authc.token.timeout=5s") // so that the Python client has to renew its access token
-	testkit.Eventually(t, patience, "Jeton", func() bool {
+	testkit.Eventually(t, "Jeton", func() bool {
 		ready := exec.Command(filepath.Join(j.bin, "jeton"), "ready")
 		ready.Env = j.env
 		return ready.Run() == nil
@@ -75,7 +75,7 @@ func (j *jeton) startService(t *testing.T, jetonURL string) string {
 	t.Helper()
 	address := testkit.FreeAddress(t)
 	start(t, append(slices.Clone(j.env), "JETON_URL="+jetonURL), filepath.Join(j.bin, "go-service"), "-listen", address)
-	testkit.Eventually(t, patience, "the service", func() bool {
+	testkit.Eventually(t, "the service", func() bool {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
 			_ = conn.Close()

@@ -17,7 +17,6 @@ import (
 
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
-	"jeton/node/nodetest"
 )
 
 func TestFourTeamsObserveAndThenProtectFortyLiveServices(t *testing.T) {
@@ -295,7 +294,7 @@ func (calls *legitimateCalls) awaitEveryCaller(t *testing.T) {
 	}
 	for s, loop := range calls.callers {
 		// The current round may have begun earlier.
-		testkit.Eventually(t, nodetest.Patience, "the callers of "+s.name, func() bool { return loop.rounds.Load() >= before[s]+2 || t.Failed() })
+		testkit.Eventually(t, "the callers of "+s.name, func() bool { return loop.rounds.Load() >= before[s]+2 || t.Failed() })
 	}
 	if t.Failed() {
 		t.FailNow()

@@ -17,7 +17,6 @@ import (
 	"jeton/client"
 	generator "jeton/internal/gateway"
 	"jeton/internal/testing/testkit"
-	"jeton/node/nodetest"
 )
 
 // The entrances, as the manual names them.
@@ -103,7 +102,7 @@ func (s *site) deploy(t *testing.T, e entrance, how setup) *deployment {
 	d.record = s.putService(t, orders, scheme+host, upstream, rules+keys)
 	d.record.TokenHeader = how.tokenHeader
 	e.start(t, d)
-	testkit.Eventually(t, nodetest.Patience, e.name+" to be ready", func() bool {
+	testkit.Eventually(t, e.name+" to be ready", func() bool {
 		return d.ask("GET", "/orders", "").status == http.StatusUnauthorized && d.ask("GET", "/healthz", "").status != http.StatusServiceUnavailable
 	})
 	return d

@@ -131,7 +131,7 @@ func TestSomebodyWhoMayOnlyReadFindsTheCauseOfTwelveIncidents(t *testing.T) {
 			cmd.Env = []string{"JETON_URL=" + d.Nodes[0].URL(), "JETON_TOKEN=" + d.newToken(t, orders)}
 			serve(t, cmd, d.address)
 		}}, setup{})
-		testkit.Eventually(t, nodetest.Patience, "the guard to cache a caller", func() bool {
+		testkit.Eventually(t, "the guard to cache a caller", func() bool {
 			d.ask("GET", "/orders", "", bearer(s.ci)...)
 			return strings.Contains(s.must(t, "GET", "/_jeton/guards", "").Body, `"cached_credentials":1`)
 		})
@@ -241,7 +241,7 @@ type logLine struct {
 // await waits until the log has that many matching lines.
 func (log accessLog) await(t *testing.T, count int, matches func(logLine) bool) (found []logLine) {
 	t.Helper()
-	testkit.Eventually(t, nodetest.Patience, "lines in the access log", func() bool {
+	testkit.Eventually(t, "lines in the access log", func() bool {
 		text, _ := os.ReadFile(string(log))
 		found = nil
 		for line := range strings.Lines(string(text)) {

@@ -73,7 +73,7 @@ func programNamed(name string) program {
 func awaitTraefik(t *testing.T, g *gateway) {
 	t.Helper()
 	check := regexp.MustCompile(`http://\S+/_jeton/auth/`).FindString(readFile(t, filepath.Join(g.dir, "traefik.yml")))
-	testkit.Eventually(t, nodetest.Patience, "Traefik's routers", func() bool {
+	testkit.Eventually(t, "Traefik's routers", func() bool {
 		status := read(g.client.Get(check)).status
 		return status != 0 && status != http.StatusNotFound
 	})

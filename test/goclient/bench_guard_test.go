@@ -28,7 +28,7 @@ func BenchmarkGuard(b *testing.B) {
 
 	w, r := httptest.NewRecorder(), httptest.NewRequest("GET", "/orders", nil)
 	r.Header.Set("Authorization", "Bearer "+caller.Reveal())
-	testkit.Eventually(b, nodetest.Patience, "a cached caller", func() bool {
+	testkit.Eventually(b, "a cached caller", func() bool {
 		guard.ServeHTTP(w, r)
 		return guard.Status().Cached == 1
 	})

@@ -172,7 +172,7 @@ func TestATokenPassesUntilItIsRevoked(t *testing.T) {
 	expectCall(t, bearer(first.Value), service, "apps/ci [read] build")
 	var tokens []client.Token
 	// The first use of an old value is recorded in the background, which changes the list.
-	testkit.Eventually(t, nodetest.Patience, "the use of the old value is recorded", func() bool {
+	testkit.Eventually(t, "the use of the old value is recorded", func() bool {
 		tokens = collect(jeton.Tokens(ctx, "apps/ci"))
 		return !tokens[0].PreviousLastUsed.IsZero()
 	})

@@ -134,7 +134,7 @@ func TestTheMetadataFollowsTheServicesURL(t *testing.T) {
 		caller, issuer := s.account("caller"), s.cluster.Leader().URL()
 		awaitChallenge := func(want string) {
 			t.Helper()
-			testkit.Eventually(t, patience, "the challenge is "+want, func() bool {
+			testkit.Eventually(t, "the challenge is "+want, func() bool {
 				_, challenge, _ := s.askAsStranger(http.MethodPost, "/mcp")
 				return challenge == want
 			})

@@ -86,7 +86,7 @@ func startNginx(t *testing.T, sites ...*site) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() })
-	testkit.Eventually(t, patience, "nginx listens", func() bool {
+	testkit.Eventually(t, "nginx listens", func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})

@@ -146,7 +146,7 @@ func (s *site) startGuard(own account, handler http.Handler) {
 	} else {
 		go func() { _ = server.Serve(listener) }()
 	}
-	testkit.Eventually(t, patience, "the guard is ready", func() bool { return guard.Status().Err == nil })
+	testkit.Eventually(t, "the guard is ready", func() bool { return guard.Status().Err == nil })
 }
 
 func allProtocols() *http.Protocols {
@@ -199,7 +199,7 @@ func (s *site) startProgram(own account, node, upstream string, certificate tls.
 			t.Errorf("the guard ends with %v", err)
 		}
 	})
-	testkit.Eventually(t, patience, "the guard is ready", func() bool {
+	testkit.Eventually(t, "the guard is ready", func() bool {
 		response, err := http.Get("http://" + admin + "/readyz")
 		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
 	})

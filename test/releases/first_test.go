@@ -169,7 +169,7 @@ func startNginx(t *testing.T, nodes []*node) string {
 	nginx.Stderr = t.Output()
 	must(t, nginx.Start())
 	t.Cleanup(func() { _ = nginx.Wait() }) // the end of the context kills it
-	testkit.Eventually(t, patience, "nginx", func() bool {
+	testkit.Eventually(t, "nginx", func() bool {
 		status, _ := send(nil, "", http.MethodGet, "http://"+address, "")
 		return status != 0
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 var screenshots = flag.String("screenshots", "", "save pictures of the pages of a sign-in in this `directory`")
@@ -79,7 +80,7 @@ func (b *browser) read(selector string) string {
 // sees waits until the page has all the texts.
 func (b *browser) sees(texts ...string) {
 	b.t.Helper()
-	programtest.Eventually(b.t, "a page", func() error {
+	testkit.Eventually(b.t, "a page", func() error {
 		page := b.read("body")
 		for _, text := range texts {
 			if !strings.Contains(page, text) {

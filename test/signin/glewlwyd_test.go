@@ -19,7 +19,6 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
 
@@ -204,7 +203,7 @@ true`
 // in a browser.
 func authenticateAtGlewlwyd(b *browser, username string) {
 	b.t.Helper()
-	programtest.Eventually(b.t, "Glewlwyd's last page", func() error {
+	testkit.Eventually(b.t, "Glewlwyd's last page", func() error {
 		page := b.read("body")
 		if strings.Contains(page, "Continue") {
 			return nil

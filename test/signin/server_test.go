@@ -106,7 +106,7 @@ func serve(t *testing.T, address, program string, args ...string) (stop func()) 
 			testkit.ShowLog(t, program, log.String())
 		}
 	})
-	programtest.Eventually(t, program+" to listen", func() error {
+	testkit.Eventually(t, program+" to listen", func() error {
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			return err

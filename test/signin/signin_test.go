@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestZitadel(t *testing.T) {
@@ -172,7 +173,7 @@ func outlastsTheProvider(p *person) {
 	p.browser.fill("username", "elastic")
 	p.browser.fill("password", programtest.Password+"\r")
 	p.browser.sees("Sign out")
-	programtest.Eventually(t, "jeton status to report the provider", func() error {
+	testkit.Eventually(t, "jeton status to report the provider", func() error {
 		if status := programtest.Finish(t, emergency.command("status")).Stdout; !strings.Contains(status, "people cannot sign in through the provider") {
 			return errors.New(status)
 		}

@@ -76,7 +76,7 @@ type login struct {
 func (term *terminal) startLogin() *login {
 	term.t.Helper()
 	l := term.start("login")
-	programtest.Eventually(term.t, "jeton login to open the browser", func() error {
+	testkit.Eventually(term.t, "jeton login to open the browser", func() error {
 		address, err := os.ReadFile(term.opened)
 		if l.address = string(address); err != nil {
 			return fmt.Errorf("it says: %s", l.output)
@@ -90,7 +90,7 @@ func (term *terminal) startLogin() *login {
 func (term *terminal) startLoginWithoutBrowser() *login {
 	term.t.Helper()
 	l, line := term.start("login", "--no-browser"), regexp.MustCompile(`(?m)^https://\S+\n`)
-	programtest.Eventually(term.t, "jeton login to print an address", func() error {
+	testkit.Eventually(term.t, "jeton login to print an address", func() error {
 		if l.address = strings.TrimSpace(line.FindString(l.output.String())); l.address == "" {
 			return fmt.Errorf("it says: %s", l.output)
 		}

@@ -97,7 +97,7 @@ func followManual(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = server.Wait() }) // the context's end kills it
-	testkit.Eventually(t, nodetest.Patience, "the node", func() bool { return shell("jeton ready", "JETON_URL="+node).Run() == nil })
+	testkit.Eventually(t, "the node", func() bool { return shell("jeton ready", "JETON_URL="+node).Run() == nil })
 
 	administer := func(script string) {
 		t.Helper()

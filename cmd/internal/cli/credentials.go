@@ -20,13 +20,14 @@ import (
 	"github.com/spf13/pflag"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
 )
 
 const defaultURL = "http://127.0.0.1:9200"
 
-// dialer bounds the time until the next node is tried. With TLS, that includes the handshake.
-var dialer = &net.Dialer{Timeout: 10 * time.Second}
+// ConnectTimeout bounds the time until the next node is tried. With TLS, that includes the handshake.
+const ConnectTimeout = 10 * time.Second
 
 // ClientFlags say where the cluster is and who the user is. The environment gives what no
 // flag does.
@@ -121,7 +122,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 		}
 		nodes = append(nodes, u)
 	}
-	h, err := newHTTPClient(cmp.Or(f.caCert, p.Getenv("JETON_CACERT")))
+	h, err := p.newHTTPClient(cmp.Or(f.caCert, p.Getenv("JETON_CACERT")))
 	if err != nil {
 		return nil, err
 	}
@@ -180,7 +181,7 @@ func parseURL(text string) (*url.URL, error) {
 }
 
 // newHTTPClient trusts the CA certificates in the file caCert, or the system's if it is "".
-func newHTTPClient(caCert string) (*http.Client, error) {
+func (p *Program) newHTTPClient(caCert string) (*http.Client, error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
 	if caCert != "" {
@@ -197,8 +198,8 @@ func newHTTPClient(caCert string) (*http.Client, error) {
 		}
 		transport.TLSClientConfig.RootCAs = pool
 	}
-	transport.DialContext = dialer.DialContext
-	transport.DialTLSContext = dialTLS(transport.TLSClientConfig)
+	transport.DialContext = p.Machine.Dialer(ConnectTimeout).DialContext
+	transport.DialTLSContext = dialTLS(transport.DialContext, transport.TLSClientConfig)
 	return &http.Client{
 		Transport:     transport,
 		Timeout:       ClientTimeout,
@@ -209,16 +210,21 @@ func newHTTPClient(caCert string) (*http.Client, error) {
 // dialTLS returns a dialer that accepts certificates that are not valid yet. A cluster that
 // was bootstrapped while a clock was ahead has them, and `jeton ca rotate` must be able to
 // replace them.
-func dialTLS(config *tls.Config) func(ctx context.Context, network, address string) (net.Conn, error) {
-	return func(ctx context.Context, network, address string) (net.Conn, error) {
+func dialTLS(dial machine.DialFunc, config *tls.Config) machine.DialFunc {
+	return func(ctx context.Context, _, address string) (net.Conn, error) {
+		ctx, cancel := context.WithTimeout(ctx, ConnectTimeout)
+		defer cancel()
 		at := time.Now()
 		for {
 			c := config.Clone()
 			c.Time = func() time.Time { return at }
-			conn, err := (&tls.Dialer{NetDialer: dialer, Config: c}).DialContext(ctx, network, address)
+			conn, err := machine.DialTLS(ctx, dial, address, c)
+			if err == nil {
+				return conn, nil
+			}
 			invalid, ok := errors.AsType[x509.CertificateInvalidError](err)
 			if !ok || invalid.Reason != x509.Expired || !invalid.Cert.NotBefore.After(at) {
-				return conn, err
+				return nil, err
 			}
 			at = invalid.Cert.NotBefore
 		}
@@ -319,7 +325,7 @@ func (c *Client) AddTrustedCAs(cas string) *Client {
 	}
 	next := transport.Clone()
 	next.TLSClientConfig.RootCAs = roots
-	next.DialTLSContext = dialTLS(next.TLSClientConfig)
+	next.DialTLSContext = dialTLS(transport.DialContext, next.TLSClientConfig)
 	h, other := *c.HTTP, *c // a request to a slow node may still be using c
 	h.Transport, other.HTTP = next, &h
 	c, _ = other.to(c.Nodes...) // these addresses were accepted before

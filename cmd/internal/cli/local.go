@@ -53,7 +53,7 @@ func (p *Program) LocalClient(f LocalFlags, timeout time.Duration) (*Client, err
 	if err != nil {
 		return nil, err
 	}
-	h, err := newHTTPClient(ca)
+	h, err := p.newHTTPClient(ca)
 	if err != nil {
 		return nil, err
 	}

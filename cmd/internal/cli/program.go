@@ -20,6 +20,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // Exit codes of all commands but service-tokens and users, which have those of the
@@ -37,13 +38,14 @@ type Program struct {
 	Stderr  io.Writer
 	Environ []string // as os.Environ returns it
 	Version string
+	Machine machine.Machine
 
 	args   []string // as they were given
 	parsed bool     // the command line was parsed without an error
 }
 
-// Execute runs the command that args name, and returns the exit code.
-func (p *Program) Execute(root *cobra.Command, args []string) int {
+// Execute runs the command that args name, and returns the exit code. The end of ctx acts like SIGTERM.
+func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
 	root.PersistentPreRun = func(*cobra.Command, []string) { p.parsed = true }
 	p.args = args
@@ -58,7 +60,7 @@ func (p *Program) Execute(root *cobra.Command, args []string) int {
 	root.SetErr(p.Stderr)
 	checkBuiltInArgs(root, words)
 	var pending pendingServices
-	cmd, err := root.ExecuteContextC(jetonclient.WithPending(context.Background(), pending.add))
+	cmd, err := root.ExecuteContextC(jetonclient.WithPending(ctx, pending.add))
 	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
 		p.Notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
 	}

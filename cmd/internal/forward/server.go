@@ -58,7 +58,7 @@ func (c *Conn) Received(r *http.Request) {
 // SetLinger precedes a reset, which must not wait for anything. A guard resets a revoked caller's connection.
 func (c *Conn) SetLinger(seconds int) error {
 	c.mayUpload.Store(false)
-	if tcp, ok := c.halfCloser.(*net.TCPConn); ok {
+	if tcp, ok := c.halfCloser.(interface{ SetLinger(int) error }); ok {
 		return tcp.SetLinger(seconds)
 	}
 	return nil

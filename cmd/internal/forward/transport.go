@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"jeton/internal/system/machine"
 )
 
 const (
@@ -24,6 +26,7 @@ var ErrOwnAddress = errors.New("the request would go round in a circle")
 // Transport sends requests to an upstream. It ignores the environment's proxy, which would see credentials
 // and could forge a caller's identity.
 type Transport struct {
+	dialer      machine.Dialer
 	own         Address
 	socket      string
 	plain, grpc *http.Transport
@@ -34,8 +37,8 @@ type Transport struct {
 //
 // idleTimeout must be shorter than the upstream's keep-alive. A POST cannot be repeated if the server closes
 // its connection just as it is sent.
-func NewTransport(own Address, socket string, idleTimeout time.Duration) *Transport {
-	t := &Transport{own: own, socket: socket}
+func NewTransport(on machine.Machine, own Address, socket string, idleTimeout time.Duration) *Transport {
+	t := &Transport{dialer: on.Dialer(10 * time.Second), own: own, socket: socket}
 	t.plain, t.grpc = t.newPool(idleTimeout), t.newPool(grpcIdleTimeout)
 	t.plain.Protocols.SetHTTP1(true)
 	t.grpc.Protocols.SetUnencryptedHTTP2(true)
@@ -80,7 +83,7 @@ func (t *Transport) dial(ctx context.Context, network, address string) (net.Conn
 	if t.socket != "" {
 		network, address = "unix", t.socket
 	}
-	c, err := (&net.Dialer{Timeout: 10 * time.Second}).DialContext(ctx, network, address)
+	c, err := t.dialer.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/fsnotify/fsnotify"
+
+	"jeton/internal/system/machine"
 )
 
 // pace is how often a Follower reads its file.
@@ -52,8 +54,10 @@ type Follower struct {
 //
 // If the file exists but cannot be read, Follow logs each kind of failure once, and the
 // previous content stays; at the start that is nil.
-func Follow(path string, log *slog.Logger, changed func(data []byte)) *Follower {
-	return follow(path, log, changed, usualPace())
+func Follow(on machine.Machine, path string, log *slog.Logger, changed func(data []byte)) *Follower {
+	pace := usualPace()
+	pace.notify = !on.PollFiles
+	return follow(path, log, changed, pace)
 }
 
 func follow(path string, log *slog.Logger, changed func(data []byte), pace pace) *Follower {

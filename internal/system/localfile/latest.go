@@ -3,6 +3,8 @@ package localfile
 import (
 	"log/slog"
 	"sync/atomic"
+
+	"jeton/internal/system/machine"
 )
 
 // Latest has what was last parsed from a file that is followed.
@@ -13,10 +15,10 @@ type Latest[T any] struct {
 
 // FollowParsed is Follow for a file that stands for one value, which is at first the zero value. A
 // parsed value replaces it unless they are equal, and loaded is called after that.
-func FollowParsed[T any](path string, log *slog.Logger, parse func(data []byte) *T, equal func(a, b *T) bool, loaded func(*T)) *Latest[T] {
+func FollowParsed[T any](on machine.Machine, path string, log *slog.Logger, parse func(data []byte) *T, equal func(a, b *T) bool, loaded func(*T)) *Latest[T] {
 	l := &Latest[T]{}
 	l.current.Store(new(T))
-	l.follower = Follow(path, log, func(data []byte) {
+	l.follower = Follow(on, path, log, func(data []byte) {
 		if value := parse(data); !equal(value, l.Current()) {
 			l.current.Store(value)
 			loaded(value)

@@ -409,7 +409,18 @@ var rules = []rule{
 		pkg: "internal/text/wildcard",
 	},
 	{
-		pkg: "internal/testing/testkit",
+		pkg: "internal/system/machine",
+	},
+	{
+		pkg: "internal/testing/memnet",
+	},
+	{
+		pkg:  "cmd/internal/commandtest",
+		ours: []string{"cmd/internal/cli", "cmd/internal/cli/program", "internal/testing/testkit"},
+	},
+	{
+		pkg:  "internal/testing/testkit",
+		ours: []string{"internal/testing/memnet"},
 	},
 	{
 		pkg: "internal/text/strictjson",
@@ -488,8 +499,9 @@ func TestEchosMiddlewareAndRealIPAreNotUsed(t *testing.T) {
 
 func (r rule) allows(importPath string) bool {
 	if pkg, ok := strings.CutPrefix(importPath, module+"/"); ok {
-		// Every package that shows text to people needs safetext and the reasons. The state shows none.
-		if pkg == "internal/text/safetext" || pkg == "internal/reason" {
+		// Every package that shows text to people needs safetext and the reasons, and every one that
+		// reaches outside needs the machine. The state does neither.
+		if pkg == "internal/text/safetext" || pkg == "internal/reason" || pkg == "internal/system/machine" {
 			return r.pkg != "fsm"
 		}
 		return slices.ContainsFunc(r.ours, func(entry string) bool {

@@ -50,5 +50,5 @@ func TestAnAuditSearchSaysThatItLacksWhatAGuardAdmittedInAnOutage(t *testing.T) 
 	// Once it is back, the guard says how many calls it has admitted, but not whose.
 	g.cut.Store(0)
 	g.awaitLease()
-	testkit.Eventually(t, nodetest.Patience, "a search says that reports are missing", func() bool { return lacks(string(audit.NotReported)) })
+	testkit.Eventually(t, "a search says that reports are missing", func() bool { return lacks(string(audit.NotReported)) })
 }

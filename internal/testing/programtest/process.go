@@ -41,7 +41,7 @@ func Main(m *testing.M, main func()) {
 }
 
 // Patience bounds every wait, so that a broken test ends.
-const Patience = 60 * time.Second
+const Patience = testkit.Patience
 
 // Password is that of the user elastic.
 const Password = "correct-horse-battery"
@@ -156,7 +156,7 @@ func (p *Process) read(r io.Reader) {
 func (p *Process) Ready() string {
 	p.T.Helper()
 	var url string
-	Eventually(p.T, p.Name+" to be ready", func() error {
+	testkit.Eventually(p.T, p.Name+" to be ready", func() error {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if url = p.url; url == "" {
@@ -200,7 +200,7 @@ func (p *Process) Logged(text string) bool {
 // WaitLogged waits until the log contains the text.
 func (p *Process) WaitLogged(text string) {
 	p.T.Helper()
-	Eventually(p.T, p.Name+" to say: "+text, func() error {
+	testkit.Eventually(p.T, p.Name+" to say: "+text, func() error {
 		if !p.Logged(text) {
 			return errors.New("it has not")
 		}
@@ -304,7 +304,7 @@ func StartThree(t *testing.T) []*Process {
 // WaitGreen waits until a cluster of that many nodes is green.
 func WaitGreen(t *testing.T, url string, nodes int) {
 	t.Helper()
-	Eventually(t, "a green cluster", func() error {
+	testkit.Eventually(t, "a green cluster", func() error {
 		status, body, err := Send(http.MethodGet, url+"/_cluster/health", "")
 		if err == nil && (status != http.StatusOK || !strings.Contains(body, `"status":"green"`) || !strings.Contains(body, fmt.Sprintf(`"number_of_nodes":%d,`, nodes))) {
 			err = errors.New(body)
@@ -317,7 +317,7 @@ func WaitGreen(t *testing.T, url string, nodes int) {
 func LeaderOf(t *testing.T, nodes []*Process, url string) *Process {
 	t.Helper()
 	var leader *Process
-	Eventually(t, "a leader", func() error {
+	testkit.Eventually(t, "a leader", func() error {
 		var list struct {
 			Nodes []struct {
 				Name   string
@@ -359,22 +359,6 @@ func Send(method, url, bearer string) (status int, body string, err error) {
 	defer res.Body.Close()
 	data, err := io.ReadAll(res.Body)
 	return res.StatusCode, string(data), err
-}
-
-// Eventually waits until the condition's error is nil.
-func Eventually(t *testing.T, what string, condition func() error) {
-	t.Helper()
-	deadline := time.Now().Add(Patience)
-	for {
-		err := condition()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waited %s in vain for %s: %v", Patience, what, err)
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
 }
 
 // SendAs sends a request once, as this user.

@@ -11,7 +11,9 @@ import (
 
 // Main is the TestMain of a package of stories.
 func Main(m *testing.M) {
-	// With so many clusters in one process, a round with the leader can take over a second.
-	nodetest.Defaults = append(nodetest.Defaults, "auth.timeout=15s")
+	if testkit.RealTime {
+		// With so many clusters in one process, a round with the leader can take over a second.
+		nodetest.Defaults = append(nodetest.Defaults, "auth.timeout=15s")
+	}
 	testkit.Main(m)
 }

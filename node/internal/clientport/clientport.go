@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"jeton/httpapi"
+	"jeton/internal/system/machine"
 	"jeton/node/settings"
 )
 
@@ -24,6 +25,7 @@ type OwnCertificate func() (*tls.Certificate, error)
 
 // Port is the HTTP port.
 type Port struct {
+	machine  machine.Machine
 	settings settings.Settings
 	listener net.Listener
 	server   *http.Server
@@ -35,8 +37,8 @@ type Port struct {
 }
 
 // New takes over the listener.
-func New(s settings.Settings, l net.Listener) *Port {
-	return &Port{settings: s, listener: l, limits: newClientLimits()}
+func New(on machine.Machine, s settings.Settings, l net.Listener) *Port {
+	return &Port{machine: on, settings: s, listener: l, limits: newClientLimits()}
 }
 
 // Serve starts to serve clients.
@@ -86,7 +88,7 @@ func (p *Port) tlsConfig(own OwnCertificate, log *slog.Logger) (*tls.Config, err
 	}
 	if p.settings.HTTPSSLCertificate != "" {
 		var err error
-		if p.pairFiles, err = followTLS("certificate and key", p.loadGiven, tlsFilesGrace, log, p.settings.HTTPSSLCertificate, p.settings.HTTPSSLKey); err != nil {
+		if p.pairFiles, err = followTLS(p.machine, "certificate and key", p.loadGiven, tlsFilesGrace, log, p.settings.HTTPSSLCertificate, p.settings.HTTPSSLKey); err != nil {
 			return nil, err
 		}
 	}
@@ -116,7 +118,7 @@ func (p *Port) withClientCAs(config *tls.Config, log *slog.Logger, paths []strin
 		return nil
 	}
 	var err error
-	if p.caFiles, err = followTLS("certificate authorities", load, tlsFilesGrace, log, paths...); err != nil {
+	if p.caFiles, err = followTLS(p.machine, "certificate authorities", load, tlsFilesGrace, log, paths...); err != nil {
 		return nil, err
 	}
 	// A resumed session would bring a certificate that was verified against earlier CAs.

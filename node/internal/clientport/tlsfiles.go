@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 // tlsFilesGrace is how long files that belong together may not match: they are replaced
@@ -35,13 +36,13 @@ type tlsFiles struct {
 func readPEM(path string) ([]byte, error) { return localfile.ReadPEM(path) }
 
 // followTLS loads the files, which must be valid, and reloads them when they change.
-func followTLS(what string, load func() error, grace time.Duration, log *slog.Logger, paths ...string) (*tlsFiles, error) {
+func followTLS(on machine.Machine, what string, load func() error, grace time.Duration, log *slog.Logger, paths ...string) (*tlsFiles, error) {
 	if err := load(); err != nil {
 		return nil, err
 	}
 	f := &tlsFiles{what: what, load: load, grace: grace, log: log}
 	for _, path := range paths {
-		f.followers = append(f.followers, localfile.Follow(path, log, func([]byte) { f.changed() }))
+		f.followers = append(f.followers, localfile.Follow(on, path, log, func([]byte) { f.changed() }))
 	}
 	return f, nil
 }

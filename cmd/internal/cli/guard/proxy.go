@@ -9,6 +9,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/forward"
+	"jeton/internal/system/machine"
 )
 
 // upstreamIdleTimeout is shorter than the keep-alive of common servers, such as gunicorn's two seconds and
@@ -25,12 +26,12 @@ type proxy struct {
 }
 
 // newProxy takes the upstream of --upstream, or nil.
-func newProxy(own forward.Address, given *upstream, log *slog.Logger) *proxy {
+func newProxy(on machine.Machine, own forward.Address, given *upstream, log *slog.Logger) *proxy {
 	p, socket := &proxy{log: log}, ""
 	if p.upstream.Store(given); given != nil {
 		socket = given.socket
 	}
-	p.transport = forward.NewTransport(own, socket, upstreamIdleTimeout)
+	p.transport = forward.NewTransport(on, own, socket, upstreamIdleTimeout)
 	p.forward = forward.NewHandler(forward.Options{Transport: p, Fail: p.fail, Log: log})
 	return p
 }

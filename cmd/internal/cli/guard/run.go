@@ -51,7 +51,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 			return err
 		}
 	}
-	g.proxy = newProxy(o.listen, given, g.log)
+	g.proxy = newProxy(p.Machine, o.listen, given, g.log)
 	if err := g.connect(ctx, p); err != nil {
 		return err
 	}
@@ -69,20 +69,20 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	server, scheme := newServer(g.entrance, g.log), "http://"
 	if o.tlsCert != "" {
 		var stop func()
-		if server.TLSConfig, stop, err = followCertificate(o.tlsCert, o.tlsKey, g.log); err != nil {
+		if server.TLSConfig, stop, err = followCertificate(p.Machine, o.tlsCert, o.tlsKey, g.log); err != nil {
 			return err
 		}
 		defer stop()
 		scheme = "https://"
 	}
-	listening, err := serve(server, o.listen)
+	listening, err := serve(p.Machine, server, o.listen)
 	if err != nil {
 		return fmt.Errorf("--listen: %w", err)
 	}
 	defer server.Close()
 	if o.adminListen != "" {
 		admin := newServer(g.adminHandler(), g.log)
-		if _, err := serve(admin, o.adminListen); err != nil {
+		if _, err := serve(p.Machine, admin, o.adminListen); err != nil {
 			return fmt.Errorf("--admin-listen: %w", err)
 		}
 		defer admin.Close()
@@ -107,14 +107,14 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 		return err
 	}
 	nodes.Unattended = true
-	jeton, err := client.New(client.Config{URL: strings.Join(p.Addresses(g.nodes), ","), CAFile: g.caCert, Token: credential})
+	jeton, err := client.New(client.Config{URL: strings.Join(p.Addresses(g.nodes), ","), CAFile: g.caCert, Token: credential, Dialer: p.Machine.Dialer(cli.ConnectTimeout)})
 	if err != nil {
 		return nodes.Explained(err)
 	}
 	renewal.Start(ctx, nodes.API, g.tokenFile, g.log) // the Guard reads the file for each request to a node
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
-	options := client.GuardOptions{Name: host + ":" + port, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes})}
+	options := client.GuardOptions{Name: host + ":" + port, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
 	if g.accessLog != "" {
 		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
 	}

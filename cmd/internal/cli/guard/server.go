@@ -14,6 +14,7 @@ import (
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/localfile"
+	"jeton/internal/system/machine"
 )
 
 const (
@@ -39,8 +40,8 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 }
 
 // serve starts the server, and returns the address on which it listens.
-func serve(server *http.Server, at forward.Address) (string, error) {
-	tcp, err := net.Listen("tcp", string(at))
+func serve(on machine.Machine, server *http.Server, at forward.Address) (string, error) {
+	tcp, err := on.Listen(string(at))
 	if err != nil {
 		return "", err
 	}
@@ -76,7 +77,7 @@ type conn struct {
 }
 
 // followCertificate loads a certificate, and loads it again whenever one of its files changes.
-func followCertificate(certFile, keyFile string, log *slog.Logger) (config *tls.Config, stop func(), err error) {
+func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.Logger) (config *tls.Config, stop func(), err error) {
 	var current atomic.Pointer[tls.Certificate]
 	load := func() error {
 		certificate, certErr := localfile.ReadPEM(certFile)
@@ -98,7 +99,7 @@ func followCertificate(certFile, keyFile string, log *slog.Logger) (config *tls.
 			log.Warn("the previous certificate stays in use until --tls-cert and --tls-key are a valid pair", "error", err)
 		}
 	}
-	certificates, keys := localfile.Follow(certFile, log, reload), localfile.Follow(keyFile, log, reload)
+	certificates, keys := localfile.Follow(on, certFile, log, reload), localfile.Follow(on, keyFile, log, reload)
 	config = &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current.Load(), nil }}
 	return config, func() { certificates.Close(); keys.Close() }, nil
 }

@@ -3,8 +3,8 @@
 package program
 
 import (
+	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -31,10 +31,14 @@ import (
 	"jeton/node"
 )
 
+// Main runs the command line of this process, and exits.
+func Main(version string) {
+	os.Exit(Run(context.Background(), &cli.Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(), Version: version}, os.Args))
+}
+
 // Run runs the command line and returns the exit code. args[0] is the name that the program
-// was called by.
-func Run(version string, args []string, stdin io.Reader, stdout, stderr io.Writer, environ []string) int {
-	p := &cli.Program{Stdin: stdin, Stdout: stdout, Stderr: stderr, Environ: environ, Version: version}
+// was called by. The end of ctx acts like SIGTERM.
+func Run(ctx context.Context, p *cli.Program, args []string) int {
 	root := Root(p)
 	switch strings.TrimSuffix(filepath.Base(args[0]), ".exe") {
 	case filetools.ServiceTokensTool:
@@ -44,7 +48,7 @@ func Run(version string, args []string, stdin io.Reader, stdout, stderr io.Write
 	case filetools.ResetPasswordTool:
 		root = filetools.ResetPasswordToolCommand(p)
 	}
-	return p.Execute(root, args[1:])
+	return p.Execute(ctx, root, args[1:])
 }
 
 // Root is the command jeton, with all commands below it.

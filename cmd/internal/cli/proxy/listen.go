@@ -13,11 +13,12 @@ import (
 	"strings"
 
 	"jeton/cmd/internal/forward"
+	"jeton/internal/system/machine"
 )
 
-func (p port) listen() (net.Listener, error) {
+func (p port) listen(on machine.Machine) (net.Listener, error) {
 	if p.socket == "" {
-		return net.Listen("tcp", string(p.address))
+		return on.Listen(string(p.address))
 	}
 	removeIfAbandoned(p.socket)
 	listener, err := net.Listen("unix", p.socket)

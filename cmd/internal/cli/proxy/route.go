@@ -48,7 +48,7 @@ var errForeignRedirect = errors.New("the service redirects to the proxy's port f
 
 // newRoute opens a port. Its requests wait until serve.
 func (x *process) newRoute(p port) (*route, error) {
-	listener, err := p.listen()
+	listener, err := p.listen(x.machine)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func (x *process) newRoute(p port) (*route, error) {
 		}
 	}
 	r.session = &session{now: wallClock, log: x.log.With("service", p.service), login: func(ctx context.Context) (*grant, error) { return x.logIn(ctx, p) }}
-	r.transport = forward.NewTransport(r.address, "", idleTimeout)
+	r.transport = forward.NewTransport(x.machine, r.address, "", idleTimeout)
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
 	r.server = forward.NewServer(r, x.log)
 	r.server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"os/exec"
 	"sync"
@@ -16,6 +15,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/renewal"
 	"jeton/cmd/internal/forward"
+	"jeton/internal/system/machine"
 )
 
 const (
@@ -29,17 +29,18 @@ const (
 // process is a running proxy.
 type process struct {
 	options
-	log    *slog.Logger
-	jeton  *cli.Client
-	login  client.Login
-	routes []*route
+	machine machine.Machine
+	log     *slog.Logger
+	jeton   *cli.Client
+	login   client.Login
+	routes  []*route
 
 	ready atomic.Bool  // each service has had an access token
 	open  atomic.Int64 // requests in progress
 }
 
 func run(ctx context.Context, p *cli.Program, o options) (err error) {
-	x := &process{options: o}
+	x := &process{options: o, machine: p.Machine}
 	if err := x.connect(p); err != nil {
 		return err
 	}
@@ -54,11 +55,12 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	x.log = p.ServerLogger(level, "")
 
 	// A signal does not end ctx, because open requests and the child still need tokens.
-	ctx, cancel := context.WithCancel(ctx)
+	command := ctx
+	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
 	awaitRenewal := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.log)
 	defer awaitRenewal()
 	defer cancel()
-	signaled, restoreSignals := cli.UntilSignal(ctx)
+	signaled, restoreSignals := cli.UntilSignal(command)
 	defer restoreSignals()
 
 	for _, port := range o.ports {
@@ -117,7 +119,7 @@ func (x *process) serveAdmin() (*http.Server, error) {
 			http.Error(w, "the proxy has not logged in, or is stopping; its log says why", http.StatusServiceUnavailable)
 		}
 	})
-	listener, err := net.Listen("tcp", string(x.adminListen))
+	listener, err := x.machine.Listen(string(x.adminListen))
 	if err != nil {
 		return nil, err
 	}

@@ -116,6 +116,7 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 		Password:  password,
 		Version:   p.Version,
 		Logger:    logger,
+		Machine:   p.Machine,
 	}
 	if cli.IsTerminal(p.Stdout) {
 		options.ShowPassword = func(password string) {

@@ -38,7 +38,7 @@ func browserOpener(p *cli.Program) []string {
 
 // byBrowser takes the code from the browser, at a loopback port.
 func (s *signIn) byBrowser(ctx context.Context, opener []string) (none jetonclient.Session, err error) {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	listener, err := s.p.Machine.Listen("127.0.0.1:0")
 	if err != nil {
 		return none, fmt.Errorf("%w; use --no-browser", err)
 	}

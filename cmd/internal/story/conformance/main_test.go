@@ -2,7 +2,6 @@
 package conformance_test
 
 import (
-	"os"
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
@@ -12,7 +11,7 @@ import (
 
 func TestMain(m *testing.M) {
 	if testkit.IsProgram() {
-		os.Exit(program.Run("test", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ()))
+		program.Main("test")
 	}
 	story.Main(m)
 }

@@ -40,7 +40,7 @@ func TestThePasswordWorksAsSoonAsANewClusterIsReady(t *testing.T) {
 		}
 	}()
 
-	programtest.Eventually(t, "readiness", func() error {
+	testkit.Eventually(t, "readiness", func() error {
 		status, body, err := programtest.Send(http.MethodGet, "http://"+address+"/readyz", "")
 		if err == nil && status != http.StatusOK {
 			return fmt.Errorf("%d %s", status, body)

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
@@ -20,7 +20,7 @@ func (w *world) command(n *nodetest.Node, stdin string, args ...string) string {
 	w.t.Helper()
 	var out bytes.Buffer
 	env := []string{"JETON_URL=" + n.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + w.Password, "JETON_PATH_CONF=" + story.ConfigOf(n, "")}
-	if code := program.Run("test", append([]string{"jeton"}, args...), strings.NewReader(stdin), &out, &out, env); code != 0 {
+	if code := commandtest.Run(w.t, append([]string{"jeton"}, args...), strings.NewReader(stdin), &out, &out, env); code != 0 {
 		w.t.Fatalf("%v: exit code %d: %s", args, code, &out)
 	}
 	return strings.Join(strings.Fields(out.String()), " ")

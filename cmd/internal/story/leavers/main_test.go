@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
@@ -33,7 +33,7 @@ type output struct{ stdout, stderr string }
 func (at terminal) exits(t *testing.T, want int, line string) output {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	if code := program.Run("test", strings.Fields(line), strings.NewReader(at.stdin), &stdout, &stderr, at.environ); code != want {
+	if code := commandtest.Run(t, strings.Fields(line), strings.NewReader(at.stdin), &stdout, &stderr, at.environ); code != want {
 		t.Fatalf("%s exited with %d, want %d: %s%s", line, code, want, &stdout, &stderr)
 	}
 	return output{stdout.String(), stderr.String()}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
@@ -45,7 +45,7 @@ func (c company) jeton(t *testing.T, wantCode int, token string, args ...string)
 	t.Helper()
 	var out strings.Builder
 	env := []string{"JETON_URL=" + c.node.URL(), "JETON_TOKEN=" + token}
-	if code := program.Run("dev", append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, env); code != wantCode {
+	if code := commandtest.Run(t, append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, env); code != wantCode {
 		t.Fatalf("jeton %s exits with %d: %s", args, code, &out)
 	}
 	return out.String()

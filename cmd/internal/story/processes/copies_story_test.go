@@ -35,7 +35,7 @@ func wantRefused(p *programtest.Process, by *programtest.Process) {
 	if !p.Logged(fmt.Sprintf("this node at %s has the same data directory as the one that runs at %s", here, there)) {
 		p.T.Error("its log does not name both addresses")
 	}
-	programtest.Eventually(p.T, "a line in the other one's log", func() error {
+	testkit.Eventually(p.T, "a line in the other one's log", func() error {
 		if !by.Logged(fmt.Sprintf(`"address":%q,"other_address":%q`, there, here)) {
 			return errors.New("there is none")
 		}

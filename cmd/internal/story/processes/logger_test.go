@@ -33,7 +33,7 @@ func TestRequestsAreServedWhileTheLogIsBlocked(t *testing.T) {
 	if err := p.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	programtest.Eventually(t, "the node to stop", func() error {
+	testkit.Eventually(t, "the node to stop", func() error {
 		answer, err := client.Get(url + "/livez")
 		if err != nil {
 			return nil
@@ -64,7 +64,7 @@ func TestTheLogReportsEachUnreachableNodeOnce(t *testing.T) {
 
 	first.Start()
 	first.Ready()
-	programtest.Eventually(t, "a leader in the log", func() error {
+	testkit.Eventually(t, "a leader in the log", func() error {
 		if said := strings.Join(last.LogLines(alone), "\n"); !strings.Contains(said, " leads the cluster") {
 			return fmt.Errorf("%s says %s", last.Name, said)
 		}

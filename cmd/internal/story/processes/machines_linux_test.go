@@ -128,7 +128,7 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 		nodes[i].Start("--join", must(1, "node", "join-token"))
 		nodes[i].Ready()
 	}
-	programtest.Eventually(t, "three voters", func() error {
+	testkit.Eventually(t, "three voters", func() error {
 		if list := must(2, "node", "list"); strings.Count(list, " voter ") != 3 {
 			return fmt.Errorf("%s", list)
 		}
@@ -140,7 +140,7 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 	if o := jeton(3, "token", "create", "elastic/fleet-server", "lost"); o.Code != exitFailed || !strings.Contains(o.Stderr, "503") && !strings.Contains(o.Stderr, "500") {
 		t.Errorf("create at a node that is cut off: %d %s", o.Code, o.Stderr)
 	}
-	programtest.Eventually(t, "the others to continue", func() error {
+	testkit.Eventually(t, "the others to continue", func() error {
 		if o := jeton(1, "token", "create", "elastic/fleet-server", "meanwhile"); o.Code != exitOK && !strings.Contains(o.Stderr, "already exists") {
 			return fmt.Errorf("%s", o.Stderr)
 		}
@@ -150,7 +150,7 @@ func TestThreeMachinesWithOneCutOff(t *testing.T) {
 		t.Error("a node that is cut off says that it is ready")
 	}
 	m.cable(3, "up")
-	programtest.Eventually(t, "the third to be back", func() error {
+	testkit.Eventually(t, "the third to be back", func() error {
 		if o := jeton(3, "ready"); o.Code != exitOK {
 			return fmt.Errorf("%s", o.Stderr)
 		}

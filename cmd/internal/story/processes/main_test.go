@@ -2,7 +2,6 @@
 package processes_test
 
 import (
-	"os"
 	"testing"
 
 	"jeton/cmd/internal/cli/program"
@@ -12,5 +11,5 @@ import (
 const exitOK, exitFailed = 0, 1
 
 func TestMain(m *testing.M) {
-	programtest.Main(m, func() { os.Exit(program.Run("dev", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ())) })
+	programtest.Main(m, func() { program.Main("dev") })
 }

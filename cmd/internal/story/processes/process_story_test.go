@@ -87,7 +87,7 @@ func (c *creators) stop() (map[string]string, []string) {
 func (c *creators) wait(t *testing.T, more int) {
 	t.Helper()
 	goal := c.count() + more
-	programtest.Eventually(t, "more creates", func() error {
+	testkit.Eventually(t, "more creates", func() error {
 		if n := c.count(); n < goal {
 			return fmt.Errorf("%d of %d", n, goal)
 		}
@@ -189,7 +189,7 @@ func TestANodeSurvivesSIGHUPAndSIGPIPE(t *testing.T) {
 	if err := p.Cmd.Process.Signal(syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	programtest.Eventually(t, "a line about the signal", func() error {
+	testkit.Eventually(t, "a line about the signal", func() error {
 		if !p.Logged("SIGHUP ignored") {
 			return errors.New("there is none")
 		}
@@ -290,7 +290,7 @@ func TestAClusterIsBuiltAndRunByHand(t *testing.T) {
 	nodes[2].Ready()
 	programtest.WaitGreen(t, url, 3)
 
-	programtest.Eventually(t, "a transfer", func() error { // on a busy machine, node2 can be too slow to take over
+	testkit.Eventually(t, "a transfer", func() error { // on a busy machine, node2 can be too slow to take over
 		if o := programtest.Client(t, url, "node", "transfer-leadership", "node2"); o.Code != exitOK {
 			return errors.New(o.Stderr)
 		}
@@ -362,7 +362,7 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	if !ok {
 		t.Fatalf("create prints %q", printed)
 	}
-	programtest.Eventually(t, "the file token to be live", func() error {
+	testkit.Eventually(t, "the file token to be live", func() error {
 		status, body, err := programtest.Send(http.MethodGet, url+authenticate, bearer)
 		if err == nil && status != http.StatusOK {
 			err = fmt.Errorf("%d %s", status, body)
@@ -375,7 +375,7 @@ func TestTheRunningNodeReloadsItsFileTokens(t *testing.T) {
 	if out := run("delete", fleetServer, "my-token"); out != "" {
 		t.Errorf("delete prints %q", out)
 	}
-	programtest.Eventually(t, "the file token to be gone", func() error {
+	testkit.Eventually(t, "the file token to be gone", func() error {
 		status, _, err := programtest.Send(http.MethodGet, url+authenticate, bearer)
 		if err == nil && status != http.StatusUnauthorized {
 			err = fmt.Errorf("status %d", status)

@@ -81,7 +81,7 @@ func (term *terminal) paste(commands string) string {
 	before := len(term.screen.String())
 	fmt.Fprintf(term.keyboard, "%s\nprintf '%s'\n", commands, finished)
 	var output string
-	testkit.Eventually(term.t, 3*programtest.Patience, "the end of "+commands, func() (done bool) {
+	testkit.EventuallyWithin(term.t, 3*programtest.Patience, "the end of "+commands, func() (done bool) {
 		output, _, done = strings.Cut(term.screen.String()[before:], finished)
 		return done
 	})
@@ -146,7 +146,7 @@ func (r reader) typeIn(transcript string) {
 		before := len(r.screen.String())
 		r.paste(lines[0])
 		for _, want := range lines[1:] {
-			testkit.Eventually(r.t, programtest.Patience, fmt.Sprintf("%q from %s", want, lines[0]), func() bool {
+			testkit.Eventually(r.t, fmt.Sprintf("%q from %s", want, lines[0]), func() bool {
 				return strings.Contains(r.screen.String()[before:], want)
 			})
 		}

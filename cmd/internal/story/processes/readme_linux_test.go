@@ -151,7 +151,7 @@ func TestTheDocumentedJoinWorksOnTwoMachines(t *testing.T) {
 	if url := second.Ready(); url != "https://"+m.address(2)+":9200" {
 		t.Errorf("the second machine publishes %s", url)
 	}
-	programtest.Eventually(t, "two voters", func() error {
+	testkit.Eventually(t, "two voters", func() error {
 		nodes := client(list).Stdout
 		if strings.Count(nodes, " voter ") != 2 || !strings.Contains(nodes, m.address(2)+":9300") {
 			return fmt.Errorf("%s", nodes)

@@ -23,7 +23,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	programtest.Main(m, func() { os.Exit(program.Run("dev", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ())) })
+	programtest.Main(m, func() { program.Main("dev") })
 }
 
 const tokenService = "xpack.security.authc.token.enabled=true"

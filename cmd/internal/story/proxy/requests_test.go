@@ -164,7 +164,7 @@ func expiry(s shop) {
 	service := s.record(s.serve(describe), "")
 	s.tokenFile = s.newToken("shop/web", "brief", "--expires", "20s")
 	local := s.proxy(service)
-	programtest.Eventually(s.T, "the proxy's explanation", func() error {
+	testkit.Eventually(s.T, "the proxy's explanation", func() error {
 		r := s.get(local)
 		if r.status == http.StatusOK {
 			return errors.New("the token still works")
@@ -265,7 +265,7 @@ func TestTheProxyOutlastsAnOutage(t *testing.T) {
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
 	}).ServeHTTP)
 	local := s.proxy(service, "--url", counter)
-	programtest.Eventually(t, "the guard to know the token", func() error {
+	testkit.Eventually(t, "the guard to know the token", func() error {
 		s.get(local).want(http.StatusOK, "")
 		if text := s.get(metrics).body; strings.Contains(text, `{result="local"} 0`) {
 			return errors.New(text)
@@ -273,7 +273,7 @@ func TestTheProxyOutlastsAnOutage(t *testing.T) {
 		return nil
 	})
 	before := logins.Load()
-	testkit.Eventually(t, programtest.Patience, "a renewal without a request", func() bool { return logins.Load() > before })
+	testkit.Eventually(t, "a renewal without a request", func() bool { return logins.Load() > before })
 	s.node.Kill()
 
 	address, admin := testkit.FreeAddress(t), testkit.FreeAddress(t)
@@ -288,7 +288,7 @@ func TestTheProxyOutlastsAnOutage(t *testing.T) {
 	s.node.Start(append(settings, "-E", tokenService)...)
 	late.Ready()
 	s.get("http://"+admin+"/readyz").want(http.StatusOK, "")
-	programtest.Eventually(t, "the guard to find the node", func() error {
+	testkit.Eventually(t, "the guard to find the node", func() error {
 		if r := s.get("http://" + address); r.status != http.StatusOK {
 			return errors.New(r.body)
 		}

@@ -4,12 +4,12 @@ package renewal
 import (
 	"bytes"
 	"net/http"
-	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) {
 	if testkit.IsProgram() {
-		os.Exit(program.Run("test", os.Args, os.Stdin, os.Stdout, os.Stderr, os.Environ()))
+		program.Main("test")
 	}
 	story.Main(m)
 }
@@ -47,7 +47,7 @@ func (w world) jeton(t *testing.T, wantCode int, args ...string) string {
 	t.Helper()
 	var out bytes.Buffer
 	environ := []string{"JETON_URL=" + w.node.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + w.Password}
-	if code := program.Run("test", append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, environ); code != wantCode {
+	if code := commandtest.Run(t, append([]string{"jeton"}, args...), strings.NewReader(""), &out, &out, environ); code != wantCode {
 		t.Fatalf("jeton %s exited with %d, want %d: %s", args, code, wantCode, &out)
 	}
 	return out.String()

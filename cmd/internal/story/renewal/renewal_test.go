@@ -60,7 +60,7 @@ func valueIn(t *testing.T, path string) string {
 // await asks rarely, because a dozen stories wait at once, and the nodes must keep their heartbeats.
 func await(t *testing.T, what string, holds func() bool) {
 	t.Helper()
-	testkit.Eventually(t, time.Minute, what, func() bool {
+	testkit.Eventually(t, what, func() bool {
 		time.Sleep(100 * time.Millisecond)
 		return holds()
 	})

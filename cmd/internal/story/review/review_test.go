@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
@@ -57,7 +57,7 @@ func (c company) jeton(t *testing.T, line string) (stdout, stderr string) {
 	t.Helper()
 	var out, errs strings.Builder
 	env := []string{"JETON_URL=" + c.node.URL(), "JETON_USER=oncall", "JETON_PASSWORD=a-long-password"}
-	if code := program.Run("dev", strings.Fields("jeton "+line), strings.NewReader(""), &out, &errs, env); code != 0 {
+	if code := commandtest.Run(t, strings.Fields("jeton "+line), strings.NewReader(""), &out, &errs, env); code != 0 {
 		t.Fatalf("jeton %s exits with %d: %s", line, code, &errs)
 	}
 	return out.String(), errs.String()

@@ -72,7 +72,7 @@ func TestALocalUserSignsInWithoutProviderOrConsole(t *testing.T) {
 	port.to("http://" + testkit.FreeAddress(t)) // her node restarts
 	port.requests.Store(0)
 	waiting := kim.start(t, "health", "--wait-for-status", "green")
-	testkit.Eventually(t, nodetest.Patience, "jeton health asks again", func() bool { return port.requests.Load() > 1 || len(waiting.code) > 0 })
+	testkit.Eventually(t, "jeton health asks again", func() bool { return port.requests.Load() > 1 || len(waiting.code) > 0 })
 	port.to(n.URL())
 	waiting.ends(t, 0, "green")
 

@@ -7,10 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
-	"jeton/node/nodetest"
 )
 
 func TestMain(m *testing.M) { story.Main(m) }
@@ -42,7 +41,7 @@ func (l laptop) start(t *testing.T, args ...string) *command {
 	t.Cleanup(func() { typed.Close() })
 	c := &command{stdin: typed, code: make(chan int, 1)}
 	go func() {
-		c.code <- program.Run("test", append([]string{"jeton"}, args...), stdin, &c.out, &c.out, l.environ)
+		c.code <- commandtest.Run(t, append([]string{"jeton"}, args...), stdin, &c.out, &c.out, l.environ)
 	}()
 	return c
 }
@@ -51,7 +50,7 @@ func (l laptop) start(t *testing.T, args ...string) *command {
 func (c *command) address(t *testing.T) string {
 	t.Helper()
 	printed := regexp.MustCompile(`(?m)^http\S+\n`)
-	testkit.Eventually(t, nodetest.Patience, "jeton login prints an address", func() bool { return printed.MatchString(c.out.String()) || len(c.code) > 0 })
+	testkit.Eventually(t, "jeton login prints an address", func() bool { return printed.MatchString(c.out.String()) || len(c.code) > 0 })
 	if !printed.MatchString(c.out.String()) {
 		t.Fatalf("no address in %s", c.out.String())
 	}

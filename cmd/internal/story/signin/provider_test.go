@@ -90,7 +90,7 @@ func TestPeopleSignInWhileEachRequestGoesToAnotherNode(t *testing.T) {
 	story.Must(t, c.Nodes[0], http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+public+`"}}`)
 	story.Must(t, c.Nodes[0], http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform"}}}`)
 	for _, n := range c.Nodes {
-		testkit.Eventually(t, nodetest.Patience, "every node knows the address", func() bool {
+		testkit.Eventually(t, "every node knows the address", func() bool {
 			return strings.Contains(n.Do(http.MethodGet, "/_console/sign-in", "").Body, public)
 		})
 	}

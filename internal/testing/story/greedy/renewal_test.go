@@ -2,7 +2,6 @@ package greedy_test
 
 import (
 	"net/http"
-	"time"
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
@@ -18,7 +17,7 @@ func renewsAndCopies(p *player) {
 	renew := func() int {
 		return p.try(request{body: encode(object{"hash": token.HashFast(token.NewSecret()).Text()}), options: holder}).Status
 	}
-	testkit.Eventually(p.t, time.Minute, "the token renews", func() bool { return renew() == http.StatusOK })
+	testkit.Eventually(p.t, "the token renews", func() bool { return renew() == http.StatusOK })
 	for range repetitions {
 		if renew() == http.StatusOK {
 			p.t.Fatal("a value has renewed twice")

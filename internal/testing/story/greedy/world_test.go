@@ -104,7 +104,7 @@ func (w *world) newBystander(t *testing.T) *bystander {
 		server.Close()
 		guard.Close()
 	})
-	testkit.Eventually(t, nodetest.Patience, "a session", func() bool { return guard.Status().Err == nil })
+	testkit.Eventually(t, "a session", func() bool { return guard.Status().Err == nil })
 	b.stream = guardtest.Site{T: t, URL: server.URL}.Stream(http.MethodGet, "", nodetest.Bearer(b.token))
 	b.isUnharmed(t)
 	return b

@@ -61,7 +61,7 @@ func TestRequestsAreServedWhileTheAuditLogHangs(t *testing.T) {
 		missing += droppedBy(t, <-lines)
 	}
 	// A report can come while the queue is still full, which would drop the next event too.
-	testkit.Eventually(t, nodetest.Patience, "room in the queue", func() bool { return number("jeton_audit_queued_events") < room/2 })
+	testkit.Eventually(t, "room in the queue", func() bool { return number("jeton_audit_queued_events") < room/2 })
 	story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", story.Named("afterwards")), "a request afterwards")
 	for line := range lines {
 		if story.LineWith(line, `"request.id":"afterwards"`) {

@@ -1,0 +1,75 @@
+// Package commandtest runs the program's commands in the process of a test, and so in virtual time
+// within testkit.Virtual. Tests of signals, child processes and file descriptors need programtest.
+package commandtest
+
+import (
+	"context"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/program"
+	"jeton/internal/testing/testkit"
+)
+
+// Run runs a command line, which begins with the program's name, and returns the exit code.
+func Run(t testing.TB, args []string, stdin io.Reader, stdout, stderr io.Writer, environ []string) int {
+	return program.Run(t.Context(), newProgram(t, stdin, stdout, stderr, environ), args)
+}
+
+func newProgram(t testing.TB, stdin io.Reader, stdout, stderr io.Writer, environ []string) *cli.Program {
+	return &cli.Program{Stdin: stdin, Stdout: stdout, Stderr: stderr, Environ: environ, Version: "dev", Machine: testkit.Machine(t)}
+}
+
+// Server is a command that runs until it is stopped, such as `jeton guard`.
+type Server struct {
+	Stdout, Stderr testkit.Log
+
+	t      testing.TB
+	signal context.CancelFunc
+	gone   chan struct{}
+	code   int
+}
+
+// Start starts `jeton` with the arguments. It is stopped when the test ends.
+func Start(t testing.TB, environ []string, args ...string) *Server {
+	ctx, signal := context.WithCancel(context.Background())
+	s := &Server{t: t, signal: signal, gone: make(chan struct{})}
+	p := newProgram(t, strings.NewReader(""), &s.Stdout, &s.Stderr, environ)
+	go func() {
+		defer close(s.gone)
+		s.code = program.Run(ctx, p, append([]string{"jeton"}, args...))
+	}()
+	t.Cleanup(func() {
+		if s.Stop(); t.Failed() {
+			testkit.ShowLog(t, "jeton "+args[0], s.Stderr.String())
+		}
+	})
+	return s
+}
+
+// WaitLogged waits until standard error contains the text.
+func (s *Server) WaitLogged(text string) {
+	s.t.Helper()
+	testkit.Eventually(s.t, "the command to say: "+text, func() bool { return s.Stderr.Count(text) > 0 })
+}
+
+// Stop acts like SIGTERM, and returns the exit code.
+func (s *Server) Stop() int {
+	s.t.Helper()
+	s.signal()
+	return s.Wait()
+}
+
+// Wait waits until the command ends, and returns the exit code.
+func (s *Server) Wait() int {
+	s.t.Helper()
+	select {
+	case <-s.gone:
+	case <-time.After(testkit.Patience):
+		s.t.Fatalf("the command does not end:\n%s", &s.Stderr)
+	}
+	return s.code
+}

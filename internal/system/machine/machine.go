@@ -1,0 +1,74 @@
+// Package machine describes what a node or a command takes from the machine on which it runs.
+// The program runs on the zero Machine. Tests pass another one, on which time can be virtual.
+package machine
+
+import (
+	"context"
+	"crypto/tls"
+	"net"
+	"time"
+)
+
+// Machine has the ways to the outside that testing/synctest cannot simulate.
+type Machine struct {
+	// Network is nil for that of the operating system.
+	Network Network
+	// Clock measures leases. It is nil for the boot clock of the operating system.
+	Clock func() time.Duration
+	// PollFiles says that the machine reports no changes of files.
+	PollFiles bool
+}
+
+// Network opens TCP connections without delay. Its listeners have SetDeadline and a *net.TCPAddr,
+// and its connections have CloseWrite.
+type Network interface {
+	Listen(address string) (net.Listener, error)
+	Dialer
+}
+
+// Listen listens on a TCP address.
+func (m Machine) Listen(address string) (net.Listener, error) {
+	if m.Network == nil {
+		return net.Listen("tcp", address)
+	}
+	return m.Network.Listen(address)
+}
+
+// Dialer opens connections.
+type Dialer interface {
+	DialContext(ctx context.Context, network, address string) (net.Conn, error)
+}
+
+// Dialer returns a Dialer that gives up after the timeout. 0 is none.
+func (m Machine) Dialer(timeout time.Duration) Dialer {
+	if m.Network == nil {
+		return &net.Dialer{Timeout: timeout}
+	}
+	return m.Network
+}
+
+// DialContext connects to an address, as net.Dialer does.
+func (m Machine) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
+	return m.Dialer(0).DialContext(ctx, network, address)
+}
+
+// DialFunc opens a connection.
+type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
+
+// DialTLS does what tls.Dialer does, which accepts no other network than the operating system's.
+func DialTLS(ctx context.Context, dial DialFunc, address string, config *tls.Config) (*tls.Conn, error) {
+	plain, err := dial(ctx, "tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	if config.ServerName == "" {
+		config = config.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(address)
+	}
+	conn := tls.Client(plain, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = plain.Close()
+		return nil, err
+	}
+	return conn, nil
+}

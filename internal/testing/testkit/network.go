@@ -1,0 +1,114 @@
+package testkit
+
+import (
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strconv"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// Listen listens on the test's network until the test ends.
+func Listen(t testing.TB, address string) net.Listener {
+	t.Helper()
+	l, err := Machine(t).Listen(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+	return l
+}
+
+// Dial returns a connection on the test's network, which is closed when the test ends.
+func Dial(t testing.TB, address string) net.Conn {
+	t.Helper()
+	c, err := Machine(t).DialContext(t.Context(), "tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close() })
+	return c
+}
+
+// requestTime is how long a request takes in virtual time. A client that sent one after another
+// without it would stop the clock.
+const requestTime = 2 * time.Millisecond
+
+// Transport returns a new transport on the test's network. Its idle connections are closed when the test ends.
+func Transport(t testing.TB) *http.Transport {
+	transport := &http.Transport{DialContext: Machine(t).DialContext, MaxIdleConnsPerHost: 128}
+	if IsVirtual(t) {
+		// The only hook that is called for each request. A wrapper would hide the type, by which a Guard knows what it can clone.
+		transport.Proxy = func(*http.Request) (*url.URL, error) {
+			time.Sleep(requestTime)
+			return nil, nil
+		}
+	}
+	t.Cleanup(transport.CloseIdleConnections)
+	return transport
+}
+
+// Client returns a new client with Transport.
+func Client(t testing.TB) *http.Client { return &http.Client{Transport: Transport(t)} }
+
+// Server is httptest.NewUnstartedServer on the test's network. It is closed when the test ends.
+func Server(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	s := &httptest.Server{Listener: Listen(t, "127.0.0.1:0"), Config: &http.Server{Handler: handler}}
+	t.Cleanup(s.Close)
+	return s
+}
+
+// Serve starts a Server.
+func Serve(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	s := Server(t, handler)
+	s.Start()
+	s.Client().Transport.(*http.Transport).DialContext = Machine(t).DialContext
+	return s
+}
+
+// ServeTLS starts a Server with TLS.
+func ServeTLS(t testing.TB, handler http.Handler) *httptest.Server {
+	t.Helper()
+	s := Server(t, handler)
+	s.StartTLS()
+	s.Client().Transport.(*http.Transport).DialContext = Machine(t).DialContext
+	return s
+}
+
+// FreeAddress returns an address of 127.0.0.1 that is the test's own until it ends, also among
+// tests of other packages that run at the same time. It is outside the range from which the
+// system chooses ports for connections, so a node can keep it over restarts. A process takes the
+// ports in turn, because a service's url must stay unique after the subtest that chose it has ended.
+func FreeAddress(t testing.TB) string {
+	t.Helper()
+	const first, ports = 10_000, 11_000
+	at := func(port int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(port)) }
+	for range 1000 {
+		port := first + (portOffset+int(portsTried.Add(1)))%ports
+		// Listening at a second port reserves the first one while nobody listens there.
+		reservation, err := Machine(t).Listen(at(port + ports))
+		if err != nil {
+			continue
+		}
+		if l, err := Machine(t).Listen(at(port)); err == nil {
+			l.Close()
+			t.Cleanup(func() { reservation.Close() })
+			return at(port)
+		}
+		reservation.Close()
+	}
+	t.Fatal("no port is free")
+	return ""
+}
+
+// Each process begins at a different port.
+var (
+	portOffset = rand.IntN(1 << 16)
+	portsTried atomic.Int32
+)
