@@ -11,7 +11,6 @@ import (
 	"bytes"
 	"embed"
 	"errors"
-	"html/template"
 	"io"
 	"log/slog"
 	"net/http"
@@ -42,7 +41,7 @@ type Config struct {
 
 type console struct {
 	Config
-	pages  map[string]*template.Template
+	pages  pageTemplates
 	routes []route
 }
 
@@ -52,7 +51,7 @@ const root = "/_console/"
 // New returns the handler of /_console.
 func New(cfg Config) http.Handler {
 	c := &console{Config: cfg, routes: withPlainRoutes(routes)}
-	c.pages = parsePages(c.Now, "")
+	c.pages = parsePages(c.Now)
 	mux := &router{ServeMux: http.NewServeMux()}
 	mux.handle("GET /_console", http.RedirectHandler(root, http.StatusMovedPermanently).ServeHTTP)
 	mux.handle("GET /_console/static/{version}/{file}", static)
@@ -287,7 +286,7 @@ func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, er
 
 func (c *console) render(w http.ResponseWriter, status int, name string, l layout) {
 	var page bytes.Buffer
-	if err := c.pages[name].Execute(&page, l); err != nil {
+	if err := c.pages[name]().Execute(&page, l); err != nil {
 		panic(err) // httpapi logs it, and answers
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

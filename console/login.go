@@ -26,7 +26,7 @@ type login struct {
 // NewLogin returns the handler of the pages below /_jeton/login. The command line needs them also
 // on a node without the console.
 func NewLogin(cfg Config, withConsole bool) http.Handler {
-	l := &login{&console{Config: cfg, routes: withPlainRoutes(routes), pages: parsePages(cfg.Now, "login")}, withConsole}
+	l := &login{&console{Config: cfg, routes: withPlainRoutes(routes), pages: parsePages(cfg.Now)}, withConsole}
 	mux := &router{ServeMux: http.NewServeMux()}
 	mux.handle("GET "+loginPath+"/static/{version}/{file}", static)
 	mux.handle("GET "+loginPath, l.commandPage)

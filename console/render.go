@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync"
 	"time"
 
 	"jeton/internal/reason"
@@ -40,9 +41,28 @@ func static(w http.ResponseWriter, r *http.Request) {
 	http.ServeFileFS(w, r, files, "static/"+r.PathValue("file"))
 }
 
-// parsePages returns a template for each file in pages whose name has the prefix, with the layout around it.
-func parsePages(now func() time.Time, prefix string) map[string]*template.Template {
-	base := template.Must(template.New("layout.html").Funcs(template.FuncMap{
+// pageTemplates has a template for each file in pages, by its name. Each is parsed when it is first
+// used, because parsing all of them is most of the time that a small node takes to start.
+type pageTemplates map[string]func() *template.Template
+
+// parsePages returns the pages, each with the layout around it.
+func parsePages(now func() time.Time) pageTemplates {
+	base := sync.OnceValue(func() *template.Template { return parseLayout(now) })
+	names, err := fs.Glob(files, "pages/*.html")
+	if err != nil {
+		panic(err)
+	}
+	pages := pageTemplates{}
+	for _, name := range names {
+		pages[strings.TrimSuffix(path.Base(name), ".html")] = sync.OnceValue(func() *template.Template {
+			return template.Must(template.Must(base().Clone()).ParseFS(files, name))
+		})
+	}
+	return pages
+}
+
+func parseLayout(now func() time.Time) *template.Template {
+	return template.Must(template.New("layout.html").Funcs(template.FuncMap{
 		"ago": func(ms int64) string { return distance(now(), time.UnixMilli(ms)) },
 		// Uses are recorded by the hour.
 		"used": func(hour int64) string {
@@ -84,15 +104,6 @@ func parsePages(now func() time.Time, prefix string) map[string]*template.Templa
 		"times": func(a, b int) int { return a * b },
 		"sub":   func(a, b float64) float64 { return a - b },
 	}).ParseFS(files, "pages/layout.html", "pages/parts/*.html"))
-	names, err := fs.Glob(files, "pages/"+prefix+"*.html")
-	if err != nil {
-		panic(err)
-	}
-	pages := map[string]*template.Template{}
-	for _, name := range names {
-		pages[strings.TrimSuffix(path.Base(name), ".html")] = template.Must(template.Must(base.Clone()).ParseFS(files, name))
-	}
-	return pages
 }
 
 // entered returns what somebody has typed as the value of a field, without credentials.
