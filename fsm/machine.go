@@ -239,7 +239,7 @@ type memory struct {
 	horizon uint64
 }
 
-func newMemory() *memory { return &memory{outcomes: make(map[string]Outcome, Remembered)} }
+func newMemory() *memory { return &memory{outcomes: map[string]Outcome{}} }
 
 func (m *memory) put(o Outcome) {
 	if len(m.order) < Remembered {
