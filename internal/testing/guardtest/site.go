@@ -9,9 +9,11 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -33,6 +35,19 @@ type Site struct {
 	URL string
 }
 
+// clients has the client of each test, by its *testing.T, so that requests reuse connections.
+var clients sync.Map
+
+func (g Site) client() *http.Client {
+	c, found := clients.Load(g.T)
+	if !found {
+		if c, found = clients.LoadOrStore(g.T, testkit.Client(g.T)); !found {
+			g.T.Cleanup(func() { clients.Delete(g.T) })
+		}
+	}
+	return c.(*http.Client)
+}
+
 // Send returns the response to a request.
 func (g Site) Send(method, path string, options ...nodetest.Option) *http.Response {
 	g.T.Helper()
@@ -43,7 +58,7 @@ func (g Site) Send(method, path string, options ...nodetest.Option) *http.Respon
 	for _, option := range options {
 		option(r)
 	}
-	response, err := http.DefaultClient.Do(r)
+	response, err := g.client().Do(r)
 	if err != nil {
 		g.T.Fatal(err)
 	}

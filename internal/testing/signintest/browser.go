@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -37,7 +38,8 @@ func (p *Provider) NewBrowser(t testing.TB, public string, nodes ...*nodetest.No
 	roots.AppendCertsFromPEM(append(ca, p.CA()...))
 	jar, err := cookiejar.New(nil)
 	check(t, err)
-	b := &Browser{t: t, public: public, nodes: nodes, direct: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, DisableKeepAlives: true}}
+	b := &Browser{t: t, public: public, nodes: nodes, direct: testkit.Transport(t)}
+	b.direct.TLSClientConfig, b.direct.DisableKeepAlives = &tls.Config{RootCAs: roots}, true
 	b.Client = &http.Client{Jar: jar, Transport: b}
 	return b
 }

@@ -1,5 +1,5 @@
 // Package signintest signs people in to a cluster of package nodetest, over HTTP and through a
-// provider on loopback:
+// provider on the test's network:
 //
 //	p := signintest.NewProvider(t)
 //	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: p.Settings})
@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"sync"
 	"testing"
 
 	"golang.org/x/oauth2"
@@ -29,14 +28,15 @@ type Provider struct {
 	Settings   []string // name=value
 	SecretFile string
 
-	turn sync.Mutex // the provider knows one person at a time
+	// turn is a lock, because the provider knows one person at a time. Waiting for a mutex would stop virtual time.
+	turn chan struct{}
 }
 
 // NewProvider starts a provider, which stops when the test ends.
 func NewProvider(t testing.TB) *Provider {
 	t.Helper()
 	dir := t.TempDir()
-	p := &Provider{Provider: testissuer.NewProvider(t), SecretFile: filepath.Join(dir, "secret")}
+	p := &Provider{Provider: testissuer.NewProvider(t), SecretFile: filepath.Join(dir, "secret"), turn: make(chan struct{}, 1)}
 	ca := filepath.Join(dir, "ca.crt")
 	check(t, os.WriteFile(ca, []byte(p.CA()), 0o600))
 	check(t, os.WriteFile(p.SecretFile, []byte(testissuer.ClientSecret+"\n"), 0o600))
@@ -76,8 +76,8 @@ func (p *Provider) Token(t testing.TB, n *nodetest.Node, person testissuer.Claim
 // signIn first sets oauth.issuer, unless the test has.
 func (p *Provider) signIn(t testing.TB, n *nodetest.Node, person testissuer.Claims, query string) (*Browser, Page) {
 	t.Helper()
-	p.turn.Lock()
-	defer p.turn.Unlock()
+	p.turn <- struct{}{}
+	defer func() { <-p.turn }()
 	settings, _ := n.Do(http.MethodGet, "/_cluster/settings?flat_settings=true", "").JSON(t)["persistent"].(map[string]any)
 	issuer, _ := settings["oauth.issuer"].(string)
 	if issuer == "" {

@@ -1,5 +1,5 @@
 // Package testissuer is an OpenID Connect issuer for tests. It signs JWTs in the forms of the
-// platforms that Jeton has presets for, and serves its keys over TLS on loopback.
+// platforms that Jeton has presets for, and serves its keys over TLS on the test's network.
 package testissuer
 
 import (
@@ -18,6 +18,8 @@ import (
 	"testing"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"jeton/internal/testing/testkit"
 )
 
 // Issuer signs with its newest key, and publishes all keys that were not withdrawn.
@@ -47,10 +49,9 @@ func New(t testing.TB) *Issuer {
 }
 
 func (i *Issuer) start(t testing.TB, handler http.Handler) {
-	i.server = httptest.NewUnstartedServer(handler)
+	i.server = testkit.Server(t, handler)
 	i.URL = "https://" + i.server.Listener.Addr().String()
 	i.server.StartTLS()
-	t.Cleanup(i.server.Close)
 }
 
 // Offline returns an issuer without a server, whose keys a test pastes. The algorithm is one of
