@@ -214,7 +214,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.tokenHeader = *g.tokenHeader.Load()
 	key, single := credentialKeyOf(r.Header, o.tokenHeader)
 	o.key = key
-	y, session := g.admit(o, r.Header, key, single)
+	y, session := g.admit(o, r.Header, single)
 	if y == nil {
 		var err error
 		if y, err = g.askOrFallBack(o, r, session, key, single); err != nil {
@@ -232,7 +232,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // admit decides from the cache, and registers the request in the same step, so that no recall can miss it.
 // If it cannot decide, it returns the session in which the node's answer should be cached, if any.
-func (g *Guard) admit(o *openRequest, h http.Header, key credentialKey, single bool) (*yes, *session) {
+func (g *Guard) admit(o *openRequest, h http.Header, single bool) (*yes, *session) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s, now := g.session, g.now()
@@ -243,9 +243,14 @@ func (g *Guard) admit(o *openRequest, h http.Header, key credentialKey, single b
 		g.tokenHeader.Store(&s.terms.TokenHeader)
 		return nil, nil
 	}
-	y, cacheable := s.decide(o, h, key, single, now)
+	y, rule, cacheable := s.decide(o, single, unexpired, now)
 	switch {
+	case s.terms.ForwardKeys && s.hasUncheckedCredential(o, h, y): // only a node knows whether the service may get it
 	case y != nil:
+		if y != s.public {
+			s.countUse(y, rule)
+			o.writer.decision.noteRule(s.terms, y.Rules[rule])
+		}
 		o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, now, struct{}{}
 		g.status.Local++
 		return y, nil

@@ -104,49 +104,57 @@ func (s *session) hasLease(now time.Duration) bool {
 	return now < s.until && !s.carrying && time.Now().Before(s.wallUntil)
 }
 
-// decide returns the yes that admits a request. Otherwise a node must decide, and cacheable reports whether
-// its yes would be new and would apply to other requests.
-func (s *session) decide(o *openRequest, h http.Header, key credentialKey, single bool, now time.Duration) (y *yes, cacheable bool) {
+// A freshness reports whether a cached decision still holds. It is all that differs between the decisions
+// of a Guard with a lease and those in an outage.
+type freshness func(y *yes, now time.Duration) bool
+
+// unexpired is the freshness under a lease.
+func unexpired(y *yes, now time.Duration) bool { return now < y.expires }
+
+// decide returns the cached decision that admits a request, and the index of the rule in its Rules. If it
+// returns nil, a node must decide, and cacheable reports whether that decision would apply to other requests.
+func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.Duration) (y *yes, rule int, cacheable bool) {
 	path := requestPath{text: o.path}
-	public := s.terms.isPublic(o, &path)
-	if s.terms.ForwardKeys {
-		// Only a node knows whether the service may get a value that has not admitted the request.
-		hasAuthorization, hasKey := h["Authorization"] != nil, h[keyHeader] != nil
-		if o.tokenHeader != "" {
-			hasAuthorization, hasKey = false, h[o.tokenHeader] != nil
-		}
-		if hasAuthorization && hasKey || public == matches && (hasAuthorization || hasKey) {
-			return nil, false
-		}
-	}
-	y = s.byCredential[key]
+	public, y := s.terms.isPublic(o, &path), s.byCredential[o.key]
 	switch {
 	case len(o.method)+len(o.path) > maxLocalTarget:
-		return nil, false
+		return nil, 0, false
 	case public == matches:
 		o.anyPath = s.terms.Preflight && o.preflight
-		return s.public, false
+		return s.public, 0, false
 	case !single:
-		return nil, false
-	case y == nil || now >= y.expires:
-		return nil, true
+		return nil, 0, false
+	case y == nil || !fresh(y, now):
+		return nil, 0, true
 	case public == undecided:
-		return nil, false
+		return nil, 0, false
 	}
 	rule, admitted := s.terms.admit(y.Rules, o, &path)
 	if !admitted {
-		return nil, false
+		return nil, 0, false
 	}
 	if o.rerouted {
 		_, o.anyPath = s.terms.admit(y.Rules, o, nil)
 	}
+	y.used = now
+	return y, rule, false
+}
+
+// hasUncheckedCredential reports whether a request has a credential that y, which may be nil, does not cover.
+func (s *session) hasUncheckedCredential(o *openRequest, h http.Header, y *yes) bool {
+	hasAuthorization, hasKey := h["Authorization"] != nil, h[keyHeader] != nil
+	if o.tokenHeader != "" {
+		hasAuthorization, hasKey = false, h[o.tokenHeader] != nil
+	}
+	return hasAuthorization && hasKey || y == s.public && (hasAuthorization || hasKey)
+}
+
+// countUse records for the next report that a rule has admitted a request.
+func (s *session) countUse(y *yes, rule int) {
 	if y.uses == nil {
 		y.uses, s.used = make([]uint64, len(y.Rules)), append(s.used, y)
 	}
-	y.used = now
 	y.uses[rule]++
-	o.writer.decision.noteRule(s.terms, y.Rules[rule])
-	return y, false
 }
 
 // keep takes the loan of a yes that was asked for at that time, and reports whether the Guard may rely on it.

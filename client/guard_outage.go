@@ -35,30 +35,9 @@ func (s *session) outlasts(y *yes, now time.Duration) bool {
 	return s.terms.Outage > 0 && now < y.ends && (now < y.valid || y.Extends && began < y.valid)
 }
 
-// known returns the yes by which the fallback admits a request, or nil.
-func (s *session) known(o *openRequest, key credentialKey, single bool, now time.Duration) *yes {
-	path := requestPath{text: o.path}
-	public, y := s.terms.isPublic(o, &path), s.byCredential[key]
-	if public == matches {
-		o.anyPath = s.terms.Preflight && o.preflight
-		return s.public
-	}
-	if public == undecided || !single || y == nil || !s.outlasts(y, now) {
-		return nil
-	}
-	if _, admitted := s.terms.admit(y.Rules, o, &path); !admitted {
-		return nil
-	}
-	if o.rerouted {
-		_, o.anyPath = s.terms.admit(y.Rules, o, nil)
-	}
-	y.used = now
-	return y
-}
-
 // byFallback admits and registers a request. Unless the nodes have already failed to decide about it, it
 // leaves the request to a node that may answer, and returns how long to wait for that.
-func (g *Guard) byFallback(o *openRequest, key credentialKey, single, asked bool) (y *yes, timeout time.Duration) {
+func (g *Guard) byFallback(o *openRequest, single, asked bool) (y *yes, timeout time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	f, s, now := g.fallback, g.session, g.now()
@@ -67,7 +46,8 @@ func (g *Guard) byFallback(o *openRequest, key credentialKey, single, asked bool
 	}
 	lease := s != nil && s.hasLease(now)
 	nodeAnswers := lease || s != nil && (s.carrying || s.refused)
-	if y = f.known(o, key, single, now); y == nil {
+	y, rule, _ := f.decide(o, single, f.outlasts, now)
+	if y == nil {
 		// Only a node knows which values a service with forward_keys may get.
 		if !f.terms.Observed || f.terms.ForwardKeys && single || lease && !asked {
 			return nil, checkTimeout
@@ -82,7 +62,6 @@ func (g *Guard) byFallback(o *openRequest, key credentialKey, single, asked bool
 	g.status.Local++
 	if y != f.public {
 		g.unreported.add(1, now)
-		rule, _ := f.terms.admit(y.Rules, o, &requestPath{text: o.path})
 		o.writer.decision.noteRule(f.terms, y.Rules[rule])
 	}
 	return y, 0
@@ -90,7 +69,7 @@ func (g *Guard) byFallback(o *openRequest, key credentialKey, single, asked bool
 
 // askOrFallBack decides about a request that no lease admits.
 func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session, key credentialKey, single bool) (*yes, error) {
-	y, timeout := g.byFallback(o, key, single, false)
+	y, timeout := g.byFallback(o, single, false)
 	if y != nil {
 		return y, nil
 	}
@@ -100,7 +79,7 @@ func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session, key c
 	case isRefusal(err):
 		g.forgetCaller(o, key, errors.Is(err, ErrUnauthenticated))
 	default:
-		if y, _ := g.byFallback(o, key, single, true); y != nil {
+		if y, _ := g.byFallback(o, single, true); y != nil {
 			return y, nil
 		}
 		err = g.challengeInOutage(o, r, err)
@@ -113,8 +92,8 @@ func (g *Guard) forgetCaller(o *openRequest, key credentialKey, invalid bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if f := g.fallback; f != nil {
-		if y := f.byCredential[key]; y != nil && (invalid || f.known(o, key, true, g.now()) == y) {
-			y.forget()
+		if y, _, _ := f.decide(o, true, f.outlasts, g.now()); invalid || y == f.byCredential[key] {
+			f.byCredential[key].forget()
 		}
 	}
 }
