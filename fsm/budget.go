@@ -54,23 +54,6 @@ func (s *State) Budget() (bytes int64, enforced bool) {
 // isNew reports whether the state's level was never raised, and no team can have stored anything.
 func (s *State) isNew() bool { return s.level == 0 && s.serviceAccounts == nil && s.roles == nil }
 
-// usesBudgets reports whether a command of a lower level has a field that needs BudgetLevel.
-func usesBudgets(c Command) bool {
-	switch c := c.(type) {
-	case *PutSettings:
-		return c.Budget != nil
-	case *PutAutopilotSettings:
-		return c.Settings != nil && usesBudgets(c.Settings)
-	case *CreateOAuthToken:
-		return c.SingleUse != nil && c.SingleUse.Account != ""
-	case *ImportServiceTokens:
-		return c.Originals != nil
-	case *StageRestore:
-		return slices.ContainsFunc(c.Records, func(r Restorable) bool { return r.UsedJWT != nil && r.UsedJWT.Account != "" })
-	}
-	return false
-}
-
 // keepUsed stores a used JWT or a receipt. From BudgetLevel on, it is charged to the account.
 func (s *State) keepUsed(used UsedJWT, account string) {
 	if s.Level() >= BudgetLevel {

@@ -3,7 +3,6 @@ package fsm
 import (
 	"errors"
 	"fmt"
-	"reflect"
 )
 
 // Level is the newest feature level of this release. A cluster reaches a level once
@@ -24,40 +23,6 @@ const LimitsLevel = 4
 
 // ErrAboveLevel: a command is of a level that the cluster has not reached.
 var ErrAboveLevel = errors.New("not every member of the cluster runs a release that knows this change, and nothing was changed: upgrade those of older releases first; `jeton node list` shows the versions")
-
-// LevelOf is the level that a cluster must have reached for the command, with the fields that
-// it has.
-func LevelOf(c Command) int {
-	return max(levelOfCommand(c), levelOfFields(c), levelOfRecipients(c), levelOfWriters(c))
-}
-
-func levelOfCommand(c Command) int {
-	if usesClaimsLevel(c) {
-		return ClaimsLevel
-	}
-	if restoresPeople(c) {
-		return PeopleLevel
-	}
-	if usesRenewalLevel(c) {
-		return renewalLevel
-	}
-	if calls, ok := c.(*RecordCalls); ok && calls.hasReasons() {
-		return ReasonsLevel
-	}
-	if usesBudgets(c) {
-		return BudgetLevel
-	}
-	if notes, ok := c.(*NoteTokenUses); ok && len(notes.OldValues) > 0 {
-		return OldValuesLevel
-	}
-	if put, ok := c.(*PutIssuer); ok && put.Limit != 0 {
-		return LimitsLevel
-	}
-	if usesLevel3(c) {
-		return 3
-	}
-	return commandsByType[reflect.TypeOf(c)].level
-}
 
 // levelOfEntry is LevelOf for a whole entry, whose guard or encoding may need a higher level.
 func levelOfEntry(data []byte, p Proposal) int {

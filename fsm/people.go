@@ -289,29 +289,3 @@ func (p *planner) people(after *State) {
 	})
 	after.evictPeople()
 }
-
-// usesClaimsLevel reports whether a command has a field of people that needs ClaimsLevel.
-func usesClaimsLevel(c Command) bool {
-	switch c := c.(type) {
-	case *SignInPerson:
-		return c.KeepNames || !c.Claims.IsBasic()
-	case *SetPersonEnabled:
-		return c.At != 0
-	case *DeletePerson:
-		return c.At != 0
-	case *StageRestore:
-		return slices.ContainsFunc(c.Records, func(r Restorable) bool { return r.Person != nil && !r.Person.isBasic() })
-	}
-	return false
-}
-
-// restoresPeople reports whether a command is part of the restore of a backup that has people.
-func restoresPeople(c Command) bool {
-	switch c := c.(type) {
-	case *StageRestore:
-		return slices.ContainsFunc(c.Records, func(r Restorable) bool { return r.Person != nil })
-	case *CommitRestore:
-		return c.Records.People != 0
-	}
-	return false
-}

@@ -1,9 +1,6 @@
 package fsm
 
-import (
-	"log/slog"
-	"slices"
-)
+import "log/slog"
 
 // renewalLevel is the feature level that renewable and confined tokens need.
 const renewalLevel = 6
@@ -93,23 +90,6 @@ func (c *ReportSecondHolder) apply(next *State) Code {
 	renewal.SecondHolder, reported.Renewal = c.Report, &renewal
 	next.putServiceToken(&reported)
 	return OK
-}
-
-// usesRenewalLevel reports whether a command of a lower level has a renewable or a confined token.
-func usesRenewalLevel(c Command) bool {
-	switch c := c.(type) {
-	case *CreateServiceToken:
-		return c.Token.Renewal != nil
-	case *RotateServiceToken:
-		return c.Lifetime != 0
-	case *CreateOAuthToken:
-		return c.Token.Service != ""
-	case *StageRestore:
-		return slices.ContainsFunc(c.Records, func(r Restorable) bool {
-			return r.ServiceToken != nil && r.ServiceToken.Renewal != nil || r.OAuthToken != nil && r.OAuthToken.Service != ""
-		})
-	}
-	return false
 }
 
 // appendRenewal appends the packed form of a renewal, which may be nil.

@@ -54,24 +54,3 @@ func (r Restorable) Writers() *Writers {
 	}
 	return nil
 }
-
-// levelOfWriters returns ClaimsLevel if the command names a writer, or else 0.
-func levelOfWriters(c Command) int {
-	var named bool
-	switch c := c.(type) {
-	case *PutUser:
-		named = c.By != Creator{}
-	case *SetPassword:
-		named = c.By != Creator{}
-	case *PutIssuer:
-		named = c.By != Creator{}
-	case *PutRecord:
-		named = c.By != Creator{}
-	case *StageRestore:
-		named = slices.ContainsFunc(c.Records, func(r Restorable) bool { return r.Writers() != nil && len(*r.Writers()) > 0 })
-	}
-	if named {
-		return ClaimsLevel
-	}
-	return 0
-}
