@@ -23,7 +23,6 @@ import (
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/machine"
 	"jeton/security/token"
-	"jeton/security/trust"
 	"jeton/security/workload"
 )
 
@@ -185,7 +184,7 @@ func (p *Provider) refresh(ctx context.Context) *discovery {
 }
 
 func (p *Provider) discover(ctx context.Context) (*metadata, error) {
-	address := strings.TrimSuffix(p.cfg.Issuer, "/") + trust.DiscoveryPath
+	address := DiscoveryURL(p.cfg.Issuer)
 	var m metadata
 	if err := p.getJSON(ctx, address, &m); err != nil {
 		if errors.Is(err, statusError(http.StatusNotFound)) {

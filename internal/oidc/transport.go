@@ -3,7 +3,6 @@ package oidc
 import (
 	"bytes"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -32,7 +31,7 @@ const sizeAdvice = "let the provider send only the groups that Jeton needs"
 
 var (
 	errTimeout  = errors.New("the provider did not respond in time")
-	errTooLarge = fmt.Errorf("the response is larger than %d bytes", maxBody)
+	errTooLarge = tooLargeError(maxBody)
 	errNotJSON  = errors.New("the response is not the expected JSON")
 )
 
@@ -63,26 +62,20 @@ func (t transport) send(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, fmt.Errorf("the setting [ssl.certificate_authorities]: %w", err)
 	}
-	resp, err := (&http.Transport{
-		Proxy:                  http.ProxyFromEnvironment,
-		DialContext:            t.cfg.Machine.DialContext,
-		TLSClientConfig:        &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-		TLSHandshakeTimeout:    requestTimeout, // a handshake can outlast its request
-		DisableKeepAlives:      true,
-		MaxResponseHeaderBytes: maxHeader,
-	}).RoundTrip(req)
+	once := NewTransport(roots)
+	once.Proxy, once.DialContext = http.ProxyFromEnvironment, t.cfg.Machine.DialContext
+	once.TLSHandshakeTimeout = requestTimeout // a handshake can outlast its request
+	resp, err := once.RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}
 	defer resp.Body.Close()
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
-	switch {
-	case err != nil:
-		return nil, err
-	case resp.StatusCode/100 == 3:
+	if resp.StatusCode/100 == 3 {
 		return nil, errors.New("it redirects, and redirects are not followed")
-	case len(body) > maxBody:
-		return nil, errTooLarge
+	}
+	body, err := ReadBody(resp, maxBody)
+	if err != nil {
+		return nil, err
 	}
 	buffered := *resp
 	buffered.Body = io.NopCloser(bytes.NewReader(body))
@@ -114,8 +107,8 @@ func (e statusError) Error() string { return fmt.Sprintf("HTTP status %d", int(e
 
 // getJSON reads a public document into v. Its errors never quote the response.
 func (p *Provider) getJSON(ctx context.Context, address string, v any) error {
-	doc, err := p.fetch(ctx, http.MethodGet, address, http.Header{"Accept": {"application/json"}}, "")
-	if err == nil && json.NewDecoder(bytes.NewReader(doc.body)).Decode(v) != nil {
+	doc, err := p.fetch(ctx, http.MethodGet, address, http.Header{"Accept": {AcceptDocuments}}, "")
+	if err == nil && json.Unmarshal(DocumentIn(doc.body), v) != nil {
 		return errNotJSON
 	}
 	return err

@@ -242,7 +242,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "node/internal/keyfetch",
-		ours: []string{"security/trust", "internal/system/localfile"},
+		ours: []string{"internal/oidc", "security/trust", "internal/system/localfile"},
 	},
 	{
 		pkg:      "security/workload",

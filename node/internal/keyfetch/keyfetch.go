@@ -8,12 +8,10 @@ package keyfetch
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
 	"net/netip"
@@ -22,15 +20,13 @@ import (
 	"path/filepath"
 	"strings"
 
+	"jeton/internal/oidc"
 	"jeton/internal/system/localfile"
 	"jeton/security/trust"
 )
 
-// The limits of a response, in bytes. The caller's context limits the time.
-const (
-	maxBody   = 256 << 10
-	maxHeader = 64 << 10
-)
+// The limits of a response and of a bearer token's file, in bytes. The caller's context limits the time.
+const maxBody, maxTokenFile = 256 << 10, 64 << 10
 
 // Fetcher fetches key sets. Its fields are its only ways to the outside.
 type Fetcher struct {
@@ -123,7 +119,7 @@ func (s *session) readToken(dir, name string) error {
 		return errors.New("[bearer_token_file] must be the name of a file, not a path")
 	}
 	path := filepath.Join(dir, name)
-	data, err := localfile.ReadUpTo(path, maxHeader)
+	data, err := localfile.ReadUpTo(path, maxTokenFile)
 	if err == nil {
 		s.token, err = localfile.Token(data)
 	}
@@ -135,7 +131,7 @@ func (s *session) readToken(dir, name string) error {
 
 // discover returns the address of the key set.
 func (s *session) discover(ctx context.Context) (string, error) {
-	address := strings.TrimSuffix(s.home, "/") + trust.DiscoveryPath
+	address := oidc.DiscoveryURL(s.home)
 	body, err := s.get(ctx, address)
 	if err != nil {
 		return "", err
@@ -172,16 +168,12 @@ func (s *session) get(ctx context.Context, address string) ([]byte, error) {
 }
 
 func (s *session) send(req *http.Request) ([]byte, error) {
-	req.Header.Set("Accept", "application/json, application/jwk-set+json")
+	req.Header.Set("Accept", oidc.AcceptDocuments)
 	req.Header.Set("User-Agent", "jeton")
 	if home, err := url.Parse(s.home); err == nil && s.token != "" && authority(home) == authority(req.URL) {
 		req.Header.Set("Authorization", "Bearer "+s.token)
 	}
-	transport := &http.Transport{
-		TLSClientConfig:        &tls.Config{RootCAs: s.roots, MinVersion: tls.VersionTLS12},
-		DisableKeepAlives:      true,
-		MaxResponseHeaderBytes: maxHeader,
-	}
+	transport := oidc.NewTransport(s.roots)
 	if err := s.route(req, transport); err != nil {
 		return nil, err
 	}
@@ -198,15 +190,8 @@ func (s *session) send(req *http.Request) ([]byte, error) {
 	case status != http.StatusOK:
 		return nil, fmt.Errorf("HTTP status %d", status)
 	}
-	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
-	if len(body) > maxBody {
-		return nil, fmt.Errorf("the response is larger than %d bytes", maxBody)
-	}
-	// Windows servers and tools write a byte order mark, or UTF-16. The JSON parser judges anything else.
-	if text, undecodable := localfile.Decode(body); undecodable == nil {
-		body = []byte(text)
-	}
-	return body, err
+	body, err := oidc.ReadBody(resp, maxBody)
+	return oidc.DocumentIn(body), err
 }
 
 func authority(u *url.URL) string {
