@@ -3,18 +3,13 @@ package client
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"strings"
-	"sync"
 	"time"
 )
 
-const (
-	loginTimeout = time.Minute
-	// loginPause separates logins that nobody is waiting for, and those after a 401. A service
-	// that refuses every token must not use up the account's 1,000 access tokens.
-	loginPause = 5 * time.Second
-)
+const loginTimeout = time.Minute
 
 // Transport returns an [http.RoundTripper] that adds an access token to each request, and sends
 // it with base, or with [http.DefaultTransport] if base is nil.
@@ -24,7 +19,8 @@ const (
 // most once in five seconds, and repeats the request if its body allows that.
 //
 // While no node can log it in, it keeps sending the last access token, even after its expiry. A service with an
-// outage time accepts that.
+// outage time accepts that. If its guard cannot decide about a token that was just renewed, the request is
+// repeated with the previous one.
 //
 // With [Login].Service, it sends the token in that service's token_header, if there is one.
 //
@@ -34,57 +30,49 @@ func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	return &loginTransport{base: base, toJeton: c.transport, login: func(ctx context.Context) (AccessToken, error) { return c.Login(ctx, l) }}
+	return &loginTransport{base, c.transport, onDemand(func(ctx context.Context) (AccessToken, error) { return c.Login(ctx, l) })}
 }
 
 type loginTransport struct {
-	base    http.RoundTripper
-	toJeton http.RoundTripper
-	login   func(context.Context) (AccessToken, error)
-
-	mu        sync.Mutex
-	current   *AccessToken // nil if there is none
-	last      *AccessToken // the latest, even if it has expired or a service has refused it
-	outage    bool         // no node could decide about the latest login
-	renewAt   time.Time
-	discarded time.Time     // when a 401 last made it give up a token
-	pending   *pendingLogin // nil if no login is running
+	base, toJeton http.RoundTripper
+	tokens        *tokenSource
 }
 
-// pendingLogin is a login that all waiting requests share.
-type pendingLogin struct {
-	began time.Time
-	done  chan struct{} // closed when the fields below are set
-	token AccessToken
-	err   error
+// grant is what a tokenSource keeps.
+type grant = AccessToken
+
+// onDemand returns a tokenSource whose logins get the values of the context of the request that starts them.
+func onDemand(login func(context.Context) (AccessToken, error)) *tokenSource {
+	return &tokenSource{now: wallClock, log: slog.New(slog.DiscardHandler), onDemand: true, login: func(ctx context.Context) (*grant, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loginTimeout) // other requests may still need it
+		defer cancel()
+		token, err := login(ctx)
+		return &token, err
+	}}
 }
 
 func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if leftOrigin(req) {
 		return t.base.RoundTrip(req)
 	}
-	token, err := t.token(req.Context(), !isStream(req))
+	token, err := t.tokens.token(req.Context(), !isStream(req))
 	if err != nil {
 		if req.Body != nil {
 			_ = req.Body.Close()
 		}
 		return nil, err
 	}
-	resp, err := t.base.RoundTrip(withToken(req, token))
-	if err != nil || resp.StatusCode != http.StatusUnauthorized || !t.discard(token) || isStream(req) {
-		return resp, err
-	}
-	_ = resp.Body.Close()
-	if token, err = t.token(req.Context(), false); err != nil {
-		return nil, err
-	}
-	again := withToken(req, token)
-	if req.GetBody != nil {
-		if again.Body, err = req.GetBody(); err != nil {
-			return nil, err
+	sent := false
+	return t.tokens.roundTrip(req.Context(), token, !isStream(req), func(token *grant) (_ *http.Response, err error) {
+		out := withToken(req, token)
+		if sent && req.GetBody != nil {
+			if out.Body, err = req.GetBody(); err != nil {
+				return nil, err
+			}
 		}
-	}
-	return t.base.RoundTrip(again)
+		sent = true
+		return t.base.RoundTrip(out)
+	})
 }
 
 // CloseIdleConnections is called by [http.Client.CloseIdleConnections]. It also closes the idle
@@ -123,67 +111,7 @@ func leftOrigin(req *http.Request) bool {
 	return false
 }
 
-// token returns a valid access token, or in an outage the last one. It waits for a login only if there is none.
-// If the request can be repeated after a 401, it stops waiting soon, because the nodes may hang.
-func (t *loginTransport) token(ctx context.Context, repeatable bool) (*AccessToken, error) {
-	t.mu.Lock()
-	now, last := time.Now().Round(0), t.last // the monotonic clock may stand still while the machine sleeps
-	usable := t.current != nil && now.Before(t.current.Expires) || t.outage && last != nil
-	if t.pending == nil && (!usable || !now.Before(t.renewAt)) {
-		t.pending = &pendingLogin{began: now, done: make(chan struct{})}
-		go t.renew(context.WithoutCancel(ctx), t.pending) // other requests may still need it
-	}
-	pending := t.pending
-	t.mu.Unlock()
-	if usable {
-		return last, nil
-	}
-	var impatient <-chan time.Time
-	if repeatable && last != nil {
-		impatient = time.After(time.Until(pending.began.Add(time.Second)))
-	}
-	select {
-	case <-impatient:
-		return last, nil
-	case <-pending.done:
-		if isOutage(pending.err) && last != nil {
-			return last, nil
-		}
-		return &pending.token, pending.err
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-}
-
 // isOutage reports whether a login has failed without a node's refusal.
 func isOutage(err error) bool {
 	return errors.Is(err, ErrUnavailable) || errors.Is(err, ErrOutcomeUnknown) || errors.Is(err, context.DeadlineExceeded)
-}
-
-func (t *loginTransport) renew(ctx context.Context, p *pendingLogin) {
-	defer close(p.done)
-	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
-	defer cancel()
-	p.token, p.err = t.login(ctx)
-
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.pending, t.renewAt, t.outage = nil, time.Now().Add(loginPause), isOutage(p.err)
-	if p.err == nil {
-		t.current, t.last, t.renewAt = &p.token, &p.token, time.Now().Add(time.Until(p.token.Expires)/2)
-	}
-}
-
-// discard gives up a token that a service has refused, and reports whether another is worth trying.
-func (t *loginTransport) discard(refused *AccessToken) bool {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.current != refused {
-		return t.last != refused || !t.outage
-	}
-	if time.Since(t.discarded) < loginPause {
-		return false
-	}
-	t.current, t.discarded, t.outage = nil, time.Now(), false // a node has decided, so a login may work again
-	return true
 }

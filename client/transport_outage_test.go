@@ -14,12 +14,12 @@ func TestATransportKeepsSendingItsLastTokenWhileNoNodeCanLogItIn(t *testing.T) {
 	defer service.Close()
 	for failure, keeps := range map[error]bool{ErrUnavailable: true, ErrOutcomeUnknown: true, ErrUnauthenticated: false} {
 		logins := 0
-		caller := &http.Client{Transport: &loginTransport{base: http.DefaultTransport, login: func(context.Context) (AccessToken, error) {
+		caller := &http.Client{Transport: &loginTransport{base: http.DefaultTransport, tokens: onDemand(func(context.Context) (AccessToken, error) {
 			if logins++; logins > 1 {
 				return AccessToken{}, failure
 			}
 			return AccessToken{Value: "expired", Expires: time.Now()}, nil
-		}}}
+		})}}
 		for call := range 3 {
 			sent = ""
 			response, err := caller.Get(service.URL)

@@ -20,13 +20,13 @@ type counter struct {
 }
 
 func (c *counter) transport() *loginTransport {
-	return &loginTransport{base: http.DefaultTransport, login: func(context.Context) (AccessToken, error) {
+	return &loginTransport{base: http.DefaultTransport, tokens: onDemand(func(context.Context) (AccessToken, error) {
 		n := c.logins.Add(1)
 		if c.down.Load() {
 			return AccessToken{}, ErrUnavailable
 		}
 		return AccessToken{Value: Secret(fmt.Sprint("t", n)), Expires: time.Now().Add(time.Hour)}, nil
-	}}
+	})}
 }
 
 func echo(w http.ResponseWriter, r *http.Request) {
@@ -66,33 +66,33 @@ func TestATokenIsRenewedEarlyAndOutlastsAnOutage(t *testing.T) {
 	expect := func(want string, logins int32) {
 		t.Helper()
 		got := post(transport, service.url, nil)
-		transport.mu.Lock()
-		pending := transport.pending
-		transport.mu.Unlock()
-		if pending != nil {
-			<-pending.done
+		transport.tokens.mu.Lock()
+		running := transport.tokens.running
+		transport.tokens.mu.Unlock()
+		if running != nil {
+			<-running
 		}
 		if got != want || jeton.logins.Load() != logins {
 			t.Fatalf("%s after %d logins, want %s after %d", got, jeton.logins.Load(), want, logins)
 		}
 	}
 	expect("200 Bearer t1", 1)
-	if left := time.Until(transport.renewAt); left < 25*time.Minute || left > 30*time.Minute {
+	if left := time.Until(transport.tokens.due); left < 25*time.Minute || left > 30*time.Minute {
 		t.Errorf("a token of an hour is renewed in %s", left)
 	}
 
 	jeton.down.Store(true)
-	transport.renewAt = time.Now()
+	transport.tokens.due = time.Now()
 	expect("200 Bearer t1", 2)
 	expect("200 Bearer t1", 2) // it pauses before the next attempt
 
 	jeton.down.Store(false)
-	transport.renewAt = time.Now()
+	transport.tokens.due = time.Now()
 	expect("200 Bearer t1", 3)
 	expect("200 Bearer t3", 3)
 
 	jeton.down.Store(true)
-	transport.current.Expires = time.Now()
+	transport.tokens.latest.Expires = time.Now()
 	expect("200 Bearer t3", 4) // a service with an outage time still accepts it
 }
 

@@ -17,7 +17,7 @@ import (
 
 // laptop has a session whose tokens t1, t2 and so on live for 20 minutes, and a clock that can jump.
 type laptop struct {
-	*session
+	*tokenSource
 	slept, logins atomic.Int64
 	failure       atomic.Pointer[error]
 }
@@ -26,12 +26,12 @@ func newLaptop() *laptop {
 	l := new(laptop)
 	start := wallClock()
 	now := func() time.Time { return start.Add(time.Duration(l.slept.Load())) }
-	l.session = &session{now: now, log: slog.New(slog.DiscardHandler), login: func(context.Context) (*grant, error) {
+	l.tokenSource = &tokenSource{now: now, log: slog.New(slog.DiscardHandler), login: func(context.Context) (*grant, error) {
 		n := l.logins.Add(1)
 		if err := l.failure.Load(); err != nil {
 			return nil, *err
 		}
-		return &grant{value: client.Secret(fmt.Sprint("t", n)), expires: now().Add(20 * time.Minute)}, nil
+		return &grant{value: client.Secret(fmt.Sprint("t", n)), Expires: now().Add(20 * time.Minute)}, nil
 	}}
 	return l
 }
@@ -39,8 +39,8 @@ func newLaptop() *laptop {
 // after returns the token or the error of a request that follows a sleep, once the login that it has caused has ended.
 func (l *laptop) after(t *testing.T, sleep time.Duration) string {
 	l.slept.Add(int64(sleep))
-	g, err := l.token(t.Context())
-	if running := l.poll(false).running; running != nil {
+	g, err := l.token(t.Context(), false)
+	if running := l.poll(t.Context(), false).running; running != nil {
 		<-running
 	}
 	if err != nil {
@@ -82,7 +82,7 @@ func TestATokenIsRenewedAtHalfOfItsLifeAndAfterASleep(t *testing.T) {
 func TestAServiceThatRefusesEveryTokenCausesFewLogins(t *testing.T) {
 	l := newLaptop()
 	for range 100 {
-		g, err := l.token(t.Context())
+		g, err := l.token(t.Context(), false)
 		if err == nil {
 			_, err = l.replace(t.Context(), g)
 		}
@@ -99,16 +99,16 @@ func TestAServiceThatRefusesEveryTokenCausesFewLogins(t *testing.T) {
 func TestTheFirstRequestAfterALongOutageGetsANewToken(t *testing.T) {
 	l, outage := newLaptop(), errOutage
 	l.after(t, 0)
-	l.accepted(l.poll(false).latest)
+	l.accepted(l.poll(t.Context(), false).latest)
 	l.after(t, 10*time.Minute)
 	l.failure.Store(&outage)
-	known := l.fallBack(l.poll(false).latest)
+	known := l.fallBack(l.poll(t.Context(), false).latest)
 	if during := l.after(t, time.Hour); during != "t1" {
 		t.Fatalf("the proxy sends %s during the outage", during)
 	}
 
 	l.failure.Store(nil)
-	if g, err := l.replace(t.Context(), known); err != nil || !l.now().Before(g.expires) {
+	if g, err := l.replace(t.Context(), known); err != nil || !l.now().Before(g.Expires) {
 		t.Errorf("the request is repeated with a token that has expired: %v", err)
 	}
 }
@@ -117,9 +117,9 @@ func TestAFallbackEndsBeforeItsTokenExpires(t *testing.T) {
 	for _, public := range []bool{false, true} {
 		l := newLaptop()
 		l.after(t, 0)
-		l.accepted(l.poll(false).latest)
+		l.accepted(l.poll(t.Context(), false).latest)
 		l.after(t, 10*time.Minute)
-		latest := l.poll(false).latest
+		latest := l.poll(t.Context(), false).latest
 		if public {
 			l.accepted(latest)
 		}

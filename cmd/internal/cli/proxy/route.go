@@ -35,7 +35,7 @@ type route struct {
 	hosts     []string // that callers may name, besides the machine's own addresses
 	listener  net.Listener
 	server    *http.Server
-	session   *session
+	session   *tokenSource
 	forward   *forward.Handler
 	transport *forward.Transport
 	logged    logthrottle.Each
@@ -61,7 +61,7 @@ func (x *process) newRoute(p port) (*route, error) {
 			x.log.Warn("whoever reaches this address acts as the account", "address", r.address, "account", x.account)
 		}
 	}
-	r.session = &session{now: wallClock, log: x.log.With("service", p.service), login: func(ctx context.Context) (*grant, error) { return x.logIn(ctx, p) }}
+	r.session = x.newSession(p)
 	r.transport = forward.NewTransport(x.machine, r.address, "", idleTimeout)
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
 	r.server = forward.NewServer(r, x.log)
@@ -107,40 +107,20 @@ func (r *route) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 // RoundTrip implements http.RoundTripper. It repeats a request only if the service has not received it, or has
 // refused its token.
 func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
-	g, err := r.session.token(req.Context())
+	g, err := r.session.token(req.Context(), false)
 	if err != nil {
 		return nil, err
 	}
 	if err := keepSmallBody(req); err != nil {
 		return nil, err
 	}
-	response, err := r.send(req, g)
-	repeatWith := func(other *grant) {
-		if other != g && (req.Body == nil || req.GetBody != nil) {
-			_ = response.Body.Close()
-			g = other
-			response, err = r.send(req, g)
-		}
-	}
-	if err == nil && isUndecided(response) {
-		repeatWith(r.session.fallBack(g))
-	}
-	if err == nil && response.StatusCode == http.StatusUnauthorized {
-		ctx, cancel := context.WithTimeout(req.Context(), urgentPause) // the nodes may hang
-		defer cancel()
-		if fresh, err := r.session.replace(ctx, g); err == nil { // otherwise the service's response stands
-			repeatWith(fresh)
-		}
-	}
+	repeatable := req.Body == nil || req.GetBody != nil
+	response, err := r.session.roundTrip(req.Context(), g, repeatable, func(g *grant) (*http.Response, error) { return r.send(req, g) })
 	if err == nil {
 		delete(response.Header, errorHeader)
 		delete(response.Header, forward.UndecidedHeader)
 	}
 	return response, err
-}
-
-func isUndecided(r *http.Response) bool {
-	return r.StatusCode == http.StatusServiceUnavailable && r.Header[forward.UndecidedHeader] != nil
 }
 
 // keepSmallBody sets GetBody. A body of unknown length is never kept, because its caller may wait for the
@@ -172,10 +152,6 @@ func (r *route) send(req *http.Request, g *grant) (*http.Response, error) {
 	response, err := r.transport.RoundTrip(&out)
 	if err != nil {
 		return nil, fmt.Errorf("no response from %s at %s: %w", r.service, g.target, err)
-	}
-	// A 5xx may come from a load balancer, before any guard has seen the token.
-	if response.StatusCode != http.StatusUnauthorized && response.StatusCode < http.StatusInternalServerError {
-		r.session.accepted(g)
 	}
 	if location := response.Header.Get("Location"); location != "" {
 		location = localLocation(location, out.URL, req.Host, g.target, g.recorded)

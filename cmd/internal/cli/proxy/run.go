@@ -133,8 +133,8 @@ func (x *process) serveAdmin() (*http.Server, error) {
 func (x *process) awaitLogins(ctx context.Context) error {
 	began := time.Now()
 	for _, r := range x.routes {
-		s := r.session.poll(false)
-		for ; s.latest == nil; s = r.session.poll(false) {
+		s := r.session.poll(ctx, false)
+		for ; s.latest == nil; s = r.session.poll(ctx, false) {
 			overdue := x.command != nil && time.Since(began) > startTimeout
 			if s.err != nil && (overdue || !errors.Is(s.err, errOutage)) {
 				return s.err
@@ -146,7 +146,7 @@ func (x *process) awaitLogins(ctx context.Context) error {
 	}
 	x.ready.Store(true)
 	for _, r := range x.routes {
-		x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.session.poll(false).latest.target.String())
+		x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.session.poll(ctx, false).latest.target.String())
 	}
 	return nil
 }

@@ -1,0 +1,213 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Client.Transport and jeton proxy share this file. Each of their packages defines grant and isOutage.
+
+const (
+	// After failed logins, the pause grows from minPause to maxPause, or to urgentPause in an outage.
+	minPause, maxPause = time.Second, time.Minute
+	// urgentPause separates the logins that requests cause ahead of time. A service that refuses every token
+	// must not use up the account's 1,000 access tokens.
+	urgentPause = 5 * time.Second
+)
+
+// A tokenSource keeps an access token for one service, and decides which token each request carries.
+type tokenSource struct {
+	login func(context.Context) (*grant, error) // must set its own timeout, and outlast its context
+	now   func() time.Time
+	log   *slog.Logger
+	// onDemand is set if only requests start logins, and their callers can handle a login's error.
+	onDemand bool
+
+	// admitted is the last token that the service has accepted, and earlier the one before.
+	admitted, earlier atomic.Pointer[grant]
+
+	mu sync.Mutex
+	loginState
+	due     time.Time // of the next login
+	pause   time.Duration
+	hurried time.Time // when a request last caused a login ahead of time
+}
+
+// loginState is the result of a tokenSource's logins.
+type loginState struct {
+	latest   *grant        // nil before the first
+	fallback *grant        // if set, requests send it instead of latest
+	err      error         // of the last login
+	running  chan struct{} // closed when the login in progress ends; nil without one
+	began    time.Time     // of the login in progress
+}
+
+// usable reports whether there is a valid token, or in an outage any token.
+func (st loginState) usable(now time.Time) bool {
+	return st.latest != nil && (now.Before(st.latest.Expires) || isOutage(st.err))
+}
+
+// wallClock returns a time without a monotonic reading, which would stand still while the machine sleeps.
+func wallClock() time.Time { return time.Now().Round(0) }
+
+// poll starts a login in the background if one is due.
+func (s *tokenSource) poll(ctx context.Context, urgent bool) loginState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := s.now()
+	switch {
+	case s.running != nil:
+		return s.loginState
+	case !now.Before(s.due), s.onDemand && !s.usable(now):
+	case urgent && now.Sub(s.hurried).Abs() >= urgentPause:
+		s.hurried = now
+	default:
+		return s.loginState
+	}
+	s.running, s.began = make(chan struct{}), now
+	go s.renew(ctx)
+	return s.loginState
+}
+
+func (s *tokenSource) renew(ctx context.Context) {
+	g, err := s.login(ctx)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	close(s.running)
+	now := s.now()
+	if err == nil {
+		if s.err != nil {
+			s.log.Info("logged in")
+		}
+		s.loginState, s.pause, s.due = loginState{latest: g}, 0, now.Add(max(g.Expires.Sub(now)/2, minPause))
+		return
+	}
+	// The proxy exits with the refusal of its first login.
+	if (s.latest != nil || isOutage(err)) && (s.err == nil || s.err.Error() != err.Error()) {
+		s.log.Warn("a login has failed, and will be repeated", "error", err)
+	}
+	if s.pause = min(max(2*s.pause, minPause), maxPause); isOutage(err) {
+		s.pause = min(s.pause, urgentPause)
+	}
+	s.err, s.running, s.due = err, nil, now.Add(s.pause)
+}
+
+// token returns a valid access token, or in an outage the last one. It waits for a login only if there is none.
+// An impatient caller gets the expired token after a second, because the nodes may hang.
+func (s *tokenSource) token(ctx context.Context, impatient bool) (*grant, error) {
+	st := s.poll(ctx, false)
+	if st.usable(s.now()) {
+		return cmp.Or(st.fallback, st.latest), nil
+	}
+	if st.running == nil {
+		st = s.poll(ctx, true)
+	}
+	var giveUp <-chan time.Time
+	if impatient && st.latest != nil {
+		giveUp = time.After(st.began.Add(time.Second).Sub(s.now()))
+	}
+	return s.await(ctx, st, giveUp)
+}
+
+// await returns the result of the login in progress, or else of the last one. At giveUp it returns the old token.
+func (s *tokenSource) await(ctx context.Context, st loginState, giveUp <-chan time.Time) (*grant, error) {
+	if st.running != nil {
+		select {
+		case <-st.running:
+		case <-giveUp:
+			return cmp.Or(st.fallback, st.latest), nil
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		s.mu.Lock()
+		st = s.loginState
+		s.mu.Unlock()
+	}
+	if st.err == nil || st.latest != nil && isOutage(st.err) {
+		return cmp.Or(st.fallback, st.latest), nil
+	}
+	return nil, st.err
+}
+
+// roundTrip sends a request with the token g. If the request is repeatable, it tries a different token after
+// a guard could not decide about the first, and after a 401.
+func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, send func(*grant) (*http.Response, error)) (resp *http.Response, err error) {
+	try := func(with *grant) {
+		if resp != nil {
+			if with == g || !repeatable {
+				return
+			}
+			_ = resp.Body.Close()
+		}
+		g = with
+		// A 5xx may come from a load balancer, before any guard has seen the token.
+		if resp, err = send(g); err == nil && resp.StatusCode != http.StatusUnauthorized && resp.StatusCode < http.StatusInternalServerError {
+			s.accepted(g)
+		}
+	}
+	try(g)
+	if err == nil && resp.StatusCode == http.StatusServiceUnavailable && resp.Header["X-Jeton-Undecided"] != nil {
+		try(s.fallBack(g))
+	}
+	if err == nil && resp.StatusCode == http.StatusUnauthorized {
+		if fresh, failure := s.replace(ctx, g); failure == nil {
+			try(fresh)
+		} else if s.onDemand { // otherwise the service's response stands
+			_ = resp.Body.Close()
+			return nil, failure
+		}
+	}
+	return resp, err
+}
+
+// replace returns the successor of a token that the service has refused, or the same one if there is none.
+func (s *tokenSource) replace(ctx context.Context, refused *grant) (*grant, error) {
+	s.admitted.CompareAndSwap(refused, nil)
+	s.mu.Lock()
+	if s.fallback == refused {
+		s.fallback = nil
+	}
+	replaced := s.latest != refused && s.now().Before(s.latest.Expires) // in an outage, both may have expired
+	var giveUp <-chan time.Time
+	if !s.onDemand || isOutage(s.err) { // the nodes may hang
+		giveUp = time.After(urgentPause)
+	}
+	s.mu.Unlock()
+	if replaced {
+		return s.token(ctx, false)
+	}
+	return s.await(ctx, s.poll(ctx, true), giveUp)
+}
+
+// accepted notes a token that the service's guard probably knows.
+func (s *tokenSource) accepted(g *grant) {
+	if s.admitted.Load() != g {
+		s.earlier.Store(s.admitted.Swap(g))
+	}
+}
+
+// fallBack returns to the token that the service has last accepted, until the next login. A guard that reaches
+// no node admits only tokens that it has seen, and an outage may begin just after a renewal.
+func (s *tokenSource) fallBack(unknown *grant) *grant {
+	known, now := s.admitted.Load(), s.now()
+	if earlier := s.earlier.Load(); known == unknown && earlier != nil && now.Before(earlier.Expires) {
+		known = earlier // the last one has only reached public paths
+	}
+	if known == nil || known == unknown {
+		return unknown
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.fallback = known
+	// If the guard's trouble is brief, the next login must come before this token expires.
+	if left := known.Expires.Sub(now); left > 0 {
+		s.due = now.Add(min(s.due.Sub(now), max(left-urgentPause, minPause)))
+	}
+	return known
+}
