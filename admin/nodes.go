@@ -5,12 +5,12 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"sync"
 	"time"
 
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
 	"jeton/internal/person"
+	"jeton/internal/system/longlock"
 	"jeton/internal/system/unreachable"
 	"jeton/security"
 	"jeton/security/account"
@@ -162,7 +162,7 @@ func (s *Service) Metrics(ctx context.Context, who security.Identity) error {
 // survey has what the members last said about themselves. However many callers need it,
 // only one request is sent at a time.
 type survey struct {
-	mu      sync.Mutex
+	mu      longlock.Mutex
 	began   time.Time
 	at      time.Time     // when the answers had arrived
 	members []peer.Member // at that time

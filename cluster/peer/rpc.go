@@ -50,8 +50,10 @@ type Handler func(ctx context.Context, from string, body []byte) (any, error)
 // server answers questions from a queue's connections.
 type server struct {
 	http      *http.Server
-	answering sync.RWMutex // held for reading while a handler runs
-	closed    bool
+	answering sync.WaitGroup // the handlers that run
+
+	mu     sync.Mutex
+	closed bool
 }
 
 func serve(queue *connQueue, lim limits, handlers map[string]Handler, log *slog.Logger) *server {
@@ -64,11 +66,10 @@ func serve(queue *connQueue, lim limits, handlers map[string]Handler, log *slog.
 				reply(w, nil, err)
 				return
 			}
-			s.answering.RLock()
-			defer s.answering.RUnlock()
-			if s.closed {
+			if !s.begin() {
 				return
 			}
+			defer s.answering.Done()
 			if conn, limited := r.Context().Value(connKey{}).(*connlimit.Conn); limited {
 				held, _ := conn.Hold() // a new node may wait for as long as a lease
 				defer held.Release()
@@ -98,9 +99,20 @@ func serve(queue *connQueue, lim limits, handlers map[string]Handler, log *slog.
 // of http.Server would also wait for connections without a question.
 func (s *server) close() {
 	_ = s.http.Close()
-	s.answering.Lock()
-	defer s.answering.Unlock()
+	s.mu.Lock()
 	s.closed = true
+	s.mu.Unlock()
+	s.answering.Wait()
+}
+
+// begin counts a handler that is about to run, unless the server is closed.
+func (s *server) begin() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.closed {
+		s.answering.Add(1)
+	}
+	return !s.closed
 }
 
 // Decode reads a question. Its error is a *Refusal.

@@ -15,10 +15,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/system/longlock"
 )
 
 // Topic asks a node for its digests. The request is the key.
@@ -60,7 +60,7 @@ type Result struct {
 
 // Comparer runs one comparison at a time, and caches the last one. The zero value is ready.
 type Comparer struct {
-	mu    sync.Mutex
+	mu    longlock.Mutex
 	began time.Time
 	last  Result
 }

@@ -89,7 +89,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
+		ours: []string{"internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
@@ -119,7 +119,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/filecompare",
-		ours: []string{"cluster/peer"},
+		ours: []string{"internal/system/longlock", "cluster/peer"},
 	},
 	{
 		pkg:  "internal/outage",
@@ -176,7 +176,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/guarduses",
-		ours: []string{"security/audit"},
+		ours: []string{"internal/system/longlock", "security/audit"},
 	},
 	{
 		pkg:  "security/internal/lastuse",
@@ -407,6 +407,9 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/text/wildcard",
+	},
+	{
+		pkg: "internal/system/longlock",
 	},
 	{
 		pkg: "internal/system/machine",

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/internal/system/longlock"
 	"jeton/security/audit"
 )
 
@@ -38,7 +39,7 @@ type Log struct {
 	sums    map[Key]audit.Summary
 	budgets map[string]int // how many of the sums each has
 
-	flushing sync.Mutex // makes Flush wait for the sums that another Flush has taken
+	flushing longlock.Mutex // makes Flush wait for the sums that another Flush has taken
 }
 
 // New returns an empty Log. record writes an event, and drain waits until the recorded ones are written.
