@@ -4,6 +4,7 @@ package commandtest
 
 import (
 	"context"
+	"encoding/json"
 	"io"
 	"strings"
 	"testing"
@@ -54,6 +55,22 @@ func Start(t testing.TB, environ []string, args ...string) *Server {
 func (s *Server) WaitLogged(text string) {
 	s.t.Helper()
 	testkit.Eventually(s.t, "the command to say: "+text, func() bool { return s.Stderr.Count(text) > 0 })
+}
+
+// Ready waits until the log says that the command is ready, and returns the first URL that it serves.
+func (s *Server) Ready() (url string) {
+	s.t.Helper()
+	testkit.Eventually(s.t, "the command to be ready", func() bool {
+		for text := range strings.Lines(s.Stderr.String()) {
+			var line struct{ Msg, URL string }
+			if json.Unmarshal([]byte(text), &line) == nil && line.Msg == "ready" {
+				url = line.URL
+				return true
+			}
+		}
+		return false
+	})
+	return url
 }
 
 // Stop acts like SIGTERM, and returns the exit code.
