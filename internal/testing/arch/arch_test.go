@@ -106,7 +106,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/testing/signintest",
-		ours:    []string{"internal/testing/testissuer", "node/nodetest"},
+		ours:    []string{"internal/testing/testissuer", "internal/testing/testkit", "node/nodetest"},
 		foreign: []string{"golang.org/x/oauth2"},
 	},
 	{
@@ -135,7 +135,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/testing/guardtest",
-		ours: []string{"node/nodetest"},
+		ours: []string{"internal/testing/testkit", "node/nodetest"},
 	},
 	{
 		pkg:  "security/internal/slowhash",
@@ -252,6 +252,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/testing/testissuer",
+		ours:    []string{"internal/testing/testkit"},
 		foreign: []string{"github.com/go-jose/go-jose/v4"},
 	},
 	{
