@@ -76,47 +76,49 @@ func (c company) admin(t *testing.T) laptop {
 }
 
 func TestPeopleSignInWhileEachRequestGoesToAnotherNode(t *testing.T) {
-	c := company{provider: signintest.NewProvider(t), log: new(testkit.Log)}
-	c.Cluster = nodetest.StartWith(t, 3, nodetest.Options{
-		Settings: append(c.provider.Settings, "xpack.security.audit.enabled=true"),
-		Tune: func(_ string, o *node.Options) {
-			o.Logger = slog.New(slog.NewMultiHandler(o.Logger.Handler(), slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelDebug})))
-		},
-	})
-	b := c.browser(t)
-	wantRefused(t, b, signIn(t, b), http.StatusConflict, "jeton settings set oauth.issuer=")
-	c.admin(t).start(t, "status").ends(t, 0, "until oauth.issuer is")
-
-	story.Must(t, c.Nodes[0], http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+public+`"}}`)
-	story.Must(t, c.Nodes[0], http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform"}}}`)
-	for _, n := range c.Nodes {
-		testkit.Eventually(t, "every node knows the address", func() bool {
-			return strings.Contains(n.Do(http.MethodGet, "/_console/sign-in", "").Body, public)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := company{provider: signintest.NewProvider(t), log: new(testkit.Log)}
+		c.Cluster = nodetest.StartWith(t, 3, nodetest.Options{
+			Settings: append(c.provider.Settings, "xpack.security.audit.enabled=true"),
+			Tune: func(_ string, o *node.Options) {
+				o.Logger = slog.New(slog.NewMultiHandler(o.Logger.Handler(), slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelDebug})))
+			},
 		})
-	}
-	for _, part := range []struct {
-		name string
-		run  func(*testing.T)
-	}{
-		{"in the console", c.inTheConsole},
-		{"on the command line", c.onTheCommandLine},
-		{"with a pasted code", c.withAPastedCode},
-		{"a session is revoked by the next login, and by a logout without a role", c.noSessionIsLeft},
-		{"a refusal says what is missing", c.refusals},
-		{"the same address is not the same person", c.sameAddress},
-		{"no link leads elsewhere", c.noOpenRedirect},
-		{"200 LDAP groups", c.ldapGroups},
-		{"several tabs at once", c.severalTabs},
-		{"abandoned sign-ins leave few cookies", c.abandonedTabs},
-		{"another account after a refusal", c.anotherAccount},
-		{"an issuer with a path", c.issuerWithAPath},
-		{"the secret is in quotes", c.quotedSecret},
-		{"the secret is replaced", c.newSecret},
-		{"the provider is down", c.providerDown},
-	} {
-		c.asPerson("1", "ann@example.com", "platform")
-		t.Run(part.name, part.run)
-	}
+		b := c.browser(t)
+		wantRefused(t, b, signIn(t, b), http.StatusConflict, "jeton settings set oauth.issuer=")
+		c.admin(t).start(t, "status").ends(t, 0, "until oauth.issuer is")
+
+		story.Must(t, c.Nodes[0], http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+public+`"}}`)
+		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform"}}}`)
+		for _, n := range c.Nodes {
+			testkit.Eventually(t, "every node knows the address", func() bool {
+				return strings.Contains(n.Do(http.MethodGet, "/_console/sign-in", "").Body, public)
+			})
+		}
+		for _, part := range []struct {
+			name string
+			run  func(*testing.T)
+		}{
+			{"in the console", c.inTheConsole},
+			{"on the command line", c.onTheCommandLine},
+			{"with a pasted code", c.withAPastedCode},
+			{"a session is revoked by the next login, and by a logout without a role", c.noSessionIsLeft},
+			{"a refusal says what is missing", c.refusals},
+			{"the same address is not the same person", c.sameAddress},
+			{"no link leads elsewhere", c.noOpenRedirect},
+			{"200 LDAP groups", c.ldapGroups},
+			{"several tabs at once", c.severalTabs},
+			{"abandoned sign-ins leave few cookies", c.abandonedTabs},
+			{"another account after a refusal", c.anotherAccount},
+			{"an issuer with a path", c.issuerWithAPath},
+			{"the secret is in quotes", c.quotedSecret},
+			{"the secret is replaced", c.newSecret},
+			{"the provider is down", c.providerDown},
+		} {
+			c.asPerson("1", "ann@example.com", "platform")
+			testkit.Case(t, part.name, part.run)
+		}
+	})
 }
 
 func (c company) wantUnlogged(t *testing.T, secrets ...string) {

@@ -119,13 +119,15 @@ func (c company) issuerWithAPath(t *testing.T) {
 }
 
 func TestAnIssuerMayHaveAPathWithoutAProvider(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	if a := story.Must(t, n, http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+public+`/auth"}}`); a.Header.Get("X-Jeton-Warning") != "" {
-		t.Error(a.Header)
-	}
-	if a := story.Must(t, n, http.MethodGet, "/_jeton/nodes", ""); strings.Contains(a.Body, "oauth.issuer") {
-		t.Error(a.Body)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		if a := story.Must(t, n, http.MethodPut, "/_cluster/settings", `{"persistent":{"oauth.issuer":"`+public+`/auth"}}`); a.Header.Get("X-Jeton-Warning") != "" {
+			t.Error(a.Header)
+		}
+		if a := story.Must(t, n, http.MethodGet, "/_jeton/nodes", ""); strings.Contains(a.Body, "oauth.issuer") {
+			t.Error(a.Body)
+		}
+	})
 }
 
 func (c company) quotedSecret(t *testing.T) {
