@@ -9,6 +9,7 @@ import (
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 )
 
 const doubtfulMappings = `role_mappings:
@@ -27,56 +28,62 @@ const doubtfulMappings = `role_mappings:
 `
 
 func TestAnExcludedPersonGainsNothingByHidingTheirAddress(t *testing.T) {
-	c := newCompany(t)
-	admin, _ := c.login(t, "admin", "admin@example.com")
-	file := filepath.Join(t.TempDir(), "mappings.yml")
-	if err := os.WriteFile(file, []byte(doubtfulMappings), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for range 2 { // the second run changes nothing, and warns again
-		has(t, c.jeton(t, 0, admin, "apply", "-f", file), "mappings.yml:10", "[contractors, interns] probably matches nobody: it looks like a list")
-	}
-
-	has(t, c.jeton(t, 0, admin, "role-mapping", "create", "a-copy", "--role", "viewer", "--group", "x", "--claim", "iss=https://old.example"), "[iss] matches nobody")
-	has(t, c.jeton(t, 0, admin, "status"), "role mappings with warnings: a-copy, but-contractors; in a-copy, the field [iss] matches nobody")
-
-	eve := c.provider.Token(t, c.node, testissuer.Claims{"sub": "eve", "preferred_username": "eve-x", "groups": []string{"developers", "/Contractors"}, "cost_center": "42"})
-	for _, shown := range []string{c.jeton(t, 0, eve, "whoami"), c.jeton(t, 0, admin, "user", "show", "eve-x")} {
-		has(t, shown, "roles         viewer, from",
-			"the role mapping but-eve gives no role, because the claim [email] is missing",
-			"the role mapping but-contractors gives no role, because the group [/Contractors] nearly matches",
-			"the role mapping but-a-cost-center gives no role, because the value [42] of [cost_center] nearly matches")
-		if strings.Contains(shown, "superuser") {
-			t.Errorf("Eve is a superuser:\n%s", shown)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		admin, _ := c.login(t, "admin", "admin@example.com")
+		file := filepath.Join(t.TempDir(), "mappings.yml")
+		if err := os.WriteFile(file, []byte(doubtfulMappings), 0o600); err != nil {
+			t.Fatal(err)
 		}
-	}
+		for range 2 { // the second run changes nothing, and warns again
+			has(t, c.jeton(t, 0, admin, "apply", "-f", file), "mappings.yml:10", "[contractors, interns] probably matches nobody: it looks like a list")
+		}
 
-	ann := member("ann", "ann@example.com")
-	ann["groups"], ann["cost_center"] = []string{"developers"}, "7"
-	has(t, c.jeton(t, 0, c.provider.Token(t, c.node, ann), "whoami"), "superuser, from the role mapping but-a-cost-center and but-contractors and but-eve")
+		has(t, c.jeton(t, 0, admin, "role-mapping", "create", "a-copy", "--role", "viewer", "--group", "x", "--claim", "iss=https://old.example"), "[iss] matches nobody")
+		has(t, c.jeton(t, 0, admin, "status"), "role mappings with warnings: a-copy, but-contractors; in a-copy, the field [iss] matches nobody")
+
+		eve := c.provider.Token(t, c.node, testissuer.Claims{"sub": "eve", "preferred_username": "eve-x", "groups": []string{"developers", "/Contractors"}, "cost_center": "42"})
+		for _, shown := range []string{c.jeton(t, 0, eve, "whoami"), c.jeton(t, 0, admin, "user", "show", "eve-x")} {
+			has(t, shown, "roles         viewer, from",
+				"the role mapping but-eve gives no role, because the claim [email] is missing",
+				"the role mapping but-contractors gives no role, because the group [/Contractors] nearly matches",
+				"the role mapping but-a-cost-center gives no role, because the value [42] of [cost_center] nearly matches")
+			if strings.Contains(shown, "superuser") {
+				t.Errorf("Eve is a superuser:\n%s", shown)
+			}
+		}
+
+		ann := member("ann", "ann@example.com")
+		ann["groups"], ann["cost_center"] = []string{"developers"}, "7"
+		has(t, c.jeton(t, 0, c.provider.Token(t, c.node, ann), "whoami"), "superuser, from the role mapping but-a-cost-center and but-contractors and but-eve")
+	})
 }
 
 func TestANestedClaimGrantsOnlyInItsOwnForm(t *testing.T) {
-	c := newCompany(t)
-	admin, _ := c.login(t, "admin", "admin@example.com")
-	has(t, c.jeton(t, 0, admin, "role-mapping", "create", "earlier", "--claim", "realm_access.roles=ops", "--role", "superuser"), "with a leading dot")
-	c.jeton(t, 0, admin, "role-mapping", "create", "nested", "--claim", ".realm_access.roles=ops", "--role", "viewer")
-	ann := c.provider.Token(t, c.node, testissuer.Claims{"sub": "ann", "realm_access": testissuer.Claims{"roles": []string{"ops"}}})
-	has(t, c.jeton(t, 0, ann, "whoami"), "roles         viewer, from the role mapping nested\nundecided     ", "only as the field metadata.oidc(realm_access).roles")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		admin, _ := c.login(t, "admin", "admin@example.com")
+		has(t, c.jeton(t, 0, admin, "role-mapping", "create", "earlier", "--claim", "realm_access.roles=ops", "--role", "superuser"), "with a leading dot")
+		c.jeton(t, 0, admin, "role-mapping", "create", "nested", "--claim", ".realm_access.roles=ops", "--role", "viewer")
+		ann := c.provider.Token(t, c.node, testissuer.Claims{"sub": "ann", "realm_access": testissuer.Claims{"roles": []string{"ops"}}})
+		has(t, c.jeton(t, 0, ann, "whoami"), "roles         viewer, from the role mapping nested\nundecided     ", "only as the field metadata.oidc(realm_access).roles")
+	})
 }
 
 func TestASignInWithMFADoesNotStrengthenOtherSessions(t *testing.T) {
-	c := newCompany(t)
-	story.Must(t, c.node, http.MethodPut, "/_security/role_mapping/staff", `{"roles":["viewer"],"rules":{"field":{"groups":"staff"}}}`)
-	admin, _ := c.login(t, "admin", "admin@example.com")
-	c.jeton(t, 0, admin, "role-mapping", "create", "strong", "--group", "staff", "--claim", "amr=mfa", "--role", "superuser")
-	signIn := func(methods ...string) string {
-		ann := member("ann", "ann@example.com")
-		ann["groups"], ann["amr"] = "staff", methods
-		return c.provider.Token(t, c.node, ann)
-	}
-	weak, strong := signIn("pwd"), signIn("pwd", "mfa")
-	c.jeton(t, 1, weak, "account", "create", "apps/weak")
-	signIn("pwd")
-	c.jeton(t, 0, strong, "account", "create", "apps/strong")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		story.Must(t, c.node, http.MethodPut, "/_security/role_mapping/staff", `{"roles":["viewer"],"rules":{"field":{"groups":"staff"}}}`)
+		admin, _ := c.login(t, "admin", "admin@example.com")
+		c.jeton(t, 0, admin, "role-mapping", "create", "strong", "--group", "staff", "--claim", "amr=mfa", "--role", "superuser")
+		signIn := func(methods ...string) string {
+			ann := member("ann", "ann@example.com")
+			ann["groups"], ann["amr"] = "staff", methods
+			return c.provider.Token(t, c.node, ann)
+		}
+		weak, strong := signIn("pwd"), signIn("pwd", "mfa")
+		c.jeton(t, 1, weak, "account", "create", "apps/weak")
+		signIn("pwd")
+		c.jeton(t, 0, strong, "account", "create", "apps/strong")
+	})
 }

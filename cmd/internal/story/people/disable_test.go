@@ -12,6 +12,7 @@ import (
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )
@@ -44,116 +45,124 @@ func (c company) browse(t *testing.T) func(page string) string {
 }
 
 func TestADeletedPersonCanBeDisabled(t *testing.T) {
-	c := newCompany(t)
-	admin, _ := c.login(t, "admin", "admin@example.com")
-	_, principal := c.login(t, "ann", "ann@example.com")
-	for _, name := range []string{"ann@example.com", principal} {
-		c.jeton(t, 0, admin, "user", "delete", name)
-		has(t, c.jeton(t, 0, admin, "user", "disable", name), "ann@example.com was disabled")
-		has(t, refusal(t, c.provider, c.node, member("ann", "other@example.com")), "is disabled")
-		c.jeton(t, 0, admin, "user", "enable", name)
-		c.login(t, "ann", "ann@example.com")
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		admin, _ := c.login(t, "admin", "admin@example.com")
+		_, principal := c.login(t, "ann", "ann@example.com")
+		for _, name := range []string{"ann@example.com", principal} {
+			c.jeton(t, 0, admin, "user", "delete", name)
+			has(t, c.jeton(t, 0, admin, "user", "disable", name), "ann@example.com was disabled")
+			has(t, refusal(t, c.provider, c.node, member("ann", "other@example.com")), "is disabled")
+			c.jeton(t, 0, admin, "user", "enable", name)
+			c.login(t, "ann", "ann@example.com")
+		}
 
-	c.jeton(t, 0, admin, "user", "delete", principal)
-	has(t, refusal(t, c.provider, c.node, testissuer.Claims{"sub": "ann"}), "role mapping")
-	open := c.browse(t)
-	has(t, open("people?q=ann@example.com"), principal, ">deleted<")
-	has(t, open("person?user="+url.QueryEscape(principal)), ">Disable<", "can sign in again")
+		c.jeton(t, 0, admin, "user", "delete", principal)
+		has(t, refusal(t, c.provider, c.node, testissuer.Claims{"sub": "ann"}), "role mapping")
+		open := c.browse(t)
+		has(t, open("people?q=ann@example.com"), principal, ">deleted<")
+		has(t, open("person?user="+url.QueryEscape(principal)), ">Disable<", "can sign in again")
 
-	_, successor := c.login(t, "successor", "ann@example.com")
-	has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "is ambiguous", principal, successor)
-	c.jeton(t, 0, admin, "user", "disable", principal)
-	has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), successor)
+		_, successor := c.login(t, "successor", "ann@example.com")
+		has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "is ambiguous", principal, successor)
+		c.jeton(t, 0, admin, "user", "disable", principal)
+		has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), successor)
+	})
 }
 
 func TestAnEarlierNameFindsThePerson(t *testing.T) {
-	c := newCompany(t)
-	admin, _ := c.login(t, "admin", "admin@example.com")
-	c.login(t, "anna", "anna@example.com")
-	c.login(t, "ann", "ann@example.com")
-	for i := range 12 {
-		c.login(t, "ann", "verified"+strconv.Itoa(i)+"@example.com")
-		c.claim(t, "ann", "claimed"+strconv.Itoa(i)+"@example.com")
-	}
-	ann, principal := c.login(t, "ann", "lee@example.com")
-	has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), principal, "earlier names")
-	has(t, c.jeton(t, 0, admin, "user", "disable", "Ann@example.com"), "lee@example.com was disabled", "is an earlier name of")
-	c.jeton(t, 1, ann, "whoami")
-	c.jeton(t, 0, admin, "user", "enable", principal)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		admin, _ := c.login(t, "admin", "admin@example.com")
+		c.login(t, "anna", "anna@example.com")
+		c.login(t, "ann", "ann@example.com")
+		for i := range 12 {
+			c.login(t, "ann", "verified"+strconv.Itoa(i)+"@example.com")
+			c.claim(t, "ann", "claimed"+strconv.Itoa(i)+"@example.com")
+		}
+		ann, principal := c.login(t, "ann", "lee@example.com")
+		has(t, c.jeton(t, 0, admin, "user", "show", "ann@example.com"), principal, "earlier names")
+		has(t, c.jeton(t, 0, admin, "user", "disable", "Ann@example.com"), "lee@example.com was disabled", "is an earlier name of")
+		c.jeton(t, 1, ann, "whoami")
+		c.jeton(t, 0, admin, "user", "enable", principal)
 
-	mallory := c.claim(t, "mallory", "ann@example.com")
-	has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "is ambiguous", principal, "had that name earlier", "has not verified")
-	open := c.browse(t)
-	has(t, open("people?q=ann@ex"), principal, ">unverified<", "1–2 of 2")
-	has(t, open("person?user=ann@example.com"), "is ambiguous", principal)
+		mallory := c.claim(t, "mallory", "ann@example.com")
+		has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "is ambiguous", principal, "had that name earlier", "has not verified")
+		open := c.browse(t)
+		has(t, open("people?q=ann@ex"), principal, ">unverified<", "1–2 of 2")
+		has(t, open("person?user=ann@example.com"), "is ambiguous", principal)
 
-	// Unlike a verified successor, Mallory does not replace somebody who was deleted and disabled.
-	c.jeton(t, 0, admin, "user", "disable", principal)
-	c.jeton(t, 0, admin, "user", "delete", principal)
-	has(t, c.jeton(t, 1, admin, "user", "enable", "ann@example.com"), "is ambiguous")
-	c.jeton(t, 0, mallory, "whoami")
+		// Unlike a verified successor, Mallory does not replace somebody who was deleted and disabled.
+		c.jeton(t, 0, admin, "user", "disable", principal)
+		c.jeton(t, 0, admin, "user", "delete", principal)
+		has(t, c.jeton(t, 1, admin, "user", "enable", "ann@example.com"), "is ambiguous")
+		c.jeton(t, 0, mallory, "whoami")
+	})
 }
 
 func TestAnUnverifiedNameSelectsAPersonOnlyIfTheProviderVerifiesNone(t *testing.T) {
-	c := newCompany(t)
-	admin := c.claim(t, "admin", "admin@example.com")
-	c.claim(t, "bob", "bob@example.com")
-	has(t, c.jeton(t, 0, admin, "user", "disable", "bob@example.com"), "bob@example.com was disabled", "has not verified")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		admin := c.claim(t, "admin", "admin@example.com")
+		c.claim(t, "bob", "bob@example.com")
+		has(t, c.jeton(t, 0, admin, "user", "disable", "bob@example.com"), "bob@example.com was disabled", "has not verified")
 
-	c.login(t, "zoe", "zoe@example.com")
-	mallory := c.claim(t, "mallory", "ann@example.com")
-	has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "has not verified", "nothing was changed", "oidc:ann@example.com#")
-	has(t, c.browse(t)("person?user=ann@example.com"), "has not verified", "oidc:ann@example.com#")
-	c.jeton(t, 0, mallory, "whoami")
+		c.login(t, "zoe", "zoe@example.com")
+		mallory := c.claim(t, "mallory", "ann@example.com")
+		has(t, c.jeton(t, 1, admin, "user", "disable", "ann@example.com"), "has not verified", "nothing was changed", "oidc:ann@example.com#")
+		has(t, c.browse(t)("person?user=ann@example.com"), "has not verified", "oidc:ann@example.com#")
+		c.jeton(t, 0, mallory, "whoami")
+	})
 }
 
 func TestTheDisabledStayOutAfterAnUpgradeAndAtANewIssuer(t *testing.T) {
-	first, second, level := signintest.NewProvider(t), signintest.NewProvider(t), fsm.ClaimsLevel-1
-	settings := append(first.Settings, story.TokenServiceOn)
-	cluster := nodetest.StartWith(t, 1, nodetest.Options{Settings: settings, Tune: func(_ string, o *node.Options) { o.Level = level }})
-	c := company{cluster.Nodes[0], first}
-	restart := func() {
-		c.node.Stop()
-		c.node.RestartAtSameAddress()
-		cluster.Eventually("the cluster's level rises", func() error {
-			if got := c.node.Do(http.MethodGet, "/_jeton/nodes", "").JSON(t)["level"]; got != float64(level) {
-				return fmt.Errorf("it is %v", got)
-			}
-			return nil
-		})
-	}
-	story.Must(t, c.node, http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform-team"}}}`)
-	admin, _ := c.login(t, "admin", "admin@example.com")
-	offboard := func(subject string, verbs ...string) (principal string) {
-		_, principal = c.login(t, subject, subject+"@example.com")
-		for _, verb := range verbs {
-			c.jeton(t, 0, admin, "user", verb, subject+"@example.com")
+	testkit.Virtual(t, func(t *testing.T) {
+		first, second, level := signintest.NewProvider(t), signintest.NewProvider(t), fsm.ClaimsLevel-1
+		settings := append(first.Settings, story.TokenServiceOn)
+		cluster := nodetest.StartWith(t, 1, nodetest.Options{Settings: settings, Tune: func(_ string, o *node.Options) { o.Level = level }})
+		c := company{cluster.Nodes[0], first}
+		restart := func() {
+			c.node.Stop()
+			c.node.RestartAtSameAddress()
+			cluster.Eventually("the cluster's level rises", func() error {
+				if got := c.node.Do(http.MethodGet, "/_jeton/nodes", "").JSON(t)["level"]; got != float64(level) {
+					return fmt.Errorf("it is %v", got)
+				}
+				return nil
+			})
 		}
-		return principal
-	}
-	disabled := []string{offboard("ann", "disable"), offboard("bob", "disable", "delete")}
-	has(t, c.jeton(t, 1, admin, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
+		story.Must(t, c.node, http.MethodPut, "/_security/role_mapping/platform", `{"enabled":true,"roles":["superuser"],"rules":{"field":{"groups":"platform-team"}}}`)
+		admin, _ := c.login(t, "admin", "admin@example.com")
+		offboard := func(subject string, verbs ...string) (principal string) {
+			_, principal = c.login(t, subject, subject+"@example.com")
+			for _, verb := range verbs {
+				c.jeton(t, 0, admin, "user", verb, subject+"@example.com")
+			}
+			return principal
+		}
+		disabled := []string{offboard("ann", "disable"), offboard("bob", "disable", "delete")}
+		has(t, c.jeton(t, 1, admin, "user", "disable", offboard("forgotten", "delete")), "remembers no person")
 
-	level = fsm.ClaimsLevel
-	restart()
-	disabled = append(disabled, offboard("cy", "delete", "disable"))
-	c.login(t, "successor", "ann@example.com")
-	c.login(t, "successor", "cy@example.com")
-	if status := c.jeton(t, 0, admin, "status"); strings.Contains(status, "disabled") {
-		t.Errorf("the provider has not changed: %s", status)
-	}
+		level = fsm.ClaimsLevel
+		restart()
+		disabled = append(disabled, offboard("cy", "delete", "disable"))
+		c.login(t, "successor", "ann@example.com")
+		c.login(t, "successor", "cy@example.com")
+		if status := c.jeton(t, 0, admin, "status"); strings.Contains(status, "disabled") {
+			t.Errorf("the provider has not changed: %s", status)
+		}
 
-	copy(settings, second.Settings)
-	c.provider = second
-	restart()
-	has(t, c.jeton(t, 0, admin, "status"), append(disabled, "op.issuer")...)
-	has(t, refusal(t, second, c.node, member("ann", "renamed@example.com")), "jeton user enable", disabled[0])
-	has(t, refusal(t, second, c.node, member("2", "Bob@example.com")), disabled[1])
-	has(t, refusal(t, second, c.node, member("3", "cy@example.com")), disabled[2])
-	c.jeton(t, 0, admin, "user", "enable", disabled[2])
-	c.login(t, "3", "cy@example.com")
-	c.jeton(t, 0, admin, "user", "disable", disabled[2])
-	c.login(t, "3", "cy@example.com")
-	refusal(t, second, c.node, member("cy", "cy@example.com"))
+		copy(settings, second.Settings)
+		c.provider = second
+		restart()
+		has(t, c.jeton(t, 0, admin, "status"), append(disabled, "op.issuer")...)
+		has(t, refusal(t, second, c.node, member("ann", "renamed@example.com")), "jeton user enable", disabled[0])
+		has(t, refusal(t, second, c.node, member("2", "Bob@example.com")), disabled[1])
+		has(t, refusal(t, second, c.node, member("3", "cy@example.com")), disabled[2])
+		c.jeton(t, 0, admin, "user", "enable", disabled[2])
+		c.login(t, "3", "cy@example.com")
+		c.jeton(t, 0, admin, "user", "disable", disabled[2])
+		c.login(t, "3", "cy@example.com")
+		refusal(t, second, c.node, member("cy", "cy@example.com"))
+	})
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 func (c company) partOfAName(t *testing.T) {
@@ -24,15 +26,17 @@ func (c company) partOfAName(t *testing.T) {
 }
 
 func TestAPersonDoesNotLoseTheirRolesUnawares(t *testing.T) {
-	c := newCompany(t)
-	ann, _ := c.login(t, "ann", "ann@example.com")
-	file := filepath.Join(t.TempDir(), "mappings.yml")
-	if err := os.WriteFile(file, []byte("role_mappings: {renamed: {roles: [superuser], rules: {field: {groups: platform-team}}}}"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	has(t, c.jeton(t, 1, ann, "apply", "-f", file, "--prune", "--yes"), "would delete the role mapping platform, which gives you the role superuser")
-	c.jeton(t, 2, ann, "apply", "-f", file, "--prune", "--check")
-	c.jeton(t, 0, ann, "apply", "-f", file)
-	c.jeton(t, 0, ann, "apply", "-f", file, "--prune", "--yes")
-	has(t, c.jeton(t, 0, ann, "role-mapping", "delete", "renamed"), "warning: you have lost the role superuser")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		ann, _ := c.login(t, "ann", "ann@example.com")
+		file := filepath.Join(t.TempDir(), "mappings.yml")
+		if err := os.WriteFile(file, []byte("role_mappings: {renamed: {roles: [superuser], rules: {field: {groups: platform-team}}}}"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		has(t, c.jeton(t, 1, ann, "apply", "-f", file, "--prune", "--yes"), "would delete the role mapping platform, which gives you the role superuser")
+		c.jeton(t, 2, ann, "apply", "-f", file, "--prune", "--check")
+		c.jeton(t, 0, ann, "apply", "-f", file)
+		c.jeton(t, 0, ann, "apply", "-f", file, "--prune", "--yes")
+		has(t, c.jeton(t, 0, ann, "role-mapping", "delete", "renamed"), "warning: you have lost the role superuser")
+	})
 }

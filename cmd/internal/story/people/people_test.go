@@ -9,16 +9,19 @@ import (
 	"testing"
 
 	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
 func TestPeople(t *testing.T) {
-	c := newCompany(t)
-	t.Run("one command ends a person's access", c.offboarding)
-	t.Run("a name that several have is refused", c.ambiguity)
-	t.Run("a name that nobody has is an error", c.partOfAName)
-	t.Run("a session passes only gateways that admit users", c.entrances)
-	t.Run("the console shows and disables people", c.console)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := newCompany(t)
+		testkit.Case(t, "one command ends a person's access", c.offboarding)
+		testkit.Case(t, "a name that several have is refused", c.ambiguity)
+		testkit.Case(t, "a name that nobody has is an error", c.partOfAName)
+		testkit.Case(t, "a session passes only gateways that admit users", c.entrances)
+		testkit.Case(t, "the console shows and disables people", c.console)
+	})
 }
 
 func (c company) offboarding(t *testing.T) {
