@@ -10,6 +10,7 @@ import (
 
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -24,27 +25,29 @@ type company struct {
 const orders = "/_jeton/service/shop/orders"
 
 func TestSomebodyWhoMayOnlyRead(t *testing.T) {
-	c := company{Cluster: nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.AuditOn}})}
-	c.node = c.Follower()
-	c.oncall = story.Holder(t, c.node, "oncall", `{"cluster":["monitor","read_security","read_audit"]}`)
-	account := func(name string) nodetest.Option {
-		c.put(t, "/_security/service/"+name, `{"roles":[],"description":"=HYPERLINK(\"x\"), too"}`)
-		return nodetest.Bearer(story.BearerOf(t, c.put(t, "/_security/service/"+name+"/credential/token/-t", "")))
-	}
-	c.web, c.own = account("shop/web"), account("shop/orders")
-	for _, name := range []string{"shop/orders", "bank/ledger"} {
-		c.put(t, "/_jeton/service/"+name, `{"allow":{"web":{"accounts":["shop/web"]},"reports":{"accounts":["billing/*"]}}}`)
-		for _, n := range c.Nodes {
-			story.WantStatus(t, 200, n.Do("GET", "/_jeton/check/"+name+"/orders", "", c.web), "an admitted call")
+	testkit.Virtual(t, func(t *testing.T) {
+		c := company{Cluster: nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.AuditOn}})}
+		c.node = c.Follower()
+		c.oncall = story.Holder(t, c.node, "oncall", `{"cluster":["monitor","read_security","read_audit"]}`)
+		account := func(name string) nodetest.Option {
+			c.put(t, "/_security/service/"+name, `{"roles":[],"description":"=HYPERLINK(\"x\"), too"}`)
+			return nodetest.Bearer(story.BearerOf(t, c.put(t, "/_security/service/"+name+"/credential/token/-t", "")))
 		}
-		story.WantStatus(t, 403, c.node.Do("GET", "/_jeton/check/"+name+"/orders", "", c.own), "a call without a rule")
-	}
-	t.Run("opens the audit log with read_audit alone", c.opensTheAuditLog)
-	t.Run("reviews access in a spreadsheet", c.reviewsAccess)
-	t.Run("finds the calls in the metrics", c.findsCallsInMetrics)
-	t.Run("sees the guards of a service", c.seesGuards)
-	t.Run("reads what a change has changed", c.readsDifferences)
-	t.Run("is told that a node is missing", c.isToldWhatIsMissing)
+		c.web, c.own = account("shop/web"), account("shop/orders")
+		for _, name := range []string{"shop/orders", "bank/ledger"} {
+			c.put(t, "/_jeton/service/"+name, `{"allow":{"web":{"accounts":["shop/web"]},"reports":{"accounts":["billing/*"]}}}`)
+			for _, n := range c.Nodes {
+				story.WantStatus(t, 200, n.Do("GET", "/_jeton/check/"+name+"/orders", "", c.web), "an admitted call")
+			}
+			story.WantStatus(t, 403, c.node.Do("GET", "/_jeton/check/"+name+"/orders", "", c.own), "a call without a rule")
+		}
+		testkit.Case(t, "opens the audit log with read_audit alone", c.opensTheAuditLog)
+		testkit.Case(t, "reviews access in a spreadsheet", c.reviewsAccess)
+		testkit.Case(t, "finds the calls in the metrics", c.findsCallsInMetrics)
+		testkit.Case(t, "sees the guards of a service", c.seesGuards)
+		testkit.Case(t, "reads what a change has changed", c.readsDifferences)
+		testkit.Case(t, "is told that a node is missing", c.isToldWhatIsMissing)
+	})
 }
 
 func (c company) put(t *testing.T, path, body string) nodetest.Answer {
