@@ -17,8 +17,12 @@ const lentFile = "lent"
 
 func (n *Node) lending() lending.Node {
 	_, err := os.Stat(n.id.path(lentFile))
+	clock := n.opts.Machine.Clock
+	if clock == nil {
+		clock = cluster.SinceBoot
+	}
 	return lending.Node{
-		Clock: cluster.SinceBoot,
+		Clock: clock,
 		Lease: func() (time.Duration, uint64) {
 			if c := n.adapter.cluster.Load(); c != nil {
 				return c.Lease()

@@ -17,6 +17,10 @@ import (
 
 // Run runs a command line, which begins with the program's name, and returns the exit code.
 func Run(t testing.TB, args []string, stdin io.Reader, stdout, stderr io.Writer, environ []string) int {
+	if testkit.IsVirtual(t) {
+		// A process takes time to start. Without that, events of two commands would have the same time.
+		time.Sleep(5 * time.Millisecond)
+	}
 	return program.Run(t.Context(), newProgram(t, stdin, stdout, stderr, environ), args)
 }
 
