@@ -3,9 +3,14 @@
 package proxy_test
 
 import (
+	"context"
+	"errors"
 	"io"
+	"io/fs"
+	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,14 +22,19 @@ import (
 
 func TestTheCommand(t *testing.T) {
 	t.Parallel()
-	newShop(t).tell(map[string]func(shop){
-		"a mistake is explained":                   mistakes,
-		"the proxy ends with its job":              jobs,
-		"a job gets no credential":                 environment,
-		"a job gets signals and keeps its ports":   signals,
-		"short jobs renew their token only once":   shortJobs,
-		"a proxy that stops finishes its requests": drain,
+	tell(t, onTheRealClock, map[string]func(shop){
+		"the proxy ends with its job":                jobs,
+		"a job gets no credential":                   environment,
+		"a job gets signals and keeps its ports":     signals,
+		"short jobs renew their token only once":     shortJobs,
+		"a proxy that stops finishes its requests":   drain,
+		"a Unix socket is private and is taken over": unixSocket,
 	})
+}
+
+func TestAMistakeIsExplained(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) { mistakes(newShop(t)) })
 }
 
 func mistakes(s shop) {
@@ -44,9 +54,8 @@ func mistakes(s shop) {
 		"--to shop/none=URL":             {1, []string{"shop/none=0", token}},
 		"http://orders.example would":    {1, []string{s.record("http://orders.example", "") + "=0", token, "--", "echo", "started"}},
 		"http://node.example:9200 would": {1, []string{service, token, "--url", "http://node.example:9200"}},
-		"cannot run the command":         {127, []string{service, token, "--", "no-such-program"}},
 	} {
-		programtest.Finish(s.T, s.command(c.args...)).Expect(s.T, c.code, "", want)
+		s.run(proxyArgs(c.args)...).Expect(s.T, c.code, "", want)
 	}
 }
 
@@ -57,6 +66,7 @@ func jobs(s shop) {
 		cmd.Stdin = strings.NewReader("input ")
 		programtest.Finish(s.T, cmd).Expect(s.T, code, "input --a line\n", "")
 	}
+	programtest.Finish(s.T, s.command(service, "--token-file", s.tokenFile, "--", "no-such-program")).Expect(s.T, 127, "", "cannot run the command")
 }
 
 func environment(s shop) {
@@ -78,8 +88,8 @@ func environment(s shop) {
 }
 
 func signals(s shop) {
-	address := testkit.FreeAddress(s)
-	p := s.start(s.record(s.serve(describe), "")+"="+address, "--token-file", s.tokenFile, "--", "sh", "-c", `
+	address := testkit.FreeAddress(s.T)
+	p := s.spawn(s.record(s.serve(describe), "")+"="+address, "--token-file", s.tokenFile, "--", "sh", "-c", `
 		for s in INT TERM HUP; do trap "echo got $s >&2" $s; done
 		trap 'exit 3' USR1
 		echo started >&2
@@ -99,11 +109,11 @@ func signals(s shop) {
 // The jobs share one file, and run side by side. Two different renewals of a value would lock one of them out.
 func shortJobs(s shop) {
 	service := s.record(s.serve(describe), "") + "=0"
-	file := s.newToken("shop/web", "jobs", "--renewable", "--expires", "20s")
+	file := s.newToken("shop/web", "jobs", "--renewable", "--expires", "1h")
 	runJobs := func() {
 		var running []*programtest.Process
 		for range 3 {
-			running = append(running, s.start(service, "--token-file", file, "--", "true"))
+			running = append(running, s.spawn(service, "--token-file", file, "--", "true"))
 		}
 		for _, p := range running {
 			if <-p.Gone; !p.Cmd.ProcessState.Success() || len(p.LogLines(0)) > 0 {
@@ -112,7 +122,7 @@ func shortJobs(s shop) {
 		}
 	}
 	first := s.read(file)
-	time.Sleep(10 * time.Second) // a renewal is refused in the first half of a value's life
+	s.ahead.Store(int64(31 * time.Minute)) // a renewal is refused in the first half of a value's life
 	if runJobs(); s.read(file) == first {
 		s.Fatal("the token was not renewed")
 	}
@@ -121,7 +131,7 @@ func shortJobs(s shop) {
 
 func drain(s shop) {
 	release := make(chan struct{})
-	p := s.start(s.record(s.serve(func(w http.ResponseWriter, r *http.Request) {
+	p := s.spawn(s.record(s.serve(func(w http.ResponseWriter, r *http.Request) {
 		_ = http.NewResponseController(w).Flush()
 		select {
 		case <-release:
@@ -129,7 +139,7 @@ func drain(s shop) {
 		case <-r.Context().Done():
 		}
 	}), "")+"=0", "--token-file", s.tokenFile)
-	response, err := programtest.HTTP.Get(p.Ready())
+	response, err := testkit.Client(s.T).Get(p.Ready())
 	s.must(err)
 	defer response.Body.Close()
 	s.must(p.Cmd.Process.Signal(syscall.SIGTERM))
@@ -140,5 +150,33 @@ func drain(s shop) {
 	}
 	if <-p.Gone; !p.Cmd.ProcessState.Success() {
 		s.Errorf("the proxy ends with %v", p.Cmd.ProcessState)
+	}
+}
+
+func unixSocket(s shop) {
+	dir, err := os.MkdirTemp("", "proxy") // the path of a socket must be short
+	s.must(err)
+	s.Cleanup(func() { _ = os.RemoveAll(dir) })
+	socket := filepath.Join(dir, "s")
+	args := []string{s.record(s.serve(describe), "") + "=unix:" + socket, "--token-file", s.tokenFile}
+	start := func(want fs.FileMode) *programtest.Process {
+		p := s.spawn(args...)
+		p.Ready()
+		if info, err := os.Stat(socket); err != nil || info.Mode().Perm() != want {
+			s.Fatalf("the socket is %v, %v; want the mode %v", info, err, want)
+		}
+		transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }}
+		s.callWith(transport, http.MethodGet, "http://orders/", nil).want(http.StatusOK, "")
+		return p
+	}
+	first := start(0o600)
+	programtest.Finish(s.T, s.command(args...)).Expect(s.T, 1, "", "address already in use")
+	first.Kill()
+
+	// A pod's containers share such a directory, and run as different users.
+	s.must(os.Chmod(dir, 0o770|fs.ModeSetgid))
+	code := start(0o660).Terminate()
+	if _, err := os.Stat(socket); code != 0 || !errors.Is(err, fs.ErrNotExist) {
+		s.Errorf("the proxy ends with %d, and its socket with %v", code, err)
 	}
 }

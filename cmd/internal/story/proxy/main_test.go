@@ -1,14 +1,12 @@
 //go:build unix
 
-// Stories of jeton proxy, with processes for the proxy, the node and the guard.
+// Stories of jeton proxy. Those about jobs, signals and Unix sockets run it as a process, on the real clock.
 package proxy_test
 
 import (
 	"fmt"
 	"io"
-	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,47 +14,56 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"jeton/cmd/internal/cli/program"
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node"
+	"jeton/node/nodetest"
 )
 
 func TestMain(m *testing.M) {
 	programtest.Main(m, func() { program.Main("dev") })
 }
 
-const tokenService = "xpack.security.authc.token.enabled=true"
-
 // shop is a node with the account shop/web.
 type shop struct {
 	*testing.T
-	node      *programtest.Process
+	node      *nodetest.Node
 	url       string
+	transport *http.Transport
 	tokenFile string
 	names     *atomic.Int32
+	ahead     *atomic.Int64 // how far the node's clock is ahead
 }
 
-func newShop(t *testing.T, flags ...string) shop {
-	s := shop{T: t, node: programtest.NewProcess(t, "node0"), names: new(atomic.Int32)}
-	s.node.Start(append(flags, "--bootstrap", "-E", tokenService)...)
-	s.url = s.node.Ready()
+func newShop(t *testing.T, settings ...string) shop {
+	s := shop{T: t, transport: testkit.Transport(t), names: new(atomic.Int32), ahead: new(atomic.Int64)}
+	now := func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
+	s.node = nodetest.StartWith(t, 1, nodetest.Options{
+		Settings: append(settings, story.TokenServiceOn),
+		Tune:     func(_ string, o *node.Options) { o.Now = now },
+	}).Nodes[0]
+	s.url = s.node.URL()
 	s.jeton("account", "create", "shop/web")
 	s.tokenFile = s.newToken("shop/web", "main")
 	return s
 }
 
-// tell runs stories that share the node.
-func (s shop) tell(stories map[string]func(shop)) {
-	for name, story := range stories {
-		s.Run(name, func(t *testing.T) {
+// tell runs each story with its own shop, within testkit.Virtual or onTheRealClock.
+func tell(t *testing.T, within func(*testing.T, func(*testing.T)), stories map[string]func(shop)) {
+	for name, play := range stories {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			own := s
-			own.T = t
-			story(own)
+			within(t, func(t *testing.T) { play(newShop(t)) })
 		})
 	}
 }
+
+func onTheRealClock(t *testing.T, play func(*testing.T)) { play(t) }
 
 func (s shop) must(err error) {
 	s.Helper()
@@ -65,17 +72,28 @@ func (s shop) must(err error) {
 	}
 }
 
-func (s shop) jeton(args ...string) string {
+// environ is that of an administrator's terminal.
+func (s shop) environ() []string {
+	return []string{"JETON_URL=" + s.url, "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}
+}
+
+func (s shop) run(args ...string) programtest.Outcome {
+	var stdout, stderr testkit.Log
+	code := commandtest.Run(s.T, append([]string{"jeton"}, args...), strings.NewReader(""), &stdout, &stderr, s.environ())
+	return programtest.Outcome{Code: code, Stdout: stdout.String(), Stderr: stderr.String()}
+}
+
+// jeton runs a command that must succeed.
+func (s shop) jeton(args ...string) {
 	s.Helper()
-	return programtest.MustClient(s.T, s.url, args...)
+	if o := s.run(args...); o.Code != 0 {
+		s.Fatalf("jeton %s exits with %d: %s", args, o.Code, o.Stderr)
+	}
 }
 
 func (s shop) put(path, body string) {
 	s.Helper()
-	status, answer, err := programtest.SendAs(http.MethodPut, s.url+path, "elastic", programtest.Password, body)
-	if err != nil || status != http.StatusOK {
-		s.Fatalf("PUT %s: %d %s %v", path, status, answer, err)
-	}
+	story.Must(s.T, s.node, http.MethodPut, path, body)
 }
 
 func (s shop) newToken(account, name string, flags ...string) (file string) {
@@ -102,14 +120,11 @@ func (s shop) record(url, more string) (name string) {
 
 // serve starts a server without a guard, which therefore sees the proxy's token.
 func (s shop) serve(handler http.HandlerFunc) (url string) {
-	listener, err := new(net.ListenConfig).Listen(s.Context(), "tcp", testkit.FreeAddress(s.T)) // no earlier service has this url
-	s.must(err)
-	server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: handler, ReadHeaderTimeout: programtest.Patience}}
+	server := testkit.Server(s.T, handler)
 	server.Config.Protocols = new(http.Protocols)
 	server.Config.Protocols.SetHTTP1(true)
 	server.Config.Protocols.SetUnencryptedHTTP2(true)
 	server.Start()
-	s.Cleanup(server.Close)
 	return server.URL
 }
 
@@ -121,14 +136,25 @@ func describe(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, len(body), " bytes")
 }
 
-// command is jeton proxy in an administrator's terminal. Later flags replace earlier ones.
+// proxyArgs is the command line of shop/web's proxy. Later flags replace earlier ones.
+func proxyArgs(args []string) []string {
+	return slices.Concat([]string{"proxy", "--account", "shop/web"}, args)
+}
+
+// start starts a proxy in the process of the test.
+func (s shop) start(args ...string) *commandtest.Server {
+	return commandtest.Start(s.T, s.environ(), proxyArgs(args)...)
+}
+
+// command is a proxy with its own process.
 func (s shop) command(args ...string) *exec.Cmd {
-	cmd := programtest.Command(s.T, slices.Concat([]string{"proxy", "--account", "shop/web"}, args)...)
-	cmd.Env = append(cmd.Env, "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+programtest.Password)
+	cmd := programtest.Command(s.T, proxyArgs(args)...)
+	cmd.Env = append(cmd.Env, s.environ()...)
 	return cmd
 }
 
-func (s shop) start(args ...string) *programtest.Process {
+// spawn starts a command.
+func (s shop) spawn(args ...string) *programtest.Process {
 	p := programtest.NewProcess(s.T, "proxy")
 	p.Run(s.command(args...))
 	return p
@@ -146,10 +172,8 @@ func (s shop) guarded(handler http.HandlerFunc, more string) (name, metrics stri
 	address, admin := testkit.FreeAddress(s.T), testkit.FreeAddress(s.T)
 	name = s.record("http://"+address, more)
 	s.jeton("account", "create", name)
-	guard := programtest.NewProcess(s.T, "guard")
-	guard.Run(programtest.Command(s.T, "guard", name, "--url", s.url, "--token-file", s.newToken(name, "guard"),
-		"--listen", address, "--admin-listen", admin, "--upstream", s.serve(handler)))
-	guard.Ready()
+	commandtest.Start(s.T, nil, "guard", name, "--url", s.url, "--token-file", s.newToken(name, "guard"),
+		"--listen", address, "--admin-listen", admin, "--upstream", s.serve(handler)).Ready()
 	return name, "http://" + admin + "/metrics"
 }
 
@@ -163,12 +187,12 @@ type reply struct {
 // call follows no redirect. headers are names and values in turn.
 func (s shop) call(method, url string, body io.Reader, headers ...string) reply {
 	s.Helper()
-	return s.callWith(http.DefaultTransport, method, url, body, headers...)
+	return s.callWith(s.transport, method, url, body, headers...)
 }
 
 func (s shop) callWith(transport http.RoundTripper, method, url string, body io.Reader, headers ...string) reply {
 	s.Helper()
-	req, err := http.NewRequestWithContext(testkit.Within(s, programtest.Patience), method, url, body)
+	req, err := http.NewRequestWithContext(testkit.Within(s, testkit.Patience), method, url, body)
 	s.must(err)
 	for header := range slices.Chunk(headers, 2) {
 		req.Header.Set(header[0], header[1])

@@ -3,11 +3,9 @@
 package proxy_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -19,25 +17,23 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
 )
 
 func TestRequests(t *testing.T) {
 	t.Parallel()
-	newShop(t).tell(map[string]func(shop){
-		"a service gets only a confined token":       onlyAConfinedToken,
-		"the token goes into the token_header":       tokenHeader,
-		"a web page cannot use the port":             webPages,
-		"redirects are rewritten and not followed":   redirects,
-		"a 401 is repeated once with a small body":   repeats,
-		"a stream flows until the service ends it":   streams,
-		"an expired token is explained":              expiry,
-		"a rotation needs no restart":                rotation,
-		"a workload logs in with its JWT":            workload,
-		"the proxy's own errors look different":      ownErrors,
-		"a Unix socket is private and is taken over": unixSocket,
+	tell(t, testkit.Virtual, map[string]func(shop){
+		"a service gets only a confined token":     onlyAConfinedToken,
+		"the token goes into the token_header":     tokenHeader,
+		"a web page cannot use the port":           webPages,
+		"redirects are rewritten and not followed": redirects,
+		"a 401 is repeated once with a small body": repeats,
+		"a stream flows until the service ends it": streams,
+		"an expired token is explained":            expiry,
+		"a rotation needs no restart":              rotation,
+		"a workload logs in with its JWT":          workload,
+		"the proxy's own errors look different":    ownErrors,
 	})
 }
 
@@ -86,8 +82,8 @@ func redirects(s shop) {
 	})
 	other := s.serve(func(http.ResponseWriter, *http.Request) { s.Error("the proxy has followed a redirect") })
 	service := s.record("https://orders.example", "")
-	second := testkit.FreeAddress(s)
-	local := "http://" + testkit.FreeAddress(s)
+	second := testkit.FreeAddress(s.T)
+	local := "http://" + testkit.FreeAddress(s.T)
 	s.start(service+"="+strings.TrimPrefix(local, "http://"), s.record(other, "")+"="+second, "--to", service+"="+upstream, "--token-file", s.tokenFile).Ready()
 	_, port, _ := net.SplitHostPort(second)
 	for _, to := range []string{"http://" + second + "/refunds", "//127.1:0" + port, `http:\\localhost:` + port + `\refunds`} {
@@ -126,8 +122,9 @@ func repeats(s shop) {
 	}
 }
 
-func http2Only() *http.Transport {
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+func (s shop) http2Only() *http.Transport {
+	transport := testkit.Transport(s.T)
+	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetUnencryptedHTTP2(true)
 	return transport
 }
@@ -140,7 +137,7 @@ func streams(s shop) {
 		_ = http.NewResponseController(w).Flush()
 	}, "")
 	local := s.proxy(service)
-	for kind, transport := range map[string]*http.Transport{"text/plain": {}, "application/grpc": http2Only()} {
+	for kind, transport := range map[string]*http.Transport{"text/plain": testkit.Transport(s.T), "application/grpc": s.http2Only()} {
 		body, upload := io.Pipe()
 		s.Cleanup(func() { _ = upload.Close() })
 		go func() { _, _ = io.WriteString(upload, "hello") }()
@@ -198,15 +195,15 @@ func ownErrors(s shop) {
 		s.Errorf("a request that the service has received gets %v", h)
 	}
 
-	service := s.record("http://"+testkit.FreeAddress(s), "")
+	service := s.record("http://"+testkit.FreeAddress(s.T), "")
 	local := s.proxy(service)
 	s.get(local).want(http.StatusBadGateway, "service_unreachable", service, "connection refused")
-	h := s.callWith(http2Only(), http.MethodPost, local, nil, "Content-Type", "application/grpc").header
+	h := s.callWith(s.http2Only(), http.MethodPost, local, nil, "Content-Type", "application/grpc").header
 	if h.Get("Grpc-Status") != "14" || !strings.HasPrefix(h.Get("Grpc-Message"), "jeton proxy: no response from") {
 		s.Errorf("a gRPC call gets %v", h)
 	}
 
-	own := testkit.FreeAddress(s)
+	own := testkit.FreeAddress(s.T)
 	s.get(s.start(s.record("http://"+own, "")+"="+own, "--token-file", s.tokenFile).Ready()).want(http.StatusBadGateway, "service_unreachable", "circle")
 
 	s.get(s.proxy(s.record(s.serve(func(w http.ResponseWriter, r *http.Request) {
@@ -216,83 +213,57 @@ func ownErrors(s shop) {
 	}), ""))).want(http.StatusBadGateway, "service_unreachable", `"[redacted]"`)
 }
 
-func unixSocket(s shop) {
-	dir, err := os.MkdirTemp("", "proxy") // the path of a socket must be short
-	s.must(err)
-	s.Cleanup(func() { _ = os.RemoveAll(dir) })
-	socket := filepath.Join(dir, "s")
-	args := []string{s.record(s.serve(describe), "") + "=unix:" + socket, "--token-file", s.tokenFile}
-	start := func(want fs.FileMode) *programtest.Process {
-		p := s.start(args...)
-		p.Ready()
-		if info, err := os.Stat(socket); err != nil || info.Mode().Perm() != want {
-			s.Fatalf("the socket is %v, %v; want the mode %v", info, err, want)
-		}
-		transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }}
-		s.callWith(transport, http.MethodGet, "http://orders/", nil).want(http.StatusOK, "")
-		return p
-	}
-	first := start(0o600)
-	programtest.Finish(s.T, s.command(args...)).Expect(s.T, 1, "", "address already in use")
-	first.Kill()
-
-	// A pod's containers share such a directory, and run as different users.
-	s.must(os.Chmod(dir, 0o770|fs.ModeSetgid))
-	code := start(0o660).Terminate()
-	if _, err := os.Stat(socket); code != 0 || !errors.Is(err, fs.ErrNotExist) {
-		s.Errorf("the proxy ends with %d, and its socket with %v", code, err)
-	}
-}
-
 // The node dies just after a renewal, so the guard has never seen the proxy's latest token.
 func TestTheProxyOutlastsAnOutage(t *testing.T) {
 	t.Parallel()
-	const lifetime = 20 * time.Second
-	settings := []string{"-E", "xpack.security.authc.token.timeout=" + lifetime.String()}
-	s := newShop(t, settings...)
-	service, metrics := s.guarded(describe, `,"outage":"1h"`)
-	node, err := url.Parse(s.url)
-	s.must(err)
-	var logins atomic.Int32
-	counter := s.serve((&httputil.ReverseProxy{
-		Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(node) },
-		ModifyResponse: func(r *http.Response) error {
-			if r.Request.URL.Path == "/oauth2/token" {
-				logins.Add(1)
+	testkit.Virtual(t, func(t *testing.T) {
+		const lifetime = 20 * time.Second
+		s := newShop(t, "xpack.security.authc.token.timeout="+lifetime.String())
+		service, metrics := s.guarded(describe, `,"outage":"1h"`)
+		node, err := url.Parse(s.url)
+		s.must(err)
+		var logins atomic.Int32
+		counter := s.serve((&httputil.ReverseProxy{
+			Transport: testkit.Transport(t),
+			Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(node) },
+			ModifyResponse: func(r *http.Response) error {
+				if r.Request.URL.Path == "/oauth2/token" {
+					logins.Add(1)
+				}
+				return nil
+			},
+			ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
+		}).ServeHTTP)
+		local := s.proxy(service, "--url", counter)
+		testkit.Eventually(t, "the guard to know the token", func() error {
+			s.get(local).want(http.StatusOK, "")
+			if text := s.get(metrics).body; strings.Contains(text, `{result="local"} 0`) {
+				return errors.New(text)
 			}
 			return nil
-		},
-		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, _ error) { w.WriteHeader(http.StatusBadGateway) },
-	}).ServeHTTP)
-	local := s.proxy(service, "--url", counter)
-	testkit.Eventually(t, "the guard to know the token", func() error {
+		})
+		before := logins.Load()
+		testkit.Eventually(t, "a renewal without a request", func() bool { return logins.Load() > before })
+		s.node.Drop()
+
+		address, admin := testkit.FreeAddress(t), testkit.FreeAddress(t)
+		late := s.start(service+"="+address, "--token-file", s.tokenFile, "--admin-listen", admin)
+		late.WaitLogged("the cluster is unavailable")
+		s.get("http://"+address).want(http.StatusServiceUnavailable, "jeton_unavailable", "connection refused; the node is down")
+		s.get("http://"+admin+"/readyz").want(http.StatusServiceUnavailable, "")
+		for expired := time.Now().Add(lifetime); time.Now().Before(expired); time.Sleep(100 * time.Millisecond) {
+			s.call(http.MethodPost, local, strings.NewReader("order")).want(http.StatusOK, "", "5 bytes")
+		}
+
+		s.node.RestartAtSameAddress()
+		late.Ready()
+		s.get("http://"+admin+"/readyz").want(http.StatusOK, "")
+		testkit.Eventually(t, "the guard to find the node", func() error {
+			if r := s.get("http://" + address); r.status != http.StatusOK {
+				return errors.New(r.body)
+			}
+			return nil
+		})
 		s.get(local).want(http.StatusOK, "")
-		if text := s.get(metrics).body; strings.Contains(text, `{result="local"} 0`) {
-			return errors.New(text)
-		}
-		return nil
 	})
-	before := logins.Load()
-	testkit.Eventually(t, "a renewal without a request", func() bool { return logins.Load() > before })
-	s.node.Kill()
-
-	address, admin := testkit.FreeAddress(t), testkit.FreeAddress(t)
-	late := s.start(service+"="+address, "--token-file", s.tokenFile, "--admin-listen", admin)
-	late.WaitLogged("the cluster is unavailable")
-	s.get("http://"+address).want(http.StatusServiceUnavailable, "jeton_unavailable", "connection refused; the node is down")
-	s.get("http://"+admin+"/readyz").want(http.StatusServiceUnavailable, "")
-	for expired := time.Now().Add(lifetime); time.Now().Before(expired); time.Sleep(100 * time.Millisecond) {
-		s.call(http.MethodPost, local, strings.NewReader("order")).want(http.StatusOK, "", "5 bytes")
-	}
-
-	s.node.Start(append(settings, "-E", tokenService)...)
-	late.Ready()
-	s.get("http://"+admin+"/readyz").want(http.StatusOK, "")
-	testkit.Eventually(t, "the guard to find the node", func() error {
-		if r := s.get("http://" + address); r.status != http.StatusOK {
-			return errors.New(r.body)
-		}
-		return nil
-	})
-	s.get(local).want(http.StatusOK, "")
 }
