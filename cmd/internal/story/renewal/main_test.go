@@ -8,20 +8,13 @@ import (
 	"testing"
 	"time"
 
-	"jeton/cmd/internal/cli/program"
 	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/story"
-	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
 )
 
-func TestMain(m *testing.M) {
-	if testkit.IsProgram() {
-		program.Main("test")
-	}
-	story.Main(m)
-}
+func TestMain(m *testing.M) { story.Main(m) }
 
 // world is a cluster with the account shop/web, which the service shop/orders admits.
 type world struct {

@@ -14,7 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"jeton/internal/testing/programtest"
+	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/guardtest"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -27,23 +28,17 @@ const lifetime = "30s"
 const renewalPath = "/_jeton/renewal"
 
 func TestRenewableTokens(t *testing.T) {
-	w := newWorld(t, 3)
-	// The stories mostly wait for a value to be due, so they all run at the same time.
-	var all sync.WaitGroup
-	for name, play := range map[string]func(*testing.T, world){
-		"replaces itself":       replacesItself,
-		"in quotes":             renewsInQuotes,
-		"two holders":           twoHolders,
-		"after a rotation":      afterARotation,
-		"crashes":               survivesCrashes,
-		"file cannot be kept":   asksOnlyIfItCanReplace,
-		"a guard renews itself": guardRenews,
-		"down for too long":     expires,
-		"bad input":             refusesBadInput,
-	} {
-		all.Go(func() { t.Run(name, func(t *testing.T) { play(t, w) }) })
-	}
-	all.Wait()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newWorld(t, 3)
+		// The stories mostly wait for a value to be due, so they all run at the same time.
+		var all sync.WaitGroup
+		for _, play := range []func(*testing.T, world){
+			replacesItself, renewsInQuotes, twoHolders, afterARotation, survivesCrashes, asksOnlyIfItCanReplace, guardRenews, expires, refusesBadInput,
+		} {
+			all.Go(func() { play(t, w) })
+		}
+		all.Wait()
+	})
 }
 
 // renewable creates a token in a directory of its own.
@@ -57,17 +52,8 @@ func valueIn(t *testing.T, path string) string {
 	return strings.TrimSpace(testkit.ReadFile(t, path))
 }
 
-// await asks rarely, because a dozen stories wait at once, and the nodes must keep their heartbeats.
-func await(t *testing.T, what string, holds func() bool) {
-	t.Helper()
-	testkit.Eventually(t, what, func() bool {
-		time.Sleep(100 * time.Millisecond)
-		return holds()
-	})
-}
-
 func (w world) awaitDue(t *testing.T, value string) {
-	await(t, "the value is due", func() bool {
+	testkit.Eventually(t, "the value is due", func() bool {
 		return strings.Contains(w.node.Do(http.MethodGet, renewalPath, "", nodetest.Bearer(value)).Body, `"due_in_millis":0`)
 	})
 }
@@ -117,13 +103,13 @@ func replacesItself(t *testing.T, w world) {
 		t.Errorf("the file is now %v, %v", info, err)
 	}
 	wantAlone(t, path)
-	await(t, "the warning about the old value", func() bool {
+	testkit.Eventually(t, "the warning about the old value", func() bool {
 		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/plain is still in use")
 	})
 	if list := w.jeton(t, 0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
 		t.Error(list)
 	}
-	await(t, "the old value expires", func() bool { return !w.works(old) })
+	testkit.Eventually(t, "the old value expires", func() bool { return !w.works(old) })
 	story.InAudit(w.Cluster, t, w.node, "renew_service_token")
 }
 
@@ -168,10 +154,10 @@ func twoHolders(t *testing.T, w world) {
 	alerts := func() bool {
 		return strings.Contains(w.Nodes[0].Do(http.MethodGet, "/metrics", "").Body, `token="shop/web/copied"`)
 	}
-	await(t, "the metric", alerts)
+	testkit.Eventually(t, "the metric", alerts)
 
 	w.jeton(t, 0, "token", "rotate", "shop/web", "copied", "--grace", "0", "--expires", "1h")
-	await(t, "the rotation ends the alert", func() bool { return !alerts() })
+	testkit.Eventually(t, "the rotation ends the alert", func() bool { return !alerts() })
 }
 
 func afterARotation(t *testing.T, w world) {
@@ -189,40 +175,41 @@ func afterARotation(t *testing.T, w world) {
 // A failed attempt leaves the same files as a process that is killed at that moment.
 func survivesCrashes(t *testing.T, w world) {
 	node, _ := url.Parse(w.node.URL())
+	relay := httputil.NewSingleHostReverseProxy(node)
+	relay.Transport = testkit.Transport(t)
 	loses := func(response bool) string {
-		server := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
+		server := testkit.Serve(t, http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodPost {
-				httputil.NewSingleHostReverseProxy(node).ServeHTTP(out, r)
+				relay.ServeHTTP(out, r)
 				return
 			}
 			if response {
-				httputil.NewSingleHostReverseProxy(node).ServeHTTP(httptest.NewRecorder(), r)
+				relay.ServeHTTP(httptest.NewRecorder(), r)
 			}
 			panic(http.ErrAbortHandler)
 		}))
-		t.Cleanup(server.Close)
 		return server.URL
 	}
 	losesRequest, losesResponse := loses(false), loses(true)
-	crashes := map[string]func(t *testing.T, path, next string){
-		"while-saving": func(t *testing.T, _, next string) { testkit.WriteFile(t, next, "") },
-		"request-lost": func(t *testing.T, path, _ string) {
+	crashes := map[string]func(path, next string){
+		"while-saving": func(_, next string) { testkit.WriteFile(t, next, "") },
+		"request-lost": func(path, _ string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesRequest)
 		},
-		"response-lost": func(t *testing.T, path, next string) {
+		"response-lost": func(path, next string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
 			saved, _ := token.ParseBearer(strings.Split(testkit.ReadFile(t, next), "\n")[1])
 			story.WantStatus(t, http.StatusOK, w.renewTo(valueIn(t, path), saved.Secret), "the same request again")
 		},
-		"down-until-expiry": func(t *testing.T, path, _ string) {
+		"down-until-expiry": func(path, _ string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
-			await(t, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
+			testkit.Eventually(t, "the old value expires", func() bool { return !w.works(valueIn(t, path)) })
 		},
-		"before-cleaning-up": func(t *testing.T, path, next string) {
+		"before-cleaning-up": func(path, next string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
 			testkit.WriteFile(t, path, strings.Split(testkit.ReadFile(t, next), "\n")[1])
 		},
-		"rotated-meanwhile": func(t *testing.T, path, _ string) {
+		"rotated-meanwhile": func(path, _ string) {
 			w.jeton(t, 1, "token", "renew", "--file", path, "--url", losesResponse)
 			w.jeton(t, 0, "token", "rotate", "shop/other", "rotated-meanwhile", "--expires", "1h", "--output-file", path)
 			delivered := valueIn(t, path)
@@ -234,16 +221,14 @@ func survivesCrashes(t *testing.T, w world) {
 	var all sync.WaitGroup
 	for name, crash := range crashes {
 		all.Go(func() {
-			t.Run(name, func(t *testing.T) {
-				path, old := w.renewable(t, "shop/other", name)
-				w.awaitDue(t, old)
-				crash(t, path, filepath.Join(filepath.Dir(path), ".token.next"))
-				w.jeton(t, 0, "token", "renew", "--file", path)
-				if value := valueIn(t, path); value == old || !w.works(value) {
-					t.Error("the file has no new value that works")
-				}
-				wantAlone(t, path)
-			})
+			path, old := w.renewable(t, "shop/other", name)
+			w.awaitDue(t, old)
+			crash(path, filepath.Join(filepath.Dir(path), ".token.next"))
+			w.jeton(t, 0, "token", "renew", "--file", path)
+			if value := valueIn(t, path); value == old || !w.works(value) {
+				t.Errorf("%s: the file has no new value that works", name)
+			}
+			wantAlone(t, path)
 		})
 	}
 	all.Wait()
@@ -266,26 +251,26 @@ func guardRenews(t *testing.T, w world) {
 	path, first := w.renewable(t, "shop/orders", "guard")
 	testkit.WriteFile(t, path, "'"+first+"'\n")
 	caller := story.BearerOf(t, story.Must(t, w.node, http.MethodPost, "/_security/service/shop/web/credential/token/caller", ""))
-	upstream := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer upstream.Close()
+	upstream := testkit.Serve(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	address := testkit.FreeAddress(t)
-	guard := programtest.NewProcess(t, "guard")
-	guard.Run(programtest.Command(t, "guard", "shop/orders", "--url", w.node.URL(), "--token-file", path, "--listen", address, "--upstream", upstream.URL))
+	guard := commandtest.Start(t, nil, "guard", "shop/orders", "--url", w.node.URL(), "--token-file", path, "--listen", address, "--upstream", upstream.URL)
+	defer guard.Stop()
 	guard.WaitLogged("ready")
-	await(t, "the guard's first value expires", func() bool {
-		if status, body, err := programtest.Send(http.MethodGet, "http://"+address, caller); status != http.StatusOK {
-			t.Fatalf("a call failed: %d %s %v", status, body, err)
+	site := guardtest.Site{T: t, URL: "http://" + address}
+	testkit.Eventually(t, "the guard's first value expires", func() bool {
+		if status := site.Call(http.MethodGet, "/", nodetest.Bearer(caller)); status != http.StatusOK {
+			t.Fatalf("a call failed with status %d", status)
 		}
 		return !w.works(first)
 	})
-	if !guard.Logged("renewed the token") || guard.Logged("no session") || !w.works(strings.Trim(valueIn(t, path), "'")) {
-		t.Errorf("the guard's log: %s", guard.LogLines(0))
+	if log := &guard.Stderr; log.Count("renewed the token") == 0 || log.Count("no session") > 0 || !w.works(strings.Trim(valueIn(t, path), "'")) {
+		t.Errorf("the guard's log: %s", log)
 	}
 }
 
 func expires(t *testing.T, w world) {
 	path, old := w.renewable(t, "shop/web", "late")
-	await(t, "the value expires", func() bool { return !w.works(old) })
+	testkit.Eventually(t, "the value expires", func() bool { return !w.works(old) })
 	wantIn(t, w.jeton(t, 1, "token", "renew", "--file", path), "jeton token rotate")
 	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", path), "because it has expired")
 	w.jeton(t, 0, "token", "rotate", "shop/web", "late", "--output-file", path)
@@ -305,24 +290,26 @@ func refusesBadInput(t *testing.T, w world) {
 }
 
 func TestARestoredTokenRenewsWithinTheLongestLifetime(t *testing.T) {
-	w := newWorld(t, 1)
-	path := filepath.Join(t.TempDir(), "token")
-	w.jeton(t, 0, "token", "create", "shop/web", "t", "--expires", "30d", "--renewable", "--output-file", path)
-	other := newWorld(t, 1)
-	story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node))
-	dueInDays := func(w world) float64 {
-		millis, _ := story.Must(t, w.node, http.MethodGet, renewalPath, "", nodetest.Bearer(valueIn(t, path))).JSON(t)["due_in_millis"].(float64)
-		return (time.Duration(millis) * time.Millisecond).Round(time.Hour).Hours() / 24
-	}
-	if days := dueInDays(other); days != 15 {
-		t.Errorf("the restored token is due in %v days", days)
-	}
-	if status := w.jeton(t, 0, "status"); strings.Contains(status, "shop/web/t") {
-		t.Errorf("a token that renews itself needs no attention: %s", status)
-	}
-	// The next value lasts ten days, and must not be due before this one has expired.
-	w.jeton(t, 0, "settings", "set", "service_token.max_lifetime=10d")
-	if days := dueInDays(w); days != 25 {
-		t.Errorf("with a lower limit, the token is due in %v days", days)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newWorld(t, 1)
+		path := filepath.Join(t.TempDir(), "token")
+		w.jeton(t, 0, "token", "create", "shop/web", "t", "--expires", "30d", "--renewable", "--output-file", path)
+		other := newWorld(t, 1)
+		story.Must(t, other.node, http.MethodPost, story.RestorePath, story.SavedBackup(t, w.node))
+		dueInDays := func(w world) float64 {
+			millis, _ := story.Must(t, w.node, http.MethodGet, renewalPath, "", nodetest.Bearer(valueIn(t, path))).JSON(t)["due_in_millis"].(float64)
+			return (time.Duration(millis) * time.Millisecond).Round(time.Hour).Hours() / 24
+		}
+		if days := dueInDays(other); days != 15 {
+			t.Errorf("the restored token is due in %v days", days)
+		}
+		if status := w.jeton(t, 0, "status"); strings.Contains(status, "shop/web/t") {
+			t.Errorf("a token that renews itself needs no attention: %s", status)
+		}
+		// The next value lasts ten days, and must not be due before this one has expired.
+		w.jeton(t, 0, "settings", "set", "service_token.max_lifetime=10d")
+		if days := dueInDays(w); days != 25 {
+			t.Errorf("with a lower limit, the token is due in %v days", days)
+		}
+	})
 }
