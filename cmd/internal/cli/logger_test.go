@@ -7,6 +7,8 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // While nobody reads the log, logging does not block. Afterwards the log says how many lines
@@ -54,11 +56,14 @@ func TestABlockedLogDoesNotBlockTheNode(t *testing.T) {
 
 func TestExitDoesNotWaitForABlockedLog(t *testing.T) {
 	t.Parallel()
-	_, stderr := io.Pipe()
-	p := &Program{Stderr: stderr}
-	p.ServerLogger(slog.LevelInfo, "").Info("a line")
-	p.Stderr.(*logOutput).close() // returns
-	if _, err := p.Stderr.Write([]byte("late\n")); err == nil {
-		t.Error("a line was taken after the end")
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		reader, stderr := io.Pipe()
+		defer reader.Close()
+		p := &Program{Stderr: stderr}
+		p.ServerLogger(slog.LevelInfo, "").Info("a line")
+		p.Stderr.(*logOutput).close() // returns
+		if _, err := p.Stderr.Write([]byte("late\n")); err == nil {
+			t.Error("a line was taken after the end")
+		}
+	})
 }
