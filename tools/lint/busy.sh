@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs a command beside four busy loops. They end with this script, even if it is killed.
-for _ in 1 2 3 4; do
+# Runs a command beside 20 busy loops. They end with this script, even if it is killed.
+for _ in $(seq 20); do
 	while kill -0 $$ 2>/dev/null; do :; done &
 done
 "$@"
