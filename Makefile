@@ -29,6 +29,11 @@ SINCE     =
 UPDATE    =
 PREFIX    = /usr
 PLATFORM  =
+INSTALLED =
+REPEAT    = 30
+REPEATTIME = 120
+# `make check` puts tools/lint/report here, which records the tests that `go test` skips.
+REPORT    =
 # What is released is built with the Go of go.mod's toolchain line, whichever Go
 # this machine has. RELEASE_GO=local takes this machine's.
 RELEASE_GO ?= $(shell sed -n 's/^toolchain //p' go.mod)
@@ -40,7 +45,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install test busy race check quick generate format vet lint api exported staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -52,16 +57,18 @@ build: ## make bin/jeton, one static binary
 install: ## build and install the program into PREFIX, and as root its systemd service; docs/packaging.md
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
 
-check: SHORT = -short
-check: PLATFORMS = windows/amd64
+# The cheap steps and those that fail most often come first.
+STEPS = format arch vet api lint test exhaustive openapi clients race cross monitoring compose chart vuln
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
-check: RACED = ./security/... ./node ./cluster/... ./internal/testing/guardtest ./internal/lending ./internal/system/localfile ./internal/oidc ./internal/outage \
-	./internal/testing/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
-check: format vet lint api vuln cross clients openapi test race monitoring compose chart ## everything that must hold before a change lands
+CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./internal/testing/guardtest ./internal/lending ./internal/system/localfile \
+	./internal/oidc ./internal/outage ./internal/testing/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
 
-quick: format exported ## lint and test only what differs from main, or from SINCE=commit
-	GO="$(GO)" TIMEOUT=$(TIMEOUT) sh tools/lint/quick.sh $(SINCE)
+check: ## everything that must hold before a change lands, with times and skipped tests; STEPS='vet test' runs a part
+	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" INSTALLED="$(INSTALLED)" sh tools/lint/check.sh "$(STEPS)" SHORT=-short PLATFORMS=windows/amd64 RACED="$(CONCURRENT)"
+
+quick: format exported ## lint and test what differs from main, or from SINCE=commit; repeat new and changed tests
+	GO="$(GO)" TIMEOUT=$(TIMEOUT) REPEAT=$(REPEAT) REPEATTIME=$(REPEATTIME) sh tools/lint/quick.sh $(SINCE)
 
 generate: ## write the client's types and the generated documents again
 	$(GO) test ./internal/resource ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway -update
@@ -80,7 +87,7 @@ vet: ## go vet, all modules
 
 lint: ## golangci-lint, on the code that is new since LINTBASE
 	GO="$(GO)" sh tools/lint/lint.sh $(LINTBASE)
-	cd tools/lint && $(GO) test ./...
+	cd tools/lint && $(REPORT) $(GO) test ./...
 
 exported: ## fail when jeton or jeton/client exports a Go name that is not listed; UPDATE=1 lists it
 	@GO="$(GO)" sh tools/lint/exported.sh $(if $(UPDATE),-update)
@@ -100,18 +107,27 @@ cross: ## build the program for every platform of PLATFORMS
 		CGO_ENABLED=0 GOOS=$${platform%/*} GOARCH=$${platform#*/} $(GO) build -buildvcs=false -o /dev/null ./cmd/jeton; \
 	done
 
-# The packages that take longest begin first. -vet=off, here and below: `make vet` has run, and
-# go test would analyse all dependencies a second time.
-test: ## all package tests, in eight minutes; seeds of fuzz tests included
-	$(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
+# -vet=off, here and below: `make vet` does that, and go test would analyse all dependencies a second time.
+arch: ## the rules for imports, and the links and file names in the documents
+	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./internal/testing/arch
 
-# With Go's own limit of ten minutes for each package.
-busy: ## go test ./... beside four busy loops, never from the cache
-	sh tools/lint/busy.sh $(GO) test -count 1 ./...
+# The packages that take longest begin first.
+test: ## all package tests; seeds of fuzz tests included
+	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
+
+exhaustive: ## the whole search through the orders of a CA rotation, which `make test` cuts short
+	$(REPORT) $(GO) test -vet=off ./node -run SeparatesMembers -exhaustive
+
+VIRTUAL = $(shell grep -rl --include='*_test.go' --exclude-dir=test --exclude-dir=tools 'testkit\.Virtual\b' . | xargs -r -n 1 dirname | sort -u)
+
+# The first command only compiles, which would take ten times as long beside the loops.
+busy: ## the packages that use virtual time, beside 20 busy loops, never from the cache
+	$(GO) test -vet=off -run '^$$' $(VIRTUAL) >/dev/null
+	sh tools/lint/busy.sh $(GO) test -vet=off -count 1 -timeout 1h $(VIRTUAL)
 
 # With more stories at a time, nodes under the race detector miss their heartbeats on two cores.
 race: ## all package tests with the race detector; a check runs the short ones of the concurrent packages
-	CGO_ENABLED=1 $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) $(RACED)
+	CGO_ENABLED=1 $(REPORT) $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) $(RACED)
 
 model: ## every state of the small model of docs/consistency.md
 	cd test && $(GO) test -timeout $(TIMEOUT) ./model
@@ -127,13 +143,13 @@ powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each s
 
 # Never from the cache: it does not see files outside of the module of the tools.
 monitoring: ## the alert rules and the dashboard of docs/monitoring, by Prometheus' own library
-	cd tools && $(GO) test -vet=off -count 1 ./monitoring
+	cd tools && $(REPORT) $(GO) test -vet=off -count 1 ./monitoring
 
 gitleaks: ## the rules in packaging/gitleaks, by the real scanner
 	cd tools/gitleaks && $(GO) test -vet=off -count 1 .
 
 compose: ## docker-compose.yml, by the loader of Docker Compose v2
-	cd tools && $(GO) test -count 1 ./compose
+	cd tools && $(REPORT) $(GO) test -count 1 ./compose
 
 # With -v, so that a skip is seen: it says in one line what is not there.
 compose-test: ## docker-compose.yml on a Docker engine, broken while clients use it: 4 minutes; docs/testing.md
@@ -141,7 +157,7 @@ compose-test: ## docker-compose.yml on a Docker engine, broken while clients use
 
 # Never from the cache: it does not see files outside of the module of the tools.
 chart: ## lint and render the Helm chart; packaging/kubernetes must be what it renders
-	cd tools && $(GO) test -vet=off -count 1 ./manifests
+	cd tools && $(REPORT) $(GO) test -vet=off -count 1 ./manifests
 
 # Not a part of check: it needs root, and the first run compiles Kubernetes into bin/kubernetes.
 kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Projected runs one; docs/testing.md
@@ -151,11 +167,11 @@ kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Proje
 
 # A module of its own, because official clients take minutes to compile.
 clients: ## all of test/ but openapi: official clients, broken processes, power cuts, the model
-	cd test && $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v '/openapi$$')
+	cd test && $(REPORT) $(GO) test -vet=off $(SHORT) -timeout $(TIMEOUT) $$($(GO) list -e ./... | grep -v '/openapi$$')
 
 # Never from the cache, which does not see the golden files outside of the module.
 openapi: ## the OpenAPI document against the golden exchanges, a real node and a generated client
-	cd test && $(GO) test -vet=off -count 1 -timeout $(TIMEOUT) ./openapi
+	cd test && $(REPORT) $(GO) test -vet=off -count 1 -timeout $(TIMEOUT) ./openapi
 
 # On Debian: apt install nginx haproxy caddy apache2 lua-socket lua-sec libapache2-mod-auth-openidc
 # git wget python3-pip prometheus skopeo docker-registry gunicorn python3-flask nodejs. With -v, so that
