@@ -13,8 +13,13 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
+
+func TestMain(m *testing.M) { testkit.Main(m) }
+
+var csrfField = regexp.MustCompile(`name="csrf" value="(\w+)"`)
 
 // person uses the console without a script: follows links and redirects, and sends forms.
 type person struct {
@@ -38,7 +43,7 @@ func (p *person) do(r *http.Request) (status int, page string) {
 	if policy := answer.Header.Get("Content-Security-Policy"); !strings.Contains(policy, "frame-ancestors 'none'") || strings.Contains(policy, "unsafe") {
 		p.t.Errorf("%s has the policy %q", r.URL, policy)
 	}
-	if found := regexp.MustCompile(`name="csrf" value="(\w+)"`).FindSubmatch(text); found != nil {
+	if found := csrfField.FindSubmatch(text); found != nil {
 		p.csrf = string(found[1])
 	}
 	return answer.StatusCode, string(text)
@@ -91,7 +96,7 @@ func (p *person) session() string {
 
 func stranger(t *testing.T, n *nodetest.Node) *person {
 	jar, _ := cookiejar.New(nil)
-	return &person{t: t, node: n, http: http.Client{Jar: jar}}
+	return &person{t: t, node: n, http: http.Client{Jar: jar, Transport: testkit.Transport(t)}}
 }
 
 func withCookie(t *testing.T, n *nodetest.Node, session string) *person {
@@ -118,278 +123,317 @@ func put(t *testing.T, n *nodetest.Node, path, body string) nodetest.Answer {
 }
 
 func TestASessionCountsForTheConsoleOnlyAndEndsEverywhere(t *testing.T) {
+	t.Parallel()
 	for _, tokenService := range []string{"true", "false"} {
 		t.Run("token service "+tokenService, func(t *testing.T) {
-			c := nodetest.StartWith(t, 2, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=" + tokenService}})
-			ann := stranger(t, c.Nodes[0])
-			ann.expect(200, "Sign in to Jeton")(ann.open(""))
-			ann.expect(401, "The username or the password is wrong.")(ann.send("sign-in", "username=elastic", "password=guess"))
-			ann = signedIn(t, c.Nodes[0], "elastic", c.Password)
-			session := ann.session()
-			if a := c.Nodes[0].Do("GET", "/_security/_authenticate", "", nodetest.Bearer(session)); a.Status != 401 {
-				t.Errorf("the API accepts the session: %d", a.Status)
-			}
-			ann.node = c.Nodes[1] // cookies do not depend on the port
-			ann.expect(200, "<h1>Tokens</h1>")(ann.open("tokens"))
-			ann.expect(200, "You have signed out.")(ann.send("sign-out"))
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				c := nodetest.StartWith(t, 2, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=" + tokenService}})
+				ann := stranger(t, c.Nodes[0])
+				ann.expect(200, "Sign in to Jeton")(ann.open(""))
+				ann.expect(401, "The username or the password is wrong.")(ann.send("sign-in", "username=elastic", "password=guess"))
+				ann = signedIn(t, c.Nodes[0], "elastic", c.Password)
+				session := ann.session()
+				if a := c.Nodes[0].Do("GET", "/_security/_authenticate", "", nodetest.Bearer(session)); a.Status != 401 {
+					t.Errorf("the API accepts the session: %d", a.Status)
+				}
+				ann.node = c.Nodes[1] // cookies do not depend on the port
+				ann.expect(200, "<h1>Tokens</h1>")(ann.open("tokens"))
+				ann.expect(200, "You have signed out.")(ann.send("sign-out"))
 
-			thief := withCookie(t, c.Nodes[0], session)
-			thief.expect(200, "Sign in to Jeton")(thief.open(""))
+				thief := withCookie(t, c.Nodes[0], session)
+				thief.expect(200, "Sign in to Jeton")(thief.open(""))
+			})
 		})
 	}
 }
 
 func TestTheCookieStaysInTheConsole(t *testing.T) {
-	c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}})
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM(c.CACert())
-	ann := stranger(t, c.Nodes[0])
-	ann.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	defer ann.http.CloseIdleConnections()
-	ann.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	answer, err := ann.http.PostForm(c.Nodes[0].URL()+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {c.Password}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	_, attributes, _ := strings.Cut(answer.Header.Get("Set-Cookie"), "; ")
-	if attributes != "Path=/_console; HttpOnly; Secure; SameSite=Strict" {
-		t.Errorf("%s: the cookie has the attributes %s", answer.Status, attributes)
-	}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}})
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM(c.CACert())
+		ann := stranger(t, c.Nodes[0])
+		transport := testkit.Transport(t)
+		transport.TLSClientConfig = &tls.Config{RootCAs: roots}
+		ann.http.Transport = transport
+		ann.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		answer, err := ann.http.PostForm(c.Nodes[0].URL()+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {c.Password}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer answer.Body.Close()
+		_, attributes, _ := strings.Cut(answer.Header.Get("Set-Cookie"), "; ")
+		if attributes != "Path=/_console; HttpOnly; Secure; SameSite=Strict" {
+			t.Errorf("%s: the cookie has the attributes %s", answer.Status, attributes)
+		}
+	})
 }
 
 func TestBehindATLSProxyTheCookieIsSecure(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	for _, scheme := range []string{"http", "https"} {
-		r, _ := http.NewRequest("POST", n.URL()+"/_console/sign-in", strings.NewReader("username=elastic&password="+nodetest.Password))
-		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-		r.Header.Set("X-Forwarded-Proto", scheme)
-		answer, err := http.DefaultTransport.RoundTrip(r)
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		for _, scheme := range []string{"http", "https"} {
+			r, _ := http.NewRequest("POST", n.URL()+"/_console/sign-in", strings.NewReader("username=elastic&password="+nodetest.Password))
+			r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+			r.Header.Set("X-Forwarded-Proto", scheme)
+			answer, err := testkit.Transport(t).RoundTrip(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = answer.Body.Close()
+			if c := answer.Cookies(); len(c) != 1 || c[0].Secure != (scheme == "https") {
+				t.Errorf("%s: %v", scheme, answer.Header["Set-Cookie"])
+			}
 		}
-		_ = answer.Body.Close()
-		if c := answer.Cookies(); len(c) != 1 || c[0].Secure != (scheme == "https") {
-			t.Errorf("%s: %v", scheme, answer.Header["Set-Cookie"])
-		}
-	}
+	})
 }
 
 func TestAFormThatIsTooLargeIsNotAWrongPassword(t *testing.T) {
-	ann := stranger(t, nodetest.Start(t, 1).Nodes[0])
-	ann.expect(413, "The form is too large.")(ann.send("sign-in", "username="+strings.Repeat("a", 20_000), "password=x"))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		ann := stranger(t, nodetest.Start(t, 1).Nodes[0])
+		ann.expect(413, "The form is too large.")(ann.send("sign-in", "username="+strings.Repeat("a", 20_000), "password=x"))
+	})
 }
 
 func TestSigningInLeadsToAPageOfTheConsole(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	ann := stranger(t, n)
-	ann.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	for next, want := range map[string]string{
-		"/_console/tokens?show=unused-90": "/_console/tokens?show=unused-90",
-		"":                                "/_console/",
-		"https://example.com/":            "/_console/",
-		"/_console/../\\example.com":      "/_console/", // a browser reads /\example.com like //example.com
-		"/_console/..//example.com":       "/_console/",
-	} {
-		answer, err := ann.http.PostForm(n.URL()+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {nodetest.Password}, "next": {next}})
-		if err != nil {
-			t.Fatal(err)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		ann := stranger(t, n)
+		ann.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+		for next, want := range map[string]string{
+			"/_console/tokens?show=unused-90": "/_console/tokens?show=unused-90",
+			"":                                "/_console/",
+			"https://example.com/":            "/_console/",
+			"/_console/../\\example.com":      "/_console/", // a browser reads /\example.com like //example.com
+			"/_console/..//example.com":       "/_console/",
+		} {
+			answer, err := ann.http.PostForm(n.URL()+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {nodetest.Password}, "next": {next}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			_ = answer.Body.Close()
+			if got := answer.Header.Get("Location"); answer.StatusCode != 303 || got != want {
+				t.Errorf("%q leads to %q (%s), want %q", next, got, answer.Status, want)
+			}
 		}
-		_ = answer.Body.Close()
-		if got := answer.Header.Get("Location"); answer.StatusCode != 303 || got != want {
-			t.Errorf("%q leads to %q (%s), want %q", next, got, answer.Status, want)
-		}
-	}
+	})
 }
 
 func TestATokenSignsIn(t *testing.T) {
-	c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
-	n := c.Nodes[0]
-	put(t, n, "/_security/role/watcher", `{"cluster":["monitor"]}`)
-	n.Do("PUT", "/_security/service/apps/ci", `{"roles":["watcher"]}`)
-	service := put(t, n, "/_security/service/apps/ci/credential/token/build", "").JSON(t)["token"].(map[string]any)["value"].(string)
-	access := put(t, n, "/_security/oauth2/token", `{"grant_type":"client_credentials"}`).JSON(t)["access_token"].(string)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
+		n := c.Nodes[0]
+		put(t, n, "/_security/role/watcher", `{"cluster":["monitor"]}`)
+		n.Do("PUT", "/_security/service/apps/ci", `{"roles":["watcher"]}`)
+		service := put(t, n, "/_security/service/apps/ci/credential/token/build", "").JSON(t)["token"].(map[string]any)["value"].(string)
+		access := put(t, n, "/_security/oauth2/token", `{"grant_type":"client_credentials"}`).JSON(t)["access_token"].(string)
 
-	thief := withCookie(t, n, service)
-	thief.expect(200, "Sign in to Jeton")(thief.open(""))
-	ci := stranger(t, n)
-	ci.expect(200, "Cluster jeton")(ci.send("sign-in", "token="+service))
-	n.Do("DELETE", "/_security/service/apps/ci/credential/token/build", "")
-	ci.expect(200, "Sign in to Jeton")(ci.open(""))
+		thief := withCookie(t, n, service)
+		thief.expect(200, "Sign in to Jeton")(thief.open(""))
+		ci := stranger(t, n)
+		ci.expect(200, "Cluster jeton")(ci.send("sign-in", "token="+service))
+		n.Do("DELETE", "/_security/service/apps/ci/credential/token/build", "")
+		ci.expect(200, "Sign in to Jeton")(ci.open(""))
 
-	ann := stranger(t, n)
-	ann.expect(200, ">elastic<")(ann.send("sign-in", "token="+access))
-	if ann.session() != access {
-		t.Error("the access token is not the session")
-	}
-	ann.expect(200, "You have signed out.")(ann.send("sign-out"))
-	if a := n.Do("GET", "/", "", nodetest.Bearer(access)); a.Status != 401 {
-		t.Errorf("after signing out, the access token is answered with %d", a.Status)
-	}
+		ann := stranger(t, n)
+		ann.expect(200, ">elastic<")(ann.send("sign-in", "token="+access))
+		if ann.session() != access {
+			t.Error("the access token is not the session")
+		}
+		ann.expect(200, "You have signed out.")(ann.send("sign-out"))
+		if a := n.Do("GET", "/", "", nodetest.Bearer(access)); a.Status != 401 {
+			t.Errorf("after signing out, the access token is answered with %d", a.Status)
+		}
+	})
 }
 
 func TestAnotherPageCannotSendAForm(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	ann := signedIn(t, n, "elastic", nodetest.Password)
-	own := ann.csrf
-	ann.csrf = signedIn(t, n, "elastic", nodetest.Password).csrf
-	ann.expect(403, "Nothing was changed.")(ann.send("create-role", "role=evil"))
-	ann.csrf = own
-	r, _ := http.NewRequest("POST", n.URL()+"/_console/create-role", strings.NewReader("role=evil&csrf="+own))
-	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	r.Header.Set("Sec-Fetch-Site", "same-site") // a program at another port of this machine
-	if answer, err := ann.http.Do(r); err != nil || answer.StatusCode != 403 {
-		t.Error(answer, err)
-	}
-	if a := n.Do("GET", "/_security/role/evil", ""); a.Status != 404 {
-		t.Error("the role was created")
-	}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		ann := signedIn(t, n, "elastic", nodetest.Password)
+		own := ann.csrf
+		ann.csrf = signedIn(t, n, "elastic", nodetest.Password).csrf
+		ann.expect(403, "Nothing was changed.")(ann.send("create-role", "role=evil"))
+		ann.csrf = own
+		r, _ := http.NewRequest("POST", n.URL()+"/_console/create-role", strings.NewReader("role=evil&csrf="+own))
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+		r.Header.Set("Sec-Fetch-Site", "same-site") // a program at another port of this machine
+		answer, err := ann.http.Do(r)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if answer.Body.Close(); answer.StatusCode != 403 {
+			t.Error(answer)
+		}
+		if a := n.Do("GET", "/_security/role/evil", ""); a.Status != 404 {
+			t.Error("the role was created")
+		}
+	})
 }
 
 // The pages offer a form exactly if the caller has the privilege, and the service decides again.
 func TestOnlyWhatTheCallerMayDoIsOffered(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	put(t, n, "/_security/role/auditor", `{"cluster":["read_security"]}`)
-	put(t, n, "/_security/user/ann", `{"password":"s3krit-password","roles":["auditor"]}`)
-	put(t, n, "/_security/user/bob", `{"password":"s3krit-password","roles":[]}`)
-	n.Do("PUT", "/_security/service/apps/ci", `{"roles":[]}`)
-	put(t, n, "/_security/service/apps/ci/credential/token/build", "")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		put(t, n, "/_security/role/auditor", `{"cluster":["read_security"]}`)
+		put(t, n, "/_security/user/ann", `{"password":"s3krit-password","roles":["auditor"]}`)
+		put(t, n, "/_security/user/bob", `{"password":"s3krit-password","roles":[]}`)
+		n.Do("PUT", "/_security/service/apps/ci", `{"roles":[]}`)
+		put(t, n, "/_security/service/apps/ci/credential/token/build", "")
 
-	for _, c := range []struct{ username, pages string }{
-		{"elastic", "Overview Services Accounts Tokens Trusts Issuers Role mappings Users Roles Audit"},
-		{"ann", "Overview Services Accounts Tokens Trusts Issuers Role mappings Users Roles"},
-		{"bob", "Overview"},
-	} {
-		password := "s3krit-password"
-		if c.username == "elastic" {
-			password = nodetest.Password
-		}
-		p := signedIn(t, n, c.username, password)
-		_, page := p.open("")
-		_, nav, _ := strings.Cut(page, "<nav")
-		nav, _, _ = strings.Cut(nav, "</nav>")
-		var titles []string
-		for _, link := range regexp.MustCompile(`<a [^>]*>([^<]+)`).FindAllStringSubmatch(nav, -1) {
-			titles = append(titles, link[1])
-		}
-		if got := strings.Join(titles, " "); got != c.pages {
-			t.Errorf("%s sees the pages %s, want %s", c.username, got, c.pages)
-		}
-		_, page = p.open("account?account=apps/ci")
-		for _, control := range []string{"create-token", "rotate-token", "type=\"checkbox\"", "change-account"} {
-			if offered := strings.Contains(page, control); offered != (c.username == "elastic") {
-				t.Errorf("%s is offered %s: %v", c.username, control, offered)
+		for _, c := range []struct{ username, pages string }{
+			{"elastic", "Overview Services Accounts Tokens Trusts Issuers Role mappings Users Roles Audit"},
+			{"ann", "Overview Services Accounts Tokens Trusts Issuers Role mappings Users Roles"},
+			{"bob", "Overview"},
+		} {
+			password := "s3krit-password"
+			if c.username == "elastic" {
+				password = nodetest.Password
+			}
+			p := signedIn(t, n, c.username, password)
+			_, page := p.open("")
+			_, nav, _ := strings.Cut(page, "<nav")
+			nav, _, _ = strings.Cut(nav, "</nav>")
+			var titles []string
+			for _, link := range regexp.MustCompile(`<a [^>]*>([^<]+)`).FindAllStringSubmatch(nav, -1) {
+				titles = append(titles, link[1])
+			}
+			if got := strings.Join(titles, " "); got != c.pages {
+				t.Errorf("%s sees the pages %s, want %s", c.username, got, c.pages)
+			}
+			_, page = p.open("account?account=apps/ci")
+			for _, control := range []string{"create-token", "rotate-token", "type=\"checkbox\"", "change-account"} {
+				if offered := strings.Contains(page, control); offered != (c.username == "elastic") {
+					t.Errorf("%s is offered %s: %v", c.username, control, offered)
+				}
+			}
+			if c.username != "elastic" {
+				p.expect(403, "You may not do that.")(p.send("create-token", "account=apps/ci", "token=t1"))
+				status, page := p.open("audit")
+				p.expect(403, "You may not do that.")(status, page)
+				if strings.Contains(page, "has no audit log") {
+					t.Error("the page says more than the error")
+				}
 			}
 		}
-		if c.username != "elastic" {
-			p.expect(403, "You may not do that.")(p.send("create-token", "account=apps/ci", "token=t1"))
-			status, page := p.open("audit")
-			p.expect(403, "You may not do that.")(status, page)
-			if strings.Contains(page, "has no audit log") {
-				t.Error("the page says more than the error")
-			}
-		}
-	}
+	})
 }
 
 func TestATokenFromBirthToRevocation(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	ann := signedIn(t, n, "elastic", nodetest.Password)
-	ann.expect(400, "name is missing")(ann.send("create-account", "account=wrong"))
-	ann.expect(200, "Service account apps/ci was created.")(ann.send("create-account", "account=apps/ci", "roles=viewer", "roles=editor"))
-	ann.expect(400, "already exists")(ann.send("create-account", "account=apps/ci"))
-	secretOf := func(status int, page string) string {
-		t.Helper()
-		found := regexp.MustCompile(`<code id="secret">([^<]+)`).FindStringSubmatch(page)
-		if status != 200 || found == nil {
-			t.Fatal(status, page)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		ann := signedIn(t, n, "elastic", nodetest.Password)
+		ann.expect(400, "name is missing")(ann.send("create-account", "account=wrong"))
+		ann.expect(200, "Service account apps/ci was created.")(ann.send("create-account", "account=apps/ci", "roles=viewer", "roles=editor"))
+		ann.expect(400, "already exists")(ann.send("create-account", "account=apps/ci"))
+		secretOf := func(status int, page string) string {
+			t.Helper()
+			found := regexp.MustCompile(`<code id="secret">([^<]+)`).FindStringSubmatch(page)
+			if status != 200 || found == nil {
+				t.Fatal(status, page)
+			}
+			return found[1]
 		}
-		return found[1]
-	}
-	works := func(secret string, want bool) {
-		t.Helper()
-		if a := n.Do("GET", "/_security/_authenticate", "", nodetest.Bearer(secret)); (a.Status == 200) != want {
-			t.Errorf("the secret is answered with %d", a.Status)
+		works := func(secret string, want bool) {
+			t.Helper()
+			if a := n.Do("GET", "/_security/_authenticate", "", nodetest.Bearer(secret)); (a.Status == 200) != want {
+				t.Errorf("the secret is answered with %d", a.Status)
+			}
 		}
-	}
-	first := secretOf(ann.send("create-token", "account=apps/ci", "token=build", "days=90"))
-	works(first, true)
-	second := secretOf(ann.send("rotate-token", "account=apps/ci", "token=build", "hours=24"))
-	works(first, true)
-	third := secretOf(ann.send("rotate-token", "account=apps/ci", "token=build", "hours=0"))
-	works(second, false)
+		first := secretOf(ann.send("create-token", "account=apps/ci", "token=build", "days=90"))
+		works(first, true)
+		second := secretOf(ann.send("rotate-token", "account=apps/ci", "token=build", "hours=24"))
+		works(first, true)
+		third := secretOf(ann.send("rotate-token", "account=apps/ci", "token=build", "hours=0"))
+		works(second, false)
 
-	ann.expect(200, "Revoke 1 token?")(ann.send("revoke-tokens", "token=apps/ci/build"))
-	works(third, true)
-	ann.expect(200, "1 token revoked.")(ann.send("revoke-tokens", "token=apps/ci/build", "sure=yes"))
-	works(third, false)
+		ann.expect(200, "Revoke 1 token?")(ann.send("revoke-tokens", "token=apps/ci/build"))
+		works(third, true)
+		ann.expect(200, "1 token revoked.")(ann.send("revoke-tokens", "token=apps/ci/build", "sure=yes"))
+		works(third, false)
+	})
 }
 
 // A form changes what it shows, and nothing else.
 func TestUsersRolesAndAccountsAreChangedAndDeleted(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	ann := signedIn(t, n, "elastic", nodetest.Password)
-	is := func(path, want string) {
-		t.Helper()
-		if a := n.Do("GET", path, ""); a.Body != want {
-			t.Errorf("%s is %s, want %s", path, a.Body, want)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		ann := signedIn(t, n, "elastic", nodetest.Password)
+		is := func(path, want string) {
+			t.Helper()
+			if a := n.Do("GET", path, ""); a.Body != want {
+				t.Errorf("%s is %s, want %s", path, a.Body, want)
+			}
 		}
-	}
-	if _, page := ann.open("user?user=elastic"); strings.Contains(page, "enable-user") {
-		t.Error("one click would lock the administrator out")
-	}
-	ann.expect(200, "Role watcher was created.")(ann.send("create-role", "role=watcher", "cluster=monitor"))
-	ann.expect(400, "already exists")(ann.send("create-role", "role=watcher"))
-	ann.expect(200, "User bob was created.")(ann.send("create-user", "user=bob", "password=s3krit-password"))
-	ann.expect(400, "already exists")(ann.send("create-user", "user=bob", "password=another-password"))
-	put(t, n, "/_security/user/bob", `{"roles":[],"full_name":"Bob","email":"bob@example.com","metadata":{"n":1},"enabled":false}`)
-	ann.expect(200, "The roles of bob were changed.")(ann.send("change-user", "user=bob", "roles=watcher"))
-	is("/_security/user/bob", `{"bob":{"username":"bob","roles":["watcher"],"full_name":"Bob","email":"bob@example.com","metadata":{"n":1},"enabled":false}}`)
-	if _, page := ann.open("user?user=bob"); !strings.Contains(page, "enable-user") {
-		t.Error("bob cannot be enabled")
-	}
-	ann.expect(200, "User bob is enabled.")(ann.send("enable-user", "user=bob", "enabled=true"))
-	bob := signedIn(t, n, "bob", "s3krit-password")
-	ann.expect(200, "The password of bob was changed.")(ann.send("change-password", "user=bob", "password=another-password"))
-	bob.expect(200, "Your session has ended.")(bob.open(""))
-	bob = signedIn(t, n, "bob", "another-password")
-	ann.expect(200, "User bob is disabled.")(ann.send("enable-user", "user=bob", "enabled=false"))
-	bob.expect(200, "Your session has ended.")(bob.send("sign-out"))
-	own := signedIn(t, n, "elastic", nodetest.Password)
-	own.expect(200, "The password of elastic was changed.")(own.send("change-password", "user=elastic", "password="+nodetest.Password))
-	ann = signedIn(t, n, "elastic", nodetest.Password)
+		if _, page := ann.open("user?user=elastic"); strings.Contains(page, "enable-user") {
+			t.Error("one click would lock the administrator out")
+		}
+		ann.expect(200, "Role watcher was created.")(ann.send("create-role", "role=watcher", "cluster=monitor"))
+		ann.expect(400, "already exists")(ann.send("create-role", "role=watcher"))
+		ann.expect(200, "User bob was created.")(ann.send("create-user", "user=bob", "password=s3krit-password"))
+		ann.expect(400, "already exists")(ann.send("create-user", "user=bob", "password=another-password"))
+		put(t, n, "/_security/user/bob", `{"roles":[],"full_name":"Bob","email":"bob@example.com","metadata":{"n":1},"enabled":false}`)
+		ann.expect(200, "The roles of bob were changed.")(ann.send("change-user", "user=bob", "roles=watcher"))
+		is("/_security/user/bob", `{"bob":{"username":"bob","roles":["watcher"],"full_name":"Bob","email":"bob@example.com","metadata":{"n":1},"enabled":false}}`)
+		if _, page := ann.open("user?user=bob"); !strings.Contains(page, "enable-user") {
+			t.Error("bob cannot be enabled")
+		}
+		ann.expect(200, "User bob is enabled.")(ann.send("enable-user", "user=bob", "enabled=true"))
+		bob := signedIn(t, n, "bob", "s3krit-password")
+		ann.expect(200, "The password of bob was changed.")(ann.send("change-password", "user=bob", "password=another-password"))
+		bob.expect(200, "Your session has ended.")(bob.open(""))
+		bob = signedIn(t, n, "bob", "another-password")
+		ann.expect(200, "User bob is disabled.")(ann.send("enable-user", "user=bob", "enabled=false"))
+		bob.expect(200, "Your session has ended.")(bob.send("sign-out"))
+		own := signedIn(t, n, "elastic", nodetest.Password)
+		own.expect(200, "The password of elastic was changed.")(own.send("change-password", "user=elastic", "password="+nodetest.Password))
+		ann = signedIn(t, n, "elastic", nodetest.Password)
 
-	n.Do("PUT", "/_security/service/apps/ci", `{"roles":["a"],"description":"builds"}`)
-	ann.expect(200, "is disabled.")(ann.send("change-account", "account=apps/ci", "enabled=false"))
-	ann.expect(200, "was changed.")(ann.send("change-account", "account=apps/ci", "roles=viewer", "roles=a"))
-	account := n.Do("GET", "/_security/service/apps/ci", "").Body
-	for _, kept := range []string{`"roles":["a","viewer"]`, `"description":"builds"`, `"enabled":false`} {
-		if !strings.Contains(account, kept) {
-			t.Errorf("the account is %s, without %s", account, kept)
+		n.Do("PUT", "/_security/service/apps/ci", `{"roles":["a"],"description":"builds"}`)
+		ann.expect(200, "is disabled.")(ann.send("change-account", "account=apps/ci", "enabled=false"))
+		ann.expect(200, "was changed.")(ann.send("change-account", "account=apps/ci", "roles=viewer", "roles=a"))
+		account := n.Do("GET", "/_security/service/apps/ci", "").Body
+		for _, kept := range []string{`"roles":["a","viewer"]`, `"description":"builds"`, `"enabled":false`} {
+			if !strings.Contains(account, kept) {
+				t.Errorf("the account is %s, without %s", account, kept)
+			}
 		}
-	}
 
-	for _, c := range []struct{ form, field, path string }{
-		{"delete-user", "user=bob", "/_security/user/bob"},
-		{"delete-role", "role=watcher", "/_security/role/watcher"},
-		{"delete-account", "account=apps/ci", "/_security/service/apps/ci"},
-	} {
-		ann.expect(200, "This cannot be undone.")(ann.send(c.form, c.field))
-		if a := n.Do("GET", c.path, ""); a.Status != 200 {
-			t.Errorf("%s did not ask: %s", c.form, a.Body)
+		for _, c := range []struct{ form, field, path string }{
+			{"delete-user", "user=bob", "/_security/user/bob"},
+			{"delete-role", "role=watcher", "/_security/role/watcher"},
+			{"delete-account", "account=apps/ci", "/_security/service/apps/ci"},
+		} {
+			ann.expect(200, "This cannot be undone.")(ann.send(c.form, c.field))
+			if a := n.Do("GET", c.path, ""); a.Status != 200 {
+				t.Errorf("%s did not ask: %s", c.form, a.Body)
+			}
+			ann.expect(200, "was deleted.")(ann.send(c.form, c.field, "sure=yes"))
+			if a := n.Do("GET", c.path, ""); a.Status != 404 && a.Body != "{}" {
+				t.Errorf("%s: %d %s", c.form, a.Status, a.Body)
+			}
 		}
-		ann.expect(200, "was deleted.")(ann.send(c.form, c.field, "sure=yes"))
-		if a := n.Do("GET", c.path, ""); a.Status != 404 && a.Body != "{}" {
-			t.Errorf("%s: %d %s", c.form, a.Status, a.Body)
-		}
-	}
+	})
 }
 
 func TestTheConsoleCanBeSwitchedOff(t *testing.T) {
-	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"console.enabled=false"}}).Nodes[0]
-	if a := n.Do("GET", "/_console/", ""); a.Status != 400 {
-		t.Errorf("got %d %s", a.Status, a.Body)
-	}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"console.enabled=false"}}).Nodes[0]
+		if a := n.Do("GET", "/_console/", ""); a.Status != 400 {
+			t.Errorf("got %d %s", a.Status, a.Body)
+		}
+	})
 }
 
 // Everything that a browser may load, without compression.

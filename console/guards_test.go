@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -16,26 +17,29 @@ func (s shop) openGuard(service, token, name string) {
 }
 
 func TestATeamSeesOnlyTheGuardsOfItsServices(t *testing.T) {
-	s := newShop(t, `{}`)
-	mustPut(t, s.Node, "/_jeton/service/billing/report", `{}`)
-	mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
-	own := newToken(t, s.Node, "shop/orders", "t", "")
-	for _, page := range []string{"", ordersPage} {
-		if _, text := s.ann.open(page); strings.Contains(text, "Guards") {
-			t.Errorf("the page %q mentions guards before there are any", page)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{}`)
+		mustPut(t, s.Node, "/_jeton/service/billing/report", `{}`)
+		mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
+		own := newToken(t, s.Node, "shop/orders", "t", "")
+		for _, page := range []string{"", ordersPage} {
+			if _, text := s.ann.open(page); strings.Contains(text, "Guards") {
+				t.Errorf("the page %q mentions guards before there are any", page)
+			}
 		}
-	}
-	s.openGuard("shop/orders", own, `<b>web\u202e`)
-	s.openGuard("shop/orders", own, own)
-	s.openGuard("billing/report", s.report, "of-billing")
+		s.openGuard("shop/orders", own, `<b>web\u202e`)
+		s.openGuard("shop/orders", own, own)
+		s.openGuard("billing/report", s.report, "of-billing")
 
-	s.ann.expect(200, "Guards <strong>3</strong>")(s.ann.open(""))
-	s.kim.expect(200, "Guards <strong>2</strong>")(s.kim.open(""))
-	status, page := s.ann.open(ordersPage)
-	for _, part := range []string{`&lt;b&gt;web\u202e`, "[redacted]", ">node0<", ">127.0.0.1<", `"state warn">none`} {
-		s.ann.expect(200, part)(status, page)
-	}
-	if strings.Contains(page, "of-billing") || strings.Contains(page, own) {
-		t.Errorf("the page has another service's guard, or a token:\n%s", page)
-	}
+		s.ann.expect(200, "Guards <strong>3</strong>")(s.ann.open(""))
+		s.kim.expect(200, "Guards <strong>2</strong>")(s.kim.open(""))
+		status, page := s.ann.open(ordersPage)
+		for _, part := range []string{`&lt;b&gt;web\u202e`, "[redacted]", ">node0<", ">127.0.0.1<", `"state warn">none`} {
+			s.ann.expect(200, part)(status, page)
+		}
+		if strings.Contains(page, "of-billing") || strings.Contains(page, own) {
+			t.Errorf("the page has another service's guard, or a token:\n%s", page)
+		}
+	})
 }

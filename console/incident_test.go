@@ -3,28 +3,33 @@ package console_test
 import (
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestAServiceIsNotShownAsEnforcedUntilSomethingAsksAboutIt(t *testing.T) {
-	s := newShop(t, `{"allow":{"web":{"accounts":["shop/web"]}}}`)
-	shows := func(badge string) {
-		t.Helper()
-		for _, page := range []string{"", "services", ordersPage} {
-			s.kim.expect(200, badge+"</span>")(s.kim.open(page))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"allow":{"web":{"accounts":["shop/web"]}}}`)
+		shows := func(badge string) {
+			t.Helper()
+			for _, page := range []string{"", "services", ordersPage} {
+				s.kim.expect(200, badge+"</span>")(s.kim.open(page))
+			}
 		}
-	}
-	shows(`"badge warn">no request seen`)
-	s.kim.expect(200, "1 service has no guard and no known call")(s.kim.open(""))
-	s.call(s.web, "GET", "/orders", 200)
-	shows(`"badge on">enforced`)
+		shows(`"badge warn">no request seen`)
+		s.kim.expect(200, "1 service has no guard and no known call")(s.kim.open(""))
+		s.call(s.web, "GET", "/orders", 200)
+		shows(`"badge on">enforced`)
 
-	s.call(s.report, "GET", "/orders", 403)
-	s.call("unknown", "GET", "/orders", 401)
-	status, page := s.kim.open(ordersPage + "&show=no_rule")
-	for _, text := range []string{"Allowed in the last hour <strong>1<", "Refused in the last hour <strong>2<", `bad">unknown_credential<`, "1–1 of 1"} {
-		s.kim.expect(200, text)(status, page)
-	}
-	if strings.Contains(page, "/_console/audit") {
-		t.Error("a team is offered the audit log")
-	}
+		s.call(s.report, "GET", "/orders", 403)
+		s.call("unknown", "GET", "/orders", 401)
+		status, page := s.kim.open(ordersPage + "&show=no_rule")
+		for _, text := range []string{"Allowed in the last hour <strong>1<", "Refused in the last hour <strong>2<", `bad">unknown_credential<`, "1–1 of 1"} {
+			s.kim.expect(200, text)(status, page)
+		}
+		if strings.Contains(page, "/_console/audit") {
+			t.Error("a team is offered the audit log")
+		}
+	})
 }

@@ -10,24 +10,27 @@ import (
 )
 
 func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
-	s := newShop(t, `{"outage":"1h","allow":{"web":{"accounts":["shop/web"]}}}`)
-	mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
-	own := nodetest.Bearer(newToken(t, s.Node, "shop/orders", "t", ""))
-	s.kim.expect(200, "outage time 1h")(s.kim.open("services"))
-	if _, page := s.kim.open(""); strings.Contains(page, "may run on its outage time") {
-		t.Errorf("without a guard, the overview is\n%s", page)
-	}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"outage":"1h","allow":{"web":{"accounts":["shop/web"]}}}`)
+		mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
+		own := nodetest.Bearer(newToken(t, s.Node, "shop/orders", "t", ""))
+		s.kim.expect(200, "outage time 1h")(s.kim.open("services"))
+		if _, page := s.kim.open(""); strings.Contains(page, "may run on its outage time") {
+			t.Errorf("without a guard, the overview is\n%s", page)
+		}
 
-	// This guard takes a lease, and leaves without giving up its callers.
-	session := s.Do("POST", orders+"/_lease", `{"level":5,"floor":0}`, own).JSON(t)["session"]
-	renew := func(end bool) nodetest.Answer {
-		return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t}`, session, end), own)
-	}
-	testkit.Eventually(t, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
-	renew(true)
+		// This guard takes a lease, and leaves without giving up its callers.
+		session := s.Do("POST", orders+"/_lease", `{"level":5,"floor":0}`, own).JSON(t)["session"]
+		renew := func(end bool) nodetest.Answer {
+			return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t}`, session, end), own)
+		}
+		testkit.Eventually(t, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
+		renew(true)
 
-	s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))
-	for _, page := range []string{"", ordersPage} {
-		s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(page))
-	}
+		s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))
+		for _, page := range []string{"", ordersPage} {
+			s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(page))
+		}
+	})
 }

@@ -1,17 +1,27 @@
 package console_test
 
-import "testing"
+import (
+	"testing"
+
+	"jeton/internal/testing/testkit"
+)
 
 func TestAnOpenServiceIsShownAsUnprotected(t *testing.T) {
-	kim := newShop(t, `{"public":["/"]}`).kim
-	kim.expect(200, "1 service has only public paths, so it is not protected")(kim.open(""))
-	kim.expect(200, "public, not protected")(kim.open("services?show=observed"))
-	kim.expect(200, "this service is not protected")(kim.open(ordersPage))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		kim := newShop(t, `{"public":["/"]}`).kim
+		kim.expect(200, "1 service has only public paths, so it is not protected")(kim.open(""))
+		kim.expect(200, "public, not protected")(kim.open("services?show=observed"))
+		kim.expect(200, "this service is not protected")(kim.open(ordersPage))
+	})
 }
 
 func TestASavedServiceWarnsAboutForeignSyntaxAndLostLimits(t *testing.T) {
-	kim := newShop(t, `{"allow":{"web":{"accounts":["shop/web"],"methods":["GET"]}}}`).kim
-	kim.expect(200, "no longer limited by [methods]")(kim.send("change-service", with(kim.editForm(), "allow_methods=")...))
-	kim.expect(200, "as in shop/*")(kim.send("create-service", append(rules("web|shop/.*|||"), "service=shop/cart", "mode=enforce")...))
-	kim.expect(200, "as in shop/*")(kim.open("service?service=shop/cart"))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		kim := newShop(t, `{"allow":{"web":{"accounts":["shop/web"],"methods":["GET"]}}}`).kim
+		kim.expect(200, "no longer limited by [methods]")(kim.send("change-service", with(kim.editForm(), "allow_methods=")...))
+		kim.expect(200, "as in shop/*")(kim.send("create-service", append(rules("web|shop/.*|||"), "service=shop/cart", "mode=enforce")...))
+		kim.expect(200, "as in shop/*")(kim.open("service?service=shop/cart"))
+	})
 }

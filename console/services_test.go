@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -71,105 +72,117 @@ func rules(rows ...string) (fields []string) {
 }
 
 func TestATeamEditsRulesAndKeepsWhatOnlyAdministratorsSet(t *testing.T) {
-	s := newShop(t, `{"url":"https://orders.example","upstream":"http://127.0.0.1:8080","forward_keys":true,
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"url":"https://orders.example","upstream":"http://127.0.0.1:8080","forward_keys":true,
 		"allow":{"odd":{"roles":["a,b"],"paths":["/a,b","/c"]}}}`)
-	kim := s.kim
-	kim.expect(200, `value="https://orders.example" disabled`)(kim.open(ordersPage))
-	opened := kim.editForm()
-	kim.expect(200, "was saved.")(kim.send("change-service", opened...))
-	if now := kim.editForm(); !slices.Equal(now, opened) {
-		t.Errorf("a form that was left alone changed %q into %q", opened, now)
-	}
-	kim.expect(403, "url")(kim.send("change-service", with(opened, "url=https://other.example")...))
-	for row, fault := range map[string]string{
-		"|shop/web|||": "A rule has no name.", "odd|shop/web|||": "Two rules have the name", "web|||GET|": "must name [accounts] or [roles]",
-		"web|shop/web||get|": "HTTP method in capitals", "web||" + s.web + "||": "looks like a token",
-	} {
-		status, page := kim.send("change-service", append(slices.Clone(opened), rules(row)...)...)
-		kim.expect(400, fault)(status, page)
-		kim.expect(400, `value="https://orders.example" disabled`)(status, page)
-	}
-	kim.expect(200, "was saved.")(kim.send("change-service", slices.Concat(opened, rules(" web |shop/web, billing/*||GET|"), []string{"delete_allow=0"})...))
-	s.stores(`"allow":{"web":{"accounts":["billing/*","shop/web"],"methods":["GET"]}}`, "https://orders.example", "127.0.0.1:8080", `"forward_keys":true`)
+		kim := s.kim
+		kim.expect(200, `value="https://orders.example" disabled`)(kim.open(ordersPage))
+		opened := kim.editForm()
+		kim.expect(200, "was saved.")(kim.send("change-service", opened...))
+		if now := kim.editForm(); !slices.Equal(now, opened) {
+			t.Errorf("a form that was left alone changed %q into %q", opened, now)
+		}
+		kim.expect(403, "url")(kim.send("change-service", with(opened, "url=https://other.example")...))
+		for row, fault := range map[string]string{
+			"|shop/web|||": "A rule has no name.", "odd|shop/web|||": "Two rules have the name", "web|||GET|": "must name [accounts] or [roles]",
+			"web|shop/web||get|": "HTTP method in capitals", "web||" + s.web + "||": "looks like a token",
+		} {
+			status, page := kim.send("change-service", append(slices.Clone(opened), rules(row)...)...)
+			kim.expect(400, fault)(status, page)
+			kim.expect(400, `value="https://orders.example" disabled`)(status, page)
+		}
+		kim.expect(200, "was saved.")(kim.send("change-service", slices.Concat(opened, rules(" web |shop/web, billing/*||GET|"), []string{"delete_allow=0"})...))
+		s.stores(`"allow":{"web":{"accounts":["billing/*","shop/web"],"methods":["GET"]}}`, "https://orders.example", "127.0.0.1:8080", `"forward_keys":true`)
 
-	kim.expect(200, "was created.")(kim.send("create-service", append(rules("web|shop/web|||"), "service=shop/cart", "mode=enforce")...))
-	s.ann.expect(200, "was saved.")(s.ann.send("change-service", with(s.ann.editForm(), "forward_keys=")...))
-	s.stores(`"forward_keys":false`)
+		kim.expect(200, "was created.")(kim.send("create-service", append(rules("web|shop/web|||"), "service=shop/cart", "mode=enforce")...))
+		s.ann.expect(200, "was saved.")(s.ann.send("change-service", with(s.ann.editForm(), "forward_keys=")...))
+		s.stores(`"forward_keys":false`)
+	})
 }
 
 func TestAnOwnerAdmitsARefusedAccountWithOneClick(t *testing.T) {
-	s := newShop(t, `{"allow":{"billing-report":{"accounts":["shop/web"]},"old":{"accounts":["shop/old"]}}}`)
-	mustPut(t, s.Node, "/_jeton/service/billing/secret", `{"mode":"observe"}`)
-	kim := s.kim
-	s.call(s.web, "GET", "/orders", 200)
-	s.call(s.report, "GET", "/orders/7", 403)
-	s.call(s.report, "GET", "/invoices", 403)
-	s.call("unknown", "GET", "/orders", 401)
-	kim.expect(200, "1 service was called this week by an account without a rule")(kim.open(""))
-	s.ann.expect(200, "1 service is only observed")(s.ann.open(""))
-	kim.expect(200, `"Refused" class="number bad">3<`)(kim.open("services?show=refusing"))
-	if pages := kim.crawl(); strings.Contains(pages, "billing/secret") || strings.Contains(pages, "1 service is only observed") {
-		t.Errorf("the team sees %s", pages)
-	}
-	status, page := kim.open(ordersPage)
-	for _, text := range []string{`old <span class="badge warn">unused`, "Refused in 30 days <strong>3<", "All nodes have reported"} {
-		kim.expect(200, text)(status, page)
-	}
-	kim.expect(200, "<strong>Refused</strong>")(kim.send("explain-service", "service=shop/orders", "account=billing/report", "method=get", "path=/orders"))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"allow":{"billing-report":{"accounts":["shop/web"]},"old":{"accounts":["shop/old"]}}}`)
+		mustPut(t, s.Node, "/_jeton/service/billing/secret", `{"mode":"observe"}`)
+		kim := s.kim
+		s.call(s.web, "GET", "/orders", 200)
+		s.call(s.report, "GET", "/orders/7", 403)
+		s.call(s.report, "GET", "/invoices", 403)
+		s.call("unknown", "GET", "/orders", 401)
+		kim.expect(200, "1 service was called this week by an account without a rule")(kim.open(""))
+		s.ann.expect(200, "1 service is only observed")(s.ann.open(""))
+		kim.expect(200, `"Refused" class="number bad">3<`)(kim.open("services?show=refusing"))
+		if pages := kim.crawl(); strings.Contains(pages, "billing/secret") || strings.Contains(pages, "1 service is only observed") {
+			t.Errorf("the team sees %s", pages)
+		}
+		status, page := kim.open(ordersPage)
+		for _, text := range []string{`old <span class="badge warn">unused`, "Refused in 30 days <strong>3<", "All nodes have reported"} {
+			kim.expect(200, text)(status, page)
+		}
+		kim.expect(200, "<strong>Refused</strong>")(kim.send("explain-service", "service=shop/orders", "account=billing/report", "method=get", "path=/orders"))
 
-	_, form, _ := strings.Cut(page, `action="/_console/admit-to-service"`)
-	form, _, _ = strings.Cut(form, "</form>")
-	kim.expect(200, "The new rule billing-report-2 admits billing/report.")(kim.send("admit-to-service", fieldsOf(form)...))
-	kim.expect(409, "Somebody else has changed the service")(kim.send("admit-to-service", fieldsOf(form)...))
-	s.stores(`"billing-report-2":{"accounts":["billing/report"],"methods":["GET"],"paths":["/invoices","/orders"]}`)
-	s.call(s.report, "GET", "/orders/7", 200)
-	s.call(s.web, "POST", "/cart", 200)
-	if pages := kim.crawl(); strings.Contains(pages, "admit-to-service") || strings.Contains(pages, "without a rule") {
-		t.Errorf("the account still counts as refused: %s", pages)
-	}
-	kim.expect(200, "[billing-report-2] admits")(kim.send("explain-service", "service=shop/orders", "account=billing/report", "method=get", "path=/orders"))
-	status, page = s.ann.open("account?account=billing/report")
-	s.ann.expect(200, `<td data-label="Rule">billing-report-2<`)(status, page)
-	s.ann.expect(200, "refused</span> <code>GET /invoices<")(status, page)
+		_, form, _ := strings.Cut(page, `action="/_console/admit-to-service"`)
+		form, _, _ = strings.Cut(form, "</form>")
+		kim.expect(200, "The new rule billing-report-2 admits billing/report.")(kim.send("admit-to-service", fieldsOf(form)...))
+		kim.expect(409, "Somebody else has changed the service")(kim.send("admit-to-service", fieldsOf(form)...))
+		s.stores(`"billing-report-2":{"accounts":["billing/report"],"methods":["GET"],"paths":["/invoices","/orders"]}`)
+		s.call(s.report, "GET", "/orders/7", 200)
+		s.call(s.web, "POST", "/cart", 200)
+		if pages := kim.crawl(); strings.Contains(pages, "admit-to-service") || strings.Contains(pages, "without a rule") {
+			t.Errorf("the account still counts as refused: %s", pages)
+		}
+		kim.expect(200, "[billing-report-2] admits")(kim.send("explain-service", "service=shop/orders", "account=billing/report", "method=get", "path=/orders"))
+		status, page = s.ann.open("account?account=billing/report")
+		s.ann.expect(200, `<td data-label="Rule">billing-report-2<`)(status, page)
+		s.ann.expect(200, "refused</span> <code>GET /invoices<")(status, page)
+	})
 }
 
 func TestAChangeFirstSaysWhomItWouldCutOff(t *testing.T) {
-	s := newShop(t, `{"mode":"observe","allow":{"readers":{"roles":["shop-read"]},"old":{"accounts":["shop/old"]}}}`)
-	kim := s.kim
-	s.call(s.web, "GET", "/orders", 200)
-	s.call(s.report, "GET", "/orders", 200)
-	kim.expect(200, "was saved.")(kim.send("change-service", with(kim.editForm(), "description=Cuts nobody off")...))
-	enforcing := with(kim.editForm(), "mode=enforce", "description=Takes\u200borders")
-	kim.expect(200, "billing/report called this")(kim.send("change-service", enforcing...))
-	s.call(s.report, "GET", "/orders", 200)
-	kim.expect(200, "was saved.")(kim.confirm("change-service", enforcing...))
-	s.call(s.report, "GET", "/orders", 403)
-	s.stores(`Takes\u200borders`)
-
-	for _, form := range [][]string{
-		{"delete-rule-of-service", "service=shop/orders", "rule=readers"},
-		{"delete-service", "service=shop/orders"},
-		{"delete-account", "account=shop/web"},
-		{"change-account", "account=shop/web", "enabled=false"},
-		{"change-account", "account=shop/web", "shown="}, // no role is ticked
-	} {
-		kim.expect(200, "shop/web called")(kim.send(form[0], form[1:]...))
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"mode":"observe","allow":{"readers":{"roles":["shop-read"]},"old":{"accounts":["shop/old"]}}}`)
+		kim := s.kim
 		s.call(s.web, "GET", "/orders", 200)
-	}
-	kim.expect(200, "is disabled.")(kim.confirm("change-account", "account=shop/web", "enabled=false"))
-	kim.expect(200, "are accepted again.")(kim.send("change-account", "account=shop/web", "enabled=true"))
-	kim.expect(200, "Rule readers was deleted.")(kim.confirm("delete-rule-of-service", "service=shop/orders", "rule=readers"))
-	s.call(s.web, "GET", "/orders", 403)
-	kim.expect(404, "There is no rule [readers].")(kim.send("delete-rule-of-service", "service=shop/orders", "rule=readers"))
+		s.call(s.report, "GET", "/orders", 200)
+		kim.expect(200, "was saved.")(kim.send("change-service", with(kim.editForm(), "description=Cuts nobody off")...))
+		enforcing := with(kim.editForm(), "mode=enforce", "description=Takes\u200borders")
+		kim.expect(200, "billing/report called this")(kim.send("change-service", enforcing...))
+		s.call(s.report, "GET", "/orders", 200)
+		kim.expect(200, "was saved.")(kim.confirm("change-service", enforcing...))
+		s.call(s.report, "GET", "/orders", 403)
+		s.stores(`Takes\u200borders`)
+
+		for _, form := range [][]string{
+			{"delete-rule-of-service", "service=shop/orders", "rule=readers"},
+			{"delete-service", "service=shop/orders"},
+			{"delete-account", "account=shop/web"},
+			{"change-account", "account=shop/web", "enabled=false"},
+			{"change-account", "account=shop/web", "shown="}, // no role is ticked
+		} {
+			kim.expect(200, "shop/web called")(kim.send(form[0], form[1:]...))
+			s.call(s.web, "GET", "/orders", 200)
+		}
+		kim.expect(200, "is disabled.")(kim.confirm("change-account", "account=shop/web", "enabled=false"))
+		kim.expect(200, "are accepted again.")(kim.send("change-account", "account=shop/web", "enabled=true"))
+		kim.expect(200, "Rule readers was deleted.")(kim.confirm("delete-rule-of-service", "service=shop/orders", "rule=readers"))
+		s.call(s.web, "GET", "/orders", 403)
+		kim.expect(404, "There is no rule [readers].")(kim.send("delete-rule-of-service", "service=shop/orders", "rule=readers"))
+	})
 }
 
 func TestCountsSayThatANodeIsMissing(t *testing.T) {
-	c := nodetest.Start(t, 3)
-	leader, lost := c.Leader(), c.Follower()
-	mustPut(t, leader, orders, `{}`)
-	ann := signedIn(t, leader, "elastic", nodetest.Password)
-	lost.Drop()
-	for _, page := range []string{"", "services", ordersPage} {
-		ann.expect(200, "the latest calls at "+lost.Name+" are missing")(ann.open(page))
-	}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		leader, lost := c.Leader(), c.Follower()
+		mustPut(t, leader, orders, `{}`)
+		ann := signedIn(t, leader, "elastic", nodetest.Password)
+		lost.Drop()
+		for _, page := range []string{"", "services", ordersPage} {
+			ann.expect(200, "the latest calls at "+lost.Name+" are missing")(ann.open(page))
+		}
+	})
 }

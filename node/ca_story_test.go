@@ -101,11 +101,10 @@ type client struct {
 	base string
 }
 
-func trusting(n *nodetest.Node, roots *x509.CertPool) client {
-	return client{base: n.URL(), http: &http.Client{Timeout: 30 * time.Second, Transport: &http.Transport{
-		TLSClientConfig:   &tls.Config{RootCAs: roots},
-		DisableKeepAlives: true, // each request is a new connection
-	}}}
+func trusting(t *testing.T, n *nodetest.Node, roots *x509.CertPool) client {
+	transport := testkit.TLSTransport(t, &tls.Config{RootCAs: roots})
+	transport.DisableKeepAlives = true // each request is a new connection
+	return client{base: n.URL(), http: &http.Client{Timeout: 30 * time.Second, Transport: transport}}
 }
 
 func (c client) do(method, path string) error {
@@ -132,7 +131,7 @@ func freshConnections(t *testing.T, c *nodetest.Cluster, roots *x509.CertPool) (
 	var working sync.WaitGroup
 	var done atomic.Int64
 	for i, n := range c.Running() {
-		use := trusting(n, roots)
+		use := trusting(t, n, roots)
 		working.Go(func() {
 			for j := 0; ctx.Err() == nil; j++ {
 				path := fmt.Sprintf("/_security/service/elastic/fleet-server/credential/token/t%d-%d", i, j)
@@ -158,94 +157,98 @@ func freshConnections(t *testing.T, c *nodetest.Cluster, roots *x509.CertPool) (
 func TestTheCAIsReplacedUnderTraffic(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	var log logBook
-	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}, Tune: log.tune})
-	c.Trust(c.CACert())
-	leader, follower := c.Leader(), c.Follower()
-	formerToken := c.JoinToken()
-	text := node.StateText(leader.Node)
-	formerKey := text[strings.Index(text, "BEGIN PRIVATE KEY"):][:120]
-	previous := caOf(t, follower)
+	testkit.Virtual(t, func(t *testing.T) {
+		var log logBook
+		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.http.ssl.enabled=true"}, Tune: log.tune})
+		c.Trust(c.CACert())
+		leader, follower := c.Leader(), c.Follower()
+		formerToken := c.JoinToken()
+		text := node.StateText(leader.Node)
+		formerKey := text[strings.Index(text, "BEGIN PRIVATE KEY"):][:120]
+		previous := caOf(t, follower)
 
-	// The API has the next CA before any node uses a certificate of it.
-	rotate(t, c, follower, `{"prepare":true}`)
-	prepared := untilStage(t, c, follower, "prepared")
-	if strings.Count(prepared.PEM, "BEGIN CERTIFICATE") != 2 {
-		t.Fatalf("the API has the CAs\n%s", prepared.PEM)
-	}
-	for _, n := range c.Nodes {
-		c.Eventually("both CAs on the disk of "+n.Name, func() error {
-			if onDisk(t, n, "ca.crt") != prepared.PEM {
-				return fmt.Errorf("they are not there yet")
-			}
-			return nil
-		})
-	}
-	roots := x509.NewCertPool()
-	roots.AppendCertsFromPEM([]byte(prepared.PEM))
-	c.Trust([]byte(prepared.PEM))
-	term := story.Numbers(t, leader)["jeton_cluster_term"]
-	stop := freshConnections(t, c, roots)
-	rotate(t, c, follower, "")
-	wantOneCA(t, c, previous)
-	if n := stop(); n < 10 {
-		t.Errorf("only %d requests were made meanwhile", n)
-	}
-	if now := story.Numbers(t, leader)["jeton_cluster_term"]; now != term {
-		t.Errorf("an election: term %v after %v", now, term)
-	}
-	if strings.Contains(node.StateText(leader.Node), formerKey) {
-		t.Error("the previous CA's key is still in the state")
-	}
+		// The API has the next CA before any node uses a certificate of it.
+		rotate(t, c, follower, `{"prepare":true}`)
+		prepared := untilStage(t, c, follower, "prepared")
+		if strings.Count(prepared.PEM, "BEGIN CERTIFICATE") != 2 {
+			t.Fatalf("the API has the CAs\n%s", prepared.PEM)
+		}
+		for _, n := range c.Nodes {
+			c.Eventually("both CAs on the disk of "+n.Name, func() error {
+				if onDisk(t, n, "ca.crt") != prepared.PEM {
+					return fmt.Errorf("they are not there yet")
+				}
+				return nil
+			})
+		}
+		roots := x509.NewCertPool()
+		roots.AppendCertsFromPEM([]byte(prepared.PEM))
+		c.Trust([]byte(prepared.PEM))
+		term := story.Numbers(t, leader)["jeton_cluster_term"]
+		stop := freshConnections(t, c, roots)
+		rotate(t, c, follower, "")
+		wantOneCA(t, c, previous)
+		if n := stop(); n < 10 {
+			t.Errorf("only %d requests were made meanwhile", n)
+		}
+		if now := story.Numbers(t, leader)["jeton_cluster_term"]; now != term {
+			t.Errorf("an election: term %v after %v", now, term)
+		}
+		if strings.Contains(node.StateText(leader.Node), formerKey) {
+			t.Error("the previous CA's key is still in the state")
+		}
 
-	for _, n := range c.Nodes {
-		n.Stop()
-		n.RestartAtSameAddress()
+		for _, n := range c.Nodes {
+			n.Stop()
+			n.RestartAtSameAddress()
+			c.WaitReady()
+		}
+		c.Add()
 		c.WaitReady()
-	}
-	c.Add()
-	c.WaitReady()
-	late := c.Prepare("late")
-	if err := late.TryStartFor(5*time.Second, formerToken); err == nil {
-		t.Error("a node has joined with a token of the previous CA")
-	}
-	const explanation = "CA has been replaced since the token was made; create a new token with `jeton node join-token`"
-	if log.Count(explanation) == 0 {
-		t.Error("the log does not explain that the token is of the previous CA")
-	}
+		late := c.Prepare("late")
+		if err := late.TryStartFor(5*time.Second, formerToken); err == nil {
+			t.Error("a node has joined with a token of the previous CA")
+		}
+		const explanation = "CA has been replaced since the token was made; create a new token with `jeton node join-token`"
+		if log.Count(explanation) == 0 {
+			t.Error("the log does not explain that the token is of the previous CA")
+		}
+	})
 }
 
 func TestAMemberThatIsDownDelaysARotation(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.Start(t, 3)
-	leader := c.Leader()
-	previous := caOf(t, leader)
-	down := c.Follower()
-	down.Stop()
-	rotate(t, c, leader, "")
-	c.Eventually("it to be named", func() error {
-		view := caOf(t, leader)
-		for _, n := range view.Nodes {
-			if (n.Waits != "") != (n.Name == down.Name) {
-				return fmt.Errorf("%s: %q", n.Name, n.Waits)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		leader := c.Leader()
+		previous := caOf(t, leader)
+		down := c.Follower()
+		down.Stop()
+		rotate(t, c, leader, "")
+		c.Eventually("it to be named", func() error {
+			view := caOf(t, leader)
+			for _, n := range view.Nodes {
+				if (n.Waits != "") != (n.Name == down.Name) {
+					return fmt.Errorf("%s: %q", n.Name, n.Waits)
+				}
 			}
-		}
-		if view.Stage != "trusting" {
-			t.Fatalf("it has gone on to %s", view.Stage)
-		}
-		return nil
-	})
-	down.Restart()
-	wantOneCA(t, c, previous)
+			if view.Stage != "trusting" {
+				t.Fatalf("it has gone on to %s", view.Stage)
+			}
+			return nil
+		})
+		down.Restart()
+		wantOneCA(t, c, previous)
 
-	// And once more, with one that never comes back.
-	second := caOf(t, leader)
-	down.Stop()
-	rotate(t, c, leader, "")
-	untilStage(t, c, leader, "trusting")
-	story.WantStatus(t, http.StatusOK, leader.Do(http.MethodDelete, "/_jeton/nodes/"+down.Name, ""), "a removal")
-	wantOneCA(t, c, second)
+		// And once more, with one that never comes back.
+		second := caOf(t, leader)
+		down.Stop()
+		rotate(t, c, leader, "")
+		untilStage(t, c, leader, "trusting")
+		story.WantStatus(t, http.StatusOK, leader.Do(http.MethodDelete, "/_jeton/nodes/"+down.Name, ""), "a removal")
+		wantOneCA(t, c, second)
+	})
 }
 
 // Each stage is delayed by a node that cannot save the CAs.
@@ -254,24 +257,26 @@ func TestARotationContinuesAfterItsLeaderDied(t *testing.T) {
 	testkit.Long(t)
 	for file, stage := range map[string]string{"ca.crt": "trusting", "node.crt": "renewing"} {
 		t.Run(stage, func(t *testing.T) {
-			c := nodetest.Start(t, 3)
-			previous := caOf(t, c.Nodes[0])
-			leader, stuck := c.Leader(), c.Follower()
-			restore := obstruct(t, filepath.Join(stuck.Dir, "data", file))
-			rotate(t, c, leader, "")
-			untilStage(t, c, stuck, stage)
-			leader.Drop()
-			c.Leader()
-			leader.Restart()
-			c.WaitReady()
-			if view := caOf(t, leader); view.Stage != stage {
-				t.Errorf("it has gone on to %s", view.Stage)
-			}
-			stuck.Stop()
-			restore()
-			stuck.Restart()
-			c.WaitReady()
-			wantOneCA(t, c, previous)
+			testkit.Virtual(t, func(t *testing.T) {
+				c := nodetest.Start(t, 3)
+				previous := caOf(t, c.Nodes[0])
+				leader, stuck := c.Leader(), c.Follower()
+				restore := obstruct(t, filepath.Join(stuck.Dir, "data", file))
+				rotate(t, c, leader, "")
+				untilStage(t, c, stuck, stage)
+				leader.Drop()
+				c.Leader()
+				leader.Restart()
+				c.WaitReady()
+				if view := caOf(t, leader); view.Stage != stage {
+					t.Errorf("it has gone on to %s", view.Stage)
+				}
+				stuck.Stop()
+				restore()
+				stuck.Restart()
+				c.WaitReady()
+				wantOneCA(t, c, previous)
+			})
 		})
 	}
 }
@@ -299,23 +304,25 @@ func obstruct(t *testing.T, path string) (restore func()) {
 func TestANodeJoinsInTheMiddleOfARotation(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.Start(t, 2)
-	previous := caOf(t, c.Nodes[0])
-	rotate(t, c, c.Nodes[0], `{"prepare":true}`)
-	untilStage(t, c, c.Nodes[0], "prepared")
-	token := c.JoinToken() // of both CAs
-	joined := c.Add()
-	c.WaitReady()
-	if got := onDisk(t, joined, "ca.crt"); strings.Count(got, "BEGIN CERTIFICATE") != 2 {
-		t.Errorf("the new node trusts\n%s", got)
-	}
-	rotate(t, c, c.Nodes[0], "")
-	wantOneCA(t, c, previous)
-	later := c.Prepare("later")
-	if err := later.TryStart(token); err != nil {
-		t.Errorf("a token from the middle: %v", err)
-	}
-	c.WaitReady()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 2)
+		previous := caOf(t, c.Nodes[0])
+		rotate(t, c, c.Nodes[0], `{"prepare":true}`)
+		untilStage(t, c, c.Nodes[0], "prepared")
+		token := c.JoinToken() // of both CAs
+		joined := c.Add()
+		c.WaitReady()
+		if got := onDisk(t, joined, "ca.crt"); strings.Count(got, "BEGIN CERTIFICATE") != 2 {
+			t.Errorf("the new node trusts\n%s", got)
+		}
+		rotate(t, c, c.Nodes[0], "")
+		wantOneCA(t, c, previous)
+		later := c.Prepare("later")
+		if err := later.TryStart(token); err != nil {
+			t.Errorf("a token from the middle: %v", err)
+		}
+		c.WaitReady()
+	})
 }
 
 // After a rotation, the cluster port accepts no new connection with a certificate of the
@@ -323,35 +330,37 @@ func TestANodeJoinsInTheMiddleOfARotation(t *testing.T) {
 func TestACertificateOfThePreviousCAIsRefused(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.Start(t, 1)
-	n := c.Nodes[0]
-	pair, err := tls.X509KeyPair([]byte(onDisk(t, n, "node.crt")), []byte(onDisk(t, n, "node.key")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := greet(n, pair); err != nil {
-		t.Fatalf("before: %v", err)
-	}
-	previous := caOf(t, n)
-	rotate(t, c, n, "")
-	wantOneCA(t, c, previous)
-	if err := greet(n, pair); err == nil {
-		t.Error("the previous certificate is accepted")
-	}
-	pair, err = tls.X509KeyPair([]byte(onDisk(t, n, "node.crt")), []byte(onDisk(t, n, "node.key")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := greet(n, pair); err != nil {
-		t.Errorf("its present certificate: %v", err)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 1)
+		n := c.Nodes[0]
+		pair, err := tls.X509KeyPair([]byte(onDisk(t, n, "node.crt")), []byte(onDisk(t, n, "node.key")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := greet(t, n, pair); err != nil {
+			t.Fatalf("before: %v", err)
+		}
+		previous := caOf(t, n)
+		rotate(t, c, n, "")
+		wantOneCA(t, c, previous)
+		if err := greet(t, n, pair); err == nil {
+			t.Error("the previous certificate is accepted")
+		}
+		pair, err = tls.X509KeyPair([]byte(onDisk(t, n, "node.crt")), []byte(onDisk(t, n, "node.key")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := greet(t, n, pair); err != nil {
+			t.Errorf("its present certificate: %v", err)
+		}
+	})
 }
 
 // greet opens a connection to the cluster port as a member does. In TLS 1.3 the
 // refusal of a client's certificate comes with the first read.
-func greet(n *nodetest.Node, pair tls.Certificate) error {
+func greet(t *testing.T, n *nodetest.Node, pair tls.Certificate) error {
 	config := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"jeton-peer/1"}, Certificates: []tls.Certificate{pair}}
-	conn, err := (&tls.Dialer{Config: config}).DialContext(context.Background(), "tcp", n.TransportAddress())
+	conn, err := testkit.DialTLS(t, n.TransportAddress(), config)
 	if err != nil {
 		return err
 	}
@@ -367,17 +376,19 @@ func greet(n *nodetest.Node, pair tls.Certificate) error {
 func TestARotationExcludesNoNodeWhoseClockIsBehind(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	behind := map[string]time.Duration{"node1": 10 * time.Second, "node2": 20 * time.Second}
-	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(name string, o *node.Options) {
-		o.Now = func() time.Time { return time.Now().Add(-behind[name]) }
-	}})
-	previous := caOf(t, c.Nodes[0])
-	rotate(t, c, c.Nodes[0], "")
-	untilStage(t, c, c.Nodes[0], "idle")
-	wantOneCA(t, c, previous)
-	for _, n := range c.Nodes {
-		n.Stop()
-		n.Restart()
-		c.WaitReady()
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		behind := map[string]time.Duration{"node1": 10 * time.Second, "node2": 20 * time.Second}
+		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(name string, o *node.Options) {
+			o.Now = func() time.Time { return time.Now().Add(-behind[name]) }
+		}})
+		previous := caOf(t, c.Nodes[0])
+		rotate(t, c, c.Nodes[0], "")
+		untilStage(t, c, c.Nodes[0], "idle")
+		wantOneCA(t, c, previous)
+		for _, n := range c.Nodes {
+			n.Stop()
+			n.Restart()
+			c.WaitReady()
+		}
+	})
 }

@@ -17,7 +17,10 @@ func (n *Node) openClock() *clocks.Clock {
 	if log, err := os.Stat(n.id.path(raftLog)); err == nil {
 		lastRun = log.ModTime()
 	}
-	machine := cluster.SystemClock()
+	machine := n.leaseClock()
+	if machine == nil {
+		machine = cluster.SystemClock()
+	}
 	return clocks.New(clocks.Config{
 		Self:    n.id.ID,
 		Wall:    n.opts.Now,

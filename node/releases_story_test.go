@@ -259,15 +259,17 @@ func TestANodeServesTheGoldenDataDirectoriesAsTheirReleaseDid(t *testing.T) {
 		for _, kind := range []string{"stopped", "killed", "compacted", "recovered"} {
 			t.Run(kind, func(t *testing.T) {
 				t.Parallel()
-				var later clock // after the certificates in the directory have expired
-				later.pass(2 * 365 * 24 * time.Hour)
-				c := nodetest.StartWith(t, 0, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}, Tune: later.tune})
-				c.Password = "golden-elastic"
-				n := c.Prepare("node0")
-				extract(t, filepath.Join(release, kind+".tar.gz"), n.Dir)
-				n.Restart()
-				c.WaitReady()
-				wantGoldenCredentials(t, n, release, true)
+				testkit.Virtual(t, func(t *testing.T) {
+					var later clock // after the certificates in the directory have expired
+					later.pass(2 * 365 * 24 * time.Hour)
+					c := nodetest.StartWith(t, 0, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}, Tune: later.tune})
+					c.Password = "golden-elastic"
+					n := c.Prepare("node0")
+					extract(t, filepath.Join(release, kind+".tar.gz"), n.Dir)
+					n.Restart()
+					c.WaitReady()
+					wantGoldenCredentials(t, n, release, true)
+				})
 			})
 		}
 	})
@@ -279,11 +281,13 @@ func TestTheGoldenBackupsAreRestored(t *testing.T) {
 		for file, passphrase := range map[string]string{"plain.backup": "", "sealed.backup": `{"passphrase":"golden-passphrase"}` + "\n"} {
 			t.Run(file, func(t *testing.T) {
 				t.Parallel()
-				c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
-				n := c.Nodes[0]
-				story.WantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file))), "the restore")
-				c.Password = "golden-elastic"
-				wantGoldenCredentials(t, n, release, false)
+				testkit.Virtual(t, func(t *testing.T) {
+					c := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
+					n := c.Nodes[0]
+					story.WantStatus(t, http.StatusOK, n.Do(http.MethodPost, "/_jeton/backup/_restore", passphrase+string(goldenFile(t, release, file))), "the restore")
+					c.Password = "golden-elastic"
+					wantGoldenCredentials(t, n, release, false)
+				})
 			})
 		}
 	})

@@ -100,78 +100,86 @@ func withFirstPassword(t *testing.T) *nodetest.Cluster {
 func TestTheDiskOfARemovedNodeHoldsNoSecret(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := withFirstPassword(t)
-	removed, left, last := c.Nodes[0], c.Nodes[1], c.Nodes[2]
-	secrets := secretsOf(t, c, removed)
-	for what, text := range secrets {
-		if len(holders(t, removed, text)) == 0 {
-			t.Errorf("%s is not on the disk of a member: this test would not find it", what)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := withFirstPassword(t)
+		removed, left, last := c.Nodes[0], c.Nodes[1], c.Nodes[2]
+		secrets := secretsOf(t, c, removed)
+		for what, text := range secrets {
+			if len(holders(t, removed, text)) == 0 {
+				t.Errorf("%s is not on the disk of a member: this test would not find it", what)
+			}
 		}
-	}
-	story.WantStatus(t, http.StatusOK, last.Do(http.MethodDelete, story.Members+"/"+removed.Name, ""), "remove")
-	waitDone(t, removed)
-	wantErased(t, removed, secrets)
-	story.WantStatus(t, http.StatusOK, left.Do(http.MethodPost, story.Members+"/_local/_leave", ""), "leave")
-	waitDone(t, left)
-	wantErased(t, left, secrets)
+		story.WantStatus(t, http.StatusOK, last.Do(http.MethodDelete, story.Members+"/"+removed.Name, ""), "remove")
+		waitDone(t, removed)
+		wantErased(t, removed, secrets)
+		story.WantStatus(t, http.StatusOK, left.Do(http.MethodPost, story.Members+"/_local/_leave", ""), "leave")
+		waitDone(t, left)
+		wantErased(t, left, secrets)
+	})
 }
 
 func TestANodeThatWasRemovedWhileDownErasesItselfAtItsNextStart(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := withFirstPassword(t)
-	gone, other := c.Nodes[0], c.Nodes[1]
-	secrets := secretsOf(t, c, gone)
-	gone.Stop()
-	story.WantStatus(t, http.StatusOK, other.Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
-	gone.Restart()
-	waitDone(t, gone)
-	wantErased(t, gone, secrets)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := withFirstPassword(t)
+		gone, other := c.Nodes[0], c.Nodes[1]
+		secrets := secretsOf(t, c, gone)
+		gone.Stop()
+		story.WantStatus(t, http.StatusOK, other.Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
+		gone.Restart()
+		waitDone(t, gone)
+		wantErased(t, gone, secrets)
+	})
 }
 
 // A removed node first saves that it was removed.
 func TestAnInterruptedErasureIsFinishedByTheNextStart(t *testing.T) {
 	t.Parallel()
-	c := withFirstPassword(t)
-	gone := c.Nodes[0]
-	secrets := secretsOf(t, c, gone)
-	gone.Stop()
-	identity := strings.Replace(onDisk(t, gone, "node.json"), `"member"`, `"removed"`, 1)
-	if err := os.WriteFile(filepath.Join(story.DataDir(gone), "node.json"), []byte(identity), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Remove(filepath.Join(story.DataDir(gone), "node.key")); err != nil {
-		t.Fatal(err)
-	}
-	if err := gone.TryStart(""); err == nil {
-		t.Error("half a directory starts")
-	}
-	wantErased(t, gone, secrets)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := withFirstPassword(t)
+		gone := c.Nodes[0]
+		secrets := secretsOf(t, c, gone)
+		gone.Stop()
+		identity := strings.Replace(onDisk(t, gone, "node.json"), `"member"`, `"removed"`, 1)
+		if err := os.WriteFile(filepath.Join(story.DataDir(gone), "node.json"), []byte(identity), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Remove(filepath.Join(story.DataDir(gone), "node.key")); err != nil {
+			t.Fatal(err)
+		}
+		if err := gone.TryStart(""); err == nil {
+			t.Error("half a directory starts")
+		}
+		wantErased(t, gone, secrets)
+	})
 }
 
 // The node cannot verify that it was removed, so it keeps its data.
 func TestARemovedNodeThatTrustsNoMemberSaysWhatToDo(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.Start(t, 3)
-	gone, other := c.Follower(), c.Leader()
-	gone.Stop()
-	story.WantStatus(t, http.StatusOK, other.Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
-	previous := caOf(t, other)
-	rotate(t, c, other, "")
-	wantOneCA(t, c, previous)
-	gone.Restart()
-	c.Eventually("the node to say what to do", func() error {
-		a := gone.Do(http.MethodGet, "/readyz", "")
-		if a.Status != http.StatusServiceUnavailable || !strings.Contains(a.Body, "delete its path.data") {
-			return fmt.Errorf("%d %s", a.Status, a.Body)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		gone, other := c.Follower(), c.Leader()
+		gone.Stop()
+		story.WantStatus(t, http.StatusOK, other.Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
+		previous := caOf(t, other)
+		rotate(t, c, other, "")
+		wantOneCA(t, c, previous)
+		gone.Restart()
+		c.Eventually("the node to say what to do", func() error {
+			a := gone.Do(http.MethodGet, "/readyz", "")
+			if a.Status != http.StatusServiceUnavailable || !strings.Contains(a.Body, "delete its path.data") {
+				return fmt.Errorf("%d %s", a.Status, a.Body)
+			}
+			return nil
+		})
+		gone.Stop()
+		if onDisk(t, gone, "node.key") == "" {
+			t.Error("its key is gone")
 		}
-		return nil
 	})
-	gone.Stop()
-	if onDisk(t, gone, "node.key") == "" {
-		t.Error("its key is gone")
-	}
 }
 
 // neverGreenWithout polls the nodes for the cluster's health. It may be green only if there are
@@ -224,53 +232,59 @@ func neverGreenWithout(t *testing.T, voters int, lost string, nodes []*nodetest.
 func TestNoAnswerIsGreenWhileALostNodeIsReplaced(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	for _, size := range []int{3, 4} {
-		c := nodetest.Declare(t, size, nodetest.Options{})
-		c.StartAll(c.Nodes...)
-		story.WantOneCluster(t, c, size)
-		story.Healthy(t, c, "green", 1)
-		lost := c.Follower()
-		previous := lost.ID()
-		lost.Drop()
-		lost.LoseDisk()
-		story.Healthy(t, c, "yellow", 0)
-		end := neverGreenWithout(t, size, previous, c.Running())
-		c.StartAll(lost)
-		story.Healthy(t, c, "green", 1)
-		end()
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		for _, size := range []int{3, 4} {
+			c := nodetest.Declare(t, size, nodetest.Options{})
+			c.StartAll(c.Nodes...)
+			story.WantOneCluster(t, c, size)
+			story.Healthy(t, c, "green", 1)
+			lost := c.Follower()
+			previous := lost.ID()
+			lost.Drop()
+			lost.LoseDisk()
+			story.Healthy(t, c, "yellow", 0)
+			end := neverGreenWithout(t, size, previous, c.Running())
+			c.StartAll(lost)
+			story.Healthy(t, c, "green", 1)
+			end()
+		}
+	})
 }
 
 func TestNoAnswerIsGreenBetweenARemovalAndTheJoinOfTheReplacement(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.Start(t, 3)
-	story.Healthy(t, c, "green", 1)
-	gone := c.Follower()
-	previous := gone.ID()
-	gone.Stop()
-	story.Healthy(t, c, "yellow", 0)
-	end := neverGreenWithout(t, 3, previous, c.Running())
-	story.WantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
-	story.Must(t, c.Leader(), http.MethodPost, "/_jeton/leadership/_transfer", "") // the next leader knows it too
-	if err := os.RemoveAll(gone.Dir + "/data"); err != nil {
-		t.Fatal(err)
-	}
-	if err := gone.TryStart(c.JoinToken()); err != nil {
-		t.Fatal(err)
-	}
-	story.Healthy(t, c, "green", 1)
-	end()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		story.Healthy(t, c, "green", 1)
+		gone := c.Follower()
+		previous := gone.ID()
+		gone.Stop()
+		story.Healthy(t, c, "yellow", 0)
+		end := neverGreenWithout(t, 3, previous, c.Running())
+		story.WantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
+		story.Must(t, c.Leader(), http.MethodPost, "/_jeton/leadership/_transfer", "") // the next leader knows it too
+		if err := os.RemoveAll(gone.Dir + "/data"); err != nil {
+			t.Fatal(err)
+		}
+		if err := gone.TryStart(c.JoinToken()); err != nil {
+			t.Fatal(err)
+		}
+		story.Healthy(t, c, "green", 1)
+		end()
+	})
 }
 
 func TestAClusterThatWasMadeSmallerIsGreenAgainAfterAWhile(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Timing.Replacement = 8 * time.Second }})
-	story.Healthy(t, c, "green", 1)
-	gone := c.Follower()
-	story.WantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
-	gone.Stop()
-	story.Healthy(t, c, "yellow", 0)
-	story.Healthy(t, c, "green", 0)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Timing.Replacement = 8 * time.Second }})
+		story.Healthy(t, c, "green", 1)
+		gone := c.Follower()
+		story.WantStatus(t, http.StatusOK, c.Leader().Do(http.MethodDelete, story.Members+"/"+gone.Name, ""), "remove")
+		gone.Stop()
+		story.Healthy(t, c, "yellow", 0)
+		story.Healthy(t, c, "green", 0)
+	})
 }

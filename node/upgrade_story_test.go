@@ -74,65 +74,69 @@ func later(t *testing.T) []byte {
 func TestAClusterUsesANewFeatureOnceEveryMemberSupportsIt(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	older := olderNodes{"node0": 1, "node1": 1, "node2": 1, "late": 1}
-	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
-	before := story.Create(t, c.Nodes[0], "before")
-	for _, n := range c.Nodes[:2] {
-		delete(older, n.Name)
-		n.Stop()
-		n.RestartAtSameAddress()
-	}
-	c.WaitReady()
-	cluster, nodes := levels(t, c.Nodes[0])
-	if cluster != 1 || nodes["node0"] != fsm.Level || nodes["node1"] != fsm.Level || nodes["node2"] != 1 {
-		t.Errorf("cluster at %d, nodes at %v; want 1, and node2 alone at 1", cluster, nodes)
-	}
-	for _, n := range c.Nodes[:2] { // the leader's own word, by whatever way it is asked
-		if err := n.Commit(t.Context(), later(t)); !errors.Is(err, security.ErrUpgradeFirst) && !strings.Contains(fmt.Sprint(err), "upgrade") {
-			t.Errorf("a command that one of them does not know, at %s: %v", n.Name, err)
+	testkit.Virtual(t, func(t *testing.T) {
+		older := olderNodes{"node0": 1, "node1": 1, "node2": 1, "late": 1}
+		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
+		before := story.Create(t, c.Nodes[0], "before")
+		for _, n := range c.Nodes[:2] {
+			delete(older, n.Name)
+			n.Stop()
+			n.RestartAtSameAddress()
 		}
-	}
+		c.WaitReady()
+		cluster, nodes := levels(t, c.Nodes[0])
+		if cluster != 1 || nodes["node0"] != fsm.Level || nodes["node1"] != fsm.Level || nodes["node2"] != 1 {
+			t.Errorf("cluster at %d, nodes at %v; want 1, and node2 alone at 1", cluster, nodes)
+		}
+		for _, n := range c.Nodes[:2] { // the leader's own word, by whatever way it is asked
+			if err := n.Commit(t.Context(), later(t)); !errors.Is(err, security.ErrUpgradeFirst) && !strings.Contains(fmt.Sprint(err), "upgrade") {
+				t.Errorf("a command that one of them does not know, at %s: %v", n.Name, err)
+			}
+		}
 
-	c.Add()
+		c.Add()
 
-	delete(older, "node2")
-	c.Nodes[2].Stop()
-	c.Nodes[2].RestartAtSameAddress()
-	waitLevel(c, fsm.Level)
-	c.WaitReady()
-	for _, n := range c.Nodes {
-		story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(before)), "a token from before, at "+n.Name)
-		story.Create(t, n, "after-"+n.Name)
-	}
+		delete(older, "node2")
+		c.Nodes[2].Stop()
+		c.Nodes[2].RestartAtSameAddress()
+		waitLevel(c, fsm.Level)
+		c.WaitReady()
+		for _, n := range c.Nodes {
+			story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(before)), "a token from before, at "+n.Name)
+			story.Create(t, n, "after-"+n.Name)
+		}
 
-	late := c.Prepare("late")
-	if err := late.TryStart(c.JoinToken()); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("feature level %d", fsm.Level)) {
-		t.Errorf("a node of an earlier release: %v, want a refusal that names the level", err)
-	}
+		late := c.Prepare("late")
+		if err := late.TryStart(c.JoinToken()); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("feature level %d", fsm.Level)) {
+			t.Errorf("a node of an earlier release: %v, want a refusal that names the level", err)
+		}
+	})
 }
 
 // After an upgrade, the earlier release cannot run the node, and says so.
 func TestANodeOfAnEarlierReleaseDoesNotFollowAnUpgradedCluster(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	older := olderNodes{}
-	c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
-	waitLevel(c, fsm.Level)
-	n := c.Follower()
-	n.Stop()
-	older[n.Name] = 1
-	err := n.TryStart("")
-	if err == nil { // it stops as soon as it comes to what it does not know
-		<-n.Done()
-		err = n.Err()
+	testkit.Virtual(t, func(t *testing.T) {
+		older := olderNodes{}
+		c := nodetest.StartWith(t, 3, nodetest.Options{Tune: older.tune})
+		waitLevel(c, fsm.Level)
+		n := c.Follower()
 		n.Stop()
-	}
-	if !errors.Is(err, fsm.ErrUnreadable) || !strings.Contains(err.Error(), "run a newer release") {
-		t.Errorf("it ended with %v, want ErrUnreadable and what to do", err)
-	}
-	delete(older, n.Name)
-	n.Restart()
-	c.WaitReady()
+		older[n.Name] = 1
+		err := n.TryStart("")
+		if err == nil { // it stops as soon as it comes to what it does not know
+			<-n.Done()
+			err = n.Err()
+			n.Stop()
+		}
+		if !errors.Is(err, fsm.ErrUnreadable) || !strings.Contains(err.Error(), "run a newer release") {
+			t.Errorf("it ended with %v, want ErrUnreadable and what to do", err)
+		}
+		delete(older, n.Name)
+		n.Restart()
+		c.WaitReady()
+	})
 }
 
 // oldCluster is the data of a cluster that an earlier release has written.
@@ -278,21 +282,23 @@ func TestANodeStartsFromTheDataDirectoriesOfEveryRelease(t *testing.T) {
 	for _, release := range releases(t) {
 		for _, kind := range []string{"one", "three"} {
 			t.Run(filepath.Base(release)+"/"+kind, func(t *testing.T) {
-				g := unpack(t, release, kind)
-				g.restart()
-				waitLevel(g.Cluster, fsm.Level)
-				g.wantAll()
-				story.WantStatus(t, http.StatusOK, g.Nodes[0].Do(http.MethodDelete, story.Tokens+"/after", ""), "delete of a token of the release")
-				for _, n := range g.Nodes {
-					story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(g.After)), "the deleted token at "+n.Name)
-				}
-				g.After = story.Create(t, g.Nodes[0], "after")
-				for _, n := range g.Nodes {
-					n.Stop()
-				}
-				g.restart()
-				waitLevel(g.Cluster, fsm.Level)
-				g.wantAll()
+				testkit.Virtual(t, func(t *testing.T) {
+					g := unpack(t, release, kind)
+					g.restart()
+					waitLevel(g.Cluster, fsm.Level)
+					g.wantAll()
+					story.WantStatus(t, http.StatusOK, g.Nodes[0].Do(http.MethodDelete, story.Tokens+"/after", ""), "delete of a token of the release")
+					for _, n := range g.Nodes {
+						story.WantStatus(t, http.StatusUnauthorized, n.Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(g.After)), "the deleted token at "+n.Name)
+					}
+					g.After = story.Create(t, g.Nodes[0], "after")
+					for _, n := range g.Nodes {
+						n.Stop()
+					}
+					g.restart()
+					waitLevel(g.Cluster, fsm.Level)
+					g.wantAll()
+				})
 			})
 		}
 	}

@@ -356,9 +356,7 @@ func (c *Cluster) CACert() []byte {
 func (c *Cluster) Trust(cas []byte) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cas)
-	transport := testkit.Transport(c.t)
-	transport.TLSClientConfig = &tls.Config{RootCAs: roots}
-	c.http = &http.Client{Timeout: 40 * time.Second, Transport: transport}
+	c.http = &http.Client{Timeout: 40 * time.Second, Transport: testkit.TLSTransport(c.t, &tls.Config{RootCAs: roots})}
 }
 
 // finish verifies what must hold at the end of every test, and stops all nodes.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -56,13 +55,13 @@ var guardTokens atomic.Int32
 // startGuard returns once a guard of an existing service has a session at the first of the nodes.
 func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nodetest.Node) *guarded {
 	t.Helper()
-	transport := &lossyTransport{Transport: new(http.Transport)}
+	transport := &lossyTransport{Transport: testkit.Transport(t)}
 	for _, n := range nodes {
 		transport.urls = append(transport.urls, n.URL())
 	}
 	g := startGuardWith(t, c, service, client.Config{URL: strings.Join(transport.urls, ","), Transport: transport})
 	g.cut = &transport.cut
-	if len(nodes) > 1 { // on a busy machine, the first measurement may be wrong
+	if len(nodes) > 1 { // on the real clock, the first measurement may be wrong
 		g.await("a session at the nearest node", func(s client.GuardStatus) bool { return s.Node == nodes[0].URL() })
 	}
 	return g
@@ -71,13 +70,19 @@ func startGuard(t *testing.T, c *nodetest.Cluster, service string, nodes ...*nod
 func startGuardWith(t *testing.T, c *nodetest.Cluster, service string, config client.Config) *guarded {
 	t.Helper()
 	config.Token = client.Static(accountToken(t, c, service, fmt.Sprint("guard", guardTokens.Add(1))))
+	g := guardWith(t, c, newClient(t, config), service)
+	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
+	return g
+}
+
+func newClient(t *testing.T, config client.Config) *client.Client {
+	t.Helper()
+	config.Dialer = testkit.Machine(t)
 	cluster, err := client.New(config)
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := guardWith(t, c, cluster, service)
-	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
-	return g
+	return cluster
 }
 
 // guardWith does not wait for a session.
@@ -88,11 +93,11 @@ func guardWith(t *testing.T, c *nodetest.Cluster, cluster *client.Client, servic
 		caller, _ := client.CallerFrom(r.Context())
 		fmt.Fprintln(w, caller.Name)
 		Service(over).ServeHTTP(w, r)
-	}), client.GuardOptions{Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "a guard"), nil))})
+	}), client.GuardOptions{Clock: testkit.Machine(t).Clock, Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "a guard"), nil))})
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewServer(guard)
+	server := testkit.Serve(t, guard)
 	g := &guarded{Guard: guard, t: t, c: c, Site: Site{t, server.URL}}
 	t.Cleanup(func() {
 		close(over)

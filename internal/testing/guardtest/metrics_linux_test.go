@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -24,37 +25,32 @@ func total(n *nodetest.Node, name, label string) (sum float64) {
 
 func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 	t.Parallel()
-	const renewals = `route="/_jeton/service/:namespace/:name/_lease"`
-	c := nodetest.Start(t, 1)
-	n := c.Leader()
-	story.Must(t, n, http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
-	g := startGuard(t, c, guardedName, n)
-	c.Eventually("the guard renews its lease", func() error {
-		guards, leases := total(n, "jeton_guards", ""), total(n, "jeton_guard_leases", "")
-		if guards != 1 || leases != 1 || total(n, "jeton_http_requests_total", renewals) < 3 {
-			return fmt.Errorf("%v guards with %v leases", guards, leases)
+	testkit.Virtual(t, func(t *testing.T) {
+		const renewals = `route="/_jeton/service/:namespace/:name/_lease"`
+		c := nodetest.Start(t, 1)
+		n := c.Leader()
+		story.Must(t, n, http.MethodPut, "/_jeton/service/"+guardedName, admitsEveryAccount)
+		g := startGuard(t, c, guardedName, n)
+		c.Eventually("the guard renews its lease", func() error {
+			guards, leases := total(n, "jeton_guards", ""), total(n, "jeton_guard_leases", "")
+			if guards != 1 || leases != 1 || total(n, "jeton_http_requests_total", renewals) < 3 {
+				return fmt.Errorf("%v guards with %v leases", guards, leases)
+			}
+			return nil
+		})
+		if timed := total(n, "jeton_http_request_duration_seconds_count", renewals); timed != 0 {
+			t.Errorf("%v renewals count as latency", timed)
 		}
-		return nil
-	})
-	if timed := total(n, "jeton_http_request_duration_seconds_count", renewals); timed != 0 {
-		t.Errorf("%v renewals count as latency", timed)
-	}
-	if logins := total(n, "jeton_authentications_total", `realm="_service_account"`); logins != 0 {
-		t.Errorf("%v renewals count as authentications", logins)
-	}
+		if logins := total(n, "jeton_authentications_total", `realm="_service_account"`); logins != 0 {
+			t.Errorf("%v renewals count as authentications", logins)
+		}
 
-	attempt := 0
-	c.Eventually("a guard that is cut off delays a revocation", func() error {
-		attempt++ // on a busy machine, the lease may run out before the revocation
-		name := fmt.Sprint("token", attempt)
-		g.cut.Store(0)
-		g.learn(http.MethodGet, "/", nodetest.Bearer(accountToken(t, c, "shop/web", name)))
+		g.learn(http.MethodGet, "/", nodetest.Bearer(accountToken(t, c, "shop/web", "token")))
 		g.cut.Store(1)
-		story.Must(t, n, http.MethodDelete, tokenPathOf("shop/web", name), "")
-		if delays := total(n, "jeton_guard_delays_total", ""); delays == 0 {
-			return fmt.Errorf("%v delays", delays)
+		story.Must(t, n, http.MethodDelete, tokenPathOf("shop/web", "token"), "")
+		if total(n, "jeton_guard_delays_total", "") == 0 {
+			t.Error("a guard that is cut off has not delayed a revocation")
 		}
-		return nil
+		g.cut.Store(0)
 	})
-	g.cut.Store(0)
 }

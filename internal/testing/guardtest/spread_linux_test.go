@@ -23,10 +23,7 @@ func startGuards(t *testing.T, c *nodetest.Cluster, transport http.RoundTripper)
 	for _, n := range c.Nodes {
 		urls = append(urls, n.URL())
 	}
-	cluster, err := client.New(client.Config{URL: strings.Join(urls, ","), Transport: transport, Token: client.Static(accountToken(t, c, guardedName, "many"))})
-	if err != nil {
-		t.Fatal(err)
-	}
+	cluster := newClient(t, client.Config{URL: strings.Join(urls, ","), Transport: transport, Token: client.Static(accountToken(t, c, guardedName, "many"))})
 	for range 40 {
 		guards = append(guards, guardWith(t, c, cluster, guardedName))
 	}
@@ -47,113 +44,124 @@ func awaitLenders(c *nodetest.Cluster, guards []*guarded, nodes ...*nodetest.Nod
 	})
 }
 
-// network calls itself with the URL of a request's node, and then sends the request.
-type network func(node string, r *http.Request)
-
-func (before network) RoundTrip(r *http.Request) (*http.Response, error) {
-	before(r.URL.Scheme+"://"+r.URL.Host, r)
-	return http.DefaultTransport.RoundTrip(r)
+// network calls before with the URL of a request's node, and then sends the request.
+func network(t *testing.T, before func(node string, r *http.Request)) roundTripper {
+	transport := testkit.Transport(t)
+	return func(r *http.Request) (*http.Response, error) {
+		before(r.URL.Scheme+"://"+r.URL.Host, r)
+		return transport.RoundTrip(r)
+	}
 }
 
 func TestGuardsSpreadOverTheNodesAndReturnToOneThatHasRestarted(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, _ := withService(t, 3, admitsEveryAccount)
-	guards := startGuards(t, c, nil)
-	awaitLenders(c, guards, c.Nodes...)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, admitsEveryAccount)
+		guards := startGuards(t, c, nil)
+		awaitLenders(c, guards, c.Nodes...)
 
-	restarted := c.Follower()
-	restarted.Stop()
-	awaitLenders(c, guards, c.Running()...)
-	restarted.RestartAtSameAddress()
-	awaitLenders(c, guards, c.Nodes...)
+		restarted := c.Follower()
+		restarted.Stop()
+		awaitLenders(c, guards, c.Running()...)
+		restarted.RestartAtSameAddress()
+		awaitLenders(c, guards, c.Nodes...)
+	})
 }
 
 func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
 	t.Parallel()
-	c, _ := withService(t, 3, admitsEveryAccount)
-	distant := c.Nodes[0].URL()
-	guards := startGuards(t, c, network(func(node string, _ *http.Request) {
-		if node == distant {
-			time.Sleep(100 * time.Millisecond)
-		}
-	}))
-	awaitLenders(c, guards, c.Nodes[1:]...)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, admitsEveryAccount)
+		distant := c.Nodes[0].URL()
+		guards := startGuards(t, c, network(t, func(node string, _ *http.Request) {
+			if node == distant {
+				time.Sleep(100 * time.Millisecond)
+			}
+		}))
+		awaitLenders(c, guards, c.Nodes[1:]...)
+	})
 }
 
 func TestAGuardAsksANodeThatHangsForNoSession(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, _ := withService(t, 3, admitsEveryAccount)
-	urls := []string{c.Nodes[0].URL(), c.Nodes[1].URL(), c.Nodes[2].URL()}
-	var hangs, asked atomic.Bool
-	g := startGuardWith(t, c, guardedName, client.Config{URL: strings.Join(urls, ","), Transport: network(func(node string, r *http.Request) {
-		switch {
-		case node != urls[2] && hangs.Load():
-			asked.CompareAndSwap(false, node == urls[1] && r.Method == http.MethodPost)
-			<-r.Context().Done()
-		case r.URL.Path == "/readyz":
-			time.Sleep(time.Duration(slices.Index(urls, node)) * 200 * time.Millisecond)
-		}
-	})})
-	g.await("a lease from the nearest node", func(s client.GuardStatus) bool { return s.Lease && s.Node == urls[0] })
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, admitsEveryAccount)
+		urls := []string{c.Nodes[0].URL(), c.Nodes[1].URL(), c.Nodes[2].URL()}
+		var hangs, asked atomic.Bool
+		g := startGuardWith(t, c, guardedName, client.Config{URL: strings.Join(urls, ","), Transport: network(t, func(node string, r *http.Request) {
+			switch {
+			case node != urls[2] && hangs.Load():
+				asked.CompareAndSwap(false, node == urls[1] && r.Method == http.MethodPost)
+				<-r.Context().Done()
+			case r.URL.Path == "/readyz":
+				time.Sleep(time.Duration(slices.Index(urls, node)) * 200 * time.Millisecond)
+			}
+		})})
+		g.await("a lease from the nearest node", func(s client.GuardStatus) bool { return s.Lease && s.Node == urls[0] })
 
-	hangs.Store(true)
-	g.await("a session at the last node", func(s client.GuardStatus) bool { return s.Node == urls[2] })
-	if asked.Load() {
-		t.Error("the guard has waited for a session at the second node")
-	}
+		hangs.Store(true)
+		g.await("a session at the last node", func(s client.GuardStatus) bool { return s.Node == urls[2] })
+		if asked.Load() {
+			t.Error("the guard has waited for a session at the second node")
+		}
+	})
 }
 
 // The outage begins at the worst moment: when the guard asks the better node for a session, if it ever does.
 func TestABetterNodeCostsNoGuardItsOutageTime(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, web := withService(t, 2, outlastsAnHour)
-	near, far := c.Nodes[0].URL(), c.Nodes[1].URL()
-	var hidden, cut atomic.Bool
-	hidden.Store(true)
-	g := startGuardWith(t, c, guardedName, client.Config{URL: near + "," + far, Transport: network(func(node string, r *http.Request) {
-		if node == near && !hidden.Load() && r.Method == http.MethodPost {
-			cut.Store(true)
-		}
-		switch {
-		case cut.Load() || node == near && hidden.Load():
-			<-r.Context().Done()
-		case node == far && r.URL.Path == "/readyz":
-			time.Sleep(50 * time.Millisecond)
-		}
-	})})
-	hourly := nodetest.Bearer(accountToken(t, c, "shop/hourly", "t"))
-	g.learn(http.MethodGet, "/", hourly)
-	open := g.Stream(http.MethodGet, "", web)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 2, outlastsAnHour)
+		near, far := c.Nodes[0].URL(), c.Nodes[1].URL()
+		var hidden, cut atomic.Bool
+		hidden.Store(true)
+		g := startGuardWith(t, c, guardedName, client.Config{URL: near + "," + far, Transport: network(t, func(node string, r *http.Request) {
+			if node == near && !hidden.Load() && r.Method == http.MethodPost {
+				cut.Store(true)
+			}
+			switch {
+			case cut.Load() || node == near && hidden.Load():
+				<-r.Context().Done()
+			case node == far && r.URL.Path == "/readyz":
+				time.Sleep(50 * time.Millisecond)
+			}
+		})})
+		hourly := nodetest.Bearer(accountToken(t, c, "shop/hourly", "t"))
+		g.learn(http.MethodGet, "/", hourly)
+		open := g.Stream(http.MethodGet, "", web)
 
-	hidden.Store(false)
-	open.StaysOpen(t, 10*time.Second) // long enough for two surveys
-	cut.Store(true)
-	g.awaitOutage()
-	g.wantStatus(http.StatusOK, "/", hourly)
-	open.StaysOpen(t, SeveralRechecks)
+		hidden.Store(false)
+		open.StaysOpen(t, 10*time.Second) // long enough for two surveys
+		cut.Store(true)
+		g.awaitOutage()
+		g.wantStatus(http.StatusOK, "/", hourly)
+		open.StaysOpen(t, SeveralRechecks)
+	})
 }
 
 // A guard that left a slow node would add handshakes to its load, and so would every other guard.
 func TestAGuardStaysAtANodeThatIsOnlySlow(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, _ := withService(t, 1, admitsEveryAccount)
-	var slow atomic.Bool
-	var renewals atomic.Int32 // slow ones, in the current session
-	g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: network(func(_ string, r *http.Request) {
-		var message struct{ Session string }
-		if body, err := r.GetBody(); err != nil || json.NewDecoder(body).Decode(&message) != nil || message.Session == "" {
-			renewals.Store(0)
-		} else if slow.Load() {
-			renewals.Add(1)
-			time.Sleep(2 * time.Second) // longer than what is left of a lease
-		}
-	})})
-	g.awaitLease()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 1, admitsEveryAccount)
+		var slow atomic.Bool
+		var renewals atomic.Int32 // slow ones, in the current session
+		g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: network(t, func(_ string, r *http.Request) {
+			var message struct{ Session string }
+			if body, err := r.GetBody(); err != nil || json.NewDecoder(body).Decode(&message) != nil || message.Session == "" {
+				renewals.Store(0)
+			} else if slow.Load() {
+				renewals.Add(1)
+				time.Sleep(2 * time.Second) // longer than what is left of a lease
+			}
+		})})
+		g.awaitLease()
 
-	slow.Store(true)
-	g.await("a session that outlasts slow renewals", func(client.GuardStatus) bool { return renewals.Load() >= 4 })
+		slow.Store(true)
+		g.await("a session that outlasts slow renewals", func(client.GuardStatus) bool { return renewals.Load() >= 4 })
+	})
 }

@@ -52,49 +52,53 @@ func (g *guarded) wantStatus(want int, path string, options ...nodetest.Option) 
 
 func TestAGuardDecidesByItselfUntilARevocation(t *testing.T) {
 	t.Parallel()
-	c := nodetest.Start(t, 3)
-	story.Must(t, c.Leader(), http.MethodPut, guardedPath, admitsEveryAccount)
-	for i, lender := range []*nodetest.Node{c.Leader(), c.Follower()} {
-		name := fmt.Sprint("token", i)
-		revoked, kept := nodetest.Bearer(accountToken(t, c, "shop/web", name)), nodetest.Bearer(accountToken(t, c, "shop/web", name+"-kept"))
-		g := startGuard(t, c, guardedName, lender)
-		g.learn(http.MethodGet, "/", revoked)
-		g.learn(http.MethodGet, "/", kept)
-		ofRevoked, ofKept := g.Stream(http.MethodGet, "", revoked), g.Stream(http.MethodGet, "", kept)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		story.Must(t, c.Leader(), http.MethodPut, guardedPath, admitsEveryAccount)
+		for i, lender := range []*nodetest.Node{c.Leader(), c.Follower()} {
+			name := fmt.Sprint("token", i)
+			revoked, kept := nodetest.Bearer(accountToken(t, c, "shop/web", name)), nodetest.Bearer(accountToken(t, c, "shop/web", name+"-kept"))
+			g := startGuard(t, c, guardedName, lender)
+			g.learn(http.MethodGet, "/", revoked)
+			g.learn(http.MethodGet, "/", kept)
+			ofRevoked, ofKept := g.Stream(http.MethodGet, "", revoked), g.Stream(http.MethodGet, "", kept)
 
-		story.Must(t, c.Follower(), http.MethodDelete, tokenPathOf("shop/web", name), "")
-		if status := g.Call(http.MethodGet, "/", revoked); status != http.StatusUnauthorized {
-			t.Errorf("the revoked token gets status %d", status)
+			story.Must(t, c.Follower(), http.MethodDelete, tokenPathOf("shop/web", name), "")
+			if status := g.Call(http.MethodGet, "/", revoked); status != http.StatusUnauthorized {
+				t.Errorf("the revoked token gets status %d", status)
+			}
+			ofRevoked.IsAborted(t)
+			ofKept.StaysOpen(t, SeveralRechecks)
+			if status := g.Status(); status.Revoked != 1 || status.Dropped != 0 || status.Refused != 1 {
+				t.Errorf("the guard has %+v", status)
+			}
 		}
-		ofRevoked.IsAborted(t)
-		ofKept.StaysOpen(t, SeveralRechecks)
-		if status := g.Status(); status.Revoked != 1 || status.Dropped != 0 || status.Refused != 1 {
-			t.Errorf("the guard has %+v", status)
-		}
-	}
+	})
 }
 
 func TestAGuardThatIsCutOffAdmitsNobodyAfterARevocationAndClosesItsStreams(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, web := withService(t, 1, admitsEveryAccount)
-	other := nodetest.Bearer(accountToken(t, c, "shop/other", "t"))
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	g.learn(http.MethodGet, "/", web)
-	ofOther := g.Stream(http.MethodGet, "", other)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, admitsEveryAccount)
+		other := nodetest.Bearer(accountToken(t, c, "shop/other", "t"))
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		g.learn(http.MethodGet, "/", web)
+		ofOther := g.Stream(http.MethodGet, "", other)
 
-	g.cut.Store(1)
-	revokeWeb(t, c.Nodes[0])
-	g.wantStatus(http.StatusServiceUnavailable, "/", web)
-	ofOther.IsAborted(t)
-	if status := g.Status(); status.Dropped != 1 || status.Revoked != 0 || status.Err == nil {
-		t.Errorf("the guard has %+v", status)
-	}
+		g.cut.Store(1)
+		revokeWeb(t, c.Nodes[0])
+		g.wantStatus(http.StatusServiceUnavailable, "/", web)
+		ofOther.IsAborted(t)
+		if status := g.Status(); status.Dropped != 1 || status.Revoked != 0 || status.Err == nil {
+			t.Errorf("the guard has %+v", status)
+		}
 
-	g.cut.Store(0)
-	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
-	g.wantStatus(http.StatusOK, "/", other)
-	g.wantStatus(http.StatusUnauthorized, "/", web)
+		g.cut.Store(0)
+		g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
+		g.wantStatus(http.StatusOK, "/", other)
+		g.wantStatus(http.StatusUnauthorized, "/", web)
+	})
 }
 
 func TestLosingTheLendingNodeClosesNoStream(t *testing.T) {
@@ -111,19 +115,21 @@ func TestLosingTheLendingNodeClosesNoStream(t *testing.T) {
 	} {
 		t.Run(how, func(t *testing.T) {
 			t.Parallel()
-			c, web := withService(t, 3, admitsEveryAccount)
-			lender, leader := c.Follower(), c.Leader()
-			g := startGuard(t, c, guardedName, lender, leader)
-			g.learn(http.MethodGet, "/", web)
-			open := g.Stream(http.MethodGet, "", web)
+			testkit.Virtual(t, func(t *testing.T) {
+				c, web := withService(t, 3, admitsEveryAccount)
+				lender, leader := c.Follower(), c.Leader()
+				g := startGuard(t, c, guardedName, lender, leader)
+				g.learn(http.MethodGet, "/", web)
+				open := g.Stream(http.MethodGet, "", web)
 
-			lose(g, lender)
-			open.StaysOpen(t, 5*time.Second+SeveralRechecks) // auth.lease
-			g.await("a lease from the other node", func(s client.GuardStatus) bool { return s.Lease && s.Node == leader.URL() })
-			g.learn(http.MethodGet, "/", web)
-			revokeWeb(t, leader)
-			g.wantStatus(http.StatusUnauthorized, "/", web)
-			open.IsAborted(t)
+				lose(g, lender)
+				open.StaysOpen(t, 5*time.Second+SeveralRechecks) // auth.lease
+				g.await("a lease from the other node", func(s client.GuardStatus) bool { return s.Lease && s.Node == leader.URL() })
+				g.learn(http.MethodGet, "/", web)
+				revokeWeb(t, leader)
+				g.wantStatus(http.StatusUnauthorized, "/", web)
+				open.IsAborted(t)
+			})
 		})
 	}
 }
@@ -131,31 +137,33 @@ func TestLosingTheLendingNodeClosesNoStream(t *testing.T) {
 func TestANodeRemembersAcrossACrashThatItHasLent(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c, web := withService(t, 1, admitsEveryAccount)
-	n := c.Nodes[0]
-	hasMark := func() bool {
-		_, err := os.Stat(filepath.Join(n.Dir, "data", "lent"))
-		return err == nil
-	}
-	if hasMark() {
-		t.Error("a node without guards would delay revocations after a crash")
-	}
-	g := startGuard(t, c, guardedName, n)
-	g.learn(http.MethodGet, "/", web)
-	n.Stop()
-	if hasMark() {
-		t.Error("the node would delay revocations after an orderly stop")
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, admitsEveryAccount)
+		n := c.Nodes[0]
+		hasMark := func() bool {
+			_, err := os.Stat(filepath.Join(n.Dir, "data", "lent"))
+			return err == nil
+		}
+		if hasMark() {
+			t.Error("a node without guards would delay revocations after a crash")
+		}
+		g := startGuard(t, c, guardedName, n)
+		g.learn(http.MethodGet, "/", web)
+		n.Stop()
+		if hasMark() {
+			t.Error("the node would delay revocations after an orderly stop")
+		}
 
-	n.RestartAtSameAddress()
-	g.learn(http.MethodGet, "/", web)
-	g.cut.Store(1) // so that the guard does not notice the crash
-	n.Drop()
-	n.RestartAtSameAddress()
-	revokeWeb(t, n)
-	if status := g.Status(); status.Lease {
-		t.Errorf("the revocation was acknowledged while the guard has %+v", status)
-	}
+		n.RestartAtSameAddress()
+		g.learn(http.MethodGet, "/", web)
+		g.cut.Store(1) // so that the guard does not notice the crash
+		n.Drop()
+		n.RestartAtSameAddress()
+		revokeWeb(t, n)
+		if status := g.Status(); status.Lease {
+			t.Errorf("the revocation was acknowledged while the guard has %+v", status)
+		}
+	})
 }
 
 func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *testing.T) {
@@ -164,113 +172,121 @@ func TestTheExpiryOfAnAccessTokenClosesNoStreamButEachRevocationStillDoes(t *tes
 	for _, mode := range []string{"lease", "quorum"} {
 		t.Run(mode, func(t *testing.T) {
 			t.Parallel()
-			c := nodetest.StartWith(t, 1, nodetest.Options{
-				Settings: []string{"xpack.security.authc.token.enabled=true", "xpack.security.authc.token.timeout=4s"},
-				Tune:     func(_ string, o *node.Options) { o.UpkeepInterval = 100 * time.Millisecond },
-			})
-			n := c.Nodes[0]
-			story.Must(t, n, http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"`+mode+`"}}`)
-			story.Must(t, n, http.MethodPut, guardedPath, admitsEveryAccount)
-			g := startGuard(t, c, guardedName, n)
-			secrets := map[string]string{}
-			for i := range 7 {
-				account := fmt.Sprint("shop/caller", i)
-				secrets[account] = accountToken(t, c, account, "t")
-			}
-			backup := story.Must(t, n, http.MethodGet, story.BackupPath, "").Body
-			login := func(account string) string {
-				return fmt.Sprint(story.Must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account])).JSON(t)["access_token"])
-			}
-			revocations := []func(account, access string){
-				func(_, access string) { story.Must(t, n, http.MethodDelete, story.OAuth, `{"token":"`+access+`"}`) },
-				func(_, access string) {
-					story.Must(t, n, http.MethodPost, "/oauth2/revoke", "token="+url.QueryEscape(access), asForm)
-				},
-				func(_, access string) {
-					story.Must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`)
-				},
-				func(account, _ string) {
-					story.Must(t, n, http.MethodDelete, story.OAuth, `{"username":"`+account+`"}`)
-				},
-				func(account, _ string) { story.Must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
-				func(_, _ string) { story.Must(t, n, http.MethodPost, story.BackupPath+"/_restore", backup) },
-			}
-			var values []string
-			var streams []Stream
-			for i := range revocations {
-				values = append(values, login(fmt.Sprint("shop/caller", i)))
-				streams = append(streams, g.Stream(http.MethodGet, "", nodetest.Bearer(values[i])))
-			}
-			unused := login("shop/caller6")
-			c.Eventually("the purge of a token without a stream", func() error {
-				if a := n.Do(http.MethodPost, "/_jeton/token/_inspect", `{"value":"`+unused+`"}`); !strings.Contains(a.Body, `"found":false`) {
-					return errors.New(a.Body)
+			testkit.Virtual(t, func(t *testing.T) {
+				c := nodetest.StartWith(t, 1, nodetest.Options{
+					Settings: []string{"xpack.security.authc.token.enabled=true", "xpack.security.authc.token.timeout=4s"},
+					Tune:     func(_ string, o *node.Options) { o.UpkeepInterval = 100 * time.Millisecond },
+				})
+				n := c.Nodes[0]
+				story.Must(t, n, http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"`+mode+`"}}`)
+				story.Must(t, n, http.MethodPut, guardedPath, admitsEveryAccount)
+				g := startGuard(t, c, guardedName, n)
+				secrets := map[string]string{}
+				for i := range 7 {
+					account := fmt.Sprint("shop/caller", i)
+					secrets[account] = accountToken(t, c, account, "t")
 				}
-				return nil
+				backup := story.Must(t, n, http.MethodGet, story.BackupPath, "").Body
+				login := func(account string) string {
+					return fmt.Sprint(story.Must(t, n, http.MethodPost, "/oauth2/token", "grant_type=client_credentials", asForm, nodetest.Bearer(secrets[account])).JSON(t)["access_token"])
+				}
+				revocations := []func(account, access string){
+					func(_, access string) { story.Must(t, n, http.MethodDelete, story.OAuth, `{"token":"`+access+`"}`) },
+					func(_, access string) {
+						story.Must(t, n, http.MethodPost, "/oauth2/revoke", "token="+url.QueryEscape(access), asForm)
+					},
+					func(_, access string) {
+						story.Must(t, n, http.MethodPost, "/_jeton/token/_revoke", `{"value":"`+access+`"}`)
+					},
+					func(account, _ string) {
+						story.Must(t, n, http.MethodDelete, story.OAuth, `{"username":"`+account+`"}`)
+					},
+					func(account, _ string) { story.Must(t, n, http.MethodDelete, tokenPathOf(account, "t"), "") },
+					func(_, _ string) { story.Must(t, n, http.MethodPost, story.BackupPath+"/_restore", backup) },
+				}
+				var values []string
+				var streams []Stream
+				for i := range revocations {
+					values = append(values, login(fmt.Sprint("shop/caller", i)))
+					streams = append(streams, g.Stream(http.MethodGet, "", nodetest.Bearer(values[i])))
+				}
+				unused := login("shop/caller6")
+				c.Eventually("the purge of a token without a stream", func() error {
+					if a := n.Do(http.MethodPost, "/_jeton/token/_inspect", `{"value":"`+unused+`"}`); !strings.Contains(a.Body, `"found":false`) {
+						return errors.New(a.Body)
+					}
+					return nil
+				})
+				g.wantStatus(http.StatusUnauthorized, "/", nodetest.Bearer(values[0]))
+				for i, revoke := range revocations {
+					streams[i].StaysOpen(t, SeveralRechecks/2)
+					revoke(fmt.Sprint("shop/caller", i), values[i])
+					streams[i].IsAborted(t)
+				}
 			})
-			g.wantStatus(http.StatusUnauthorized, "/", nodetest.Bearer(values[0]))
-			for i, revoke := range revocations {
-				streams[i].StaysOpen(t, SeveralRechecks/2)
-				revoke(fmt.Sprint("shop/caller", i), values[i])
-				streams[i].IsAborted(t)
-			}
 		})
 	}
 }
 
 func TestAGuardWhoseOwnTokenIsRevokedStillConfirms(t *testing.T) {
 	t.Parallel()
-	c, _ := withService(t, 1, admitsEveryAccount)
-	itself := nodetest.Bearer(accountToken(t, c, guardedName, "t"))
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	g.learn(http.MethodGet, "/", itself)
-	story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":false}`)
-	g.wantStatus(http.StatusUnauthorized, "/", itself)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 1, admitsEveryAccount)
+		itself := nodetest.Bearer(accountToken(t, c, guardedName, "t"))
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		g.learn(http.MethodGet, "/", itself)
+		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[],"enabled":false}`)
+		g.wantStatus(http.StatusUnauthorized, "/", itself)
 
-	story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
-	g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
-	if guards := story.Must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
-		t.Errorf("the node has waited out the guard's lease: %s", guards)
-	}
+		story.Must(t, c.Nodes[0], http.MethodPut, "/_security/service/"+guardedName, `{"roles":[]}`)
+		g.await("a session", func(s client.GuardStatus) bool { return s.Err == nil })
+		if guards := story.Must(t, c.Nodes[0], http.MethodGet, "/_jeton/guards", "").Body; strings.Contains(guards, "suspended_until") {
+			t.Errorf("the node has waited out the guard's lease: %s", guards)
+		}
+	})
 }
 
 func TestAnObservedServiceKeepsItsStreamsUntilItIsEnforced(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 1, `{"mode":"observe","allow":{"web":{"accounts":["shop/web"]}}}`)
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	known, anonymous := g.Stream(http.MethodGet, "", web), g.Stream(http.MethodGet, "")
-	story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"mode":"observe"}`)
-	known.StaysOpen(t, SeveralRechecks)
-	anonymous.StaysOpen(t, SeveralRechecks)
-	story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{}`)
-	known.IsAborted(t)
-	anonymous.IsAborted(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, `{"mode":"observe","allow":{"web":{"accounts":["shop/web"]}}}`)
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		known, anonymous := g.Stream(http.MethodGet, "", web), g.Stream(http.MethodGet, "")
+		story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{"mode":"observe"}`)
+		known.StaysOpen(t, SeveralRechecks)
+		anonymous.StaysOpen(t, SeveralRechecks)
+		story.Must(t, c.Nodes[0], http.MethodPut, guardedPath, `{}`)
+		known.IsAborted(t)
+		anonymous.IsAborted(t)
+	})
 }
 
 func TestAGuardFollowsACallersRoles(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 1, admitsEveryAccount)
-	n := c.Nodes[0]
-	g := startGuard(t, c, guardedName, n)
-	hasGroups := func(want string) {
-		t.Helper()
-		if seen := g.seen("/", web); !strings.Contains(seen, "Remote-Groups: "+want+"\r\n") {
-			t.Errorf("the service does not see the roles %s, but %q", want, seen)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, admitsEveryAccount)
+		n := c.Nodes[0]
+		g := startGuard(t, c, guardedName, n)
+		hasGroups := func(want string) {
+			t.Helper()
+			if seen := g.seen("/", web); !strings.Contains(seen, "Remote-Groups: "+want+"\r\n") {
+				t.Errorf("the service does not see the roles %s, but %q", want, seen)
+			}
 		}
-	}
-	g.learn(http.MethodGet, "/", web)
-	before := g.Stream(http.MethodGet, "", web)
+		g.learn(http.MethodGet, "/", web)
+		before := g.Stream(http.MethodGet, "", web)
 
-	story.Must(t, n, http.MethodPut, "/_security/service/shop/web", `{"roles":["reader","superuser"]}`)
-	g.learn(http.MethodGet, "/", web)
-	story.Must(t, n, http.MethodPut, "/_security/role/reader", `{}`)
-	hasGroups("reader,superuser")
-	after := g.Stream(http.MethodGet, "", web)
+		story.Must(t, n, http.MethodPut, "/_security/service/shop/web", `{"roles":["reader","superuser"]}`)
+		g.learn(http.MethodGet, "/", web)
+		story.Must(t, n, http.MethodPut, "/_security/role/reader", `{}`)
+		hasGroups("reader,superuser")
+		after := g.Stream(http.MethodGet, "", web)
 
-	story.Must(t, n, http.MethodDelete, "/_security/role/reader", "")
-	hasGroups("superuser")
-	after.IsAborted(t)
-	before.StaysOpen(t, SeveralRechecks)
+		story.Must(t, n, http.MethodDelete, "/_security/role/reader", "")
+		hasGroups("superuser")
+		after.IsAborted(t)
+		before.StaysOpen(t, SeveralRechecks)
+	})
 }
 
 // seen returns what the service sees of a request.
@@ -284,101 +300,111 @@ func (g *guarded) seen(path string, options ...nodetest.Option) string {
 
 func TestAServiceBehindAGuardSeesItsCallerButNoCredentialAndNoForgery(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 1, `{"public":["/healthz"],"allow":{"web":{"accounts":["shop/web"]}}}`)
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	forged := []nodetest.Option{web}
-	for _, name := range []string{"Remote-User", "Remote_User", "Remote-Groups", "X-Jeton-Trust", "X-Api-Key"} {
-		forged = append(forged, nodetest.Header(name, "forged"))
-	}
-	for _, cached := range []bool{false, true} {
-		if cached {
-			g.learn(http.MethodGet, "/", web)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, `{"public":["/healthz"],"allow":{"web":{"accounts":["shop/web"]}}}`)
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		forged := []nodetest.Option{web}
+		for _, name := range []string{"Remote-User", "Remote_User", "Remote-Groups", "X-Jeton-Trust", "X-Api-Key"} {
+			forged = append(forged, nodetest.Header(name, "forged"))
 		}
-		seen := g.seen("/orders", forged...)
-		if !strings.HasPrefix(seen, "shop/web\n") || !strings.Contains(seen, "Remote-User: shop/web") || !strings.Contains(seen, "X-Jeton-Token: t") ||
-			strings.Contains(seen, "forged") || strings.Contains(seen, "Bearer") {
-			t.Errorf("cached %t: the service sees %q", cached, seen)
+		for _, cached := range []bool{false, true} {
+			if cached {
+				g.learn(http.MethodGet, "/", web)
+			}
+			seen := g.seen("/orders", forged...)
+			if !strings.HasPrefix(seen, "shop/web\n") || !strings.Contains(seen, "Remote-User: shop/web") || !strings.Contains(seen, "X-Jeton-Token: t") ||
+				strings.Contains(seen, "forged") || strings.Contains(seen, "Bearer") {
+				t.Errorf("cached %t: the service sees %q", cached, seen)
+			}
+			if seen := g.seen("/healthz", forged...); strings.Contains(seen, "shop/web") || strings.Contains(seen, "forged") || strings.Contains(seen, "Bearer") {
+				t.Errorf("cached %t: on a public path, the service sees %q", cached, seen)
+			}
 		}
-		if seen := g.seen("/healthz", forged...); strings.Contains(seen, "shop/web") || strings.Contains(seen, "forged") || strings.Contains(seen, "Bearer") {
-			t.Errorf("cached %t: on a public path, the service sees %q", cached, seen)
-		}
-	}
+	})
 }
 
 func TestAnObservedServiceBehindAGuardGetsItsOldKeysButNoToken(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 1, `{"mode":"observe","forward_keys":true,"public":["/healthz"],"allow":{"all":{"accounts":["*/*"]}}}`)
-	const imported = "an-old-key-of-the-service"
-	story.Must(t, c.Nodes[0], http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"shop/web","name":"old","sha256":"%x"}]}`, sha256.Sum256([]byte(imported))))
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	g.learn(http.MethodGet, "/", web)
-	g.learn(http.MethodGet, "/", nodetest.Header("X-Api-Key", imported))
-	for _, path := range []string{"/", "/healthz"} {
-		for _, key := range []string{imported, "a-key-that-jeton-does-not-know"} {
-			if seen := g.seen(path, nodetest.Header("X-Api-Key", key)); !strings.Contains(seen, "X-Api-Key: "+key) {
-				t.Errorf("%s: the service sees %q", path, seen)
-			}
-			if seen := g.seen(path, web, nodetest.Header("X-Api-Key", key)); !strings.Contains(seen, "X-Api-Key: "+key) || strings.Contains(seen, "Bearer") {
-				t.Errorf("%s, beside a token: the service sees %q", path, seen)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, `{"mode":"observe","forward_keys":true,"public":["/healthz"],"allow":{"all":{"accounts":["*/*"]}}}`)
+		const imported = "an-old-key-of-the-service"
+		story.Must(t, c.Nodes[0], http.MethodPost, "/_security/service/_import", fmt.Sprintf(`{"keys":[{"account":"shop/web","name":"old","sha256":"%x"}]}`, sha256.Sum256([]byte(imported))))
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		g.learn(http.MethodGet, "/", web)
+		g.learn(http.MethodGet, "/", nodetest.Header("X-Api-Key", imported))
+		for _, path := range []string{"/", "/healthz"} {
+			for _, key := range []string{imported, "a-key-that-jeton-does-not-know"} {
+				if seen := g.seen(path, nodetest.Header("X-Api-Key", key)); !strings.Contains(seen, "X-Api-Key: "+key) {
+					t.Errorf("%s: the service sees %q", path, seen)
+				}
+				if seen := g.seen(path, web, nodetest.Header("X-Api-Key", key)); !strings.Contains(seen, "X-Api-Key: "+key) || strings.Contains(seen, "Bearer") {
+					t.Errorf("%s, beside a token: the service sees %q", path, seen)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestCallsThatAGuardDecidesCountAmongTheCallersAndAsUses(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 1, `{"allow":{"a-read":{"accounts":["shop/*"],"methods":["GET"]},"b-other":{"accounts":["ads/*"]},"c-write":{"accounts":["shop/web"],"paths":["/orders"]}}}`)
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
-	for range 5 {
-		g.Call(http.MethodHead, "/orders", web)
-		g.Call(http.MethodPost, "/orders/7", web)
-		g.Call(http.MethodPost, "/stock", web)
-	}
-	g.Close()
-	var report service.Callers
-	if err := json.Unmarshal([]byte(story.Must(t, c.Nodes[0], http.MethodGet, guardedPath+"/_callers", "").Body), &report); err != nil {
-		t.Fatal(err)
-	}
-	counts := map[string]int64{}
-	for _, caller := range report.Callers {
-		counts[caller.Account+" "+caller.Rule] += caller.Count
-	}
-	if got, want := fmt.Sprint(counts), "map[shop/web :5 shop/web a-read:5 shop/web c-write:5]"; got != want || g.Status().Local == 0 {
-		t.Errorf("the calls are %s, want %s; the guard has %+v", got, want, g.Status())
-	}
-	g.wantStatus(http.StatusServiceUnavailable, "/orders", web)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, `{"allow":{"a-read":{"accounts":["shop/*"],"methods":["GET"]},"b-other":{"accounts":["ads/*"]},"c-write":{"accounts":["shop/web"],"paths":["/orders"]}}}`)
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		g.await("a lease", func(s client.GuardStatus) bool { return s.Lease })
+		for range 5 {
+			g.Call(http.MethodHead, "/orders", web)
+			g.Call(http.MethodPost, "/orders/7", web)
+			g.Call(http.MethodPost, "/stock", web)
+		}
+		g.Close()
+		var report service.Callers
+		if err := json.Unmarshal([]byte(story.Must(t, c.Nodes[0], http.MethodGet, guardedPath+"/_callers", "").Body), &report); err != nil {
+			t.Fatal(err)
+		}
+		counts := map[string]int64{}
+		for _, caller := range report.Callers {
+			counts[caller.Account+" "+caller.Rule] += caller.Count
+		}
+		if got, want := fmt.Sprint(counts), "map[shop/web :5 shop/web a-read:5 shop/web c-write:5]"; got != want || g.Status().Local == 0 {
+			t.Errorf("the calls are %s, want %s; the guard has %+v", got, want, g.Status())
+		}
+		g.wantStatus(http.StatusServiceUnavailable, "/orders", web)
+	})
 }
 
 func TestInModeQuorumAGuardAsksAboutEveryRequest(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 1, admitsEveryAccount)
-	g := startGuard(t, c, guardedName, c.Nodes...)
-	g.learn(http.MethodGet, "/", web)
-	story.Must(t, c.Nodes[0], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"quorum"}}`)
-	g.await("no lease", func(s client.GuardStatus) bool { return !s.Lease })
-	open, before := g.Stream(http.MethodGet, "", web), g.Status()
-	g.wantStatus(http.StatusOK, "/", web)
-	if after := g.Status(); after.Local != before.Local || after.Err != nil {
-		t.Errorf("the guard had %+v, and has %+v", before, after)
-	}
-	open.StaysOpen(t, SeveralRechecks)
-	revokeWeb(t, c.Nodes[0])
-	open.IsAborted(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, admitsEveryAccount)
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		g.learn(http.MethodGet, "/", web)
+		story.Must(t, c.Nodes[0], http.MethodPut, story.ClusterSettings, `{"persistent":{"auth.consistency":"quorum"}}`)
+		g.await("no lease", func(s client.GuardStatus) bool { return !s.Lease })
+		open, before := g.Stream(http.MethodGet, "", web), g.Status()
+		g.wantStatus(http.StatusOK, "/", web)
+		if after := g.Status(); after.Local != before.Local || after.Err != nil {
+			t.Errorf("the guard had %+v, and has %+v", before, after)
+		}
+		open.StaysOpen(t, SeveralRechecks)
+		revokeWeb(t, c.Nodes[0])
+		open.IsAborted(t)
+	})
 }
 
 func TestAGuardLearnsItsCallersThroughALoadBalancer(t *testing.T) {
 	t.Parallel()
-	c, web := withService(t, 3, admitsEveryAccount)
-	var turn atomic.Int32
-	transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, network, strings.TrimPrefix(c.Nodes[turn.Add(1)%3].URL(), "http://"))
-	}}
-	defer transport.CloseIdleConnections()
-	g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: transport})
-	g.learn(http.MethodGet, "/", web)
-	revokeWeb(t, c.Leader())
-	g.wantStatus(http.StatusUnauthorized, "/", web)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 3, admitsEveryAccount)
+		var turn atomic.Int32
+		transport := &http.Transport{DialContext: func(ctx context.Context, network, _ string) (net.Conn, error) {
+			return testkit.Machine(t).DialContext(ctx, network, strings.TrimPrefix(c.Nodes[turn.Add(1)%3].URL(), "http://"))
+		}}
+		defer transport.CloseIdleConnections()
+		g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: transport})
+		g.learn(http.MethodGet, "/", web)
+		revokeWeb(t, c.Leader())
+		g.wantStatus(http.StatusUnauthorized, "/", web)
+	})
 }
 
 // A guard matches plain paths itself, and must come to the same result as a node.

@@ -1,6 +1,7 @@
 package testkit
 
 import (
+	"crypto/tls"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -10,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"jeton/internal/system/machine"
 )
 
 // Listen listens on the test's network until the test ends.
@@ -34,6 +37,11 @@ func Dial(t testing.TB, address string) net.Conn {
 	return c
 }
 
+// DialTLS connects on the test's network, and completes the handshake.
+func DialTLS(t testing.TB, address string, config *tls.Config) (*tls.Conn, error) {
+	return machine.DialTLS(t.Context(), Machine(t).DialContext, address, config)
+}
+
 // requestTime is how long a request takes in virtual time. A client that sent one after another
 // without it would stop the clock.
 const requestTime = 2 * time.Millisecond
@@ -49,6 +57,13 @@ func Transport(t testing.TB) *http.Transport {
 		}
 	}
 	t.Cleanup(transport.CloseIdleConnections)
+	return transport
+}
+
+// TLSTransport is Transport with a configuration for TLS.
+func TLSTransport(t testing.TB, config *tls.Config) *http.Transport {
+	transport := Transport(t)
+	transport.TLSClientConfig = config
 	return transport
 }
 

@@ -30,28 +30,30 @@ func largestAccepted(t *testing.T, n *nodetest.Node, path, body, character strin
 func TestTheLargestRecordsSurviveABackupARestoreAndARestart(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.StartWith(t, 2, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Settings.HTTPMaxContentLength = 8 << 20 }})
-	n := c.Follower()
-	const user, role, privilege = "/_security/user/kim", "/_security/role/large", "/_security/privilege"
-	story.Must(t, n, http.MethodPut, user, `{"password":"a-long-password","roles":[]}`)
-	largestAccepted(t, n, user, `{"roles":[],"metadata":{"m":"PAD"}}`, "x", 1)
-	largestAccepted(t, n, role, `{"metadata":{"m":"PAD"}}`, "<", 6)
-	largestAccepted(t, n, privilege, `{"app":{"read":{"actions":["a:b"],"metadata":{"m":"PAD"}}}}`, "\u2028", 6)
-	listed := func() (all string) {
-		for _, path := range []string{user, role, privilege} {
-			all += story.Must(t, n, http.MethodGet, path, "").Body
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 2, nodetest.Options{Tune: func(_ string, o *node.Options) { o.Settings.HTTPMaxContentLength = 8 << 20 }})
+		n := c.Follower()
+		const user, role, privilege = "/_security/user/kim", "/_security/role/large", "/_security/privilege"
+		story.Must(t, n, http.MethodPut, user, `{"password":"a-long-password","roles":[]}`)
+		largestAccepted(t, n, user, `{"roles":[],"metadata":{"m":"PAD"}}`, "x", 1)
+		largestAccepted(t, n, role, `{"metadata":{"m":"PAD"}}`, "<", 6)
+		largestAccepted(t, n, privilege, `{"app":{"read":{"actions":["a:b"],"metadata":{"m":"PAD"}}}}`, "\u2028", 6)
+		listed := func() (all string) {
+			for _, path := range []string{user, role, privilege} {
+				all += story.Must(t, n, http.MethodGet, path, "").Body
+			}
+			return all
 		}
-		return all
-	}
-	before, saved := listed(), story.SavedBackup(t, n)
-	for _, path := range []string{user, role, privilege + "/app/read"} {
-		story.Must(t, n, http.MethodDelete, path, "")
-	}
-	story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back", saved)
-	n.Stop()
-	n.Restart()
-	c.WaitReady()
-	if after := listed(); after != before {
-		t.Errorf("%d bytes are listed, and %d were before", len(after), len(before))
-	}
+		before, saved := listed(), story.SavedBackup(t, n)
+		for _, path := range []string{user, role, privilege + "/app/read"} {
+			story.Must(t, n, http.MethodDelete, path, "")
+		}
+		story.Must(t, n, http.MethodPost, story.RestorePath+"?bring_back", saved)
+		n.Stop()
+		n.Restart()
+		c.WaitReady()
+		if after := listed(); after != before {
+			t.Errorf("%d bytes are listed, and %d were before", len(after), len(before))
+		}
+	})
 }

@@ -90,76 +90,79 @@ func (a authority) inUse(t *testing.T, c *nodetest.Cluster, gone *atomic.Bool) *
 func TestARevocationUnderTrafficIsFinalOnEveryNode(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	c := story.WithTokenService(t)
-	story.Leased(t, c)
-	for what, prepare := range revocations() {
-		for i, at := range c.Nodes {
-			t.Run(what+" at "+at.Name, func(t *testing.T) {
-				words := strings.NewReplacer(" ", "-", "'", "").Replace(what)
-				a := prepare(t, c.Nodes[(i+1)%3], fmt.Sprint(words, i))
-				for _, n := range c.Nodes {
-					if got, err := a.use.at(n); err != nil || !a.good(got) {
-						t.Fatalf("before the change, at %s: %d %s %v", n.Name, got.Status, got.Body, err)
+	testkit.Virtual(t, func(t *testing.T) {
+		c := story.WithTokenService(t)
+		story.Leased(t, c)
+		for what, prepare := range revocations() {
+			for i, at := range c.Nodes {
+				testkit.Case(t, what+" at "+at.Name, func(t *testing.T) {
+					words := strings.NewReplacer(" ", "-", "'", "").Replace(what)
+					a := prepare(t, c.Nodes[(i+1)%3], fmt.Sprint(words, i))
+					for _, n := range c.Nodes {
+						if got, err := a.use.at(n); err != nil || !a.good(got) {
+							t.Fatalf("before the change, at %s: %d %s %v", n.Name, got.Status, got.Body, err)
+						}
 					}
-				}
-				var gone atomic.Bool
-				clients := a.inUse(t, c, &gone)
-				answer, err := a.revoke.at(at)
-				gone.Store(true)
-				for _, n := range []*nodetest.Node{c.Nodes[(i+1)%3], c.Nodes[(i+2)%3], at} {
-					if got, err := a.use.at(n); err != nil || !a.refused(got) {
-						t.Errorf("the first request to %s: %d %s %v", n.Name, got.Status, got.Body, err)
+					var gone atomic.Bool
+					clients := a.inUse(t, c, &gone)
+					answer, err := a.revoke.at(at)
+					gone.Store(true)
+					for _, n := range []*nodetest.Node{c.Nodes[(i+1)%3], c.Nodes[(i+2)%3], at} {
+						if got, err := a.use.at(n); err != nil || !a.refused(got) {
+							t.Errorf("the first request to %s: %d %s %v", n.Name, got.Status, got.Body, err)
+						}
 					}
-				}
-				clients.Wait()
-				if err != nil || answer.Status != http.StatusOK {
-					t.Errorf("the change: %d %s %v", answer.Status, answer.Body, err)
-				}
-				if by := answer.Header.Get(confirmed); by != "3/3" {
-					t.Errorf("confirmed by %q, want 3/3", by)
-				}
-			})
+					clients.Wait()
+					if err != nil || answer.Status != http.StatusOK {
+						t.Errorf("the change: %d %s %v", answer.Status, answer.Body, err)
+					}
+					if by := answer.Header.Get(confirmed); by != "3/3" {
+						t.Errorf("confirmed by %q, want 3/3", by)
+					}
+				})
+			}
 		}
-	}
+	})
 }
 
 // One of two concurrent deletes finds nothing. That answer, too, guarantees that no node accepts
 // the token.
 func TestADeleteThatFindsNothingGuaranteesTheSame(t *testing.T) {
-	testkit.Long(t)
 	t.Parallel()
 	testkit.Long(t)
-	c := nodetest.Start(t, 3)
-	story.Leased(t, c)
-	for i := range 10 {
-		name := fmt.Sprint("twice", i)
-		a := credentialOf(nodetest.Bearer(story.Create(t, c.Nodes[i%3], name)), remove(story.Tokens+"/"+name, ""))
-		var gone atomic.Bool
-		clients := a.inUse(t, c, &gone)
-		var deletes sync.WaitGroup
-		var found atomic.Int32
-		for k := range 2 {
-			at, other := c.Nodes[(i+k)%3], c.Nodes[(i+k+1)%3]
-			deletes.Go(func() {
-				got, err := a.revoke.at(at)
-				gone.Store(true)
-				if used, useErr := a.use.at(other); useErr != nil || !a.refused(used) {
-					t.Errorf("after %d of %s, %s says %d %v", got.Status, at.Name, other.Name, used.Status, useErr)
-				}
-				if err != nil || got.Status != http.StatusOK && got.Status != http.StatusNotFound || got.Header.Get(confirmed) != "3/3" {
-					t.Errorf("delete at %s: %d %s %v, confirmed by %q", at.Name, got.Status, got.Body, err, got.Header.Get(confirmed))
-				}
-				if got.Status == http.StatusOK {
-					found.Add(1)
-				}
-			})
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		story.Leased(t, c)
+		for i := range 10 {
+			name := fmt.Sprint("twice", i)
+			a := credentialOf(nodetest.Bearer(story.Create(t, c.Nodes[i%3], name)), remove(story.Tokens+"/"+name, ""))
+			var gone atomic.Bool
+			clients := a.inUse(t, c, &gone)
+			var deletes sync.WaitGroup
+			var found atomic.Int32
+			for k := range 2 {
+				at, other := c.Nodes[(i+k)%3], c.Nodes[(i+k+1)%3]
+				deletes.Go(func() {
+					got, err := a.revoke.at(at)
+					gone.Store(true)
+					if used, useErr := a.use.at(other); useErr != nil || !a.refused(used) {
+						t.Errorf("after %d of %s, %s says %d %v", got.Status, at.Name, other.Name, used.Status, useErr)
+					}
+					if err != nil || got.Status != http.StatusOK && got.Status != http.StatusNotFound || got.Header.Get(confirmed) != "3/3" {
+						t.Errorf("delete at %s: %d %s %v, confirmed by %q", at.Name, got.Status, got.Body, err, got.Header.Get(confirmed))
+					}
+					if got.Status == http.StatusOK {
+						found.Add(1)
+					}
+				})
+			}
+			deletes.Wait()
+			clients.Wait()
+			if found.Load() != 1 {
+				t.Errorf("%d of two deletes have found the token", found.Load())
+			}
 		}
-		deletes.Wait()
-		clients.Wait()
-		if found.Load() != 1 {
-			t.Errorf("%d of two deletes have found the token", found.Load())
-		}
-	}
+	})
 }
 
 // user creates a user and a role with that name. The role allows reading the cluster's health.
@@ -342,34 +345,36 @@ func sendLater(t *testing.T, n *nodetest.Node, method, path string, o nodetest.O
 // A thief who expects the revocation starts requests before it, and sends their last byte after it.
 func TestARevokedCredentialChangesNothingByARequestThatBeganBefore(t *testing.T) {
 	t.Parallel()
-	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.TokenServiceOn, story.QuickHashing}})
-	n, other := c.Nodes[0], c.Nodes[1]
-	backup := story.SavedBackup(t, n)
-	const all, account = `{"cluster":["all"]}`, "/_security/service/apps/admin"
-	password := story.Holder(t, n, "ann", all)
-	narrowed := story.Holder(t, n, "bob", all)
-	story.Holder(t, n, "eve", all)
-	access := story.PairOf(t, story.Must(t, n, http.MethodPost, story.OAuth, story.PasswordGrant("eve", "a-long-password"))).Access
-	story.Must(t, n, http.MethodPut, account, `{"roles":["superuser"]}`)
-	service := story.BearerOf(t, story.Must(t, n, http.MethodPost, account+"/credential/token/t", ""))
-	for name, thief := range map[string]struct {
-		credential         nodetest.Option
-		method, path, body string // how it is revoked
-	}{
-		"a password of a deleted user":    {password, http.MethodDelete, "/_security/user/ann", ""},
-		"a password of a user's old role": {narrowed, http.MethodPut, "/_security/role/bob", `{}`},
-		"an access token":                 {nodetest.Bearer(access), http.MethodDelete, story.OAuth, `{"token":"` + access + `"}`},
-		"a service token":                 {nodetest.Bearer(service), http.MethodDelete, account + "/credential/token/t", ""},
-	} {
-		t.Run(name, func(t *testing.T) {
-			put := sendLater(t, other, http.MethodPut, "/_security/user/backdoor", thief.credential)
-			read := sendLater(t, other, http.MethodPost, "/_security/_query/user", thief.credential)
-			restore := sendLater(t, other, http.MethodPost, story.RestorePath+"?bring_back", thief.credential)
-			story.Must(t, n, thief.method, thief.path, thief.body)
-			story.WantStatus(t, http.StatusForbidden, put(`{"password":"a-long-password","roles":["superuser"]}`), "a user")
-			story.WantStatus(t, http.StatusForbidden, read(`{}`), "a query")
-			story.WantStatus(t, http.StatusForbidden, restore(backup), "a restore")
-			story.WantStatus(t, http.StatusNotFound, n.Do(http.MethodGet, "/_security/user/backdoor", ""), "the user")
-		})
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.TokenServiceOn, story.QuickHashing}})
+		n, other := c.Nodes[0], c.Nodes[1]
+		backup := story.SavedBackup(t, n)
+		const all, account = `{"cluster":["all"]}`, "/_security/service/apps/admin"
+		password := story.Holder(t, n, "ann", all)
+		narrowed := story.Holder(t, n, "bob", all)
+		story.Holder(t, n, "eve", all)
+		access := story.PairOf(t, story.Must(t, n, http.MethodPost, story.OAuth, story.PasswordGrant("eve", "a-long-password"))).Access
+		story.Must(t, n, http.MethodPut, account, `{"roles":["superuser"]}`)
+		service := story.BearerOf(t, story.Must(t, n, http.MethodPost, account+"/credential/token/t", ""))
+		for name, thief := range map[string]struct {
+			credential         nodetest.Option
+			method, path, body string // how it is revoked
+		}{
+			"a password of a deleted user":    {password, http.MethodDelete, "/_security/user/ann", ""},
+			"a password of a user's old role": {narrowed, http.MethodPut, "/_security/role/bob", `{}`},
+			"an access token":                 {nodetest.Bearer(access), http.MethodDelete, story.OAuth, `{"token":"` + access + `"}`},
+			"a service token":                 {nodetest.Bearer(service), http.MethodDelete, account + "/credential/token/t", ""},
+		} {
+			testkit.Case(t, name, func(t *testing.T) {
+				put := sendLater(t, other, http.MethodPut, "/_security/user/backdoor", thief.credential)
+				read := sendLater(t, other, http.MethodPost, "/_security/_query/user", thief.credential)
+				restore := sendLater(t, other, http.MethodPost, story.RestorePath+"?bring_back", thief.credential)
+				story.Must(t, n, thief.method, thief.path, thief.body)
+				story.WantStatus(t, http.StatusForbidden, put(`{"password":"a-long-password","roles":["superuser"]}`), "a user")
+				story.WantStatus(t, http.StatusForbidden, read(`{}`), "a query")
+				story.WantStatus(t, http.StatusForbidden, restore(backup), "a restore")
+				story.WantStatus(t, http.StatusNotFound, n.Do(http.MethodGet, "/_security/user/backdoor", ""), "the user")
+			})
+		}
+	})
 }

@@ -36,23 +36,25 @@ const (
 
 // A route that a team can use needs a row. Those without one are tried by each kind of caller.
 func TestEveryRouteThatATeamCanUseHasARow(t *testing.T) {
-	w := newWorld(t)
-	g, routes, played := w.newTeam(t), w.routes(t), rowsByRoute()
-	for route := range played {
-		if !slices.Contains(routes, route) {
-			t.Errorf("%s has a row, but is no route", route)
-		}
-	}
-	callers := g.callers()
-	for _, route := range slices.DeleteFunc(routes, func(route string) bool { return played[route].play != nil }) {
-		for name, caller := range callers {
-			if a := g.at(t, route, caller).try(probeOf(route)); a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden {
-				t.Errorf("%s answers %s with %d: %.200s\nPlay it at its worst in a row of rows_test.go. If it only checks the body first, extend probeOf.",
-					route, name, a.Status, gist(a))
-				break
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newWorld(t)
+		g, routes, played := w.newTeam(t), w.routes(t), rowsByRoute()
+		for route := range played {
+			if !slices.Contains(routes, route) {
+				t.Errorf("%s has a row, but is no route", route)
 			}
 		}
-	}
+		callers := g.callers()
+		for _, route := range slices.DeleteFunc(routes, func(route string) bool { return played[route].play != nil }) {
+			for name, caller := range callers {
+				if a := g.at(t, route, caller).try(probeOf(route)); a.Status != http.StatusUnauthorized && a.Status != http.StatusForbidden {
+					t.Errorf("%s answers %s with %d: %.200s\nPlay it at its worst in a row of rows_test.go. If it only checks the body first, extend probeOf.",
+						route, name, a.Status, gist(a))
+					break
+				}
+			}
+		}
+	})
 }
 
 // probeOf returns a request that is valid enough to be authorized.
@@ -91,39 +93,41 @@ func (w *world) routes(t *testing.T) []string {
 // The rows run one after another, because they measure the heap of this process.
 func TestATeamCanHarmOnlyItself(t *testing.T) {
 	testkit.Long(t)
-	w, played := newWorld(t), rowsByRoute()
-	other := w.newBystander(t)
-	full := w.newTeam(t)
-	full.fill()
-	for _, fresh := range []bool{false, true} {
-		for _, route := range slices.Sorted(maps.Keys(played)) {
-			row := played[route]
-			if row.fresh != fresh {
-				continue
+	testkit.Virtual(t, func(t *testing.T) {
+		w, played := newWorld(t), rowsByRoute()
+		other := w.newBystander(t)
+		full := w.newTeam(t)
+		full.fill()
+		for _, fresh := range []bool{false, true} {
+			for _, route := range slices.Sorted(maps.Keys(played)) {
+				row := played[route]
+				if row.fresh != fresh {
+					continue
+				}
+				testkit.Case(t, route, func(t *testing.T) {
+					g, as := full, full.user
+					if fresh {
+						g = w.newTeam(t)
+						as = g.member
+					}
+					p, before := g.at(t, route, as), g.usage(t)
+					row.play(p)
+					if p.accepted == 0 {
+						t.Error("the node has accepted no request of this row")
+					}
+					after := g.usage(t)
+					if !fresh {
+						atMost(t, "what the route has added to a full namespace", after.Stored-before.Stored, 4<<10)
+					}
+					atMost(t, "stored", after.Stored, mostStored)
+					atMost(t, "logins", after.Logins, mostLogins)
+					atMost(t, "the largest response", p.largest, mostResponse)
+					other.isUnharmed(t)
+					atMost(t, "retained", g.retained(mostRetained+row.lent), mostRetained+row.lent)
+				})
 			}
-			t.Run(route, func(t *testing.T) {
-				g, as := full, full.user
-				if fresh {
-					g = w.newTeam(t)
-					as = g.member
-				}
-				p, before := g.at(t, route, as), g.usage(t)
-				row.play(p)
-				if p.accepted == 0 {
-					t.Error("the node has accepted no request of this row")
-				}
-				after := g.usage(t)
-				if !fresh {
-					atMost(t, "what the route has added to a full namespace", after.Stored-before.Stored, 4<<10)
-				}
-				atMost(t, "stored", after.Stored, mostStored)
-				atMost(t, "logins", after.Logins, mostLogins)
-				atMost(t, "the largest response", p.largest, mostResponse)
-				other.isUnharmed(t)
-				atMost(t, "retained", g.retained(mostRetained+row.lent), mostRetained+row.lent)
-			})
 		}
-	}
+	})
 }
 
 func atMost(t *testing.T, what string, bytes, bound int) {

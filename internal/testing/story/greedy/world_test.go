@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -54,9 +53,8 @@ func newWorld(t *testing.T) *world {
 		provider: provider,
 		issuer:   testissuer.Offline("https://token.actions.githubusercontent.com", "ES256"),
 	}
-	// The long lease keeps the bystander's stream open on a busy machine.
 	story.Must(t, w.node, http.MethodPut, story.ClusterSettings,
-		fmt.Sprintf(`{"persistent":{"namespace.budget":"%dmb","auth.lease":"30s","oauth.issuer":%q}}`, budget>>20, audience))
+		fmt.Sprintf(`{"persistent":{"namespace.budget":"%dmb","oauth.issuer":%q}}`, budget>>20, audience))
 	story.Must(t, w.node, http.MethodPut, "/_jeton/issuer/"+usual, fmt.Sprintf(`{"url":%q,"audience":%q,"jwks":%s}`, w.issuer.URL, audience, w.issuer.JWKS()))
 	story.Must(t, w.node, http.MethodPost, "/_security/role", `{"roles":{"`+strings.Join(roles, `":{},"`)+`":{}}}`)
 	return w
@@ -89,16 +87,16 @@ type bystander struct {
 // newBystander must make the world's first team.
 func (w *world) newBystander(t *testing.T) *bystander {
 	b := &bystander{team: w.newTeam(t), sizes: map[string]int{}}
-	cluster, err := client.New(client.Config{URL: w.node.URL(), Token: client.Static(b.token)})
+	cluster, err := client.New(client.Config{URL: w.node.URL(), Token: client.Static(b.token), Dialer: testkit.Machine(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	over := make(chan struct{})
-	guard, err := cluster.Guard(openService, guardtest.Service(over), client.GuardOptions{Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "the guard"), nil))})
+	guard, err := cluster.Guard(openService, guardtest.Service(over), client.GuardOptions{Clock: testkit.Machine(t).Clock, Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "the guard"), nil))})
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewServer(guard)
+	server := testkit.Serve(t, guard)
 	t.Cleanup(func() {
 		close(over)
 		server.Close()

@@ -1,6 +1,0 @@
-//go:build !race
-
-package node
-
-// underRace: the race detector is on.
-const underRace = false
