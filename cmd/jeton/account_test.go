@@ -5,108 +5,110 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 // From a role to a revoked token, then people, with commands alone.
 func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 	t.Parallel()
-	n := newProcess(t, "node0")
-	n.Start("--bootstrap")
-	url := n.Ready()
-	run := func(args ...string) outcome { return jetonClient(t, url, args...) }
-	done := func(stdout string, args ...string) { t.Helper(); run(args...).expect(t, exitOK, stdout, "") }
-	fails := func(stderr string, args ...string) { t.Helper(); run(args...).expect(t, exitFailed, "", stderr) }
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := newOperator(t)
+		run := admin.run
+		done := func(stdout string, args ...string) { t.Helper(); run(args...).expect(t, exitOK, stdout, "") }
+		fails := func(stderr string, args ...string) { t.Helper(); run(args...).expect(t, exitFailed, "", stderr) }
 
-	fails("account apps/ci does not exist; create it with: jeton account create apps/ci", "token", "create", "apps/ci", "build")
-	fails("account apps/ci does not exist", "token", "list", "apps/ci")
-	fails("account apps/ci does not exist", "token", "list", "apps/ci", "--unused", "90d")
-	fails("account apps/ci does not exist", "token", "inspect", "apps/ci")
-	fails("account apps/ci does not exist", "token", "revoke", "apps/ci", "build")
-	fails("account apps/ci does not exist", "account", "show", "apps/ci")
-	run("account", "create", "apps/ci", "--role", "inventory-read").expect(t, exitOK, "apps/ci was created\n", "warning: role inventory-read does not exist; create it with: jeton role create inventory-read")
-	done("inventory-read was created\n", "role", "create", "inventory-read", "--application", "inventory:read")
-	fails("account apps/ci already exists; add --replace", "account", "create", "apps/ci")
-	done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--description", "builds the inventory")
-	const table = "" +
-		"NAME     ENABLED  ROLES           DESCRIPTION\n" +
-		"apps/ci  yes      inventory-read  builds the inventory\n"
-	done(table, "account", "show", "apps/ci")
-	done(table, "account", "list")
-	if all := mustClient(t, url, "account", "list", "--all"); !strings.Contains(all, "\nelastic/fleet-server ") {
-		t.Errorf("all accounts:\n%s", all)
-	}
-
-	run("token", "create", "apps/ci", "build", "--expires", "10").expect(t, exitUsage, "", `invalid argument "10" for "--expires" flag: must be a whole number with a unit, such as 90d`)
-	created := run("token", "create", "apps/ci", "build", "--expires", "10d")
-	created.expect(t, exitOK, created.stdout, "created apps/ci/build, which expires 2")
-	bearer := strings.TrimSpace(created.stdout)
-	expectStatus := func(want int, bearer string) {
-		t.Helper()
-		if status, body, err := send(http.MethodGet, url+authenticate, bearer); err != nil || status != want {
-			t.Errorf("the token gets %d %s %v, want %d", status, body, err, want)
+		fails("account apps/ci does not exist; create it with: jeton account create apps/ci", "token", "create", "apps/ci", "build")
+		fails("account apps/ci does not exist", "token", "list", "apps/ci")
+		fails("account apps/ci does not exist", "token", "list", "apps/ci", "--unused", "90d")
+		fails("account apps/ci does not exist", "token", "inspect", "apps/ci")
+		fails("account apps/ci does not exist", "token", "revoke", "apps/ci", "build")
+		fails("account apps/ci does not exist", "account", "show", "apps/ci")
+		run("account", "create", "apps/ci", "--role", "inventory-read").expect(t, exitOK, "apps/ci was created\n", "warning: role inventory-read does not exist; create it with: jeton role create inventory-read")
+		done("inventory-read was created\n", "role", "create", "inventory-read", "--application", "inventory:read")
+		fails("account apps/ci already exists; add --replace", "account", "create", "apps/ci")
+		done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--description", "builds the inventory")
+		const table = "" +
+			"NAME     ENABLED  ROLES           DESCRIPTION\n" +
+			"apps/ci  yes      inventory-read  builds the inventory\n"
+		done(table, "account", "show", "apps/ci")
+		done(table, "account", "list")
+		if all := admin.must("account", "list", "--all"); !strings.Contains(all, "\nelastic/fleet-server ") {
+			t.Errorf("all accounts:\n%s", all)
 		}
-	}
-	fails("token apps/ci/build already exists; give it a new value with: jeton token rotate apps/ci build", "token", "create", "apps/ci", "build")
-	expectStatus(http.StatusOK, bearer)
-	if o := run("status"); o.code != exitOK || !strings.Contains(o.stdout, "and its leader is node0\n") || !strings.Contains(o.stdout, "tokens that expire within 30 days:\n") || !strings.Contains(o.stdout, "\napps/ci/build ") {
-		t.Errorf("status: %+v", o)
-	}
-	done("apps/ci was disabled\n", "account", "disable", "apps/ci")
-	expectStatus(http.StatusUnauthorized, bearer)
-	done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--role", "inventory-read,viewer")
-	expectStatus(http.StatusUnauthorized, bearer) // it is still disabled
-	if o := run("account", "show", "apps/ci", "-o", "json"); !strings.Contains(o.stdout, `"description": "builds the inventory"`) || !strings.Contains(o.stdout, `"updated_by": {`) {
-		t.Errorf("it lost its description, or who disabled it: %+v", o)
-	}
-	done("apps/ci was enabled\n", "account", "enable", "apps/ci")
 
-	rotated := run("token", "rotate", "apps/ci", "build", "--grace", "1h")
-	rotated.expect(t, exitOK, rotated.stdout, "rotated apps/ci/build, which expires 2")
-	expectStatus(http.StatusOK, bearer)
-	expectStatus(http.StatusOK, strings.TrimSpace(rotated.stdout))
-	mustClient(t, url, "token", "rotate", "apps/ci", "build", "--grace", "0")
-	expectStatus(http.StatusUnauthorized, bearer)
-	fails("token apps/ci/gone does not exist; create it with: jeton token create apps/ci gone", "token", "rotate", "apps/ci", "gone")
-	done("NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
-
-	fails("account apps/ci has the tokens build; to delete it with them: jeton account delete apps/ci --force", "account", "delete", "apps/ci")
-	done("apps/ci was deleted\n", "account", "delete", "apps/ci", "--force")
-	fails("account apps/ci does not exist", "account", "delete", "apps/ci", "--force")
-	done("{\n  \"name\": \"apps/ci\",\n  \"result\": \"created\"\n}\n", "account", "create", "apps/ci", "-o", "json")
-
-	file := filepath.Join(t.TempDir(), "role.json")
-	writeFile(t, file, mustClient(t, url, "role", "show", "inventory-read"))
-	done("copy was created\n", "role", "create", "copy", "--file", file)
-	done(""+
-		"NAME            CLUSTER  APPLICATIONS\n"+
-		"copy            -        inventory:read\n"+
-		"inventory-read  -        inventory:read\n", "role", "list")
-	done("copy was deleted\n", "role", "delete", "copy")
-	fails("role copy does not exist", "role", "show", "copy")
-
-	writeFile(t, file, "a-long-password\n")
-	done("jane was created\n", "user", "create", "jane", "--role", "viewer", "--new-password-file", file)
-	fails("user jane already exists", "user", "create", "jane", "--new-password-file", file)
-	asJane := func(want int) {
-		t.Helper()
-		if o := run("health", "--user", "jane", "--password-file", file); o.code != want {
-			t.Errorf("as jane: %+v", o)
+		run("token", "create", "apps/ci", "build", "--expires", "10").expect(t, exitUsage, "", `invalid argument "10" for "--expires" flag: must be a whole number with a unit, such as 90d`)
+		created := run("token", "create", "apps/ci", "build", "--expires", "10d")
+		created.expect(t, exitOK, created.stdout, "created apps/ci/build, which expires 2")
+		bearer := strings.TrimSpace(created.stdout)
+		expectStatus := func(want int, bearer string) {
+			t.Helper()
+			story.WantStatus(t, want, admin.node.Do(http.MethodGet, authenticate, "", nodetest.Bearer(bearer)), "the token")
 		}
-	}
-	done("jane was replaced\n", "user", "create", "jane", "--role", "remote_monitoring_collector,viewer", "--replace")
-	asJane(exitOK)
-	done("jane was disabled\n", "user", "disable", "jane")
-	asJane(exitFailed)
-	done("jane was enabled\n", "user", "enable", "jane")
-	writeFile(t, file, "another-long-password")
-	done("jane was updated\n", "user", "password", "jane", "--new-password-file", file)
-	asJane(exitOK)
-	if list := mustClient(t, url, "user", "list"); !strings.Contains(list, "\njane ") || !strings.Contains(list, "remote_monitoring_collector,viewer") {
-		t.Errorf("users:\n%s", list)
-	}
-	done("jane was deleted\n", "user", "delete", "jane")
-	for _, verb := range []string{"delete", "disable", "enable"} {
-		fails("user jane does not exist; create it with: jeton user create jane", "user", verb, "jane")
-	}
-	fails("user jane does not exist", "user", "password", "jane", "--new-password-file", file)
+		fails("token apps/ci/build already exists; give it a new value with: jeton token rotate apps/ci build", "token", "create", "apps/ci", "build")
+		expectStatus(http.StatusOK, bearer)
+		if o := run("status"); o.code != exitOK || !strings.Contains(o.stdout, "and its leader is node0\n") || !strings.Contains(o.stdout, "tokens that expire within 30 days:\n") || !strings.Contains(o.stdout, "\napps/ci/build ") {
+			t.Errorf("status: %+v", o)
+		}
+		done("apps/ci was disabled\n", "account", "disable", "apps/ci")
+		expectStatus(http.StatusUnauthorized, bearer)
+		done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--role", "inventory-read,viewer")
+		expectStatus(http.StatusUnauthorized, bearer) // it is still disabled
+		if o := run("account", "show", "apps/ci", "-o", "json"); !strings.Contains(o.stdout, `"description": "builds the inventory"`) || !strings.Contains(o.stdout, `"updated_by": {`) {
+			t.Errorf("it lost its description, or who disabled it: %+v", o)
+		}
+		done("apps/ci was enabled\n", "account", "enable", "apps/ci")
+
+		rotated := run("token", "rotate", "apps/ci", "build", "--grace", "1h")
+		rotated.expect(t, exitOK, rotated.stdout, "rotated apps/ci/build, which expires 2")
+		expectStatus(http.StatusOK, bearer)
+		expectStatus(http.StatusOK, strings.TrimSpace(rotated.stdout))
+		admin.must("token", "rotate", "apps/ci", "build", "--grace", "0")
+		expectStatus(http.StatusUnauthorized, bearer)
+		fails("token apps/ci/gone does not exist; create it with: jeton token create apps/ci gone", "token", "rotate", "apps/ci", "gone")
+		done("NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
+
+		fails("account apps/ci has the tokens build; to delete it with them: jeton account delete apps/ci --force", "account", "delete", "apps/ci")
+		done("apps/ci was deleted\n", "account", "delete", "apps/ci", "--force")
+		fails("account apps/ci does not exist", "account", "delete", "apps/ci", "--force")
+		done("{\n  \"name\": \"apps/ci\",\n  \"result\": \"created\"\n}\n", "account", "create", "apps/ci", "-o", "json")
+
+		file := filepath.Join(t.TempDir(), "role.json")
+		writeFile(t, file, admin.must("role", "show", "inventory-read"))
+		done("copy was created\n", "role", "create", "copy", "--file", file)
+		done(""+
+			"NAME            CLUSTER  APPLICATIONS\n"+
+			"copy            -        inventory:read\n"+
+			"inventory-read  -        inventory:read\n", "role", "list")
+		done("copy was deleted\n", "role", "delete", "copy")
+		fails("role copy does not exist", "role", "show", "copy")
+
+		writeFile(t, file, "a-long-password\n")
+		done("jane was created\n", "user", "create", "jane", "--role", "viewer", "--new-password-file", file)
+		fails("user jane already exists", "user", "create", "jane", "--new-password-file", file)
+		asJane := func(want int) {
+			t.Helper()
+			if o := run("health", "--user", "jane", "--password-file", file); o.code != want {
+				t.Errorf("as jane: %+v", o)
+			}
+		}
+		done("jane was replaced\n", "user", "create", "jane", "--role", "remote_monitoring_collector,viewer", "--replace")
+		asJane(exitOK)
+		done("jane was disabled\n", "user", "disable", "jane")
+		asJane(exitFailed)
+		done("jane was enabled\n", "user", "enable", "jane")
+		writeFile(t, file, "another-long-password")
+		done("jane was updated\n", "user", "password", "jane", "--new-password-file", file)
+		asJane(exitOK)
+		if list := admin.must("user", "list"); !strings.Contains(list, "\njane ") || !strings.Contains(list, "remote_monitoring_collector,viewer") {
+			t.Errorf("users:\n%s", list)
+		}
+		done("jane was deleted\n", "user", "delete", "jane")
+		for _, verb := range []string{"delete", "disable", "enable"} {
+			fails("user jane does not exist; create it with: jeton user create jane", "user", verb, "jane")
+		}
+		fails("user jane does not exist", "user", "password", "jane", "--new-password-file", file)
+	})
 }

@@ -18,6 +18,8 @@ import (
 
 	"jeton/cmd/internal/apply"
 	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 // applying runs commands in this process against one node.
@@ -61,7 +63,7 @@ func (a applying) has(o outcome, code int, parts ...string) {
 
 func (a applying) accepts(token string) bool {
 	a.Helper()
-	status, _, err := send(http.MethodGet, a.url+authenticate, token)
+	status, _, err := get(a.T, a.url+authenticate, token)
 	if err != nil {
 		a.Fatal(err)
 	}
@@ -75,18 +77,24 @@ func (a applying) as(account, role string) applying {
 	return a
 }
 
+// reverseProxy returns a handler that passes requests on to the node.
+func (a applying) reverseProxy() http.Handler {
+	target, _ := url.Parse(a.url)
+	proxy := httputil.NewSingleHostReverseProxy(target)
+	proxy.Transport = testkit.Transport(a.T)
+	return proxy
+}
+
 // through puts a proxy before the node. It gives each change to intercept, which may pass it on.
 func (a applying) through(intercept func(w http.ResponseWriter, r *http.Request, node http.Handler)) applying {
-	target, _ := url.Parse(a.url)
-	node := httputil.NewSingleHostReverseProxy(target)
-	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	node := a.reverseProxy()
+	proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, "/_jeton/config") {
 			node.ServeHTTP(w, r)
 		} else {
 			intercept(w, r, node)
 		}
 	}))
-	a.Cleanup(proxy.Close)
 	a.url = proxy.URL
 	return a
 }
@@ -102,44 +110,44 @@ const unchanged = "No changes: the cluster matches the files.\n"
 // The stories share a node, and each has its namespace.
 func TestApply(t *testing.T) {
 	t.Parallel()
-	n := newProcess(t, "node0")
-	n.Start("--bootstrap")
-	admin := applying{t, n.Ready(), ""}
-	admin.must("settings", "set", "oauth.issuer=https://jeton.example")
-	first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
-	admin.has(admin.apply(first), exitOK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
-	admin.apply(first).expect(t, exitOK, unchanged, "")
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := applying{t, nodetest.Start(t, 1).Nodes[0].URL(), ""}
+		admin.must("settings", "set", "oauth.issuer=https://jeton.example")
+		first := "issuers: {github: {preset: github, " + pastedKey() + "}}\naccounts: {first/ci: {trusts: {main: {issuer: github, claims: {repository: acme/ci, ref: refs/heads/main}}}}}"
+		admin.has(admin.apply(first), exitOK, `url: "https://token.actions.githubusercontent.com"`, "warning: stdin:2: trust first/ci/main: [repository] matches by a name")
+		admin.apply(first).expect(t, exitOK, unchanged, "")
 
-	for _, story := range []struct {
-		name string
-		tell func(applying)
-	}{
-		{"drift is found and undone", driftIsUndone},
-		{"one refused change prevents all", refusalPreventsAll},
-		{"pruning asks first", pruningAsksFirst},
-		{"a team has only its namespace", aTeamHasItsNamespace},
-		{"a failure half-way is repeated", aFailureIsRepeated},
-		{"no update is lost", noUpdateIsLost},
-		{"other commands lose no update either", commandsLoseNoUpdate},
-		{"they also work without conditions", commandsWorkWithoutConditions},
-		{"more accounts than one request checks", manyAccounts},
-		{"skipped input deletes nothing", skippedInputDeletesNothing},
-		{"a missing value deletes nothing", aMissingValueDeletesNothing},
-		{"any JSON is read", anyJSONIsRead},
-		{"numbers keep their digits", numbersKeepTheirDigits},
-		{"a busy node is asked again", aBusyNodeIsAskedAgain},
-		{"a dry run counts its issuers", aDryRunCountsItsIssuers},
-		{"a team takes rights away", aTeamTakesRightsAway},
-		{"large roles do not overload a node", largeRolesDoNotOverload},
-	} {
-		t.Run(story.name, func(t *testing.T) { story.tell(applying{t, admin.url, ""}) })
-	}
+		for _, story := range []struct {
+			name string
+			tell func(applying)
+		}{
+			{"drift is found and undone", driftIsUndone},
+			{"one refused change prevents all", refusalPreventsAll},
+			{"pruning asks first", pruningAsksFirst},
+			{"a team has only its namespace", aTeamHasItsNamespace},
+			{"a failure half-way is repeated", aFailureIsRepeated},
+			{"no update is lost", noUpdateIsLost},
+			{"other commands lose no update either", commandsLoseNoUpdate},
+			{"they also work without conditions", commandsWorkWithoutConditions},
+			{"more accounts than one request checks", manyAccounts},
+			{"skipped input deletes nothing", skippedInputDeletesNothing},
+			{"a missing value deletes nothing", aMissingValueDeletesNothing},
+			{"any JSON is read", anyJSONIsRead},
+			{"numbers keep their digits", numbersKeepTheirDigits},
+			{"a busy node is asked again", aBusyNodeIsAskedAgain},
+			{"a dry run counts its issuers", aDryRunCountsItsIssuers},
+			{"a team takes rights away", aTeamTakesRightsAway},
+			{"large roles do not overload a node", largeRolesDoNotOverload},
+		} {
+			testkit.Case(t, story.name, func(t *testing.T) { story.tell(applying{t, admin.url, ""}) })
+		}
 
-	exported := admin.must("export")
-	admin.apply(exported, "--prune").expect(t, exitOK, unchanged, "")
-	if strings.Contains(exported, "AAEAA") || strings.Contains(exported, "superuser") || !strings.Contains(exported, "\n  github:\n") {
-		t.Errorf("the export:\n%s", exported)
-	}
+		exported := admin.must("export")
+		admin.apply(exported, "--prune").expect(t, exitOK, unchanged, "")
+		if strings.Contains(exported, "AAEAA") || strings.Contains(exported, "superuser") || !strings.Contains(exported, "\n  github:\n") {
+			t.Errorf("the export:\n%s", exported)
+		}
+	})
 }
 
 func driftIsUndone(a applying) {
@@ -209,7 +217,7 @@ func pruningAsksFirst(a applying) {
 		return 0, io.EOF
 	}), strings.NewReader("y\n"))
 	var out strings.Builder
-	code := commandtest.Run(t, []string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.env())
+	code := commandtest.Run(a.T, []string{"jeton", "apply", "-f", dir, "--prune"}, answer, &out, &out, a.env())
 	a.has(outcome{code, out.String(), ""}, exitFailed, "stopped after 0 of 3 changes", "failed: delete account prune/b: somebody else changed it")
 	if !a.accepts(pruned) {
 		a.Error("the token was revoked without consent")

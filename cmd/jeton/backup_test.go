@@ -15,6 +15,7 @@ import (
 
 	"jeton/admin/backup"
 	"jeton/fsm"
+	"jeton/internal/testing/testkit"
 )
 
 // backupText is a backup of a cluster with one user.
@@ -74,7 +75,7 @@ func TestAnInterruptedBackupLeavesNothingBehind(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, "half a backup", func() error {
+		testkit.Eventually(t, "half a backup", func() error {
 			files, err := filepath.Glob(filepath.Join(dir, ".b.*"))
 			if err == nil && (len(files) != 1 || readFile(t, files[0]) != half) {
 				err = errors.New("it has not arrived")
@@ -199,6 +200,7 @@ func TestAMissingFileIsNamedWithWhatToDo(t *testing.T) {
 
 // A container has only the binary and its volume, and no /tmp.
 func TestABackupIsRestoredFromStdinWithoutATemporaryDirectory(t *testing.T) {
+	t.Parallel()
 	n := newProcess(t, "node0")
 	n.Start("--bootstrap")
 	url := n.Ready()

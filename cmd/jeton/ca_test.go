@@ -3,10 +3,11 @@ package main
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // caStages is a cluster whose CA rotation advances by one stage with each GET, after the
@@ -45,39 +46,46 @@ func caAt(stage, current string, more ...string) string {
 func rotating(t *testing.T, stages []string, args ...string) (outcome, []string) {
 	t.Helper()
 	cluster := &caStages{stages: stages}
-	server := httptest.NewServer(cluster)
-	defer server.Close()
+	server := testkit.Serve(t, cluster)
 	o := jeton(t, []string{"JETON_URL=" + server.URL, "JETON_USER=u", "JETON_PASSWORD=p"}, "", append([]string{"ca", "rotate"}, args...)...)
 	return o, cluster.asked
 }
 
 func TestCARotateWaitsAndPrintsItsProgress(t *testing.T) {
 	t.Parallel()
-	o, asked := rotating(t, []string{
-		caAt("idle", "old"), caAt("idle", "old"), // from a node that does not know of the rotation yet
-		caAt("trusting", "old", "does not answer: start it"), caAt("trusting", "old", "does not answer: start it"),
-		caAt("renewing", "new"), caAt("idle", "new"),
+	testkit.Virtual(t, func(t *testing.T) {
+		o, asked := rotating(t, []string{
+			caAt("idle", "old"), caAt("idle", "old"), // from a node that does not know of the rotation yet
+			caAt("trusting", "old", "does not answer: start it"), caAt("trusting", "old", "does not answer: start it"),
+			caAt("renewing", "new"), caAt("idle", "new"),
+		})
+		o.expect(t, exitOK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton node ca`, and reload the gateways\n", ""+
+			"waiting until every node trusts the next CA\n  node1 does not answer: start it\nwaiting until every node has a certificate from the new CA\n")
+		if len(asked) != 1 || asked[0] != "" {
+			t.Errorf("asked %q", asked)
+		}
 	})
-	o.expect(t, exitOK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton node ca`, and reload the gateways\n", ""+
-		"waiting until every node trusts the next CA\n  node1 does not answer: start it\nwaiting until every node has a certificate from the new CA\n")
-	if len(asked) != 1 || asked[0] != "" {
-		t.Errorf("asked %q", asked)
-	}
 }
 
 func TestCARotateCanOnlyPrepare(t *testing.T) {
-	o, asked := rotating(t, []string{caAt("idle", "old"), caAt("prepared", "old", "does not trust it yet"), caAt("prepared", "old")}, "--prepare")
-	o.expect(t, exitOK, "every node trusts the next CA; give clients and gateways the certificates from `jeton node ca`, reload the gateways, then continue with `jeton ca rotate`\n", "node1 does not trust it yet")
-	if len(asked) != 1 || strings.TrimSpace(asked[0]) != `{"prepare":true}` {
-		t.Errorf("asked %q", asked)
-	}
-	o, _ = rotating(t, []string{caAt("renewing", "new")}, "--prepare")
-	o.expect(t, exitFailed, "", "another rotation is in progress")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o, asked := rotating(t, []string{caAt("idle", "old"), caAt("prepared", "old", "does not trust it yet"), caAt("prepared", "old")}, "--prepare")
+		o.expect(t, exitOK, "every node trusts the next CA; give clients and gateways the certificates from `jeton node ca`, reload the gateways, then continue with `jeton ca rotate`\n", "node1 does not trust it yet")
+		if len(asked) != 1 || strings.TrimSpace(asked[0]) != `{"prepare":true}` {
+			t.Errorf("asked %q", asked)
+		}
+		o, _ = rotating(t, []string{caAt("renewing", "new")}, "--prepare")
+		o.expect(t, exitFailed, "", "another rotation is in progress")
+	})
 }
 
 func TestCARotateStopsWaitingAfterItsTimeout(t *testing.T) {
-	o, _ := rotating(t, []string{caAt("trusting", "old"), caAt("trusting", "old")}, "--timeout", "50ms")
-	o.expect(t, exitFailed, "", "continues by itself: `jeton ca status` shows what it waits for")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o, _ := rotating(t, []string{caAt("trusting", "old"), caAt("trusting", "old")}, "--timeout", "50ms")
+		o.expect(t, exitFailed, "", "continues by itself: `jeton ca status` shows what it waits for")
+	})
 }
 
 func TestTheStatusOfTheCAIsATableOrJSON(t *testing.T) {

@@ -2,7 +2,6 @@ package main
 
 import (
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"testing"
 
 	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/testkit"
 )
 
 func TestAFailureThroughAProxyNamesTheProxy(t *testing.T) {
@@ -46,13 +46,11 @@ func TestAChangeWithoutAConfirmationIsNoSuccess(t *testing.T) {
 // The kernel accepts connections for a stopped process, and nothing reads them.
 func TestAFrozenFirstNodeIsPassedOver(t *testing.T) {
 	t.Parallel()
-	frozen, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer frozen.Close()
-	a := newAPI(t, map[string]string{"DELETE " + credentialURL + "/token/t": `{"found":true}`})
-	a.run(t, "token", "revoke", "elastic/fleet-server", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).expect(t, exitOK, "elastic/fleet-server/t was revoked\n", "")
+	testkit.Virtual(t, func(t *testing.T) {
+		frozen := testkit.Listen(t, "127.0.0.1:0")
+		a := newAPI(t, map[string]string{"DELETE " + credentialURL + "/token/t": `{"found":true}`})
+		a.run(t, "token", "revoke", "elastic/fleet-server", "t", "--url", "http://"+frozen.Addr().String()+","+a.URL).expect(t, exitOK, "elastic/fleet-server/t was revoked\n", "")
+	})
 }
 
 // fullDisk fails every write.
@@ -62,23 +60,25 @@ func (fullDisk) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 
 func TestOutputThatCannotBeWrittenIsAFailure(t *testing.T) {
 	t.Parallel()
-	o := newOperator(t)
-	toFullDisk := func(args ...string) string {
-		var stderr strings.Builder
-		if code := commandtest.Run(t, append([]string{"jeton"}, args...), io.MultiReader(), fullDisk{}, &stderr, o.env); code == exitOK || code == exitUsage {
-			t.Errorf("%v: exit code %d: %s", args, code, &stderr)
+	testkit.Virtual(t, func(t *testing.T) {
+		o := newOperator(t)
+		toFullDisk := func(args ...string) string {
+			var stderr strings.Builder
+			if code := commandtest.Run(t, append([]string{"jeton"}, args...), io.MultiReader(), fullDisk{}, &stderr, o.env); code == exitOK || code == exitUsage {
+				t.Errorf("%v: exit code %d: %s", args, code, &stderr)
+			}
+			return stderr.String()
 		}
-		return stderr.String()
-	}
-	for _, line := range []string{"--help", "completion bash", "version", "status", "health", "node list", "node ca", "ca status", "user list", "role list -o json", "token list"} {
-		toFullDisk(strings.Fields(line)...)
-	}
-	if said := toFullDisk("account", "create", "apps/ci"); !strings.Contains(said, "apps/ci was created, but") {
-		t.Error(said)
-	}
-	o.paste(toFullDisk("token", "create", "apps/ci"))
+		for _, line := range []string{"--help", "completion bash", "version", "status", "health", "node list", "node ca", "ca status", "user list", "role list -o json", "token list"} {
+			toFullDisk(strings.Fields(line)...)
+		}
+		if said := toFullDisk("account", "create", "apps/ci"); !strings.Contains(said, "apps/ci was created, but") {
+			t.Error(said)
+		}
+		o.paste(toFullDisk("token", "create", "apps/ci"))
 
-	config := t.TempDir()
-	toFullDisk("service-tokens", "create", "elastic/kibana", "lost", "--config", config, "-E", "xpack.security.authc.service_token_hashing.algorithm=pbkdf2_1000")
-	o.run("service-tokens", "list", "--config", config).expect(t, exitOK, "", "")
+		config := t.TempDir()
+		toFullDisk("service-tokens", "create", "elastic/kibana", "lost", "--config", config, "-E", "xpack.security.authc.service_token_hashing.algorithm=pbkdf2_1000")
+		o.run("service-tokens", "list", "--config", config).expect(t, exitOK, "", "")
+	})
 }

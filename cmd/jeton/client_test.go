@@ -20,6 +20,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 // api is a server with fixed responses that records its requests.
@@ -35,8 +37,7 @@ type api struct {
 func newAPI(t *testing.T, answers map[string]string) *api {
 	t.Helper()
 	a := &api{}
-	a.Server = httptest.NewServer(a.handler(answers))
-	t.Cleanup(a.Close)
+	a.Server = testkit.Serve(t, a.handler(answers))
 	return a
 }
 

@@ -4,41 +4,46 @@ import (
 	"net/http"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestGatewayWarnsAboutEveryNameThatDoesNotExist(t *testing.T) {
-	admin := newOperator(t)
-	for path, body := range map[string]string{
-		"/_security/privilege":       `{"shop":{"read":{"actions":["data:read/*"]}}}`,
-		"/_security/role/shop-read":  `{"cluster":["monitor"],"applications":[{"application":"shop","privileges":["undefined"],"resources":["*"]}]}`,
-		"/_security/service/apps/ci": `{"roles":[]}`,
-		"/_security/user/ann":        `{"password":"a-new-password","roles":["shop-read"]}`,
-		"/_cluster/settings":         `{"persistent":{"oauth.audiences":["https://shop.example"]}}`,
-	} {
-		if a := admin.node.Do(http.MethodPut, path, body); a.Status != http.StatusOK {
-			t.Fatalf("%s: %s", path, a.Body)
-		}
-	}
-	warns := func(o operator, requirement string, want ...string) {
-		t.Helper()
-		got := o.run("gateway", "nginx", "--service", "http://127.0.0.1:8080", "--require", requirement)
-		if got.code != exitOK || !strings.Contains(got.stdout, "X-Jeton-Require") || strings.Count(got.stderr, "warning:") != len(want) {
-			t.Errorf("%s: exit code %d, want %d warnings in\n%s", requirement, got.code, len(want), got.stderr)
-		}
-		for _, warning := range want {
-			if !strings.Contains(got.stderr, "warning: "+warning) {
-				t.Errorf("%s: want %q in\n%s", requirement, warning, got.stderr)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := newOperator(t)
+		for path, body := range map[string]string{
+			"/_security/privilege":       `{"shop":{"read":{"actions":["data:read/*"]}}}`,
+			"/_security/role/shop-read":  `{"cluster":["monitor"],"applications":[{"application":"shop","privileges":["undefined"],"resources":["*"]}]}`,
+			"/_security/service/apps/ci": `{"roles":[]}`,
+			"/_security/user/ann":        `{"password":"a-new-password","roles":["shop-read"]}`,
+			"/_cluster/settings":         `{"persistent":{"oauth.audiences":["https://shop.example"]}}`,
+		} {
+			if a := admin.node.Do(http.MethodPut, path, body); a.Status != http.StatusOK {
+				t.Fatalf("%s: %s", path, a.Body)
 			}
 		}
-	}
-	warns(admin, "role=shop-read,viewer&account=apps/ci,apps/*,elastic/kibana&users=true&challenge=basic")
-	warns(admin, "privilege=shop:read,shop:undefined,shop:data:read/cart&audience=https://shop.example")
-	warns(admin, "role=shop-read,shop-raed&role=unheard-of", "role shop-raed does not exist; did you mean shop-read?", "role unheard-of does not exist")
-	warns(admin, "account=apps/cj,aps/*", "account apps/cj does not exist; did you mean apps/ci?", "account aps/* does not exist")
-	warns(admin, "privilege=shop:raed,shpo:read", "privilege shop:raed does not exist; did you mean shop:read?", "privilege shpo:read does not exist")
-	warns(admin, "account=apps/ci&audience=https://elsewhere.test", "audience https://elsewhere.test does not exist; check its spelling, or add it to the setting oauth.audiences")
+		warns := func(o operator, requirement string, want ...string) {
+			t.Helper()
+			got := o.run("gateway", "nginx", "--service", "http://127.0.0.1:8080", "--require", requirement)
+			if got.code != exitOK || !strings.Contains(got.stdout, "X-Jeton-Require") || strings.Count(got.stderr, "warning:") != len(want) {
+				t.Errorf("%s: exit code %d, want %d warnings in\n%s", requirement, got.code, len(want), got.stderr)
+			}
+			for _, warning := range want {
+				if !strings.Contains(got.stderr, "warning: "+warning) {
+					t.Errorf("%s: want %q in\n%s", requirement, warning, got.stderr)
+				}
+			}
+		}
+		warns(admin, "role=shop-read,viewer&account=apps/ci,apps/*,elastic/kibana&users=true&challenge=basic")
+		warns(admin, "privilege=shop:read,shop:undefined,shop:data:read/cart&audience=https://shop.example")
+		warns(admin, "role=shop-read,shop-raed&role=unheard-of", "role shop-raed does not exist; did you mean shop-read?", "role unheard-of does not exist")
+		warns(admin, "account=apps/cj,aps/*", "account apps/cj does not exist; did you mean apps/ci?", "account aps/* does not exist")
+		warns(admin, "privilege=shop:raed,shpo:read", "privilege shop:raed does not exist; did you mean shop:read?", "privilege shpo:read does not exist")
+		warns(admin, "account=apps/ci&audience=https://elsewhere.test", "audience https://elsewhere.test does not exist; check its spelling, or add it to the setting oauth.audiences")
 
-	monitor := admin
-	monitor.env = append(admin.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
-	warns(monitor, "role=shop-read", "the spelling of role=shop-read was not checked")
+		monitor := admin
+		monitor.env = append(admin.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
+		warns(monitor, "role=shop-read", "the spelling of role=shop-read was not checked")
+	})
 }

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 const gatewayMembers = `{"nodes":[{"http_address":"a.example:9200","state":"leader"},{"http_address":"b.example:9200","state":"silent"},{"http_address":"c.example:9200","state":"leaving"}]}`
@@ -51,49 +53,55 @@ func TestGatewayReportsAWrongCommandLineBeforeItAsksTheCluster(t *testing.T) {
 }
 
 func TestGatewayPrintsTheMatchingServicesAndSaysWhichItSkips(t *testing.T) {
-	admin := newOperator(t)
-	for name, body := range map[string]string{
-		"shop/orders":    `{"url":"https://orders.example","upstream":"http://orders.shop.svc:8080"}`,
-		"shop/draft":     `{}`,
-		"billing/ledger": `{"url":"http://ledger.example","upstream":"http://127.0.0.1:8081"}`,
-	} {
-		if a := admin.node.Do(http.MethodPut, "/_jeton/service/"+name, body); a.Status != http.StatusOK {
-			t.Fatalf("%s: %s", name, a.Body)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := newOperator(t)
+		for name, body := range map[string]string{
+			"shop/orders":    `{"url":"https://orders.example","upstream":"http://orders.shop.svc:8080"}`,
+			"shop/draft":     `{}`,
+			"billing/ledger": `{"url":"http://ledger.example","upstream":"http://127.0.0.1:8081"}`,
+		} {
+			if a := admin.node.Do(http.MethodPut, "/_jeton/service/"+name, body); a.Status != http.StatusOK {
+				t.Fatalf("%s: %s", name, a.Body)
+			}
 		}
-	}
-	for _, name := range []string{"nginx", "haproxy", "caddy", "apache", "traefik", "envoy", "gateway-api"} {
-		o := admin.run("gateway", name, "--services", "shop/*")
-		if o.code != exitOK || !strings.Contains(o.stdout, "shop/orders") || strings.Contains(o.stdout, "ledger") || !strings.Contains(o.stderr, "warning: skipped shop/draft: it needs both") {
-			t.Errorf("%s: %+v", name, o)
+		for _, name := range []string{"nginx", "haproxy", "caddy", "apache", "traefik", "envoy", "gateway-api"} {
+			o := admin.run("gateway", name, "--services", "shop/*")
+			if o.code != exitOK || !strings.Contains(o.stdout, "shop/orders") || strings.Contains(o.stdout, "ledger") || !strings.Contains(o.stderr, "warning: skipped shop/draft: it needs both") {
+				t.Errorf("%s: %+v", name, o)
+			}
 		}
-	}
-	o := admin.run("gateway", "nginx", "--services", "shop/o*", "--services", "billing/*", "--node", "https://a.example:9200")
-	if !strings.Contains(o.stdout, "server a.example:9200;") || strings.Count(o.stdout, "X-Jeton-Require") != 2 {
-		t.Errorf("%+v", o)
-	}
-	admin.run("gateway", "nginx", "--services", "shpo/*").expect(t, exitFailed, "", "shpo/* matches 0")
-	if o := admin.run("gateway", "nginx", "--services", "shop/*", "--services", "biling/*"); o.code != exitOK || !strings.Contains(o.stderr, "warning: --services biling/* matches no service") {
-		t.Errorf("%+v", o)
-	}
-	if o := admin.run("gateway", "nginx", "--require", "service=shop/ordres", "--service", "http://127.0.0.1:8080"); !strings.Contains(o.stderr, "did you mean shop/orders?") {
-		t.Errorf("%+v", o)
-	}
+		o := admin.run("gateway", "nginx", "--services", "shop/o*", "--services", "billing/*", "--node", "https://a.example:9200")
+		if !strings.Contains(o.stdout, "server a.example:9200;") || strings.Count(o.stdout, "X-Jeton-Require") != 2 {
+			t.Errorf("%+v", o)
+		}
+		admin.run("gateway", "nginx", "--services", "shpo/*").expect(t, exitFailed, "", "shpo/* matches 0")
+		if o := admin.run("gateway", "nginx", "--services", "shop/*", "--services", "biling/*"); o.code != exitOK || !strings.Contains(o.stderr, "warning: --services biling/* matches no service") {
+			t.Errorf("%+v", o)
+		}
+		if o := admin.run("gateway", "nginx", "--require", "service=shop/ordres", "--service", "http://127.0.0.1:8080"); !strings.Contains(o.stderr, "did you mean shop/orders?") {
+			t.Errorf("%+v", o)
+		}
+	})
 }
 
 func TestGatewayTakesTheTokenHeaderAndTheSchemeFromTheServicesRecord(t *testing.T) {
-	admin := newOperator(t)
-	const record = `{"url":"https://git.example","upstream":"http://git.internal:8080","token_header":"Private-Token"}`
-	if a := admin.node.Do(http.MethodPut, "/_jeton/service/shop/git", record); a.Status != http.StatusOK {
-		t.Fatal(a.Body)
-	}
-	for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--service", "http://git.internal:8080"}} {
-		o := admin.run(append([]string{"gateway", "nginx", "--listen", "8000", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
-		for _, want := range []string{`"service=shop/git&token_header=Private-Token"`, "10.0.0.0/8 trusted;", "_https;", "resolver 192.0.2.53:53;"} {
-			if !strings.Contains(o.stdout, want) {
-				t.Errorf("want %s in %+v", want, o)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		admin := newOperator(t)
+		const record = `{"url":"https://git.example","upstream":"http://git.internal:8080","token_header":"Private-Token"}`
+		if a := admin.node.Do(http.MethodPut, "/_jeton/service/shop/git", record); a.Status != http.StatusOK {
+			t.Fatal(a.Body)
+		}
+		for _, which := range [][]string{{"--services", "shop/*"}, {"--require", "service=shop/git", "--service", "http://git.internal:8080"}} {
+			o := admin.run(append([]string{"gateway", "nginx", "--listen", "8000", "--trusted-proxies", "10.0.0.0/8", "--resolver", "192.0.2.53"}, which...)...)
+			for _, want := range []string{`"service=shop/git&token_header=Private-Token"`, "10.0.0.0/8 trusted;", "_https;", "resolver 192.0.2.53:53;"} {
+				if !strings.Contains(o.stdout, want) {
+					t.Errorf("want %s in %+v", want, o)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestGatewayTakesSeveralHostsAndBothKindsOfCredentials(t *testing.T) {

@@ -14,7 +14,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"slices"
@@ -23,29 +22,28 @@ import (
 	"testing"
 	"time"
 
+	"jeton/cmd/internal/commandtest"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 // shop is a node with the service shop/orders, which shop/web may call.
 type shop struct {
 	t               *testing.T
-	node            *process
+	node            *nodetest.Node
 	url, upstream   string
 	web, guardToken string
-	variables       []string // more for the environment
 }
 
 func newShop(t *testing.T) *shop {
 	t.Helper()
-	upstream := httptest.NewUnstartedServer(http.HandlerFunc(orders))
+	upstream := testkit.Server(t, http.HandlerFunc(orders))
 	upstream.Config.Protocols = new(http.Protocols)
 	upstream.Config.Protocols.SetHTTP1(true)
 	upstream.Config.Protocols.SetUnencryptedHTTP2(true)
 	upstream.Start()
-	t.Cleanup(upstream.Close)
-	s := &shop{t: t, node: newProcess(t, "node0"), upstream: upstream.URL}
-	s.node.Start("--bootstrap")
-	s.url = s.node.Ready()
+	n := nodetest.Start(t, 1).Nodes[0]
+	s := &shop{t: t, node: n, url: n.URL(), upstream: upstream.URL}
 	s.jeton("account", "create", "shop/web")
 	s.jeton("account", "create", "shop/orders")
 	s.jeton("service", "create", "shop/orders", "--upstream", s.upstream, "--rule", "web: accounts=shop/web", "--public", "/public")
@@ -64,7 +62,7 @@ func (s *shop) jeton(args ...string) string {
 
 // environment is that of an administrator's terminal.
 func (s *shop) environment(more ...string) []string {
-	return append(slices.Concat(more, s.variables), "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword)
+	return append(slices.Clone(more), "JETON_URL="+s.url, "JETON_USER=elastic", "JETON_PASSWORD="+testPassword)
 }
 
 // orders is the upstream. Below /echo it returns the body while it arrives, and else describes the request.
@@ -93,34 +91,82 @@ func orders(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// guardProcess runs `jeton guard`.
-type guardProcess struct {
-	*process
+// guardPorts are the addresses of a `jeton guard`.
+type guardPorts struct {
+	t              *testing.T
 	address, admin string
 }
 
+func newGuardPorts(t *testing.T) guardPorts {
+	return guardPorts{t, testkit.FreeAddress(t), "http://" + testkit.FreeAddress(t)}
+}
+
+// args returns the command line of a guard at these ports.
+func (g guardPorts) args(flags ...string) []string {
+	return append([]string{"guard", "shop/orders", "--listen", g.address, "--admin-listen", strings.TrimPrefix(g.admin, "http://127.0.0.1:")}, flags...)
+}
+
+// guardCommand runs `jeton guard` in this process.
+type guardCommand struct {
+	*commandtest.Server
+	guardPorts
+}
+
 // startGuard starts a guard in an administrator's terminal, and does not wait for it.
-func (s *shop) startGuard(flags ...string) guardProcess {
+func (s *shop) startGuard(flags ...string) guardCommand {
+	ports := newGuardPorts(s.t)
+	return guardCommand{commandtest.Start(s.t, s.environment("JETON_TOKEN="+s.guardToken), ports.args(flags...)...), ports}
+}
+
+func (s *shop) guard(flags ...string) guardCommand {
 	s.t.Helper()
-	g := guardProcess{newProcess(s.t, "guard"), testkit.FreeAddress(s.t), "http://" + testkit.FreeAddress(s.t)}
-	cmd := command(s.t, slices.Concat([]string{"guard", "shop/orders", "--listen", g.address, "--admin-listen", strings.TrimPrefix(g.admin, "http://127.0.0.1:")}, flags)...)
-	cmd.Env = append(s.environment(cmd.Env...), "JETON_TOKEN="+s.guardToken)
-	g.Run(cmd)
+	g := s.startGuard(flags...)
+	g.WaitLogged(`"msg":"ready"`)
 	return g
 }
 
-func (s *shop) guard(flags ...string) guardProcess {
+// guardProcess runs `jeton guard` as a process, on the real network.
+type guardProcess struct {
+	*process
+	guardPorts
+}
+
+// guardProcess starts a guard with further variables in its environment, and waits until it is ready.
+func (s *shop) guardProcess(variables []string, flags ...string) guardProcess {
 	s.t.Helper()
-	g := s.startGuard(flags...)
+	g := guardProcess{newProcess(s.t, "guard"), newGuardPorts(s.t)}
+	cmd := command(s.t, g.args(flags...)...)
+	cmd.Env = slices.Concat(cmd.Env, variables, s.environment("JETON_TOKEN="+s.guardToken))
+	g.Run(cmd)
 	g.Ready()
 	return g
+}
+
+// get sends a GET on a new connection. An empty bearer sends no credential.
+func get(t *testing.T, url, bearer string) (status int, body string, err error) {
+	request, err := http.NewRequestWithContext(testkit.Within(t, patience), http.MethodGet, url, nil)
+	if err != nil {
+		return 0, "", err
+	}
+	if bearer != "" {
+		request.Header.Set("Authorization", "Bearer "+bearer)
+	}
+	client := testkit.Client(t)
+	defer client.CloseIdleConnections()
+	response, err := client.Do(request)
+	if err != nil {
+		return 0, "", err
+	}
+	defer response.Body.Close()
+	data, err := io.ReadAll(response.Body)
+	return response.StatusCode, string(data), err
 }
 
 // answers waits until a GET has the status, and a body with the text.
 func answers(t *testing.T, url, bearer string, want int, text string) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("%d with %q from %s", want, text, url), func() error {
-		status, body, err := send(http.MethodGet, url, bearer)
+	testkit.Eventually(t, fmt.Sprintf("%d with %q from %s", want, text, url), func() error {
+		status, body, err := get(t, url, bearer)
 		if err == nil && (status != want || !strings.Contains(body, text)) {
 			err = fmt.Errorf("%d %s", status, body)
 		}
@@ -134,13 +180,9 @@ type wire struct {
 	in *bufio.Reader
 }
 
-func (g guardProcess) dial() wire {
-	g.T.Helper()
-	conn, err := net.Dial("tcp", g.address)
-	if err != nil {
-		g.T.Fatal(err)
-	}
-	g.T.Cleanup(func() { _ = conn.Close() })
+func (g guardPorts) dial() wire {
+	g.t.Helper()
+	conn := testkit.Dial(g.t, g.address)
 	_ = conn.SetDeadline(time.Now().Add(patience))
 	return wire{conn, bufio.NewReader(conn)}
 }
@@ -170,288 +212,316 @@ func (s stream) echoes() bool {
 	return line == "ping\n"
 }
 
-func (g guardProcess) webSocket(token string) stream {
-	g.T.Helper()
+func (g guardPorts) webSocket(token string) stream {
+	g.t.Helper()
 	w := g.dial()
-	if status, body := w.ask(g.T, "GET /", token, "Connection: Upgrade\nUpgrade: websocket\n"); status != http.StatusSwitchingProtocols {
-		g.T.Fatalf("no upgrade: %d %s", status, body)
+	if status, body := w.ask(g.t, "GET /", token, "Connection: Upgrade\nUpgrade: websocket\n"); status != http.StatusSwitchingProtocols {
+		g.t.Fatalf("no upgrade: %d %s", status, body)
 	}
 	return stream{out: w, in: w.in}
 }
 
 // newTransport returns one that speaks only HTTP/1.1, or only HTTP/2 with prior knowledge.
 func newTransport(t *testing.T, major int) *http.Transport {
-	transport := &http.Transport{Protocols: new(http.Protocols)}
+	transport := testkit.Transport(t)
+	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(major == 1)
 	transport.Protocols.SetUnencryptedHTTP2(major == 2)
-	t.Cleanup(transport.CloseIdleConnections)
 	return transport
 }
 
-func (g guardProcess) echo(transport *http.Transport, path, token, contentType string) stream {
-	g.T.Helper()
+func (g guardPorts) echo(transport *http.Transport, path, token, contentType string) stream {
+	g.t.Helper()
 	body, out := io.Pipe()
-	g.T.Cleanup(func() { _ = out.Close() })
+	g.t.Cleanup(func() { _ = out.Close() })
 	defer time.AfterFunc(patience, func() { _ = out.Close() }).Stop()
-	request, _ := http.NewRequestWithContext(testkit.Within(g.T, patience), http.MethodPost, "http://"+g.address+path, body)
+	request, _ := http.NewRequestWithContext(testkit.Within(g.t, patience), http.MethodPost, "http://"+g.address+path, body)
 	request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {contentType}}
 	response, err := transport.RoundTrip(request)
 	if err != nil || response.StatusCode != http.StatusOK {
-		g.T.Fatalf("no stream: %v, %v", response, err)
+		g.t.Fatalf("no stream: %v, %v", response, err)
 	}
-	g.T.Cleanup(func() { _ = response.Body.Close() })
+	g.t.Cleanup(func() { _ = response.Body.Close() })
 	return stream{out, bufio.NewReader(response.Body), response}
 }
 
 func TestAGuardPassesOnWhatItHasJudged(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	g := s.guard()
-	const seen = "Remote-User: shop/web\nX-Forwarded-For: 127.0.0.1\nX-Forwarded-Host: orders.example\nX-Forwarded-Proto: http\nX-Jeton-Token: a\n"
-	forged := "Connection: Remote-User, X-Forwarded-For\n"
-	for _, name := range []string{"Remote-User", "remote-groups", "REMOTE_USER", "Remote.User", "remote!groups", "X-Jeton_Token", "X-Jeton-Trust", "x.jeton.subject",
-		"Forwarded", "X-Forwarded-For", "X_Forwarded_For", "x.forwarded.host", "X-Forwarded-Prefix", "X-Real-IP"} {
-		forged += name + ": admin\n"
-	}
-	for name, c := range map[string]struct{ method, target, rest, want string }{
-		"forged headers":    {"GET", "/", forged, seen},
-		"a forged trailer":  {"POST", "/", "Transfer-Encoding: chunked\nTrailer: Remote-Groups\n\n1\nx\n0\nRemote-Groups: admin\n", seen},
-		"an upgrade to h2c": {"GET", "/", "Connection: Upgrade, HTTP2-Settings\nUpgrade: h2c\nHTTP2-Settings: AAMAAABk\n", seen},
-		"two upgrades":      {"GET", "/", "Connection: Upgrade\nUpgrade: websocket, h2c\n", seen},
-		"an unusual query":  {"GET", "/a?b=1;c=%zz&a", "", seen},
-		"an encoded slash":  {"GET", "/a%2Fb/{c}", "", seen},
-		"dots and slashes":  {"GET", "//a/../%62?", "", seen},
-	} {
-		if status, body := g.dial().ask(t, c.method+" "+c.target, s.web, c.rest); body != "orders.example "+c.target+"\n"+c.want {
-			t.Errorf("%s: %d\n%s", name, status, body)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		g := s.guard()
+		const seen = "Remote-User: shop/web\nX-Forwarded-For: 127.0.0.1\nX-Forwarded-Host: orders.example\nX-Forwarded-Proto: http\nX-Jeton-Token: a\n"
+		forged := "Connection: Remote-User, X-Forwarded-For\n"
+		for _, name := range []string{"Remote-User", "remote-groups", "REMOTE_USER", "Remote.User", "remote!groups", "X-Jeton_Token", "X-Jeton-Trust", "x.jeton.subject",
+			"Forwarded", "X-Forwarded-For", "X_Forwarded_For", "x.forwarded.host", "X-Forwarded-Prefix", "X-Real-IP"} {
+			forged += name + ": admin\n"
 		}
-	}
-	for target, want := range map[string]int{"CONNECT " + strings.TrimPrefix(s.upstream, "http://"): 405, "GET a:b": 400, "GET //a%2F{": 400} {
-		if status, _ := g.dial().ask(t, target, s.web, ""); status != want {
-			t.Errorf("%s: %d, want %d", target, status, want)
+		for name, c := range map[string]struct{ method, target, rest, want string }{
+			"forged headers":    {"GET", "/", forged, seen},
+			"a forged trailer":  {"POST", "/", "Transfer-Encoding: chunked\nTrailer: Remote-Groups\n\n1\nx\n0\nRemote-Groups: admin\n", seen},
+			"an upgrade to h2c": {"GET", "/", "Connection: Upgrade, HTTP2-Settings\nUpgrade: h2c\nHTTP2-Settings: AAMAAABk\n", seen},
+			"two upgrades":      {"GET", "/", "Connection: Upgrade\nUpgrade: websocket, h2c\n", seen},
+			"an unusual query":  {"GET", "/a?b=1;c=%zz&a", "", seen},
+			"an encoded slash":  {"GET", "/a%2Fb/{c}", "", seen},
+			"dots and slashes":  {"GET", "//a/../%62?", "", seen},
+		} {
+			if status, body := g.dial().ask(t, c.method+" "+c.target, s.web, c.rest); body != "orders.example "+c.target+"\n"+c.want {
+				t.Errorf("%s: %d\n%s", name, status, body)
+			}
 		}
-	}
-	answers(t, "http://"+g.address, s.guardToken, http.StatusForbidden, "")
-	answers(t, "http://"+g.address+"/public", "wrong", http.StatusOK, "/public")
+		for target, want := range map[string]int{"CONNECT " + strings.TrimPrefix(s.upstream, "http://"): 405, "GET a:b": 400, "GET //a%2F{": 400} {
+			if status, _ := g.dial().ask(t, target, s.web, ""); status != want {
+				t.Errorf("%s: %d, want %d", target, status, want)
+			}
+		}
+		answers(t, "http://"+g.address, s.guardToken, http.StatusForbidden, "")
+		answers(t, "http://"+g.address+"/public", "wrong", http.StatusOK, "/public")
 
-	for _, c := range []struct {
-		major                 int
-		contentType, upstream string
-	}{{1, "text/plain", "HTTP/1.1"}, {2, "text/plain", "HTTP/1.1"}, {2, "application/grpc+proto", "HTTP/2.0"}, {2, "application/grpc-web", "HTTP/1.1"}} {
-		stream := g.echo(newTransport(t, c.major), "/echo", s.web, c.contentType)
-		first, second := stream.echoes(), stream.echoes()
-		both := first && second
-		_ = stream.out.Close()
-		if _, err := io.ReadAll(stream.in); !both || err != nil || stream.response.Trailer.Get("Protocol") != c.upstream {
-			t.Errorf("%+v: echoes: %t, error: %v, trailer: %v", c, both, err, stream.response.Trailer)
+		for _, c := range []struct {
+			major                 int
+			contentType, upstream string
+		}{{1, "text/plain", "HTTP/1.1"}, {2, "text/plain", "HTTP/1.1"}, {2, "application/grpc+proto", "HTTP/2.0"}, {2, "application/grpc-web", "HTTP/1.1"}} {
+			stream := g.echo(newTransport(t, c.major), "/echo", s.web, c.contentType)
+			first, second := stream.echoes(), stream.echoes()
+			both := first && second
+			_ = stream.out.Close()
+			if _, err := io.ReadAll(stream.in); !both || err != nil || stream.response.Trailer.Get("Protocol") != c.upstream {
+				t.Errorf("%+v: echoes: %t, error: %v, trailer: %v", c, both, err, stream.response.Trailer)
+			}
 		}
-	}
+	})
 }
 
 func TestAGuardThatIsRefusedSaysWhatToDoAndExits(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	s.jeton("account", "create", "shop/stock")
-	s.jeton("service", "create", "shop/stock")
-	s.jeton("account", "create", "ops/admin", "--role", "superuser")
-	stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("token", "create", "ops/admin", "a")
-	const advice = "run 'jeton token create shop/orders --output-file guard.token', and give --token-file guard.token"
-	for name, c := range map[string]struct {
-		args []string
-		code int
-		says string
-	}{
-		"only a password":          {[]string{"shop/orders"}, exitUsage, "never with a user's password; " + advice},
-		"an administrator's token": {[]string{"shop/orders", "--token", administrator}, exitFailed, "check the service's name, or else " + advice},
-		"another account":          {[]string{"shop/orders", "--token", s.web}, exitFailed, "[shop/web], because a guard must log in as the service account [shop/orders]"},
-		"its own address":          {[]string{"shop/stock", "--listen", "8000", "--upstream", "http://127.0.0.1:8000"}, exitUsage, "the guard's own address"},
-		"a wrong token":            {[]string{"shop/orders", "--token", "wrong"}, exitFailed, "does not accept the guard's credential"},
-		"no service":               {[]string{"shop/web", "--token", s.web}, exitFailed, "the service shop/web does not exist"},
-		"no upstream":              {[]string{"shop/stock", "--token-file", "-"}, exitFailed, "has no upstream: give --upstream"},
-		"an upstream with a path":  {[]string{"shop/stock", "--token", stock, "--upstream", s.upstream + "/api"}, exitUsage, "only a scheme, a host and a port"},
-		"a port in use":            {[]string{"shop/stock", "--token", stock, "--listen", strings.TrimPrefix(s.url, "http://")}, exitFailed, "--listen: "},
-		"no port":                  {[]string{"shop/stock", "--listen", "localhost"}, exitUsage, "like 8000"},
-		"half of TLS":              {[]string{"shop/stock", "--tls-key", "key.pem"}, exitUsage, "both --tls-cert and --tls-key"},
-	} {
-		cmd := command(t, append([]string{"guard", "--listen", "0"}, c.args...)...)
-		cmd.Env, cmd.Stdin = s.environment(cmd.Env...), strings.NewReader(stock)
-		if o := finish(t, cmd); o.code != c.code || !strings.HasPrefix(o.stderr, "jeton: ") || !strings.Contains(o.stderr, c.says) {
-			t.Errorf("%s: %+v", name, o)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		s.jeton("account", "create", "shop/stock")
+		s.jeton("service", "create", "shop/stock")
+		s.jeton("account", "create", "ops/admin", "--role", "superuser")
+		stock, administrator := s.jeton("token", "create", "shop/stock", "guard"), s.jeton("token", "create", "ops/admin", "a")
+		const advice = "run 'jeton token create shop/orders --output-file guard.token', and give --token-file guard.token"
+		for name, c := range map[string]struct {
+			args []string
+			code int
+			says string
+		}{
+			"only a password":          {[]string{"shop/orders"}, exitUsage, "never with a user's password; " + advice},
+			"an administrator's token": {[]string{"shop/orders", "--token", administrator}, exitFailed, "check the service's name, or else " + advice},
+			"another account":          {[]string{"shop/orders", "--token", s.web}, exitFailed, "[shop/web], because a guard must log in as the service account [shop/orders]"},
+			"its own address":          {[]string{"shop/stock", "--listen", "8000", "--upstream", "http://127.0.0.1:8000"}, exitUsage, "the guard's own address"},
+			"a wrong token":            {[]string{"shop/orders", "--token", "wrong"}, exitFailed, "does not accept the guard's credential"},
+			"no service":               {[]string{"shop/web", "--token", s.web}, exitFailed, "the service shop/web does not exist"},
+			"no upstream":              {[]string{"shop/stock", "--token-file", "-"}, exitFailed, "has no upstream: give --upstream"},
+			"an upstream with a path":  {[]string{"shop/stock", "--token", stock, "--upstream", s.upstream + "/api"}, exitUsage, "only a scheme, a host and a port"},
+			"a port in use":            {[]string{"shop/stock", "--token", stock, "--listen", strings.TrimPrefix(s.url, "http://")}, exitFailed, "--listen: "},
+			"no port":                  {[]string{"shop/stock", "--listen", "localhost"}, exitUsage, "like 8000"},
+			"half of TLS":              {[]string{"shop/stock", "--tls-key", "key.pem"}, exitUsage, "both --tls-cert and --tls-key"},
+		} {
+			o := jeton(t, s.environment(), stock, append([]string{"guard", "--listen", "0"}, c.args...)...)
+			if o.code != c.code || !strings.HasPrefix(o.stderr, "jeton: ") || !strings.Contains(o.stderr, c.says) {
+				t.Errorf("%s: %+v", name, o)
+			}
 		}
-	}
+	})
 }
 
 func TestAGuardWaitsForJetonAndFollowsItsTokenAndItsUpstream(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	s.node.Terminate()
-	file := filepath.Join(t.TempDir(), "token")
-	writeFile(t, file, s.guardToken+"\n")
-	g := s.startGuard("--token-file", file)
-	service := "http://" + g.address
-	answers(t, g.admin+"/livez", "", http.StatusOK, "")
-	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "no node accepts")
-	answers(t, service, s.web, http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, "advice in the log", func() bool { return g.Logged("the node is down, or its address in --url") })
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		s.node.Stop()
+		file := filepath.Join(t.TempDir(), "token")
+		writeFile(t, file, s.guardToken+"\n")
+		g := s.startGuard("--token-file", file)
+		service := "http://" + g.address
+		answers(t, g.admin+"/livez", "", http.StatusOK, "")
+		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "no node accepts")
+		answers(t, service, s.web, http.StatusServiceUnavailable, "")
+		g.WaitLogged("the node is down, or its address in --url")
 
-	s.node.Start()
-	answers(t, g.admin+"/readyz", "", http.StatusOK, "")
-	answers(t, service, s.web, http.StatusOK, "shop/web")
+		s.node.RestartAtSameAddress()
+		answers(t, g.admin+"/readyz", "", http.StatusOK, "")
+		answers(t, service, s.web, http.StatusOK, "shop/web")
 
-	s.jeton("token", "revoke", "shop/orders", "guard")
-	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "")
-	testkit.Eventually(t, "advice in the log", func() bool { return g.Logged("does not accept the guard's credential") })
-	writeFile(t, file, s.jeton("token", "create", "shop/orders", "second"))
-	answers(t, g.admin+"/readyz", "", http.StatusOK, "")
+		s.jeton("token", "revoke", "shop/orders", "guard")
+		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "")
+		g.WaitLogged("does not accept the guard's credential")
+		writeFile(t, file, s.jeton("token", "create", "shop/orders", "second"))
+		answers(t, g.admin+"/readyz", "", http.StatusOK, "")
 
-	s.jeton("service", "create", "shop/orders", "--replace", "--upstream", "http://"+testkit.FreeAddress(t))
-	answers(t, service, s.web, http.StatusBadGateway, "")
-	w := g.dial()
-	for range 3 { // nobody reads these bodies, and the connection stays usable
-		if status, _ := w.ask(t, "POST /", s.web, "Content-Length: 3\n\nx"); status != http.StatusBadGateway {
-			t.Errorf("without an upstream: %d", status)
+		s.jeton("service", "create", "shop/orders", "--replace", "--upstream", "http://"+testkit.FreeAddress(t))
+		answers(t, service, s.web, http.StatusBadGateway, "")
+		w := g.dial()
+		for range 3 { // nobody reads these bodies, and the connection stays usable
+			if status, _ := w.ask(t, "POST /", s.web, "Content-Length: 3\n\nx"); status != http.StatusBadGateway {
+				t.Errorf("without an upstream: %d", status)
+			}
 		}
-	}
+	})
 }
 
 func TestAGuardCountsAndLogsRequestsWithoutSecrets(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	file := filepath.Join(t.TempDir(), "access.log")
-	g := s.guard("--access-log", file)
-	answers(t, "http://"+g.address+"/a?key=hidden", "hidden", http.StatusUnauthorized, "")
-	eventually(t, "a decision without a node", func() error {
-		answers(t, "http://"+g.address+"/b?key=hidden", s.web, http.StatusOK, "")
-		if _, metrics, _ := send(http.MethodGet, g.admin+"/metrics", ""); strings.Contains(metrics, `{result="local"} 0`) {
-			return errors.New(metrics)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		file := filepath.Join(t.TempDir(), "access.log")
+		g := s.guard("--access-log", file)
+		answers(t, "http://"+g.address+"/a?key=hidden", "hidden", http.StatusUnauthorized, "")
+		testkit.Eventually(t, "a decision without a node", func() error {
+			answers(t, "http://"+g.address+"/b?key=hidden", s.web, http.StatusOK, "")
+			if _, metrics, _ := get(t, g.admin+"/metrics", ""); strings.Contains(metrics, `{result="local"} 0`) {
+				return errors.New(metrics)
+			}
+			return nil
+		})
+		socket := g.webSocket(s.web)
+		for _, line := range []string{"ready 1", "has_lease 1", "cached_credentials 1", "open_requests 1", `requests_total{result="refused"} 1`} {
+			answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_"+line+"\n")
 		}
-		return nil
-	})
-	socket := g.webSocket(s.web)
-	for _, line := range []string{"ready 1", "has_lease 1", "cached_credentials 1", "open_requests 1", `requests_total{result="refused"} 1`} {
-		answers(t, g.admin+"/metrics", "", http.StatusOK, "\njeton_guard_"+line+"\n")
-	}
-	s.jeton("token", "revoke", "shop/web", "a")
-	if _, err := socket.in.ReadByte(); !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("after the revocation: %v", err)
-	}
-	answers(t, g.admin+"/metrics", "", http.StatusOK, `jeton_guard_aborted_requests_total{reason="revoked"} 1`)
-	testkit.Eventually(t, "the WebSocket in the log", func() bool { return strings.Contains(readFile(t, file), `"status":101`) })
+		s.jeton("token", "revoke", "shop/web", "a")
+		if _, err := socket.in.ReadByte(); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("after the revocation: %v", err)
+		}
+		answers(t, g.admin+"/metrics", "", http.StatusOK, `jeton_guard_aborted_requests_total{reason="revoked"} 1`)
+		testkit.Eventually(t, "the WebSocket in the log", func() bool { return strings.Contains(readFile(t, file), `"status":101`) })
 
-	var got []string
-	log := readFile(t, file)
-	for line := range strings.Lines(log) {
-		var entry struct {
-			Caller, Method, Path string
-			Status               int
-			Aborted              bool
+		var got []string
+		log := readFile(t, file)
+		for line := range strings.Lines(log) {
+			var entry struct {
+				Caller, Method, Path string
+				Status               int
+				Aborted              bool
+			}
+			if err := json.Unmarshal([]byte(line), &entry); err != nil {
+				t.Fatal(err)
+			}
+			got = append(got, fmt.Sprint(entry))
 		}
-		if err := json.Unmarshal([]byte(line), &entry); err != nil {
-			t.Fatal(err)
+		slices.Sort(got)
+		want := []string{"{ GET /a 401 false}", "{shop/web GET / 101 true}", "{shop/web GET /b 200 false}"}
+		if !slices.Equal(slices.Compact(got), want) || strings.Contains(log, "hidden") || strings.Contains(log, s.web) {
+			t.Errorf("the access log:\n%s", log)
 		}
-		got = append(got, fmt.Sprint(entry))
-	}
-	slices.Sort(got)
-	want := []string{"{ GET /a 401 false}", "{shop/web GET / 101 true}", "{shop/web GET /b 200 false}"}
-	if !slices.Equal(slices.Compact(got), want) || strings.Contains(log, "hidden") || strings.Contains(log, s.web) {
-		t.Errorf("the access log:\n%s", log)
-	}
+	})
 }
 
 func TestAGuardThatStopsFinishesRequestsAndStillEndsRevokedOnes(t *testing.T) {
 	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		file := filepath.Join(t.TempDir(), "access.log")
+		g := s.guard("--access-log", file)
+		honest, stolen := g.webSocket(s.web), g.webSocket(s.jeton("token", "create", "shop/web", "stolen"))
+		go g.Stop()
+		answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "stopping")
+		s.jeton("token", "revoke", "shop/web", "stolen")
+		if _, err := stolen.in.ReadByte(); err == nil || !honest.echoes() {
+			t.Errorf("the revoked stream must end (%v), and the other one continue", err)
+		}
+		if !testing.Short() { // the guard ends a stream that outlasts its patience
+			if _, err := honest.in.ReadByte(); errors.Is(err, os.ErrDeadlineExceeded) {
+				t.Fatal("the guard does not stop")
+			}
+		}
+		_ = honest.out.Close()
+		if code := g.Wait(); code != exitOK {
+			t.Errorf("the guard ended with exit code %d", code)
+		}
+		if log := readFile(t, file); strings.Count(log, `"status":101`) != 2 {
+			t.Errorf("the access log lacks a stream:\n%s", log)
+		}
+	})
+}
+
+func TestSIGTERMStopsAGuardGracefully(t *testing.T) {
+	t.Parallel()
 	s := newShop(t)
-	file := filepath.Join(t.TempDir(), "access.log")
-	g := s.guard("--access-log", file)
-	honest, stolen := g.webSocket(s.web), g.webSocket(s.jeton("token", "create", "shop/web", "stolen"))
+	g := s.guardProcess(nil)
+	socket := g.webSocket(s.web)
 	if err := g.Cmd.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	answers(t, g.admin+"/readyz", "", http.StatusServiceUnavailable, "stopping")
-	s.jeton("token", "revoke", "shop/web", "stolen")
-	if _, err := stolen.in.ReadByte(); err == nil || !honest.echoes() {
-		t.Errorf("the revoked stream must end (%v), and the other one continue", err)
-	}
-	if !testing.Short() { // the guard ends a stream that outlasts its patience
-		if _, err := honest.in.ReadByte(); errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Fatal("the guard does not stop")
-		}
-	}
-	_ = honest.out.Close()
+	_ = socket.out.Close()
 	if <-g.Gone; g.Cmd.ProcessState.ExitCode() != exitOK {
 		t.Errorf("the guard ended with %s", g.Cmd.ProcessState)
-	}
-	if log := readFile(t, file); strings.Count(log, `"status":101`) != 2 {
-		t.Errorf("the access log lacks a stream:\n%s", log)
 	}
 }
 
 func TestStrangersPushOutOnlyEachOtherAtAGuard(t *testing.T) {
 	t.Parallel()
-	const limit = 1024
-	s := newShop(t)
-	s.jeton("settings", "set", "auth.lease=30s") // the streams must outlast a guard that the strangers keep busy
-	g := s.guard()
-	shared := newTransport(t, 2) // as a load balancer's, for callers and strangers
-	socket, call := g.webSocket(s.web), g.echo(shared, "/echo", s.web, "application/grpc")
+	testkit.Virtual(t, func(t *testing.T) {
+		const limit = 1024
+		s := newShop(t)
+		g := s.guard()
+		shared := newTransport(t, 2) // as a load balancer's, for callers and strangers
+		socket, call := g.webSocket(s.web), g.echo(shared, "/echo", s.web, "application/grpc")
 
-	first := g.dial()
-	for range limit {
-		g.dial()
-	}
-	_ = first.SetDeadline(time.Now().Add(5 * time.Second)) // before the header's timeout
-	if _, err := first.in.ReadByte(); errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Error("the oldest connection of a stranger stays open")
-	}
-	oldest := g.echo(shared, "/public/echo", "none", "application/grpc")
-	for range limit {
-		g.echo(shared, "/public/echo", "none", "application/grpc")
-	}
-	testkit.Eventually(t, "the end of the oldest request of a stranger", func() bool { return !oldest.echoes() })
+		first := g.dial()
+		for range limit {
+			g.dial()
+		}
+		_ = first.SetDeadline(time.Now().Add(5 * time.Second)) // before the header's timeout
+		if _, err := first.in.ReadByte(); errors.Is(err, os.ErrDeadlineExceeded) {
+			t.Error("the oldest connection of a stranger stays open")
+		}
+		oldest := g.echo(shared, "/public/echo", "none", "application/grpc")
+		for range limit {
+			g.echo(shared, "/public/echo", "none", "application/grpc")
+		}
+		testkit.Eventually(t, "the end of the oldest request of a stranger", func() bool { return !oldest.echoes() })
 
-	if status, _ := g.dial().ask(t, "GET /", s.web, "Cookie: "+strings.Repeat("x", 40<<10)+"\n"); status != http.StatusRequestHeaderFieldsTooLarge {
-		t.Errorf("a large header: %d", status)
-	}
-	if !socket.echoes() || !call.echoes() {
-		t.Error("a caller's stream has ended")
-	}
-	answers(t, "http://"+g.address, s.web, http.StatusOK, "shop/web")
+		if status, _ := g.dial().ask(t, "GET /", s.web, "Cookie: "+strings.Repeat("x", 40<<10)+"\n"); status != http.StatusRequestHeaderFieldsTooLarge {
+			t.Errorf("a large header: %d", status)
+		}
+		if !socket.echoes() || !call.echoes() {
+			t.Error("a caller's stream has ended")
+		}
+		answers(t, "http://"+g.address, s.web, http.StatusOK, "shop/web")
+	})
 }
 
 func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 	t.Parallel()
-	s := newShop(t)
-	certFile, keyFile := filepath.Join(t.TempDir(), "cert.pem"), filepath.Join(t.TempDir(), "key.pem")
-	// issue writes a new pair, and returns a request that trusts only this certificate.
-	issue := func() func(url string) error {
-		public, private, _ := ed25519.GenerateKey(nil)
-		template := &x509.Certificate{Subject: pkix.Name{CommonName: "orders"}, IPAddresses: []net.IP{{127, 0, 0, 1}}, NotAfter: time.Now().Add(time.Hour)}
-		der, _ := x509.CreateCertificate(rand.Reader, template, template, public, private)
-		key, _ := x509.MarshalPKCS8PrivateKey(private)
-		certificate, roots := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), x509.NewCertPool()
-		roots.AppendCertsFromPEM(certificate)
-		writeFile(t, certFile, string(certificate))
-		writeFile(t, keyFile, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
-		return func(url string) error {
-			transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}, ForceAttemptHTTP2: true, DisableKeepAlives: true}
-			response, err := (&http.Client{Transport: transport, Timeout: patience}).Get(url + "/public")
-			if err != nil {
-				return err
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t)
+		certFile, keyFile := filepath.Join(t.TempDir(), "cert.pem"), filepath.Join(t.TempDir(), "key.pem")
+		// issue writes a new pair, and returns a request that trusts only this certificate.
+		issue := func() func(url string) error {
+			public, private, _ := ed25519.GenerateKey(nil)
+			template := &x509.Certificate{Subject: pkix.Name{CommonName: "orders"}, IPAddresses: []net.IP{{127, 0, 0, 1}}, NotAfter: time.Now().Add(time.Hour)}
+			der, _ := x509.CreateCertificate(rand.Reader, template, template, public, private)
+			key, _ := x509.MarshalPKCS8PrivateKey(private)
+			certificate, roots := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), x509.NewCertPool()
+			roots.AppendCertsFromPEM(certificate)
+			writeFile(t, certFile, string(certificate))
+			writeFile(t, keyFile, string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})))
+			return func(url string) error {
+				transport := testkit.Transport(t)
+				transport.TLSClientConfig, transport.ForceAttemptHTTP2, transport.DisableKeepAlives = &tls.Config{RootCAs: roots}, true, true
+				response, err := (&http.Client{Transport: transport, Timeout: patience}).Get(url + "/public")
+				if err != nil {
+					return err
+				}
+				defer response.Body.Close()
+				if body, _ := io.ReadAll(response.Body); response.ProtoMajor != 2 || !strings.Contains(string(body), "X-Forwarded-Proto: https") {
+					return fmt.Errorf("%s %s", response.Proto, body)
+				}
+				return nil
 			}
-			defer response.Body.Close()
-			if body, _ := io.ReadAll(response.Body); response.ProtoMajor != 2 || !strings.Contains(string(body), "X-Forwarded-Proto: https") {
-				return fmt.Errorf("%s %s", response.Proto, body)
-			}
-			return nil
 		}
-	}
-	first := issue()
-	g := s.guard("--tls-cert", certFile, "--tls-key", keyFile)
-	writeFile(t, keyFile, "damaged")
-	testkit.Eventually(t, "a warning", func() bool { return g.Logged("the previous certificate stays in use") })
-	if err := first(g.Ready()); err != nil {
-		t.Error(err)
-	}
-	second := issue()
-	eventually(t, "the new certificate", func() error { return second(g.Ready()) })
+		first := issue()
+		g := s.guard("--tls-cert", certFile, "--tls-key", keyFile)
+		url := "https://" + g.address
+		g.WaitLogged(`"url":"` + url + `"`)
+		writeFile(t, keyFile, "damaged")
+		g.WaitLogged("the previous certificate stays in use")
+		if err := first(url); err != nil {
+			t.Error(err)
+		}
+		second := issue()
+		testkit.Eventually(t, "the new certificate", func() error { return second(url) })
+	})
 }

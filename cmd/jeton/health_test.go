@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestReadyIsTheAnswerOfReadyz(t *testing.T) {
@@ -100,41 +102,45 @@ func TestHealthPrintsTheStatus(t *testing.T) {
 // The node at --url may be the one that is restarting.
 func TestHealthWaitsUntilTheStatusIsReached(t *testing.T) {
 	t.Parallel()
-	var asked atomic.Int32
-	a := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasPrefix(r.URL.RawQuery, "timeout=") || !strings.HasSuffix(r.URL.RawQuery, "ms&wait_for_nodes=3&wait_for_status=green") {
-			t.Errorf("asked %s", r.URL.RawQuery)
+	testkit.Virtual(t, func(t *testing.T) {
+		var asked atomic.Int32
+		a := testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.HasPrefix(r.URL.RawQuery, "timeout=") || !strings.HasSuffix(r.URL.RawQuery, "ms&wait_for_nodes=3&wait_for_status=green") {
+				t.Errorf("asked %s", r.URL.RawQuery)
+			}
+			switch asked.Add(1) {
+			case 1:
+				w.WriteHeader(http.StatusServiceUnavailable)
+			case 2:
+				w.WriteHeader(http.StatusRequestTimeout)
+				fmt.Fprint(w, `{"status":"yellow","timed_out":true}`)
+			default:
+				fmt.Fprint(w, greenHealth)
+			}
+		}))
+		if o := jeton(t, nil, "", "health", "--url", a.URL, "--wait-for-status", "green", "--wait-for-nodes", "3"); o.code != exitOK || !strings.Contains(o.stdout, "green") || asked.Load() != 3 {
+			t.Errorf("%+v after %d", o, asked.Load())
 		}
-		switch asked.Add(1) {
-		case 1:
-			w.WriteHeader(http.StatusServiceUnavailable)
-		case 2:
-			w.WriteHeader(http.StatusRequestTimeout)
-			fmt.Fprint(w, `{"status":"yellow","timed_out":true}`)
-		default:
-			fmt.Fprint(w, greenHealth)
-		}
-	}))
-	defer a.Close()
-	if o := jeton(t, nil, "", "health", "--url", a.URL, "--wait-for-status", "green", "--wait-for-nodes", "3"); o.code != exitOK || !strings.Contains(o.stdout, "green") || asked.Load() != 3 {
-		t.Errorf("%+v after %d", o, asked.Load())
-	}
+	})
 }
 
 func TestHealthThatIsNotReachedInTimeIsAFailure(t *testing.T) {
-	a := newAPI(t, map[string]string{"GET /_cluster/health": `408 {"cluster_name":"jeton","status":"yellow","timed_out":true,"number_of_nodes":2,"failure_tolerance":0,"jeton":{"reason":"node1 is settling"}}`})
-	o := a.run(t, "health", "--wait-for-status", "green", "--timeout", "300ms")
-	if o.code != exitFailed || !strings.Contains(o.stdout, "yellow") || !strings.Contains(o.stderr, "the cluster is not green after 300ms, but yellow") {
-		t.Errorf("%+v", o)
-	}
-	o = a.run(t, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "3", "--timeout", "300ms")
-	if o.code != exitFailed || !strings.Contains(o.stderr, "the cluster is not yellow with 3 nodes after 300ms, but yellow with 2 (node1 is settling)") {
-		t.Errorf("%+v", o)
-	}
-	jeton(t, nil, "", "health", "--url", "http://127.0.0.1:1", "--wait-for-status", "green", "--timeout", "300ms").expect(t, exitFailed, "",
-		"the cluster is not green after 300ms: cannot reach http://127.0.0.1:1: connection refused")
-	denied := newAPI(t, map[string]string{"GET /_cluster/health": `401 {"error":{"reason":"unable to authenticate"}}`})
-	denied.run(t, "health", "--wait-for-status", "green").expect(t, exitFailed, "", "unable to authenticate")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		a := newAPI(t, map[string]string{"GET /_cluster/health": `408 {"cluster_name":"jeton","status":"yellow","timed_out":true,"number_of_nodes":2,"failure_tolerance":0,"jeton":{"reason":"node1 is settling"}}`})
+		o := a.run(t, "health", "--wait-for-status", "green", "--timeout", "300ms")
+		if o.code != exitFailed || !strings.Contains(o.stdout, "yellow") || !strings.Contains(o.stderr, "the cluster is not green after 300ms, but yellow") {
+			t.Errorf("%+v", o)
+		}
+		o = a.run(t, "health", "--wait-for-status", "yellow", "--wait-for-nodes", "3", "--timeout", "300ms")
+		if o.code != exitFailed || !strings.Contains(o.stderr, "the cluster is not yellow with 3 nodes after 300ms, but yellow with 2 (node1 is settling)") {
+			t.Errorf("%+v", o)
+		}
+		jeton(t, nil, "", "health", "--url", "http://127.0.0.1:1", "--wait-for-status", "green", "--timeout", "300ms").expect(t, exitFailed, "",
+			"the cluster is not green after 300ms: cannot reach http://127.0.0.1:1: connection refused")
+		denied := newAPI(t, map[string]string{"GET /_cluster/health": `401 {"error":{"reason":"unable to authenticate"}}`})
+		denied.run(t, "health", "--wait-for-status", "green").expect(t, exitFailed, "", "unable to authenticate")
+	})
 }
 
 func TestStatusNamesTheUnreachableVotersWhenThePasswordCannotBeChecked(t *testing.T) {

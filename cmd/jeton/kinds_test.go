@@ -15,6 +15,7 @@ import (
 	"jeton/fsm"
 	"jeton/httpapi/response"
 	"jeton/internal/resource"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -42,51 +43,53 @@ func stickerKind(name, path string) *resource.Kind {
 
 // The conformance test of the kinds of records. It reads the table, so no kind can stay out of it.
 func TestEveryKindOfRecordBehavesAlike(t *testing.T) {
-	shipped := resource.Kinds
-	t.Cleanup(func() { resource.Kinds = shipped })
-	labels := stickerKind("label", "/_jeton/label/:namespace/:name")
-	labels.Teams = true
-	// Its name has a namespace, but its row does not open it to teams.
-	closed := stickerKind("price_tag", "/_jeton/price_tag/:namespace/:name")
-	resource.Kinds = append(slices.Clip(shipped), stickerKind("sticker", "/_jeton/sticker/:name"), labels, closed)
+	testkit.Virtual(t, func(t *testing.T) {
+		shipped := resource.Kinds
+		t.Cleanup(func() { resource.Kinds = shipped })
+		labels := stickerKind("label", "/_jeton/label/:namespace/:name")
+		labels.Teams = true
+		// Its name has a namespace, but its row does not open it to teams.
+		closed := stickerKind("price_tag", "/_jeton/price_tag/:namespace/:name")
+		resource.Kinds = append(slices.Clip(shipped), stickerKind("sticker", "/_jeton/sticker/:name"), labels, closed)
 
-	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
-	admin := operator{t: t}.at(c.Nodes[0])
-	c.Eventually("the cluster has the newest level", func() error { return admin.atLevel(fsm.Level) })
-	admin.must("settings", "set", "oauth.issuer=https://jeton.example")
-	for team, pattern := range map[string]string{"owners": "example/*", "strangers": "other/*"} {
-		admin.must("role", "create", team, "--manage", pattern, "--may-grant", "read", "--may-grant", "write")
-		admin.must("account", "create", "teams/"+team, "--role", team)
-	}
-	teams := map[string]nodetest.Option{}
-	for _, team := range []string{"owners", "strangers"} {
-		teams[team] = nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/"+team, "ci")))
-	}
-
-	for _, kind := range resource.Kinds {
-		name := kind.Example()
-		name[len(name)-1] = "subject"
-		for _, step := range []struct {
-			name string
-			run  func(subject)
-		}{
-			{"put, get and delete", subject.livesAndDies},
-			{"conditions", subject.changesOnlyUnderItsCondition},
-			{"revocation", subject.changesAtEveryNodeAtOnce},
-			{"delegation and dry runs", subject.isJudgedAlikeInADryRun},
-			{"export and apply", subject.survivesExportAndApply},
-			{"backup and restore", subject.survivesARestore},
-			{"audit", subject.wasAudited},
-		} {
-			t.Run(kind.Name+"/"+step.name, func(t *testing.T) {
-				s := subject{t, c, operator{t: t}.at(c.Nodes[0]), teams, kind, name}
-				t.Cleanup(func() { s.send(http.MethodDelete, "", "") })
-				step.run(s)
-			})
+		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
+		admin := operator{t: t}.at(c.Nodes[0])
+		c.Eventually("the cluster has the newest level", func() error { return admin.atLevel(fsm.Level) })
+		admin.must("settings", "set", "oauth.issuer=https://jeton.example")
+		for team, pattern := range map[string]string{"owners": "example/*", "strangers": "other/*"} {
+			admin.must("role", "create", team, "--manage", pattern, "--may-grant", "read", "--may-grant", "write")
+			admin.must("account", "create", "teams/"+team, "--role", team)
 		}
-		// The examples of later kinds may refer to this one.
-		subject{t: t, cluster: c, kind: kind, name: kind.Example()}.put(0, "", http.StatusOK)
-	}
+		teams := map[string]nodetest.Option{}
+		for _, team := range []string{"owners", "strangers"} {
+			teams[team] = nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/"+team, "ci")))
+		}
+
+		for _, kind := range resource.Kinds {
+			name := kind.Example()
+			name[len(name)-1] = "subject"
+			for _, step := range []struct {
+				name string
+				run  func(subject)
+			}{
+				{"put, get and delete", subject.livesAndDies},
+				{"conditions", subject.changesOnlyUnderItsCondition},
+				{"revocation", subject.changesAtEveryNodeAtOnce},
+				{"delegation and dry runs", subject.isJudgedAlikeInADryRun},
+				{"export and apply", subject.survivesExportAndApply},
+				{"backup and restore", subject.survivesARestore},
+				{"audit", subject.wasAudited},
+			} {
+				testkit.Case(t, kind.Name+"/"+step.name, func(t *testing.T) {
+					s := subject{t, c, operator{t: t}.at(c.Nodes[0]), teams, kind, name}
+					defer s.send(http.MethodDelete, "", "")
+					step.run(s)
+				})
+			}
+			// The examples of later kinds may refer to this one.
+			subject{t: t, cluster: c, kind: kind, name: kind.Example()}.put(0, "", http.StatusOK)
+		}
+	})
 }
 
 func (o operator) atLevel(level int) error {
@@ -312,21 +315,23 @@ func (s subject) wasAudited() {
 }
 
 func TestATeamGrantsOnlyItsRolesThroughANewKind(t *testing.T) {
-	shipped, passes := resource.Kinds, stickerKind("door_pass", "/_jeton/door_pass/:namespace/:name")
-	t.Cleanup(func() { resource.Kinds = shipped })
-	passes.Teams, passes.Fields[2].GrantsRoles = true, true
-	resource.Kinds = append(slices.Clip(shipped), passes)
+	testkit.Virtual(t, func(t *testing.T) {
+		shipped, passes := resource.Kinds, stickerKind("door_pass", "/_jeton/door_pass/:namespace/:name")
+		t.Cleanup(func() { resource.Kinds = shipped })
+		passes.Teams, passes.Fields[2].GrantsRoles = true, true
+		resource.Kinds = append(slices.Clip(shipped), passes)
 
-	c := nodetest.Start(t, 1)
-	admin := operator{t: t}.at(c.Nodes[0])
-	admin.must("role", "create", "owners", "--manage", "shop/*", "--may-grant", "read")
-	admin.must("account", "create", "teams/shop", "--role", "owners")
-	team := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/shop", "ci")))
+		c := nodetest.Start(t, 1)
+		admin := operator{t: t}.at(c.Nodes[0])
+		admin.must("role", "create", "owners", "--manage", "shop/*", "--may-grant", "read")
+		admin.must("account", "create", "teams/shop", "--role", "owners")
+		team := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "teams/shop", "ci")))
 
-	s := subject{t: t, cluster: c, kind: passes, name: resource.Name{"shop", "front"}}
-	s.expect("a role of the delegation", s.send(http.MethodPut, "", `{"tags": ["read"]}`, team), http.StatusOK)
-	s.expect("another role", s.send(http.MethodPut, "", `{"tags": ["read", "superuser"]}`, team), http.StatusForbidden)
-	if shown := admin.must("door-pass", "show", "shop/front"); !strings.Contains(shown, "read") || strings.Contains(shown, "superuser") {
-		t.Errorf("the pass is:\n%s", shown)
-	}
+		s := subject{t: t, cluster: c, kind: passes, name: resource.Name{"shop", "front"}}
+		s.expect("a role of the delegation", s.send(http.MethodPut, "", `{"tags": ["read"]}`, team), http.StatusOK)
+		s.expect("another role", s.send(http.MethodPut, "", `{"tags": ["read", "superuser"]}`, team), http.StatusForbidden)
+		if shown := admin.must("door-pass", "show", "shop/front"); !strings.Contains(shown, "read") || strings.Contains(shown, "superuser") {
+			t.Errorf("the pass is:\n%s", shown)
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/tokens"
+	"jeton/internal/testing/testkit"
 )
 
 // repeated joins n members or elements.
@@ -64,25 +65,27 @@ func TestAListThatIsCutOffIsNoSuccess(t *testing.T) {
 
 func TestAllTokensAreListedByAccountThenByName(t *testing.T) {
 	t.Parallel()
-	o := newOperator(t)
-	want := []string{"apps/ci/a", "apps/ci/z", "apps/ci-2/a"}
-	o.must("account", "create", "apps/ci")
-	o.must("account", "create", "apps/ci-2")
-	for _, name := range want {
-		o.must("token", "create", name[:len(name)-2], name[len(name)-1:])
-	}
-	printed := o.must("token", "list", "-o", "json")
-	var list struct {
-		Tokens []tokens.TokenInfo `json:"tokens"`
-	}
-	var again bytes.Buffer
-	if err := json.Unmarshal([]byte(printed), &list); err != nil || cli.WriteJSON(&again, list) != nil || again.String() != printed {
-		t.Fatalf("%v: the layout differs from that of other JSON:\n%s", err, printed)
-	}
-	if !slices.EqualFunc(list.Tokens, want, func(t tokens.TokenInfo, name string) bool { return t.ServiceAccount+"/"+t.Name == name }) {
-		t.Error(printed)
-	}
-	if count := o.node.Do(http.MethodGet, "/_security/service/_credentials", "").JSON(t)["count"]; count != 3.0 {
-		t.Errorf("count is %v", count)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		o := newOperator(t)
+		want := []string{"apps/ci/a", "apps/ci/z", "apps/ci-2/a"}
+		o.must("account", "create", "apps/ci")
+		o.must("account", "create", "apps/ci-2")
+		for _, name := range want {
+			o.must("token", "create", name[:len(name)-2], name[len(name)-1:])
+		}
+		printed := o.must("token", "list", "-o", "json")
+		var list struct {
+			Tokens []tokens.TokenInfo `json:"tokens"`
+		}
+		var again bytes.Buffer
+		if err := json.Unmarshal([]byte(printed), &list); err != nil || cli.WriteJSON(&again, list) != nil || again.String() != printed {
+			t.Fatalf("%v: the layout differs from that of other JSON:\n%s", err, printed)
+		}
+		if !slices.EqualFunc(list.Tokens, want, func(t tokens.TokenInfo, name string) bool { return t.ServiceAccount+"/"+t.Name == name }) {
+			t.Error(printed)
+		}
+		if count := o.node.Do(http.MethodGet, "/_security/service/_credentials", "").JSON(t)["count"]; count != 3.0 {
+			t.Errorf("count is %v", count)
+		}
+	})
 }

@@ -10,9 +10,11 @@ import (
 	"testing"
 
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
+// The client asks the runner through http.DefaultTransport, so this test needs the real network.
 func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 	t.Parallel()
 	const cluster, service = "https://jeton.example", "https://api.example"
@@ -106,12 +108,12 @@ func TestAJobLogsInWithTheJWTOfItsPlatform(t *testing.T) {
 
 func TestAJobLearnsThatTheTokenServiceIsOff(t *testing.T) {
 	t.Parallel()
-	n := newProcess(t, "node0")
-	n.Start("--bootstrap")
-	url := "JETON_URL=" + n.Ready()
-	for _, source := range []string{"JETON_JWT=a.b.c", "ACTIONS_ID_TOKEN_REQUEST_URL=http://127.0.0.1:1"} {
-		jeton(t, []string{url, source}, "", "login", "apps/deploy").expect(t, exitFailed, "", "set xpack.security.authc.token.enabled")
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		url := "JETON_URL=" + nodetest.Start(t, 1).Nodes[0].URL()
+		for _, source := range []string{"JETON_JWT=a.b.c", "ACTIONS_ID_TOKEN_REQUEST_URL=http://127.0.0.1:1"} {
+			jeton(t, []string{url, source}, "", "login", "apps/deploy").expect(t, exitFailed, "", "set xpack.security.authc.token.enabled")
+		}
+	})
 }
 
 func TestAJobWithoutAJWTLearnsHowToGetOne(t *testing.T) {

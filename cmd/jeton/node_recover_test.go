@@ -8,8 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
+	"jeton/node/nodetest"
 )
 
 func TestRecoverNeedsTheDiskOfAMember(t *testing.T) {
@@ -28,50 +30,46 @@ func TestRecoverNeedsTheDiskOfAMember(t *testing.T) {
 	jeton(t, nil, "", "node", "recover", "node1").expect(t, exitUsage, "", "unknown command")
 }
 
-// recoverNode runs `jeton node recover` on the data directory of the node.
-func recoverNode(p *process, flags ...string) outcome {
-	p.T.Helper()
-	return finish(p.T, command(p.T, append([]string{"node", "recover",
-		"--config", filepath.Join(p.Dir, "config"), "-E", "path.data=" + filepath.Join(p.Dir, "data")}, flags...)...))
-}
-
 func TestRecoverAfterLosingTwoOfThreeMachines(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	nodes := startThree(t)
-	url := nodes[0].Ready()
-	bearer := mustClient(t, url, "token", "create", fleetServer, "kept")
-	running := recoverNode(nodes[0])
-	running.expect(t, exitFailed, "", "in use")
-	for _, p := range nodes {
-		p.Kill()
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.Start(t, 3)
+		survivor, replaced := c.Nodes[0], c.Nodes[1]
+		admin := operatorAt(t, survivor)
+		bearer := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", fleetServer, "kept")))
+		recoverSurvivor := func(flags ...string) outcome {
+			return jeton(t, nil, "", append([]string{"node", "recover",
+				"--config", story.ConfigOf(survivor, ""), "-E", "path.data=" + filepath.Join(survivor.Dir, "data")}, flags...)...)
+		}
+		recoverSurvivor().expect(t, exitFailed, "", "in use")
+		for _, n := range c.Nodes {
+			n.Drop()
+		}
 
-	looked := recoverNode(nodes[0], "-o", "json")
-	var held struct{ Survivor *node.Survivor }
-	if err := json.Unmarshal([]byte(looked.stdout), &held); err != nil || held.Survivor == nil || len(held.Survivor.Members) != 3 {
-		t.Fatalf("%+v: %v", looked, err)
-	}
-	done := recoverNode(nodes[0], "--confirm")
-	if done.code != exitOK || !strings.Contains(done.stderr, "waiting") || !strings.Contains(done.stderr, "never acknowledged") {
-		t.Fatalf("%+v", done)
-	}
-	again := recoverNode(nodes[0], "--confirm")
-	if again.code != exitOK || !strings.Contains(again.stdout, "this disk was already recovered as cluster ") || strings.Contains(again.stderr, "waiting") {
-		t.Errorf("a second time: %+v", again)
-	}
-	nodes[0].Start()
-	url = nodes[0].Ready()
-	if status, body, err := send(http.MethodGet, url+authenticate, bearer); err != nil || status != http.StatusOK {
-		t.Errorf("the token that was acknowledged: %d %s %v", status, body, err)
-	}
-	if err := os.RemoveAll(filepath.Join(nodes[1].Dir, "data")); err != nil {
-		t.Fatal(err)
-	}
-	nodes[1].Start("--join", mustClient(t, url, "node", "join-token"))
-	if status, body, err := send(http.MethodGet, nodes[1].Ready()+authenticate, bearer); err != nil || status != http.StatusOK {
-		t.Errorf("the token at a new node: %d %s %v", status, body, err)
-	}
+		looked := recoverSurvivor("-o", "json")
+		var held struct{ Survivor *node.Survivor }
+		if err := json.Unmarshal([]byte(looked.stdout), &held); err != nil || held.Survivor == nil || len(held.Survivor.Members) != 3 {
+			t.Fatalf("%+v: %v", looked, err)
+		}
+		done := recoverSurvivor("--confirm")
+		if done.code != exitOK || !strings.Contains(done.stderr, "waiting") || !strings.Contains(done.stderr, "never acknowledged") {
+			t.Fatalf("%+v", done)
+		}
+		again := recoverSurvivor("--confirm")
+		if again.code != exitOK || !strings.Contains(again.stdout, "this disk was already recovered as cluster ") || strings.Contains(again.stderr, "waiting") {
+			t.Errorf("a second time: %+v", again)
+		}
+		survivor.RestartAtSameAddress()
+		c.WaitReady()
+		story.WantStatus(t, http.StatusOK, survivor.Do(http.MethodGet, authenticate, "", bearer), "the token that was acknowledged")
+		replaced.LoseDisk()
+		if err := replaced.TryStart(strings.TrimSpace(admin.must("node", "join-token"))); err != nil {
+			t.Fatal(err)
+		}
+		c.WaitReady()
+		story.WantStatus(t, http.StatusOK, replaced.Do(http.MethodGet, authenticate, "", bearer), "the token at a new node")
+	})
 }
 
 func TestRecoverHasNoClientFlags(t *testing.T) {

@@ -14,6 +14,13 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
+// recoverNode runs `jeton node recover` on the data directory of the node.
+func recoverNode(p *process, flags ...string) outcome {
+	p.T.Helper()
+	return finish(p.T, command(p.T, append([]string{"node", "recover",
+		"--config", filepath.Join(p.Dir, "config"), "-E", "path.data=" + filepath.Join(p.Dir, "data")}, flags...)...))
+}
+
 // The node has its own user account, and root runs the recovery. The account must not gain
 // access to root's files, and must be able to read the recovered ones.
 func TestRecoverAsRootActsAsTheOwnerOfTheDisk(t *testing.T) {

@@ -23,24 +23,13 @@ const (
 var (
 	command    = programtest.Command
 	newProcess = programtest.NewProcess
-	startThree = programtest.StartThree
-	waitGreen  = programtest.WaitGreen
 	mustClient = programtest.MustClient
-	send       = programtest.Send
-	sendAs     = programtest.SendAs
-	eventually = programtest.Eventually
 	readFile   = testkit.ReadFile
 	writeFile  = testkit.WriteFile
 )
 
-func jetonClient(t *testing.T, url string, args ...string) outcome {
-	t.Helper()
-	return outcomeOf(programtest.Client(t, url, args...))
-}
-
 func finish(t *testing.T, cmd *exec.Cmd) outcome {
 	t.Helper()
-	return outcomeOf(programtest.Finish(t, cmd))
+	o := programtest.Finish(t, cmd)
+	return outcome{o.Code, o.Stdout, o.Stderr}
 }
-
-func outcomeOf(o programtest.Outcome) outcome { return outcome{o.Code, o.Stdout, o.Stderr} }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"jeton/internal/resource"
+	"jeton/internal/testing/testkit"
 )
 
 type door struct {
@@ -29,41 +30,43 @@ func (d *door) CheckForm(string) (faults []string) {
 
 // The test changes the table of kinds, so it is not parallel.
 func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
-	released := resource.Kinds
-	t.Cleanup(func() { resource.Kinds = released })
-	doors := &resource.Kind{
-		Name: "door", Help: "A door admits guests.", Path: "/_jeton/door/:namespace/:name", Teams: true, Level: 4,
-		New: func() resource.Settings { return new(door) },
-		Fields: []resource.Field{
-			{Key: "description", Type: resource.Prose, Help: "What the door is for."},
-			{Key: "colour", Type: resource.Word, Required: true, Help: "Its colour."},
-			{Key: "open", Type: resource.Bool, Default: "true", Help: "Guests may enter."},
-			{Key: "guests", Type: resource.Names, Flag: "guest", Help: "Who may enter."},
-			{Key: "labels", Type: resource.Claims, Flag: "label", Help: "Notes for programs."},
-		},
-	}
-	resource.Kinds = append(slices.Clone(released), doors)
-	o := newOperator(t)
-	run := func(line string) outcome { return o.run(strings.Fields(line)...) }
-	shows := func(line string, parts ...string) { t.Helper(); applying{T: t}.has(run(line), exitOK, parts...) }
+	testkit.Virtual(t, func(t *testing.T) {
+		released := resource.Kinds
+		t.Cleanup(func() { resource.Kinds = released })
+		doors := &resource.Kind{
+			Name: "door", Help: "A door admits guests.", Path: "/_jeton/door/:namespace/:name", Teams: true, Level: 4,
+			New: func() resource.Settings { return new(door) },
+			Fields: []resource.Field{
+				{Key: "description", Type: resource.Prose, Help: "What the door is for."},
+				{Key: "colour", Type: resource.Word, Required: true, Help: "Its colour."},
+				{Key: "open", Type: resource.Bool, Default: "true", Help: "Guests may enter."},
+				{Key: "guests", Type: resource.Names, Flag: "guest", Help: "Who may enter."},
+				{Key: "labels", Type: resource.Claims, Flag: "label", Help: "Notes for programs."},
+			},
+		}
+		resource.Kinds = append(slices.Clone(released), doors)
+		o := newOperator(t)
+		run := func(line string) outcome { return o.run(strings.Fields(line)...) }
+		shows := func(line string, parts ...string) { t.Helper(); applying{T: t}.has(run(line), exitOK, parts...) }
 
-	shows("--help", "Create, list and delete doors")
-	shows("door create --help", "create NAMESPACE/NAME", "--guest value", "who may enter; repeat it")
-	run("door create shop/front").expect(t, exitUsage, "", "a door needs --colour")
-	run("door create front --colour red").expect(t, exitUsage, "", "must have the form NAMESPACE/NAME")
-	run("door show shop/front").expect(t, exitFailed, "", "door shop/front does not exist; create it with: jeton door create shop/front")
-	shows("door create shop/front --colour red --guest kim --guest lee --label floor=1", "shop/front was created")
-	run("door create shop/front --colour blue").expect(t, exitFailed, "", "door shop/front already exists; add --replace")
-	shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")
+		shows("--help", "Create, list and delete doors")
+		shows("door create --help", "create NAMESPACE/NAME", "--guest value", "who may enter; repeat it")
+		run("door create shop/front").expect(t, exitUsage, "", "a door needs --colour")
+		run("door create front --colour red").expect(t, exitUsage, "", "must have the form NAMESPACE/NAME")
+		run("door show shop/front").expect(t, exitFailed, "", "door shop/front does not exist; create it with: jeton door create shop/front")
+		shows("door create shop/front --colour red --guest kim --guest lee --label floor=1", "shop/front was created")
+		run("door create shop/front --colour blue").expect(t, exitFailed, "", "door shop/front already exists; add --replace")
+		shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")
 
-	shows("door create shop/front --replace --open=false", "shop/front was replaced")
-	run("door list").expect(t, exitOK, ""+
-		"NAME        DESCRIPTION  COLOUR  OPEN  GUESTS\n"+
-		"shop/front  -            red     no    kim,lee\n", "")
-	shows("door list -o json", `"doors": [`, `"floor": "1"`)
+		shows("door create shop/front --replace --open=false", "shop/front was replaced")
+		run("door list").expect(t, exitOK, ""+
+			"NAME        DESCRIPTION  COLOUR  OPEN  GUESTS\n"+
+			"shop/front  -            red     no    kim,lee\n", "")
+		shows("door list -o json", `"doors": [`, `"floor": "1"`)
 
-	shows("door delete shop/front", "shop/front was deleted")
-	run("door delete shop/front").expect(t, exitFailed, "", "list those that do with: jeton door list")
+		shows("door delete shop/front", "shop/front was deleted")
+		run("door delete shop/front").expect(t, exitFailed, "", "list those that do with: jeton door list")
+	})
 }
 
 // No newer node exists, so a server responds as one would.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/security/userfile"
 )
@@ -21,22 +22,21 @@ func makeUnwritable(t *testing.T, configDir string) {
 
 func TestPermissionToWriteTheDataDirectoryIsEnoughToResetPasswords(t *testing.T) {
 	t.Parallel()
-	p := newProcess(t, "node0")
-	writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
-	makeUnwritable(t, configFile(p, ""))
-	p.Start()
-	url := p.Ready()
-	data := filepath.Join(p.Dir, "data")
+	testkit.Virtual(t, func(t *testing.T) {
+		nodes, _ := startConfigured(t, 1, func(dir string) { makeUnwritable(t, dir) })
+		n := nodes[0]
+		data := filepath.Join(n.Dir, "data")
 
-	o := resetPassword(p, "", "-u", "elastic", "-b", "-s", "-E", "path.data="+data)
-	if o.code != exitOK || o.stderr != "" {
-		t.Fatalf("exit code %d: %s", o.code, o.stderr)
-	}
-	expectLogin(t, url, "elastic", strings.TrimSpace(o.stdout), http.StatusOK)
-	if _, err := os.Stat(filepath.Join(data, userfile.RecoveryFile)); err == nil {
-		t.Error("the helper was left in the data directory")
-	}
-	expectNoHelper(t, configFile(p, ""))
+		o := resetPassword(t, n, "", "-u", "elastic", "-b", "-s", "-E", "path.data="+data)
+		if o.code != exitOK || o.stderr != "" {
+			t.Fatalf("exit code %d: %s", o.code, o.stderr)
+		}
+		expectLogin(t, n, "elastic", strings.TrimSpace(o.stdout), http.StatusOK)
+		if _, err := os.Stat(filepath.Join(data, userfile.RecoveryFile)); err == nil {
+			t.Error("the helper was left in the data directory")
+		}
+		expectNoHelper(t, story.ConfigOf(n, ""))
+	})
 }
 
 func TestResetPasswordNeedsOneOfTheTwoDirectories(t *testing.T) {

@@ -4,15 +4,20 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node"
+	"jeton/node/nodetest"
 )
 
 // resetNode is a fake node. It accepts the helper at once. change answers requests for a new
@@ -28,7 +33,7 @@ func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer st
 	t.Helper()
 	n := &resetNode{dir: t.TempDir()}
 	writeFile(t, filepath.Join(n.dir, "jeton.yml"), quickPasswords)
-	n.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	n.Server = testkit.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodPut {
 			return
 		}
@@ -40,7 +45,6 @@ func newResetNode(t *testing.T, change func(n *resetNode) (status int, answer st
 		w.WriteHeader(status)
 		fmt.Fprint(w, answer)
 	}))
-	t.Cleanup(n.Close)
 	return n
 }
 
@@ -107,20 +111,23 @@ func TestWrongUseOfResetPasswordIsExitCode64(t *testing.T) {
 }
 
 func TestResetPasswordNeedsTheConfigDirectoryOfTheNode(t *testing.T) {
-	n := newResetNode(t, accepted)
-	absent := filepath.Join(n.dir, "absent")
-	n.reset(t, "", "-u", "elastic", "--config", absent).expect(t, exitFailed, "", "jeton: the config directory cannot be used, name it with --config: stat "+absent)
-	n.reset(t, "", "-u", "elastic", "--config", filepath.Join(n.dir, "jeton.yml")).expect(t, exitFailed, "", "jeton.yml: is not a directory")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := newResetNode(t, accepted)
+		absent := filepath.Join(n.dir, "absent")
+		n.reset(t, "", "-u", "elastic", "--config", absent).expect(t, exitFailed, "", "jeton: the config directory cannot be used, name it with --config: stat "+absent)
+		n.reset(t, "", "-u", "elastic", "--config", filepath.Join(n.dir, "jeton.yml")).expect(t, exitFailed, "", "jeton.yml: is not a directory")
 
-	stranger := newAPI(t, map[string]string{"GET " + authenticate: `401 {"error":{"reason":"unable to authenticate"}}`})
-	n.reset(t, "", "-b", "-u", "elastic", "--url", stranger.URL, "--timeout", "300ms").expect(t, exitFailed, "",
-		"jeton: the node at "+stranger.URL+" does not accept the temporary user that this command added to the users file in "+n.dir+
-			": is --config the directory of that node? unable to authenticate (HTTP 401)")
-	busy := newAPI(t, map[string]string{"GET " + authenticate: `503 {"error":{"reason":"no leader"}}`})
-	n.reset(t, "", "-b", "-u", "elastic", "--url", busy.URL, "--timeout", "300ms").expect(t, exitFailed, "",
-		"jeton: the node at "+busy.URL+" cannot change a password now: no leader (HTTP 503)")
-	n.reset(t, "", "-b", "-u", "elastic", "--url", "http://127.0.0.1:1").expect(t, exitFailed, "", "connection refused")
-	expectNoHelper(t, n.dir)
+		stranger := newAPI(t, map[string]string{"GET " + authenticate: `401 {"error":{"reason":"unable to authenticate"}}`})
+		n.reset(t, "", "-b", "-u", "elastic", "--url", stranger.URL, "--timeout", "300ms").expect(t, exitFailed, "",
+			"jeton: the node at "+stranger.URL+" does not accept the temporary user that this command added to the users file in "+n.dir+
+				": is --config the directory of that node? unable to authenticate (HTTP 401)")
+		busy := newAPI(t, map[string]string{"GET " + authenticate: `503 {"error":{"reason":"no leader"}}`})
+		n.reset(t, "", "-b", "-u", "elastic", "--url", busy.URL, "--timeout", "300ms").expect(t, exitFailed, "",
+			"jeton: the node at "+busy.URL+" cannot change a password now: no leader (HTTP 503)")
+		n.reset(t, "", "-b", "-u", "elastic", "--url", "http://127.0.0.1:1").expect(t, exitFailed, "", "connection refused")
+		expectNoHelper(t, n.dir)
+	})
 }
 
 // The message must not say that the old password is valid if it may have changed.
@@ -181,71 +188,78 @@ func TestResetPasswordAsksForConfirmationWithoutATerminal(t *testing.T) {
 }
 
 // expectLogin fails the test unless a request of the user has the status want.
-func expectLogin(t *testing.T, url, user, password string, want int) {
+func expectLogin(t *testing.T, n *nodetest.Node, user, password string, want int) {
 	t.Helper()
-	if status, body, err := sendAs(http.MethodGet, url+authenticate, user, password, ""); err != nil || status != want {
-		t.Errorf("%s logs in at %s: %v %d %s, want %d", user, url, err, status, body, want)
-	}
+	story.WantStatus(t, want, n.Do(http.MethodGet, authenticate, "", story.As(user, password)), user+" logs in at "+n.Name)
 }
 
-func configFile(p *process, file string) string { return filepath.Join(p.Dir, "config", file) }
+// startConfigured starts nodes after configure has filled the config directory of each. It also
+// returns their log.
+func startConfigured(t *testing.T, nodes int, configure func(dir string)) ([]*nodetest.Node, *testkit.Log) {
+	t.Helper()
+	log := new(testkit.Log)
+	c := nodetest.StartWith(t, nodes, nodetest.Options{Tune: func(_ string, o *node.Options) {
+		writeFile(t, filepath.Join(o.ConfigDir, "jeton.yml"), quickPasswords)
+		configure(o.ConfigDir)
+		o.Logger = slog.New(slog.NewMultiHandler(o.Logger.Handler(), slog.NewJSONHandler(log, nil)))
+	}})
+	return c.Nodes, log
+}
 
 // resetPassword runs reset-password on the node's machine.
-func resetPassword(p *process, stdin string, args ...string) outcome {
-	p.T.Helper()
-	cmd := command(p.T, slices.Concat([]string{"reset-password", "--config", filepath.Join(p.Dir, "config")}, p.Ports, args)...)
-	cmd.Stdin = strings.NewReader(stdin)
-	return finish(p.T, cmd)
+func resetPassword(t *testing.T, n *nodetest.Node, stdin string, args ...string) outcome {
+	t.Helper()
+	port := strings.TrimPrefix(n.URL(), "http://127.0.0.1:")
+	return jeton(t, nil, stdin, append([]string{"reset-password", "--config", story.ConfigOf(n, ""), "-E", "http.port=" + port}, args...)...)
 }
 
 func TestPermissionToWriteTheConfigDirectoryIsEnoughToResetPasswords(t *testing.T) {
 	t.Parallel()
-	const (
-		hash  = "$2a$04$4SnBiW7IrYlEbKZIjOm6MOVdUfIHXOuvI3RfsQ7RtEgyHTi9pCrEO"
-		users = "# by hand\njane:" + hash + "\n\n"
-		roles = "# by hand\nsuperuser:jane\nviewer:jane\n"
-	)
-	p := newProcess(t, "node0")
-	writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
-	writeFile(t, configFile(p, "users"), users)
-	writeFile(t, configFile(p, "users_roles"), roles)
-	p.Start()
-	url := p.Ready()
-	asBefore := func(what string) {
-		t.Helper()
-		if readFile(t, configFile(p, "users")) != users || readFile(t, configFile(p, "users_roles")) != roles {
-			t.Errorf("after %s the files hold something else than before", what)
+	testkit.Virtual(t, func(t *testing.T) {
+		const (
+			hash  = "$2a$04$4SnBiW7IrYlEbKZIjOm6MOVdUfIHXOuvI3RfsQ7RtEgyHTi9pCrEO"
+			users = "# by hand\njane:" + hash + "\n\n"
+			roles = "# by hand\nsuperuser:jane\nviewer:jane\n"
+		)
+		nodes, log := startConfigured(t, 1, func(dir string) {
+			writeFile(t, filepath.Join(dir, "users"), users)
+			writeFile(t, filepath.Join(dir, "users_roles"), roles)
+		})
+		n := nodes[0]
+		asBefore := func(what string) {
+			t.Helper()
+			if readFile(t, story.ConfigOf(n, "users")) != users || readFile(t, story.ConfigOf(n, "users_roles")) != roles {
+				t.Errorf("after %s the files hold something else than before", what)
+			}
 		}
-	}
 
-	o := resetPassword(p, "", "-u", "elastic", "-b", "-s")
-	password := strings.TrimSuffix(o.stdout, "\n")
-	if o.code != exitOK || o.stderr != "" || password == "" || strings.ContainsAny(password, " \n") {
-		t.Fatalf("exit code %d, stdout of %d bytes, stderr %s", o.code, len(o.stdout), o.stderr)
-	}
-	expectLogin(t, url, "elastic", password, http.StatusOK)
-	expectLogin(t, url, "elastic", testPassword, http.StatusUnauthorized)
-	asBefore("a reset")
-
-	resetPassword(p, "chosen-by-a-person\n", "-u", "elastic", "--interactive", "-b").expect(t, exitOK, "", "Password for the [elastic] user successfully reset.\n")
-	expectLogin(t, url, "elastic", "chosen-by-a-person", http.StatusOK)
-	if status, body, err := sendAs(http.MethodPut, url+"/_security/user/bob", "elastic", "chosen-by-a-person", `{"password":"bobs-password","roles":[]}`); err != nil || status != http.StatusOK {
-		t.Fatalf("put a user: %v %d %s", err, status, body)
-	}
-	resetPassword(p, "bobs-new-password\n", "-u", "bob", "-i", "-s", "-b").expect(t, exitOK, "", "")
-	expectLogin(t, url, "bob", "bobs-new-password", http.StatusOK)
-	asBefore("resets from stdin")
-
-	resetPassword(p, "", "-u", "nobody", "-b").expect(t, exitFailed, "", "the password of [nobody] was not changed: user must exist in order to change password (HTTP 400)")
-	resetPassword(p, "", "-u", "jane", "-b").expect(t, exitFailed, "", "`jeton users passwd`")
-	resetPassword(p, "short\n", "-u", "elastic", "-i", "-b").expect(t, exitFailed, "", "passwords must be at least [6] characters long")
-	expectLogin(t, url, "elastic", "chosen-by-a-person", http.StatusOK)
-	asBefore("resets that failed")
-	for _, secret := range []string{password, "chosen-by-a-person", "bobs-new-password", hash} {
-		if p.Logged(secret) {
-			t.Error("the node's log holds a secret")
+		o := resetPassword(t, n, "", "-u", "elastic", "-b", "-s")
+		password := strings.TrimSuffix(o.stdout, "\n")
+		if o.code != exitOK || o.stderr != "" || password == "" || strings.ContainsAny(password, " \n") {
+			t.Fatalf("exit code %d, stdout of %d bytes, stderr %s", o.code, len(o.stdout), o.stderr)
 		}
-	}
+		expectLogin(t, n, "elastic", password, http.StatusOK)
+		expectLogin(t, n, "elastic", testPassword, http.StatusUnauthorized)
+		asBefore("a reset")
+
+		resetPassword(t, n, "chosen-by-a-person\n", "-u", "elastic", "--interactive", "-b").expect(t, exitOK, "", "Password for the [elastic] user successfully reset.\n")
+		expectLogin(t, n, "elastic", "chosen-by-a-person", http.StatusOK)
+		story.Must(t, n, http.MethodPut, "/_security/user/bob", `{"password":"bobs-password","roles":[]}`, story.As("elastic", "chosen-by-a-person"))
+		resetPassword(t, n, "bobs-new-password\n", "-u", "bob", "-i", "-s", "-b").expect(t, exitOK, "", "")
+		expectLogin(t, n, "bob", "bobs-new-password", http.StatusOK)
+		asBefore("resets from stdin")
+
+		resetPassword(t, n, "", "-u", "nobody", "-b").expect(t, exitFailed, "", "the password of [nobody] was not changed: user must exist in order to change password (HTTP 400)")
+		resetPassword(t, n, "", "-u", "jane", "-b").expect(t, exitFailed, "", "`jeton users passwd`")
+		resetPassword(t, n, "short\n", "-u", "elastic", "-i", "-b").expect(t, exitFailed, "", "passwords must be at least [6] characters long")
+		expectLogin(t, n, "elastic", "chosen-by-a-person", http.StatusOK)
+		asBefore("resets that failed")
+		for _, secret := range []string{password, "chosen-by-a-person", "bobs-new-password", hash} {
+			if log.Count(secret) > 0 {
+				t.Error("the node's log holds a secret")
+			}
+		}
+	})
 }
 
 // Signals come from a closed terminal, Ctrl-C or an orchestrator. None may leave a superuser
@@ -263,7 +277,7 @@ func TestAnInterruptedResetDeletesItsHelper(t *testing.T) {
 		}
 		overdue := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
 		defer overdue.Stop()
-		eventually(t, "the helper", func() error {
+		testkit.Eventually(t, "the helper", func() error {
 			if all, err := filepath.Glob(filepath.Join(dir, "users")); err != nil || len(all) == 0 {
 				return fmt.Errorf("no users file: %v", err)
 			}

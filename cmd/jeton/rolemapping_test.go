@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -30,27 +31,30 @@ func writtenTo(t *testing.T, path, text string) string {
 }
 
 func TestAnAdministratorManagesRoleMappings(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	for _, part := range []struct {
-		name string
-		run  func(*testing.T, operator)
-	}{
-		{"with flags", mappingsFromFlags},
-		{"with mistakes", mappingsWithMistakes},
-		{"with files", mappingsFromFiles},
-	} {
-		t.Run(part.name, func(t *testing.T) { part.run(t, operator{t: t}.at(n)) })
-	}
-
-	admin := operator{t: t}.at(n)
-	n.Do(http.MethodPut, "/_security/role/auditors", `{"cluster": ["read_security"]}`)
-	admin.must("account", "create", "audit/reader", "--role", "auditors")
-	reader := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "audit/reader", "ci")))
-	for method, want := range map[string]int{http.MethodGet: http.StatusNotFound, http.MethodDelete: http.StatusForbidden} {
-		if got := n.Do(method, "/_security/role_mapping/platform", "", reader); got.Status != want {
-			t.Errorf("%s with read_security: %v", method, got)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		for _, part := range []struct {
+			name string
+			run  func(*testing.T, operator)
+		}{
+			{"with flags", mappingsFromFlags},
+			{"with mistakes", mappingsWithMistakes},
+			{"with files", mappingsFromFiles},
+		} {
+			testkit.Case(t, part.name, func(t *testing.T) { part.run(t, operator{t: t}.at(n)) })
 		}
-	}
+
+		admin := operator{t: t}.at(n)
+		n.Do(http.MethodPut, "/_security/role/auditors", `{"cluster": ["read_security"]}`)
+		admin.must("account", "create", "audit/reader", "--role", "auditors")
+		reader := nodetest.Bearer(strings.TrimSpace(admin.must("token", "create", "audit/reader", "ci")))
+		for method, want := range map[string]int{http.MethodGet: http.StatusNotFound, http.MethodDelete: http.StatusForbidden} {
+			if got := n.Do(method, "/_security/role_mapping/platform", "", reader); got.Status != want {
+				t.Errorf("%s with read_security: %v", method, got)
+			}
+		}
+	})
 }
 
 func mappingsFromFlags(t *testing.T, admin operator) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/service"
 )
@@ -60,31 +61,32 @@ func (w owner) calls(account, request string, want int) {
 
 func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
 	t.Parallel()
-	w := newOwner(newOperator(t), "shop/web", "shop/idle", "billing/report", "billing/audit")
-	w.prints(w.do("service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exitOK, "was created", "not protected")
-	w.prints(w.do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
-		"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exitOK, "was replaced")
-	w.prints(w.do("service list"), exitOK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
-	w.prints(w.do("service show shop/orders"), exitOK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
-	w.prints(w.do("service suggest shop/orders"), exitOK, "allow: {}", "refuse every request")
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newOwner(newOperator(t), "shop/web", "shop/idle", "billing/report", "billing/audit")
+		w.prints(w.do("service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe"), exitOK, "was created", "not protected")
+		w.prints(w.do("service create shop/orders --replace --forward-keys --public /healthz --description", "Takes: #orders",
+			"--rule", "reports: accounts=billing/* methods=GET paths=/invoices", "--rule", "idle: accounts=shop/idle"), exitOK, "was replaced")
+		w.prints(w.do("service list"), exitOK, "shop/orders observe 2 https://orders.example http://127.0.0.1:8080 Takes")
+		w.prints(w.do("service show shop/orders"), exitOK, "observe: not protected", "public /healthz", "reports billing/* (any) GET /invoices")
+		w.prints(w.do("service suggest shop/orders"), exitOK, "allow: {}", "refuse every request")
 
-	traffic := [][2]string{{"shop/web", "POST /orders"}, {"shop/web", "POST /orders/1"}, {"shop/web", "GET /a//b"}, {"billing/report", "GET /invoices/7"}}
-	for _, call := range append(traffic, [2]string{"stranger", "GET /metrics"}) {
-		w.calls(call[0], call[1], http.StatusOK)
-	}
-	w.prints(w.do("service callers shop/orders"), exitOK,
-		"shop/web refused - 2 ", "POST /orders", "billing/report allowed reports 1 ", "(unknown)", "are complete", "not protected", "Unused rules: idle")
-	var printed, sent service.Callers
-	_ = json.Unmarshal([]byte(w.do("service callers shop/orders -o json").stdout), &printed)
-	_ = json.Unmarshal([]byte(w.node.Do(http.MethodGet, "/_jeton/service/shop/orders/_callers", "").Body), &sent)
-	if len(sent.Callers) == 0 || fmt.Sprint(printed) != fmt.Sprint(sent) {
-		t.Errorf("-o json has %v, but the API %v", printed, sent)
-	}
-	w.prints(w.do("status"), exitOK, "only observed, and so not protected: shop/orders")
-	w.prints(w.apply(w.must("export"), "--check"), exitOK, "No changes", "service shop/orders is only observed")
+		traffic := [][2]string{{"shop/web", "POST /orders"}, {"shop/web", "POST /orders/1"}, {"shop/web", "GET /a//b"}, {"billing/report", "GET /invoices/7"}}
+		for _, call := range append(traffic, [2]string{"stranger", "GET /metrics"}) {
+			w.calls(call[0], call[1], http.StatusOK)
+		}
+		w.prints(w.do("service callers shop/orders"), exitOK,
+			"shop/web refused - 2 ", "POST /orders", "billing/report allowed reports 1 ", "(unknown)", "are complete", "not protected", "Unused rules: idle")
+		var printed, sent service.Callers
+		_ = json.Unmarshal([]byte(w.do("service callers shop/orders -o json").stdout), &printed)
+		_ = json.Unmarshal([]byte(w.node.Do(http.MethodGet, "/_jeton/service/shop/orders/_callers", "").Body), &sent)
+		if len(sent.Callers) == 0 || fmt.Sprint(printed) != fmt.Sprint(sent) {
+			t.Errorf("-o json has %v, but the API %v", printed, sent)
+		}
+		w.prints(w.do("status"), exitOK, "only observed, and so not protected: shop/orders")
+		w.prints(w.apply(w.must("export"), "--check"), exitOK, "No changes", "service shop/orders is only observed")
 
-	suggested := w.do("service suggest shop/orders")
-	const want = `services:
+		suggested := w.do("service suggest shop/orders")
+		const want = `services:
   shop/orders:
     description: "Takes: #orders"
     url: https://orders.example
@@ -100,93 +102,92 @@ func TestALiveServiceIsObservedAndThenProtected(t *testing.T) {
       shop-web:
         accounts: [shop/web]
 `
-	if !strings.HasSuffix(suggested.stdout, want) || !strings.Contains(suggested.stdout, "# NOT ADMITTED: callers without") || !strings.Contains(suggested.stderr, "NOT ADMITTED") {
-		t.Errorf("%+v", suggested)
-	}
-	if applied := w.prints(w.apply(suggested.stdout), exitOK, "an unknown caller", "would be refused", "Applied."); strings.Contains(applied.stderr, "shop/web called") {
-		t.Error(applied.stderr)
-	}
-	for _, call := range traffic {
-		w.calls(call[0], call[1], http.StatusOK)
-	}
-	w.prints(w.apply(w.do("service suggest shop/orders -o json").stdout, "--check"), exitOK, "No changes")
-	if status := w.must("status"); strings.Contains(status, "shop/orders") {
-		t.Errorf("every account that called has a rule, but:\n%s", status)
-	}
+		if !strings.HasSuffix(suggested.stdout, want) || !strings.Contains(suggested.stdout, "# NOT ADMITTED: callers without") || !strings.Contains(suggested.stderr, "NOT ADMITTED") {
+			t.Errorf("%+v", suggested)
+		}
+		if applied := w.prints(w.apply(suggested.stdout), exitOK, "an unknown caller", "would be refused", "Applied."); strings.Contains(applied.stderr, "shop/web called") {
+			t.Error(applied.stderr)
+		}
+		for _, call := range traffic {
+			w.calls(call[0], call[1], http.StatusOK)
+		}
+		w.prints(w.apply(w.do("service suggest shop/orders -o json").stdout, "--check"), exitOK, "No changes")
+		if status := w.must("status"); strings.Contains(status, "shop/orders") {
+			t.Errorf("every account that called has a rule, but:\n%s", status)
+		}
 
-	w.calls("billing/audit", "GET /invoices/7", http.StatusForbidden)
-	w.prints(w.do("status"), exitOK, "service shop/orders refuses calls of billing/audit; see: jeton service callers shop/orders")
-	w.prints(w.do("service explain shop/orders --account billing/report --path /invoices/7"), exitOK, "allowed The rule [reports] admits")
-	w.prints(w.do("service explain shop/orders --account billing/report --method post --path /invoices"), exitFailed, "only the methods [GET]")
-	w.prints(w.do("service explain shop/orders --path /healthz -o json"), exitOK, `"outcome": "public"`)
-	w.prints(w.do("account show billing/report"), exitOK, "MAY CALL RULE METHODS PATHS shop/orders reports GET /invoices", "shop/orders allowed reports 2 ")
-	w.prints(w.do("account show billing/report -o json"), exitOK, `"may_call": [ { "service": "shop/orders"`, `"complete": true`)
-	for _, verb := range []string{"show", "callers", "suggest", "explain", "delete"} {
-		w.prints(w.do("service "+verb+" shop/oders"), exitFailed, "service shop/oders does not exist")
-	}
+		w.calls("billing/audit", "GET /invoices/7", http.StatusForbidden)
+		w.prints(w.do("status"), exitOK, "service shop/orders refuses calls of billing/audit; see: jeton service callers shop/orders")
+		w.prints(w.do("service explain shop/orders --account billing/report --path /invoices/7"), exitOK, "allowed The rule [reports] admits")
+		w.prints(w.do("service explain shop/orders --account billing/report --method post --path /invoices"), exitFailed, "only the methods [GET]")
+		w.prints(w.do("service explain shop/orders --path /healthz -o json"), exitOK, `"outcome": "public"`)
+		w.prints(w.do("account show billing/report"), exitOK, "MAY CALL RULE METHODS PATHS shop/orders reports GET /invoices", "shop/orders allowed reports 2 ")
+		w.prints(w.do("account show billing/report -o json"), exitOK, `"may_call": [ { "service": "shop/orders"`, `"complete": true`)
+		for _, verb := range []string{"show", "callers", "suggest", "explain", "delete"} {
+			w.prints(w.do("service "+verb+" shop/oders"), exitFailed, "service shop/oders does not exist")
+		}
 
-	file := filepath.Join(t.TempDir(), "backup")
-	w.must("backup", "save", file)
-	w.prints(w.do("backup inspect", file), exitOK, "services 1")
-	w.prints(w.do("backup inspect -o json", file), exitOK, `"services": 1`)
-	w.must("service", "delete", "shop/orders")
-	w.prints(w.do("backup restore --bring-back", file), exitOK, "service restored 1 shop/orders")
+		file := filepath.Join(t.TempDir(), "backup")
+		w.must("backup", "save", file)
+		w.prints(w.do("backup inspect", file), exitOK, "services 1")
+		w.prints(w.do("backup inspect -o json", file), exitOK, `"services": 1`)
+		w.must("service", "delete", "shop/orders")
+		w.prints(w.do("backup restore --bring-back", file), exitOK, "service restored 1 shop/orders")
+	})
 }
 
 func TestTheURLOfAServiceIsNeverTakenForThatOfTheNode(t *testing.T) {
 	t.Parallel()
-	w, backend := newOwner(newOperator(t)), newAPI(t, nil)
-	node := w.node.URL()
-	w.prints(w.do("service --url", backend.URL, "create", "shop/a"), exitOK, "was created")
-	w.prints(w.do("service create shop/b --url", node+"/"), exitUsage, "cannot be that of Jeton")
+	testkit.Virtual(t, func(t *testing.T) {
+		w, backend := newOwner(newOperator(t)), newAPI(t, nil)
+		node := w.node.URL()
+		w.prints(w.do("service --url", backend.URL, "create", "shop/a"), exitOK, "was created")
+		w.prints(w.do("service create shop/b --url", node+"/"), exitUsage, "cannot be that of Jeton")
 
-	w.env = append([]string{"JETON_URL=" + backend.URL}, w.env[1:]...)
-	w.prints(w.do("service create shop/b --url", backend.URL), exitUsage, "--node-url")
-	w.prints(w.do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exitOK, "was replaced")
-	w.paste(w.do("service show shop/c --url", node).stderr)
-	w.prints(w.do("service list --node-url", node), exitOK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
-	w.prints(w.do("service create shop/d --node-url", "orders.example"), exitUsage, "that flag is --node-url")
-	if len(backend.requests) > 0 {
-		t.Errorf("the service got %q", backend.requests)
-	}
+		w.env = append([]string{"JETON_URL=" + backend.URL}, w.env[1:]...)
+		w.prints(w.do("service create shop/b --url", backend.URL), exitUsage, "--node-url")
+		w.prints(w.do("service create shop/a --replace --upstream", backend.URL, "--node-url", node), exitOK, "was replaced")
+		w.paste(w.do("service show shop/c --url", node).stderr)
+		w.prints(w.do("service list --node-url", node), exitOK, "shop/a enforce 0 "+backend.URL, "shop/c enforce 0 - -")
+		w.prints(w.do("service create shop/d --node-url", "orders.example"), exitUsage, "that flag is --node-url")
+		if len(backend.requests) > 0 {
+			t.Errorf("the service got %q", backend.requests)
+		}
+	})
 }
 
 func TestAChangeSaysWhomItCutsOff(t *testing.T) {
 	t.Parallel()
-	cluster := nodetest.Start(t, 3)
-	w := newOwner(operator{t: t}.at(cluster.Leader()), "shop/web", "shop/app", "billing/report")
-	w.must("role", "create", "reader")
-	w.must("account", "create", "billing/report", "--replace", "--role", "reader")
-	w.must("service", "create", "shop/orders", "--public", "/healthz", "--rule", "web: accounts=shop/web,shop/app", "--rule", "read: roles=reader")
-	for account := range w.tokens {
-		w.calls(account, "GET /orders", http.StatusOK)
-	}
-	cutOff := func(account, callee string) string { return "warning: " + account + " called " + callee + " " }
-
-	w.prints(w.do("service create shop/orders --replace --remove-rule wbe"), exitFailed, "has no rule wbe")
-	w.prints(w.do("service create shop/orders --replace --rule", "web: account=shop/web"), exitUsage, "accounts=")
-	w.prints(w.do("service create shop/orders --replace --rule", "web: accounts=shop/web methods="), exitFailed, "[methods]")
-	w.prints(w.do("service create shop/orders --replace --public", ""), exitOK, "[/healthz] would no longer be public")
-	w.prints(w.apply("services: {shop/other: {}}", "--prune", "--dry-run"), exitOK, "- service shop/orders", "service shop/orders: shop/web called this ")
-	w.prints(w.apply("accounts: {shop/web: {}}", "--prune", "--dry-run"), exitOK, "account shop/app: shop/app called shop/orders ")
-	w.prints(w.do("account create billing/report --replace --role", ""), exitOK, cutOff("billing/report", "shop/orders"), "1 time this week, and would be refused")
-	cluster.Eventually("the dry run is fast enough for disable", func() error {
-		w.must("account", "enable", "shop/app")
-		if o := w.do("account disable shop/app"); !strings.Contains(o.stderr, cutOff("shop/app", "shop/orders")) {
-			return fmt.Errorf("%+v", o)
+	testkit.Virtual(t, func(t *testing.T) {
+		cluster := nodetest.Start(t, 3)
+		w := newOwner(operator{t: t}.at(cluster.Leader()), "shop/web", "shop/app", "billing/report")
+		w.must("role", "create", "reader")
+		w.must("account", "create", "billing/report", "--replace", "--role", "reader")
+		w.must("service", "create", "shop/orders", "--public", "/healthz", "--rule", "web: accounts=shop/web,shop/app", "--rule", "read: roles=reader")
+		for account := range w.tokens {
+			w.calls(account, "GET /orders", http.StatusOK)
 		}
-		return nil
-	})
-	w.must("account", "enable", "shop/app")
-	w.prints(w.do("account delete shop/app --force"), exitOK, cutOff("shop/app", "shop/orders"), "was deleted")
-	w.prints(w.do("service create shop/orders --replace --remove-rule web"), exitOK, cutOff("shop/web", "this"))
-	w.calls("shop/web", "GET /orders", http.StatusForbidden)
-	w.must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
+		cutOff := func(account, callee string) string { return "warning: " + account + " called " + callee + " " }
 
-	cluster.Follower().Stop()
-	w.prints(w.do("service callers shop/orders"), exitOK, "INCOMPLETE")
-	w.prints(w.do("service suggest shop/orders"), exitOK, "# The counts begin", "INCOMPLETE")
-	w.prints(w.do("service delete shop/orders"), exitOK, cutOff("shop/web", "this"), "did not report", "was deleted")
+		w.prints(w.do("service create shop/orders --replace --remove-rule wbe"), exitFailed, "has no rule wbe")
+		w.prints(w.do("service create shop/orders --replace --rule", "web: account=shop/web"), exitUsage, "accounts=")
+		w.prints(w.do("service create shop/orders --replace --rule", "web: accounts=shop/web methods="), exitFailed, "[methods]")
+		w.prints(w.do("service create shop/orders --replace --public", ""), exitOK, "[/healthz] would no longer be public")
+		w.prints(w.apply("services: {shop/other: {}}", "--prune", "--dry-run"), exitOK, "- service shop/orders", "service shop/orders: shop/web called this ")
+		w.prints(w.apply("accounts: {shop/web: {}}", "--prune", "--dry-run"), exitOK, "account shop/app: shop/app called shop/orders ")
+		w.prints(w.do("account create billing/report --replace --role", ""), exitOK, cutOff("billing/report", "shop/orders"), "1 time this week, and would be refused")
+		w.prints(w.do("account disable shop/app"), exitOK, cutOff("shop/app", "shop/orders"))
+		w.must("account", "enable", "shop/app")
+		w.prints(w.do("account delete shop/app --force"), exitOK, cutOff("shop/app", "shop/orders"), "was deleted")
+		w.prints(w.do("service create shop/orders --replace --remove-rule web"), exitOK, cutOff("shop/web", "this"))
+		w.calls("shop/web", "GET /orders", http.StatusForbidden)
+		w.must("service", "create", "shop/orders", "--replace", "--rule", "web: accounts=shop/web")
+
+		cluster.Follower().Stop()
+		w.prints(w.do("service callers shop/orders"), exitOK, "INCOMPLETE")
+		w.prints(w.do("service suggest shop/orders"), exitOK, "# The counts begin", "INCOMPLETE")
+		w.prints(w.do("service delete shop/orders"), exitOK, cutOff("shop/web", "this"), "did not report", "was deleted")
+	})
 }
 
 func TestAnAccountIsDeletedAtANodeWithoutDryRuns(t *testing.T) {
@@ -201,8 +202,9 @@ func TestAnAccountIsDeletedAtANodeWithoutDryRuns(t *testing.T) {
 
 func TestServicesAreKeptInFiles(t *testing.T) {
 	t.Parallel()
-	w := newOwner(newOperator(t))
-	const file = `
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newOwner(newOperator(t))
+		const file = `
 accounts: {shop/web: {}}
 services:
   shop/orders:
@@ -213,46 +215,49 @@ services:
   shop/stock: {}
   billing/ledger: {public: [], allow: {}, description: }
 `
-	w.prints(w.apply(file), exitOK, "+ service shop/orders (only observed: NOT PROTECTED)", "4 to create")
-	w.must("service", "create", "hr/people", "--public", "/z", "--public", "/a", "--rule", "r: accounts=z/z,a/a,z/z methods=POST,GET")
-	for _, same := range []string{file, w.must("export"), w.must("export", "shop")} {
-		w.prints(w.apply(same, "--check", "--prune"), exitOK, "No changes")
-	}
-	w.do("export billing").expect(t, exitOK, "accounts: {}\nservices:\n  billing/ledger: {}\n", "")
+		w.prints(w.apply(file), exitOK, "+ service shop/orders (only observed: NOT PROTECTED)", "4 to create")
+		w.must("service", "create", "hr/people", "--public", "/z", "--public", "/a", "--rule", "r: accounts=z/z,a/a,z/z methods=POST,GET")
+		for _, same := range []string{file, w.must("export"), w.must("export", "shop")} {
+			w.prints(w.apply(same, "--check", "--prune"), exitOK, "No changes")
+		}
+		w.do("export billing").expect(t, exitOK, "accounts: {}\nservices:\n  billing/ledger: {}\n", "")
 
-	for value, reason := range map[string]string{
-		"":                               "it has no value",
-		"{allow: }":                      "allow has no value",
-		"{allow: {web: }}":               "must name [accounts] or [roles]",
-		"{allow: {web: {accounts: }}}":   "[accounts] is empty",
-		"{allow: {web: {account: a/b}}}": `did you mean "accounts"`,
-		"{allow: {web: {accounts: a/b, paths: []}}}": "[paths] is empty",
-		"{allow: {web: {accounts: [*/*]}}}":          "begins with '*': put it in quotes",
-		"\n    public:\n      - */healthz":           "4: the line has a value that begins with '*'",
-		"{mode: }":                                   "mode has no value",
-		"{url: }":                                    "url has no value",
-	} {
-		w.prints(w.apply("services:\n  shop/orders: "+value), exitFailed, "nothing was changed", reason)
-	}
+		for value, reason := range map[string]string{
+			"":                               "it has no value",
+			"{allow: }":                      "allow has no value",
+			"{allow: {web: }}":               "must name [accounts] or [roles]",
+			"{allow: {web: {accounts: }}}":   "[accounts] is empty",
+			"{allow: {web: {account: a/b}}}": `did you mean "accounts"`,
+			"{allow: {web: {accounts: a/b, paths: []}}}": "[paths] is empty",
+			"{allow: {web: {accounts: [*/*]}}}":          "begins with '*': put it in quotes",
+			"\n    public:\n      - */healthz":           "4: the line has a value that begins with '*'",
+			"{mode: }":                                   "mode has no value",
+			"{url: }":                                    "url has no value",
+		} {
+			w.prints(w.apply("services:\n  shop/orders: "+value), exitFailed, "nothing was changed", reason)
+		}
 
-	for _, withoutServices := range []string{"", "services: {}", "services:"} {
-		w.prints(w.apply("accounts: {shop/web: {}}\n"+withoutServices, "--prune", "--yes"), exitOK, "No changes")
-	}
-	w.prints(w.apply("services: {shop/stock: {}}", "--prune"), exitFailed, "services (1)", "nothing was changed")
-	w.prints(w.apply("services: {shop/stock: {}}", "--prune", "--yes"), exitOK, "- service shop/orders Plan: 0 to create, 0 to update, 1 to delete")
+		for _, withoutServices := range []string{"", "services: {}", "services:"} {
+			w.prints(w.apply("accounts: {shop/web: {}}\n"+withoutServices, "--prune", "--yes"), exitOK, "No changes")
+		}
+		w.prints(w.apply("services: {shop/stock: {}}", "--prune"), exitFailed, "services (1)", "nothing was changed")
+		w.prints(w.apply("services: {shop/stock: {}}", "--prune", "--yes"), exitOK, "- service shop/orders Plan: 0 to create, 0 to update, 1 to delete")
+	})
 }
 
 func TestATeamAppliesItsSuggestion(t *testing.T) {
 	t.Parallel()
-	w := newOwner(newOperator(t), "a-b/c", "a/b-c")
-	w.must("service", "create", "shop/orders", "--url", "https://orders.example", "--observe")
-	w.must("role", "create", "shop-admin", "--manage", "shop/*")
-	w.must("user", "create", "ann", "--role", "shop-admin")
-	w.env = append(w.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
-	for account := range w.tokens {
-		w.calls(account, "GET /", http.StatusOK)
-	}
-	w.prints(w.apply(w.must("service", "suggest", "shop/orders")), exitOK, "Applied.")
-	w.prints(w.do("service show shop/orders"), exitOK, "mode enforce", "a-b-c a-b/c ", "a-b-c-2 a/b-c ")
-	w.prints(w.do("service create shop/orders --replace --remove-rule a-b-c"), exitOK, "a-b/c called this ")
+	testkit.Virtual(t, func(t *testing.T) {
+		w := newOwner(newOperator(t), "a-b/c", "a/b-c")
+		w.must("service", "create", "shop/orders", "--url", "https://orders.example", "--observe")
+		w.must("role", "create", "shop-admin", "--manage", "shop/*")
+		w.must("user", "create", "ann", "--role", "shop-admin")
+		w.env = append(w.env[:2:2], "JETON_USER=ann", "JETON_PASSWORD=a-new-password")
+		for account := range w.tokens {
+			w.calls(account, "GET /", http.StatusOK)
+		}
+		w.prints(w.apply(w.must("service", "suggest", "shop/orders")), exitOK, "Applied.")
+		w.prints(w.do("service show shop/orders"), exitOK, "mode enforce", "a-b-c a-b/c ", "a-b-c-2 a/b-c ")
+		w.prints(w.do("service create shop/orders --replace --remove-rule a-b-c"), exitOK, "a-b/c called this ")
+	})
 }

@@ -11,49 +11,55 @@ import (
 )
 
 func TestATeamFindsAndRenewsItsExpiringTokens(t *testing.T) {
-	o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
-	o.must("account", "create", "shop/api")
-	o.must("account", "create", "shop/web")
-	o.must("token", "create", "shop/api", "soon", "--expires", "2d")
-	o.must("token", "create", "shop/api", "later", "--expires", "90d")
-	o.must("token", "create", "shop/api", "never")
-	expect := func(want int, args ...string) {
-		t.Helper()
-		list := o.must(append([]string{"token", "list", "--expiring", "30d"}, args...)...)
-		if strings.Count(list, "shop/") != want || strings.Count(list, "shop/api/soon") != want {
-			t.Errorf("want %d tokens for %v:\n%s", want, args, list)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
+		o.must("account", "create", "shop/api")
+		o.must("account", "create", "shop/web")
+		o.must("token", "create", "shop/api", "soon", "--expires", "2d")
+		o.must("token", "create", "shop/api", "later", "--expires", "90d")
+		o.must("token", "create", "shop/api", "never")
+		expect := func(want int, args ...string) {
+			t.Helper()
+			list := o.must(append([]string{"token", "list", "--expiring", "30d"}, args...)...)
+			if strings.Count(list, "shop/") != want || strings.Count(list, "shop/api/soon") != want {
+				t.Errorf("want %d tokens for %v:\n%s", want, args, list)
+			}
 		}
-	}
-	expect(1)
-	expect(1, "shop/api")
-	expect(0, "shop/web")
-	if got := o.run("token", "rotate", "shop/api", "soon"); !strings.Contains(got.stderr, "to renew the token") {
-		t.Errorf("a rotation that does not renew: %s", got.stderr)
-	}
-	if got := o.run("token", "rotate", "shop/api", "soon", "--expires", "90d"); strings.Contains(got.stderr, "warning") {
-		t.Errorf("a renewal: %s", got.stderr)
-	}
-	expect(0)
+		expect(1)
+		expect(1, "shop/api")
+		expect(0, "shop/web")
+		if got := o.run("token", "rotate", "shop/api", "soon"); !strings.Contains(got.stderr, "to renew the token") {
+			t.Errorf("a rotation that does not renew: %s", got.stderr)
+		}
+		if got := o.run("token", "rotate", "shop/api", "soon", "--expires", "90d"); strings.Contains(got.stderr, "warning") {
+			t.Errorf("a renewal: %s", got.stderr)
+		}
+		expect(0)
 
-	if got, want := o.must("export", "shop/*"), o.must("export", "shop"); got != want {
-		t.Errorf("got\n%s\nwant\n%s", got, want)
-	}
-	o.run("export", "shop/api").expect(t, exitFailed, "", "is not a namespace")
+		if got, want := o.must("export", "shop/*"), o.must("export", "shop"); got != want {
+			t.Errorf("got\n%s\nwant\n%s", got, want)
+		}
+		o.run("export", "shop/api").expect(t, exitFailed, "", "is not a namespace")
+	})
 }
 
 func TestTheAuditLogTellsAnOldKeyFromItsReplacement(t *testing.T) {
-	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0]
-	o := operator{t: t}.at(n)
-	const key = "sk_old_4f9a1c0b7d2e83a65b"
-	o.must("account", "create", "shop/api")
-	o.must("token", "import", savedAs(t, "account,name,value\nshop/api,a,"+key))
-	replacement := strings.TrimSpace(o.must("token", "rotate", "shop/api", "a"))
-	for _, value := range []string{key, replacement} {
-		n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Header("Authorization", "Bearer "+value))
-	}
-	testkit.Eventually(t, "one event for each value", func() bool {
-		log := o.must("audit", "--token-name", "a")
-		return strings.Count(log, "(token a, old value) was allowed") == 1 && strings.Count(log, "(token a) was allowed") == 1
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.StartWith(t, 1, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}}).Nodes[0]
+		o := operator{t: t}.at(n)
+		const key = "sk_old_4f9a1c0b7d2e83a65b"
+		o.must("account", "create", "shop/api")
+		o.must("token", "import", savedAs(t, "account,name,value\nshop/api,a,"+key))
+		replacement := strings.TrimSpace(o.must("token", "rotate", "shop/api", "a"))
+		for _, value := range []string{key, replacement} {
+			n.Do("GET", "/_jeton/auth?account=shop/*", "", nodetest.Header("Authorization", "Bearer "+value))
+		}
+		testkit.Eventually(t, "one event for each value", func() bool {
+			log := o.must("audit", "--token-name", "a")
+			return strings.Count(log, "(token a, old value) was allowed") == 1 && strings.Count(log, "(token a) was allowed") == 1
+		})
 	})
 }
 
@@ -74,16 +80,19 @@ func TestAMisplacedPathIsExplained(t *testing.T) {
 }
 
 func TestATeamLearnsWhichRolesItMayGrant(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	o := operator{t: t}.at(n)
-	o.must("role", "create", "shop-read")
-	o.must("role", "create", "team", "--manage", "shop/*", "--may-grant", "shop-*")
-	o.must("account", "create", "teams/shop", "--role", "team")
-	env := []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt"), "JETON_TOKEN=" + strings.TrimSpace(o.must("token", "create", "teams/shop"))}
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		o := operator{t: t}.at(n)
+		o.must("role", "create", "shop-read")
+		o.must("role", "create", "team", "--manage", "shop/*", "--may-grant", "shop-*")
+		o.must("account", "create", "teams/shop", "--role", "team")
+		env := []string{"JETON_URL=" + n.URL(), "JETON_CACERT=" + filepath.Join(n.Dir, "data", "ca.crt"), "JETON_TOKEN=" + strings.TrimSpace(o.must("token", "create", "teams/shop"))}
 
-	jeton(t, env, "", "role", "list").expect(t, exitFailed, "", "you may grant these roles: shop-read\n")
-	got := jeton(t, env, "accounts: {shop/api: {roles: [shop-raed]}}", "apply", "-f", "-", "--dry-run")
-	if !strings.Contains(got.stderr, "role shop-raed does not exist; did you mean shop-read?") {
-		t.Errorf("%+v", got)
-	}
+		jeton(t, env, "", "role", "list").expect(t, exitFailed, "", "you may grant these roles: shop-read\n")
+		got := jeton(t, env, "accounts: {shop/api: {roles: [shop-raed]}}", "apply", "-f", "-", "--dry-run")
+		if !strings.Contains(got.stderr, "role shop-raed does not exist; did you mean shop-read?") {
+			t.Errorf("%+v", got)
+		}
+	})
 }

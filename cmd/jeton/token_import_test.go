@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -27,105 +28,114 @@ func savedAs(t *testing.T, content string) string {
 }
 
 func TestOldKeysMoveInAndAreRotatedAway(t *testing.T) {
-	n := nodetest.Start(t, 1).Nodes[0]
-	o := operator{t: t}.at(n)
-	gateway := func(query, authorization string, want int) {
-		t.Helper()
-		if got := n.Do(http.MethodGet, "/_jeton/auth?account=shop/*"+query, "", nodetest.Header("Authorization", authorization)).Status; got != want {
-			t.Errorf("%s: status %d, want %d", authorization, got, want)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		o := operator{t: t}.at(n)
+		gateway := func(query, authorization string, want int) {
+			t.Helper()
+			if got := n.Do(http.MethodGet, "/_jeton/auth?account=shop/*"+query, "", nodetest.Header("Authorization", authorization)).Status; got != want {
+				t.Errorf("%s: status %d, want %d", authorization, got, want)
+			}
 		}
-	}
-	basic := func(text string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(text)) }
-	o.must("account", "create", "shop/api")
-	const key = "sk_old_4f9a1c0b7d2e83a65b_"
-	file := "\ufeffAccount;Name;Value\r\n"
-	for i := range 600 {
-		file += fmt.Sprintf("shop/api;k%d;%s%d\r\n", i, key, i)
-	}
-	o.run("token", "import", savedAs(t, file+"shop/gone;a;"+key)).expect(t, exitFailed, "", "row 602: the account does not exist")
-	gateway("", "Bearer "+key+"0", http.StatusUnauthorized)
+		basic := func(text string) string { return "Basic " + base64.StdEncoding.EncodeToString([]byte(text)) }
+		o.must("account", "create", "shop/api")
+		const key = "sk_old_4f9a1c0b7d2e83a65b_"
+		file := "\ufeffAccount;Name;Value\r\n"
+		for i := range 600 {
+			file += fmt.Sprintf("shop/api;k%d;%s%d\r\n", i, key, i)
+		}
+		o.run("token", "import", savedAs(t, file+"shop/gone;a;"+key)).expect(t, exitFailed, "", "row 602: the account does not exist")
+		gateway("", "Bearer "+key+"0", http.StatusUnauthorized)
 
-	o.run("token", "import", savedAs(t, file)).expect(t, exitOK, "600 imported, 0 unchanged, 0 skipped\n", "")
-	for _, sent := range []string{"Bearer " + key + "1", key + "2", "Token " + key + "3", basic("ci:" + key + "4"), basic(key + "5:")} {
-		gateway("", sent, http.StatusOK)
-		gateway("&users=true", sent, http.StatusOK)
-	}
-	o.must("token", "rotate", "shop/api", "k1")
-	o.must("token", "rotate", "shop/api", "k2", "--grace", "0")
-	o.must("token", "revoke", "shop/api", "k3")
-	if list := o.must("token", "list", "--imported"); strings.Count(list, "shop/api/") != 598 || !strings.Contains(list, "shop/api/k1 ") {
-		t.Error(list)
-	}
-	o.run("token", "import", savedAs(t, file)).expect(t, exitOK, "0 imported, 598 unchanged, 2 skipped\n", "--revive")
-	gateway("", "Bearer "+key+"1", http.StatusOK)
-	gateway("", "Bearer "+key+"3", http.StatusUnauthorized)
+		o.run("token", "import", savedAs(t, file)).expect(t, exitOK, "600 imported, 0 unchanged, 0 skipped\n", "")
+		for _, sent := range []string{"Bearer " + key + "1", key + "2", "Token " + key + "3", basic("ci:" + key + "4"), basic(key + "5:")} {
+			gateway("", sent, http.StatusOK)
+			gateway("&users=true", sent, http.StatusOK)
+		}
+		o.must("token", "rotate", "shop/api", "k1")
+		o.must("token", "rotate", "shop/api", "k2", "--grace", "0")
+		o.must("token", "revoke", "shop/api", "k3")
+		if list := o.must("token", "list", "--imported"); strings.Count(list, "shop/api/") != 598 || !strings.Contains(list, "shop/api/k1 ") {
+			t.Error(list)
+		}
+		o.run("token", "import", savedAs(t, file)).expect(t, exitOK, "0 imported, 598 unchanged, 2 skipped\n", "--revive")
+		gateway("", "Bearer "+key+"1", http.StatusOK)
+		gateway("", "Bearer "+key+"3", http.StatusUnauthorized)
+	})
 }
 
 func TestALeakedValueIsEnoughToFindAndRevokeIt(t *testing.T) {
-	c := nodetest.StartWith(t, 2, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
-	n := c.Nodes[0]
-	o := operator{t: t}.at(n)
-	o.must("account", "create", "shop/api")
-	previous, current := o.must("token", "create", "shop/api", "a"), o.must("token", "rotate", "shop/api", "a")
-	var pair struct {
-		Access  string `json:"access_token"`
-		Refresh string `json:"refresh_token"`
-	}
-	grant := `{"grant_type":"password","username":"elastic","password":"` + nodetest.Password + `"}`
-	if err := json.Unmarshal([]byte(n.Do(http.MethodPost, "/_security/oauth2/token", grant).Body), &pair); err != nil {
-		t.Fatal(err)
-	}
-	find := func(verb, value string) (f token.Finding, got outcome) {
-		got = o.run("token", verb, "--value-file", savedAs(t, value), "-o", "json")
-		if err := json.Unmarshal([]byte(got.stdout), &f); err != nil {
-			t.Fatal(err, got.stderr)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c := nodetest.StartWith(t, 2, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
+		n := c.Nodes[0]
+		o := operator{t: t}.at(n)
+		o.must("account", "create", "shop/api")
+		previous, current := o.must("token", "create", "shop/api", "a"), o.must("token", "rotate", "shop/api", "a")
+		var pair struct {
+			Access  string `json:"access_token"`
+			Refresh string `json:"refresh_token"`
 		}
-		return f, got
-	}
-	for _, leak := range []struct{ value, want string }{
-		{previous, "service_token shop/api true"},
-		{"Authorization: Bearer " + current, "service_token shop/api false"},
-		{pair.Access, "access_token elastic false"},
-		{pair.Refresh, "refresh_token elastic false"},
-		{o.must("node", "join-token"), "join_token elastic false"},
-	} {
-		if f, _ := find("inspect", leak.value); fmt.Sprintf("%s %s %t", f.Kind, f.Owner, f.Previous) != leak.want || !f.Active {
-			t.Errorf("want %s: %+v", leak.want, f)
+		grant := `{"grant_type":"password","username":"elastic","password":"` + nodetest.Password + `"}`
+		if err := json.Unmarshal([]byte(n.Do(http.MethodPost, "/_security/oauth2/token", grant).Body), &pair); err != nil {
+			t.Fatal(err)
 		}
-		if text := o.must("token", "revoke", "--value-file", savedAs(t, leak.value)); !strings.Contains(text, "revoked on all nodes") {
-			t.Error(text)
+		find := func(verb, value string) (f token.Finding, got outcome) {
+			got = o.run("token", verb, "--value-file", savedAs(t, value), "-o", "json")
+			if err := json.Unmarshal([]byte(got.stdout), &f); err != nil {
+				t.Fatal(err, got.stderr)
+			}
+			return f, got
 		}
-		if f, _ := find("inspect", leak.value); f.Active {
-			t.Errorf("still valid: %+v", f)
+		for _, leak := range []struct{ value, want string }{
+			{previous, "service_token shop/api true"},
+			{"Authorization: Bearer " + current, "service_token shop/api false"},
+			{pair.Access, "access_token elastic false"},
+			{pair.Refresh, "refresh_token elastic false"},
+			{o.must("node", "join-token"), "join_token elastic false"},
+		} {
+			if f, _ := find("inspect", leak.value); fmt.Sprintf("%s %s %t", f.Kind, f.Owner, f.Previous) != leak.want || !f.Active {
+				t.Errorf("want %s: %+v", leak.want, f)
+			}
+			if text := o.must("token", "revoke", "--value-file", savedAs(t, leak.value)); !strings.Contains(text, "revoked on all nodes") {
+				t.Error(text)
+			}
+			if f, _ := find("inspect", leak.value); f.Active {
+				t.Errorf("still valid: %+v", f)
+			}
 		}
-	}
-	o.run("token", "revoke", "--value-file", savedAs(t, current)).expect(t, exitFailed, "", "no token that you may see")
-	o.run("token", "inspect", strings.TrimSpace(current)).expect(t, exitUsage, "", "--value-file")
+		o.run("token", "revoke", "--value-file", savedAs(t, current)).expect(t, exitFailed, "", "no token that you may see")
+		o.run("token", "inspect", strings.TrimSpace(current)).expect(t, exitUsage, "", "--value-file")
 
-	b := token.Bearer{Namespace: "elastic", Service: "kibana", Name: "k", Secret: token.NewSecret()}
-	if _, err := tokenfile.Create(c.Nodes[1].ServiceTokens(), b.Account(), b.Name, token.HashFast(b.Secret)); err != nil {
-		t.Fatal(err)
-	}
-	c.Eventually("the other node's file token is found", func() error {
-		if f, got := find("revoke", b.Encode()); f.Revoked || got.code != exitFailed || !strings.Contains(got.stderr, "service-tokens delete elastic/kibana k` on node1") {
-			return fmt.Errorf("%+v: %s", f, got.stderr)
+		b := token.Bearer{Namespace: "elastic", Service: "kibana", Name: "k", Secret: token.NewSecret()}
+		if _, err := tokenfile.Create(c.Nodes[1].ServiceTokens(), b.Account(), b.Name, token.HashFast(b.Secret)); err != nil {
+			t.Fatal(err)
 		}
-		return nil
+		c.Eventually("the other node's file token is found", func() error {
+			if f, got := find("revoke", b.Encode()); f.Revoked || got.code != exitFailed || !strings.Contains(got.stderr, "service-tokens delete elastic/kibana k` on node1") {
+				return fmt.Errorf("%+v: %s", f, got.stderr)
+			}
+			return nil
+		})
 	})
 }
 
 func TestAnImportNamesWhatItIgnores(t *testing.T) {
-	o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
-	o.must("account", "create", "shop/api")
-	const row = "shop/api;a;sk_old_4f9a1c0b7d2e83a65b10;"
-	file := savedAs(t, "account;name;value;roles;owner;status\r\n"+row+"shop-read;Ren\xe9e;revoked\r\n")
-	o.run("token", "import", file).expect(t, exitFailed, "", "row 2: column 6 (status) seems to say that a key is dead")
-	got := o.run("token", "import", file, "--ignore-column", "status")
-	got.expect(t, exitOK, "1 imported, 0 unchanged, 0 skipped\n", "warning: column 5 (owner) is ignored")
-	got.expect(t, exitOK, "1 imported, 0 unchanged, 0 skipped\n", "shop/api does not have the role shop-read")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o := operator{t: t}.at(nodetest.Start(t, 1).Nodes[0])
+		o.must("account", "create", "shop/api")
+		const row = "shop/api;a;sk_old_4f9a1c0b7d2e83a65b10;"
+		file := savedAs(t, "account;name;value;roles;owner;status\r\n"+row+"shop-read;Ren\xe9e;revoked\r\n")
+		o.run("token", "import", file).expect(t, exitFailed, "", "row 2: column 6 (status) seems to say that a key is dead")
+		got := o.run("token", "import", file, "--ignore-column", "status")
+		got.expect(t, exitOK, "1 imported, 0 unchanged, 0 skipped\n", "warning: column 5 (owner) is ignored")
+		got.expect(t, exitOK, "1 imported, 0 unchanged, 0 skipped\n", "shop/api does not have the role shop-read")
 
-	o.run("token", "import", savedAs(t, "account;name;value\n"+row)).expect(t, exitOK, "0 imported, 1 unchanged, 0 skipped\n", "warning: row 2: the key keeps the fewer roles")
-	o.run("token", "import", savedAs(t, "account;name;value;expires\n"+row+"2030-01-01")).expect(t, exitFailed, "", "row 2: the key is already imported, but expires later")
+		o.run("token", "import", savedAs(t, "account;name;value\n"+row)).expect(t, exitOK, "0 imported, 1 unchanged, 0 skipped\n", "warning: row 2: the key keeps the fewer roles")
+		o.run("token", "import", savedAs(t, "account;name;value;expires\n"+row+"2030-01-01")).expect(t, exitFailed, "", "row 2: the key is already imported, but expires later")
+	})
 }
 
 // An earlier release refuses unknown fields, and the wording of its error does not matter.

@@ -9,6 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -39,21 +41,24 @@ func terminalWithInput(t *testing.T, typed string) *os.File {
 }
 
 func TestOnATerminalARotationAsksBeforeItRevokesAValueInUse(t *testing.T) {
-	o, n := withOldValuesInUse(t, 2)
-	env := []string{"JETON_URL=" + n.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}
-	for _, step := range []struct {
-		args, typed string
-		code, inUse int
-	}{
-		{"t0", "\n", exitFailed, 2},
-		{"t0", "y\n", exitOK, 1},
-		{"t0", "n\n", exitOK, 1}, // its old value is unused, so there is no question
-		{"t1 --yes", "n\n", exitOK, 0},
-	} {
-		terminal := terminalWithInput(t, step.typed)
-		code := run(strings.Fields("jeton token rotate shop/api "+step.args), terminal, io.Discard, terminal, env)
-		if inUse := strings.Count(o.must("token", "list"), "(in use)"); code != step.code || inUse != step.inUse {
-			t.Errorf("%+v: exit code %d, and %d values in use", step, code, inUse)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		o, n := withOldValuesInUse(t, 2)
+		env := []string{"JETON_URL=" + n.URL(), "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}
+		for _, step := range []struct {
+			args, typed string
+			code, inUse int
+		}{
+			{"t0", "\n", exitFailed, 2},
+			{"t0", "y\n", exitOK, 1},
+			{"t0", "n\n", exitOK, 1}, // its old value is unused, so there is no question
+			{"t1 --yes", "n\n", exitOK, 0},
+		} {
+			terminal := terminalWithInput(t, step.typed)
+			code := commandtest.Run(t, strings.Fields("jeton token rotate shop/api "+step.args), terminal, io.Discard, terminal, env)
+			if inUse := strings.Count(o.must("token", "list"), "(in use)"); code != step.code || inUse != step.inUse {
+				t.Errorf("%+v: exit code %d, and %d values in use", step, code, inUse)
+			}
 		}
-	}
+	})
 }

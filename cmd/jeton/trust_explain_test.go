@@ -7,46 +7,47 @@ import (
 	"testing"
 
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 )
 
 func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
 	t.Parallel()
-	n := newProcess(t, "node0")
-	n.Start("--bootstrap")
-	url, issuer, dir := n.Ready(), testissuer.Offline("https://ci.example", "ES256"), t.TempDir()
-	file := func(name, text string) string {
-		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte("\uFEFF"+text+"\r\n"), 0o600); err != nil {
-			t.Fatal(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		admin, issuer, dir := newOperator(t), testissuer.Offline("https://ci.example", "ES256"), t.TempDir()
+		file := func(name, text string) string {
+			path := filepath.Join(dir, name)
+			if err := os.WriteFile(path, []byte("\uFEFF"+text+"\r\n"), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return path
 		}
-		return path
-	}
-	for _, line := range []string{
-		"settings set oauth.issuer=https://jeton.example",
-		"account create apps/deploy",
-		"issuer create ci --issuer-url https://ci.example --jwks-file " + file("keys.json", string(issuer.JWKS())),
-		"trust create apps/deploy main --issuer ci --claim repository_id=42 --claim ref=refs/heads/main",
-	} {
-		mustClient(t, url, strings.Fields(line)...)
-	}
-	explains := func(claims testissuer.Claims, code int, parts ...string) {
-		t.Helper()
-		jwt := issuer.Sign(claims)
-		o := jetonClient(t, url, "trust", "explain", "apps/deploy", "--jwt-file", file("job.jwt", jwt))
-		for _, part := range parts {
-			if o.code != code || !strings.Contains(o.stdout, part) || strings.Contains(o.stdout, jwt) || strings.Contains(o.stdout, "\x1b") {
-				t.Errorf("want exit code %d and %q: %+v", code, part, o)
+		for _, line := range []string{
+			"settings set oauth.issuer=https://jeton.example",
+			"account create apps/deploy",
+			"issuer create ci --issuer-url https://ci.example --jwks-file " + file("keys.json", string(issuer.JWKS())),
+			"trust create apps/deploy main --issuer ci --claim repository_id=42 --claim ref=refs/heads/main",
+		} {
+			admin.must(strings.Fields(line)...)
+		}
+		explains := func(claims testissuer.Claims, code int, parts ...string) {
+			t.Helper()
+			jwt := issuer.Sign(claims)
+			o := admin.run("trust", "explain", "apps/deploy", "--jwt-file", file("job.jwt", jwt))
+			for _, part := range parts {
+				if o.code != code || !strings.Contains(o.stdout, part) || strings.Contains(o.stdout, jwt) || strings.Contains(o.stdout, "\x1b") {
+					t.Errorf("want exit code %d and %q: %+v", code, part, o)
+				}
 			}
 		}
-	}
-	job := issuer.GitHub("https://jeton.example")
-	explains(job, exitOK, "Trust apps/deploy main (issuer ci): matches\n", "As a bearer token: accepted as apps/deploy, by the trust main\n",
-		// Without TLS, the token service is off.
-		"In an exchange: refused: this node creates no access tokens: set xpack.security.authc.token.enabled")
-	explains(job.With("ref", "refs/heads/dev").With("workflow", "\x1b[2J"), exitFailed,
-		`  FAILED  ref: expected "refs/heads/main", but the JWT has "refs/heads/dev"`, "  ok      repository_id = 42\n")
-	explains(job.With("aud", "https://github.com/acme"), exitFailed, "Issuer ci: the JWT's claim [aud] is [https://github.com/acme]")
-	issuer = testissuer.Offline("https://ci.example", "ES384") // the platform has a new key
-	explains(job, exitFailed, "jeton issuer create ci --replace --jwks-file")
-	jetonClient(t, url, "trust", "explain", issuer.Sign(job)).expect(t, exitUsage, "", "give the JWT in --jwt-file")
+		job := issuer.GitHub("https://jeton.example")
+		explains(job, exitOK, "Trust apps/deploy main (issuer ci): matches\n", "As a bearer token: accepted as apps/deploy, by the trust main\n",
+			// Without TLS, the token service is off.
+			"In an exchange: refused: this node creates no access tokens: set xpack.security.authc.token.enabled")
+		explains(job.With("ref", "refs/heads/dev").With("workflow", "\x1b[2J"), exitFailed,
+			`  FAILED  ref: expected "refs/heads/main", but the JWT has "refs/heads/dev"`, "  ok      repository_id = 42\n")
+		explains(job.With("aud", "https://github.com/acme"), exitFailed, "Issuer ci: the JWT's claim [aud] is [https://github.com/acme]")
+		issuer = testissuer.Offline("https://ci.example", "ES384") // the platform has a new key
+		explains(job, exitFailed, "jeton issuer create ci --replace --jwks-file")
+		admin.run("trust", "explain", issuer.Sign(job)).expect(t, exitUsage, "", "give the JWT in --jwt-file")
+	})
 }

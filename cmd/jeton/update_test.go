@@ -2,11 +2,10 @@ package main
 
 import (
 	"net/http"
-	"net/http/httptest"
-	"net/http/httputil"
-	"net/url"
 	"strings"
 	"sync"
+
+	"jeton/internal/testing/testkit"
 )
 
 // overtaken runs meanwhile after a command has read its record, and before its PUT arrives.
@@ -58,16 +57,15 @@ func commandsLoseNoUpdate(a applying) {
 // without the configuration, and one whose cluster has such a member.
 func commandsWorkWithoutConditions(a applying) {
 	a.must("account", "create", "older/ci")
-	target, _ := url.Parse(a.url)
+	node := a.reverseProxy()
 	for _, status := range []int{http.StatusBadRequest, http.StatusConflict} {
-		proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		proxy := testkit.Serve(a.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Query().Has("if_match") || status == http.StatusBadRequest && r.URL.Path == "/_jeton/config" {
 				http.Error(w, `{"error":"not supported"}`, status)
 			} else {
-				httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
+				node.ServeHTTP(w, r)
 			}
 		}))
-		a.Cleanup(proxy.Close)
 		older := applying{a.T, proxy.URL, a.token}
 		a.must("account", "enable", "older/ci")
 		older.must("account", "disable", "older/ci")

@@ -12,7 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 	"jeton/security/token"
 	"jeton/security/userfile"
 )
@@ -248,87 +250,69 @@ const liveWithin = 5 * time.Second
 // quickPasswords makes the node and the tools hash passwords cheaply.
 const quickPasswords = "xpack.security.authc.password_hashing.algorithm: bcrypt4\n"
 
-// editUsers runs `jeton users` on the node's config directory. It must succeed.
-func editUsers(p *process, stdin string, args ...string) string {
-	p.T.Helper()
-	cmd := command(p.T, slices.Concat([]string{"users", "--config", filepath.Join(p.Dir, "config")}, args)...)
-	cmd.Stdin = strings.NewReader(stdin)
-	o := finish(p.T, cmd)
+// editUsers runs `jeton users` on a config directory. It must succeed.
+func editUsers(t *testing.T, dir, stdin string, args ...string) string {
+	t.Helper()
+	o := jeton(t, nil, stdin, append([]string{"users", "--config", dir}, args...)...)
 	if o.code != exitOK {
-		p.T.Fatalf("jeton users %s: exit code %d: %s", strings.Join(args, " "), o.code, o.stderr)
+		t.Fatalf("jeton users %s: exit code %d: %s", strings.Join(args, " "), o.code, o.stderr)
 	}
 	return o.stdout
 }
 
 // isLive waits until a GET of the user has the status want.
-func isLive(t *testing.T, url, user, password string, want int) {
+func isLive(t *testing.T, n *nodetest.Node, path, user, password string, want int) {
 	t.Helper()
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		status, body, err := sendAs(http.MethodGet, url, user, password, "")
-		if err == nil && status == want {
-			return
+	testkit.EventuallyWithin(t, liveWithin, fmt.Sprintf("%s to get %d at %s", user, want, path), func() error {
+		if a := n.Do(http.MethodGet, path, "", story.As(user, password)); a.Status != want {
+			return fmt.Errorf("%d %s", a.Status, a.Body)
 		}
-		if time.Since(began) > liveWithin {
-			t.Fatalf("%s at %s: %v %d %s after %s, want %d", user, url, err, status, body, liveWithin, want)
-		}
-	}
-}
-
-// startTwo bootstraps a cluster of two nodes.
-func startTwo(t *testing.T) (first, second *process) {
-	t.Helper()
-	first, second = newProcess(t, "node0"), newProcess(t, "node1")
-	for _, p := range []*process{first, second} {
-		writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
-	}
-	first.Start("--bootstrap")
-	second.Start("--join", mustClient(t, first.Ready(), "node", "join-token"))
-	second.Ready()
-	waitGreen(t, first.Ready(), 2)
-	return first, second
+		return nil
+	})
 }
 
 func TestTheRunningNodeReloadsItsFileUsers(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	const health = "/_cluster/health"
-	p, other := startTwo(t)
-	url := p.Ready()
-	editUsers(p, "janes-password\n", "useradd", "jane")
-	isLive(t, url+authenticate, "jane", "janes-password", http.StatusOK)
-	expectLogin(t, other.Ready(), "jane", "janes-password", http.StatusUnauthorized)
-	isLive(t, url+health, "jane", "janes-password", http.StatusForbidden)
+	testkit.Virtual(t, func(t *testing.T) {
+		const health = "/_cluster/health"
+		nodes, log := startConfigured(t, 2, func(string) {})
+		n, other, dir := nodes[0], nodes[1], story.ConfigOf(nodes[0], "")
+		editUsers(t, dir, "janes-password\n", "useradd", "jane")
+		isLive(t, n, authenticate, "jane", "janes-password", http.StatusOK)
+		expectLogin(t, other, "jane", "janes-password", http.StatusUnauthorized)
+		isLive(t, n, health, "jane", "janes-password", http.StatusForbidden)
 
-	writeFile(t, configFile(p, "roles.yml"), "watcher: { cluster: [ monitor ] }\n")
-	editUsers(p, "", "roles", "jane", "-a", "watcher")
-	isLive(t, url+health, "jane", "janes-password", http.StatusOK)
-	writeFile(t, configFile(p, "roles.yml"), "watcher: { cluster: [ manage_token ] }\n")
-	isLive(t, url+health, "jane", "janes-password", http.StatusForbidden)
-	editUsers(p, "", "roles", "jane", "-r", "watcher", "-a", "superuser")
-	isLive(t, url+health, "jane", "janes-password", http.StatusOK)
+		writeFile(t, filepath.Join(dir, "roles.yml"), "watcher: { cluster: [ monitor ] }\n")
+		editUsers(t, dir, "", "roles", "jane", "-a", "watcher")
+		isLive(t, n, health, "jane", "janes-password", http.StatusOK)
+		writeFile(t, filepath.Join(dir, "roles.yml"), "watcher: { cluster: [ manage_token ] }\n")
+		isLive(t, n, health, "jane", "janes-password", http.StatusForbidden)
+		editUsers(t, dir, "", "roles", "jane", "-r", "watcher", "-a", "superuser")
+		isLive(t, n, health, "jane", "janes-password", http.StatusOK)
 
-	editUsers(p, "janes-new-password\njanes-new-password\n", "passwd", "jane")
-	isLive(t, url+authenticate, "jane", "janes-new-password", http.StatusOK)
-	expectLogin(t, url, "jane", "janes-password", http.StatusUnauthorized)
-	if listed := editUsers(p, "", "list"); listed != "jane           : superuser\n" {
-		t.Errorf("list prints %q", listed)
-	}
-	editUsers(p, "", "userdel", "jane")
-	isLive(t, url+authenticate, "jane", "janes-new-password", http.StatusUnauthorized)
-	if p.Logged("janes-password") || p.Logged("janes-new-password") {
-		t.Error("the node's log holds a password")
-	}
+		editUsers(t, dir, "janes-new-password\njanes-new-password\n", "passwd", "jane")
+		isLive(t, n, authenticate, "jane", "janes-new-password", http.StatusOK)
+		expectLogin(t, n, "jane", "janes-password", http.StatusUnauthorized)
+		if listed := editUsers(t, dir, "", "list"); listed != "jane           : superuser\n" {
+			t.Errorf("list prints %q", listed)
+		}
+		editUsers(t, dir, "", "userdel", "jane")
+		isLive(t, n, authenticate, "jane", "janes-new-password", http.StatusUnauthorized)
+		if log.Count("janes-password") > 0 || log.Count("janes-new-password") > 0 {
+			t.Error("the node's log holds a password")
+		}
+	})
 }
 
 func TestConcurrentUserCommandsLoseNoChanges(t *testing.T) {
 	t.Parallel()
-	p := newProcess(t, "node0")
-	writeFile(t, configFile(p, "jeton.yml"), quickPasswords)
+	dir := newUserTool(t).dir
 	const commands = 8
 	outcomes := make([]outcome, commands)
 	var all sync.WaitGroup
 	for i := range commands {
-		cmd := command(t, "users", "useradd", fmt.Sprint("user", i), "-r", "superuser", "--config", filepath.Join(p.Dir, "config"))
+		cmd := command(t, "users", "useradd", fmt.Sprint("user", i), "-r", "superuser", "--config", dir)
 		cmd.Stdin = strings.NewReader("a-long-password\n")
 		all.Go(func() { outcomes[i] = finish(t, cmd) })
 	}
@@ -336,10 +320,10 @@ func TestConcurrentUserCommandsLoseNoChanges(t *testing.T) {
 	for _, o := range outcomes {
 		o.expect(t, exitOK, "", "")
 	}
-	if roles := readFile(t, configFile(p, "users_roles")); strings.Count(roles, ",") != commands-1 || !strings.HasPrefix(roles, "superuser:user") {
+	if roles := readFile(t, filepath.Join(dir, "users_roles")); strings.Count(roles, ",") != commands-1 || !strings.HasPrefix(roles, "superuser:user") {
 		t.Errorf("users_roles is %q", roles)
 	}
-	if listed := editUsers(p, "", "list"); strings.Count(listed, ": superuser\n") != commands {
+	if listed := editUsers(t, dir, "", "list"); strings.Count(listed, ": superuser\n") != commands {
 		t.Errorf("list prints\n%s", listed)
 	}
 }
@@ -347,42 +331,40 @@ func TestConcurrentUserCommandsLoseNoChanges(t *testing.T) {
 func TestTokensOfAUserManagedServiceAccount(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	const worker = "apps/worker"
-	p, other := startTwo(t)
-	url := p.Ready()
-	if status, body, err := sendAs(http.MethodPut, url+"/_security/service/apps/worker", "elastic", testPassword, `{"roles":["viewer"]}`); err != nil || status != http.StatusOK {
-		t.Fatalf("put an account: %v %d %s", err, status, body)
-	}
-	if list := mustClient(t, url, "token", "list", worker, "-o", "json"); !strings.Contains(list, `"tokens": []`) {
-		t.Errorf("list before there is one: %s", list)
-	}
-	bearer := mustClient(t, url, "token", "create", worker, "ci")
-	for _, at := range []*process{p, other} {
-		if status, body, err := send(http.MethodGet, at.Ready()+authenticate, bearer); err != nil || status != http.StatusOK || !strings.Contains(body, `"username":"apps/worker"`) {
-			t.Errorf("the token at %s: %v %d %s", at.Name, err, status, body)
+	testkit.Virtual(t, func(t *testing.T) {
+		const worker = "apps/worker"
+		c := nodetest.Start(t, 2)
+		first, other := operatorAt(t, c.Nodes[0]), operatorAt(t, c.Nodes[1])
+		story.Must(t, first.node, http.MethodPut, "/_security/service/apps/worker", `{"roles":["viewer"]}`)
+		if list := first.must("token", "list", worker, "-o", "json"); !strings.Contains(list, `"tokens": []`) {
+			t.Errorf("list before there is one: %s", list)
 		}
-		if list := mustClient(t, at.Ready(), "token", "list", worker); !strings.Contains(list, "\nci    all ") {
-			t.Errorf("list at %s:\n%s", at.Name, list)
+		bearer := nodetest.Bearer(strings.TrimSpace(first.must("token", "create", worker, "ci")))
+		for _, at := range []operator{first, other} {
+			if a := at.node.Do(http.MethodGet, authenticate, "", bearer); a.Status != http.StatusOK || !strings.Contains(a.Body, `"username":"apps/worker"`) {
+				t.Errorf("the token at %s: %d %s", at.node.Name, a.Status, a.Body)
+			}
+			if list := at.must("token", "list", worker); !strings.Contains(list, "\nci    all ") {
+				t.Errorf("list at %s:\n%s", at.node.Name, list)
+			}
 		}
-	}
-	if seen := mustClient(t, other.Ready(), "token", "inspect", worker, "--all-nodes"); seen != "TOKEN  TYPE     node0  node1\nci     cluster  yes    yes" {
-		t.Errorf("inspect of all nodes:\n%s", seen)
-	}
-	var one struct {
-		ServiceAccount string `json:"service_account"`
-		Nodes          []struct {
-			Tokens     []string
-			FileTokens []string `json:"file_tokens"`
+		if seen := other.must("token", "inspect", worker, "--all-nodes"); seen != "TOKEN  TYPE     node0  node1\nci     cluster  yes    yes\n" {
+			t.Errorf("inspect of all nodes:\n%s", seen)
 		}
-	}
-	if err := json.Unmarshal([]byte(mustClient(t, url, "token", "inspect", worker, "-o", "json")), &one); err != nil {
-		t.Fatal(err)
-	}
-	if len(one.Nodes) != 1 || one.ServiceAccount != worker || !slices.Equal(one.Nodes[0].Tokens, []string{"ci"}) || len(one.Nodes[0].FileTokens) != 0 {
-		t.Errorf("inspect of one node: %+v", one)
-	}
-	mustClient(t, other.Ready(), "token", "revoke", worker, "ci")
-	if status, _, err := send(http.MethodGet, url+authenticate, bearer); err != nil || status != http.StatusUnauthorized {
-		t.Errorf("the revoked token: %v %d", err, status)
-	}
+		var one struct {
+			ServiceAccount string `json:"service_account"`
+			Nodes          []struct {
+				Tokens     []string
+				FileTokens []string `json:"file_tokens"`
+			}
+		}
+		if err := json.Unmarshal([]byte(first.must("token", "inspect", worker, "-o", "json")), &one); err != nil {
+			t.Fatal(err)
+		}
+		if len(one.Nodes) != 1 || one.ServiceAccount != worker || !slices.Equal(one.Nodes[0].Tokens, []string{"ci"}) || len(one.Nodes[0].FileTokens) != 0 {
+			t.Errorf("inspect of one node: %+v", one)
+		}
+		other.must("token", "revoke", worker, "ci")
+		story.WantStatus(t, http.StatusUnauthorized, first.node.Do(http.MethodGet, authenticate, "", bearer), "the revoked token")
+	})
 }
