@@ -89,7 +89,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
+		ours: []string{"internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
@@ -106,7 +106,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/testing/signintest",
-		ours:    []string{"internal/testing/testissuer", "node/nodetest"},
+		ours:    []string{"internal/testing/testissuer", "internal/testing/testkit", "node/nodetest"},
 		foreign: []string{"golang.org/x/oauth2"},
 	},
 	{
@@ -119,7 +119,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/filecompare",
-		ours: []string{"cluster/peer"},
+		ours: []string{"internal/system/longlock", "cluster/peer"},
 	},
 	{
 		pkg:  "internal/outage",
@@ -135,7 +135,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/testing/guardtest",
-		ours: []string{"node/nodetest"},
+		ours: []string{"internal/testing/testkit", "node/nodetest"},
 	},
 	{
 		pkg:  "security/internal/slowhash",
@@ -176,7 +176,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/guarduses",
-		ours: []string{"security/audit"},
+		ours: []string{"internal/system/longlock", "security/audit"},
 	},
 	{
 		pkg:  "security/internal/lastuse",
@@ -252,6 +252,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "internal/testing/testissuer",
+		ours:    []string{"internal/testing/testkit"},
 		foreign: []string{"github.com/go-jose/go-jose/v4"},
 	},
 	{
@@ -407,6 +408,9 @@ var rules = []rule{
 	},
 	{
 		pkg: "internal/text/wildcard",
+	},
+	{
+		pkg: "internal/system/longlock",
 	},
 	{
 		pkg: "internal/system/machine",
