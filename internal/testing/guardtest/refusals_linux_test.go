@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -115,7 +114,8 @@ func checkRefusals(t *testing.T, lease, outage bool) {
 	c, admitted := withService(t, 1, record)
 	n, unnamed := c.Nodes[0], accountToken(t, c, "billing/api", "t")
 	transport := &leaseBlocker{RoundTripper: testkit.Transport(t)}
-	g := guardBehind(t, c, transport)
+	g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: transport})
+	g.awaitLease()
 	g.learn(http.MethodGet, "/orders", admitted)
 
 	accountOf := func(row int) string { return fmt.Sprint("shop/row", row) }
@@ -167,22 +167,4 @@ func checkRefusals(t *testing.T, lease, outage bool) {
 	if s := g.Status(); s.Lease != lease || (s.Outage > 0) != outage || (s.Local == before+2) != (lease || outage) {
 		t.Errorf("the guard has %+v, after %d local decisions before", s, before)
 	}
-}
-
-// guardBehind returns a guard that has a lease, and reaches the first node through transport.
-func guardBehind(t *testing.T, c *nodetest.Cluster, transport http.RoundTripper) *guarded {
-	t.Helper()
-	cluster, err := client.New(client.Config{URL: c.Nodes[0].URL(), Transport: transport, Token: client.Static(accountToken(t, c, guardedName, "guard"))})
-	if err != nil {
-		t.Fatal(err)
-	}
-	options := client.GuardOptions{Clock: testkit.Machine(t).Clock, Logger: slog.New(slog.NewTextHandler(testkit.Output(t, "a guard"), nil))}
-	guard, err := cluster.Guard(guardedName, Service(nil), options)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(guard.Close)
-	g := &guarded{Guard: guard, t: t, c: c, Site: Site{t, testkit.Serve(t, guard).URL}}
-	g.awaitLease()
-	return g
 }
