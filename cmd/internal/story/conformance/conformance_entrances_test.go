@@ -1,7 +1,6 @@
 package conformance_test
 
 import (
-	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -9,6 +8,7 @@ import (
 	"time"
 
 	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -28,11 +28,9 @@ func (s *stage) expect(attempts []attempt, accepted bool) {
 	for _, a := range attempts {
 		for _, n := range s.c.Nodes {
 			var status int
-			s.c.Eventually("a decision of "+n.Name, func() error { // a busy machine can cost the leader
-				if status = a.try(n); status == http.StatusServiceUnavailable {
-					return errors.New("it cannot decide")
-				}
-				return nil
+			testkit.Eventually(s.t, "a decision of "+n.Name, func() bool {
+				status = a.try(n)
+				return !isOverloaded(status)
 			})
 			refused := status == http.StatusUnauthorized || status == http.StatusForbidden
 			if accepted && status != http.StatusOK && !s.hasExpired() || !accepted && !refused {
@@ -42,7 +40,15 @@ func (s *stage) expect(attempts []attempt, accepted bool) {
 	}
 }
 
-func (s *stage) hasExpired() bool { return !s.expires.IsZero() && time.Now().After(s.expires) }
+// isOverloaded excuses a 503 on the real clock, where a busy machine can cause an election.
+func isOverloaded(status int) bool {
+	return testkit.RealTime && status == http.StatusServiceUnavailable
+}
+
+// hasExpired excuses a refusal on the real clock, where a slow test can outlast its credential.
+func (s *stage) hasExpired() bool {
+	return testkit.RealTime && !s.expires.IsZero() && time.Now().After(s.expires)
+}
 
 // usesOf returns all entrances that take the credential, or something that was created with it.
 func (s *stage) usesOf(h held) []attempt {
@@ -162,7 +168,10 @@ func (s *stage) browse(n *nodetest.Node, method, page string, form url.Values, c
 	for _, cookie := range cookies {
 		r.AddCookie(cookie)
 	}
-	res, err := http.DefaultTransport.RoundTrip(r)
+	if s.browser == nil {
+		s.browser = testkit.Transport(s.t)
+	}
+	res, err := s.browser.RoundTrip(r)
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -50,46 +50,47 @@ func requestsFor(service string, credential nodetest.Option) (attempts []attempt
 // has a lease is cut off.
 func TestEveryChangeOfAServiceEndsAccessAtEveryNode(t *testing.T) {
 	t.Parallel()
-	testkit.Long(t)
-	const lease, name = time.Second, "shop/orders"
-	c := story.WithGates(t, lease)
-	s := &stage{t: t, c: c, name: "caller"}
-	token := s.serviceToken("").authorization()
-	s.change(http.MethodPut, "/_jeton/service/"+name, `{}`)
-	s.guards = guardEachNode(t, c, name)
-	for how, e := range serviceEndings {
-		for _, cut := range []bool{false, true} {
-			t.Run(fmt.Sprintf("%s/cut off %t", how, cut), func(t *testing.T) {
-				s.t = t
-				method, credential := http.MethodPut, token
-				if e.after == "" {
-					method = http.MethodDelete
-				}
-				if e.anonymous {
-					credential = anonymously
-				}
-				s.change(http.MethodPut, "/_jeton/service/"+name, e.before)
-				story.LeasedFor(t, c, lease)
-				uses := append(requestsFor(name, credential), s.atGuards(credential)...)
-				s.expect(uses, true)
-				s.expect(uses, true)
-				if !cut {
-					s.change(method, "/_jeton/service/"+name, e.after)
-				} else {
-					n := c.Follower()
-					defer c.Heal()
-					story.Must(t, c.CutOff(n), method, "/_jeton/service/"+name, e.after)
-					for _, use := range uses {
-						if status := use.try(n); status != http.StatusServiceUnavailable {
-							t.Errorf("%s at the node that is cut off: status %d", use.entrance, status)
-						}
+	testkit.Virtual(t, func(t *testing.T) {
+		testkit.Long(t)
+		const lease, name = time.Second, "shop/orders"
+		c := story.WithGates(t, lease)
+		s := &stage{t: t, c: c, name: "caller"}
+		token := s.serviceToken("").authorization()
+		s.change(http.MethodPut, "/_jeton/service/"+name, `{}`)
+		s.guards = guardEachNode(t, c, name)
+		for how, e := range serviceEndings {
+			for _, cut := range []bool{false, true} {
+				testkit.Case(t, fmt.Sprintf("%s/cut off %t", how, cut), func(t *testing.T) {
+					method, credential := http.MethodPut, token
+					if e.after == "" {
+						method = http.MethodDelete
 					}
-					c.Heal()
-					c.WaitReady()
-				}
-				s.expect(uses, false)
-				s.expectStreamsToEnd()
-			})
+					if e.anonymous {
+						credential = anonymously
+					}
+					s.change(http.MethodPut, "/_jeton/service/"+name, e.before)
+					story.LeasedFor(t, c, lease)
+					uses := append(requestsFor(name, credential), s.atGuards(credential)...)
+					s.expect(uses, true)
+					s.expect(uses, true)
+					if !cut {
+						s.change(method, "/_jeton/service/"+name, e.after)
+					} else {
+						n := c.Follower()
+						defer c.Heal()
+						story.Must(t, c.CutOff(n), method, "/_jeton/service/"+name, e.after)
+						for _, use := range uses {
+							if status := use.try(n); status != http.StatusServiceUnavailable {
+								t.Errorf("%s at the node that is cut off: status %d", use.entrance, status)
+							}
+						}
+						c.Heal()
+						c.WaitReady()
+					}
+					s.expect(uses, false)
+					s.expectStreamsToEnd()
+				})
+			}
 		}
-	}
+	})
 }

@@ -157,27 +157,29 @@ var endings = map[string]map[string]ending{
 // with it. Each was accepted everywhere just before, so whatever a node may cache is cached.
 func TestEveryCredentialEndsAtEveryEntranceOfEveryNode(t *testing.T) {
 	t.Parallel()
-	testkit.Long(t)
-	provider := signintest.NewProvider(t)
-	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: append(provider.Settings, story.TokenServiceOn)})
-	story.Leased(t, c)
-	story.Must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
-	guards, count := guardEachNode(t, c, openService), 0
-	for _, kind := range slices.Sorted(maps.Keys(endings)) {
-		for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
-			count++
-			t.Run(kind+"/"+how, func(t *testing.T) {
-				s := &stage{t: t, c: c, provider: provider, guards: guards, name: fmt.Sprint("caller", count), turn: count}
-				h, end := endings[kind][how](s)
-				uses := s.usesOf(h)
-				s.expect(uses, true)
-				s.expect(uses, true)
-				end()
-				s.expect(uses, false)
-				s.expectStreamsToEnd()
-			})
+	testkit.Virtual(t, func(t *testing.T) {
+		testkit.Long(t)
+		provider := signintest.NewProvider(t)
+		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: append(provider.Settings, story.TokenServiceOn)})
+		story.Leased(t, c)
+		story.Must(t, c.Nodes[0], http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
+		guards, count := guardEachNode(t, c, openService), 0
+		for _, kind := range slices.Sorted(maps.Keys(endings)) {
+			for _, how := range slices.Sorted(maps.Keys(endings[kind])) {
+				count++
+				testkit.Case(t, kind+"/"+how, func(t *testing.T) {
+					s := &stage{t: t, c: c, provider: provider, guards: guards, name: fmt.Sprint("caller", count), turn: count}
+					h, end := endings[kind][how](s)
+					uses := s.usesOf(h)
+					s.expect(uses, true)
+					s.expect(uses, true)
+					end()
+					s.expect(uses, false)
+					s.expectStreamsToEnd()
+				})
+			}
 		}
-	}
+	})
 }
 
 func TestEveryKindOfCredentialIsInTheConformanceTest(t *testing.T) {
@@ -211,6 +213,7 @@ type stage struct {
 	expires time.Time // after it, a slow test no longer expects the credential to be valid
 
 	provider *signintest.Provider
+	browser  *http.Transport // nil until the first request to the console
 
 	guards  map[*nodetest.Node]guardtest.Site // each borrows from its node
 	streams []guardtest.Stream                // open at the guards

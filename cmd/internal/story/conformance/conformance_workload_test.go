@@ -139,23 +139,25 @@ func clientAssertion(jwt string) string {
 
 func TestOfConcurrentExchangesOfASingleUseJWTAtAllNodesOneSucceeds(t *testing.T) {
 	t.Parallel()
-	testkit.Long(t)
-	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.TokenServiceOn}})
-	story.Leased(t, c)
-	issuer := (&stage{t: t, c: c, name: "once"}).workload(true)
-	for range 5 {
-		jwt := issuer.Sign(issuer.GitHub(clusterAudience))
-		forms := []string{clientAssertion(jwt), clientAssertion(testissuer.Twin(jwt))}
-		statuses := make([]int, len(forms)*len(c.Nodes))
-		var wg sync.WaitGroup
-		for i := range statuses {
-			wg.Go(func() {
-				statuses[i] = c.Nodes[i/2].Do(http.MethodPost, "/oauth2/token", forms[i%2], asForm, nodetest.Header("Authorization", "")).Status
-			})
+	testkit.Virtual(t, func(t *testing.T) {
+		testkit.Long(t)
+		c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{story.TokenServiceOn}})
+		story.Leased(t, c)
+		issuer := (&stage{t: t, c: c, name: "once"}).workload(true)
+		for range 5 {
+			jwt := issuer.Sign(issuer.GitHub(clusterAudience))
+			forms := []string{clientAssertion(jwt), clientAssertion(testissuer.Twin(jwt))}
+			statuses := make([]int, len(forms)*len(c.Nodes))
+			var wg sync.WaitGroup
+			for i := range statuses {
+				wg.Go(func() {
+					statuses[i] = c.Nodes[i/2].Do(http.MethodPost, "/oauth2/token", forms[i%2], asForm, nodetest.Header("Authorization", "")).Status
+				})
+			}
+			wg.Wait()
+			if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 401, 401, 401, 401, 401}) {
+				t.Errorf("statuses %v", statuses)
+			}
 		}
-		wg.Wait()
-		if slices.Sort(statuses); !slices.Equal(statuses, []int{200, 401, 401, 401, 401, 401}) {
-			t.Errorf("statuses %v", statuses)
-		}
-	}
+	})
 }
