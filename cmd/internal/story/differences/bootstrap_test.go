@@ -16,7 +16,10 @@ import (
 	"jeton/node/settings"
 )
 
+// This needs the real clock. Virtual time stands still while the node hashes the password, so no request
+// would arrive meanwhile.
 func TestThePasswordWorksAsSoonAsANewClusterIsReady(t *testing.T) {
+	t.Parallel()
 	dir, address := t.TempDir(), testkit.FreeAddress(t)
 	_, port, _ := net.SplitHostPort(address)
 	s, _, err := settings.Load(dir, []string{

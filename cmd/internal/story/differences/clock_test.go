@@ -10,6 +10,7 @@ import (
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
 
@@ -51,103 +52,120 @@ func (w *world) upkeepRuns(n *nodetest.Node) {
 }
 
 func TestALeaderWithAWrongDateDeletesNothing(t *testing.T) {
-	w := start(t, 3, nil)
-	leader := w.Leader()
-	before := w.issue(leader, "before")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := start(t, 3, nil)
+		leader := w.Leader()
+		before := w.issue(leader, "before")
 
-	w.machine(leader.Name).setClock(year)
-	w.upkeepRuns(leader)
-	w.JoinToken()
+		w.machine(leader.Name).setClock(year)
+		w.upkeepRuns(leader)
+		w.JoinToken()
 
-	w.diagnoses(w.Follower(), "the clock of "+leader.Name+" is 365 days ahead")
-	w.accepts(before)
-	w.health(w.Follower(), "yellow")
-	w.measures(leader, "jeton_clock_offset_seconds", year.Seconds()-10, year.Seconds()+10)
-	w.measures(w.Follower(), "jeton_clock_offset_seconds", -10, 10)
-	w.logs(leader, "this node's clock differs")
-	if err := w.Prepare("node3").TryStart(before.join); err != nil {
-		t.Errorf("the join token from before: %v", err)
-	}
+		w.diagnoses(w.Follower(), "the clock of "+leader.Name+" is 365 days ahead")
+		w.accepts(before)
+		w.health(w.Follower(), "yellow")
+		w.measures(leader, "jeton_clock_offset_seconds", year.Seconds()-10, year.Seconds()+10)
+		w.measures(w.Follower(), "jeton_clock_offset_seconds", -10, 10)
+		w.logs(leader, "this node's clock differs")
+		if err := w.Prepare("node3").TryStart(before.join); err != nil {
+			t.Errorf("the join token from before: %v", err)
+		}
 
-	w.machine(leader.Name).setClock(0)
-	w.health(leader, "green")
-	w.logs(leader, "this node's clock agrees")
+		w.machine(leader.Name).setClock(0)
+		w.health(leader, "green")
+		w.logs(leader, "this node's clock agrees")
+	})
 }
 
 func TestALeaderWithAWrongDateKeepsUsedJWTs(t *testing.T) {
-	const audience, account = "https://jeton.example", "/_security/service/apps/ci"
-	w := start(t, 3, nil)
-	leader, issuer := w.Leader(), testissuer.Offline("https://ci.example", "ES256")
-	story.Must(t, leader, http.MethodPut, story.ClusterSettings, `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
-	story.Must(t, leader, http.MethodPut, account, `{"roles":["superuser"]}`)
-	story.Must(t, leader, http.MethodPut, "/_jeton/issuer/ci", fmt.Sprintf(`{"url":%q,"audience":%q,"jwks":%s}`, issuer.URL, audience, issuer.JWKS()))
-	story.Must(t, leader, http.MethodPut, account+"/credential/trust/once", `{"issuer":"ci","claims":{"repository_id":"42"},"single_use":true}`)
-	form := "grant_type=client_credentials&client_assertion_type=urn:ietf:params:oauth:client-assertion-type:jwt-bearer&client_assertion=" + issuer.Sign(issuer.GitHub(audience))
-	exchange := func() nodetest.Answer {
-		return w.Follower().Do(http.MethodPost, "/oauth2/token", form, nodetest.Header("Content-Type", "application/x-www-form-urlencoded"), nodetest.Header("Authorization", ""))
-	}
-	story.WantStatus(t, http.StatusOK, exchange(), "the first exchange")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const audience, account = "https://jeton.example", "/_security/service/apps/ci"
+		w := start(t, 3, nil)
+		leader, issuer := w.Leader(), testissuer.Offline("https://ci.example", "ES256")
+		story.Must(t, leader, http.MethodPut, story.ClusterSettings, `{"persistent":{"oauth.issuer":"`+audience+`"}}`)
+		story.Must(t, leader, http.MethodPut, account, `{"roles":["superuser"]}`)
+		story.Must(t, leader, http.MethodPut, "/_jeton/issuer/ci", fmt.Sprintf(`{"url":%q,"audience":%q,"jwks":%s}`, issuer.URL, audience, issuer.JWKS()))
+		story.Must(t, leader, http.MethodPut, account+"/credential/trust/once", `{"issuer":"ci","claims":{"repository_id":"42"},"single_use":true}`)
+		form := "grant_type=client_credentials&client_assertion_type=urn:ietf:params:oauth:client-assertion-type:jwt-bearer&client_assertion=" + issuer.Sign(issuer.GitHub(audience))
+		exchange := func() nodetest.Answer {
+			return w.Follower().Do(http.MethodPost, "/oauth2/token", form, nodetest.Header("Content-Type", "application/x-www-form-urlencoded"), nodetest.Header("Authorization", ""))
+		}
+		story.WantStatus(t, http.StatusOK, exchange(), "the first exchange")
 
-	w.machine(leader.Name).setClock(year)
-	w.upkeepRuns(leader)
+		w.machine(leader.Name).setClock(year)
+		w.upkeepRuns(leader)
 
-	story.WantStatus(t, http.StatusUnauthorized, exchange(), "the replay")
+		story.WantStatus(t, http.StatusUnauthorized, exchange(), "the replay")
+	})
 }
 
 func TestANodeThatStartsWithAWrongDateUsesTheTimeOfTheMajority(t *testing.T) {
+	t.Parallel()
 	for name, wrong := range map[string]time.Duration{"ahead": year, "behind": -year} {
 		t.Run(name, func(t *testing.T) {
-			w := start(t, 3, nil)
-			n := w.Follower()
-			n.Stop()
-			w.machine(n.Name).setClock(wrong)
-			n.Restart()
-			w.WaitReady()
-			w.diagnoses(n, "the clock of "+n.Name+" is 365 days "+name)
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				w := start(t, 3, nil)
+				n := w.Follower()
+				n.Stop()
+				w.machine(n.Name).setClock(wrong)
+				n.Restart()
+				w.WaitReady()
+				w.diagnoses(n, "the clock of "+n.Name+" is 365 days "+name)
 
-			w.accepts(w.issue(n, "issued"))
-			w.upkeepRuns(n)
-			if token := w.token(n, "issued"); time.Until(time.UnixMilli(token.Expires)).Round(24*time.Hour) != 30*24*time.Hour || time.Since(time.UnixMilli(token.LastUsed)).Abs() > 2*time.Hour {
-				t.Errorf("a token of 30 days that was just used: %+v", token)
-			}
+				w.accepts(w.issue(n, "issued"))
+				w.upkeepRuns(n)
+				if token := w.token(n, "issued"); time.Until(time.UnixMilli(token.Expires)).Round(24*time.Hour) != 30*24*time.Hour || time.Since(time.UnixMilli(token.LastUsed)).Abs() > 2*time.Hour {
+					t.Errorf("a token of 30 days that was just used: %+v", token)
+				}
+			})
 		})
 	}
 }
 
 func TestTwoVotersPurgeByTheEarlierClock(t *testing.T) {
-	w := start(t, 2, nil)
-	before := w.issue(w.Leader(), "before")
-	wrong := w.Leader()
-	wrong.Stop()
-	w.machine(wrong.Name).setClock(year)
-	wrong.Restart()
-	w.WaitReady()
-	w.lead(wrong)
-	w.upkeepRuns(wrong)
-	w.diagnoses(wrong, "the clock of "+wrong.Name+" is 365 days ahead")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := start(t, 2, nil)
+		before := w.issue(w.Leader(), "before")
+		wrong := w.Leader()
+		wrong.Stop()
+		w.machine(wrong.Name).setClock(year)
+		wrong.Restart()
+		w.WaitReady()
+		w.lead(wrong)
+		w.upkeepRuns(wrong)
+		w.diagnoses(wrong, "the clock of "+wrong.Name+" is 365 days ahead")
 
-	w.machine(wrong.Name).setClock(0)
-	w.accepts(before)
+		w.machine(wrong.Name).setClock(0)
+		w.accepts(before)
+	})
 }
 
 func TestWhatHasExpiredByAMajorityOfTheClocksIsPurgedAndLogged(t *testing.T) {
-	w := start(t, 3, nil)
-	w.issue(w.Leader(), "old")
-	for _, n := range w.Nodes {
-		w.machine(n.Name).setClock(40 * 24 * time.Hour)
-	}
-	w.says("the logs", func() (all string) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := start(t, 3, nil)
+		w.issue(w.Leader(), "old")
 		for _, n := range w.Nodes {
-			all += w.machine(n.Name).log.String()
+			w.machine(n.Name).setClock(40 * 24 * time.Hour)
 		}
-		return all
-	}, "expired records were purged", "service_tokens=1", "oauth_tokens=1")
-	if listed := story.Must(t, w.Leader(), http.MethodGet, story.Credentials, "").Body; strings.Contains(listed, `"old"`) {
-		t.Errorf("the token is still there: %s", listed)
-	}
+		w.says("the logs", func() (all string) {
+			for _, n := range w.Nodes {
+				all += w.machine(n.Name).log.String()
+			}
+			return all
+		}, "expired records were purged", "service_tokens=1", "oauth_tokens=1")
+		if listed := story.Must(t, w.Leader(), http.MethodGet, story.Credentials, "").Body; strings.Contains(listed, `"old"`) {
+			t.Errorf("the token is still there: %s", listed)
+		}
+	})
 }
 
 func TestALoneNodeHoldsOffAfterALeapAndSaysSo(t *testing.T) {
+	t.Parallel()
 	for name, leap := range map[string]func(*world, *nodetest.Node){
 		"while it runs": func(w *world, n *nodetest.Node) { w.machine(n.Name).setClock(year) },
 		"while it is down": func(w *world, n *nodetest.Node) {
@@ -157,49 +175,55 @@ func TestALoneNodeHoldsOffAfterALeapAndSaysSo(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := start(t, 1, nil)
-			n := w.Nodes[0]
-			before := w.issue(n, "before")
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				w := start(t, 1, nil)
+				n := w.Nodes[0]
+				before := w.issue(n, "before")
 
-			leap(w, n)
-			w.upkeepRuns(n)
-			w.logs(n, "keeps what has expired")
-			w.reports(n, "365 days", "keeps what has expired", "24 hours")
-			n.Stop()
-			n.RestartAtSameAddress()
-			w.upkeepRuns(n)
-			w.JoinToken()
+				leap(w, n)
+				w.upkeepRuns(n)
+				w.logs(n, "keeps what has expired")
+				w.reports(n, "365 days", "keeps what has expired", "24 hours")
+				n.Stop()
+				n.RestartAtSameAddress()
+				w.upkeepRuns(n)
+				w.JoinToken()
 
-			w.machine(n.Name).setClock(0)
-			w.accepts(before)
-			if err := w.Prepare("node1").TryStart(before.join); err != nil {
-				t.Errorf("the join token from before: %v", err)
-			}
+				w.machine(n.Name).setClock(0)
+				w.accepts(before)
+				if err := w.Prepare("node1").TryStart(before.join); err != nil {
+					t.Errorf("the join token from before: %v", err)
+				}
+			})
 		})
 	}
 }
 
 func TestACorrectedClockLeavesNothingInTheFuture(t *testing.T) {
-	w := start(t, 1, nil)
-	n := w.Nodes[0]
-	lasting := story.Create(t, n, "lasting")
-	w.machine(n.Name).setClock(year)
-	story.Answers(t, w.Cluster, n, http.StatusOK, story.WhoAmI, nodetest.Bearer(lasting))
-	access := story.PairOf(t, n.Do(http.MethodPost, story.OAuth, story.OwnCredentials)).Access
-	join := w.JoinToken()
-	w.upkeepRuns(n)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		w := start(t, 1, nil)
+		n := w.Nodes[0]
+		lasting := story.Create(t, n, "lasting")
+		w.machine(n.Name).setClock(year)
+		story.Answers(t, w.Cluster, n, http.StatusOK, story.WhoAmI, nodetest.Bearer(lasting))
+		access := story.PairOf(t, n.Do(http.MethodPost, story.OAuth, story.OwnCredentials)).Access
+		join := w.JoinToken()
+		w.upkeepRuns(n)
 
-	w.machine(n.Name).setClock(0)
+		w.machine(n.Name).setClock(0)
 
-	w.logs(n, "times in the future were corrected")
-	story.Answers(t, w.Cluster, n, http.StatusUnauthorized, story.WhoAmI, nodetest.Bearer(access))
-	if used := time.UnixMilli(w.token(n, "lasting").LastUsed); time.Since(used).Abs() > 2*time.Hour {
-		t.Errorf("the token was last used at %s", used)
-	}
-	w.upkeepRuns(n)
-	if err := w.Prepare("node1").TryStart(join); err == nil || !strings.Contains(err.Error(), "unknown or has expired") {
-		t.Errorf("a join token that would be valid for a year: %v", err)
-	}
+		w.logs(n, "times in the future were corrected")
+		story.Answers(t, w.Cluster, n, http.StatusUnauthorized, story.WhoAmI, nodetest.Bearer(access))
+		if used := time.UnixMilli(w.token(n, "lasting").LastUsed); time.Since(used).Abs() > 2*time.Hour {
+			t.Errorf("the token was last used at %s", used)
+		}
+		w.upkeepRuns(n)
+		if err := w.Prepare("node1").TryStart(join); err == nil || !strings.Contains(err.Error(), "unknown or has expired") {
+			t.Errorf("a join token that would be valid for a year: %v", err)
+		}
+	})
 }
 
 func (w *world) lead(n *nodetest.Node) {

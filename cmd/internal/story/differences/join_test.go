@@ -44,6 +44,7 @@ func (w *world) warning(settings ...string) string {
 }
 
 func TestEachRefusalOfAJoinGivesTheCauseAndOneNextStep(t *testing.T) {
+	t.Parallel()
 	const newToken = "create a new one with `jeton node join-token` and pass it to --join"
 	const secret = "cluster.join_secret=" + nodetest.JoinSecret
 	for name, c := range map[string]struct {
@@ -104,20 +105,23 @@ func TestEachRefusalOfAJoinGivesTheCauseAndOneNextStep(t *testing.T) {
 		}, "takes no join secret", "set cluster.join_secret_file there too)"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			var token string
-			w := start(t, c.nodes, func(name string, o *node.Options) {
-				if name == "old" {
-					o.Level = 1
-				}
-				if token != "" {
-					o.JoinToken = token
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				var token string
+				w := start(t, c.nodes, func(name string, o *node.Options) {
+					if name == "old" {
+						o.Level = 1
+					}
+					if token != "" {
+						o.JoinToken = token
+					}
+				})
+				said := c.join(w, &token)
+				t.Log(said)
+				if !strings.Contains(said, c.cause) || !strings.HasSuffix(said, c.step) {
+					t.Errorf("want the cause %q, and then only %q", c.cause, c.step)
 				}
 			})
-			said := c.join(w, &token)
-			t.Log(said)
-			if !strings.Contains(said, c.cause) || !strings.HasSuffix(said, c.step) {
-				t.Errorf("want the cause %q, and then only %q", c.cause, c.step)
-			}
 		})
 	}
 }

@@ -40,7 +40,6 @@ type world struct {
 // start starts a cluster whose upkeep runs many times a second. tune may be nil.
 func start(t *testing.T, nodes int, tune func(name string, o *node.Options)) *world {
 	t.Helper()
-	t.Parallel()
 	w := &world{t: t}
 	w.Cluster = nodetest.StartWith(t, nodes, nodetest.Options{
 		Settings: []string{story.TokenServiceOn},
