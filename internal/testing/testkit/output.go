@@ -1,6 +1,7 @@
 package testkit
 
 import (
+	"flag"
 	"io"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ const shownLines = 30
 // Output returns a writer for the log of a server. If the test fails, it shows the last lines,
 // and names a file with all of them. With -v it shows every line at once.
 func Output(t testing.TB, of string) io.Writer {
-	if testing.Verbose() {
+	if isVerbose() {
 		return t.Output()
 	}
 	log := new(Log)
@@ -33,3 +34,6 @@ func ShowLog(t testing.TB, of, log string) {
 		t.Logf("the log of %s:\n%s", of, log)
 	}
 }
+
+// isVerbose reports whether -v was given. testing.Verbose is also true with -json, which `make check` uses.
+func isVerbose() bool { return flag.Lookup("test.v").Value.String() == "true" }

@@ -29,7 +29,9 @@ func Virtual(t *testing.T, story func(t *testing.T)) {
 	}
 	startSignals()
 	present := time.Now().Round(0)
+	skipped := false
 	synctest.Test(t, func(t *testing.T) {
+		defer func() { skipped = t.Skipped() }()
 		// The clock begins in 2000, but files get the real time, and certificates are valid for it.
 		time.Sleep(time.Until(present))
 		network, booted := memnet.New(), time.Now().Add(-time.Hour)
@@ -42,6 +44,9 @@ func Virtual(t *testing.T, story func(t *testing.T)) {
 		})
 		story(t)
 	})
+	if skipped { // synctest would report a pass
+		t.SkipNow()
+	}
 }
 
 // startSignals starts the goroutines of os/signal, which the first command would start within virtual
