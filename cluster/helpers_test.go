@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"runtime"
-	"testing"
 	"time"
 
 	"jeton/internal/testing/testkit"
@@ -29,12 +28,8 @@ func stacks() string {
 	return string(buffer[:runtime.Stack(buffer, true)])
 }
 
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	testkit.Eventually(t, what, holds)
-}
-
 var (
-	within    = testkit.Within
-	wantError = testkit.WantError
+	eventually = testkit.Eventually[func() bool]
+	within     = testkit.Within
+	wantError  = testkit.WantError
 )

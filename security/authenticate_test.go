@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 )
 
@@ -355,7 +356,7 @@ func TestAChangedFileDecidesByItsNewHash(t *testing.T) {
 
 	changed := hashed(here.world, "the renewed secret")
 	here.write(fleet + "/here:" + changed.Text())
-	here.within5s(func() bool {
+	testkit.EventuallyWithin(t, 5*time.Second, "the changed file", func() bool {
 		h, _ := here.files.Current().Lookup(fleet, "here")
 		return h.Text() == changed.Text()
 	})
@@ -363,11 +364,7 @@ func TestAChangedFileDecidesByItsNewHash(t *testing.T) {
 	here.expectRefused(old, badToken(fleet, "here"))
 }
 
-func (n *node) within5s(condition func() bool) {
+func (n *node) eventually(condition func() bool) {
 	n.world.T.Helper()
-	for deadline := time.Now().Add(5 * time.Second); !condition(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			n.world.T.Fatal("not within 5 s")
-		}
-	}
+	testkit.Eventually(n.world.T, "the condition", condition)
 }

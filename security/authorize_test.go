@@ -753,7 +753,7 @@ func TestAChangeThatWaitedForAHashNeedsAStillValidCredential(t *testing.T) {
 		_, err := n.PutUser(ctx, ann, UserChange{Username: "backdoor", Password: password, Roles: []string{"superuser"}, Enabled: true})
 		put <- err
 	}()
-	n.within5s(func() bool { return n.waitingForHashes() == 1 })
+	n.eventually(func() bool { return n.waitingForHashes() == 1 })
 	n.propose(&fsm.DeleteUser{Name: "ann"})
 	leave()
 	if _, refused := errors.AsType[*PermissionError](<-put); !refused {

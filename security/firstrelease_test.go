@@ -38,9 +38,9 @@ func TestAnAccessTokenOfTheFirstReleaseEndsWithItsParent(t *testing.T) {
 			n := oneNode(t)
 			use, end := setUp(n)
 			accepted := func() bool { _, err := use(); return err == nil }
-			n.within5s(accepted) // a file takes a moment to be loaded
+			n.eventually(accepted) // a file takes a moment to be loaded
 			end()
-			n.within5s(func() bool { return !accepted() })
+			n.eventually(func() bool { return !accepted() })
 		})
 	}
 }

@@ -30,7 +30,7 @@ func TestAnIssuerThatHangsStopsNothingElse(t *testing.T) {
 	})
 	<-hanging
 	n.putIssuer("works", trust.Issuer{URL: "https://works.example"})
-	n.within5s(func() bool { return n.shownIssuer("works").Keys.State == trust.Fresh })
+	n.eventually(func() bool { return n.shownIssuer("works").Keys.State == trust.Fresh })
 	stop()
 	keeper.Wait()
 	if keys := n.shownIssuer("hangs").Keys; keys.State != trust.Pending {
@@ -49,10 +49,10 @@ func TestAnAdministratorsRefreshReachesTheLeaderAndStaleKeysShowInTheMetrics(t *
 		}
 		return keys, nil
 	})
-	n.within5s(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
+	n.eventually(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
 	down.Store(true)
 	expectPermitted(t, n.RefreshIssuer(t.Context(), elastic, "ci"))
-	n.within5s(func() bool { return n.shownIssuer("ci").Keys.State == trust.Failing })
+	n.eventually(func() bool { return n.shownIssuer("ci").Keys.State == trust.Failing })
 	stop()
 	n.world.Later(24 * time.Hour)
 	if m := n.FetchedKeys(); len(m) != 1 || m[0].Usable != 0 || !m[0].Failed {

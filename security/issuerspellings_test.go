@@ -51,9 +51,9 @@ func TestANewKeyUnderTheSameKidIsFetched(t *testing.T) {
 		_, err := n.asBearer(jwt)
 		return strings.Contains(fmt.Sprint(err), "no audience is configured")
 	}
-	n.within5s(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
+	n.eventually(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
 	rotated.Store(true)
 	n.turnsAway(next.SignAs(kid, job), "retry in a few seconds")
-	n.within5s(func() bool { return isGenuine(next.SignAs(kid, job)) })
+	n.eventually(func() bool { return isGenuine(next.SignAs(kid, job)) })
 	n.turnsAway(previous.Sign(job), "signature is not valid")
 }

@@ -102,7 +102,7 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 	}
 	fileToken := func(n *node) Identity {
 		n.write(fileLine(n.world, "token1", "the secret of the file"))
-		n.within5s(func() bool { return n.files.Current().Names(fleet) != nil })
+		n.eventually(func() bool { return n.files.Current().Names(fleet) != nil })
 		return n.expectAccepted(bearer(fleet, "token1", "the secret of the file"))
 	}
 	fileUser := func(n *node) Identity {
@@ -174,19 +174,19 @@ func TestATokenEndsWithItsOwnerAndItsSecret(t *testing.T) {
 
 		{"a file token is removed", fileToken, func(n *node) {
 			n.write()
-			n.within5s(func() bool { return n.files.Current().Names(fleet) == nil })
+			n.eventually(func() bool { return n.files.Current().Names(fleet) == nil })
 		}, false},
 		{"a file token gets another secret", fileToken, func(n *node) {
 			before, _ := n.files.Current().Lookup(fleet, "token1")
 			n.write(fileLine(n.world, "token1", "another secret of the file"))
-			n.within5s(func() bool { now, _ := n.files.Current().Lookup(fleet, "token1"); return now.Text() != before.Text() })
+			n.eventually(func() bool { now, _ := n.files.Current().Lookup(fleet, "token1"); return now.Text() != before.Text() })
 		}, false},
 		{"nothing happens to a file token", fileToken, func(*node) {}, true},
 		{"a file user is removed", fileUser, func(n *node) {
 			if _, err := userfile.Delete(n.dir, "filer"); err != nil {
 				n.world.T.Fatal(err)
 			}
-			n.within5s(func() bool { _, there := n.directory.fileUsers.Current().Lookup("filer"); return !there })
+			n.eventually(func() bool { _, there := n.directory.fileUsers.Current().Lookup("filer"); return !there })
 		}, false},
 		{"nothing happens to a file user", fileUser, func(*node) {}, true},
 
@@ -257,7 +257,7 @@ func TestAFileUsersTokenIsValidWhereTheFileHasTheUser(t *testing.T) {
 	if _, err := userfile.Add(nodes[1].dir, "filer", here.Hash, []string{"viewers"}); err != nil {
 		t.Fatal(err)
 	}
-	nodes[1].within5s(func() bool { u, _ := nodes[1].directory.fileUsers.Current().Lookup("filer"); return len(u.Roles) == 1 })
+	nodes[1].eventually(func() bool { u, _ := nodes[1].directory.fileUsers.Current().Lookup("filer"); return len(u.Roles) == 1 })
 	nodes[2].fileUser("filer", "secret of filer", "tokens") // of another salt
 
 	i := nodes[0].grant(nodes[0].native(asker), passwordGrant("filer"))

@@ -146,7 +146,7 @@ func (n *node) fileUserIsGone(name string) {
 	if _, err := userfile.Delete(n.dir, name); err != nil {
 		n.world.T.Fatal(err)
 	}
-	n.within5s(func() bool {
+	n.eventually(func() bool {
 		_, ok := n.directory.fileUsers.Current().Lookup(name)
 		return !ok
 	})

@@ -281,7 +281,7 @@ func TestAVerifiedPasswordStaysFastDuringGuessing(t *testing.T) {
 		}()
 		guesses = append(guesses, done)
 	}
-	n.within5s(func() bool { return n.waitingForHashes() >= len(guesses) })
+	n.eventually(func() bool { return n.waitingForHashes() >= len(guesses) })
 	for _, source := range []string{"one proxy", "another"} {
 		if _, err := n.Authenticate(withSource(t.Context(), source), basic("bob", "secret of bob"), ""); err != nil {
 			t.Errorf("from %s: %v", source, err)

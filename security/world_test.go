@@ -190,7 +190,7 @@ func (n *node) fileUser(name, password string, roles ...string) {
 	if _, err := userfile.Add(n.dir, name, hashed(n.world, password), roles); err != nil {
 		n.world.T.Fatal(err)
 	}
-	n.within5s(func() bool {
+	n.eventually(func() bool {
 		u, ok := n.directory.fileUsers.Current().Lookup(name)
 		return ok && len(u.Roles) == len(roles)
 	})
@@ -202,7 +202,7 @@ func (n *node) writeRoles(name, yaml string) {
 	if err := os.WriteFile(filepath.Join(n.dir, "roles.yml"), []byte(yaml), 0o600); err != nil {
 		n.world.T.Fatal(err)
 	}
-	n.within5s(func() bool {
+	n.eventually(func() bool {
 		_, ok := n.directory.fileRoles.Current().Lookup(name)
 		return ok
 	})

@@ -212,12 +212,8 @@ func isTimeout(err error) bool {
 	return errors.As(err, &timeout) && timeout.Timeout()
 }
 
-func eventually(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	testkit.Eventually(t, what, holds)
-}
-
 var (
-	within    = testkit.Within
-	wantError = testkit.WantError
+	eventually = testkit.Eventually[func() bool]
+	within     = testkit.Within
+	wantError  = testkit.WantError
 )

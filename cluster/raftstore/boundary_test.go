@@ -8,6 +8,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestTheLogKnowsTheEntryAtWhichASnapshotEnds(t *testing.T) {
@@ -68,11 +70,7 @@ func openBare(t *testing.T, name raft.ServerID, log raft.LogStore) (*raft.Raft, 
 
 func catchUp(t *testing.T, follower, leader *raft.Raft) {
 	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); follower.AppliedIndex() != leader.AppliedIndex(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the follower does not catch up")
-		}
-	}
+	testkit.Eventually(t, "the follower to catch up", func() bool { return follower.AppliedIndex() == leader.AppliedIndex() })
 }
 
 // compactedMeanwhile is a log that is compacted as soon as a certain entry has been read, up

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 // waitHealthy waits until the containers' health checks succeed.
@@ -29,19 +31,14 @@ const patience = 90 * time.Second
 // eventually waits until holds returns nil.
 func (p *project) eventually(what string, holds func(ctx context.Context) error) {
 	p.t.Helper()
-	ctx, cancel := context.WithTimeout(p.ctx, patience)
-	defer cancel()
-	for {
-		short, done := context.WithTimeout(ctx, 10*time.Second)
-		err := holds(short)
-		done()
-		if err == nil {
-			return
+	testkit.EventuallyWithin(p.t, patience, what, func() error {
+		if err := p.ctx.Err(); err != nil {
+			p.t.Fatalf("%s: %v", what, err)
 		}
-		if !pause(ctx, 200*time.Millisecond) {
-			p.t.Fatalf("not within %s: %s: %v", patience, what, err)
-		}
-	}
+		ctx, cancel := context.WithTimeout(p.ctx, 10*time.Second)
+		defer cancel()
+		return holds(ctx)
+	})
 }
 
 // pause waits. It returns false if ctx ended first.

@@ -13,12 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
 
 const (
 	patience = time.Minute
-	password = "correct-horse-battery"
+	password = programtest.Password
 )
 
 // jeton is a node with TLS for clients.
@@ -31,26 +32,17 @@ type jeton struct {
 
 func startJeton(t *testing.T) *jeton {
 	t.Helper()
-	dir, address := t.TempDir(), testkit.FreeAddress(t)
-	j := &jeton{url: "https://" + address, bin: filepath.Join(dir, "bin")}
-	build := exec.Command("go", "build", "-buildvcs=false", "-o", j.bin+"/", "./cmd/jeton", "./examples/go-service")
-	build.Dir = filepath.Join("..", "..")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build the programs: %v\n%s", err, out)
+	node := programtest.NewProcess(t, "node0")
+	node.Program = programtest.MustBuild(t)
+	j := &jeton{bin: filepath.Dir(node.Program)}
+	if out, err := exec.Command("go", "build", "-C", "../..", "-buildvcs=false", "-o", j.bin, "./examples/go-service").CombinedOutput(); err != nil {
+		t.Fatalf("build the service: %v\n%s", err, out)
 	}
-	j.path = "PATH=" + j.bin + string(os.PathListSeparator) + os.Getenv("PATH")
-	j.env = []string{j.path, "JETON_URL=" + j.url, "JETON_CACERT=" + filepath.Join(dir, "ca.crt"), "JETON_USER=elastic", "JETON_PASSWORD=" + password}
 	j.recordArguments(t)
-
-	_, port, _ := net.SplitHostPort(address)
-	start(t, []string{"ELASTIC_PASSWORD=" + password}, filepath.Join(j.bin, "jeton"), "start", "--bootstrap", "--config", dir, "-E", "path.data="+dir,
-		"-E", "http.port="+port, "-E", "transport.port=0", "-E", "xpack.security.http.ssl.enabled=true",
+	node.Start("--bootstrap", "-E", "xpack.security.http.ssl.enabled=true",
 		"-E", "xpack.security.authc.token.timeout=5s") // so that the Python client has to renew its access token
-	testkit.Eventually(t, "Jeton", func() bool {
-		ready := exec.Command(filepath.Join(j.bin, "jeton"), "ready")
-		ready.Env = j.env
-		return ready.Run() == nil
-	})
+	j.url, j.path = node.Ready(), "PATH="+j.bin+string(os.PathListSeparator)+os.Getenv("PATH")
+	j.env = []string{j.path, "JETON_CACERT=" + filepath.Join(node.Dir, "data", "ca.crt"), "JETON_USER=elastic", "JETON_PASSWORD=" + password}
 	j.url = "https://" + testkit.FreeAddress(t) + "," + j.url
 	j.env = append(j.env, "JETON_URL="+j.url)
 	return j
@@ -74,7 +66,9 @@ func (j *jeton) recordArguments(t *testing.T) {
 func (j *jeton) startService(t *testing.T, jetonURL string) string {
 	t.Helper()
 	address := testkit.FreeAddress(t)
-	start(t, append(slices.Clone(j.env), "JETON_URL="+jetonURL), filepath.Join(j.bin, "go-service"), "-listen", address)
+	service := exec.Command(filepath.Join(j.bin, "go-service"), "-listen", address)
+	service.Env = append(slices.Clone(j.env), "JETON_URL="+jetonURL)
+	programtest.NewProcess(t, "the service").Run(service)
 	testkit.Eventually(t, "the service", func() bool {
 		conn, err := net.Dial("tcp", address)
 		if err == nil {
@@ -83,24 +77,6 @@ func (j *jeton) startService(t *testing.T, jetonURL string) string {
 		return err == nil
 	})
 	return "http://" + address
-}
-
-// start runs a program until the test ends.
-func start(t *testing.T, env []string, program string, args ...string) {
-	t.Helper()
-	var log strings.Builder
-	cmd := exec.Command(program, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = env, &log, &log
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		if t.Failed() {
-			t.Logf("log of %s:\n%s", filepath.Base(program), log.String())
-		}
-	})
 }
 
 // ask returns the service's answer.

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 // password is the password of the user elastic.
@@ -288,17 +290,9 @@ func (c *cluster) waitReady(nodes ...*process) {
 // eventually waits until holds returns nil.
 func (c *cluster) eventually(what string, holds func(ctx context.Context) error) {
 	c.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	for {
-		short, done := context.WithTimeout(ctx, 5*time.Second)
-		err := holds(short)
-		done()
-		if err == nil {
-			return
-		}
-		if !pause(ctx, 50*time.Millisecond) {
-			c.t.Fatalf("not within %s: %s: %v", patience, what, err)
-		}
-	}
+	testkit.EventuallyWithin(c.t, patience, what, func() error {
+		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+		return holds(ctx)
+	})
 }

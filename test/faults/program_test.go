@@ -6,10 +6,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
 	"testing"
+
+	"jeton/internal/testing/programtest"
 )
 
 // The flags of this package.
@@ -41,8 +42,8 @@ func TestMain(m *testing.M) {
 	}
 	programs = built{
 		dir:     dir,
-		plain:   sync.OnceValues(func() (string, error) { return build(filepath.Join(dir, "jeton"), "") }),
-		failing: sync.OnceValues(func() (string, error) { return build(filepath.Join(dir, "jeton-failpoints"), "failpoints") }),
+		plain:   sync.OnceValues(func() (string, error) { return build(filepath.Join(dir, "plain"), "") }),
+		failing: sync.OnceValues(func() (string, error) { return build(filepath.Join(dir, "failpoints"), "failpoints") }),
 	}
 	code := m.Run()
 	_ = os.RemoveAll(dir)
@@ -53,11 +54,5 @@ func build(into, tags string) (string, error) {
 	if *programFlag != "" {
 		return filepath.Abs(*programFlag)
 	}
-	cmd := exec.Command("go", "build", "-buildvcs=false", "-tags="+tags, "-o", into, "./cmd/jeton")
-	cmd.Dir = filepath.Join("..", "..")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("build the program: %w\n%s", err, out)
-	}
-	return into, nil
+	return programtest.Build(into, "-tags="+tags)
 }

@@ -11,17 +11,15 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
-	"jeton/internal/testing/testkit"
+	"jeton/internal/testing/programtest"
 )
 
-const password = "correct-horse-battery"
+const password = programtest.Password
 
 var program = flag.String("floods.program", "", "flood this `program` instead of the working copy's")
 
@@ -32,13 +30,10 @@ func TestMain(m *testing.M) {
 	flag.Parse()
 	dir, err := os.MkdirTemp("", "jeton-program-")
 	if err == nil && *program == "" {
-		*program = filepath.Join(dir, "jeton")
-		build := exec.Command("go", "build", "-buildvcs=false", "-o", *program, "./cmd/jeton")
-		build.Dir, build.Stderr = filepath.Join("..", ".."), os.Stderr
-		err = build.Run()
+		*program, err = programtest.Build(dir)
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "build the program:", err)
+		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	code := m.Run()
@@ -56,42 +51,18 @@ type node struct {
 	pid int
 }
 
-func startNode(t testing.TB) *node {
+func startNode(t *testing.T) *node {
 	t.Helper()
-	dir := t.TempDir()
-	n := &node{t: t, target: target{address: testkit.FreeAddress(t), ca: filepath.Join(dir, "data", "ca.crt")}}
-	_, port, _ := net.SplitHostPort(n.address)
-	log, err := os.Create(filepath.Join(dir, "log"))
-	if err != nil {
+	p := programtest.NewProcess(t, "node0")
+	p.Program, p.Env = *program, []string{"GOMEMLIMIT=400MiB"} // as in docker-compose.yml
+	p.Within = []string{"sh", "-c", fmt.Sprintf(`ulimit -n %d; exec "$0" "$@"`, 2*places)}
+	p.Start("--bootstrap", "-E", "xpack.security.http.ssl.enabled=true")
+	address := strings.TrimPrefix(p.Ready(), "https://")
+	n := &node{t: t, pid: p.Cmd.Process.Pid, target: target{address: address, ca: filepath.Join(p.Dir, "data", "ca.crt")}}
+	if err := n.user().authenticate(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	cmd := exec.Command("sh", "-c", fmt.Sprintf(`ulimit -n %d; exec "$0" "$@"`, 2*places), *program, "start", "--bootstrap",
-		"--config", dir, "-E", "path.data="+filepath.Join(dir, "data"),
-		"-E", "http.port="+port, "-E", "transport.port=0", "-E", "xpack.security.http.ssl.enabled=true")
-	cmd.Env = []string{"ELASTIC_PASSWORD=" + password, "GOMEMLIMIT=400MiB"} // as in docker-compose.yml
-	cmd.Stdout, cmd.Stderr = log, log
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	n.pid = cmd.Process.Pid
-	t.Cleanup(func() {
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-		if text, _ := os.ReadFile(log.Name()); t.Failed() {
-			t.Logf("the node's log ends with\n%s", text[max(0, len(text)-2000):])
-		}
-	})
-	for began := time.Now(); ; time.Sleep(20 * time.Millisecond) {
-		err := n.user().authenticate(t.Context())
-		if err == nil {
-			return n
-		}
-		if time.Since(began) > time.Minute {
-			t.Fatal("the node does not start:", err)
-		}
-	}
+	return n
 }
 
 // memory reads a line of the process's status, in MiB: VmRSS is its memory now, VmHWM the most
@@ -117,7 +88,7 @@ func (n *target) dialTLS(ctx context.Context, proto string) (net.Conn, error) {
 }
 
 func (n *target) trust() *tls.Config {
-	pem, _ := os.ReadFile(n.ca) // not there before the node has started
+	pem, _ := os.ReadFile(n.ca) // without it, the handshake fails
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(pem)
 	return &tls.Config{RootCAs: roots}

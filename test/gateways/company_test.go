@@ -170,17 +170,20 @@ func (c *company) everyNodeAnswers(t *testing.T, token string, status int) {
 
 func (c *company) logsHaveNoSecrets(t *testing.T, teams []*team) {
 	t.Helper()
-	files, _ := filepath.Glob(filepath.Join(c.admin.dir, "node*", "logs", "*audit.json"))
-	if len(files) < len(c.admin.nodes) {
-		t.Fatalf("the audit logs are %v", files)
+	logs := map[string]string{}
+	for _, n := range c.admin.nodes {
+		files, _ := filepath.Glob(filepath.Join(n.Dir, "data", "logs", "*audit.json"))
+		if len(files) == 0 {
+			t.Fatalf("%s has no audit log", n.Name)
+		}
+		for _, file := range files {
+			logs[file] = testkit.ReadFile(t, file)
+		}
+		logs["the log of "+n.Name] = strings.Join(n.LogLines(0), "\n")
 	}
 	for _, team := range teams {
-		for _, file := range slices.Concat(files, c.admin.logs, []string{team.gateway.log}) {
-			content, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			text := string(content)
+		logs["the gateway's log"] = testkit.ReadFile(t, team.gateway.log)
+		for file, text := range logs {
 			for _, caller := range team.callers {
 				if strings.Contains(text, caller.key) || strings.Contains(text, caller.sends) {
 					t.Fatalf("%s has a secret of %s", file, caller)

@@ -1,12 +1,11 @@
 package gateways
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"sync"
 	"testing"
+
+	"jeton/internal/testing/programtest"
 )
 
 // binaries is the directory of the program that all tests share.
@@ -21,19 +20,13 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-var buildJeton = sync.OnceValue(func() error {
-	build := exec.Command("go", "build", "-o", binaries, "./cmd/jeton")
-	build.Dir = "../.."
-	if out, err := build.CombinedOutput(); err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return nil
-})
+var buildJeton = sync.OnceValues(func() (string, error) { return programtest.Build(binaries) })
 
 func jetonBinary(t *testing.T) string {
 	t.Helper()
-	if err := buildJeton(); err != nil {
+	program, err := buildJeton()
+	if err != nil {
 		t.Fatal(err)
 	}
-	return filepath.Join(binaries, "jeton")
+	return program
 }

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,6 +19,7 @@ import (
 	"time"
 
 	generator "jeton/internal/gateway"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -135,33 +135,33 @@ func TestCallersGetA503WithoutAnyNode(t *testing.T) {
 // processes is a cluster whose nodes can be frozen.
 type processes struct {
 	binary string
-	dir    string // has the nodes' data
 	env    []string
-	nodes  []*exec.Cmd
+	nodes  []*programtest.Process
 	urls   []string
-	logs   []string // the files with the nodes' output
 }
 
 func startProcesses(t *testing.T, settings ...string) *processes {
-	dir := t.TempDir()
-	c := &processes{binary: jetonBinary(t), dir: dir}
-	peers := []string{testkit.FreeAddress(t), testkit.FreeAddress(t), testkit.FreeAddress(t)}
-	for i, peer := range peers {
-		name, address := fmt.Sprint("node", i), testkit.FreeAddress(t)
-		_, httpPort, _ := net.SplitHostPort(address)
-		host, peerPort, _ := net.SplitHostPort(peer)
-		cmd := exec.Command(c.binary, "start", "--config", t.TempDir())
-		for _, setting := range append([]string{
-			"node.name=" + name, "path.data=" + filepath.Join(dir, name), "network.host=" + host, "http.port=" + httpPort, "transport.port=" + peerPort,
-			"cluster.initial_master_nodes=node0,node1,node2", "discovery.seed_hosts=" + strings.Join(peers, ","), withTLS.Settings[0],
-		}, settings...) {
-			cmd.Args = append(cmd.Args, "-E", setting)
-		}
-		cmd.Env = []string{"ELASTIC_PASSWORD=" + nodetest.Password, "JETON_CLUSTER_JOIN_SECRET=the-secret-that-these-three-nodes-share"}
-		c.logs = append(c.logs, serve(t, cmd, peer))
-		c.nodes, c.urls = append(c.nodes, cmd), append(c.urls, "https://"+address)
+	c := &processes{binary: jetonBinary(t)}
+	var peers []string
+	for i := range 3 {
+		p := programtest.NewProcess(t, fmt.Sprint("node", i))
+		p.Program = c.binary
+		p.Env = []string{"ELASTIC_PASSWORD=" + nodetest.Password, "JETON_CLUSTER_JOIN_SECRET=the-secret-that-these-three-nodes-share"}
+		c.nodes, peers = append(c.nodes, p), append(peers, p.TransportAddress)
 	}
-	c.env = []string{"JETON_URL=" + strings.Join(c.urls, ","), "JETON_CACERT=" + filepath.Join(dir, "node0", "ca.crt"), "JETON_PASSWORD=" + nodetest.Password}
+	var flags []string
+	for _, setting := range append([]string{
+		"network.host=127.0.0.1", "cluster.initial_master_nodes=node0,node1,node2", "discovery.seed_hosts=" + strings.Join(peers, ","), withTLS.Settings[0],
+	}, settings...) {
+		flags = append(flags, "-E", setting)
+	}
+	for _, p := range c.nodes {
+		p.Start(flags...)
+	}
+	for _, p := range c.nodes {
+		c.urls = append(c.urls, p.Ready())
+	}
+	c.env = []string{"JETON_URL=" + strings.Join(c.urls, ","), "JETON_CACERT=" + filepath.Join(c.nodes[0].Dir, "data", "ca.crt"), "JETON_PASSWORD=" + nodetest.Password}
 	return c
 }
 
@@ -188,15 +188,16 @@ func stderrOf(err error) string {
 }
 
 // leader waits for three healthy voters, and returns the leader's index.
-func (c *processes) leader(t *testing.T) int {
+func (c *processes) leader(t *testing.T) (leader int) {
 	t.Helper()
-	for deadline := time.Now().Add(nodetest.Patience); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
+	testkit.Eventually(t, "a healthy cluster", func() bool {
 		var list struct {
 			Nodes []struct{ Name, Role, State string }
 		}
 		out, _ := c.try("node", "list", "-o", "json")
 		_ = json.Unmarshal(out, &list)
-		leader, followers := -1, 0
+		followers := 0
+		leader = -1
 		for _, n := range list.Nodes {
 			if n.State == "leader" {
 				leader = int(n.Name[len("node")] - '0')
@@ -204,12 +205,9 @@ func (c *processes) leader(t *testing.T) int {
 				followers++
 			}
 		}
-		if leader >= 0 && followers == 2 {
-			return leader
-		}
-	}
-	t.Fatal("the cluster is not healthy")
-	return 0
+		return leader >= 0 && followers == 2
+	})
+	return leader
 }
 
 // The configurations are the command's own, with the nodes that it finds.
@@ -227,7 +225,7 @@ func TestNoRequestFailsOrWaitsLongWhileANodeIsFrozen(t *testing.T) {
 	})
 	for offset, role := range []string{"the leader", "a follower"} {
 		t.Run(role, func(t *testing.T) {
-			frozen := c.nodes[(c.leader(t)+offset)%len(c.nodes)].Process
+			frozen := c.nodes[(c.leader(t)+offset)%len(c.nodes)].Cmd.Process
 			defer signal(t, frozen, syscall.SIGCONT)
 			traffic(t, gateways, token, 2500*time.Millisecond, func() {
 				askEveryNode(t, gateways, token)

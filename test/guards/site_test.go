@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc"
 
 	"jeton/client"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
 )
@@ -30,13 +31,10 @@ var program string
 func TestMain(m *testing.M) {
 	dir, err := os.MkdirTemp("", "jeton-program-")
 	if err == nil {
-		program = filepath.Join(dir, "jeton")
-		build := exec.Command("go", "build", "-buildvcs=false", "-o", program, "./cmd/jeton")
-		build.Dir, build.Stderr = filepath.Join("..", ".."), os.Stderr
-		err = build.Run()
+		program, err = programtest.Build(dir)
 	}
 	if err != nil {
-		fmt.Fprintln(os.Stderr, "build the program:", err)
+		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
 	code := m.Run()

@@ -14,6 +14,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"jeton/internal/testing/testkit"
 )
 
 // patience is how long anything may take. It allows for slow machines; it is not a guarantee.
@@ -53,12 +55,7 @@ func must(t *testing.T, err error) {
 func eventually(t *testing.T, what string, holds func() error) {
 	t.Helper()
 	began := time.Now()
-	for err := holds(); err != nil; err = holds() {
-		if time.Since(began) > patience {
-			t.Fatalf("not within %s: %s: %v", patience, what, err)
-		}
-		time.Sleep(time.Second)
-	}
+	testkit.EventuallyWithin(t, patience, what, holds)
 	t.Logf("%s after %s", what, time.Since(began).Round(time.Second))
 }
 

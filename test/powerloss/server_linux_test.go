@@ -15,18 +15,6 @@ import (
 	"jeton/test/powerloss"
 )
 
-// program builds the production binary.
-func program(t testing.TB) string {
-	t.Helper()
-	bin := filepath.Join(t.TempDir(), "jeton")
-	build := exec.Command("go", "build", "-o", bin, "./cmd/jeton")
-	build.Dir = filepath.Join("..", "..")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build: %v\n%s", err, out)
-	}
-	return bin
-}
-
 // shipped is the command line that starts a node of the program.
 func shipped(bin string, s start) *exec.Cmd {
 	config := filepath.Join(s.Dir, "config")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/test/powerloss"
 )
@@ -53,7 +54,7 @@ func readyURL(log io.Reader) (string, error) {
 func TestTheProgramStartsAfterAPowerCut(t *testing.T) {
 	t.Parallel()
 	s, h := single(t, false, 4)
-	bin := program(t)
+	bin := programtest.MustBuild(t)
 	s.judge = func(c powerloss.Crash, image string) verdict {
 		live, dead := h.at(c.At)
 		return launch(shipped(bin, start{Name: "node", Dir: image, Settings: anyPorts()}), live, dead)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/programtest"
 	"jeton/test/powerloss"
 )
 
@@ -14,7 +15,7 @@ func single(t testing.TB, snapshots bool, tokens int) (story, *history) {
 	root := newDir(t, "node")
 	s := start{Name: "node", Dir: root, Settings: anyPorts(), Snapshots: snapshots}
 	var h history
-	cmd := shipped(program(t), s)
+	cmd := shipped(programtest.MustBuild(t), s)
 	if snapshots {
 		cmd = as(t, "node", s.text(t))
 	}
@@ -73,7 +74,7 @@ func TestARandomFirstPasswordIsNeverLost(t *testing.T) {
 	t.Parallel()
 	root := newDir(t, "node")
 	s := start{Name: "node", Dir: root, Settings: anyPorts(), Random: true}
-	server := newServer(t, shipped(program(t), s), root)
+	server := newServer(t, shipped(programtest.MustBuild(t), s), root)
 	server.ready()
 	rec := server.stop()
 	js := newJudges(t, parallel)

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 	"jeton/security/token"
 	"jeton/security/tokenfile"
@@ -37,7 +38,7 @@ func commands() []command {
 // edits runs all commands, one after the other, on one directory.
 func edits(t testing.TB) []story {
 	t.Helper()
-	bin, dir := program(t), newDir(t, "config")
+	bin, dir := programtest.MustBuild(t), newDir(t, "config")
 	var stories []story
 	for _, c := range commands() {
 		before := entries(t, dir)

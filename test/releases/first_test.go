@@ -8,8 +8,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"strings"
-	"syscall"
 	"testing"
 
 	"jeton/internal/testing/testkit"
@@ -31,15 +29,15 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 	nodes[2].stop()
 	nodes[2].launch(next)
 	nodes[2].until("has refused to start", nodes[2].hasEnded)
-	if log := nodes[2].log.String(); nodes[2].process.ProcessState.Success() || !strings.Contains(log, "stop all nodes") {
-		t.Fatalf("a node beside the first release ended with %s, want a failure that says what to do", nodes[2].process.ProcessState)
+	if nodes[2].process.Cmd.ProcessState.Success() || !nodes[2].process.Logged("stop all nodes") {
+		t.Fatalf("a node beside the first release ended with %s, want a failure that says what to do", nodes[2].process.Cmd.ProcessState)
 	}
 	nodes[2].start(old)
 	n.waitGreen(old)
 
 	n.stop()
 	nodes[1].stop()
-	nodes[2].signal(syscall.SIGKILL)
+	nodes[2].process.Kill()
 
 	// An old node that starts after a new one does not form a cluster with it either.
 	n.launch(next)
@@ -64,7 +62,7 @@ func TestAClusterOfTheFirstReleaseServesItsTokensAfterAnUpgrade(t *testing.T) {
 	// A node that was left out stops at the first entry that it cannot read, and loses nothing.
 	nodes[2].launch(old)
 	nodes[2].until("has stopped", nodes[2].hasEnded)
-	if !strings.Contains(nodes[2].log.String(), "unreadable by this release") {
+	if !nodes[2].process.Logged("unreadable by this release") {
 		t.Fatal("a node of the first release in an upgraded cluster did not say why it stopped")
 	}
 	nodes[2].start(next)

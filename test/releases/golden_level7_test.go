@@ -9,7 +9,6 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
-	"syscall"
 
 	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/testkit"
@@ -168,7 +167,7 @@ func (g *goldenStory) changeOutages() {
 	g.command(g.program, "node", "demote", lost.name)
 	g.lostNode = lost.id()
 	g.untilLogged(fmt.Sprintf(`"node":{"id":%q,"horizon"`, g.lostNode))
-	lost.signal(syscall.SIGKILL)
+	lost.process.Kill()
 	g.command(g.program, "node", "remove", lost.name)
 
 	// The lost node never learns of these changes, so the rows keep the earlier outage times.

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"jeton/internal/testing/testkit"
@@ -89,7 +88,7 @@ func TestWriteGolden(t *testing.T) {
 
 	g.start(g.program)
 	g.createToken("elastic/kibana", "just-before-the-kill", "")
-	g.signal(syscall.SIGKILL)
+	g.process.Kill()
 	g.pack("killed")
 
 	// The snapshot has the state and the outcomes that the release made of the killed node's log.

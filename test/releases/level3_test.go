@@ -59,7 +59,7 @@ func wantLevel3(t *testing.T, old, next string, nodes []*node) {
 	last.stop()
 	last.launch(old)
 	last.until("has stopped", last.hasEnded)
-	if !strings.Contains(last.log.String(), "unreadable by this release") {
+	if !last.process.Logged("unreadable by this release") {
 		t.Error("the old release does not say why it cannot start")
 	}
 	last.start(next)

@@ -14,11 +14,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testkit"
 )
 
@@ -41,21 +42,12 @@ type node struct {
 	name, dir       string
 	http, transport string
 	settings, env   []string
-	log             testkit.Log
-	process         *exec.Cmd
-	ended           chan struct{}
+	process         *programtest.Process
 }
 
 func newNode(t *testing.T, name string, settings ...string) *node {
-	n := &node{t: t, name: name, dir: t.TempDir(), http: testkit.FreeAddress(t), transport: testkit.FreeAddress(t), settings: settings}
-	must(t, os.Mkdir(n.path("config"), 0o700))
-	t.Cleanup(func() {
-		n.signal(syscall.SIGKILL)
-		if t.Failed() {
-			t.Logf("the log of %s:\n%s", name, n.log.String())
-		}
-	})
-	return n
+	p := programtest.NewProcess(t, name)
+	return &node{t: t, name: name, dir: p.Dir, http: p.HTTPAddress, transport: p.TransportAddress, settings: settings, process: p}
 }
 
 // newCluster starts three nodes with the program.
@@ -88,15 +80,9 @@ func (n *node) local() []string {
 // launch starts the program and does not wait for it.
 func (n *node) launch(program string, args ...string) {
 	n.t.Helper()
-	process, ended := exec.Command(program, append(append([]string{"start"}, n.local()...), args...)...), make(chan struct{})
-	process.Env = append([]string{"ELASTIC_PASSWORD=" + password}, n.env...)
-	process.Stdout, process.Stderr = &n.log, &n.log
-	must(n.t, process.Start())
-	n.process, n.ended = process, ended
-	go func() {
-		_ = process.Wait() // ProcessState has the result
-		close(ended)
-	}()
+	cmd := exec.Command(program, slices.Concat([]string{"start"}, n.local(), args)...)
+	cmd.Env = append([]string{"ELASTIC_PASSWORD=" + password}, n.env...)
+	n.process.Run(cmd)
 }
 
 func (n *node) start(program string, args ...string) {
@@ -117,7 +103,7 @@ func (n *node) waitReady() {
 	n.t.Helper()
 	n.until("is ready", func() bool {
 		if n.hasEnded() {
-			n.t.Fatalf("%s has ended: %s", n.name, n.process.ProcessState)
+			n.t.Fatalf("%s has ended: %s", n.name, n.process.Cmd.ProcessState)
 		}
 		status, _ := n.try("", http.MethodGet, "/readyz", "")
 		return status == http.StatusOK
@@ -131,31 +117,17 @@ func (n *node) waitGreen(program string) {
 
 func (n *node) until(what string, holds func() bool) {
 	n.t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			n.t.Fatalf("waited %s until %s %s", patience, n.name, what)
-		}
-	}
+	testkit.EventuallyWithin(n.t, patience, "the moment when "+n.name+" "+what, holds)
 }
 
-func (n *node) hasEnded() bool {
-	select {
-	case <-n.ended:
-		return true
-	default:
-		return false
+func (n *node) hasEnded() bool { return n.process.HasEnded() }
+
+// stop stops the node, if it runs.
+func (n *node) stop() {
+	if n.process.Cmd != nil && !n.hasEnded() {
+		n.process.Terminate()
 	}
 }
-
-// signal sends the signal and waits until the process has ended.
-func (n *node) signal(s syscall.Signal) {
-	if n.process != nil {
-		_ = n.process.Process.Signal(s) // it may have ended already
-		n.until("has ended", n.hasEnded)
-	}
-}
-
-func (n *node) stop() { n.signal(syscall.SIGTERM) }
 
 // header is a further header of a request.
 type header struct{ name, value string }

@@ -3,8 +3,6 @@ package signin
 import (
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -76,12 +74,9 @@ type cluster struct {
 // before the nodes can start.
 func newCluster(t *testing.T) *cluster {
 	t.Helper()
-	c := &cluster{t: t, program: filepath.Join(t.TempDir(), "jeton"), address: testkit.FreeAddress(t), certificate: newCertificate(t), nginxDir: t.TempDir()}
+	c := &cluster{t: t, program: programtest.MustBuild(t), address: testkit.FreeAddress(t), certificate: newCertificate(t), nginxDir: t.TempDir()}
 	_, port, _ := net.SplitHostPort(c.address)
 	c.url = "https://localhost:" + port
-	if out, err := exec.Command("go", "build", "-C", "../..", "-buildvcs=false", "-o", c.program, "./cmd/jeton").CombinedOutput(); err != nil {
-		t.Fatalf("build the program: %v\n%s", err, out)
-	}
 	c.admin = c.newTerminal()
 	c.admin.env = append(c.admin.env, "JETON_USER=elastic", "JETON_PASSWORD="+programtest.Password)
 	return c
@@ -117,10 +112,8 @@ func (c *cluster) startNode(flags ...string) {
 	config := filepath.Join(node.Dir, "config")
 	testkit.WriteFile(c.t, filepath.Join(config, "jeton.yml"), fmt.Sprintf(nodeConfig, p.name, p.issuer, p.certificate.file, p.settings))
 	testkit.WriteFile(c.t, filepath.Join(config, "client_secret"), clientSecret+"\n")
-	args := []string{"start", "--config", config, "-E", "node.name=" + node.Name, "-E", "path.data=" + filepath.Join(node.Dir, "data")}
-	cmd := exec.Command(c.program, slices.Concat(args, node.Ports, flags)...)
-	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "ELASTIC_PASSWORD=" + programtest.Password}
-	node.Run(cmd)
+	node.Program = c.program
+	node.Start(flags...)
 	c.nodeURLs = append(c.nodeURLs, node.Ready())
 }
 

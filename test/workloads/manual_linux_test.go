@@ -17,7 +17,6 @@ import (
 	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,6 +27,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"jeton/client"
+	"jeton/internal/testing/programtest"
 	"jeton/internal/testing/testissuer"
 	"jeton/internal/testing/testkit"
 	"jeton/node/nodetest"
@@ -64,10 +64,8 @@ func TestTheManualsCommandsWorkAsTyped(t *testing.T) {
 	if out, err := isolated("true").CombinedOutput(); err != nil {
 		t.Skipf("cannot create a network namespace: %v: %s", err, out)
 	}
-	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-o", dir+"/", "./cmd/jeton")
-	build.Dir = filepath.Join("..", "..")
-	if out, err := build.CombinedOutput(); err != nil {
-		t.Fatalf("build jeton: %v\n%s", err, out)
+	if _, err := programtest.Build(dir); err != nil {
+		t.Fatal(err)
 	}
 	if out, err := isolated(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.timeout=3m").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)

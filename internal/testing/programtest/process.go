@@ -4,6 +4,7 @@ package programtest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -53,8 +54,14 @@ type Process struct {
 	// Ports are settings. They are the same for every start: the nodes could not find each
 	// other if all of them changed their ports.
 	Ports []string
+	// HTTPAddress and TransportAddress are the addresses with those ports.
+	HTTPAddress, TransportAddress string
 	// Within is the start of the command line, such as a command that enters a namespace.
 	Within []string
+	// Program is the path of the program. If it is empty, the test binary is the program.
+	Program string
+	// Env is added to the environment.
+	Env    []string
 	T      *testing.T
 	Cmd    *exec.Cmd
 	Gone   chan struct{} // closed when the process has ended
@@ -74,11 +81,16 @@ func Command(t *testing.T, args ...string) *exec.Cmd {
 // CommandWithin is Command, run by the command within.
 func CommandWithin(t *testing.T, within []string, args ...string) *exec.Cmd {
 	t.Helper()
+	return command(t, within, "", args)
+}
+
+func command(t *testing.T, within []string, program string, args []string) *exec.Cmd {
+	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	words := slices.Concat(within, []string{self}, args)
+	words := slices.Concat(within, []string{cmp.Or(program, self)}, args)
 	cmd := exec.Command(words[0], words[1:]...)
 	cmd.Env = []string{testkit.AsProgram(), "PATH=" + os.Getenv("PATH"), "ELASTIC_PASSWORD=" + Password}
 	return cmd
@@ -87,11 +99,10 @@ func CommandWithin(t *testing.T, within []string, args ...string) *exec.Cmd {
 // NewProcess prepares a node with its own directory. It does not start it.
 func NewProcess(t *testing.T, name string) *Process {
 	t.Helper()
-	p := &Process{Name: name, Dir: filepath.Join(t.TempDir(), name), T: t}
-	for _, setting := range []string{"http.port", "transport.port"} {
-		_, port, _ := net.SplitHostPort(testkit.FreeAddress(t))
-		p.Ports = append(p.Ports, "-E", setting+"="+port)
-	}
+	p := &Process{Name: name, Dir: filepath.Join(t.TempDir(), name), T: t, HTTPAddress: testkit.FreeAddress(t), TransportAddress: testkit.FreeAddress(t)}
+	_, httpPort, _ := net.SplitHostPort(p.HTTPAddress)
+	_, transportPort, _ := net.SplitHostPort(p.TransportAddress)
+	p.Ports = []string{"-E", "http.port=" + httpPort, "-E", "transport.port=" + transportPort}
 	if err := os.MkdirAll(filepath.Join(p.Dir, "config"), 0o700); err != nil {
 		t.Fatal(err)
 	}
@@ -112,7 +123,9 @@ func (p *Process) Start(flags ...string) {
 	args := []string{"start", "--config", filepath.Join(p.Dir, "config"),
 		"-E", "node.name=" + p.Name, "-E", "path.data=" + filepath.Join(p.Dir, "data"),
 		"-E", "logger.format=json"}
-	p.Run(CommandWithin(p.T, p.Within, slices.Concat(args, p.Ports, flags)...))
+	cmd := command(p.T, p.Within, p.Program, slices.Concat(args, p.Ports, flags))
+	cmd.Env = append(cmd.Env, p.Env...)
+	p.Run(cmd)
 }
 
 // Run starts the node with the command.
@@ -165,6 +178,16 @@ func (p *Process) Ready() string {
 		return nil
 	})
 	return url
+}
+
+// HasEnded reports whether the process that was last started has ended.
+func (p *Process) HasEnded() bool {
+	select {
+	case <-p.Gone:
+		return true
+	default:
+		return false
+	}
 }
 
 // Kill is kill -9.

@@ -31,7 +31,7 @@ func EventuallyWithin[C Condition](t testing.TB, limit time.Duration, what strin
 			t.Fatalf("waited %s in vain for %s: %v", limit, what, err)
 		}
 		// Asking takes processor time, so a long wait asks more rarely.
-		time.Sleep(min(2*time.Millisecond+waited/20, 100*time.Millisecond))
+		time.Sleep(min(2*time.Millisecond+waited/20, time.Second))
 	}
 }
 
