@@ -71,7 +71,7 @@ quick: format exported ## lint and test what differs from main, or from SINCE=co
 	GO="$(GO)" TIMEOUT=$(TIMEOUT) REPEAT=$(REPEAT) REPEATTIME=$(REPEATTIME) sh tools/lint/quick.sh $(SINCE)
 
 generate: ## write the client's types and the generated documents again
-	$(GO) test ./internal/resource ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli/proxy -update
+	$(GO) test ./internal/resource ./internal/system/localfile ./httpapi/response ./internal/openapi ./internal/gateway ./cmd/internal/cli -update
 	$(GO) test ./cmd/jeton -run TestTheReferenceShowsTheHelp -update
 	cd test && $(GO) test ./gateways -run TestTheManualShowsTheTable -update
 

@@ -69,6 +69,10 @@ func (s *tokenSource) poll(ctx context.Context, urgent bool) loginState {
 	default:
 		return s.loginState
 	}
+	// Without requests, the login that was to end the fallback before its expiry has not happened.
+	if s.onDemand && s.err == nil && s.fallback != nil && !now.Before(s.fallback.Expires) && s.usable(now) {
+		s.fallback = nil
+	}
 	s.running, s.began = make(chan struct{}), now
 	go s.renew(ctx)
 	return s.loginState
@@ -156,9 +160,10 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 		try(s.fallBack(g))
 	}
 	if err == nil && resp.StatusCode == http.StatusUnauthorized {
-		if fresh, failure := s.replace(ctx, g); failure == nil {
+		needsLogin := s.onDemand && repeatable
+		if fresh, failure := s.replace(ctx, g, needsLogin); failure == nil {
 			try(fresh)
-		} else if s.onDemand { // otherwise the service's response stands
+		} else if needsLogin { // otherwise the service's response stands
 			_ = resp.Body.Close()
 			return nil, failure
 		}
@@ -167,7 +172,8 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 }
 
 // replace returns the successor of a token that the service has refused, or the same one if there is none.
-func (s *tokenSource) replace(ctx context.Context, refused *grant) (*grant, error) {
+// Only a patient caller waits for a slow login.
+func (s *tokenSource) replace(ctx context.Context, refused *grant, patient bool) (*grant, error) {
 	s.admitted.CompareAndSwap(refused, nil)
 	s.mu.Lock()
 	if s.fallback == refused {
@@ -175,7 +181,7 @@ func (s *tokenSource) replace(ctx context.Context, refused *grant) (*grant, erro
 	}
 	replaced := s.latest != refused && s.now().Before(s.latest.Expires) // in an outage, both may have expired
 	var giveUp <-chan time.Time
-	if !s.onDemand || isOutage(s.err) { // the nodes may hang
+	if !patient || isOutage(s.err) { // the nodes may hang
 		giveUp = time.After(urgentPause)
 	}
 	s.mu.Unlock()

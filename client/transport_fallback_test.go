@@ -1,11 +1,15 @@
 package client
 
 import (
+	"cmp"
+	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -33,5 +37,61 @@ func TestATransportOutlastsAnOutageThatBeginsJustAfterARenewal(t *testing.T) {
 		if time.Since(began) > time.Minute {
 			t.Fatal("the token was never renewed")
 		}
+	}
+}
+
+// service is an http.RoundTripper that returns the status of each token, and 401 for all others.
+type service map[string]int
+
+func (s service) RoundTrip(r *http.Request) (*http.Response, error) {
+	response := &http.Response{StatusCode: cmp.Or(s[r.Header.Get("Authorization")], http.StatusUnauthorized), Header: http.Header{}, Body: http.NoBody}
+	if response.StatusCode == http.StatusServiceUnavailable {
+		response.Header.Set("X-Jeton-Undecided", "true")
+	}
+	return response, nil
+}
+
+func TestAnIdleTransportForgetsAFallbackThatHasExpired(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		logins := 0
+		guard := service{"Bearer t1": http.StatusOK, "Bearer t2": http.StatusServiceUnavailable}
+		transport := &loginTransport{base: guard, tokens: onDemand(func(context.Context) (AccessToken, error) {
+			logins++
+			return AccessToken{Value: Secret(fmt.Sprint("t", logins)), Expires: time.Now().Add(time.Hour)}, nil
+		})}
+		// The second request causes a renewal, and the third falls back to the first token.
+		for _, pause := range []time.Duration{40 * time.Minute, time.Minute, 30 * time.Minute} {
+			if got := post(transport, "http://orders", nil); got != "200 " {
+				t.Fatal(got)
+			}
+			time.Sleep(pause)
+		}
+		delete(guard, "Bearer t1")
+		guard["Bearer t2"] = http.StatusOK
+		if got := post(transport, "http://orders", io.MultiReader(strings.NewReader("a stream"))); got != "200 " {
+			t.Errorf("after the first token has expired: %s", got)
+		}
+	})
+}
+
+func TestAStreamGetsItsRefusalWhateverBecomesOfTheNextLogin(t *testing.T) {
+	for name, delay := range map[string]time.Duration{"refused": 0, "slow": loginTimeout} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				logins, began := 0, time.Now()
+				transport := &loginTransport{base: service{}, tokens: onDemand(func(context.Context) (AccessToken, error) {
+					if logins++; logins == 1 {
+						return AccessToken{Value: "t1", Expires: time.Now().Add(time.Hour)}, nil
+					}
+					time.Sleep(delay)
+					return AccessToken{}, ErrUnauthenticated
+				})}
+				got := post(transport, "http://orders", io.MultiReader(strings.NewReader("a stream")))
+				if took := time.Since(began); got != "401 " || took > urgentPause {
+					t.Errorf("after %s: %s", took, got)
+				}
+				time.Sleep(delay) // the login must end before the test
+			})
+		})
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"io"
 	"net"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"jeton/internal/system/machine"
 )
@@ -14,7 +16,8 @@ import (
 type gate struct {
 	machine  machine.Machine
 	listener net.Listener
-	target   string // the cluster port
+	target   string       // the cluster port
+	delay    atomic.Int64 // of what is sent to the node, as a time.Duration
 
 	mu      sync.Mutex
 	shut    bool
@@ -104,15 +107,31 @@ func (g *gate) join(near net.Conn) {
 		return
 	}
 	var both sync.WaitGroup
-	pass := func(to, from net.Conn) {
+	pass := func(to net.Conn, from io.Reader) {
 		_, _ = io.Copy(to, from)
-		_ = to.Close()
-		_ = from.Close()
+		_ = near.Close()
+		_ = far.Close()
 	}
-	both.Go(func() { pass(far, near) })
+	both.Go(func() { pass(far, delayed{near, g}) })
 	both.Go(func() { pass(near, far) })
 	both.Wait()
 }
+
+// delayed holds back what it has read for its gate's delay.
+type delayed struct {
+	from io.Reader
+	gate *gate
+}
+
+func (d delayed) Read(p []byte) (int, error) {
+	n, err := d.from.Read(p)
+	time.Sleep(time.Duration(d.gate.delay.Load()))
+	return n, err
+}
+
+// Delay slows down every call of another node to this one, so that clients' requests overtake it.
+// The node must have a gate.
+func (n *Node) Delay(by time.Duration) { n.gate.delay.Store(int64(by)) }
 
 // Gate is where the others reach the node: host:port.
 func (n *Node) Gate() string { return n.gate.listener.Addr().String() }

@@ -38,7 +38,8 @@ type Server struct {
 	code   int
 }
 
-// Start starts `jeton` with the arguments. It is stopped when the test ends.
+// Start starts a command. Unlike Run, it takes the arguments without the program's name. The command
+// is stopped when the test ends.
 func Start(t testing.TB, environ []string, args ...string) *Server {
 	ctx, signal := context.WithCancel(context.Background())
 	s := &Server{t: t, signal: signal, gone: make(chan struct{})}

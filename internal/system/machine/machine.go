@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Machine has the ways to the outside that testing/synctest cannot simulate.
+// Machine holds what testing/synctest cannot simulate: the network, the boot clock and the watching of files.
 type Machine struct {
 	// Network is nil for that of the operating system.
 	Network Network

@@ -25,6 +25,7 @@ func total(n *nodetest.Node, name, label string) (sum float64) {
 
 func TestMetricsShowGuardsButNotAsSlowRequestsOrLogins(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t) // on the real clock of a busy machine, the lease can end before the revocation
 	testkit.Virtual(t, func(t *testing.T) {
 		const renewals = `route="/_jeton/service/:namespace/:name/_lease"`
 		c := nodetest.Start(t, 1)

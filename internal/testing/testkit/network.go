@@ -50,7 +50,8 @@ const requestTime = 2 * time.Millisecond
 func Transport(t testing.TB) *http.Transport {
 	transport := &http.Transport{DialContext: Machine(t).DialContext, MaxIdleConnsPerHost: 128}
 	if IsVirtual(t) {
-		// The only hook that is called for each request. A wrapper would hide the type, by which a Guard knows what it can clone.
+		// Proxy is the only hook that is called for each request. A wrapper would hide the type of the
+		// transport, which a Guard needs in order to clone it.
 		transport.Proxy = func(*http.Request) (*url.URL, error) {
 			time.Sleep(requestTime)
 			return nil, nil

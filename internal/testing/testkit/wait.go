@@ -18,7 +18,7 @@ func Eventually[C Condition](t testing.TB, what string, condition C) {
 	EventuallyWithin(t, Patience, what, condition)
 }
 
-// EventuallyWithin is Eventually for something that has another limit than Patience.
+// EventuallyWithin is Eventually for something whose limit differs from Patience.
 func EventuallyWithin[C Condition](t testing.TB, limit time.Duration, what string, condition C) {
 	t.Helper()
 	for began := time.Now(); ; {

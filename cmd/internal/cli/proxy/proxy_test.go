@@ -84,7 +84,7 @@ func TestAServiceThatRefusesEveryTokenCausesFewLogins(t *testing.T) {
 	for range 100 {
 		g, err := l.token(t.Context(), false)
 		if err == nil {
-			_, err = l.replace(t.Context(), g)
+			_, err = l.replace(t.Context(), g, false)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -108,7 +108,7 @@ func TestTheFirstRequestAfterALongOutageGetsANewToken(t *testing.T) {
 	}
 
 	l.failure.Store(nil)
-	if g, err := l.replace(t.Context(), known); err != nil || !l.now().Before(g.Expires) {
+	if g, err := l.replace(t.Context(), known, false); err != nil || !l.now().Before(g.Expires) {
 		t.Errorf("the request is repeated with a token that has expired: %v", err)
 	}
 }

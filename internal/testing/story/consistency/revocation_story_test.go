@@ -85,14 +85,23 @@ func (a authority) inUse(t *testing.T, c *nodetest.Cluster, gone *atomic.Bool) *
 	return &clients
 }
 
+// withASlowFollower starts three nodes with leases. The other two commit a revocation before one
+// follower hears of it, so that follower would accept the credential if the leader did not wait.
+func withASlowFollower(t *testing.T) *nodetest.Cluster {
+	t.Helper()
+	c := nodetest.StartWith(t, 3, nodetest.Options{Gates: true, Settings: []string{story.TokenServiceOn}})
+	c.Follower().Delay(20 * time.Millisecond)
+	story.Leased(t, c)
+	return c
+}
+
 // This is the central guarantee: once any node has answered the revocation, every node refuses the
 // next request.
 func TestARevocationUnderTrafficIsFinalOnEveryNode(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
-		c := story.WithTokenService(t)
-		story.Leased(t, c)
+		c := withASlowFollower(t)
 		for what, prepare := range revocations() {
 			for i, at := range c.Nodes {
 				testkit.Case(t, what+" at "+at.Name, func(t *testing.T) {
@@ -131,8 +140,7 @@ func TestADeleteThatFindsNothingGuaranteesTheSame(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
-		c := nodetest.Start(t, 3)
-		story.Leased(t, c)
+		c := withASlowFollower(t)
 		for i := range 10 {
 			name := fmt.Sprint("twice", i)
 			a := credentialOf(nodetest.Bearer(story.Create(t, c.Nodes[i%3], name)), remove(story.Tokens+"/"+name, ""))
