@@ -25,7 +25,7 @@ func waits(c *nodetest.Cluster, s *nodetest.Starting, for_ string) string {
 	var said string
 	c.Eventually("a node to wait for "+for_, func() error {
 		if s.Started() {
-			return fmt.Errorf("its start has ended: %v", s.Err())
+			return errors.Join(errors.New("its start has ended"), s.Err())
 		}
 		status, text := s.Readiness()
 		said = text

@@ -94,7 +94,7 @@ func TestALostMajorityIsRecoveredFromASurvivor(t *testing.T) {
 					return fmt.Errorf("%s says that it is of %s", old.Name, uuid)
 				}
 				if a, err := old.Try(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(after)); err != nil || a.Status != http.StatusUnauthorized {
-					return fmt.Errorf("%s, asked about a token of the new cluster: %d %v", old.Name, a.Status, err)
+					return errors.Join(fmt.Errorf("%s, asked about a token of the new cluster: %d", old.Name, a.Status), err)
 				}
 			}
 			return nil

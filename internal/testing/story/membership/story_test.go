@@ -195,7 +195,7 @@ func TestALateJoinerGetsEverythingFromASnapshot(t *testing.T) {
 			for _, n := range c.Nodes {
 				found, err := os.ReadDir(n.Dir + "/data/raft/snapshots")
 				if err != nil || len(found) == 0 {
-					return fmt.Errorf("%s has none: %v", n.Name, err)
+					return errors.Join(fmt.Errorf("%s has none", n.Name), err)
 				}
 			}
 			return nil
