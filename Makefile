@@ -115,8 +115,8 @@ arch: ## the rules for imports, and the links and file names in the documents
 test: ## all package tests; seeds of fuzz tests included
 	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
 
-exhaustive: ## the whole search through the orders of a CA rotation, which `make test` cuts short
-	$(REPORT) $(GO) test -vet=off ./node -run SeparatesMembers -exhaustive
+exhaustive: ## every route with the greedy team's largest input, and every order of a CA rotation
+	$(REPORT) $(GO) test -vet=off ./internal/testing/story/greedy ./node -run 'HarmOnlyItself|SeparatesMembers' -exhaustive
 
 VIRTUAL = $(shell grep -rl --include='*_test.go' --exclude-dir=test --exclude-dir=tools 'testkit\.Virtual\b' . | xargs -r -n 1 dirname | sort -u)
 

@@ -37,10 +37,8 @@ func largeCASizes() []size {
 
 var caLarge = flag.Bool("ca.large", false, "search the large sizes of a rotation of the CA, too: a minute")
 
-var exhaustive = flag.Bool("exhaustive", false, "search every order of a rotation of the CA, as `make check` does, and not only the first")
-
 func caLimit() int {
-	if !*exhaustive {
+	if !*testkit.Exhaustive {
 		return 3_000
 	}
 	return 20_000_000
@@ -57,7 +55,7 @@ func TestNoOrderOfARotationSeparatesMembers(t *testing.T) {
 			t.Parallel()
 			f := newCASearch(t, z).explore(caLimit())
 			t.Logf("%s: %d states", z.name, f.states)
-			if f.why != "" || f.cut && *exhaustive {
+			if f.why != "" || f.cut && *testkit.Exhaustive {
 				t.Errorf("cut off: %v%s", f.cut, tellCA(f))
 			}
 		})
@@ -70,7 +68,7 @@ func TestNoRandomWalkThroughRotationsSeparatesMembers(t *testing.T) {
 	testkit.Long(t)
 	x := newCASearch(t, size{members: 3, newNodes: 1, gone: 1, authorities: 3, rotations: 3, restarts: true, held: true})
 	walks, states := 100, 0
-	if !*exhaustive {
+	if !*testkit.Exhaustive {
 		walks = 5
 	}
 	for seed := range uint64(walks) {
@@ -104,7 +102,7 @@ func TestEachWrongRotationSeparatesMembers(t *testing.T) {
 			switch {
 			case f.why != "":
 				t.Logf("%s: %d steps, %d states%s", z.wrong, len(f.story)-1, f.states, tellCA(f))
-			case f.cut && !*exhaustive:
+			case f.cut && !*testkit.Exhaustive:
 				t.Logf("not among the first %d states; `make exhaustive` searches the rest", f.states)
 			default:
 				t.Errorf("nothing is found in %d states", f.states)

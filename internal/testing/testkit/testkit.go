@@ -4,6 +4,7 @@ package testkit
 import (
 	"bytes"
 	"context"
+	"flag"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +20,9 @@ func Long(t testing.TB) {
 		t.Skip("takes long: go test -short leaves it out")
 	}
 }
+
+// Exhaustive is set by `make exhaustive`, which runs the searches that take too long for `go test ./...`.
+var Exhaustive = flag.Bool("exhaustive", false, "run the exhaustive searches, as `make check` does")
 
 // Within returns a context that ends after d.
 func Within(t testing.TB, d time.Duration) context.Context {

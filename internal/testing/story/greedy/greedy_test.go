@@ -92,7 +92,9 @@ func (w *world) routes(t *testing.T) []string {
 
 // The rows run one after another, because they measure the heap of this process.
 func TestATeamCanHarmOnlyItself(t *testing.T) {
-	testkit.Long(t)
+	if !*testkit.Exhaustive {
+		t.Skip("make exhaustive runs it")
+	}
 	testkit.Virtual(t, func(t *testing.T) {
 		w, played := newWorld(t), rowsByRoute()
 		other := w.newBystander(t)
