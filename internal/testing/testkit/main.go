@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"runtime/pprof"
 	"strings"
 	"testing"
 	"time"
@@ -26,15 +25,14 @@ func Main(m *testing.M) {
 }
 
 func giveUp(limit time.Duration) {
-	var all strings.Builder
-	_ = pprof.Lookup("goroutine").WriteTo(&all, 2)
+	all := goroutines()
 	fmt.Printf("--- FAIL: the tests have not ended within -timeout %s. These are still running:\n\n", limit)
-	for stack := range strings.SplitSeq(all.String(), "\n\n") {
+	for stack := range strings.SplitSeq(all, "\n\n") {
 		if strings.Contains(stack, "\ntesting.tRunner(") && !waitsForItsTurn(stack) {
 			fmt.Print(stack, "\n\n")
 		}
 	}
-	fmt.Println("All goroutines:", keep("goroutines", all.String()))
+	fmt.Println("All goroutines:", keep("goroutines", all))
 	os.Exit(1)
 }
 

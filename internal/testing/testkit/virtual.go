@@ -29,8 +29,10 @@ func Virtual(t *testing.T, story func(t *testing.T)) {
 	}
 	startSignals()
 	present := time.Now().Round(0)
-	skipped := false
+	skipped, bubble := false, ""
+	defer reportLeaks(t, &bubble)
 	synctest.Test(t, func(t *testing.T) {
+		bubble = currentBubble()
 		defer func() { skipped = t.Skipped() }()
 		// The clock begins in 2000, but files get the real time, and certificates are valid for it.
 		time.Sleep(time.Until(present))
