@@ -10,7 +10,7 @@ import (
 // keepKeys fetches the keys of issuers while this node leads.
 func (n *Node) keepKeys() {
 	fetcher := keyfetch.New(n.opts.ConfigDir)
-	fetcher.Dial = n.opts.Machine.DialContext
+	fetcher.Dial, fetcher.Lookup = n.opts.Machine.DialContext, n.opts.Machine.LookupNetIP
 	n.security.KeepKeys(n.ctx, security.KeySource{Fetch: fetcher.Fetch, Leads: n.Leads, Log: n.log})
 }
 

@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/tls"
 	"net"
+	"net/netip"
 	"time"
 )
 
@@ -24,6 +25,15 @@ type Machine struct {
 type Network interface {
 	Listen(address string) (net.Listener, error)
 	Dialer
+	LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error)
+}
+
+// LookupNetIP returns the addresses of a host, as net.Resolver does.
+func (m Machine) LookupNetIP(ctx context.Context, network, host string) ([]netip.Addr, error) {
+	if m.Network == nil {
+		return net.DefaultResolver.LookupNetIP(ctx, network, host)
+	}
+	return m.Network.LookupNetIP(ctx, network, host)
 }
 
 // Listen listens on a TCP address.

@@ -136,6 +136,15 @@ func resolve(address string, unnamed netip.Addr) (netip.AddrPort, error) {
 	return netip.AddrPortFrom(ip, uint16(port)), nil
 }
 
+// LookupNetIP resolves a host. The real resolver has channels that one virtual time must not share with another.
+func (n *Network) LookupNetIP(_ context.Context, _, host string) ([]netip.Addr, error) {
+	at, err := resolve(net.JoinHostPort(host, "0"), loopback)
+	if err != nil {
+		return nil, err
+	}
+	return []netip.Addr{at.Addr()}, nil
+}
+
 func opError(op string, at netip.AddrPort, err error) error {
 	return &net.OpError{Op: op, Net: "tcp", Addr: net.TCPAddrFromAddrPort(at), Err: err}
 }
