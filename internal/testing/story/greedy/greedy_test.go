@@ -30,8 +30,8 @@ const (
 	mostLent     = 48 << 20
 	mostResponse = 4 * budget
 	// mostForeign is what one team may add to a response for another: a node lists 256 KiB of its
-	// rules, and a page adds markup.
-	mostForeign = 512 << 10
+	// rules. A page has them with markup, which is longer than a short rule.
+	mostForeign, mostForeignPage = 512 << 10, 768 << 10
 )
 
 // A route that a team can use needs a row. Those without one are tried by each kind of caller.

@@ -266,7 +266,7 @@ func putAndCallServices(p *player) {
 	name := usual
 	p.untilRefused(func() request {
 		call(name)
-		name = unique()
+		name = "0" + unique() // before the usual service, whose long paths would end another team's list
 		return request{name: name, body: mostRules()}
 	})
 }

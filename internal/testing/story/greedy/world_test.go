@@ -125,8 +125,12 @@ func (b *bystander) isUnharmed(t *testing.T) {
 		"/_console/{$}", "/_console/services", "/_console/service", "/_console/account",
 	} {
 		size := len(b.at(t, "GET "+path, b.member).must(request{}).Body)
+		most := mostForeign
+		if strings.HasPrefix(path, "/_console/") {
+			most = mostForeignPage
+		}
 		if before, known := b.sizes[path]; known {
-			atMost(t, "the growth of another team's "+path, size-before, mostForeign)
+			atMost(t, "the growth of another team's "+path, size-before, most)
 		}
 		b.sizes[path] = size
 	}
