@@ -15,75 +15,87 @@ func TestANodeAtANewAddressIsFoundAgain(t *testing.T) {
 	t.Parallel()
 	t.Run("one moves", func(t *testing.T) {
 		t.Parallel()
-		tm := newTeam(t, 3)
-		tm.leader()
-		moved := tm.members[1]
-		moved.stop()
-		moved.move()
-		tm.members[0].commit(command{ID: "meanwhile"})
-		moved.restart()
-		moved.catchUp()
-		tm.wantKnownEverywhere(moved)
+		testkit.Virtual(t, func(t *testing.T) {
+			tm := newTeam(t, 3)
+			tm.leader()
+			moved := tm.members[1]
+			moved.stop()
+			moved.move()
+			tm.members[0].commit(command{ID: "meanwhile"})
+			moved.restart()
+			moved.catchUp()
+			tm.wantKnownEverywhere(moved)
+		})
 	})
 	t.Run("the leader moves", func(t *testing.T) {
 		t.Parallel()
-		tm := newTeam(t, 3)
-		moved := tm.leader()
-		moved.stop()
-		moved.move()
-		moved.restart()
-		moved.catchUp()
-		tm.wantKnownEverywhere(moved)
+		testkit.Virtual(t, func(t *testing.T) {
+			tm := newTeam(t, 3)
+			moved := tm.leader()
+			moved.stop()
+			moved.move()
+			moved.restart()
+			moved.catchUp()
+			tm.wantKnownEverywhere(moved)
+		})
 	})
 	t.Run("a majority moves while all are down", func(t *testing.T) {
 		t.Parallel()
-		tm := newTeam(t, 3)
-		for _, m := range tm.members {
-			m.stop()
-		}
-		tm.members[0].move()
-		tm.members[1].move()
-		for _, m := range tm.members {
-			m.restart()
-		}
-		tm.members[2].commit(command{ID: "together again"})
-		tm.wantKnownEverywhere(tm.members[:2]...)
+		testkit.Virtual(t, func(t *testing.T) {
+			tm := newTeam(t, 3)
+			for _, m := range tm.members {
+				m.stop()
+			}
+			tm.members[0].move()
+			tm.members[1].move()
+			for _, m := range tm.members {
+				m.restart()
+			}
+			tm.members[2].commit(command{ID: "together again"})
+			tm.wantKnownEverywhere(tm.members[:2]...)
+		})
 	})
 	t.Run("it and the leader know only each other's old address", func(t *testing.T) {
 		t.Parallel()
-		tm := newTeam(t, 3)
-		leader, moved, stayed := tm.members[0], tm.members[1], tm.members[2]
-		for _, m := range tm.members {
-			m.stop()
-		}
-		leader.move()
-		moved.move()
-		leader.restart()
-		stayed.restart()
-		tm.eventually("it to lead", func() bool { return stayed.TransferLeadership(within(t, patience), leader.self.ID) == nil })
-		moved.restart()
-		tm.wantKnownEverywhere(leader, moved)
+		testkit.Virtual(t, func(t *testing.T) {
+			tm := newTeam(t, 3)
+			leader, moved, stayed := tm.members[0], tm.members[1], tm.members[2]
+			for _, m := range tm.members {
+				m.stop()
+			}
+			leader.move()
+			moved.move()
+			leader.restart()
+			stayed.restart()
+			tm.eventually("it to lead", func() bool { return stayed.TransferLeadership(within(t, patience), leader.self.ID) == nil })
+			moved.restart()
+			tm.wantKnownEverywhere(leader, moved)
+		})
 	})
 	t.Run("its old address belongs to another member now", func(t *testing.T) {
 		t.Parallel()
-		tm := newTeam(t, 3)
-		a, b := tm.members[1], tm.members[2]
-		a.stop()
-		b.stop()
-		a.self.TransportAddress, b.self.TransportAddress = b.self.TransportAddress, a.self.TransportAddress
-		a.restart()
-		b.restart()
-		tm.members[0].commit(command{ID: "sorted out"})
-		tm.wantKnownEverywhere(a, b)
+		testkit.Virtual(t, func(t *testing.T) {
+			tm := newTeam(t, 3)
+			a, b := tm.members[1], tm.members[2]
+			a.stop()
+			b.stop()
+			a.self.TransportAddress, b.self.TransportAddress = b.self.TransportAddress, a.self.TransportAddress
+			a.restart()
+			b.restart()
+			tm.members[0].commit(command{ID: "sorted out"})
+			tm.wantKnownEverywhere(a, b)
+		})
 	})
 	t.Run("a renamed node", func(t *testing.T) {
 		t.Parallel()
-		tm := newTeam(t, 3)
-		m := tm.follower()
-		m.stop()
-		m.self.Name = "another name"
-		m.restart()
-		tm.wantKnownEverywhere(m)
+		testkit.Virtual(t, func(t *testing.T) {
+			tm := newTeam(t, 3)
+			m := tm.follower()
+			m.stop()
+			m.self.Name = "another name"
+			m.restart()
+			tm.wantKnownEverywhere(m)
+		})
 	})
 }
 

@@ -71,123 +71,135 @@ func TestAMemberHasCaughtUpOnceItsMachineHas(t *testing.T) {
 func TestCleanupOfDeadMembersKeepsTheLeastQuorum(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	const dead = 1500 * time.Millisecond
-	tm := newTeam(t, 4, withDeath(dead))
-	first := tm.follower()
-	first.stop()
-	tm.unreachableFor(first, 2*dead)
-	if n := len(tm.leader().Members()); n != 4 {
-		t.Fatalf("a member was removed without permission: of 4, %d are left", n)
-	}
-	tm.autopilot(func(a *Autopilot) { a.CleanupDeadServers = true })
-	tm.waitVoters(3)
-	leader := tm.leader()
-	if !leader.registry.Removed(first.self.ID) {
-		t.Error("it was removed, and its id was not retired")
-	}
-	removals := func() (n uint64) {
-		for _, m := range tm.running() {
-			n += m.Stats().Cleanups
+	testkit.Virtual(t, func(t *testing.T) {
+		const dead = 1500 * time.Millisecond
+		tm := newTeam(t, 4, withDeath(dead))
+		first := tm.follower()
+		first.stop()
+		tm.unreachableFor(first, 2*dead)
+		if n := len(tm.leader().Members()); n != 4 {
+			t.Fatalf("a member was removed without permission: of 4, %d are left", n)
 		}
-		return n
-	}
-	tm.eventually("one removal to be counted", func() bool { return removals() == 1 })
-	second := tm.follower()
-	second.stop()
-	tm.unreachableFor(second, 2*dead)
-	if n := len(tm.leader().Members()); n != 3 {
-		t.Errorf("of 3 members only %d are left, below the least quorum", n)
-	}
-	tm.leader().commit(command{ID: "two of three"})
+		tm.autopilot(func(a *Autopilot) { a.CleanupDeadServers = true })
+		tm.waitVoters(3)
+		leader := tm.leader()
+		if !leader.registry.Removed(first.self.ID) {
+			t.Error("it was removed, and its id was not retired")
+		}
+		removals := func() (n uint64) {
+			for _, m := range tm.running() {
+				n += m.Stats().Cleanups
+			}
+			return n
+		}
+		tm.eventually("one removal to be counted", func() bool { return removals() == 1 })
+		second := tm.follower()
+		second.stop()
+		tm.unreachableFor(second, 2*dead)
+		if n := len(tm.leader().Members()); n != 3 {
+			t.Errorf("of 3 members only %d are left, below the least quorum", n)
+		}
+		tm.leader().commit(command{ID: "two of three"})
+	})
 }
 
 // The previous leader's overview has it.
 func TestTheNextLeaderKnowsHowLongAMemberWasUnreachable(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 5)
-	dead := tm.follower()
-	dead.stop()
-	const long = 2 * time.Second
-	tm.unreachableFor(dead, long)
-	tm.leader().stop()
-	tm.eventually("the next leader to know", func() bool {
-		o, ok := tm.leader().Overview()
-		return ok && time.Duration(o.Members[dead.self.ID].Silence)*time.Millisecond > long
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 5)
+		dead := tm.follower()
+		dead.stop()
+		const long = 2 * time.Second
+		tm.unreachableFor(dead, long)
+		tm.leader().stop()
+		tm.eventually("the next leader to know", func() bool {
+			o, ok := tm.leader().Overview()
+			return ok && time.Duration(o.Members[dead.self.ID].Silence)*time.Millisecond > long
+		})
 	})
 }
 
 func TestADeadReplicaIsCleanedUpToo(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3, withDeath(1500*time.Millisecond))
-	leader := tm.leader()
-	replica := tm.join(leader)
-	tm.waitVoters(4)
-	if err := leader.SetVoting(within(t, patience), replica.self.ID, false); err != nil {
-		t.Fatal(err)
-	}
-	replica.stop()
-	tm.autopilot(func(a *Autopilot) { a.CleanupDeadServers = true })
-	tm.waitVoters(3)
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3, withDeath(1500*time.Millisecond))
+		leader := tm.leader()
+		replica := tm.join(leader)
+		tm.waitVoters(4)
+		if err := leader.SetVoting(within(t, patience), replica.self.ID, false); err != nil {
+			t.Fatal(err)
+		}
+		replica.stop()
+		tm.autopilot(func(a *Autopilot) { a.CleanupDeadServers = true })
+		tm.waitVoters(3)
+	})
 }
 
 func TestAllMembersReportTheSameFailureTolerance(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 3)
-	reports := func(tolerance int) {
-		t.Helper()
-		tm.eventually("every member to report it", func() bool {
-			return !slices.ContainsFunc(tm.running(), func(m *member) bool {
-				o, ok := m.Overview()
-				return !ok || o.FailureTolerance != tolerance
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		reports := func(tolerance int) {
+			t.Helper()
+			tm.eventually("every member to report it", func() bool {
+				return !slices.ContainsFunc(tm.running(), func(m *member) bool {
+					o, ok := m.Overview()
+					return !ok || o.FailureTolerance != tolerance
+				})
 			})
-		})
-	}
-	reports(1)
-	down := tm.follower()
-	down.stop()
-	reports(0)
-	if o, _ := tm.leader().Overview(); o.Members[down.self.ID].Healthy || !o.Members[down.self.ID].Silent() {
-		t.Errorf("the stopped member: %+v", o.Members[down.self.ID])
-	}
-	down.restart()
-	reports(1)
+		}
+		reports(1)
+		down := tm.follower()
+		down.stop()
+		reports(0)
+		if o, _ := tm.leader().Overview(); o.Members[down.self.ID].Healthy || !o.Members[down.self.ID].Silent() {
+			t.Errorf("the stopped member: %+v", o.Members[down.self.ID])
+		}
+		down.restart()
+		reports(1)
+	})
 }
 
 func TestWithoutALeaderThereIsNoOverview(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 3)
-	alone := tm.follower()
-	tm.eventually("it to have an overview", func() bool { _, ok := alone.Overview(); return ok })
-	tm.split([]*member{alone}, tm.others(alone))
-	tm.eventually("the overview to expire", func() bool { _, ok := alone.Overview(); return !ok })
-	tm.heal()
-	tm.eventually("it to have an overview again", func() bool { _, ok := alone.Overview(); return ok })
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		alone := tm.follower()
+		tm.eventually("it to have an overview", func() bool { _, ok := alone.Overview(); return ok })
+		tm.split([]*member{alone}, tm.others(alone))
+		tm.eventually("the overview to expire", func() bool { _, ok := alone.Overview(); return !ok })
+		tm.heal()
+		tm.eventually("it to have an overview again", func() bool { _, ok := alone.Overview(); return ok })
+	})
 }
 
 // Only the first question may take as long as the caller allows.
 func TestACutOffMemberDelaysOnlyOneQuestion(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 3)
-	asker, cut := tm.leader(), tm.follower()
-	ask := func(d time.Duration) []peer.Answer { return asker.Ask(within(t, d), "name", nil) }
-	answered := func(answers []peer.Answer) bool {
-		return slices.ContainsFunc(answers, func(a peer.Answer) bool { return a.ID == cut.self.ID && a.Err == nil })
-	}
-	tm.split([]*member{cut}, tm.others(cut))
-	if answered(ask(time.Second)) {
-		t.Fatal("it answers")
-	}
-	began := time.Now()
-	if answered(ask(patience)) {
-		t.Fatal("it answers")
-	}
-	if took := time.Since(began); took > patience/2 {
-		t.Errorf("the second question took %s", took)
-	}
-	tm.heal()
-	tm.eventually("its answer", func() bool { return answered(ask(patience)) })
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		asker, cut := tm.leader(), tm.follower()
+		ask := func(d time.Duration) []peer.Answer { return asker.Ask(within(t, d), "name", nil) }
+		answered := func(answers []peer.Answer) bool {
+			return slices.ContainsFunc(answers, func(a peer.Answer) bool { return a.ID == cut.self.ID && a.Err == nil })
+		}
+		tm.split([]*member{cut}, tm.others(cut))
+		if answered(ask(time.Second)) {
+			t.Fatal("it answers")
+		}
+		began := time.Now()
+		if answered(ask(patience)) {
+			t.Fatal("it answers")
+		}
+		if took := time.Since(began); took > patience/2 {
+			t.Errorf("the second question took %s", took)
+		}
+		tm.heal()
+		tm.eventually("its answer", func() bool { return answered(ask(patience)) })
+	})
 }
 
 // Otherwise autopilot would wait for ever for a new node of an idle cluster to catch up.

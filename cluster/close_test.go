@@ -156,29 +156,31 @@ func ownGoroutines() int {
 // Not parallel, because it counts goroutines.
 func TestLostElectionsLeaveNoGoroutines(t *testing.T) {
 	testkit.Long(t)
-	tm := newTeam(t, 3, func(timing *Timing) { timing.Heartbeat = 100 * time.Millisecond })
-	alone := tm.follower()
-	others := tm.others(alone)
-	for _, m := range others {
-		m.stop()
-	}
-	tm.eventually("many elections", func() bool { return alone.journal.Count("entering candidate state") > 25 })
-	if n := strings.Count(stacks(), "(*stream).Dial"); n > 12 {
-		t.Errorf("%d goroutines wait for a connection", n)
-	}
-	// A leader keeps calling each member, because Raft waits longer and longer after calls that
-	// failed.
-	others[0].restart()
-	var n int
-	tm.eventually("a second of one term", func() (one bool) {
-		n, one = alone.failedCalls(others[0], time.Second)
-		return one
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3, func(timing *Timing) { timing.Heartbeat = 100 * time.Millisecond })
+		alone := tm.follower()
+		others := tm.others(alone)
+		for _, m := range others {
+			m.stop()
+		}
+		tm.eventually("many elections", func() bool { return alone.journal.Count("entering candidate state") > 25 })
+		if n := strings.Count(stacks(), "(*stream).Dial"); n > 12 {
+			t.Errorf("%d goroutines wait for a connection", n)
+		}
+		// A leader keeps calling each member, because Raft waits longer and longer after calls that
+		// failed.
+		others[0].restart()
+		var n int
+		tm.eventually("a second of one term", func() (one bool) {
+			n, one = alone.failedCalls(others[0], time.Second)
+			return one
+		})
+		if n > 1 {
+			t.Errorf("%d calls of the leader failed", n)
+		}
+		others[1].restart()
+		others[1].catchUp()
 	})
-	if n > 1 {
-		t.Errorf("%d calls of the leader failed", n)
-	}
-	others[1].restart()
-	others[1].catchUp()
 }
 
 // failedCalls makes the node the leader, and counts its calls that fail. It returns false if

@@ -146,38 +146,40 @@ func TestNoAcknowledgedEntryIsLostWhenLeadersAreCutOff(t *testing.T) {
 func TestWithoutALeaderRequestsFailInTime(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3)
-	leader := tm.leader()
-	left := tm.others(leader)[0]
-	tm.others(leader, left)[0].stop() // first, so that it cannot vote for the survivor
-	leader.stop()
-	tm.eventually("the survivor to notice", func() bool { return left.leaderID() == "" })
-	const limit = 300 * time.Millisecond
-	began := time.Now()
-	if err := left.Commit(within(t, limit), peer.AnyTerm, command{ID: "without a leader"}.entry()); !errors.Is(err, peer.ErrNoLeader) {
-		t.Errorf("commit: %v, want %v", err, peer.ErrNoLeader)
-	}
-	if err := left.CatchUp(within(t, limit)); !errors.Is(err, peer.ErrNoLeader) {
-		t.Errorf("catch up: %v, want %v", err, peer.ErrNoLeader)
-	}
-	if err := left.Remove(within(t, limit), leader.self.ID); !errors.Is(err, peer.ErrNoLeader) {
-		t.Errorf("remove: %v, want %v", err, peer.ErrNoLeader)
-	}
-	if took := time.Since(began); took > 10*limit {
-		t.Errorf("three answers with a limit of %s each took %s", limit, took)
-	}
-	for _, m := range tm.members {
-		if m != left {
-			m.restart()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		leader := tm.leader()
+		left := tm.others(leader)[0]
+		tm.others(leader, left)[0].stop() // first, so that it cannot vote for the survivor
+		leader.stop()
+		tm.eventually("the survivor to notice", func() bool { return left.leaderID() == "" })
+		const limit = 300 * time.Millisecond
+		began := time.Now()
+		if err := left.Commit(within(t, limit), peer.AnyTerm, command{ID: "without a leader"}.entry()); !errors.Is(err, peer.ErrNoLeader) {
+			t.Errorf("commit: %v, want %v", err, peer.ErrNoLeader)
 		}
-	}
-	left.commit(command{ID: "at last"})
-	tm.waitEqual()
-	for _, m := range tm.members {
-		if m.machine.has("without a leader") {
-			t.Error("an entry was applied although its client received ErrNoLeader")
+		if err := left.CatchUp(within(t, limit)); !errors.Is(err, peer.ErrNoLeader) {
+			t.Errorf("catch up: %v, want %v", err, peer.ErrNoLeader)
 		}
-	}
+		if err := left.Remove(within(t, limit), leader.self.ID); !errors.Is(err, peer.ErrNoLeader) {
+			t.Errorf("remove: %v, want %v", err, peer.ErrNoLeader)
+		}
+		if took := time.Since(began); took > 10*limit {
+			t.Errorf("three answers with a limit of %s each took %s", limit, took)
+		}
+		for _, m := range tm.members {
+			if m != left {
+				m.restart()
+			}
+		}
+		left.commit(command{ID: "at last"})
+		tm.waitEqual()
+		for _, m := range tm.members {
+			if m.machine.has("without a leader") {
+				t.Error("an entry was applied although its client received ErrNoLeader")
+			}
+		}
+	})
 }
 
 // An attempt may take long, but must end as soon as another node leads.

@@ -159,15 +159,17 @@ func TestAWrongJoinTokenIsRefusedFirst(t *testing.T) {
 
 func TestAJoinWithoutALeaderCanBeRetried(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 2, func(timing *Timing) { timing.Attempt = 300 * time.Millisecond })
-	left := tm.follower()
-	tm.leader().stop()
-	tm.eventually("the survivor to notice", func() bool { return left.leaderID() == "" })
-	_, csr := newCSR(t)
-	_, err := peer.RequestJoin(within(t, patience), tm.newToken(left), peer.Node{ID: peer.NewID(), Name: "new"}, 1, csr)
-	if !errors.Is(err, peer.ErrNoLeader) || definite(err) {
-		t.Errorf("%v, want %v", err, peer.ErrNoLeader)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 2, func(timing *Timing) { timing.Attempt = 300 * time.Millisecond })
+		left := tm.follower()
+		tm.leader().stop()
+		tm.eventually("the survivor to notice", func() bool { return left.leaderID() == "" })
+		_, csr := newCSR(t)
+		_, err := peer.RequestJoinWith(within(t, patience), tm.dial, tm.newToken(left), peer.Node{ID: peer.NewID(), Name: "new"}, 1, csr)
+		if !errors.Is(err, peer.ErrNoLeader) || definite(err) {
+			t.Errorf("%v, want %v", err, peer.ErrNoLeader)
+		}
+	})
 }
 
 func TestConcurrentJoinsAreLimited(t *testing.T) {
@@ -255,7 +257,7 @@ func (tm *team) callable(node peer.Node) (_ peer.Node, key, csr []byte, stop fun
 		node.TransportAddress = testkit.FreeAddress(tm.t)
 	}
 	tm.place(node.ID, node.TransportAddress)
-	l, err := net.Listen("tcp", node.TransportAddress)
+	l, err := testkit.Machine(tm.t).Listen(node.TransportAddress)
 	if err != nil {
 		tm.t.Fatal(err)
 	}
@@ -276,47 +278,49 @@ func (tm *team) ask(token peer.JoinToken, node peer.Node, level int) error {
 	tm.t.Helper()
 	node, _, csr, stop := tm.callable(node)
 	defer stop()
-	_, err := peer.RequestJoin(within(tm.t, patience), token, node, level, csr)
+	_, err := peer.RequestJoinWith(within(tm.t, patience), tm.dial, token, node, level, csr)
 	return err
 }
 
 func TestANodeThatTheLeaderCannotCallIsNotAdmitted(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	// Each refusal takes peer.ConnectTimeout, however short the team's other times are.
-	tm := newTeam(t, 3, func(timing *Timing) { timing.Attempt, timing.Heartbeat = patience, 2*time.Second })
-	leader, follower := tm.leader(), tm.follower()
-	node, _, csr, stop := tm.callable(peer.Node{ID: peer.NewID(), Name: "new"})
-	defer stop()
-	reachable := node.TransportAddress
-	token := tm.newToken(follower)
-	for about, address := range map[string]string{
-		"nobody listens there":                      testkit.FreeAddress(t),
-		"another node is there, as on loopback":     leader.self.TransportAddress,
-		"the name is not known where the leader is": "no-such-host.invalid:9300",
-	} {
-		node.TransportAddress = address
-		step := "network.host"
-		if address == "no-such-host.invalid:9300" {
-			step = "transport.publish_host"
+	testkit.Virtual(t, func(t *testing.T) {
+		// Each refusal takes peer.ConnectTimeout, however short the team's other times are.
+		tm := newTeam(t, 3, func(timing *Timing) { timing.Attempt, timing.Heartbeat = patience, 2*time.Second })
+		leader, follower := tm.leader(), tm.follower()
+		node, _, csr, stop := tm.callable(peer.Node{ID: peer.NewID(), Name: "new"})
+		defer stop()
+		reachable := node.TransportAddress
+		token := tm.newToken(follower)
+		for about, address := range map[string]string{
+			"nobody listens there":                      testkit.FreeAddress(t),
+			"another node is there, as on loopback":     leader.self.TransportAddress,
+			"the name is not known where the leader is": "no-such-host.invalid:9300",
+		} {
+			node.TransportAddress = address
+			step := "network.host"
+			if address == "no-such-host.invalid:9300" {
+				step = "transport.publish_host"
+			}
+			began := time.Now()
+			_, err := peer.RequestJoinWith(within(t, patience), tm.dial, token, node, 1, csr)
+			wantNotYet(t, err)
+			wantError(t, err, "cannot connect to this node at "+address, step)
+			if took := time.Since(began); took < peer.ConnectTimeout {
+				t.Errorf("%s: refused after %s, which reveals what is there", about, took)
+			}
+			_, err = leader.admission.admitSeeded(within(t, patience), peer.AdmitRequest{Node: node, CSR: csr, Level: 1})
+			wantNotYet(t, err)
 		}
-		began := time.Now()
-		_, err := peer.RequestJoin(within(t, patience), token, node, 1, csr)
-		wantNotYet(t, err)
-		wantError(t, err, "cannot connect to this node at "+address, step)
-		if took := time.Since(began); took < peer.ConnectTimeout {
-			t.Errorf("%s: refused after %s, which reveals what is there", about, took)
+		if n := len(leader.Members()); n != 3 || len(leader.registry.Nodes()) != 3 {
+			t.Errorf("%d members, %d records", n, len(leader.registry.Nodes()))
 		}
-		_, err = leader.admission.admitSeeded(within(t, patience), peer.AdmitRequest{Node: node, CSR: csr, Level: 1})
-		wantNotYet(t, err)
-	}
-	if n := len(leader.Members()); n != 3 || len(leader.registry.Nodes()) != 3 {
-		t.Errorf("%d members, %d records", n, len(leader.registry.Nodes()))
-	}
-	node.TransportAddress = reachable
-	if _, err := peer.RequestJoin(within(t, patience), token, node, 1, csr); err != nil {
-		t.Error("with the same token, once it can be reached:", err)
-	}
+		node.TransportAddress = reachable
+		if _, err := peer.RequestJoinWith(within(t, patience), tm.dial, token, node, 1, csr); err != nil {
+			t.Error("with the same token, once it can be reached:", err)
+		}
+	})
 }
 
 // A change of the leader interrupts a call back. The next leader tries again.

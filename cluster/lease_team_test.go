@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/testing/testkit"
 )
 
 // smallMargin makes short leases useful.
@@ -199,19 +200,21 @@ func TestInQuorumModeThereAreNoLeases(t *testing.T) {
 
 func TestTheLeaderSettlesPreviousSettings(t *testing.T) {
 	t.Parallel()
-	tm := newLeasedTeam(t, 3, Freshness{Lease: time.Minute})
-	tm.settings(Freshness{Lease: time.Second})
-	leader := tm.leader()
-	wait(t.Context(), 10*tm.timing.Tick)
-	if leader.machine.freshness().Previous != time.Minute {
-		t.Fatal("settled while a lease of a minute may be valid")
-	}
-	tm.advanceClocks(tm.members, "the previous settings to be settled everywhere", func() bool {
-		for _, m := range tm.members {
-			if m.machine.freshness().Previous != 0 {
-				return false
-			}
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newLeasedTeam(t, 3, Freshness{Lease: time.Minute})
+		tm.settings(Freshness{Lease: time.Second})
+		leader := tm.leader()
+		wait(t.Context(), 10*tm.timing.Tick)
+		if leader.machine.freshness().Previous != time.Minute {
+			t.Fatal("settled while a lease of a minute may be valid")
 		}
-		return true
+		tm.advanceClocks(tm.members, "the previous settings to be settled everywhere", func() bool {
+			for _, m := range tm.members {
+				if m.machine.freshness().Previous != 0 {
+					return false
+				}
+			}
+			return true
+		})
 	})
 }

@@ -6,6 +6,9 @@ import (
 	"net"
 	"sync"
 	"testing"
+
+	"jeton/cluster/peer"
+	"jeton/internal/testing/testkit"
 )
 
 // network is what the nodes of a test dial through. A direction from one node to another can
@@ -17,19 +20,14 @@ type network struct {
 	cut     map[[2]string]bool
 	changed broadcast
 
+	dial    peer.DialFunc // on the test's network, which cannot be cut
 	pairing sync.Mutex
 	pairs   net.Listener
 }
 
 func newNetwork(t testing.TB) *network {
 	t.Helper()
-	pairs, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	n := &network{at: map[string]string{}, cut: map[[2]string]bool{}, pairs: pairs}
-	t.Cleanup(func() { _ = pairs.Close() })
-	return n
+	return &network{at: map[string]string{}, cut: map[[2]string]bool{}, dial: testkit.Machine(t).DialContext, pairs: testkit.Listen(t, "127.0.0.1:0")}
 }
 
 func (n *network) place(id, address string) {
@@ -132,7 +130,7 @@ func (n *network) dialer(from string) func(ctx context.Context, network, address
 		if !n.pass(ctx.Done(), there, back, toPort(to), call(from, to)) {
 			return nil, ctx.Err()
 		}
-		far, err := (&net.Dialer{}).DialContext(ctx, network, address)
+		far, err := n.dial(ctx, network, address)
 		if err != nil {
 			return nil, err
 		}
@@ -176,7 +174,7 @@ func (n *network) carry(from, to net.Conn, closed <-chan struct{}, end func(), d
 func (n *network) pair() (near, far net.Conn, err error) {
 	n.pairing.Lock()
 	defer n.pairing.Unlock()
-	if near, err = net.Dial("tcp", n.pairs.Addr().String()); err != nil {
+	if near, err = n.dial(context.Background(), "tcp", n.pairs.Addr().String()); err != nil {
 		return nil, nil, err
 	}
 	if far, err = n.pairs.Accept(); err != nil {

@@ -74,34 +74,36 @@ func TestADeposedLeaderConfirmsNothing(t *testing.T) {
 func TestALeaderWithOnlyNonVotersConfirmsNothing(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3)
-	voters := tm.running()
-	newNode := tm.newMember("new")
-	newNode.requestJoin(tm.newToken(voters...))
-	// It is admitted, and its machine is too far behind to become a voter.
-	tm.split([]*member{newNode}, voters)
-	newNode.listenAndOpen(false)
-	release := newNode.machine.hold()
-	defer release()
-	for i := range promotionLag + 50 {
-		voters[0].commit(command{ID: fmt.Sprint("ahead ", i)})
-	}
-	tm.heal()
-	leader := tm.leader()
-	wait(t.Context(), 10*tm.timing.Tick)
-	if leader.suffrage(newNode.self.ID) != raft.Nonvoter {
-		t.Fatal("a node that is far behind was made a voter")
-	}
-	tm.split([]*member{leader, newNode}, tm.others(leader, newNode))
-	for _, m := range []*member{leader, newNode} {
-		if err := m.CatchUp(within(t, 300*time.Millisecond)); err == nil {
-			t.Errorf("%s was confirmed by a leader and a non-voter", m.self.Name)
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		voters := tm.running()
+		newNode := tm.newMember("new")
+		newNode.requestJoin(tm.newToken(voters...))
+		// It is admitted, and its machine is too far behind to become a voter.
+		tm.split([]*member{newNode}, voters)
+		newNode.listenAndOpen(false)
+		release := newNode.machine.hold()
+		defer release()
+		for i := range promotionLag + 50 {
+			voters[0].commit(command{ID: fmt.Sprint("ahead ", i)})
 		}
-	}
-	tm.heal()
-	release()
-	newNode.catchUp()
-	tm.waitVoters(4)
+		tm.heal()
+		leader := tm.leader()
+		wait(t.Context(), 10*tm.timing.Tick)
+		if leader.suffrage(newNode.self.ID) != raft.Nonvoter {
+			t.Fatal("a node that is far behind was made a voter")
+		}
+		tm.split([]*member{leader, newNode}, tm.others(leader, newNode))
+		for _, m := range []*member{leader, newNode} {
+			if err := m.CatchUp(within(t, 300*time.Millisecond)); err == nil {
+				t.Errorf("%s was confirmed by a leader and a non-voter", m.self.Name)
+			}
+		}
+		tm.heal()
+		release()
+		newNode.catchUp()
+		tm.waitVoters(4)
+	})
 }
 
 func TestALeaderWhoseMachineLagsConfirmsNothing(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/testing/testkit"
 )
 
 // unpiped is Raft's transport within a process, without pipelines, like that of tlsWire.
@@ -115,25 +116,27 @@ func TestAVoterElectsACandidateThatItDoesNotKnow(t *testing.T) {
 	for about, asNonvoter := range map[string]bool{"one that is missing in its configuration": false, "one that it knows as a non-voter": true} {
 		t.Run(about, func(t *testing.T) {
 			t.Parallel()
-			tm := newTeam(t, 3)
-			first, second, lagging, newest := tm.members[0], tm.members[1], tm.members[2], tm.newMember("newest")
-			if asNonvoter {
-				newest.requestJoin(tm.newToken(second))
-				tm.eventually("the voter to know it", func() bool { return lagging.suffrage(newest.self.ID) == raft.Nonvoter })
-			}
-			lagging.stop()
-			if !asNonvoter {
-				newest.requestJoin(tm.newToken(second))
-			}
-			newest.listenAndOpen(false)
-			tm.eventually("the new node to vote", func() bool { return second.suffrage(newest.self.ID) == raft.Voter })
-			tm.try("remove the first", func(ctx context.Context) error { return second.Remove(ctx, first.self.ID) })
-			first.stop()
-			newest.commit(command{ID: "missing at the voter"})
-			second.stop()
-			lagging.restart()
-			newest.commit(command{ID: "with its vote"})
-			lagging.catchUp()
+			testkit.Virtual(t, func(t *testing.T) {
+				tm := newTeam(t, 3)
+				first, second, lagging, newest := tm.members[0], tm.members[1], tm.members[2], tm.newMember("newest")
+				if asNonvoter {
+					newest.requestJoin(tm.newToken(second))
+					tm.eventually("the voter to know it", func() bool { return lagging.suffrage(newest.self.ID) == raft.Nonvoter })
+				}
+				lagging.stop()
+				if !asNonvoter {
+					newest.requestJoin(tm.newToken(second))
+				}
+				newest.listenAndOpen(false)
+				tm.eventually("the new node to vote", func() bool { return second.suffrage(newest.self.ID) == raft.Voter })
+				tm.try("remove the first", func(ctx context.Context) error { return second.Remove(ctx, first.self.ID) })
+				first.stop()
+				newest.commit(command{ID: "missing at the voter"})
+				second.stop()
+				lagging.restart()
+				newest.commit(command{ID: "with its vote"})
+				lagging.catchUp()
+			})
 		})
 	}
 }

@@ -78,35 +78,37 @@ func TestAMemberThatAnswersIsRemovedAtOnce(t *testing.T) {
 func TestTheNextLeaderFinishesARemoval(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newLeasedTeam(t, 5, Freshness{Lease: time.Minute})
-	leader := tm.leader()
-	gone := tm.others(leader)[0]
-	rest := tm.others(leader, gone)
-	tm.split([]*member{gone}, tm.others(gone))
-	ended := tm.removing(leader, gone)
-	tm.eventually("its id to be retired everywhere", func() bool {
-		for _, m := range rest {
-			if !m.registry.Removed(gone.self.ID) {
-				return false
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newLeasedTeam(t, 5, Freshness{Lease: time.Minute})
+		leader := tm.leader()
+		gone := tm.others(leader)[0]
+		rest := tm.others(leader, gone)
+		tm.split([]*member{gone}, tm.others(gone))
+		ended := tm.removing(leader, gone)
+		tm.eventually("its id to be retired everywhere", func() bool {
+			for _, m := range rest {
+				if !m.registry.Removed(gone.self.ID) {
+					return false
+				}
 			}
+			return true
+		})
+		leader.stop()
+		if err := <-ended; err == nil {
+			t.Error("a leader that was stopped during the removal returned no error")
 		}
-		return true
+		next := tm.leaderOf(rest...)
+		wait(t.Context(), 10*tm.timing.Tick)
+		if !next.inCluster(gone.self.ID) {
+			t.Error("removed while a lease of the previous leader was valid")
+		}
+		tm.advanceClocks(append([]*member{gone}, rest...), "the next leader to remove it", func() bool { return !next.inCluster(gone.self.ID) })
+		tm.heal()
+		gone.wantRemoved()
+		if gone.leased() {
+			t.Error("it knows of its removal, and still has a lease")
+		}
 	})
-	leader.stop()
-	if err := <-ended; err == nil {
-		t.Error("a leader that was stopped during the removal returned no error")
-	}
-	next := tm.leaderOf(rest...)
-	wait(t.Context(), 10*tm.timing.Tick)
-	if !next.inCluster(gone.self.ID) {
-		t.Error("removed while a lease of the previous leader was valid")
-	}
-	tm.advanceClocks(append([]*member{gone}, rest...), "the next leader to remove it", func() bool { return !next.inCluster(gone.self.ID) })
-	tm.heal()
-	gone.wantRemoved()
-	if gone.leased() {
-		t.Error("it knows of its removal, and still has a lease")
-	}
 }
 
 func TestARetirementWithoutARemovalIsFinished(t *testing.T) {

@@ -52,30 +52,29 @@ func (m *member) post(to *member, proto, name string) (status int, err error) {
 func TestAMemberCannotStopOthersByAFalseRemoval(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3)
-	hostile := tm.follower()
-	for _, m := range tm.others(hostile) {
-		if _, err := hostile.post(m, protoPeer, "removed"); err != nil {
-			t.Fatal(err)
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		hostile := tm.follower()
+		for _, m := range tm.others(hostile) {
+			if _, err := hostile.post(m, protoPeer, "removed"); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	for _, m := range tm.others(hostile) {
-		m.wantRunning()
-	}
+		for _, m := range tm.others(hostile) {
+			m.wantRunning()
+		}
+	})
 }
 
 // answerAlways takes the place of a stopped member, with its certificate, and answers every
 // question in the same way.
 func (m *member) answerAlways(status int, answer string) (asked *atomic.Int32) {
 	t := m.team.t
-	listener, err := tls.Listen("tcp", m.self.TransportAddress, &tls.Config{
+	listener := tls.NewListener(testkit.Listen(t, m.self.TransportAddress), &tls.Config{
 		Certificates: []tls.Certificate{*m.cert},
 		NextProtos:   []string{protoPeer},
 		ClientAuth:   tls.RequestClientCert,
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
 	asked = new(atomic.Int32)
 	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		asked.Add(1)
@@ -108,15 +107,17 @@ func TestNoAnswerOfOneMemberStopsAnother(t *testing.T) {
 	} {
 		t.Run(about, func(t *testing.T) {
 			t.Parallel()
-			tm := newTeam(t, 3)
-			hostile, honest, other := tm.members[0], tm.members[1], tm.members[2]
-			other.stop()
-			hostile.stop()
-			asked := hostile.answerAlways(reply.status, reply.answer)
-			tm.eventually("questions to the hostile member", func() bool { return asked.Load() > 20 })
-			other.restart()
-			honest.wantRunning()
-			other.wantRunning()
+			testkit.Virtual(t, func(t *testing.T) {
+				tm := newTeam(t, 3)
+				hostile, honest, other := tm.members[0], tm.members[1], tm.members[2]
+				other.stop()
+				hostile.stop()
+				asked := hostile.answerAlways(reply.status, reply.answer)
+				tm.eventually("questions to the hostile member", func() bool { return asked.Load() > 20 })
+				other.restart()
+				honest.wantRunning()
+				other.wantRunning()
+			})
 		})
 	}
 }
@@ -124,47 +125,53 @@ func TestNoAnswerOfOneMemberStopsAnother(t *testing.T) {
 func TestANodeReportsAnUnconfirmedRemoval(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3)
-	hostile, honest, other := tm.members[0], tm.members[1], tm.members[2]
-	other.stop()
-	hostile.stop()
-	tm.eventually("the others to have no leader", func() bool { return honest.leaderID() == "" })
-	hostile.answerAlways(http.StatusConflict, `{"code":"not_member"}`)
-	tm.eventually("the node to report it", func() bool {
-		_, err := honest.ReadIndex(within(t, time.Second))
-		return errors.Is(err, peer.ErrNotMember)
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		hostile, honest, other := tm.members[0], tm.members[1], tm.members[2]
+		other.stop()
+		hostile.stop()
+		tm.eventually("the others to have no leader", func() bool { return honest.leaderID() == "" })
+		hostile.answerAlways(http.StatusConflict, `{"code":"not_member"}`)
+		tm.eventually("the node to report it", func() bool {
+			_, err := honest.ReadIndex(within(t, time.Second))
+			return errors.Is(err, peer.ErrNotMember)
+		})
+		other.restart()
+		honest.catchUp()
 	})
-	other.restart()
-	honest.catchUp()
 }
 
 func TestANodeBelievesAMajorityAboutItsRemoval(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 3)
-	gone := tm.follower()
-	for _, m := range tm.others(gone) {
-		m.stop()
-		m.answerAlways(http.StatusConflict, `{"code":"not_member"}`)
-	}
-	gone.wantRemoved()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		gone := tm.follower()
+		for _, m := range tm.others(gone) {
+			m.stop()
+			m.answerAlways(http.StatusConflict, `{"code":"not_member"}`)
+		}
+		gone.wantRemoved()
+	})
 }
 
 func TestACutOffNodeLearnsOfItsRemovalLater(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3)
-	gone := tm.follower()
-	rest := tm.others(gone)
-	tm.split([]*member{gone}, rest)
-	if err := rest[0].Remove(within(t, patience), gone.self.ID); err != nil {
-		t.Fatal(err)
-	}
-	wait(t.Context(), 2*tm.timing.Heartbeat)
-	if gone.removed.Load() != 0 {
-		t.Error("it cannot know yet")
-	}
-	tm.heal()
-	gone.wantRemoved()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		gone := tm.follower()
+		rest := tm.others(gone)
+		tm.split([]*member{gone}, rest)
+		if err := rest[0].Remove(within(t, patience), gone.self.ID); err != nil {
+			t.Fatal(err)
+		}
+		wait(t.Context(), 2*tm.timing.Heartbeat)
+		if gone.removed.Load() != 0 {
+			t.Error("it cannot know yet")
+		}
+		tm.heal()
+		gone.wantRemoved()
+	})
 }
 
 // A new node that never opened its log knows no configuration.
@@ -204,15 +211,17 @@ func TestOnlyTheLeadersOverviewIsAccepted(t *testing.T) {
 func TestAMemberCannotAnswerForOtherVoters(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 3)
-	hostile, honest, other := tm.members[0], tm.members[1], tm.members[2]
-	other.stop()
-	hostile.stop()
-	other.cert = tm.sign(other.self.ID)
-	hostile.answerAlways(http.StatusOK, `{"removed":true}`)
-	other.answerAlways(http.StatusOK, `{"removed":true}`)
-	wait(t.Context(), 10*tm.timing.Heartbeat)
-	if honest.removed.Load() != 0 {
-		t.Error("one member has stopped another")
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		hostile, honest, other := tm.members[0], tm.members[1], tm.members[2]
+		other.stop()
+		hostile.stop()
+		other.cert = tm.sign(other.self.ID)
+		hostile.answerAlways(http.StatusOK, `{"removed":true}`)
+		other.answerAlways(http.StatusOK, `{"removed":true}`)
+		wait(t.Context(), 10*tm.timing.Heartbeat)
+		if honest.removed.Load() != 0 {
+			t.Error("one member has stopped another")
+		}
+	})
 }

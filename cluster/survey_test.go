@@ -76,16 +76,18 @@ func TestTheAgeOfAnOverviewDoesNotCount(t *testing.T) {
 func TestASuspendedLeaderRemovesNoRunningMember(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
-	tm := newTeam(t, 5, withDeath(time.Minute))
-	tm.autopilot(func(a *Autopilot) { a.CleanupDeadServers = true })
-	for range 5 {
-		leader := tm.leader()
-		leader.clock.advance(2 * time.Minute)
-		wait(t.Context(), 6*tm.timing.Survey)
-		if n := len(tm.leader().Members()); n != 5 {
-			t.Fatalf("of 5 running members %d are left", n)
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 5, withDeath(time.Minute))
+		tm.autopilot(func(a *Autopilot) { a.CleanupDeadServers = true })
+		for range 5 {
+			leader := tm.leader()
+			leader.clock.advance(2 * time.Minute)
+			wait(t.Context(), 6*tm.timing.Survey)
+			if n := len(tm.leader().Members()); n != 5 {
+				t.Fatalf("of 5 running members %d are left", n)
+			}
 		}
-	}
+	})
 }
 
 // Whatever the survey says, the member is asked once more.

@@ -7,7 +7,6 @@ import (
 	"flag"
 	"fmt"
 	"log/slog"
-	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -47,13 +46,15 @@ func quick() Timing {
 	}
 }
 
-// team is a cluster of nodes in this process, with real listeners, disks and TLS, and a network
-// that can be cut.
+// team is a cluster of nodes in this process, with real disks and TLS, and a network
+// that can be cut. A test that mostly waits for timeouts runs it in testkit.Virtual. One in which
+// requests race with messages needs the real clock, because messages take no virtual time.
 type team struct {
 	*network
 	t       testing.TB
 	ca      peer.CA
 	timing  Timing
+	time    func() Reading
 	members []*member // in the order in which they came; stopped ones stay
 	tokens  int
 }
@@ -79,7 +80,10 @@ type member struct {
 // newTeam bootstraps a cluster and lets others join, until it has size voters.
 func newTeam(t testing.TB, size int, tune ...func(*Timing)) *team {
 	t.Helper()
-	tm := &team{network: newNetwork(t), t: t, ca: newCA(t), timing: quick()}
+	tm := &team{network: newNetwork(t), t: t, ca: newCA(t), timing: quick(), time: systemClock}
+	if testkit.IsVirtual(t) {
+		tm.time = testTime()
+	}
 	for _, f := range tune {
 		f(&tm.timing)
 	}
@@ -153,7 +157,7 @@ func (tm *team) fingerprint() string {
 // newMember returns a node with a fresh directory and an address, not yet open.
 func (tm *team) newMember(name string) *member {
 	tm.t.Helper()
-	m := &member{team: tm, dir: tm.t.TempDir(), clock: newTestClock(systemClock), fatal: make(chan error, 16), journal: new(testkit.Log)}
+	m := &member{team: tm, dir: tm.t.TempDir(), clock: newTestClock(tm.time), fatal: make(chan error, 16), journal: new(testkit.Log)}
 	m.self = peer.Node{ID: peer.NewID(), Name: name, TransportAddress: testkit.FreeAddress(tm.t), HTTPAddress: "127.0.0.1:1"}
 	tm.members = append(tm.members, m)
 	tm.t.Cleanup(m.stop)
@@ -192,7 +196,7 @@ func (m *member) requestJoin(token peer.JoinToken) {
 	defer stop()
 	var joined peer.Joined
 	m.team.try("join", func(ctx context.Context) (err error) {
-		joined, err = peer.RequestJoin(ctx, token, node, m.level, csr)
+		joined, err = peer.RequestJoinWith(ctx, m.team.dial, token, node, m.level, csr)
 		return err
 	})
 	if err := peer.KeepJoined(m.dir, joined); err != nil {
@@ -207,7 +211,7 @@ func (m *member) listenAndOpen(bootstrap bool) {
 	t.Helper()
 	// First, because the network cannot cut connections to an unknown address.
 	m.team.place(m.self.ID, m.self.TransportAddress)
-	listener, err := net.Listen("tcp", m.self.TransportAddress)
+	listener, err := testkit.Machine(t).Listen(m.self.TransportAddress)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -263,7 +267,7 @@ const (
 // can be cut.
 func (m *member) dial(to *member, proto string) (*tls.Conn, error) {
 	config := &tls.Config{InsecureSkipVerify: true, NextProtos: []string{proto}, Certificates: []tls.Certificate{*m.cert}}
-	return tls.Dial("tcp", to.self.TransportAddress, config)
+	return testkit.DialTLS(m.team.t, to.self.TransportAddress, config)
 }
 
 // stop closes the node without a hand-over. It stays a member.

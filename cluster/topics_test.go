@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
+	"jeton/internal/testing/testkit"
 )
 
 // answerSlowly stands for a request with much work, such as a search of the audit log.
@@ -17,15 +18,17 @@ func answerSlowly(ctx context.Context, _ []byte) ([]byte, error) {
 
 func TestAMemberThatIsBackGetsTheWholeTimeForASlowRequest(t *testing.T) {
 	t.Parallel()
-	tm := newTeam(t, 3)
-	asker, cut := tm.leader(), tm.follower()
-	answers := func(topic string, d time.Duration) bool {
-		return slices.ContainsFunc(asker.Ask(within(t, d), topic, nil), func(a peer.Answer) bool { return a.ID == cut.self.ID && a.Err == nil })
-	}
-	tm.split([]*member{cut}, tm.others(cut))
-	if answers("name", time.Second) {
-		t.Fatal("a member that is cut off has answered")
-	}
-	tm.heal()
-	tm.eventually("its slow answer", func() bool { return answers("slow", patience) })
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		asker, cut := tm.leader(), tm.follower()
+		answers := func(topic string, d time.Duration) bool {
+			return slices.ContainsFunc(asker.Ask(within(t, d), topic, nil), func(a peer.Answer) bool { return a.ID == cut.self.ID && a.Err == nil })
+		}
+		tm.split([]*member{cut}, tm.others(cut))
+		if answers("name", time.Second) {
+			t.Fatal("a member that is cut off has answered")
+		}
+		tm.heal()
+		tm.eventually("its slow answer", func() bool { return answers("slow", patience) })
+	})
 }
