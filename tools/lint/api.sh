@@ -7,11 +7,19 @@ apidiff=$("$go" -C tools/lint tool -n apidiff)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-git archive --output "$work/source.tar" "$since"
-tar -xf "$work/source.tar" -C "$work"
+# Go's build cache knows a package by its directory, so a release that stays in one place is compiled once.
+released=${XDG_CACHE_HOME:-$HOME/.cache}/jeton/sources/$(git rev-parse --verify "$since^{commit}")
+if [ ! -d "$released" ]; then
+	partial=$released.$$ # another run must never find half of it
+	trap 'rm -rf "$work" "$partial"' EXIT
+	mkdir -p "$partial"
+	git archive --output "$work/source.tar" "$since"
+	tar -xf "$work/source.tar" -C "$partial"
+	[ -d "$released" ] || mv "$partial" "$released"
+fi
 for directory in . client; do
 	module=$("$go" -C "$directory" list -m)
-	(cd "$work/$directory" && "$apidiff" -m -w "$work/released.api" "$module")
+	(cd "$released/$directory" && "$apidiff" -m -w "$work/released.api" "$module")
 	(cd "$directory" && "$apidiff" -m -incompatible "$work/released.api" "$module") >"$work/changes" 2>"$work/log" || { cat "$work/log"; exit 1; }
 	sed "s|^|$module |" "$work/changes" >>"$work/report"
 done
