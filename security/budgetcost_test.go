@@ -14,6 +14,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/testkit"
 	"jeton/security/internal/trustindex"
 	"jeton/security/keyfile"
 	"jeton/security/service"
@@ -187,6 +188,7 @@ func TestAnImportsStepsCostWhatTheirKeysCost(t *testing.T) {
 }
 
 func TestAFullNamespaceTakesAboutItsBudgetWhateverItsShape(t *testing.T) {
+	testkit.Long(t)
 	const limit = 3 << 20
 	serviceOf := func(settings string) func(string) fsm.Command {
 		return func(name string) fsm.Command {

@@ -10,6 +10,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/budget"
 	"jeton/internal/resource"
+	"jeton/internal/testing/testkit"
 	"jeton/security/keyfile"
 	"jeton/security/trust"
 )
@@ -159,6 +160,7 @@ func TestTheNamespacesOfOnePatternShareABudget(t *testing.T) {
 }
 
 func TestAnUpgradedClusterOnlyWarnsUntilTheBudgetIsSet(t *testing.T) {
+	testkit.Long(t)
 	n := newWorld(t).node()
 	n.bootstrapAtFirstLevel(n.world.Secret(password))
 	for _, level := range []int{4, fsm.BudgetLevel} {

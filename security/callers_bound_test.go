@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"jeton/internal/lending"
+	"jeton/internal/testing/testkit"
 	"jeton/security/service"
 )
 
@@ -23,6 +24,7 @@ func (n *node) tokenOf(t *testing.T, principal string) string {
 }
 
 func TestCallsBeyondTheBoundAreCountedWithoutTheirCallers(t *testing.T) {
+	testkit.Long(t)
 	const callers = 20
 	n := oneNode(t)
 	settings := service.Service{Mode: service.Enforce, Allow: map[string]service.Rule{}}

@@ -11,6 +11,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/testing/testkit"
 	"jeton/security/internal/reduction"
 	"jeton/security/keyfile"
 	"jeton/security/token"
@@ -20,6 +21,7 @@ import (
 // The team starts with a user who manages shop/* and may grant shop-*. It takes random steps with
 // every credential that it has obtained, while an administrator makes accounts and roles stronger.
 func TestNoSequenceOfStepsLeadsOutOfADelegation(t *testing.T) {
+	testkit.Long(t)
 	permitted := map[string]int{}
 	for seed := range uint64(10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

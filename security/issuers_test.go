@@ -9,6 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/security/trust"
 )
 
@@ -226,12 +227,15 @@ func TestChangesOfIssuersAndTrustsAreAudited(t *testing.T) {
 }
 
 func TestIssuersAndTrustsWaitForTheUpgrade(t *testing.T) {
-	n := newWorld(t).node()
-	n.bootstrapAtFirstLevel(n.world.Secret(password))
-	_, _, err := n.PutIssuer(t.Context(), elastic, "ci", trust.Issuer{Preset: trust.GitHub})
-	for _, err := range []error{err, n.putTrustAs(elastic, fleet+"/main", mainBranch)} {
-		if !errors.Is(err, ErrUpgradeFirst) {
-			t.Error(err)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := newWorld(t).node()
+		n.bootstrapAtFirstLevel(n.world.Secret(password))
+		_, _, err := n.PutIssuer(t.Context(), elastic, "ci", trust.Issuer{Preset: trust.GitHub})
+		for _, err := range []error{err, n.putTrustAs(elastic, fleet+"/main", mainBranch)} {
+			if !errors.Is(err, ErrUpgradeFirst) {
+				t.Error(err)
+			}
 		}
-	}
+	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"jeton/fsm"
+	"jeton/internal/testing/testkit"
 	"jeton/security/internal/trustindex"
 	"jeton/security/token"
 )
@@ -69,25 +70,28 @@ func TestTheTrustsOfOtherTeamsChangeNothingAtAGatewayOrALogin(t *testing.T) {
 }
 
 func TestViewsChangeNoResultWhileTrustsAndRolesChange(t *testing.T) {
-	p, random := crowded(t, "near-misses", 200), rand.New(rand.NewPCG(1, 2))
-	jwt, withViews := p.Sign(p.job()), p.n.directory.trusts
-	for range 300 {
-		account, name := []string{"apps/deploy", "apps/other"}[random.IntN(2)], []string{"main", "second"}[random.IntN(2)]
-		roles := [][]string{nil, {"read"}, {"write"}, {"read", "write"}}[random.IntN(4)]
-		if random.IntN(3) == 0 {
-			p.apply(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account, Roles: roles}})
-		} else {
-			p.trust(fsm.Trust{Account: account, Name: name, Roles: roles, SingleUse: random.IntN(4) == 0}, fmt.Sprint("repository_id=", 42+random.IntN(2)))
-		}
-		for name, gateway := range gatewaysOfDeploy {
-			p.n.directory.trusts = withViews
-			got := p.atGateway(jwt, gateway)
-			p.n.directory.trusts = new(trustindex.Index) // its first search uses no view
-			if want := p.atGateway(jwt, gateway); got != want {
-				t.Fatalf("%s: %q with views, and %q without", name, got, want)
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		p, random := crowded(t, "near-misses", 200), rand.New(rand.NewPCG(1, 2))
+		jwt, withViews := p.Sign(p.job()), p.n.directory.trusts
+		for range 300 {
+			account, name := []string{"apps/deploy", "apps/other"}[random.IntN(2)], []string{"main", "second"}[random.IntN(2)]
+			roles := [][]string{nil, {"read"}, {"write"}, {"read", "write"}}[random.IntN(4)]
+			if random.IntN(3) == 0 {
+				p.apply(&fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: account, Roles: roles}})
+			} else {
+				p.trust(fsm.Trust{Account: account, Name: name, Roles: roles, SingleUse: random.IntN(4) == 0}, fmt.Sprint("repository_id=", 42+random.IntN(2)))
+			}
+			for name, gateway := range gatewaysOfDeploy {
+				p.n.directory.trusts = withViews
+				got := p.atGateway(jwt, gateway)
+				p.n.directory.trusts = new(trustindex.Index) // its first search uses no view
+				if want := p.atGateway(jwt, gateway); got != want {
+					t.Fatalf("%s: %q with views, and %q without", name, got, want)
+				}
 			}
 		}
-	}
+	})
 }
 
 // BenchmarkJWTAtAGatewayByOtherTrusts measures a JWT whose signature is cached, where other trusts

@@ -8,6 +8,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/testkit"
 	"jeton/security/account"
 	"jeton/security/token"
 )
@@ -140,6 +141,7 @@ func TestARepeatedChangeOfADeletedUserIsUnknown(t *testing.T) {
 }
 
 func TestAHashForOnesOwnPasswordMustNotBeMoreExpensive(t *testing.T) {
+	testkit.Long(t)
 	n := oneNode(t)
 	n.hashing = algorithm(t, "pbkdf2_1000")
 	n.user("bob")

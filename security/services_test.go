@@ -13,6 +13,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/resource"
 	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
 	"jeton/security/service"
 )
 
@@ -259,13 +260,16 @@ func TestTwoServicesCannotHaveOneURL(t *testing.T) {
 }
 
 func TestAClusterAtLevel3HasNoServices(t *testing.T) {
-	n := newWorld(t).node()
-	n.bootstrapAtFirstLevel(n.world.Secret(password))
-	n.propose(&fsm.RaiseLevel{Level: 3, Members: []string{n.Member.ID}})
-	if err := n.serviceAs(elastic, ordersName, `{"public": ["/"]}`); !errors.Is(err, ErrUpgradeFirst) {
-		t.Error(err)
-	}
-	n.expectCall(ordersName, presented(n.create("t")), "403")
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := newWorld(t).node()
+		n.bootstrapAtFirstLevel(n.world.Secret(password))
+		n.propose(&fsm.RaiseLevel{Level: 3, Members: []string{n.Member.ID}})
+		if err := n.serviceAs(elastic, ordersName, `{"public": ["/"]}`); !errors.Is(err, ErrUpgradeFirst) {
+			t.Error(err)
+		}
+		n.expectCall(ordersName, presented(n.create("t")), "403")
+	})
 }
 
 func TestAServicesURLBindsATokenOnlyAgainstOtherServices(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/testing/testkit"
 	"jeton/security/internal/oauthledger"
 )
 
@@ -136,6 +137,7 @@ func TestUsesAreRecordedInLimitedSteps(t *testing.T) {
 
 // Each pending use must be looked up once. Allocations count that work without a clock.
 func TestRecordingAUseCostsTheSameHoweverManyArePending(t *testing.T) {
+	testkit.Long(t)
 	costPerUse := func(tokens int) float64 {
 		n := oneNode(t)
 		for i := range tokens {

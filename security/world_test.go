@@ -14,6 +14,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/lending"
 	"jeton/internal/testing/servicetest"
+	"jeton/internal/testing/testkit"
 	"jeton/security/account"
 	"jeton/security/rolefile"
 	"jeton/security/token"
@@ -44,11 +45,11 @@ func (w *world) node(fileLines ...string) *node {
 	dir := w.T.TempDir()
 	n := &node{Node: w.Node(), world: w, dir: dir, path: filepath.Join(dir, "service_tokens")}
 	n.write(fileLines...)
-	files := tokenfile.Open(n.path, n.Logger)
+	files := tokenfile.OpenOn(testkit.Machine(w.T), n.path, n.Logger)
 	w.T.Cleanup(files.Close)
-	fileUsers := userfile.Open(dir, n.Logger)
+	fileUsers := userfile.OpenOn(testkit.Machine(w.T), dir, dir, n.Logger) // also its data directory
 	w.T.Cleanup(fileUsers.Close)
-	fileRoles := rolefile.Open(filepath.Join(dir, "roles.yml"), n.Logger)
+	fileRoles := rolefile.OpenOn(testkit.Machine(w.T), filepath.Join(dir, "roles.yml"), n.Logger)
 	w.T.Cleanup(fileRoles.Close)
 	c := Config{
 		Log:             n.Log,

@@ -3,6 +3,8 @@ package formation
 import (
 	"math/rand/v2"
 	"testing"
+
+	"jeton/internal/testing/testkit"
 )
 
 // electorate is the nodes of a list, with their ballots and what they know of each other.
@@ -141,6 +143,7 @@ func check(t *testing.T, e electorate) {
 // The search tries every order of questions, probes, crashes and decisions.
 func TestNoOrderOfEventsMakesTwoNodesBootstrap(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	for size := 1; size <= 4; size++ {
 		seen := map[key]bool{}
 		open := []electorate{newElectorate(size)}

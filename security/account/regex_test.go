@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"jeton/internal/testing/testkit"
 )
 
 func TestARegexMatchesAsInLucene(t *testing.T) {
@@ -99,6 +101,7 @@ func TestARegexAgreesWithGos(t *testing.T) {
 }
 
 func TestADeepRegexIsRefusedWithoutAPanic(t *testing.T) {
+	testkit.Long(t)
 	for depth := 900; depth <= 1100; depth++ {
 		_, err := compileRegex("/" + strings.Repeat("(", depth) + "a" + strings.Repeat(")", depth) + "/")
 		if depth == 1100 && err == nil {
