@@ -142,6 +142,7 @@ func freshConnections(t *testing.T, c *nodetest.Cluster, roots *x509.CertPool) (
 					t.Errorf("an authentication at node%d: %v", i, err)
 				}
 				done.Add(2)
+				time.Sleep(20 * time.Millisecond) // the handshakes would otherwise take most of this package's time
 			}
 		})
 	}

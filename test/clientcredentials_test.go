@@ -13,6 +13,7 @@ import (
 // Go's own OAuth 2.0 client sends the credentials in the header, or, if it is configured to, in the
 // body.
 func TestGosOAuthClientGetsAccessTokensFromAServiceToken(t *testing.T) {
+	t.Parallel()
 	c := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.authc.token.enabled=true"}})
 	secret := create(t, lowLevel(t, asElastic(c, 0)), "build").Value
 	for name, style := range map[string]oauth2.AuthStyle{

@@ -18,6 +18,7 @@ import (
 // The low-level client asks for plain JSON, so it gets the documented format of credentials,
 // which has only the answering node's.
 func TestTheLowLevelClientCreatesListsUsesAndDeletesATokenOnAnyNode(t *testing.T) {
+	t.Parallel()
 	c := nodetest.Start(t, 3)
 	admin := lowLevel(t, asElastic(c, 0))
 
@@ -78,6 +79,7 @@ func TestTheLowLevelClientCreatesListsUsesAndDeletesATokenOnAnyNode(t *testing.T
 }
 
 func TestTheLowLevelClientReadsInfoAndHealthWithItsToken(t *testing.T) {
+	t.Parallel()
 	c := nodetest.Start(t, 3)
 	token := create(t, lowLevel(t, asElastic(c, 0)), "watch")
 	for node := range c.Nodes {

@@ -25,6 +25,7 @@ type life struct {
 
 // withEachClient runs a test once for each version, each time with a new cluster.
 func withEachClient(t *testing.T, story func(*testing.T, life)) {
+	t.Parallel()
 	for _, version := range []struct {
 		name    string
 		connect func(*testing.T, *nodetest.Cluster, int, login) client

@@ -11,6 +11,7 @@ import (
 )
 
 func TestTheTypedClientManagesRoleMappings(t *testing.T) {
+	t.Parallel()
 	security, ctx := typed(t, asElastic(nodetest.Start(t, 1), 0)).Security, t.Context()
 	rules := &types.RoleMappingRule{All: []types.RoleMappingRule{
 		{Field: &types.FieldRule{Groups: []string{"platform-team"}}},

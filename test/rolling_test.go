@@ -18,6 +18,7 @@ import (
 // A client that knows all nodes, with its default pool and retries, sees no error during a
 // rolling restart.
 func TestAnOfficialClientSeesNoErrorInARollingRestart(t *testing.T) {
+	t.Parallel()
 	for _, s := range []struct {
 		name, tls string
 		connect   func(*testing.T, *nodetest.Cluster) client

@@ -17,6 +17,7 @@ import (
 // The typed client decodes each field into its documented type. It asks for compatible-with=8,
 // so it gets the newer format of credentials, with those of all nodes.
 func TestTheTypedClientCreatesListsUsesAndDeletesATokenOnAnyNode(t *testing.T) {
+	t.Parallel()
 	c := nodetest.Start(t, 3)
 	ctx := t.Context()
 	admin := typed(t, asElastic(c, 0))
@@ -80,6 +81,7 @@ func TestTheTypedClientCreatesListsUsesAndDeletesATokenOnAnyNode(t *testing.T) {
 }
 
 func TestTheTypedClientReadsInfoAndHealth(t *testing.T) {
+	t.Parallel()
 	c := nodetest.Start(t, 3)
 	for node := range c.Nodes {
 		client := typed(t, asElastic(c, node))

@@ -14,6 +14,7 @@ import (
 )
 
 func TestATokenIsCreatedUsedRotatedAndRevokedInTheBrowser(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	c := nodetest.Start(t, 2)
 	n, other := c.Nodes[0], c.Nodes[1]
@@ -66,6 +67,7 @@ func TestATokenIsCreatedUsedRotatedAndRevokedInTheBrowser(t *testing.T) {
 }
 
 func TestTheKeyboardIsEnoughAndNoScriptIsNeeded(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	n := nodetest.Start(t, 1).Nodes[0]
 	if _, err := chromedp.Call(b.ctx, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}); err != nil {
@@ -101,6 +103,7 @@ func TestTheKeyboardIsEnoughAndNoScriptIsNeeded(t *testing.T) {
 }
 
 func TestThePageShowsThatANodeDiesAndComesBack(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	c := nodetest.Start(t, 3)
 	leader, lost := c.Leader(), c.Follower()
@@ -115,6 +118,7 @@ func TestThePageShowsThatANodeDiesAndComesBack(t *testing.T) {
 
 // The hostile page is at another port of the same host, so that the browser sends the cookie.
 func TestAHostilePageCannotSendAForm(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	n := nodetest.Start(t, 1).Nodes[0]
 	b.signIn(n)
@@ -132,6 +136,7 @@ func TestAHostilePageCannotSendAForm(t *testing.T) {
 }
 
 func TestNamesFullOfMarkupAreOnlyText(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	n := nodetest.Start(t, 1).Nodes[0]
 	const evil = `"'><img src=x onerror=document.title=1><script>document.title=1</script>{{.}}`
@@ -157,6 +162,7 @@ func TestNamesFullOfMarkupAreOnlyText(t *testing.T) {
 }
 
 func TestARoleWithACommaSurvivesItsForm(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	n := nodetest.Start(t, 1).Nodes[0]
 	const path = "/_security/user/CN=kim,OU=x"
@@ -173,6 +179,7 @@ func TestARoleWithACommaSurvivesItsForm(t *testing.T) {
 }
 
 func TestTheActionForTickedRowsStaysInView(t *testing.T) {
+	t.Parallel()
 	b := openBrowser(t)
 	n := nodetest.Start(t, 1).Nodes[0]
 	for i := range 50 {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestAServicesPageShowsItsGuards(t *testing.T) {
+	t.Parallel()
 	b, cluster := openBrowser(t), nodetest.Start(t, 1)
 	n := cluster.Nodes[0]
 	n.Do("PUT", "/_security/service/shop/orders", `{"roles":[]}`)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestSomebodyOnCallFindsWhyCallsAreRefused(t *testing.T) {
+	t.Parallel()
 	b, c := openBrowser(t), newCompany(t)
 	export := c.addServices(t)
 	c.node.Do("PUT", "/_security/role/oncall", `{"cluster":["monitor","read_security","read_audit"]}`)

@@ -12,6 +12,7 @@ import (
 
 // test/signin goes through the pages of real providers.
 func TestAnAdministratorDisablesAPersonAndSeesWhatTheyLeaveBehind(t *testing.T) {
+	t.Parallel()
 	b, provider := openBrowser(t), signintest.NewProvider(t)
 	n := nodetest.StartWith(t, 1, nodetest.Options{Settings: provider.Settings}).Nodes[0]
 	n.Do("PUT", "/_security/role_mapping/platform", `{"roles":["superuser"],"rules":{"field":{"groups":"platform-team"}}}`)

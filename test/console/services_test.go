@@ -37,6 +37,7 @@ func (c company) addServices(t *testing.T) (export string) {
 }
 
 func TestATeamTakesAServiceFromObservingToEnforcing(t *testing.T) {
+	t.Parallel()
 	b, c := openBrowser(t), newCompany(t)
 	export := c.addServices(t)
 	b.signIn(c.node)

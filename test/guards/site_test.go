@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -29,6 +30,7 @@ const patience = 20 * time.Second
 var program string
 
 func TestMain(m *testing.M) {
+	_ = flag.Set("test.parallel", "4") // the stories mostly wait; -parallel overrides it
 	dir, err := os.MkdirTemp("", "jeton-program-")
 	if err == nil {
 		program, err = programtest.Build(dir)

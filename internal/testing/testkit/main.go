@@ -4,17 +4,20 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 )
 
+// Parallel is how many stories Main runs at a time, unless -parallel is given. Stories mostly wait. With
+// many more, a busy machine's nodes miss their heartbeats, and the elections make it busier still.
+var Parallel = 4
+
 // Main runs the tests of a package that starts nodes. At the limit of -timeout, Go would print
 // thousands of their goroutines. So Main gives up just before, and prints only the stuck tests.
 func Main(m *testing.M) {
-	// Stories mostly wait. With more at a time, a busy machine's nodes miss their heartbeats, and the
-	// elections make it busier still. -parallel overrides it.
-	_ = flag.Set("test.parallel", "4")
+	_ = flag.Set("test.parallel", strconv.Itoa(Parallel))
 	flag.Parse()
 	limit := flag.Lookup("test.timeout").Value.(flag.Getter).Get().(time.Duration)
 	// Go's limit does not apply to benchmarks.

@@ -6,10 +6,12 @@ import (
 
 	"jeton/cmd/internal/cli/program"
 	"jeton/internal/testing/programtest"
+	"jeton/internal/testing/testkit"
 )
 
 const exitOK, exitFailed = 0, 1
 
 func TestMain(m *testing.M) {
+	testkit.Parallel = 6 // these wait for real timeouts
 	programtest.Main(m, func() { program.Main("dev") })
 }
