@@ -10,6 +10,8 @@ LINTBASE  ?= dda1b1e
 LOADBASE  ?= 63ae083e
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/arm64 windows/amd64 freebsd/amd64
 TIMEOUT   ?= 15m
+# For the targets that run under `nice`.
+IDLETIMEOUT ?= 30m
 FUZZTIME  ?= 30s
 BENCH     ?= .
 BENCHTIME ?= 2s
@@ -57,8 +59,9 @@ build: ## make bin/jeton, one static binary
 install: ## build and install the program into PREFIX, and as root its systemd service; docs/packaging.md
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
 
-# The cheap steps and those that fail most often come first.
-STEPS = format arch vet api lint test exhaustive openapi clients race cross monitoring compose chart vuln
+# The cheap steps and those that fail most often come first. Targets that are joined by + run together:
+# the first often waits, and the second, which does not depend on timing, uses the idle cores under `nice`.
+STEPS = format arch vet api lint test openapi clients+exhaustive race+vuln cross monitoring compose chart
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
 CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./internal/testing/guardtest ./internal/lending ./internal/system/localfile \
@@ -113,15 +116,17 @@ arch: ## the rules for imports, and the links and file names in the documents
 
 # The packages that take longest begin first.
 test: ## all package tests; seeds of fuzz tests included
-	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/jeton ./node ./internal/testing/story/... ./... jeton/client
+	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/internal/story/processes ./cluster ./node ./cmd/jeton ./security ./... jeton/client
 
-exhaustive: ## every route with the greedy team's largest input, and every order of a CA rotation
-	$(REPORT) $(GO) test -vet=off ./internal/testing/story/greedy ./node -run 'HarmOnlyItself|SeparatesMembers' -exhaustive
+exhaustive: ## the greedy team's largest inputs, every order of a CA rotation, and the simulation with guards
+	nice -n 19 $(REPORT) $(GO) test -vet=off -timeout $(IDLETIMEOUT) -overlay cluster/testdata/guards.json ./internal/testing/story/greedy ./node ./cluster \
+		-run 'HarmOnlyItself|SeparatesMembers|SimulationOf(Guards|Outages)' -exhaustive
 
-VIRTUAL = $(shell grep -rl --include='*_test.go' --exclude-dir=test --exclude-dir=tools 'testkit\.Virtual\b' . | xargs -r -n 1 dirname | sort -u)
+# Most tests of cluster and security use the real clock.
+VIRTUAL = $(filter-out ./cluster ./security,$(shell grep -rl --include='*_test.go' --exclude-dir=test --exclude-dir=tools 'testkit\.Virtual\b' . | xargs -r -n 1 dirname | sort -u))
 
 # The first command only compiles, which would take ten times as long beside the loops.
-busy: ## the packages that use virtual time, beside 20 busy loops, never from the cache
+busy: ## the packages whose stories use virtual time, beside 20 busy loops, never from the cache
 	$(GO) test -vet=off -run '^$$' $(VIRTUAL) >/dev/null
 	sh tools/lint/busy.sh $(GO) test -vet=off -count 1 -timeout 1h $(VIRTUAL)
 
@@ -238,7 +243,7 @@ vuln image: export GOTOOLCHAIN = $(RELEASE_GO)
 # Never from the cache: it does not see files outside of the module of the tools.
 # With -v, so that a vulnerability without a fix is seen.
 vuln: ## known vulnerabilities in the program, by the database that tools/go.mod pins
-	cd tools && $(GO) test -count 1 -v -timeout $(TIMEOUT) ./vuln
+	cd tools && nice -n 19 $(GO) test -count 1 -v -timeout $(IDLETIMEOUT) ./vuln
 
 # The image is built from the binary alone: nothing is pulled.
 image: ## make the container image IMAGE with ENGINE; docs/packaging.md

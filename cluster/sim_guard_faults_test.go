@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"math/rand/v2"
-	"os/exec"
 	"testing"
 	"time"
 
@@ -30,18 +29,15 @@ func TestSimulationOfGuards(t *testing.T) {
 	})
 }
 
-// simulateGuards runs each profile twice. Without the overlay, it runs the test again with it.
+// simulateGuards runs each profile twice. It needs the overlay, which adds the real guards.
 func simulateGuards(t *testing.T, profiles []profile, enough func(*guardTally) bool) {
-	testkit.Long(t)
 	withoutRaceDetector(t)
 	t.Parallel()
 	if newClientGuard == nil {
-		again := exec.Command("go", "test", "-vet=off", "-count=1", "-overlay", guardOverlay, "-run", "^"+t.Name()+"$", "./cluster")
-		again.Dir = ".."
-		if output, err := again.CombinedOutput(); err != nil {
-			t.Errorf("%v:\n%s", err, output)
+		if *testkit.Exhaustive {
+			t.Fatal("this test needs go test -overlay " + guardOverlay)
 		}
-		return
+		t.Skip("make exhaustive runs it")
 	}
 	var tally guardTally
 	for i := range 2 * len(profiles) {

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Runs the targets $1 one after another, until one fails. The other arguments are variables for make.
-# At the end it prints the skipped tests and the time of each target.
+# Runs the steps $1 one after another, until one fails. A step is a target, or several that are joined
+# by + and run together. The other arguments are variables for make. At the end it prints the skipped
+# tests and the time of each step.
 set -eu
 go=${GO:-go} make=${MAKE:-make} steps=$1
 shift
@@ -22,9 +23,14 @@ for step in $steps; do
 	if [ -n "$failed" ]; then
 		line="     -  $step (not run)"
 	else
-		printf '\n==> make %s\n' "$step"
+		case $step in
+		*+*) targets="-j $(echo "$step" | tr + ' ')" ;;
+		*) targets=$step ;;
+		esac
+		printf '\n==> make %s\n' "$targets"
 		start=$(date +%s)
-		"$make" --no-print-directory "$step" "$@" REPORT="'$work/report' run '$work/skips'" || failed="make $step"
+		# shellcheck disable=SC2086 # a list
+		"$make" --no-print-directory $targets "$@" REPORT="'$work/report' run '$work/skips'" || failed="make $targets"
 		line=$(took "$start" "$step${failed:+ FAILED}")
 		echo "$line"
 	fi
