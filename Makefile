@@ -114,9 +114,9 @@ cross: ## build the program for every platform of PLATFORMS
 arch: ## the rules for imports, and the links and file names in the documents
 	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./internal/testing/arch
 
-# The packages that take longest begin first.
+# The packages that take longest begin first. processes and cluster are apart, because both use the real clock.
 test: ## all package tests; seeds of fuzz tests included
-	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/internal/story/processes ./cluster ./node ./cmd/jeton ./security ./... jeton/client
+	$(REPORT) $(GO) test -vet=off -timeout $(TIMEOUT) ./cmd/internal/story/processes ./node ./cmd/jeton ./cluster ./security ./... jeton/client
 
 exhaustive: ## the greedy team's largest inputs, every order of a CA rotation, and the simulation with guards
 	nice -n 19 $(REPORT) $(GO) test -vet=off -timeout $(IDLETIMEOUT) -overlay cluster/testdata/guards.json ./internal/testing/story/greedy ./node ./cluster \
