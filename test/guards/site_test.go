@@ -4,7 +4,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
-	"flag"
 	"fmt"
 	"log/slog"
 	"net"
@@ -30,7 +29,6 @@ const patience = 20 * time.Second
 var program string
 
 func TestMain(m *testing.M) {
-	_ = flag.Set("test.parallel", "4") // the stories mostly wait; -parallel overrides it
 	dir, err := os.MkdirTemp("", "jeton-program-")
 	if err == nil {
 		program, err = programtest.Build(dir)
@@ -39,9 +37,8 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	code := m.Run()
+	testkit.Main(m)
 	_ = os.RemoveAll(dir)
-	os.Exit(code)
 }
 
 // must turns the error of a step that has to succeed into a panic.
