@@ -12,6 +12,7 @@ import (
 
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/program"
+	"jeton/internal/system/machine"
 	"jeton/internal/testing/testkit"
 )
 
@@ -41,9 +42,15 @@ type Server struct {
 // Start starts a command. Unlike Run, it takes the arguments without the program's name. The command
 // is stopped when the test ends.
 func Start(t testing.TB, environ []string, args ...string) *Server {
+	return StartOn(t, testkit.Machine(t), environ, args...)
+}
+
+// StartOn is Start on another machine, such as one that the test can cut off.
+func StartOn(t testing.TB, on machine.Machine, environ []string, args ...string) *Server {
 	ctx, signal := context.WithCancel(context.Background())
 	s := &Server{t: t, signal: signal, gone: make(chan struct{})}
 	p := newProgram(t, strings.NewReader(""), &s.Stdout, &s.Stderr, environ)
+	p.Machine = on
 	go func() {
 		defer close(s.gone)
 		s.code = program.Run(ctx, p, append([]string{"jeton"}, args...))

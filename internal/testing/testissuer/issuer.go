@@ -37,8 +37,11 @@ type Issuer struct {
 }
 
 // New starts an issuer that signs with RS256. It stops when the test ends.
-func New(t testing.TB) *Issuer {
-	i := Offline("", "RS256")
+func New(t testing.TB) *Issuer { return NewWith(t, "RS256") }
+
+// NewWith is New with another algorithm, as for Offline.
+func NewWith(t testing.TB, algorithm string) *Issuer {
+	i := Offline("", algorithm)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /.well-known/openid-configuration", func(w http.ResponseWriter, _ *http.Request) {
 		i.serve(w, must(json.Marshal(map[string]string{"issuer": i.URL, "jwks_uri": i.JWKSURL()})), 0)

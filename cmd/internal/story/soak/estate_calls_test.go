@@ -1,0 +1,233 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/client"
+	"jeton/internal/testing/spec"
+)
+
+// An entrance is where calls are decided: a guard, or a node that a gateway asks.
+type entrance struct {
+	name, url string
+	host      *host
+	// process counts its starts and stops, so it is odd while the entrance is down.
+	process int
+	alone   time.Time // see spec.Call
+	readyAt time.Time // until then it is recovering
+	loss    *spec.Loss
+	known   map[caller]time.Time // when each has last passed
+}
+
+// A caller is a request of a credential's holder, or of a proxy or a transport.
+type caller struct {
+	held    *credential
+	holder  *holder
+	request spec.Request
+}
+
+// An admission is a call that has passed with an identity, which the audit log must have.
+type admission struct {
+	service string
+	at      time.Time
+}
+
+// serve is each service. It says whom its guard has named, and keeps a stream open.
+func serve(w http.ResponseWriter, r *http.Request) {
+	for _, name := range []string{"Remote-User", "Remote-Groups"} {
+		w.Header().Set(name, r.Header.Get(name))
+	}
+	if r.Header.Get("Accept") == "text/event-stream" {
+		_ = http.NewResponseController(w).Flush()
+		<-r.Context().Done()
+	}
+}
+
+// probe tries each credential at every guard and at one node, without waiting for the answers.
+func (e *estate) probe() {
+	s := e.state()
+	for _, held := range e.issued {
+		for _, g := range e.guards {
+			r := drawRequest(e.random, s, g.service)
+			stream := r.Method == http.MethodGet && e.oneIn(40)
+			e.calls.Go(func() { e.call(&g.entrance, caller{held: held, request: r}, e.client.Load(), g.url, stream) })
+		}
+		m, r := pick(e.run, e.nodes...), drawRequest(e.random, s, pick(e.run, services...))
+		e.calls.Go(func() {
+			e.call(&m.entrance, caller{held: held, request: r}, e.client.Load(), m.url+"/_jeton/check/"+r.Service, false)
+		})
+	}
+	time.Sleep(50 * time.Millisecond) // for those that need not wait
+}
+
+// call sends a request, and has the model judge its outcome.
+func (e *estate) call(at *entrance, who caller, with *http.Client, base string, stream bool) {
+	req := requestFor(who.held, base, who.request).WithContext(e.ctx)
+	e.mu.Lock()
+	process, c := at.process, spec.Call{Request: who.request, Sent: time.Now()}
+	if stream = stream && e.streaming < 8; stream {
+		req.Header.Set("Accept", "text/event-stream")
+		with = &http.Client{Transport: with.Transport}
+	}
+	e.mu.Unlock()
+	if process%2 == 1 {
+		return
+	}
+	resp, err := with.Do(req)
+	outcome := fmt.Sprint(err)
+	if err == nil {
+		defer resp.Body.Close()
+		if c.Got, outcome = answerIn(resp), resp.Status; !c.Got.Passes {
+			body, _ := io.ReadAll(resp.Body) // only for the message
+			outcome += " " + string(body)
+		}
+	}
+	e.judge(at, process, who, c, outcome)
+	if stream && c.Got.Passes {
+		e.watch(at, process, who, c, resp.Body)
+	}
+}
+
+// watch judges a stream every few seconds while it is open, and once when it is closed.
+func (e *estate) watch(at *entrance, process int, who caller, opening spec.Call, body io.Reader) {
+	e.mu.Lock()
+	e.streaming++
+	// If the state has just changed, nobody can tell which trust has admitted a JWT.
+	pinned, sure := e.history.Present().Pinned(who.held.Credential, who.request, spec.At(opening.Sent)), e.history.StateAt(opening.Sent.Add(-time.Millisecond)) == e.history.Present()
+	e.mu.Unlock()
+	defer e.locked(func() { e.streaming-- })
+	if !sure || opening.Got != e.state().Check(who.held.Credential, who.request, spec.At(opening.Sent)) {
+		return
+	}
+	closed := make(chan struct{})
+	e.calls.Go(func() {
+		_, _ = io.Copy(io.Discard, body)
+		close(closed)
+	})
+	c := spec.Call{Credential: pinned, Request: who.request, Opened: &opening.Got}
+	for range 60 {
+		select {
+		case <-closed:
+			c.Sent, c.Got = opening.Sent, spec.Answer{}
+			e.judge(at, process, who, c, "the stream was closed")
+			return
+		case <-time.After(4 * time.Second):
+			// Without a node, a guard closes it only after auth.lease.
+			c.Sent, c.Got = time.Now().Add(-8*time.Second), opening.Got
+			e.judge(at, process, who, c, "the stream is still open")
+		}
+	}
+}
+
+func (e *estate) locked(f func()) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	f()
+}
+
+// judge completes a call with what its entrance has gone through.
+func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outcome string) {
+	e.mu.Lock()
+	if at.process != process || e.ctx.Err() != nil {
+		e.mu.Unlock()
+		return
+	}
+	c.Answered, c.Skew, c.Alone, c.Known, c.Recovering = time.Now(), e.skew, at.alone, at.known[who], at.readyAt.After(c.Sent)
+	if e.calmAt.IsZero() || e.calmAt.After(c.Sent) {
+		c.Troubled = e.troubled
+	}
+	var label string
+	if h := who.holder; h != nil {
+		c.Credential, c.Proxied, c.Recovering, label = h.token.secret, true, c.Recovering || h.token.readyAt.After(c.Sent), h.name
+	} else if label = who.held.label; c.Credential == nil {
+		c.Credential = who.held.Credential
+	}
+	verdict, err := e.history.Judge(c)
+	if c.Got.As != "" && c.Opened == nil {
+		e.admitted = append(e.admitted, admission{c.Request.Service, c.Sent})
+		if at.alone.IsZero() && !c.Recovering && c.Sent.After(e.shaken) {
+			if at.known == nil {
+				at.known = map[caller]time.Time{}
+			}
+			at.known[who] = c.Sent
+		}
+	}
+	e.mu.Unlock()
+	if e.count(verdict); err != nil {
+		e.fail("%v\n%s at %s, sent at %s: %+v\n%s", err, label, at.name, c.Sent.Sub(e.began), c.Request, outcome)
+	}
+}
+
+// acknowledged checks that each warning has a cause.
+func (e *estate) acknowledged(c change, got reply) {
+	var unfounded []string
+	e.locked(func() {
+		for service := range got.warned {
+			if !e.doubtful && !slices.ContainsFunc(e.losses, func(l *spec.Loss) bool { return e.history.Justifies(*l, service, c.about, time.Now()) }) {
+				unfounded = append(unfounded, service)
+			}
+		}
+		for _, g := range e.guards {
+			for who := range g.known {
+				if c.endsLogins && who.holder != nil {
+					delete(g.known, who)
+				}
+			}
+		}
+	})
+	if unfounded != nil {
+		e.fail("%s: the last change warns about %v, although no guard or node is lost that it could concern",
+			map[bool]string{true: "isolated", false: "truthful"}[c.about.Account != "" && len(e.losses) > 0], unfounded)
+	}
+}
+
+// checkStatus expects green from a healthy cluster, and otherwise the names of the nodes that are broken.
+func (e *estate) checkStatus() {
+	var broken []string
+	for _, m := range e.nodes {
+		if m.stopped || m.host.cut.fromNodes || time.Duration(m.ahead.Load()).Abs() > time.Minute {
+			broken = append(broken, m.name)
+		}
+	}
+	got := e.operate("status")
+	_, attention, _ := strings.Cut(got.out, "needs attention")
+	if strings.Contains(got.out, " is green") != (broken == nil) || slices.ContainsFunc(broken, func(name string) bool { return !strings.Contains(attention, name) }) {
+		e.fail("truthful: the broken nodes are %v, but the status is:\n%s", broken, got.text)
+	}
+}
+
+// checkAudit searches a stretch of the past. If the answer calls itself complete, it must have every call.
+func (e *estate) checkAudit() {
+	service, since := pick(e.run, services...), e.began.Add(time.Duration(e.random.Int64N(int64(time.Since(e.began)))))
+	until := since.Add(pick(e.run, time.Minute, 3*time.Minute, time.Hour))
+	args, last := []string{"audit", "--service", service, "--since", since.Format(time.RFC3339), "--limit", "5000"}, time.Now().Add(-time.Second)
+	if until.Before(last) {
+		// A summary of calls has the time of the last one.
+		args, last = append(args, "--until", until.Format(time.RFC3339)), until.Add(-40*time.Second)
+	}
+	var made, found int64
+	e.locked(func() {
+		for _, a := range e.admitted {
+			if a.service == service && a.at.After(since.Add(settling/2)) && a.at.Before(last) {
+				made++
+			}
+		}
+	})
+	result := decode[client.AuditResult](e.operate(append(args, "-o", "json")...))
+	for _, event := range result.Events {
+		if event.Action == "access_granted" && event.Rule != "" {
+			found += max(1, event.Count)
+		}
+	}
+	complete := result.Complete != nil && *result.Complete && !result.More
+	if e.count(map[bool]spec.Verdict{true: spec.MustPass, false: spec.Either}[complete]); complete && found < made {
+		e.fail("truthful: the audit log calls itself complete from %s to %s, but has %d of %d calls of %s", since.Sub(e.began), until.Sub(e.began), found, made, service)
+	}
+}

@@ -1,0 +1,228 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"slices"
+	"time"
+
+	"jeton/internal/testing/spec"
+)
+
+// faultSteps need no majority.
+var faultSteps = []step{
+	{name: "break a node", weight: 6, do: inEstate((*estate).breakNode), atOnce: true},
+	{name: "break all nodes", weight: 3, do: inEstate((*estate).breakAllNodes), atOnce: true},
+	{name: "cut off a guard", weight: 8, do: inEstate((*estate).cutOffGuard), atOnce: true},
+	{name: "stop a guard", weight: 3, do: inEstate((*estate).stopGuard), atOnce: true},
+	{name: "kill a guard", weight: 3, do: inEstate((*estate).killGuard), atOnce: true},
+	{name: "set a clock wrong", weight: 2, do: inEstate((*estate).setClockWrong)},
+	{name: "repair the nodes", weight: 8, do: inEstate((*estate).healNodes), atOnce: true},
+	{name: "repair everything", weight: 3, do: inEstate((*estate).heal), atOnce: true},
+}
+
+// happen tells the model about a fault or a repair, and then carries it out. plan changes what the estate
+// knows, and may be quicker than the processes.
+func (e *estate) happen(text string, plan, act func()) {
+	e.tell("%s", text)
+	e.locked(func() {
+		plan()
+		e.shaken = forever
+		for _, g := range e.guards {
+			e.reassess(&g.entrance, g.server != nil && (g.host.cut.fromNodes || !e.hasMajority()), spec.Loss{Service: g.service, Started: g.started})
+		}
+		for _, m := range e.nodes {
+			e.reassess(&m.entrance, m.host.cut.fromNodes || !e.hasMajority(), spec.Loss{Started: time.Now().Add(-settling)})
+		}
+		if e.troubled.IsZero() || !e.calmAt.IsZero() && time.Now().After(e.calmAt) {
+			e.troubled = time.Now()
+		}
+		e.calmAt = time.Time{}
+	})
+	act()
+	e.locked(func() {
+		e.shaken = time.Now().Add(settling)
+		for _, entrance := range e.entrances() {
+			if entrance.readyAt.Equal(forever) {
+				entrance.readyAt = e.shaken
+			}
+			if l := entrance.loss; l != nil && entrance.alone.IsZero() && entrance.process%2 == 0 {
+				l.Found, entrance.loss = e.shaken, nil
+			}
+		}
+		if len(e.healthy()) == len(e.nodes) && !slices.ContainsFunc(e.guards, func(g *guard) bool { return !g.alone.IsZero() }) {
+			e.calmAt = e.shaken
+		}
+	})
+}
+
+// reassess notes that an entrance has lost the majority, or has found it again.
+func (e *estate) reassess(at *entrance, alone bool, loss spec.Loss) {
+	switch {
+	case alone && at.alone.IsZero():
+		if at.alone = time.Now(); at.alone.Before(at.readyAt) {
+			at.known = nil
+		}
+		e.lose(at, loss)
+	case !alone && !at.alone.IsZero():
+		at.alone, at.readyAt = time.Time{}, forever
+	}
+}
+
+func (e *estate) lose(at *entrance, loss spec.Loss) {
+	if at.loss == nil {
+		loss.Lost = time.Now()
+		at.loss, e.losses = &loss, append(e.losses, &loss)
+	}
+}
+
+func (e *estate) breakNode() {
+	if healthy := e.healthy(); len(healthy) > 0 {
+		e.setClocksRight()
+		e.breakIn(pick(e.run, healthy...), e.random.IntN(6))
+	}
+}
+
+// breakAllNodes breaks them in the same way, but nodes rarely fail together.
+func (e *estate) breakAllNodes() {
+	e.setClocksRight()
+	way := pick(e.run, 0, 0, 1, 2, 4)
+	for _, m := range e.healthy() {
+		e.breakIn(m, way)
+		time.Sleep(pick(e.run, 0, time.Second, 10*time.Second))
+	}
+}
+
+func (e *estate) breakIn(m *member, way int) {
+	m.lagging = time.Now()
+	if way < 2 {
+		e.stopNode(m, way == 1)
+		return
+	}
+	c := cut{fromNodes: true, fromClients: way%2 == 0, resets: way < 4}
+	e.happen(m.name+map[bool]string{true: " is cut off", false: " is cut off from the other nodes"}[c.fromClients]+hangs(c), func() { m.host.setCut(c) }, func() {})
+}
+
+func hangs(c cut) string { return map[bool]string{false: ", and its connections hang"}[c.resets] }
+
+func (e *estate) stopNode(m *member, crash bool) {
+	e.happen(m.name+map[bool]string{true: " crashes", false: " stops in order"}[crash], func() {
+		if m.stopped, m.process, m.known = true, m.process+1, nil; crash {
+			e.lose(&m.entrance, spec.Loss{Started: time.Now().Add(-settling)})
+		}
+	}, func() {
+		if !crash {
+			m.Stop()
+			return
+		}
+		was := m.host.cut
+		m.host.setCut(cut{true, true, true}) // so that it says no goodbye
+		m.Drop()
+		time.Sleep(time.Millisecond)
+		m.host.setCut(was)
+	})
+}
+
+// healNodes reconnects the nodes, and starts those that are down.
+func (e *estate) healNodes() {
+	e.setClocksRight()
+	if len(e.healthy()) < len(e.nodes) {
+		e.startNodes("all nodes are repaired", e.nodes...)
+	}
+}
+
+func (e *estate) startNodes(text string, members ...*member) {
+	down := slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return !m.stopped })
+	e.happen(text, func() {
+		for _, m := range members {
+			m.host.setCut(cut{})
+			m.stopped, m.lagging = false, time.Time{}
+		}
+	}, func() {
+		e.cluster.StartAll(nodesOf(down)...)
+		e.cluster.WaitReady()
+		e.locked(func() {
+			for _, m := range down {
+				m.process++
+			}
+		})
+	})
+}
+
+func (e *estate) heal() {
+	e.healNodes()
+	for _, g := range e.guards {
+		if g.server != nil && g.host.cut.fromNodes {
+			e.happen(g.name+" is reconnected", func() { g.host.setCut(cut{}) }, func() {})
+		}
+	}
+}
+
+// runningGuard returns nil if the one that it picks is down.
+func (e *estate) runningGuard() *guard {
+	if g := pick(e.run, e.guards...); g.server != nil {
+		return g
+	}
+	return nil
+}
+
+func (e *estate) cutOffGuard() {
+	if g, c := e.runningGuard(), (cut{fromNodes: true, resets: e.oneIn(2)}); g != nil {
+		e.happen(g.name+" is cut off"+hangs(c), func() { g.host.setCut(c) }, func() {})
+	}
+}
+
+func (e *estate) stopGuard() { e.endGuard(false) }
+func (e *estate) killGuard() { e.endGuard(true) }
+
+// endGuard ends a guard. A new one starts before the next step that waits for a steady cluster.
+func (e *estate) endGuard(kill bool) {
+	g := e.runningGuard()
+	if g == nil {
+		return
+	}
+	e.tell("%s %s", g.name, map[bool]string{true: "is killed", false: "stops in order"}[kill])
+	server := g.server
+	e.locked(func() {
+		if kill || time.Now().Before(g.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet
+			e.lose(&g.entrance, spec.Loss{Service: g.service, Started: g.started})
+		}
+		g.process, g.server, g.alone, g.loss = g.process+1, nil, time.Time{}, nil
+	})
+	if kill {
+		g.host.setCut(cut{fromNodes: true, resets: true})
+	}
+	server.Stop()
+	g.host.setCut(cut{fromNodes: true, resets: true}) // what it has sent into a cut never arrives
+}
+
+// setClockWrong sets one clock of a healthy cluster, by less or by more than the nodes tolerate.
+func (e *estate) setClockWrong() {
+	if e.setClocksRight(); len(e.healthy()) == len(e.nodes) {
+		e.setClock(e.anyNode(), pick(e.run, 4*time.Second, -4*time.Second, time.Hour, -time.Hour))
+	}
+}
+
+func (e *estate) setClocksRight() {
+	for _, m := range e.nodes {
+		if m.ahead.Load() != 0 {
+			e.setClock(m, 0)
+		}
+	}
+}
+
+// setClock waits until the nodes have compared their clocks. Until then, the node goes by the wrong one.
+func (e *estate) setClock(m *member, ahead time.Duration) {
+	e.tell("the clock of %s is %s ahead", m.name, ahead)
+	leap := ahead - time.Duration(m.ahead.Load())
+	e.locked(func() { e.skew = max(e.skew, leap.Abs()+time.Second) })
+	if leap.Abs() > time.Minute {
+		e.setReady(forever)
+	}
+	m.ahead.Store(int64(ahead))
+	time.Sleep(settling)
+	if leap.Abs() > time.Minute {
+		e.locked(func() { e.skew, e.admitted = 5*time.Second, nil }) // the audit log has the wrong times too
+		e.setReady(time.Now().Add(settling))
+	}
+}

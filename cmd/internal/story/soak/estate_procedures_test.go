@@ -1,0 +1,166 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"path/filepath"
+	"slices"
+	"time"
+
+	"jeton/internal/testing/spec"
+	"jeton/node/nodetest"
+)
+
+// procedureSteps are an operator's tasks, as the manual describes them. Guards that are cut off stay so.
+var procedureSteps = []step{
+	{name: "restart the nodes one by one", weight: 2, do: onHealthyNodes((*estate).rollingRestart)},
+	{name: "rotate the CA", weight: 2, do: onHealthyNodes((*estate).rotateCA)},
+	{name: "move leadership and votes", weight: 1, do: onHealthyNodes((*estate).moveVotes)},
+	{name: "change the lease", weight: 1, do: onHealthyNodes((*estate).changeLease)},
+	{name: "let a node leave", weight: 2, do: onHealthyNodes((*estate).leave)},
+	{name: "replace a lost node", weight: 1, do: onHealthyNodes((*estate).replaceNode)},
+	{name: "recover from a lost majority", weight: 2, do: inEstate((*estate).recoverFromSurvivor)},
+	{name: "restore into a new cluster", weight: 2, do: inEstate((*estate).rebuild)},
+}
+
+func onHealthyNodes(do func(*estate)) func(*run) {
+	return func(r *run) {
+		r.estate.healNodes()
+		r.steady()
+		do(r.estate)
+	}
+}
+
+func nodesOf(members []*member) (nodes []*nodetest.Node) {
+	for _, m := range members {
+		nodes = append(nodes, m.Node)
+	}
+	return nodes
+}
+
+func (e *estate) rollingRestart() {
+	for _, m := range e.nodes {
+		e.stopNode(m, false)
+		e.startNodes(m.name+" starts", m)
+		e.awaitGreen()
+	}
+}
+
+func (e *estate) awaitGreen() {
+	e.operate("health", "--wait-for-status", "green", "--wait-for-nodes", "3", "--timeout", "60s")
+}
+
+func (e *estate) rotateCA() {
+	e.operate("ca", "rotate", "--prepare")
+	e.distributeCA([]byte(e.operate("node", "ca").out))
+	e.pass(10 * time.Second)
+	e.operate("ca", "rotate")
+	e.distributeCA([]byte(e.operate("node", "ca").out))
+}
+
+func (e *estate) moveVotes() {
+	name := e.anyNode().name
+	e.happen("an operator moves the votes", func() {}, func() {
+		e.operate("node", "demote", name)
+		e.operate("node", "promote", name)
+		e.awaitGreen()
+		e.operate("node", "transfer-leadership", name)
+	})
+}
+
+func (e *estate) changeLease() {
+	e.operate("settings", "set", "auth.lease="+pick(e.run, "3s", "5s"), "autopilot.min_quorum=3")
+	e.setReady(time.Now().Add(settling)) // the guards' terms change
+}
+
+func (e *estate) leave() {
+	m := e.anyNode()
+	e.happen(m.name+" leaves", func() { m.stopped, m.process, m.known = true, m.process+1, nil }, func() {
+		e.operate("node", "leave", "--url", m.url)
+		m.Stop()
+	})
+	e.rejoin(m)
+}
+
+func (e *estate) replaceNode() {
+	m := e.anyNode()
+	e.stopNode(m, true)
+	e.locked(func() { m.loss = nil }) // nobody can know that it will not return
+	time.Sleep(settling)
+	if e.oneIn(2) {
+		e.operate("node", "remove", m.name)
+	}
+	e.rejoin(m)
+}
+
+// rejoin starts a node with an empty disk.
+func (e *estate) rejoin(m *member) {
+	e.loseDisk(m)
+	e.startNodes(m.name+" joins with an empty disk", m)
+}
+
+func (e *estate) loseDisk(m *member) {
+	e.noteCommands(m)
+	m.LoseDisk()
+}
+
+// loseAll ends all nodes, for good or for a recovery.
+func (e *estate) loseAll() {
+	e.setClocksRight()
+	for _, m := range e.nodes {
+		if !m.stopped {
+			e.stopNode(m, true)
+		}
+	}
+	e.doubtful = true
+	e.pass(pick(e.run, 5*time.Second, time.Minute))
+}
+
+// recoverFromSurvivor prefers a survivor that has missed changes.
+func (e *estate) recoverFromSurvivor() {
+	survivor, state, since := e.anyNode(), e.state(), time.Now()
+	if i := slices.IndexFunc(e.nodes, func(m *member) bool { return !m.lagging.IsZero() }); i >= 0 {
+		survivor, since = e.nodes[i], e.nodes[i].lagging
+		e.locked(func() { state = e.history.StateAt(since) })
+	}
+	e.loseAll()
+	e.operate("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
+	e.rewind("only "+survivor.name+" has survived", state)
+	e.goBack(since)
+	e.happen(survivor.name+" starts, and the others join with empty disks", func() {
+		for _, m := range e.nodes {
+			m.host.setCut(cut{})
+			m.stopped, m.lagging = false, time.Time{}
+		}
+	}, func() {
+		for _, m := range slices.Concat([]*member{survivor}, slices.DeleteFunc(slices.Clone(e.nodes), func(m *member) bool { return m == survivor })) {
+			if m != survivor {
+				e.loseDisk(m)
+			}
+			e.cluster.StartAll(m.Node)
+			e.cluster.WaitReady()
+			e.locked(func() { m.process++ })
+		}
+		e.refreshKeys()
+	})
+}
+
+// rebuild forms a new cluster. Its CA is new, so guards reach it only after the restore.
+func (e *estate) rebuild() {
+	if len(e.backups) == 0 {
+		return
+	}
+	e.loseAll()
+	for _, m := range e.nodes {
+		e.loseDisk(m)
+	}
+	e.rewind("every disk is lost", spec.New())
+	e.startNodes("a new cluster forms", e.nodes...)
+	e.setReady(forever)
+	guardsFile := e.caFile
+	e.caFile = filepath.Join(e.dir, "operator.crt")
+	e.distributeCA(e.cluster.CACert())
+	e.restore(e.lastBackup(), false, true)
+	e.caFile = guardsFile
+	e.distributeCA(e.cluster.CACert())
+}

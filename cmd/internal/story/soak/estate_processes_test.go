@@ -1,0 +1,289 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/client"
+	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/spec"
+	"jeton/internal/testing/testkit"
+)
+
+// tokenLifetime leaves a value three outage times when it is renewed.
+const tokenLifetime = 20 * time.Minute
+
+// forever stands for a time that is not yet known.
+var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
+
+// A tokenFile has the renewable token of a guard or a caller. The model knows all its values as one that never
+// expires, because its holder keeps renewing it.
+type tokenFile struct {
+	name    spec.Name
+	path    string
+	secret  spec.Secret
+	value   string
+	renewed []time.Time // when the file got each value
+	// readyAt is when its holder can be expected to work. It is forever if a person must deliver a new value.
+	readyAt time.Time
+}
+
+type guard struct {
+	entrance
+	service string
+	token   *tokenFile
+	server  *commandtest.Server
+	started time.Time
+}
+
+// A holder is a program that calls one service, through jeton proxy or the Go transport.
+type holder struct {
+	name    string
+	token   *tokenFile
+	guard   *guard
+	isProxy bool
+	every   time.Duration
+	stop    func()
+}
+
+func (e *estate) newTokenFile(account, name string) *tokenFile {
+	f := &tokenFile{name: spec.Name{Account: account, Name: name}, path: filepath.Join(e.dir, fmt.Sprint(e.newID(), ".token"))}
+	e.deliver(f)
+	e.calls.Go(func() {
+		for hindered := time.Now(); sleep(e.ctx, 5*time.Second); {
+			value, _ := os.ReadFile(f.path) // it is replaced in one step
+			e.locked(func() {
+				if string(value) != f.value {
+					f.value, f.renewed = string(value), append(f.renewed, time.Now())
+				}
+				if !e.history.Present().Identifies(f.secret, time.Now()) || !e.hasMajority() {
+					hindered = time.Now()
+				}
+				if time.Since(f.renewed[len(f.renewed)-1]) > tokenLifetime-time.Minute && time.Since(hindered) < time.Minute {
+					f.readyAt = forever // it could not renew in time
+				}
+			})
+		}
+	})
+	return f
+}
+
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-time.After(d):
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+// deliver gives a holder a new value, as a person does.
+func (e *estate) deliver(f *tokenFile) {
+	if _, exists := e.state().Accounts[f.name.Account]; !exists {
+		return
+	}
+	id, now := e.newID(), time.Now()
+	c := change{about: spec.Subject{Account: f.name.Account}, endsLogins: true, effect: func(s *spec.State) bool {
+		return s.RotateToken(f.name, id, spec.TokenOptions{}, now) || s.CreateToken(f.name, id, spec.TokenOptions{}, now)
+	}}
+	args := []string{"token", "rotate", "--grace=0"}
+	if _, exists := e.state().Tokens[f.name]; !exists {
+		args, c.effect = []string{"token", "create"}, func(s *spec.State) bool { return s.CreateToken(f.name, id, spec.TokenOptions{}, now) }
+	}
+	e.locked(func() { f.secret, f.readyAt = spec.Secret{ID: id}, forever })
+	e.jeton(c, append(args, f.name.Account, f.name.Name, "--renewable", "--expires", flagOf(tokenLifetime), "--output-file", f.path)...)
+	e.locked(func() { f.renewed, f.readyAt = append(f.renewed, now), time.Now().Add(settling) })
+}
+
+func (e *estate) needsPerson(f *tokenFile) (needs bool) {
+	e.locked(func() { needs = f.readyAt.Equal(forever) || !e.history.Present().Identifies(f.secret, time.Now()) })
+	return needs
+}
+
+func (e *estate) deliverToGuards() {
+	for _, g := range e.guards {
+		if e.needsPerson(g.token) {
+			e.deliver(g.token)
+			e.locked(func() { g.readyAt = time.Now().Add(settling) })
+		}
+		if _, exists := e.state().Services[g.service]; exists && g.server == nil {
+			e.startGuard(g)
+		}
+	}
+}
+
+func (e *estate) deliverToCaller() {
+	needy := slices.DeleteFunc(slices.Clone(e.holders), func(h *holder) bool { return !e.needsPerson(h.token) })
+	e.deliver(pick(e.run, append(needy, pick(e.run, e.holders...))...).token)
+}
+
+func (e *estate) revokeCallersToken() {
+	name := pick(e.run, e.holders...).token.name
+	e.jeton(change{about: spec.Subject{Account: name.Account}, revokes: true, effect: func(s *spec.State) bool { return s.RevokeToken(name) }},
+		"token", "revoke", name.Account, name.Name)
+}
+
+func (e *estate) startGuards() {
+	for _, service := range services {
+		e.setRoles("", service, nil)
+		g := &guard{service: service, token: e.newTokenFile(service, "guard")}
+		g.name, g.url, g.process = "the guard of "+service, "http://"+testkit.FreeAddress(e.t), 1
+		e.guards = append(e.guards, g)
+		e.startGuard(g)
+	}
+}
+
+func (e *estate) startGuard(g *guard) {
+	e.tell("%s starts", g.name)
+	host := e.network.newHost(false)
+	e.tally.saw("jeton guard")
+	g.server = commandtest.StartOn(e.t, host.machine(), e.allNodes(),
+		"guard", g.service, "--token-file", g.token.path, "--listen", strings.TrimPrefix(g.url, "http://"), "--upstream", e.upstream)
+	g.server.Ready()
+	e.locked(func() {
+		g.entrance = entrance{name: g.name, url: g.url, host: host, process: g.process + 1}
+		g.started = time.Now()
+	})
+}
+
+// startCallers starts busy callers, and idle ones whose access tokens expire between their calls.
+func (e *estate) startCallers() {
+	for i, h := range []*holder{
+		{guard: e.guards[0], isProxy: true, every: 3 * time.Second}, {guard: e.guards[1], isProxy: true, every: 70 * time.Second},
+		{guard: e.guards[1], every: 4 * time.Second}, {guard: e.guards[0], every: 80 * time.Second}, {guard: e.guards[2], isProxy: true, every: 11 * time.Second},
+	} {
+		account := accounts[i/3%2*(i%2)]
+		h.name = fmt.Sprintf("the %s of %s that calls every %s", map[bool]string{true: "proxy", false: "transport"}[h.isProxy], account, h.every)
+		h.token = e.newTokenFile(account, fmt.Sprint("host", i))
+		e.holders = append(e.holders, h)
+		e.startCaller(h)
+	}
+}
+
+func (e *estate) startCaller(h *holder) {
+	ctx, cancel := context.WithCancel(e.ctx)
+	done, on := make(chan struct{}), e.network.newHost(false).machine()
+	with, base, stop := &http.Client{Transport: testkit.Transport(e.t)}, h.guard.url, func() {}
+	if h.isProxy {
+		e.tally.saw("jeton proxy")
+		proxy := commandtest.StartOn(e.t, on, e.allNodes(), "proxy", h.guard.service+"=0",
+			"--account", h.token.name.Account, "--token-file", h.token.path, "--to", h.guard.service+"="+h.guard.url)
+		base, stop = proxy.Ready(), func() { proxy.Stop() }
+	} else {
+		jeton, err := client.New(client.Config{URL: e.urls(), CAFile: e.caFile, Dialer: on})
+		e.must(err)
+		with.Transport = jeton.Transport(client.Login{Account: h.token.name.Account, Token: client.File(h.token.path), Service: h.guard.service}, with.Transport)
+		e.calls.Go(func() { // the timer of systemd
+			for sleep(ctx, 30*time.Second) {
+				commandtest.Run(e.t, []string{"jeton", "token", "renew", "--file", h.token.path}, nil, new(strings.Builder), new(strings.Builder), e.allNodes())
+			}
+		})
+	}
+	h.stop = func() {
+		cancel()
+		<-done
+		stop()
+	}
+	e.calls.Go(func() {
+		defer close(done)
+		defer with.CloseIdleConnections()
+		for who := (caller{holder: h, request: spec.Request{Service: h.guard.service, Method: http.MethodGet, Path: "/orders/7/invoice", Header: "Authorization"}}); ; {
+			if e.call(&h.guard.entrance, who, with, base, false); !sleep(ctx, h.every) {
+				return
+			}
+		}
+	})
+}
+
+func (e *estate) restartCaller() {
+	h := pick(e.run, e.holders...)
+	if _, exists := e.state().Services[h.guard.service]; !exists || e.needsPerson(h.token) || time.Now().Before(h.token.readyAt) {
+		return // a proxy exits if its first login is refused
+	}
+	e.tell("%s restarts", h.name)
+	h.stop()
+	e.locked(func() { clear(h.guard.known) })
+	e.startCaller(h)
+}
+
+// goBack prepares for a cluster that forgets the renewals since a time. A holder overcomes that by itself while
+// its value of that time is valid. The result has the others.
+func (e *estate) goBack(to time.Time) (lockedOut []*tokenFile) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, f := range e.tokenFiles() {
+		later := slices.IndexFunc(f.renewed, func(t time.Time) bool { return t.After(to.Add(-settling)) })
+		switch {
+		case later < 0 || f.readyAt.Equal(forever):
+		case later > 0 && time.Since(f.renewed[later-1]) > tokenLifetime-3*time.Minute:
+			if f.readyAt = forever; time.Since(f.renewed[later-1]) > tokenLifetime && f.renewed[later].After(to.Add(settling)) {
+				lockedOut = append(lockedOut, f)
+			}
+		default:
+			f.readyAt = time.Now().Add(2 * time.Minute)
+		}
+	}
+	return lockedOut
+}
+
+func (e *estate) tokenFiles() (files []*tokenFile) {
+	for _, g := range e.guards {
+		files = append(files, g.token)
+	}
+	for _, h := range e.holders {
+		files = append(files, h.token)
+	}
+	return files
+}
+
+// restoring is called before a restore, and its result afterwards. A restore must name the tokens that it locks out.
+func (e *estate) restoring(b backup, bringsBack bool) (restored func()) {
+	var lockedOut []*tokenFile
+	if bringsBack {
+		lockedOut = e.goBack(b.saved)
+	}
+	// Fetched keys are in no backup, and a guard may have lost its token.
+	e.setReady(forever)
+	return func() {
+		for _, f := range lockedOut {
+			if name := f.name.Account + "/" + f.name.Name; e.state().Identifies(f.secret, time.Now()) && !strings.Contains(e.lastRestore.text[len(e.lastRestore.out):], name) {
+				e.fail("available: the restore locks out %s, and does not name it:\n%s", name, e.lastRestore.text)
+			}
+		}
+		e.refreshKeys()
+		e.deliverToGuards()
+		e.setReady(time.Now().Add(settling))
+	}
+}
+
+// setReady says when all entrances can be expected to work again.
+func (e *estate) setReady(at time.Time) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	for _, entrance := range e.entrances() {
+		entrance.readyAt, entrance.known = at, nil
+	}
+	for _, g := range e.guards {
+		if g.token.readyAt.After(at) && !g.token.readyAt.Equal(forever) {
+			g.readyAt = g.token.readyAt.Add(settling)
+		}
+	}
+}
+
+func (e *estate) entrances() (all []*entrance) {
+	for _, g := range e.guards {
+		all = append(all, &g.entrance)
+	}
+	for _, m := range e.nodes {
+		all = append(all, &m.entrance)
+	}
+	return all
+}

@@ -1,0 +1,231 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"golang.org/x/oauth2"
+
+	"jeton/internal/testing/signintest"
+	"jeton/internal/testing/spec"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testissuer"
+	"jeton/internal/testing/testkit"
+	"jeton/node"
+	"jeton/node/nodetest"
+)
+
+// settling is how long the estate may take to overcome a fault, or to notice that it has ended.
+const settling = 20 * time.Second
+
+// An estate is three nodes with TLS, a guard for each service, and callers behind proxies and transports.
+// The run's lock also guards what the callers read here.
+type estate struct {
+	*run
+	cluster  *nodetest.Cluster
+	network  *network
+	provider *signintest.Provider
+	caFile   string
+	client   atomic.Pointer[http.Client]
+	upstream string
+
+	nodes   []*member
+	guards  []*guard
+	holders []*holder
+	calls   sync.WaitGroup
+	ctx     context.Context // ends with the run
+
+	shaken    time.Time // until then, the last fault or repair may not have been overcome
+	troubled  time.Time // since when something has been failing
+	calmAt    time.Time // when that has been overcome; zero while it lasts
+	skew      time.Duration
+	losses    []*spec.Loss
+	doubtful  bool // the cluster has lost changes, so it cannot know which guards are out there
+	admitted  []admission
+	streaming int
+}
+
+// A member is a node, as an entrance for gateways too.
+type member struct {
+	*nodetest.Node
+	entrance
+	stopped bool
+	ahead   atomic.Int64 // its clock
+	lagging time.Time    // since when it has been missing changes; zero if it is not
+}
+
+var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
+	{name: "wait", weight: 24, do: inEstate((*estate).wait), atOnce: true},
+	{name: "deliver a token", weight: 3, do: inEstate((*estate).deliverToCaller)},
+	{name: "revoke a caller's token", weight: 1, do: inEstate((*estate).revokeCallersToken), atOnce: true},
+	{name: "restart a caller", weight: 1, do: inEstate((*estate).restartCaller)},
+	{name: "read the status", weight: 2, do: inEstate((*estate).checkStatus)},
+	{name: "search the audit log", weight: 5, do: inEstate((*estate).checkAudit)},
+})
+
+func inEstate(do func(*estate)) func(*run) { return func(r *run) { do(r.estate) } }
+
+func playEstate(t *testing.T, plan []move) *run {
+	e := newEstate(t)
+	ctx, stop := context.WithCancel(t.Context())
+	e.ctx = ctx
+	defer func() {
+		if t.Failed() { // by a harness, which knows nothing of the run
+			t.Log(strings.Join(e.story, "\n"))
+		}
+		stop()
+		for _, h := range e.network.hosts {
+			h.setCut(cut{})
+		}
+		e.calls.Wait()
+	}()
+	e.furnish()
+	e.startGuards()
+	e.startCallers()
+	e.story = nil
+	for _, m := range plan {
+		if e.broken() != "" {
+			break
+		}
+		e.random = rand.New(rand.NewPCG(m.seed, 0))
+		e.prepare(m.step)
+		if e.hasMajority() || m.name == "wait" || slices.ContainsFunc(faultSteps, func(s step) bool { return s.name == m.name }) {
+			m.do(e.run)
+		}
+		e.probe()
+	}
+	e.heal() // and everything must work again
+	e.pass(2 * settling)
+	return e.run
+}
+
+func newEstate(t *testing.T) *estate {
+	e := &estate{skew: time.Second, provider: signintest.NewProvider(t)}
+	e.network = &network{Machine: testkit.Machine(t), nodes: map[string]*host{}, changed: make(chan struct{})}
+	e.run = newRun(t, e, scale{
+		access:  30 * time.Second,
+		expires: []time.Duration{0, 0, 2 * time.Minute, 6 * time.Minute}, grace: []time.Duration{0, time.Minute},
+		outage: []time.Duration{0, 3 * time.Minute, 2 * time.Minute}, jwtExpiry: []time.Duration{time.Minute, time.Hour},
+	})
+	e.estate, e.platform, e.caFile = e, testissuer.NewWith(t, "ES256"), filepath.Join(e.dir, "ca.crt")
+	e.cluster = nodetest.Declare(t, 3, nodetest.Options{
+		Settings: append(e.provider.Settings, story.AuditOn, "xpack.security.http.ssl.enabled=true", "xpack.security.authc.token.timeout="+flagOf(e.scale.access)),
+		Tune: func(name string, o *node.Options) {
+			m := e.nodes[slices.IndexFunc(e.nodes, func(m *member) bool { return m.name == name })]
+			o.Machine, o.Now = m.host.machine(), func() time.Time { return time.Now().Add(time.Duration(m.ahead.Load())) }
+		},
+	})
+	for _, n := range e.cluster.Nodes {
+		e.nodes = append(e.nodes, &member{Node: n, entrance: entrance{name: n.Name, url: "https://" + n.ClientAddress(), host: e.network.newHost(true)}})
+	}
+	e.cluster.StartAll(e.cluster.Nodes...)
+	e.cluster.WaitReady()
+	e.distributeCA(e.cluster.CACert())
+	e.upstream = testkit.Serve(t, http.HandlerFunc(serve)).URL
+	return e
+}
+
+// distributeCA replaces the CA file that all guards, proxies and commands have.
+func (e *estate) distributeCA(pem []byte) {
+	e.must(os.Rename(e.file("ca.new", string(pem)), e.caFile))
+	e.cluster.Trust(pem)
+	roots := x509.NewCertPool()
+	roots.AppendCertsFromPEM(pem)
+	transport := testkit.TLSTransport(e.t, &tls.Config{RootCAs: roots})
+	transport.MaxIdleConnsPerHost = 100
+	e.client.Store(&http.Client{Transport: transport, Timeout: 40 * time.Second})
+}
+
+// prepare waits until a step can begin. Operators end an outage before the renewable tokens expire.
+func (e *estate) prepare(s step) {
+	if !e.troubled.IsZero() && e.calmAt.IsZero() && time.Since(e.troubled) > 5*time.Minute {
+		e.heal()
+	}
+	if e.hasMajority() && (!s.atOnce || e.skew > time.Minute) {
+		e.steady()
+		e.deliverToGuards()
+	}
+	// The outcome of a step must not depend on which side of a deadline a clock is.
+	for slices.ContainsFunc(e.issued, func(c *credential) bool {
+		return slices.ContainsFunc(e.state().Deadlines(c.Credential), func(d time.Time) bool { return time.Until(d).Abs() < min(e.skew, settling)+2*time.Second })
+	}) {
+		time.Sleep(time.Second)
+	}
+}
+
+func (e *estate) now() time.Time { return time.Now() }
+
+func (e *estate) steady() bool {
+	left := time.Until(e.shaken)
+	time.Sleep(left)
+	return left <= 0
+}
+
+// healthy returns the nodes that run and are not cut off.
+func (e *estate) healthy() []*member {
+	return slices.DeleteFunc(slices.Clone(e.nodes), func(m *member) bool { return m.stopped || m.host.cut.fromNodes })
+}
+
+func (e *estate) hasMajority() bool { return len(e.healthy()) >= 2 }
+
+// anyNode returns the node to which a user sends the next command.
+func (e *estate) anyNode() *member {
+	if healthy := e.healthy(); len(healthy) > 0 {
+		return pick(e.run, healthy...)
+	}
+	return e.nodes[0]
+}
+
+func (e *estate) environ() []string {
+	return []string{"JETON_URL=" + e.anyNode().url, "JETON_CACERT=" + e.caFile}
+}
+
+// allNodes is the environment of guards and proxies.
+func (e *estate) allNodes() []string {
+	return []string{"JETON_URL=" + e.urls(), "JETON_CACERT=" + e.caFile}
+}
+
+func (e *estate) urls() string { return e.nodes[0].url + "," + e.nodes[1].url + "," + e.nodes[2].url }
+
+func (e *estate) send(req *http.Request) (_ *http.Response, err error) {
+	if req.URL, err = url.Parse(e.anyNode().url + req.URL.RequestURI()); err != nil {
+		return nil, err
+	}
+	return e.client.Load().Do(req)
+}
+
+func (e *estate) signIn(name string, groups []string) string {
+	verifier := oauth2.GenerateVerifier()
+	e.provider.Set(testissuer.Behavior{IDToken: testissuer.Claims{"sub": name, "email": name, "email_verified": true, "groups": groups}})
+	page := e.provider.NewBrowser(e.t, publicURL, e.anyNode().Node).Open(publicURL + "/_jeton/login/start?challenge=" + oauth2.S256ChallengeFromVerifier(verifier))
+	if page.Status != http.StatusOK {
+		return ""
+	}
+	return decode[pair](e.request(nil, http.MethodPost, "/_jeton/login/token", fmt.Sprintf(`{"code":%q,"code_verifier":%q}`, page.Code(e.t), verifier))).Access
+}
+
+func (e *estate) wait() {
+	e.pass(pick(e.run, 2*time.Second, 10*time.Second, 30*time.Second, 50*time.Second, 100*time.Second))
+}
+
+// pass lets time pass, in which the holders of all credentials keep calling.
+func (e *estate) pass(d time.Duration) {
+	for end := time.Now().Add(d); time.Now().Before(end) && e.broken() == ""; e.probe() {
+		time.Sleep(min(25*time.Second, time.Until(end)))
+	}
+}

@@ -1,0 +1,90 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"fmt"
+	"strings"
+
+	"jeton/internal/testing/spec"
+)
+
+var (
+	users  = []string{"joe", "kim"}
+	people = []string{"pat", "sam"}
+	groups = []string{"staff", "ops"}
+	// nobody is the subject of changes to users and people, who pass no service's rules.
+	nobody = spec.Subject{Nobody: true}
+)
+
+func changeUser(r *run) {
+	name, id, given := pick(r, users...), r.newID(), r.some(roles...)
+	password := fmt.Sprint("a password, number ", id)
+	edit := func(f func(*spec.User)) change {
+		return change{about: nobody, effect: func(s *spec.State) bool { return s.EditUser(name, f) }}
+	}
+	var set reply
+	switch _, exists := r.state().Users[name]; {
+	case !exists:
+		set = r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.CreateUser(name, spec.User{Password: id, Roles: given}) }},
+			"user", "create", name, "--role", strings.Join(given, ","), "--new-password-file", r.file("password", password))
+	case r.oneIn(4):
+		set = r.jeton(edit(func(u *spec.User) { u.Password = id }), "user", "password", name, "--new-password-file", r.file("password", password))
+	case r.oneIn(4):
+		r.jeton(edit(func(u *spec.User) { u.Roles = given }), "user", "create", name, "--replace", "--role", strings.Join(given, ","))
+	case r.oneIn(4):
+		r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.DeleteUser(name) }}, "user", "delete", name)
+	default:
+		disable := !r.state().Users[name].Disabled
+		r.jeton(edit(func(u *spec.User) { u.Disabled = disable }), "user", map[bool]string{true: "disable", false: "enable"}[disable], name)
+	}
+	if set.ok {
+		r.handPassword(spec.Password{User: name, ID: id}, name, password)
+	}
+}
+
+func (r *run) handPassword(c spec.Credential, user, password string) {
+	held := r.hand(c, password, "password of "+user)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	held.user = user
+}
+
+func changeMapping(r *run) {
+	name := pick(r, "a", "b")
+	if r.oneIn(3) {
+		r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.DeleteMapping(name) }}, "role-mapping", "delete", name)
+		return
+	}
+	r.putMapping(name, spec.Mapping{Group: pick(r, groups...), Roles: []string{pick(r, roles...)}, Disabled: r.oneIn(4)})
+}
+
+func (r *run) putMapping(name string, m spec.Mapping) {
+	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.PutMapping(name, m) }},
+		"role-mapping", "create", name, "--replace", "--group", m.Group, "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))
+}
+
+func signIn(r *run) {
+	name, in, id, now := pick(r, people...), pick(r, groups, r.some(groups...)), r.newID(), r.now()
+	session, _ := r.state().Clone().SignIn(name, in, id, now)
+	got := r.perform(fmt.Sprint(name, " signs in with the groups ", in), change{about: nobody, effect: func(s *spec.State) bool {
+		_, ok := s.SignIn(name, in, id, now)
+		return ok
+	}}, func() reply {
+		value := r.place.signIn(name, in)
+		return reply{ok: value != "", out: value}
+	})
+	if got.ok {
+		r.hand(session, got.out, "session of "+name)
+	}
+}
+
+func changePerson(r *run) {
+	name, verb := pick(r, people...), pick(r, "disable", "enable", "enable", "delete")
+	r.jeton(change{about: nobody, anyStatus: r.state().People[name].Deleted, effect: func(s *spec.State) bool {
+		if verb == "delete" {
+			return s.DeletePerson(name)
+		}
+		return s.SetPersonEnabled(name, verb == "enable")
+	}}, "user", verb, name)
+}

@@ -1,0 +1,247 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/internal/testing/spec"
+)
+
+func putRole(r *run) { r.createRole(pick(r, roles...)) }
+
+func (r *run) createRole(name string) {
+	r.jeton(change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return s.PutRole(name) }}, "role", "create", name, "--replace")
+}
+
+func deleteRole(r *run) {
+	name := pick(r, roles...)
+	r.jeton(change{revokes: true, effect: func(s *spec.State) bool { return s.DeleteRole(name) }}, "role", "delete", name)
+}
+
+func putAccount(r *run) {
+	name := pick(r, accounts...)
+	r.setRoles(r.owner(name), name, pick(r, roles, r.some(roles...)))
+}
+
+func (r *run) setRoles(by, name string, roles []string) {
+	present, exists := r.state().Accounts[name]
+	r.jeton(change{
+		by: by, about: spec.Subject{Account: name}, revokes: exists, reduces: exists && len(spec.Narrowing(roles).Of(present.Roles)) == len(roles),
+		effect: func(s *spec.State) bool {
+			a, found := s.Accounts[name]
+			a.Roles = roles
+			return found && !exists || s.PutAccount(name, a) // creating an account takes nothing from an earlier one
+		},
+	}, "account", "create", name, "--replace", "--role", strings.Join(roles, ","))
+}
+
+func describeAccount(r *run) {
+	name, text := pick(r, accounts...), fmt.Sprint("text", r.newID())
+	if _, exists := r.state().Accounts[name]; exists {
+		r.jeton(change{by: r.owner(name), about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
+			return s.EditAccount(name, func(a *spec.Account) { a.Description = text })
+		}}, "account", "create", name, "--replace", "--description", text)
+	}
+}
+
+func disableAccount(r *run) { r.setDisabled(pick(r, accounts...), "disable") }
+func enableAccount(r *run)  { r.setDisabled(pick(r, accounts...), "enable") }
+
+func (r *run) setDisabled(name, verb string) {
+	disable := verb == "disable"
+	r.jeton(change{by: r.owner(name), about: spec.Subject{Account: name}, revokes: disable, reduces: disable, effect: func(s *spec.State) bool {
+		return s.EditAccount(name, func(a *spec.Account) { a.Disabled = disable })
+	}}, "account", verb, name)
+}
+
+func deleteAccount(r *run) {
+	name := pick(r, accounts...)
+	c := change{about: spec.Subject{Account: name}, revokes: true, reduces: true}
+	switch r.random.IntN(4) {
+	case 0:
+		c.by, c.effect = r.owner(name), func(s *spec.State) bool { return s.DeleteAccount(name, false) }
+		r.jeton(c, "account", "delete", name)
+	case 1: // the API leaves the tokens
+		c.effect = func(s *spec.State) bool { return s.DeleteAccount(name, true) }
+		target := "/_security/service/" + name + "?force=true"
+		r.perform("DELETE "+target, c, func() reply { return r.request(administrator, http.MethodDelete, target, "") })
+	default:
+		c.by, c.effect = r.owner(name), func(s *spec.State) bool { return s.DeleteAccountAndTokens(name) }
+		r.jeton(c, "account", "delete", name, "--force")
+	}
+}
+
+// An edit changes one thing about a service.
+type edit struct {
+	flags []string
+	apply func(*spec.Service) bool
+	// reduces reports whether it only takes access away from that service. It may be nil.
+	reduces func(spec.Service) bool
+	// reserved is set if only an administrator may make it, and harmless if it changes nobody's access.
+	reserved, harmless bool
+}
+
+func set(flag, value string, apply func(*spec.Service)) edit {
+	return edit{flags: []string{"--" + flag + "=" + value}, apply: func(s *spec.Service) bool { apply(s); return true }}
+}
+
+func setRule(name string, rule spec.Rule) edit {
+	text := name + ":"
+	for i, values := range [][]string{rule.Accounts, rule.Roles, rule.Methods, rule.Paths} {
+		if len(values) > 0 {
+			text += " " + []string{"accounts", "roles", "methods", "paths"}[i] + "=" + strings.Join(values, ",")
+		}
+	}
+	return set("rule", text, func(s *spec.Service) {
+		rules := map[string]spec.Rule{}
+		maps.Copy(rules, s.Rules)
+		rules[name], s.Rules = rule, rules
+	})
+}
+
+func removeRule(name string) edit {
+	return edit{flags: []string{"--remove-rule", name}, reduces: func(spec.Service) bool { return true }, apply: func(s *spec.Service) bool {
+		_, exists := s.Rules[name]
+		s.Rules = maps.Clone(s.Rules)
+		delete(s.Rules, name)
+		return exists
+	}}
+}
+
+func setOutage(outage time.Duration) edit {
+	e := set("outage", flagOf(outage), func(s *spec.Service) { s.Outage = outage })
+	e.reduces = func(s spec.Service) bool { return outage <= s.Outage }
+	return e
+}
+
+func (r *run) drawRule() (rule spec.Rule) {
+	if !r.oneIn(3) {
+		rule.Accounts = pick(r, []string{"shop/*"}, []string{"*/*"}, []string{"shop/web", "billing/report"}, []string{pick(r, accounts...)})
+	}
+	if rule.Accounts == nil || r.oneIn(4) {
+		rule.Roles = pick(r, roles, roles[:1], roles[1:])
+	}
+	if r.oneIn(3) {
+		rule.Methods = pick(r, []string{"GET"}, []string{"POST"}, []string{"GET", "POST"})
+	}
+	if r.oneIn(3) {
+		rule.Paths = []string{pick(r, "/orders", "/orders/*/invoice", "/orders/*")}
+	}
+	return rule
+}
+
+func urlOf(service string) string {
+	return "https://" + strings.ReplaceAll(service, "/", "-") + ".example"
+}
+
+func (r *run) drawEdit(service string) (e edit) {
+	on := r.oneIn(2)
+	switch r.random.IntN(16) {
+	case 0, 1:
+		return removeRule(pick(r, "a", "b"))
+	case 2, 3, 4:
+		return setOutage(pick(r, r.scale.outage...))
+	case 5, 6:
+		text := fmt.Sprint("text", r.newID())
+		e = set("description", text, func(s *spec.Service) { s.Description = text })
+		e.harmless = true
+	case 7:
+		observed := !r.state().Services[service].Observed && on
+		e = set("mode", map[bool]string{true: "observe", false: "enforce"}[observed], func(s *spec.Service) { s.Observed = observed })
+		e.reduces = func(spec.Service) bool { return !observed }
+	case 8:
+		public := map[bool][]string{true: {"/health"}}[on]
+		e = set("public", strings.Join(public, ""), func(s *spec.Service) { s.Public = public })
+		e.reduces = func(spec.Service) bool { return !on }
+	case 9:
+		e = set("cors-preflight", fmt.Sprint(on), func(s *spec.Service) { s.Preflight = on })
+	case 10:
+		url := map[bool]string{true: urlOf(service)}[on || r.oneIn(2)]
+		e = set("url", url, func(s *spec.Service) { s.URL = url })
+		e.reserved = true
+	case 11:
+		header := map[bool]string{true: "Api-Token"}[on]
+		e = set("token-header", header, func(s *spec.Service) { s.TokenHeader = header })
+		e.reserved = true
+	default:
+		return setRule(pick(r, "a", "b", "b"), r.drawRule())
+	}
+	return e
+}
+
+func editService(r *run) {
+	name := pick(r, services...)
+	if e := r.drawEdit(name); e.reserved {
+		r.edit("", name, e)
+	} else {
+		r.edit(r.owner(name), name, e)
+	}
+}
+
+func (r *run) edit(by, name string, e edit) {
+	present, exists := r.state().Services[name]
+	r.jeton(change{
+		by: by, about: spec.Subject{Service: name, Nobody: e.harmless}, revokes: exists && !e.harmless,
+		reduces: exists && e.reduces != nil && e.reduces(present),
+		effect: func(s *spec.State) bool {
+			service, found := s.Services[name]
+			return found && !exists || e.apply(&service) && s.PutService(name, service)
+		},
+	}, append([]string{"service", "create", name, "--replace"}, e.flags...)...)
+}
+
+func deleteService(r *run) {
+	name := pick(r, services...)
+	r.jeton(change{about: spec.Subject{Service: name}, revokes: true, effect: func(s *spec.State) bool { return s.DeleteService(name) }}, "service", "delete", name)
+}
+
+// The records in a file for jeton apply.
+type (
+	appliedFile struct {
+		Accounts map[string]appliedAccount `json:"accounts,omitempty"`
+		Services map[string]appliedService `json:"services,omitempty"`
+	}
+	appliedAccount struct {
+		Roles   []string `json:"roles"`
+		Enabled bool     `json:"enabled"`
+	}
+	appliedService struct {
+		URL         string                 `json:"url,omitempty"`
+		TokenHeader string                 `json:"token_header,omitempty"`
+		Outage      string                 `json:"outage"`
+		Allow       map[string]appliedRule `json:"allow"`
+	}
+	appliedRule struct {
+		Accounts []string `json:"accounts,omitempty"`
+		Roles    []string `json:"roles,omitempty"`
+		Methods  []string `json:"methods,omitempty"`
+		Paths    []string `json:"paths,omitempty"`
+	}
+)
+
+// applyFile replaces a whole account or service. A key that the file lacks gets its default.
+func applyFile(r *run) {
+	var file appliedFile
+	c := change{revokes: true}
+	if name := pick(r, slices.Concat(accounts, services)...); slices.Contains(accounts, name) {
+		a := spec.Account{Roles: r.some(roles...), Disabled: r.oneIn(3)}
+		file.Accounts = map[string]appliedAccount{name: {a.Roles, !a.Disabled}}
+		c.by, c.about.Account, c.effect = r.owner(name), name, func(s *spec.State) bool { return s.PutAccount(name, a) }
+	} else {
+		present, rule := r.state().Services[name], r.drawRule()
+		service := spec.Service{URL: present.URL, TokenHeader: present.TokenHeader, Outage: present.Outage, Rules: map[string]spec.Rule{"a": rule}}
+		file.Services = map[string]appliedService{name: {service.URL, service.TokenHeader, flagOf(service.Outage), map[string]appliedRule{"a": appliedRule(rule)}}}
+		c.about.Service, c.effect = name, func(s *spec.State) bool { return s.PutService(name, service) }
+	}
+	text, err := json.Marshal(file)
+	r.must(err)
+	r.tell("%s", text)
+	r.jeton(c, "apply", "-f", r.file(fmt.Sprint(r.newID(), ".json"), string(text)))
+}

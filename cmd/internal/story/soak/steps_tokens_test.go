@@ -1,0 +1,268 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"crypto/rand"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/internal/testing/spec"
+)
+
+// tokenName prefers a name that is taken, or one that is free.
+func (r *run) tokenName(taken bool) (name spec.Name) {
+	for range 4 {
+		name = spec.Name{Account: pick(r, accounts...), Name: pick(r, "a", "b", "c")}
+		if _, exists := r.state().Tokens[name]; exists == taken {
+			break
+		}
+	}
+	return name
+}
+
+func (r *run) narrowing() spec.Narrowing {
+	if r.oneIn(4) {
+		return spec.Narrowing{pick(r, roles...)}
+	}
+	return nil
+}
+
+func flagsOf(o spec.TokenOptions) (flags []string) {
+	if o.Expires > 0 {
+		flags = append(flags, "--expires", flagOf(o.Expires))
+	}
+	if o.Only != nil {
+		flags = append(flags, "--role", strings.Join(o.Only, ","))
+	}
+	if o.Renewable {
+		flags = append(flags, "--renewable")
+	}
+	return flags
+}
+
+func createToken(r *run) {
+	name := r.tokenName(false)
+	r.createToken(r.owner(name.Account), name, spec.TokenOptions{Expires: pick(r, r.scale.expires...), Only: r.narrowing(), Renewable: r.oneIn(3)})
+}
+
+func (r *run) createToken(by string, name spec.Name, o spec.TokenOptions) {
+	id, now := r.newID(), r.now()
+	got := r.jeton(change{by: by, about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return s.CreateToken(name, id, o, now) }},
+		append([]string{"token", "create", name.Account, name.Name}, flagsOf(o)...)...)
+	if got.ok {
+		r.hand(spec.Secret{ID: id}, got.out, "token "+name.Account+"/"+name.Name)
+	}
+}
+
+// importKey imports a new key, or again one that may have been revoked.
+func importKey(r *run) {
+	name, id, value, only := r.tokenName(false), r.newID(), "key-"+rand.Text(), r.narrowing()
+	isKey := func(c spec.Credential) bool { return is[spec.Secret](c) && r.state().Imported[c.(spec.Secret).ID] }
+	earlier, revive, now := r.held(isKey), r.oneIn(2), r.now()
+	if earlier != nil && r.oneIn(2) {
+		id, value = earlier.Credential.(spec.Secret).ID, earlier.value
+		if _, present := r.state().TokenOf(spec.Secret{ID: id}); present {
+			return
+		}
+	} else {
+		earlier = nil
+	}
+	file := r.file("keys.csv", fmt.Sprintf("account,name,value,roles\n%s,%s,%s,%s\n", name.Account, name.Name, value, strings.Join(only, ",")))
+	r.tell("the key %d as %s/%s, with the roles %v", id, name.Account, name.Name, only)
+	got := r.jeton(change{about: spec.Subject{Nobody: true}, anyStatus: earlier != nil && !revive, effect: func(s *spec.State) bool {
+		return s.ImportKey(name, id, spec.TokenOptions{Only: only}, revive, now)
+	}}, "token", "import", file, fmt.Sprint("--revive=", revive))
+	if got.ok && earlier == nil {
+		r.hand(spec.Secret{ID: id}, value, fmt.Sprint("imported key ", id))
+	}
+}
+
+func rotateToken(r *run) {
+	name, id, now := r.tokenName(true), r.newID(), r.now()
+	o := spec.TokenOptions{Expires: pick(r, 0, pick(r, r.scale.expires...)), Grace: pick(r, r.scale.grace...)}
+	got := r.jeton(change{by: r.owner(name.Account), about: spec.Subject{Account: name.Account}, reduces: true, effect: func(s *spec.State) bool {
+		return s.RotateToken(name, id, o, now)
+	}}, append([]string{"token", "rotate", name.Account, name.Name, "--grace", flagOf(o.Grace)}, flagsOf(o)...)...)
+	if got.ok {
+		r.hand(spec.Secret{ID: id}, got.out, "token "+name.Account+"/"+name.Name)
+	}
+}
+
+// renewToken runs the command on a copy of any value. So it is also the second holder of a stolen one.
+func renewToken(r *run) {
+	holder := r.held(func(c spec.Credential) bool {
+		secret, _ := c.(spec.Secret)
+		name, _ := r.state().TokenOf(secret)
+		return secret.ID != 0 && r.state().Tokens[name].Lifetime > 0
+	})
+	if holder == nil {
+		return
+	}
+	id, now := r.newID(), r.now()
+	file := r.file(fmt.Sprint(id, ".token"), holder.value)
+	got := r.perform("jeton token renew, with "+holder.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
+		return s.RenewToken(holder.Credential.(spec.Secret), id, now)
+	}}, func() reply {
+		got := r.command("", "token", "renew", "--file", file)
+		value, err := os.ReadFile(file)
+		r.must(err)
+		got.ok, got.out = string(value) != holder.value, string(value)
+		return got
+	})
+	if got.ok {
+		r.hand(spec.Secret{ID: id}, got.out, "renewal of "+holder.label)
+	}
+}
+
+func revokeToken(r *run) {
+	name := r.tokenName(true)
+	r.jeton(change{by: r.owner(name.Account), about: spec.Subject{Account: name.Account}, revokes: true, reduces: true,
+		effect: func(s *spec.State) bool { return s.RevokeToken(name) }}, "token", "revoke", name.Account, name.Name)
+}
+
+// revokeValue revokes a value that has leaked.
+func revokeValue(r *run) {
+	leaked := r.held(func(c spec.Credential) bool {
+		return is[spec.Secret](c) || is[spec.AccessToken](c) || is[spec.Session](c)
+	})
+	if leaked == nil {
+		return
+	}
+	r.tell("%s has leaked", leaked.label)
+	r.jeton(change{revokes: true, anyStatus: !r.state().Identifies(leaked.Credential, r.now()), effect: func(s *spec.State) bool {
+		if secret, isSecret := leaked.Credential.(spec.Secret); isSecret {
+			return s.RevokeValue(secret)
+		}
+		s.Invalidate(leaked.Credential)
+		return true
+	}}, "token", "revoke", "--value-file", r.file(fmt.Sprint(r.newID(), ".leak"), leaked.value))
+}
+
+const tokenPath = "/_security/oauth2/token"
+
+// pair is the response to a login.
+type pair struct {
+	Access  string `json:"access_token"`
+	Refresh string `json:"refresh_token"`
+}
+
+func logIn(r *run) {
+	with := r.held(func(c spec.Credential) bool { return is[spec.Secret](c) || is[spec.JWT](c) || is[spec.Password](c) })
+	if with == nil {
+		return
+	}
+	l := spec.Login{With: with.Credential, Account: r.accountOf(with.Credential), Only: r.narrowing()}
+	switch r.random.IntN(6) {
+	case 0:
+		l.Audience = pick(r, spec.ListedAudience, urlOf(pick(r, services...)))
+	case 1, 2:
+		l.Service = pick(r, services...)
+	}
+	if with.user != "" {
+		l = spec.Login{With: with.Credential}
+	}
+	if token, got := r.logIn(with, l); got.ok {
+		r.handPair(token, decode[pair](got), "from "+with.label)
+	}
+}
+
+// accountOf returns the account that the holder of a credential names, which is mostly the right one.
+func (r *run) accountOf(c spec.Credential) string {
+	if secret, isSecret := c.(spec.Secret); isSecret && !r.oneIn(10) {
+		if name, exists := r.state().TokenOf(secret); exists {
+			return name.Account
+		}
+	}
+	return pick(r, accounts[0], pick(r, accounts...))
+}
+
+func (r *run) logIn(with *credential, l spec.Login) (spec.AccessToken, reply) {
+	id, now := r.newID(), r.now()
+	l.Lifetime = r.scale.access
+	token, _ := r.state().Clone().LogIn(l, id, now)
+	c := change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
+		_, ok := s.LogIn(l, id, now)
+		return ok
+	}}
+	if with.user != "" {
+		body := fmt.Sprintf(`{"grant_type":"password","username":%q,"password":%q}`, with.user, with.value)
+		return token, r.perform("a login with "+with.label, c, func() reply { return r.request(administrator, http.MethodPost, tokenPath, body) })
+	}
+	form := formOf(l)
+	text := fmt.Sprintf("a login with %s: %s", with.label, form.Encode())
+	form.Set("client_secret", with.value)
+	return token, r.perform(text, c, func() reply { return r.request(nil, http.MethodPost, "/oauth2/token", form.Encode()) })
+}
+
+func formOf(l spec.Login) url.Values {
+	form := url.Values{"grant_type": {"client_credentials"}, "client_id": {l.Account}}
+	for name, value := range map[string]string{"scope": strings.Join(l.Only, " "), "resource": l.Audience, "service": l.Service} {
+		if value != "" {
+			form.Set(name, value)
+		}
+	}
+	return form
+}
+
+func (r *run) handPair(token spec.AccessToken, p pair, origin string) {
+	r.hand(token, p.Access, "access token "+origin)
+	if p.Refresh != "" {
+		r.hand(spec.RefreshToken{Of: token}, p.Refresh, "refresh token "+origin)
+	}
+}
+
+func refresh(r *run) {
+	old := r.held(is[spec.RefreshToken])
+	if old == nil {
+		return
+	}
+	id, now, presented := r.newID(), r.now(), old.Credential.(spec.RefreshToken)
+	token, _ := r.state().Clone().Refresh(presented, id, now)
+	// For 30 seconds, a repeated request returns the same pair again.
+	repeated := r.state().Grants[presented.Of.ID].Refreshed && slices.ContainsFunc(r.issued, func(c *credential) bool {
+		return is[spec.RefreshToken](c.Credential) && now.Sub(c.Credential.(spec.RefreshToken).Of.Issued) < 45*time.Second
+	})
+	got := r.perform("a refresh with "+old.label, change{about: spec.Subject{Nobody: true}, anyStatus: repeated, effect: func(s *spec.State) bool {
+		_, ok := s.Refresh(presented, id, now)
+		return ok
+	}}, func() reply {
+		return r.request(administrator, http.MethodPost, tokenPath, fmt.Sprintf(`{"grant_type":"refresh_token","refresh_token":%q}`, old.value))
+	})
+	if got.ok {
+		r.handPair(token, decode[pair](got), "from a refresh")
+	}
+}
+
+func invalidate(r *run) {
+	token := r.held(func(c spec.Credential) bool { return is[spec.AccessToken](c) || is[spec.RefreshToken](c) })
+	if token == nil {
+		return
+	}
+	presented, isRefresh := token.Credential.(spec.RefreshToken)
+	standard, now := r.oneIn(2), r.now()
+	method, target, body := http.MethodDelete, tokenPath, fmt.Sprintf(`{%q:%q}`, map[bool]string{true: "refresh_token", false: "token"}[isRefresh], token.value)
+	if standard {
+		method, target, body = http.MethodPost, "/oauth2/revoke", url.Values{"token": {token.value}}.Encode()
+	}
+	r.perform(fmt.Sprint(method, " ", target, " with ", token.label), change{revokes: true, anyStatus: true, effect: func(s *spec.State) bool {
+		if s.Invalidate(token.Credential); standard && isRefresh {
+			s.RevokeGrant(presented, now)
+		}
+		return true
+	}}, func() reply { return r.request(administrator, method, target, body) })
+}
+
+func invalidateAll(r *run) {
+	owner := pick(r, slices.Concat(accounts, users)...)
+	body := fmt.Sprintf(`{"username":%q}`, owner)
+	r.perform("DELETE "+tokenPath+" "+body, change{revokes: true, endsLogins: true, anyStatus: true, effect: func(s *spec.State) bool {
+		s.InvalidateAll(owner)
+		return true
+	}}, func() reply { return r.request(administrator, http.MethodDelete, tokenPath, body) })
+}

@@ -1,0 +1,62 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"fmt"
+	"maps"
+	"sync"
+
+	"jeton/internal/testing/spec"
+)
+
+// A tally says what runs have tried. It counts the verdicts, so that the model cannot hide behind "either".
+type tally struct {
+	mu       sync.Mutex
+	runs     int
+	verdicts [spec.Either + 1]int
+	// seen has the commands of fsm and of the command line, and the types of credentials.
+	seen map[string]bool
+}
+
+func (t *tally) saw(names ...string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.seen == nil {
+		t.seen = map[string]bool{}
+	}
+	for _, name := range names {
+		t.seen[name] = true
+	}
+}
+
+func (r *run) count(v spec.Verdict) {
+	r.tally.mu.Lock()
+	defer r.tally.mu.Unlock()
+	r.tally.verdicts[v]++
+}
+
+// add adds a run that has ended.
+func (t *tally) add(r *run) {
+	t.saw()
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.runs++
+	maps.Copy(t.seen, r.tally.seen)
+	for v, n := range r.tally.verdicts {
+		t.verdicts[v] += n
+	}
+}
+
+func (t *tally) share(v spec.Verdict) float64 {
+	return 100 * float64(t.verdicts[v]) / float64(t.all())
+}
+
+func (t *tally) all() int {
+	return t.verdicts[spec.MustPass] + t.verdicts[spec.MustFail] + t.verdicts[spec.Either]
+}
+
+func (t *tally) String() string {
+	return fmt.Sprintf("%d runs, %d verdicts: %.1f %% must pass, %.1f %% must fail, %.2f %% either",
+		t.runs, t.all(), t.share(spec.MustPass), t.share(spec.MustFail), t.share(spec.Either))
+}

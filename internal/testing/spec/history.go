@@ -1,0 +1,228 @@
+package spec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+)
+
+// A Change is an operation as its user saw it. It takes effect at some time between Began and Acknowledged.
+type Change struct {
+	Text                string
+	Effect              func(*State) bool
+	Began, Acknowledged time.Time // the second is zero while the command runs
+	// Warned has the services that the response named, with their times. "*" stands for any.
+	Warned map[string]time.Time
+
+	after *State
+}
+
+// History has all changes in their order.
+type History struct{ changes []*Change }
+
+// NewHistory returns that of a new cluster.
+func NewHistory() *History { return &History{[]*Change{{after: New()}}} }
+
+// Present returns the state after all changes. The caller must not change it.
+func (h *History) Present() *State { return h.changes[len(h.changes)-1].after }
+
+// Add appends a change, and reports whether Jeton must accept it.
+func (h *History) Add(c *Change) (accepted bool) {
+	c.after = h.Present().Clone()
+	h.changes = append(h.changes, c)
+	return c.Effect(c.after)
+}
+
+// StateAt returns the state after the changes that had begun by then.
+func (h *History) StateAt(t time.Time) *State { return h.since(t, t)[len(h.since(t, t))-1].after }
+
+// since returns the changes whose states may have been the present one at some time in the interval.
+func (h *History) since(from, to time.Time) []*Change {
+	first, last := 0, 0
+	for i, c := range h.changes {
+		if !c.Acknowledged.IsZero() && c.Acknowledged.Before(from) {
+			first = i
+		}
+		if !c.Began.After(to) {
+			last = i
+		}
+	}
+	return h.changes[first : last+1]
+}
+
+// A Call is a request for a service as its caller saw it, with what its guard or node went through meanwhile.
+type Call struct {
+	Credential     Credential
+	Request        Request
+	Sent, Answered time.Time
+	Got            Answer // the zero Answer if it was refused, or not decided
+	// Opened is set if the call only observes a request that was admitted earlier, with that Answer.
+	Opened *Answer
+	// Proxied is set if a proxy or a transport has exchanged the credential for an access token.
+	Proxied bool
+
+	// Skew bounds the difference of the clocks.
+	Skew time.Duration
+	// Troubled is since when something has been failing without a pause. It is zero if nothing is.
+	Troubled time.Time
+	// Recovering is set if the guard, the node or the proxy has just started, or has just been reconnected.
+	Recovering bool
+	// Alone is since when the guard or the node has reached no majority. It is zero if it reaches one.
+	Alone time.Time
+	// Known is when the same request last passed there before that.
+	Known time.Time
+}
+
+// Verdict is what the manual promises about a call.
+type Verdict int
+
+// The verdicts. Either is for the exceptions that the manual states, and for a call that overlaps a change.
+const (
+	MustFail Verdict = iota
+	MustPass
+	Either
+)
+
+const (
+	// lease bounds how long a node or a guard decides after its last contact with a majority.
+	lease = 8 * time.Second
+	// loginPause is how long a proxy may take to notice that it needs a new access token.
+	loginPause = 7 * time.Second
+)
+
+// Judge returns the verdict about a call, and an error if its outcome contradicts that.
+func (h *History) Judge(c Call) (Verdict, error) {
+	possible, certain := h.answers(c)
+	switch {
+	case c.Got.Passes && !slices.ContainsFunc(possible, c.shows):
+		if err := h.excuse(c); err != nil {
+			return MustFail, fmt.Errorf("safe: %w", err)
+		}
+		return Either, nil
+	case !c.Alone.IsZero() && c.Sent.After(c.Alone.Add(h.longestOutage(c.Request.Service, c.Alone.Add(-lease))+lease)):
+		if c.Got.Passes {
+			return MustFail, fmt.Errorf("safe: it passed although no majority has been reached for %s", c.Sent.Sub(c.Alone))
+		}
+		return MustFail, nil
+	case len(possible) == 0:
+		return MustFail, nil
+	case !certain || c.Recovering || !c.Alone.IsZero() && !h.outlasts(c):
+		return Either, nil
+	case !c.Got.Passes:
+		return MustPass, fmt.Errorf("available: it must pass as %+v", possible[0])
+	}
+	return MustPass, nil
+}
+
+// shows reports whether the caller has seen that answer. A proxy's stale token passes an observed service
+// without an identity.
+func (c Call) shows(a Answer) bool { return a == c.Got || c.Opened != nil }
+
+// answers returns the ways in which the call may pass, and whether it cannot fail.
+func (h *History) answers(c Call) (possible []Answer, certain bool) {
+	certain = true
+	from := c.Sent
+	if c.Proxied {
+		from = from.Add(-loginPause)
+	}
+	live := h.since(c.Sent, c.Answered)
+	for _, change := range h.since(from, c.Answered) {
+		answers := c.answersIn(change.after)
+		certain = certain && !slices.Contains(answers, Answer{})
+		if slices.Contains(live, change) {
+			possible = append(possible, keep(answers, func(a Answer) bool { return a.Passes })...)
+		}
+	}
+	return possible, certain
+}
+
+// answersIn returns what a state says at the earliest and the latest time that a clock can show.
+func (c Call) answersIn(s *State) []Answer {
+	early, late := At(c.Sent.Add(-c.Skew)), At(c.Answered.Add(c.Skew))
+	// An access token that was valid when an outage began stays valid at a service with an outage time.
+	if s.Services[c.Request.Service].Outage > 0 {
+		if !c.Troubled.IsZero() {
+			early.Confirmed = earlier(early.Now, c.Troubled.Add(-lease-c.Skew))
+		}
+		if !c.Alone.IsZero() {
+			late.Confirmed = earlier(late.Now, c.Alone.Add(lease+c.Skew))
+		}
+	}
+	if c.Opened != nil {
+		continues := func(at Moment) Answer { return Answer{Passes: s.Continues(c.Credential, c.Request, *c.Opened, at)} }
+		return []Answer{continues(early), continues(late)}
+	}
+	r := c.Request
+	if c.Proxied && s.Services[r.Service].TokenHeader != "" {
+		r.Header = s.Services[r.Service].TokenHeader
+	}
+	answers := []Answer{s.Check(c.Credential, r, early), s.Check(c.Credential, r, late)}
+	if c.Proxied { // it needs a login even where anybody passes, and may send a token that is no longer valid
+		answers = append(answers, keep([]Answer{s.Check(nil, r, early)}, func(a Answer) bool { return a.Passes })...)
+		if c.Credential.callers(s, late) == nil {
+			answers = append(answers, Answer{})
+		}
+	}
+	// A guard stays with the trust that has admitted a JWT, even if a further trust matches since.
+	if jwt, is := c.Credential.(JWT); is && len(jwt.callers(s, early)) > 1 {
+		for _, caller := range keep(jwt.callers(s, early), func(c Caller) bool { return c.once == 0 }) {
+			answers = append(answers, s.Check(caller.via, r, early), Answer{})
+		}
+	}
+	return answers
+}
+
+// excuse returns nil if a call may pass by an earlier state, because each revocation of it since has warned.
+// That includes a revocation which is repeated, and so changes nothing.
+func (h *History) excuse(c Call) error {
+	passesIn := func(s *State) bool {
+		return slices.ContainsFunc(c.answersIn(s), func(a Answer) bool { return a.Passes && c.shows(a) })
+	}
+	past := h.changes[:slices.Index(h.changes, h.since(c.Sent, c.Sent)[0])+1]
+	last := len(past) - 1
+	for last >= 0 && !passesIn(past[last].after) {
+		last--
+	}
+	if last < 0 {
+		return fmt.Errorf("it passed as %+v, which it never could", c.Got)
+	}
+	for _, change := range past[last+1:] {
+		stale := past[last].after.Clone()
+		change.Effect(stale)
+		warned := change.Warned[c.Request.Service].After(c.Sent) || change.Warned["*"].After(c.Sent)
+		if !passesIn(stale) && !warned {
+			return fmt.Errorf("it passed as %+v, although this was acknowledged without a warning for that time: %s", c.Got, change.Text)
+		}
+	}
+	return nil
+}
+
+// outlasts reports whether the outage time covers a call. A change of the service, the account or the issuer
+// can make a guard forget the caller.
+func (h *History) outlasts(c Call) bool {
+	if c.Known.IsZero() {
+		return false
+	}
+	changes := h.since(c.Known, c.Answered)
+	first := changes[0].after
+	service, account := first.Services[c.Request.Service], first.Check(c.Credential, c.Request, At(c.Known)).As
+	for _, change := range changes {
+		s := change.after
+		same := reflect.DeepEqual(s.Services[c.Request.Service], service) && reflect.DeepEqual(s.Accounts[account], first.Accounts[account]) &&
+			reflect.DeepEqual(s.Issuer, first.Issuer) && reflect.DeepEqual(s.Roles, first.Roles)
+		if !same {
+			return false
+		}
+	}
+	usable := service.Outage*98/100 - lease
+	return c.Alone.Sub(c.Known) < usable && c.Answered.Sub(c.Alone) < usable
+}
+
+// longestOutage returns the longest outage time that a service has had since then.
+func (h *History) longestOutage(service string, since time.Time) (longest time.Duration) {
+	for _, c := range h.since(since, h.changes[len(h.changes)-1].Began) {
+		longest = max(longest, c.after.Services[service].Outage)
+	}
+	return longest
+}

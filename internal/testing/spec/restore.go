@@ -1,0 +1,73 @@
+package spec
+
+import (
+	"cmp"
+	"maps"
+)
+
+// Restore restores a backup into the cluster that made it. What was created since is deleted, and what was
+// revoked since stays revoked.
+func (s *State) Restore(backup *State) {
+	present := s.Clone()
+	s.BringBack(backup)
+	s.MaxLifetime = present.MaxLifetime
+	for name, a := range s.Accounts {
+		a.Disabled = a.Disabled || present.Accounts[name].Disabled
+		s.Accounts[name] = a
+	}
+	s.Users = inBoth(present.Users, backup.Users)
+	for name, u := range s.Users {
+		u.Roles, u.Disabled = backup.Users[name].Roles, u.Disabled || backup.Users[name].Disabled
+		s.Users[name] = u
+	}
+	s.Tokens, s.Grants, s.Trusts = inBoth(present.Tokens, backup.Tokens), inBoth(present.Grants, backup.Grants), inBoth(present.Trusts, backup.Trusts)
+	if s.Issuer = present.Issuer; backup.Issuer.ID == 0 {
+		s.Issuer = Issuer{}
+	}
+	if s.Services = present.Services; len(backup.Services) > 0 {
+		s.Services = inBoth(present.Services, backup.Services)
+	}
+	if s.Mappings = present.Mappings; len(backup.Mappings) > 0 {
+		s.Mappings = inBoth(present.Mappings, backup.Mappings)
+	}
+	s.People = inBoth(present.People, backup.People)
+	s.keepDisabled(present, backup)
+}
+
+// BringBack restores everything as it was. So does the first restore into a new cluster.
+func (s *State) BringBack(backup *State) {
+	present := *s
+	*s = *backup.Clone()
+	s.Files, s.MaxLifetime = present.Files, cmp.Or(present.MaxLifetime, backup.MaxLifetime)
+	if len(backup.Services) == 0 {
+		s.Services = present.Services
+	}
+	if len(backup.Mappings) == 0 {
+		s.Mappings = present.Mappings
+	}
+	maps.Copy(s.UsedJWTs, present.UsedJWTs)
+	maps.Copy(s.Imported, present.Imported)
+	s.keepDisabled(&present)
+}
+
+// keepDisabled disables the people who are disabled in one of the states.
+func (s *State) keepDisabled(states ...*State) {
+	for _, state := range states {
+		for name, p := range state.People {
+			if !p.Disabled {
+				continue
+			}
+			if !has(s.People, name) {
+				s.People[name] = p
+			}
+			s.SetPersonEnabled(name, false)
+		}
+	}
+}
+
+// inBoth returns the present records whose names the backup has too.
+func inBoth[K comparable, V any](present, backup map[K]V) map[K]V {
+	kept := copyOf(present)
+	maps.DeleteFunc(kept, func(name K, _ V) bool { return !has(backup, name) })
+	return kept
+}

@@ -1,0 +1,203 @@
+package spec
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+const (
+	listedFor       = 7 * 24 * time.Hour // an expired service token
+	refreshLifetime = 24 * time.Hour
+)
+
+// TokenOptions are the flags of `jeton token create` and `rotate`.
+type TokenOptions struct {
+	Expires, Grace time.Duration
+	Only           Narrowing
+	Renewable      bool
+}
+
+// end returns when a new value expires, and false if the cluster does not allow that.
+func (s *State) end(expires time.Duration, now time.Time) (time.Time, bool) {
+	if life := cmp.Or(expires, s.MaxLifetime); life > 0 {
+		return now.Add(life), s.MaxLifetime == 0 || life <= s.MaxLifetime
+	}
+	return time.Time{}, true
+}
+
+// CreateToken needs an account, and a name that is free. A renewable token must expire.
+func (s *State) CreateToken(name Name, id ID, o TokenOptions, now time.Time) bool {
+	until, allowed := s.end(o.Expires, now)
+	if !has(s.Accounts, name.Account) || has(s.Tokens, name) || !allowed || o.Renewable && until.IsZero() {
+		return false
+	}
+	t := Token{Value: Value{id, until}, Only: o.Only}
+	if o.Renewable {
+		t.Lifetime = until.Sub(now)
+	}
+	s.Tokens[name] = t
+	return true
+}
+
+// ImportKey skips a key that was imported before, unless revive is set and no token has it.
+func (s *State) ImportKey(name Name, id ID, o TokenOptions, revive bool, now time.Time) bool {
+	if _, present := s.TokenOf(Secret{id}); present || s.Imported[id] && !revive {
+		return has(s.Accounts, name.Account)
+	}
+	if !s.CreateToken(name, id, o, now) {
+		return false
+	}
+	s.Imported[id] = true
+	return true
+}
+
+// TokenOf finds the token that has a value, valid or not.
+func (s *State) TokenOf(c Secret) (Name, bool) {
+	for name, t := range s.Tokens {
+		if t.Value.ID == c.ID || t.Old.ID == c.ID {
+			return name, true
+		}
+	}
+	return Name{}, false
+}
+
+// RotateToken gives a token a new value. The old one works for the grace period, and never beyond the end of either.
+func (s *State) RotateToken(name Name, id ID, o TokenOptions, now time.Time) bool {
+	t, exists := s.Tokens[name]
+	until, allowed := s.end(o.Expires, now)
+	switch {
+	case o.Expires > 0:
+	case t.Lifetime > 0:
+		until = earlier(until, now.Add(t.Lifetime))
+	default:
+		until = earlier(until, t.Value.Until)
+	}
+	if !exists || !has(s.Accounts, name.Account) || !allowed || !(Value{id, until}).worksAt(now) {
+		return false
+	}
+	if t.Lifetime > 0 {
+		t.Lifetime = until.Sub(now)
+		o.Grace = min(o.Grace, t.Lifetime/2)
+	}
+	t.Value, t.Old = Value{id, until}, Value{t.Value.ID, earlier(earlier(t.Value.Until, until), now.Add(o.Grace))}
+	if !t.Old.worksAt(now) {
+		t.Old = Value{}
+	}
+	s.Tokens[name] = t
+	return true
+}
+
+// RenewToken replaces the present value of a renewable token, in the second half of its life. The old value
+// works until its own end.
+func (s *State) RenewToken(c Secret, id ID, now time.Time) bool {
+	name, _ := s.TokenOf(c)
+	t := s.Tokens[name]
+	if c.callers(s, At(now)) == nil || t.Value.ID != c.ID || t.Lifetime == 0 || now.Before(s.due(t)) {
+		return false
+	}
+	t.Value, t.Old = Value{id, now.Add(s.nextLifetime(t))}, t.Value
+	s.Tokens[name] = t
+	return true
+}
+
+func (s *State) nextLifetime(t Token) time.Duration {
+	return min(t.Lifetime, cmp.Or(s.MaxLifetime, t.Lifetime))
+}
+
+func (s *State) due(t Token) time.Time { return t.Value.Until.Add(-s.nextLifetime(t) / 2) }
+
+// RevokeToken deletes a token with both of its values.
+func (s *State) RevokeToken(name Name) bool { return drop(s.Tokens, name) }
+
+// RevokeValue deletes the token that has the value. If that is the old one, only it is revoked.
+func (s *State) RevokeValue(c Secret) bool {
+	name, exists := s.TokenOf(c)
+	if exists && s.Tokens[name].Old.ID == c.ID {
+		return change(s.Tokens, name, func(t *Token) { t.Old = Value{} })
+	}
+	return drop(s.Tokens, name)
+}
+
+// Purge forgets the tokens that expired over a week ago, which frees their names.
+func (s *State) Purge(now time.Time) {
+	maps.DeleteFunc(s.Tokens, func(_ Name, t Token) bool {
+		return !t.Value.worksAt(now.Add(-listedFor)) && !t.Old.worksAt(now)
+	})
+}
+
+// Login asks for an access token.
+type Login struct {
+	Account           string // empty with a password
+	With              Credential
+	Only              Narrowing
+	Audience, Service string
+	Lifetime          time.Duration // the node's setting
+}
+
+// LogIn exchanges a service token, a JWT or a password for an access token. A password also gets a refresh token.
+func (s *State) LogIn(l Login, id ID, now time.Time) (AccessToken, bool) {
+	known := l.Audience == "" || l.Audience == ListedAudience ||
+		slices.ContainsFunc(slices.Collect(maps.Values(s.Services)), func(s Service) bool { return s.URL == l.Audience })
+	for _, c := range l.With.callers(s, At(now)) {
+		if c.via == nil || c.disabled || c.IsAccount && c.Name != l.Account || !within(l.Only, s.existing(c.Roles)) {
+			continue
+		}
+		expires := earlier(now.Add(l.Lifetime), c.ends)
+		if !known || s.UsedJWTs[c.once] || expires.Sub(now) < time.Second {
+			break
+		}
+		if c.once != 0 {
+			s.UsedJWTs[c.once] = true
+		}
+		s.Grants[id] = Grant{Owner: c.Name, Access: true, Refresh: !c.IsAccount, First: id}
+		return AccessToken{id, c.via, now, expires, l.Only, l.Audience, l.Service}, true
+	}
+	return AccessToken{}, false
+}
+
+// Refresh exchanges a refresh token for a new pair, once. The old access token stays valid.
+func (s *State) Refresh(c RefreshToken, id ID, now time.Time) (AccessToken, bool) {
+	old, next := s.Grants[c.Of.ID], c.Of
+	if !old.Refresh || old.Refreshed || !now.Before(c.Of.Issued.Add(refreshLifetime)) || c.Of.From.callers(s, At(now)) == nil {
+		return AccessToken{}, false
+	}
+	change(s.Grants, c.Of.ID, func(g *Grant) { g.Refreshed = true })
+	s.Grants[id] = Grant{Owner: old.Owner, Access: true, Refresh: true, First: old.First}
+	next.ID, next.Issued, next.Expires = id, now, now.Add(c.Of.Expires.Sub(c.Of.Issued))
+	return next, true
+}
+
+// Invalidate revokes one access token, refresh token or session.
+func (s *State) Invalidate(c Credential) {
+	switch c := c.(type) {
+	case AccessToken:
+		change(s.Grants, c.ID, func(g *Grant) { g.Access = false })
+	case RefreshToken:
+		change(s.Grants, c.Of.ID, func(g *Grant) { g.Refresh = false })
+	case Session:
+		change(s.Grants, c.ID, func(g *Grant) { g.Access = false })
+	}
+}
+
+// RevokeGrant revokes all tokens from before and after a refresh token, unless that has expired.
+func (s *State) RevokeGrant(c RefreshToken, now time.Time) {
+	if g, exists := s.Grants[c.Of.ID]; exists && now.Before(c.Of.Issued.Add(refreshLifetime)) {
+		s.invalidateIf(func(other Grant) bool { return other.First == g.First })
+	}
+}
+
+// InvalidateAll revokes the OAuth tokens and sessions of an account, a user or a person.
+func (s *State) InvalidateAll(owner string) {
+	s.invalidateIf(func(g Grant) bool { return g.Owner == owner })
+}
+
+func (s *State) invalidateIf(matches func(Grant) bool) {
+	for id, g := range s.Grants {
+		if matches(g) {
+			g.Access, g.Refresh = false, false
+			s.Grants[id] = g
+		}
+	}
+}

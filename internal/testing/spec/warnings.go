@@ -1,0 +1,55 @@
+package spec
+
+import (
+	"slices"
+	"time"
+)
+
+// A Loss is a guard or a node that has vanished, or is cut off. Only a Loss justifies a warning.
+type Loss struct {
+	Service string    // of a guard; empty for a node
+	Started time.Time // it knows no earlier state
+	Lost    time.Time
+	Found   time.Time // zero until it has been reconnected
+}
+
+// Subject says whose access a change can take away. The zero Subject is anybody's.
+type Subject struct {
+	Account string // only this account's
+	Service string // only that to this service
+	Nobody  bool
+}
+
+// Justifies reports whether the loss is a reason for a change to warn about a service, or about "*". So one
+// team's lost guard makes another team's revocation warn only if it can have known a rule and a role that
+// admit the account.
+func (h *History) Justifies(l Loss, warned string, about Subject, now time.Time) bool {
+	if about.Nobody || !l.Found.IsZero() && now.After(l.Found) {
+		return false
+	}
+	known := h.since(l.Started, now)
+	var roles []string
+	for _, c := range known {
+		roles = append(roles, c.after.Accounts[about.Account].Roles...)
+	}
+	for _, c := range known {
+		for name, service := range c.after.Services {
+			concerned := (l.Service == "" || l.Service == name) && (warned == "*" || warned == name) && (about.Service == "" || about.Service == name)
+			if concerned && now.Before(l.Lost.Add(h.longestOutage(name, l.Started)+3*lease)) && h.longestOutage(name, l.Started) > 0 &&
+				(about.Account == "" || about.Account == name || service.couldAdmit(about.Account, roles)) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// couldAdmit reports whether a rule names the account, or names only roles and one of these.
+func (service Service) couldAdmit(account string, roles []string) bool {
+	for _, rule := range service.Rules {
+		if matchesAccount(rule.Accounts, account) || len(rule.Accounts) == 0 && slices.ContainsFunc(rule.Roles, func(role string) bool { return slices.Contains(roles, role) }) {
+			return true
+		}
+	}
+	return false
+}
