@@ -127,23 +127,29 @@ func (e *estate) stopNode(m *member, crash bool) {
 func (e *estate) healNodes() {
 	e.setClocksRight()
 	if len(e.healthy()) < len(e.nodes) {
-		e.startNodes("all nodes are repaired", e.nodes...)
+		e.bringUp("all nodes are repaired", e.nodes, func() {
+			for _, m := range e.nodes {
+				if m.Node.Node == nil {
+					m.Restart()
+				}
+			}
+		})
 	}
 }
 
-func (e *estate) startNodes(text string, members ...*member) {
-	down := slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return !m.stopped })
+// bringUp reconnects nodes, and waits until those that start are ready.
+func (e *estate) bringUp(text string, members []*member, start func()) {
 	e.happen(text, func() {
 		for _, m := range members {
 			m.host.setCut(cut{})
 			m.stopped, m.lagging = false, time.Time{}
 		}
 	}, func() {
-		e.cluster.StartAll(nodesOf(down)...)
+		start()
 		e.cluster.WaitReady()
 		e.locked(func() {
-			for _, m := range down {
-				m.process++
+			for _, m := range members {
+				m.process += m.process % 2
 			}
 		})
 	})

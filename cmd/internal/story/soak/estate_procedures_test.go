@@ -5,10 +5,10 @@ package soak_test
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"jeton/internal/testing/spec"
-	"jeton/node/nodetest"
 )
 
 // procedureSteps are an operator's tasks, as the manual describes them. Guards that are cut off stay so.
@@ -31,17 +31,10 @@ func onHealthyNodes(do func(*estate)) func(*run) {
 	}
 }
 
-func nodesOf(members []*member) (nodes []*nodetest.Node) {
-	for _, m := range members {
-		nodes = append(nodes, m.Node)
-	}
-	return nodes
-}
-
 func (e *estate) rollingRestart() {
 	for _, m := range e.nodes {
 		e.stopNode(m, false)
-		e.startNodes(m.name+" starts", m)
+		e.bringUp(m.name+" starts", []*member{m}, m.Restart)
 		e.awaitGreen()
 	}
 }
@@ -87,16 +80,33 @@ func (e *estate) replaceNode() {
 	e.stopNode(m, true)
 	e.locked(func() { m.loss = nil }) // nobody can know that it will not return
 	time.Sleep(settling)
-	if e.oneIn(2) {
-		e.operate("node", "remove", m.name)
-	}
+	e.operate("node", "remove", m.name)
 	e.rejoin(m)
 }
 
 // rejoin starts a node with an empty disk.
 func (e *estate) rejoin(m *member) {
 	e.loseDisk(m)
-	e.startNodes(m.name+" joins with an empty disk", m)
+	token := e.joinToken(e.anyNode())
+	e.bringUp(m.name+" joins with an empty disk", []*member{m}, func() { e.must(m.TryStart(token)) })
+}
+
+func (e *estate) joinToken(at *member) string {
+	return strings.TrimSpace(e.operate("node", "join-token", "--url", at.url).out)
+}
+
+// form starts one node, with or without data, and lets the others join it with empty disks.
+func (e *estate) form(first *member) {
+	first.Restart()
+	e.cluster.WaitReady()
+	e.distributeCA(e.cluster.CACert())
+	for _, m := range e.nodes {
+		if m != first {
+			e.loseDisk(m)
+			e.must(m.TryStart(e.joinToken(first)))
+		}
+	}
+	e.cluster.WaitReady()
 }
 
 func (e *estate) loseDisk(m *member) {
@@ -127,40 +137,26 @@ func (e *estate) recoverFromSurvivor() {
 	e.operate("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
 	e.rewind("only "+survivor.name+" has survived", state)
 	e.goBack(since)
-	e.happen(survivor.name+" starts, and the others join with empty disks", func() {
-		for _, m := range e.nodes {
-			m.host.setCut(cut{})
-			m.stopped, m.lagging = false, time.Time{}
-		}
-	}, func() {
-		for _, m := range slices.Concat([]*member{survivor}, slices.DeleteFunc(slices.Clone(e.nodes), func(m *member) bool { return m == survivor })) {
-			if m != survivor {
-				e.loseDisk(m)
-			}
-			e.cluster.StartAll(m.Node)
-			e.cluster.WaitReady()
-			e.locked(func() { m.process++ })
-		}
+	e.bringUp(survivor.name+" starts, and the others join it", e.nodes, func() {
+		e.form(survivor)
 		e.refreshKeys()
 	})
 }
 
-// rebuild forms a new cluster. Its CA is new, so guards reach it only after the restore.
+// rebuild forms a new cluster. Its CA is new, so guards and proxies reach it only after the restore.
 func (e *estate) rebuild() {
 	if len(e.backups) == 0 {
 		return
 	}
 	e.loseAll()
-	for _, m := range e.nodes {
-		e.loseDisk(m)
-	}
+	e.loseDisk(e.nodes[0])
 	e.rewind("every disk is lost", spec.New())
-	e.startNodes("a new cluster forms", e.nodes...)
-	e.setReady(forever)
-	guardsFile := e.caFile
-	e.caFile = filepath.Join(e.dir, "operator.crt")
-	e.distributeCA(e.cluster.CACert())
-	e.restore(e.lastBackup(), false, true)
-	e.caFile = guardsFile
-	e.distributeCA(e.cluster.CACert())
+	e.bringUp("a new cluster forms", e.nodes, func() {
+		theirs := e.caFile
+		e.caFile = filepath.Join(e.dir, "operator.crt")
+		e.form(e.nodes[0])
+		e.restore(e.lastBackup(), false, true)
+		e.caFile = theirs
+		e.distributeCA(e.cluster.CACert())
+	})
 }

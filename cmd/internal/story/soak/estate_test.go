@@ -28,6 +28,7 @@ import (
 	"jeton/internal/testing/testkit"
 	"jeton/node"
 	"jeton/node/nodetest"
+	"jeton/node/settings"
 )
 
 // settling is how long the estate may take to overcome a fault, or to notice that it has ended.
@@ -127,15 +128,15 @@ func newEstate(t *testing.T) *estate {
 		Settings: append(e.provider.Settings, story.AuditOn, "xpack.security.http.ssl.enabled=true", "xpack.security.authc.token.timeout="+flagOf(e.scale.access)),
 		Tune: func(name string, o *node.Options) {
 			m := e.nodes[slices.IndexFunc(e.nodes, func(m *member) bool { return m.name == name })]
+			// Nodes join by tokens, because stretching a join secret would take a fifth of a run.
+			o.Settings.InitialMasterNodes, o.Settings.SeedHosts, o.Settings.JoinSecret = nil, nil, settings.Settings{}.JoinSecret
 			o.Machine, o.Now = m.host.machine(), func() time.Time { return time.Now().Add(time.Duration(m.ahead.Load())) }
 		},
 	})
 	for _, n := range e.cluster.Nodes {
 		e.nodes = append(e.nodes, &member{Node: n, entrance: entrance{name: n.Name, url: "https://" + n.ClientAddress(), host: e.network.newHost(true)}})
 	}
-	e.cluster.StartAll(e.cluster.Nodes...)
-	e.cluster.WaitReady()
-	e.distributeCA(e.cluster.CACert())
+	e.form(e.nodes[0])
 	e.upstream = testkit.Serve(t, http.HandlerFunc(serve)).URL
 	return e
 }
@@ -171,6 +172,9 @@ func (e *estate) prepare(s step) {
 func (e *estate) now() time.Time { return time.Now() }
 
 func (e *estate) steady() bool {
+	if e.shaken.Equal(forever) { // the step is a part of a procedure
+		return true
+	}
 	left := time.Until(e.shaken)
 	time.Sleep(left)
 	return left <= 0
@@ -197,7 +201,7 @@ func (e *estate) environ() []string {
 
 // allNodes is the environment of guards and proxies.
 func (e *estate) allNodes() []string {
-	return []string{"JETON_URL=" + e.urls(), "JETON_CACERT=" + e.caFile}
+	return []string{"JETON_URL=" + e.urls(), "JETON_CACERT=" + filepath.Join(e.dir, "ca.crt")}
 }
 
 func (e *estate) urls() string { return e.nodes[0].url + "," + e.nodes[1].url + "," + e.nodes[2].url }

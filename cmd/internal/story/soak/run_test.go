@@ -101,7 +101,7 @@ func (r *run) tell(format string, a ...any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.failure == "" {
-		r.story = append(r.story, fmt.Sprintf("%16s  ", r.now().Sub(r.began).Round(time.Millisecond))+strings.ReplaceAll(fmt.Sprintf(format, a...), r.dir+"/", ""))
+		r.story = append(r.story, fmt.Sprintf("%16s  ", r.now().Sub(r.began).Round(time.Millisecond))+strings.ReplaceAll(fmt.Sprintf(format, a...), filepath.Dir(r.dir), ""))
 	}
 }
 
@@ -110,7 +110,7 @@ func (r *run) fail(format string, a ...any) {
 	r.tell("FAILURE")
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.failure = cmp.Or(r.failure, fmt.Sprintf(format, a...))
+	r.failure = cmp.Or(r.failure, strings.ReplaceAll(fmt.Sprintf(format, a...), filepath.Dir(r.dir), ""))
 }
 
 // broken returns the property that the run has broken, or "".
