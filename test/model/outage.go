@@ -32,6 +32,11 @@ type outageScenario struct {
 	restarts   int  // also stops in order, and restores of an old snapshot
 	removes    bool // a node may be removed while it is cut off
 	lateWrites bool // a node's write may be committed after its later ones
+	leaves     bool // a node may be asked to leave, which may then fail
+	// recovers: before the revocation, a new cluster may be made from the state that any node has.
+	recovers bool
+	// withdraws: before the revocation, the rule or the role that admits the token may be taken away.
+	withdraws bool
 }
 
 // The ways of getting outages wrong.
@@ -46,6 +51,12 @@ const (
 	removalDeletesRows variant = "a node's rows are removed with it"
 	loweringAtOnce     variant = "a lower outage counts before every node has it"
 	laggingAnswers     variant = "a member answers before it has applied the revocation"
+	decidesAfterLeave  variant = "a node goes on deciding once it has said that it leaves"
+
+	recoveryTrustsRows  variant = "a recovered cluster warns by the rows that its survivor had"
+	recoveryTrustsTimes variant = "a recovered cluster warns for the outage time that its survivor knew"
+	presentRulesOnly    variant = "a warning is left out by the present rules and roles"
+	withdrawalForgotten variant = "a rule or role that was taken away is remembered only for the outage time"
 
 	timeWithoutRow      variant = "a session gets outage time after its row has expired"
 	restartHidesGuards  variant = "a restarted node does not list the guards that it had"
@@ -66,6 +77,10 @@ type ledger struct {
 	outage  byte
 	earlier byte // the outage before the change, while a node may still use it
 	changed bool
+
+	withdrawn  bool // no rule admits the token's account any longer
+	remembered byte // ticks for which the state still says that one did
+	inherited  byte // ticks for which nodes and guards of a lost cluster may decide
 
 	nodes  [maxOutageNodes]nodeRow
 	guards [maxSessions]guardRow
@@ -93,6 +108,7 @@ type outageState struct {
 	guard     outageGuard
 
 	opened, restarts byte // number so far
+	recovered        bool
 	revocation       revocation
 }
 
@@ -128,6 +144,10 @@ func (m *outageModel) successors(s *outageState) []transition[outageState, outag
 		m.change(*s)
 		m.expire(*s)
 	}
+	if s.revocation.stage == notBegun {
+		m.withdraw(*s)
+		m.recover(*s)
+	}
 	for v := range m.nodes {
 		m.nodeActions(s, v)
 	}
@@ -152,7 +172,7 @@ func (m *outageModel) normalize(s *outageState) {
 		n := &s.nodes[v]
 		n.late, n.state.guards = write{}, [maxSessions]guardRow{}
 		if n.state.revoked || !has(m.deciders, v) {
-			n.state, n.wrote = ledger{revoked: n.state.revoked, changed: n.state.changed}, false
+			n.state, n.wrote = ledger{revoked: n.state.revoked, changed: n.state.changed, withdrawn: n.state.withdrawn}, false
 		}
 	}
 }
@@ -186,6 +206,7 @@ func older(age, limit byte) byte {
 }
 
 func (l *ledger) elapse(longest, ahead byte) {
+	l.remembered, l.inherited = countDown(l.remembered, 1), countDown(l.inherited, 1)
 	for v := range l.nodes {
 		if row := &l.nodes[v]; row.exists {
 			row.age = older(row.age, longest+ahead)
@@ -235,6 +256,36 @@ func (m *outageModel) setOutage(l *ledger, outage byte) {
 	l.outage, l.changed = outage, true
 }
 
+// withdraw takes away what admits the token. Whoever lacks that change has a horizon from before it.
+func (m *outageModel) withdraw(s outageState) {
+	if l := &s.committed; m.withdraws && !l.withdrawn {
+		l.withdrawn, l.remembered = true, max(m.outage, m.changedTo)
+		if m.wrong != withdrawalForgotten {
+			l.remembered += m.ahead
+		}
+		m.emit(s, accessWithdrawn, 0)
+	}
+}
+
+// recover makes a new cluster from an old state. The nodes have no leases by then, and never get one again.
+func (m *outageModel) recover(from outageState) {
+	for survivor := 0; m.recovers && !from.recovered && survivor < m.nodes; survivor++ {
+		s := from
+		s.recovered, s.committed = true, s.nodes[survivor].state
+		switch m.wrong {
+		case recoveryTrustsRows:
+		case recoveryTrustsTimes:
+			s.committed.inherited = s.committed.outage
+		default:
+			s.committed.inherited = max(m.outage, m.changedTo)
+		}
+		for v := range m.nodes {
+			s.nodes[v].leased, s.nodes[v].removed = false, true
+		}
+		m.emit(s, clusterRecovered, survivor)
+	}
+}
+
 // expire deletes the rows whose time is over, and an earlier outage that no node can use.
 func (m *outageModel) expire(s outageState) {
 	l, before := &s.committed, s.committed
@@ -276,6 +327,9 @@ const (
 	outageChanges event = "The service's outage is changed."
 	rowsExpire    event = "What has expired is deleted."
 
+	accessWithdrawn  event = "The rule or the role that admits the token is taken away."
+	clusterRecovered event = "The majority is lost, and a new cluster is made from the state of N."
+
 	revocationCommitted event = "The revocation is committed."
 	barrierPasses       event = "The barrier passes."
 	memberAnswers       event = "N sweeps, and lists its guards that may lack the revocation."
@@ -292,6 +346,7 @@ const (
 	nodeStops      event = "N stops in order, asks for its row to be deleted, and starts again."
 	nodeRestores   event = "N restores an old snapshot."
 	nodeRemoved    event = "N is removed, and does not learn of it."
+	nodeLeaves     event = "N is asked to leave, stops deciding, and asks for its row to be deleted."
 	nodeAdmits     event = "N admits the token without a lease."
 
 	sessionOpens   event = "N commits a row for G and opens a session."

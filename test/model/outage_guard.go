@@ -4,7 +4,7 @@ package model
 type outageSession struct {
 	stage    sessionStage
 	node     byte
-	revoked  bool // the newest state that was swept has the revocation
+	revoked  bool // the newest state that was swept refuses the token
 	changed  bool // the terms are from after the change of outage
 	lent     bool
 	recalled bool // and not confirmed
@@ -104,7 +104,7 @@ func (m *outageModel) sweep(s *outageState, k int) *outageSession {
 	case se.stage != open:
 	case l.changed && !se.changed:
 		*se = outageSession{stage: ended, node: se.node}
-	case l.revoked:
+	case l.revoked, l.withdrawn:
 		se.revoked, se.recalled, se.lent = true, se.recalled || se.lent, false
 	}
 	return se
@@ -116,7 +116,7 @@ func (m *outageModel) open(s outageState, v int) {
 		s.committed.guards[k] = guardRow{exists: true, node: byte(v), outage: outage}
 	}
 	s.apply(v)
-	s.sessions[k] = outageSession{stage: open, node: byte(v), revoked: s.committed.revoked, changed: s.committed.changed}
+	s.sessions[k] = outageSession{stage: open, node: byte(v), revoked: s.committed.revoked || s.committed.withdrawn, changed: s.committed.changed}
 	s.opened++
 	g.session = s.opened
 	if m.wrong == forgetsAtOpen {

@@ -45,13 +45,16 @@ func (m *outageModel) nodeActions(s *outageState, v int) {
 	if m.removes {
 		m.remove(*s, v)
 	}
+	if m.leaves && s.nodes[v].wrote && s.nodes[v].late.kind == noWrite {
+		m.leave(*s, v)
+	}
 }
 
 // decides reports whether the node admits the token without a lease.
 func (m *outageModel) decides(n *outageNode, v int) bool {
 	l := &n.state
 	switch {
-	case l.revoked, !has(m.deciders, v), n.leaseAge >= l.outage && m.wrong != leaseAgeIgnored:
+	case l.revoked, l.withdrawn, !has(m.deciders, v), n.leaseAge >= l.outage && m.wrong != leaseAgeIgnored:
 		return false
 	case !l.nodes[v].exists:
 		return m.wrong == nodeWithoutRow
@@ -64,7 +67,7 @@ func (m *outageModel) decides(n *outageNode, v int) bool {
 // apply brings a node up to date. It keeps only the rows that it reads.
 func (s *outageState) apply(v int) {
 	l := s.committed
-	l.earlier, l.nodes = 0, [maxOutageNodes]nodeRow{}
+	l.earlier, l.remembered, l.nodes = 0, 0, [maxOutageNodes]nodeRow{}
 	l.nodes[v] = s.committed.nodes[v]
 	for k, row := range l.guards {
 		if int(row.node) != v {
@@ -141,6 +144,12 @@ func (m *outageModel) restart(s outageState, v int) {
 		n.late = write{kind: hasStopped}
 		m.emit(s, nodeStops, v)
 	}
+}
+
+// leave keeps the node's state, lease and sessions. If it is not removed, it writes a new row later.
+func (m *outageModel) leave(s outageState, v int) {
+	s.nodes[v].wrote, s.nodes[v].late = m.wrong == decidesAfterLeave, write{kind: hasStopped}
+	m.emit(s, nodeLeaves, v)
 }
 
 func (m *outageModel) remove(s outageState, v int) {

@@ -80,6 +80,10 @@ func (m *outageModel) respond(s outageState) {
 			warning = max(warning, m.guardTime(l, k))
 		}
 	}
+	if l.withdrawn && (l.remembered == 0 || m.wrong == presentRulesOnly) {
+		warning = 0
+	}
+	warning = max(warning, l.inherited)
 	s.revocation = revocation{stage: answered, warning: warning}
 	if warning == 0 {
 		m.emit(s, answeredPlainly, 0)

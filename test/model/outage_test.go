@@ -29,6 +29,10 @@ func lowering(sc *outageScenario)   { sc.lowers = true }
 func oneRestart(sc *outageScenario) { sc.restarts = 1 }
 func removal(sc *outageScenario)    { sc.removes = true }
 func lateWrites(sc *outageScenario) { sc.lateWrites = true }
+func departure(sc *outageScenario)  { sc.leaves, sc.removes = true, true }
+func recovery(sc *outageScenario)   { sc.recovers = true }
+func withdrawal(sc *outageScenario) { sc.withdraws = true }
+func secondNode(sc *outageScenario) { sc.nodes = 2 }
 
 func outageScenarios() []outageScenario {
 	return []outageScenario{
@@ -41,6 +45,12 @@ func outageScenarios() []outageScenario {
 		outages("the revocation ends the outage", sessions(1), lowering, oneRestart),
 		outages("a guard carries its callers", sessions(2)),
 		outages("a guard asks a second node", sessions(1), askingB),
+		outages("a node leaves", longer, departure),
+		outages("the node of a guard leaves", sessions(1), departure),
+		outages("a recovery with a node", longer, secondNode, recovery, changing(1, 2)),
+		outages("a recovery with a guard", sessions(1), recovery, changing(1, 2)),
+		outages("access is withdrawn at a node", longer, withdrawal, lateWrites),
+		outages("access is withdrawn at a guard", sessions(1), longer, withdrawal),
 	}
 }
 
@@ -86,6 +96,12 @@ func TestEachWrongVariantOfOutagesBreaksAGuarantee(t *testing.T) {
 		removalDeletesRows: outages("", removal),
 		loweringAtOnce:     outages("", changing(2, 1)),
 		laggingAnswers:     outages(""),
+		decidesAfterLeave:  outages("", longer, departure),
+
+		recoveryTrustsRows:  outages("", secondNode, recovery),
+		recoveryTrustsTimes: outages("", secondNode, recovery, changing(1, 2)),
+		presentRulesOnly:    outages("", sessions(1), withdrawal),
+		withdrawalForgotten: outages("", sessions(1), longer, withdrawal),
 
 		timeWithoutRow:      outages("", sessions(1)),
 		restartHidesGuards:  outages("", sessions(1), oneRestart),
