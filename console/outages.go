@@ -27,6 +27,9 @@ func aboutOutages(outages []service.Outage, now time.Time) (list []attention) {
 		switch until := max(o.NodeUntil, o.GuardUntil); {
 		case len(list) == pageSize:
 			return append(list, attention{Text: "The outage times of further services need attention too."})
+		case until != 0 && o.Service == "*":
+			a = attention{Text: "Revocations warn, because a guard or a node that this cluster does not know may run on an outage time, as after a recovery " +
+				"or a restore into a new cluster. That ends " + distance(now, time.UnixMilli(until)) + "."}
 		case until != 0:
 			a.Text = o.Service + " may run on its outage time, because a node or one of its guards is unreachable. That time ends " + distance(now, time.UnixMilli(until)) + "."
 		case o.NoEffect:

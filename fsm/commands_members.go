@@ -169,6 +169,8 @@ type RecoverCluster struct {
 	// Outstanding is the part of Settings.Outstanding, in milliseconds, that was not waited
 	// for before the disk was changed.
 	Outstanding int64 `json:"outstanding,omitempty"`
+	// Now is when the previous cluster's nodes had stopped, in Unix milliseconds. It needs WithdrawalsLevel.
+	Now int64 `json:"now,omitempty"`
 }
 
 func (c *RecoverCluster) apply(next *State) Code {
@@ -190,6 +192,9 @@ func (c *RecoverCluster) apply(next *State) Code {
 		settings := *next.settings
 		settings.Outstanding = min(settings.Outstanding, c.Outstanding)
 		next.settings = &settings
+	}
+	if c.Now != 0 {
+		next.distrustOutages(c.Now)
 	}
 	next.level = max(next.Level(), c.Level)
 	next.keepAllOriginals()

@@ -86,7 +86,9 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-given.txt":   goldenGivenSnapshot,
 	"testdata/snapshot/v1-writers.txt": goldenGivenSnapshotWith(addWriters),
 	"testdata/snapshot/v1-claims.txt":  goldenGivenSnapshotWith(addClaims),
-	"testdata/snapshot/v1-level9.txt":  goldenSnapshot,
+	"testdata/snapshot/v1-level9.txt":  goldenLevel9Snapshot,
+
+	"testdata/snapshot/v1-withdrawals.txt": goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

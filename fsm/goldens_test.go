@@ -225,6 +225,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenLevel9Snapshot()
+	addWithdrawals(golden)
+	return golden
+}
+
+func goldenLevel9Snapshot() *snapshot {
 	golden := goldenGivenSnapshot()
 	addWriters(golden)
 	addClaims(golden)

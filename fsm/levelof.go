@@ -67,6 +67,8 @@ func levelOfFields(c Command) (level int) {
 	case *DeletePerson:
 		return levelIf(c.At != 0, ClaimsLevel)
 
+	case *RecoverCluster:
+		return levelIf(c.Now != 0, WithdrawalsLevel)
 	case *PutSettings:
 		return max(levelIf(c.Issuer != nil || c.Audiences != nil || c.MaxLifetime != nil, 3), levelIf(c.Budget != nil, BudgetLevel))
 	case *PutAutopilotSettings:

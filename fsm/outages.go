@@ -12,14 +12,16 @@ const (
 	// maxOutageServices bounds the rows of deleted services, which no budget counts. Further ones share
 	// the row "*".
 	maxOutageServices = 100_000
+	// lostCluster is the id in the row that stands for the nodes and guards of a cluster that was lost.
+	lostCluster = "restored"
 )
 
 // OutageService describes a service that has an outage time, or has had one recently.
 type OutageService struct {
 	Name   string `json:"name"`
 	Outage int64  `json:"outage,omitempty"`
-	// Changed is the index of the record's last change. Earlier is the longest outage time before it
-	// that a node may still use.
+	// Changed is the index of the record's last change, of which a new description is none. Earlier is the
+	// longest outage time before it that a node may still use.
 	Changed uint64 `json:"changed"`
 	Earlier int64  `json:"earlier,omitempty"`
 }
@@ -55,6 +57,8 @@ type Outages struct {
 	services *tree[*OutageService]
 	nodes    *tree[*OutageNode]
 	guards   *tree[*OutageGuard]
+
+	withdrawals *tree[*Withdrawal]
 }
 
 // Outages returns who may admit callers without a lease.
@@ -95,12 +99,18 @@ func (o Outages) Horizon(g *OutageGuard) int64 {
 
 // trackOutages updates the rows of the services whose records differ from those of the previous state.
 func (s *State) trackOutages(previous *State) {
+	s.trackWithdrawals(previous)
 	if s.records == previous.records {
 		return
 	}
 	removed, added := difference(previous.records, s.records)
+	described := map[string]bool{}
 	for _, r := range removed {
 		if r.Outage == 0 {
+			continue
+		}
+		if now, exists := s.Record(r.Kind, r.Name); exists && s.Level() >= WithdrawalsLevel && now.SameButForDescription(r) {
+			described[r.Name] = true
 			continue
 		}
 		row := &OutageService{Name: r.Name, Changed: s.index, Earlier: r.Outage}
@@ -110,7 +120,7 @@ func (s *State) trackOutages(previous *State) {
 		s.outages.putService(row)
 	}
 	for _, r := range added {
-		if r.Outage > 0 {
+		if r.Outage > 0 && !described[r.Name] {
 			s.outages.putService(&OutageService{Name: r.Name, Outage: r.Outage, Changed: s.index})
 		}
 	}
@@ -120,11 +130,22 @@ func (s *State) trackOutages(previous *State) {
 // and no node knows them. So they get the row of a node that never answers.
 func (s *State) inheritOutages(now int64) {
 	for r := range s.Records(ServiceKind) {
-		if r.Outage > 0 {
-			s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: "restored", Horizon: now})
+		switch {
+		case s.Level() >= WithdrawalsLevel:
+			s.distrustOutages(now)
+			return
+		case r.Outage > 0:
+			s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: lostCluster, Horizon: now})
 			return
 		}
 	}
+}
+
+// distrustOutages makes every revocation warn for the longest outage time, because changes have been lost. They
+// may have given any service such a time, and any guard a session.
+func (s *State) distrustOutages(now int64) {
+	s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: lostCluster, Horizon: now})
+	s.outages.putService(&OutageService{Name: "*", Changed: max(1, s.index), Earlier: longestOutage})
 }
 
 func (o *Outages) putService(row *OutageService) {
@@ -169,6 +190,10 @@ func (c *NoteOutages) apply(next *State) Code {
 	}
 	if c.Purge {
 		o.purge(c.Now)
+		o.purgeWithdrawals(c.Now)
+	}
+	if !o.InUse() { // no further purge would follow
+		o.withdrawals = nil
 	}
 	return OK
 }

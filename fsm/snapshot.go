@@ -47,6 +47,7 @@ type line struct {
 	OutageService *OutageService `json:"outage_service,omitempty"`
 	OutageNode    *OutageNode    `json:"outage_node,omitempty"`
 	OutageGuard   *OutageGuard   `json:"outage_guard,omitempty"`
+	Withdrawal    *Withdrawal    `json:"withdrawal,omitempty"`
 
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
@@ -97,6 +98,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.outages.services, func(r *OutageService) line { return line{OutageService: r} })
 	writeAll(out, state.outages.nodes, func(r *OutageNode) line { return line{OutageNode: r} })
 	writeAll(out, state.outages.guards, func(r *OutageGuard) line { return line{OutageGuard: r} })
+	writeAll(out, state.outages.withdrawals, func(r *Withdrawal) line { return line{Withdrawal: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -318,6 +320,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.outages.nodes = put(s.outages.nodes, l.OutageNode)
 	case l.OutageGuard != nil:
 		s.outages.guards = put(s.outages.guards, l.OutageGuard)
+	case l.Withdrawal != nil:
+		s.outages.withdrawals = put(s.outages.withdrawals, l.Withdrawal)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

@@ -38,6 +38,8 @@ type recovery struct {
 	Level  int        `json:"level"`
 	// Outstanding is leaseTail.outstanding in milliseconds.
 	Outstanding int64 `json:"outstanding,omitempty"`
+	// Stopped is when the leases of the previous cluster had ended, in Unix milliseconds.
+	Stopped int64 `json:"stopped,omitempty"`
 }
 
 // RecoverOptions are what Recover needs.
@@ -151,6 +153,7 @@ func (o RecoverOptions) decide(ctx context.Context, id *identity) (*recovery, er
 	if err := pause(ctx, tail.wait); err != nil {
 		return nil, fmt.Errorf("interrupted before anything was changed: %w", err)
 	}
+	r.Stopped = time.Now().UnixMilli()
 	data, err := json.Marshal(r)
 	if err != nil {
 		return nil, err
@@ -201,7 +204,7 @@ func (o RecoverOptions) build(id *identity, r *recovery) error {
 	slices.Sort(retired)
 	last, err := fsm.Encode(fsm.Proposal{ID: rand.Text(), Seen: s.state.Index(), Command: &fsm.RecoverCluster{
 		UUID: r.UUID, Member: r.Member, Retired: slices.Compact(retired), Level: r.Level,
-		Outstanding: r.Outstanding,
+		Outstanding: r.Outstanding, Now: r.Stopped,
 	}})
 	if err != nil {
 		return err

@@ -33,6 +33,7 @@ const (
 	topicOpenTokens  = "open_tokens"
 	topicGuards      = "guards"
 	topicUninformed  = "uninformed_guards"
+	topicLeaving     = "leaving"
 	topicClearCache  = "clear_cache"
 	topicClearRealms = "clear_realm_cache"
 	// TopicInfo asks a node about itself. Package admin answers it; this package needs
@@ -58,6 +59,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicGuards:        s.localGuards,
 		topicLastHour:      s.localHour,
 		topicUninformed:    s.uninformedGuards,
+		topicLeaving:       s.prepareToLeave,
 		topicExpiredTokens: s.listExpiredTokens,
 		topicAudit:         s.searchLocalAudit,
 		topicFetchKeys:     s.keys.Receive,

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
 	"jeton/internal/freshness"
@@ -18,6 +19,22 @@ func (s *Service) KeepOutages(ctx context.Context) { s.outages.Run(ctx) }
 
 // StopOutages ends KeepOutages, and records that revocations need not warn about this node while it is down.
 func (s *Service) StopOutages(ctx context.Context) error { return s.outages.Stop(ctx) }
+
+// PrepareRemoval tells a member to decide nothing more without a lease, so that revocations need not warn about
+// it once it is gone. They do if it does not hear of this.
+func (s *Service) PrepareRemoval(ctx context.Context, id string) {
+	if s.state.Current().Outages().InUse() {
+		ask(ctx, s.peers, topicLeaving, []byte(id), func(peer.Member, []byte) error { return nil })
+	}
+}
+
+// prepareToLeave answers topicLeaving. The row is this node's change, which needs no privilege of the caller.
+func (s *Service) prepareToLeave(ctx context.Context, id []byte) ([]byte, error) {
+	if string(id) != s.peers.Self().ID {
+		return nil, nil
+	}
+	return nil, s.outages.Pause(WithRequest(ctx, nil))
+}
 
 // strictGuard is the floor of a guard that states none, because its release has no outages.
 const strictGuard = math.MaxUint64

@@ -71,6 +71,31 @@ func revokedBy(state *fsm.State, c fsm.Command, code fsm.Code) revoked {
 	return revoked{}
 }
 
+// onlyDescribes reports whether a command gives a record of that state a new description, and changes nothing
+// else. One that changes nothing at all may be a repeated revocation. The state is nil if it is not known.
+func onlyDescribes(before *fsm.State, c fsm.Command) bool {
+	if before == nil {
+		return false
+	}
+	switch c := c.(type) {
+	case *fsm.PutRecord:
+		old, exists := before.Record(c.Record.Kind, c.Record.Name)
+		return exists && old.SameButForDescription(&c.Record)
+	case *fsm.PutServiceAccount:
+		if old, exists := before.ServiceAccount(c.Account.Name); exists {
+			redescribed := *old
+			redescribed.Description = c.Account.Description
+			return old.ETag() != c.Account.ETag() && redescribed.ETag() == c.Account.ETag()
+		}
+	case *fsm.PutTrust:
+		old, existed := before.Trust(c.Trust.Account, c.Trust.Name)
+		after, _ := before.Try(c)
+		now, exists := after.Trust(c.Trust.Account, c.Trust.Name)
+		return existed && exists && now.ID == old.ID && now.ETag() != old.ETag()
+	}
+	return false
+}
+
 // warnAbout adds to the request's report where a revocation at an index may not hold yet. confirmation is zero
 // if there was nothing to revoke.
 func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, confirmation peer.Confirmation) error {
@@ -94,18 +119,23 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 	}
 	who, _, _, _ := requestOf(ctx).allowed() // without one, the caller sees no service
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
-	sees := visible{who.May(get), who.delegate(get)}
+	sees, oldest := visible{who.May(get), who.delegate(get)}, map[string]uint64{}
 	for _, e := range exposures {
-		if what.service != "" && e.Service != what.service && e.Service != outage.Others {
+		if index, known := oldest[e.Service]; !known || e.Index < index {
+			oldest[e.Service] = e.Index
+		}
+	}
+	for _, e := range exposures {
+		if what.service != "" && e.Service != outage.Others && (e.Service != what.service || e.Current) {
 			continue
 		}
 		m, known := examined[e.Service]
-		if !known && what.account != "" && e.Current && len(examined) < maxExamined {
-			m = p.directory.policies.named(state, e.Service).mentions(what.account)
+		if !known && what.account != "" && len(examined) < maxExamined {
+			m = p.directory.mentions(state, e.Service, what.account, oldest[e.Service])
 			examined[e.Service] = m
 		}
 		switch {
-		case m == never && e.Current && what.account != e.Service: // its guards log in as that account
+		case m == never && what.account != e.Service: // its guards log in as that account
 		case m == byName || sees.has(e.Service): // a team sees what its own accounts may call
 			report.mayStillAdmit(e.Service, e.Until)
 		default:
@@ -158,24 +188,40 @@ func (p *proposer) warnAboutUnknown(ctx context.Context) error {
 type mention int
 
 const (
-	perhaps mention = iota // by a role that it has or had
+	perhaps mention = iota // by a role that it has or had, or by an earlier rule
 	never
 	byName
 )
 
-// mentions may be called on nil.
-func (p *policy) mentions(account string) mention {
-	if p == nil {
-		return perhaps
+// mentions judges by all rules and roles that there have been since an index.
+func (d *directory) mentions(state *fsm.State, service, account string, since uint64) mention {
+	names := func(patterns []string) bool {
+		return slices.ContainsFunc(patterns, func(pattern string) bool { return wildcard.MatchStars(pattern, account) })
 	}
-	m := never
-	for rule := range p.Rules() {
-		switch {
-		case rule.Accounts == nil:
-			m = perhaps
-		case slices.ContainsFunc(rule.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, account) }):
-			return byName
+	earlier := state.WithdrawnFromService(service, since)
+	if row, exists := state.Outages().Service(service); exists && row.Changed <= since {
+		earlier = fsm.Withdrawal{} // that is certain also below fsm.WithdrawalsLevel
+	}
+	wanted := earlier.Roles
+	if p := d.policies.named(state, service); p != nil {
+		for rule := range p.Rules() {
+			if names(rule.Accounts) {
+				return byName
+			}
+			if rule.Accounts == nil {
+				wanted = append(wanted, rule.Roles...)
+			}
 		}
 	}
-	return m
+	if service == outage.Others || earlier.Unknown || names(earlier.Accounts) {
+		return perhaps
+	}
+	had := state.WithdrawnFromAccount(account, since)
+	if a, exists := state.ServiceAccount(account); exists {
+		had.Roles = append(had.Roles, a.Roles...)
+	}
+	if len(wanted) > 0 && (had.Unknown || len(intersection(had.Roles, wanted)) > 0) {
+		return perhaps
+	}
+	return never
 }

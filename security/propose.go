@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"jeton/cluster/peer"
@@ -144,8 +145,13 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 		if err != nil {
 			return "", again, err
 		}
-		if see != nil {
-			defer p.state.Watch(proposal.ID, see)()
+		var before atomic.Pointer[fsm.State]
+		if see != nil || fsm.Revokes(c) {
+			defer p.state.Watch(proposal.ID, func(state *fsm.State) {
+				if before.Store(state); see != nil {
+					see(state)
+				}
+			})()
 		}
 		confirmation, err := p.commit(ctx, term, c, entry)
 		if err != nil {
@@ -159,7 +165,9 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 		case !known:
 			return "", again, ErrOutcomeUnknown
 		case outcome.Code != fsm.Forgotten && fsm.Revokes(c):
-			return outcome.Code, again, p.warnAbout(ctx, revokedBy(p.state.Current(), c, outcome.Code), outcome.Index, confirmation)
+			what := revokedBy(p.state.Current(), c, outcome.Code)
+			what.nothing = what.nothing || outcome.Code == fsm.Replaced && onlyDescribes(before.Load(), c)
+			return outcome.Code, again, p.warnAbout(ctx, what, outcome.Index, confirmation)
 		case outcome.Code != fsm.Forgotten:
 			return outcome.Code, again, nil
 		}

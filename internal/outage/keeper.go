@@ -39,6 +39,7 @@ type Keeper struct {
 	// noted is set once this process has written the node's row. A row of the previous process may be
 	// about to be marked as stopped.
 	noted, stopped atomic.Bool
+	pauses         atomic.Int32 // that have not ended
 	wake           chan struct{}
 
 	mu       sync.Mutex
@@ -64,7 +65,7 @@ func (k *Keeper) Left(permit freshness.Permit, state *fsm.State, service string)
 
 func (k *Keeper) left(permit freshness.Permit, state *fsm.State, outage int64) time.Duration {
 	node, exists := state.Outages().Node(k.cfg.Node())
-	if !exists || node.Stopped || !k.noted.Load() || k.stopped.Load() || !permit.Confirmed || permit.Epoch != state.Epoch() {
+	if !exists || node.Stopped || !k.noted.Load() || k.idle() || !permit.Confirmed || permit.Epoch != state.Epoch() {
 		return 0
 	}
 	return max(0, usable(outage)-max(permit.Age, k.cfg.Now().Sub(time.UnixMilli(node.Horizon))))
@@ -124,6 +125,23 @@ func (k *Keeper) Stop(ctx context.Context) error {
 	return k.note(ctx, false)
 }
 
+// Pause is Stop for a node that is about to be removed, after which it could record nothing. If the node is
+// still a member a minute later, it writes a new row and decides again.
+func (k *Keeper) Pause(ctx context.Context) error {
+	k.pauses.Add(1)
+	time.AfterFunc(time.Minute, func() {
+		k.noted.Store(false) // the row that says so may still be on its way
+		k.pauses.Add(-1)
+	})
+	if !k.cfg.State.Current().Outages().InUse() {
+		return nil
+	}
+	return k.note(ctx, false)
+}
+
+// idle reports whether the node decides nothing without a lease.
+func (k *Keeper) idle() bool { return k.stopped.Load() || k.pauses.Load() > 0 }
+
 // note advances the horizon, and records the guards that have vanished or left.
 func (k *Keeper) note(ctx context.Context, purge bool) error {
 	vanished, released := k.departures()
@@ -166,7 +184,7 @@ func (k *Keeper) proposeWithPurge(ctx context.Context, c *fsm.NoteOutages) error
 
 func (k *Keeper) command() *fsm.NoteOutages {
 	now := k.cfg.Now()
-	node := fsm.OutageNode{ID: k.cfg.Node(), Horizon: now.Add(2 * k.cfg.Interval).UnixMilli(), Index: k.cfg.State.Index(), Stopped: k.stopped.Load()}
+	node := fsm.OutageNode{ID: k.cfg.Node(), Horizon: now.Add(2 * k.cfg.Interval).UnixMilli(), Index: k.cfg.State.Index(), Stopped: k.idle()}
 	return &fsm.NoteOutages{Node: node, Now: now.UnixMilli()}
 }
 

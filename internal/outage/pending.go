@@ -22,6 +22,8 @@ type Exposure struct {
 	Until   int64 // Unix milliseconds
 	// Current is set if that happens only by the service's present rules.
 	Current bool
+	// Index is that of the oldest state by which it may happen.
+	Index uint64
 	// Guard is set for a guard, and unset for a node that decides for gateways.
 	Guard bool
 }
@@ -49,7 +51,7 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 			continue
 		}
 		service, exists := rows.Service(guard.Service)
-		add(Exposure{Service: guard.Service, Current: exists && service.Changed <= guard.Index, Guard: true}, rows.Horizon(guard), guard.Outage)
+		add(Exposure{Service: guard.Service, Current: exists && service.Changed <= guard.Index, Index: guard.Index, Guard: true}, rows.Horizon(guard), guard.Outage)
 	}
 	for node := range rows.Nodes() {
 		if _, answered := answers[node.ID]; answered || node.Stopped {
@@ -57,9 +59,9 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 		}
 		for service := range rows.Services() {
 			if service.Changed <= node.Index {
-				add(Exposure{Service: service.Name, Current: true}, node.Horizon, service.Outage)
+				add(Exposure{Service: service.Name, Current: true, Index: node.Index}, node.Horizon, service.Outage)
 			} else {
-				add(Exposure{Service: service.Name}, node.Horizon, max(service.Outage, service.Earlier))
+				add(Exposure{Service: service.Name, Index: node.Index}, node.Horizon, max(service.Outage, service.Earlier))
 			}
 		}
 	}

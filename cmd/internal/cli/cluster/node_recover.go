@@ -131,7 +131,8 @@ func recoverNode(ctx context.Context, p *cli.Program, dir string, logger *slog.L
 The new cluster may have changes that were never acknowledged. It lacks those that the
 lost majority acknowledged after this disk's last index: a token that was deleted then,
 or a password that was changed, is valid again. List the tokens with
-'jeton token list NAMESPACE/SERVICE', and revoke or rotate those in doubt.
+'jeton token list NAMESPACE/SERVICE', and revoke or rotate those in doubt. For 24 hours,
+revocations warn that a guard of the previous cluster may still admit the caller.
 
 Start the node now. Delete path.data of every other node of the previous cluster before
 you start it: two of them together could still be the previous cluster.

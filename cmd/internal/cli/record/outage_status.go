@@ -19,6 +19,11 @@ func outageStatus(outages []jetonclient.Outage) (chosen map[string]string, atten
 		return fmt.Sprintf("%s (%s left)", service, time.Until(until).Round(time.Second))
 	}
 	for _, o := range outages {
+		if o.Service == "*" && !o.NodeUntil.IsZero() {
+			attention = append(attention, fmt.Sprintf("revocations warn for another %s, because a guard or a node that this cluster does not know may "+
+				"run on an outage time, as after a recovery or a restore into a new cluster; make sure that no such process is left", time.Until(o.NodeUntil).Round(time.Second)))
+			continue
+		}
 		if o.Length > 0 {
 			chosen[o.Service] = timevalue.Text(o.Length)
 		}

@@ -1,0 +1,81 @@
+package guardtest
+
+import (
+	"net/http"
+	"testing"
+	"time"
+
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+)
+
+func TestALostGuardConcernsOnlyTheAccountsThatItCanHaveKnownToPass(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		const rules = `"outage":"1h","allow":{"readers":{"roles":["reader"]}`
+		c, _ := withService(t, 1, `{`+rules+`,"partner":{"accounts":["pay/api"]}}}`)
+		n := c.Nodes[0]
+		put := func(account, body string, warned ...string) {
+			t.Helper()
+			wantPending(t, n, http.MethodPut, "/_security/service/"+account, body, warned...)
+		}
+		revoke := func(account string, warned ...string) {
+			t.Helper()
+			wantPending(t, n, http.MethodDelete, tokenPathOf(account, "t"), "", warned...)
+		}
+		put("billing/api", `{"roles":["writer"]}`)
+		put("billing/report", `{"roles":["reader"]}`)
+		g := startGuard(t, c, guardedName, n)
+		g.awaitLease()
+		g.cut.Store(allNodes)
+		g.awaitOutage()
+		time.Sleep(time.Minute) // until the node has given up its session
+
+		revoke("billing/api") // it has never had the role
+		put("billing/api", `{"roles":[]}`)
+		put("billing/report", `{"roles":["reader"],"description":"new"}`)
+		put("billing/report", `{"roles":[],"description":"new"}`, guardedName)
+		put("billing/report", `{"roles":[],"description":"new"}`, guardedName) // a repetition
+		revoke("billing/report", guardedName)
+
+		described := `{"description":"new",` + rules + `,"partner":{"accounts":["pay/api"]}}}`
+		wantPending(t, n, http.MethodPut, guardedPath, described)
+		wantPending(t, n, http.MethodPut, guardedPath, described) // the guard has these rules
+		wantPending(t, n, http.MethodPut, guardedPath, `{`+rules+`}}`, guardedName)
+		wantPending(t, n, http.MethodPut, guardedPath, `{`+rules+`}}`, guardedName)
+		wantPending(t, n, http.MethodDelete, guardedPath, "", guardedName)
+		revoke("pay/api", guardedName)
+		revoke("billing/api")
+	})
+}
+
+func TestANodeThatIsRemovedWhileItRunsCausesNoWarning(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, outlastsAnHour)
+		time.Sleep(10 * time.Second) // for the nodes' rows
+		leaving := c.Follower()
+		story.Must(t, leaving, http.MethodPost, "/_jeton/nodes/_local/_leave", "")
+		leaving.Stop()
+		removed := c.Follower()
+		story.Must(t, c.Leader(), http.MethodDelete, story.Members+"/"+removed.Name, "")
+		removed.Stop()
+		wantPending(t, c.Leader(), http.MethodDelete, tokenPathOf("shop/web", "t"), "")
+	})
+}
+
+func TestANodeThatCannotLeaveHonoursOutageTimesAgain(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, outlastsAnHour)
+		g := startGuard(t, c, guardedName, c.Nodes[0])
+		if a := c.Nodes[0].Do(http.MethodPost, "/_jeton/nodes/_local/_leave", ""); a.Status == http.StatusOK {
+			t.Fatal("the only node has left")
+		}
+		time.Sleep(70 * time.Second)
+		g.learn(http.MethodGet, "/", web)
+		c.Nodes[0].Drop()
+		g.awaitOutage()
+		g.wantStatus(http.StatusOK, "/", web)
+	})
+}
