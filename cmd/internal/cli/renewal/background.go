@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"os"
 	"time"
 
@@ -16,20 +17,23 @@ const (
 	pollEvery = 500 * time.Millisecond
 	// The longest pauses after a failure, and after a response that will probably not change.
 	longestRetry, longestPause = time.Minute, time.Hour
+	// checkEvery is the longest pause while the previous value could repeat a renewal that the cluster has
+	// forgotten. It is below the client's idle timeout, so a check costs the node no TLS handshake.
+	checkEvery = time.Minute
 )
 
 // Start renews the token in the file whenever it is due, until ctx ends. It leaves anything but a
 // renewable token alone, and follows the file if a person replaces it. The client needs no credentials.
 //
-// Call Start before the first login: it first finishes an interrupted renewal, after which the file may
-// have an expired value. Once ctx has ended, wait returns when the first attempt is complete, so that a
-// short job also renews its token.
+// Call Start before the first login. The file's value may have expired during an interrupted renewal, or be
+// missing from a restored backup, and Start repairs both before it returns. Once ctx has ended, wait returns
+// when the first attempt is complete, so that a short job also renews its token.
 func Start(ctx context.Context, c *client.Client, path string, log *slog.Logger) (wait func()) {
 	if info, err := os.Stat(path); path == "-" || err != nil || !info.Mode().IsRegular() {
 		return func() {}
 	}
 	k := &keeper{client: c, path: path, log: log}
-	if f, err := readFile(path); err == nil && f.interrupted() {
+	if f, err := readFile(path); err == nil && (f.interrupted() || f.needsPrevious()) {
 		k.poll(ctx)
 	}
 	done := make(chan struct{})
@@ -77,6 +81,12 @@ func (k *keeper) poll(ctx context.Context) {
 	}
 	result, err := Renew(ctx, k.client, k.path)
 	now, pause := time.Now().Round(0), min(time.Duration(result.DueInMillis)*time.Millisecond, longestPause)
+	if err == nil {
+		k.backoff, k.failing = 0, false
+	}
+	if f.needsPrevious() {
+		pause = min(pause, checkEvery-rand.N(checkEvery/4)) // holders that started together drift apart
+	}
 	switch {
 	case err != nil && ctx.Err() == nil:
 		k.report(err, f)
@@ -84,6 +94,9 @@ func (k *keeper) poll(ctx context.Context) {
 	case err != nil:
 	case result.Renewed:
 		k.log.Info("renewed the token", "token", result.Token, "file", k.path, "expires", time.UnixMilli(result.Expiration).UTC().Format(time.RFC3339))
+	case result.Repeated:
+		k.expires = time.UnixMilli(result.Expiration)
+		k.log.Info("repeated the renewal of the token, which the cluster had forgotten", "token", result.Token, "file", k.path, "expires", k.expires.UTC().Format(time.RFC3339))
 	case !result.Renewable:
 		if k.ignored = true; !k.expires.IsZero() { // a person has rotated it
 			k.report(errors.New(result.Reason), f)
@@ -102,12 +115,16 @@ func (k *keeper) report(err error, f *file) {
 	said := &k.failing
 	if errors.Is(err, errCannotReplace) {
 		said = &k.saidCannotReplace
-	} else if k.expires.IsZero() && !f.interrupted() {
+	} else if k.expires.IsZero() && !f.interrupted() && !f.needsPrevious() {
 		return
+	}
+	message := "cannot renew the token; it keeps working until it expires"
+	if errors.Is(err, client.ErrUnauthenticated) || errors.Is(err, errNotRepeated) {
+		message = "cannot renew the token, because the cluster refuses it; unless a restore is under way, get a new value with 'jeton token rotate'"
 	}
 	if !*said {
 		*said = true
-		k.log.Warn("cannot renew the token; it keeps working until it expires", "token", f.current.QualifiedName(), "error", err)
+		k.log.Warn(message, "token", f.current.QualifiedName(), "error", err)
 	}
 }
 

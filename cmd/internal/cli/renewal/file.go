@@ -17,11 +17,12 @@ var errCannotReplace = errors.New("cannot be replaced")
 
 // file is a token file as it was read.
 type file struct {
-	path     string
-	nextPath string // has the next value during a renewal
-	data     []byte
-	text     string // of the token in data
-	current  token.Bearer
+	path         string
+	nextPath     string // has the next value during a renewal
+	previousPath string // has the previous value until it expires
+	data         []byte
+	text         string // of the token in data
+	current      token.Bearer
 }
 
 func readFile(path string) (*file, error) {
@@ -37,8 +38,9 @@ func readFile(path string) (*file, error) {
 	if !ok {
 		return nil, fmt.Errorf("%s does not contain a service token: write one with 'jeton token create --renewable --output-file'", path)
 	}
-	target, err := filepath.EvalSymlinks(path) // all links to a file must share its next value
-	return &file{path, filepath.Join(filepath.Dir(target), "."+filepath.Base(target)+".next"), data, text, current}, err
+	target, err := filepath.EvalSymlinks(path) // all links to a file must share its next and previous values
+	beside := filepath.Join(filepath.Dir(target), "."+filepath.Base(target))
+	return &file{path, beside + ".next", beside + ".previous", data, text, current}, err
 }
 
 func (f *file) cannotReplace(err error) error {
@@ -54,8 +56,13 @@ func (f *file) interrupted() bool {
 // heading ties a saved value to the one that it replaces. After a rotation, a value from before it
 // must not come back, because it may be the reason for the rotation.
 func (f *file) heading() string {
-	sum := sha256.Sum256([]byte(f.current.Encode()))
-	return fmt.Sprintf("# The next value of a token, which replaces %x.\n", sum[:8])
+	return "# The next value of a token, which replaces " + fingerprint(f.current) + ".\n"
+}
+
+// fingerprint identifies a value without revealing it.
+func fingerprint(value token.Bearer) string {
+	sum := sha256.Sum256([]byte(value.Encode()))
+	return fmt.Sprintf("%x", sum[:8])
 }
 
 // next returns the value that an earlier attempt has saved, or else a new one. It removes a saved
@@ -76,10 +83,13 @@ func (f *file) next() (next token.Bearer, saved bool, err error) {
 	return next, false, err
 }
 
-// prepare saves the next value. It also replaces the file with its own content, because nothing else
-// shows that this will work: the file may be immutable or a mount point.
-func (f *file) prepare(next token.Bearer) error {
+// prepare saves the next value, and the present one with its expiry. It also replaces the file with its own
+// content, because nothing else shows that this will work: the file may be immutable or a mount point.
+func (f *file) prepare(next token.Bearer, expires int64) error {
 	if err := f.write(f.data); err != nil {
+		return err
+	}
+	if err := f.savePrevious(expires, next); err != nil {
 		return err
 	}
 	return localfile.WriteLike(f.nextPath, f.path, []byte(f.heading()+next.Encode()+"\n"))

@@ -3,6 +3,9 @@
 // The holder makes the next value, saves it beside the file, and sends only its hash. It then replaces
 // the file, and removes the saved value. After a crash or a lost response, the next attempt finds that
 // value and continues with it, so a value that the cluster has accepted is never lost.
+//
+// The holder also keeps the previous value until it expires. A cluster that a restore or a recovery has
+// set back knows only that value, and the holder then repeats the same renewal. The file never goes back.
 package renewal
 
 import (
@@ -23,16 +26,21 @@ import (
 // attemptTimeout is shorter than the time for which other processes wait for the lock.
 const attemptTimeout = 8 * time.Second
 
+var errNotRepeated = errors.New("the cluster refuses the token, and its last renewal cannot be repeated")
+
 // Result describes the value that the file has after Renew.
 type Result struct {
 	response.Renewal
 	Token   string `json:"token"` // NAMESPACE/SERVICE/NAME
 	Renewed bool   `json:"renewed"`
+	// Repeated says that the cluster had forgotten the value, and now accepts it with a new expiry.
+	Repeated bool `json:"repeated,omitempty"`
 }
 
 func (r Result) due() bool { return r.Renewable && r.DueInMillis == 0 }
 
-// Renew replaces the token in the file if it is renewable and due. It is safe to repeat after any error.
+// Renew replaces the token in the file if it is renewable and due, and repeats the last renewal if the
+// cluster has forgotten it. It is safe to repeat after any error.
 func Renew(ctx context.Context, c *client.Client, path string) (Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
@@ -40,17 +48,23 @@ func Renew(ctx context.Context, c *client.Client, path string) (Result, error) {
 	if err != nil {
 		return Result{}, err
 	}
-	if !f.interrupted() { // most attempts end here, and need no access to the directory
-		if result, err := ask(ctx, c, f.current); err != nil || !result.due() {
+	result, err := renew(ctx, c, f)
+	f.discardPrevious(err == nil && !result.Renewable)
+	return result, err
+}
+
+func renew(ctx context.Context, c *client.Client, f *file) (Result, error) {
+	if !f.interrupted() { // most attempts end here, and need no write access to the directory
+		if result, err := askOrRepeat(ctx, c, f); err != nil || !result.due() {
 			return result, err
 		}
 	}
-	unlock, _, err := localfile.LockForEdit(path)
+	unlock, _, err := localfile.LockForEdit(f.path)
 	if err != nil {
 		return Result{}, f.cannotReplace(err)
 	}
 	defer unlock()
-	if f, err = readFile(path); err != nil { // another process may have renewed it
+	if f, err = readFile(f.path); err != nil { // another process may have renewed it
 		return Result{}, err
 	}
 	return renewLocked(ctx, c, f)
@@ -70,15 +84,14 @@ func renewLocked(ctx context.Context, c *client.Client, f *file) (Result, error)
 			return Result{}, err
 		}
 	}
-	if result, err := ask(ctx, c, f.current); err != nil || !result.due() {
+	result, err := askOrRepeat(ctx, c, f)
+	if err != nil || !result.due() {
 		return result, err
 	}
-	if err := f.prepare(next); err != nil {
+	if err := f.prepare(next, result.Expiration); err != nil {
 		return Result{}, f.cannotReplace(err)
 	}
-	body, _ := json.Marshal(map[string]string{"hash": token.HashRepeatably(next.Secret).Text()}) // strings cannot fail
-	result, err := send(ctx, c, http.MethodPost, f.current, body)
-	if err != nil {
+	if result, err = renewTo(ctx, c, f.current, next); err != nil {
 		return Result{}, err
 	}
 	return finish(f, next, result)
@@ -90,6 +103,27 @@ func finish(f *file, next token.Bearer, result Result) (Result, error) {
 	}
 	result.Renewed = true
 	return result, nil
+}
+
+// askOrRepeat asks about the file's value. If the cluster refuses it, the previous value repeats the renewal
+// that made it. That needs no lock, because it changes no file and every process sends the same hash.
+func askOrRepeat(ctx context.Context, c *client.Client, f *file) (Result, error) {
+	result, err := ask(ctx, c, f.current)
+	previous, kept := f.predecessor()
+	if !kept || !errors.Is(err, client.ErrUnauthenticated) {
+		return result, err
+	}
+	if result, err = renewTo(ctx, c, previous, f.current); err != nil {
+		return Result{}, fmt.Errorf("%w: %w", errNotRepeated, err)
+	}
+	result.Repeated = true
+	return result, nil
+}
+
+// renewTo asks the cluster to replace a value by the next.
+func renewTo(ctx context.Context, c *client.Client, value, next token.Bearer) (Result, error) {
+	body, _ := json.Marshal(map[string]string{"hash": token.HashRepeatably(next.Secret).Text()}) // strings cannot fail
+	return send(ctx, c, http.MethodPost, value, body)
 }
 
 // ask returns whether and when the value may renew itself.

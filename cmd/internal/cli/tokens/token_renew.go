@@ -22,7 +22,10 @@ must have been created or rotated with --renewable. The command sends only that 
 The exit code is 0 whether or not the token was due. The command is safe to run from a timer,
 and to repeat after a crash. The file keeps its owner and mode, and its directory must be
 writable. The old value works until its own expiry. On a file system without locks, such as
-NFS, only one process may renew a file.`,
+NFS, only one process may renew a file.
+
+The old value stays beside the file, in .NAME.previous, until it expires. If a restore has made
+the cluster forget the last renewal, the command repeats it, and the file's value works again.`,
 		Args: cobra.NoArgs,
 	}
 	path := cmd.Flags().String("file", "", "`file` with the token")
@@ -38,7 +41,7 @@ NFS, only one process may renew a file.`,
 		result, err := renewal.Renew(cmd.Context(), c.API, *path)
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated):
-			return fmt.Errorf("the token in %s has expired, was revoked or rotated, or its account is disabled; get a new value with 'jeton token rotate --output-file'", *path)
+			return fmt.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new value with 'jeton token rotate --output-file'", *path)
 		case err != nil:
 			return c.Explained(err)
 		case !result.Renewable:
@@ -47,6 +50,9 @@ NFS, only one process may renew a file.`,
 		text := fmt.Sprintf("%s is not due until %s, and expires %s\n", result.Token, cli.Minute(time.Now().UnixMilli()+result.DueInMillis), cli.Minute(result.Expiration))
 		if result.Renewed {
 			text = fmt.Sprintf("renewed %s, which expires %s\n", result.Token, cli.Minute(result.Expiration))
+		}
+		if result.Repeated {
+			text = fmt.Sprintf("repeated the renewal of %s, which the cluster had forgotten; it expires %s\n", result.Token, cli.Minute(result.Expiration))
 		}
 		return p.Print(output, result, cli.Text(text))
 	}

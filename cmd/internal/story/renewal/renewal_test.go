@@ -73,9 +73,10 @@ func must(t *testing.T, errs ...error) {
 	}
 }
 
-func wantAlone(t *testing.T, path string) {
+// wantAlone checks that the directory has only the file, and the others.
+func wantAlone(t *testing.T, path string, others ...string) {
 	t.Helper()
-	if files, _ := os.ReadDir(filepath.Dir(path)); len(files) != 1 {
+	if files, _ := os.ReadDir(filepath.Dir(path)); len(files) != 1+len(others) {
 		t.Errorf("the directory has %v", files)
 	}
 }
@@ -102,7 +103,7 @@ func replacesItself(t *testing.T, w world) {
 	if info, err := os.Lstat(path); err != nil || info.Mode() != 0o440 {
 		t.Errorf("the file is now %v, %v", info, err)
 	}
-	wantAlone(t, path)
+	wantAlone(t, path, previousOf(path))
 	testkit.Eventually(t, "the warning about the old value", func() bool {
 		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/plain is still in use")
 	})
@@ -228,7 +229,11 @@ func survivesCrashes(t *testing.T, w world) {
 			if value := valueIn(t, path); value == old || !w.works(value) {
 				t.Errorf("%s: the file has no new value that works", name)
 			}
-			wantAlone(t, path)
+			if _, err := os.Stat(previousOf(path)); err == nil && w.works(old) {
+				wantAlone(t, path, previousOf(path))
+			} else {
+				wantAlone(t, path)
+			}
 		})
 	}
 	all.Wait()
