@@ -31,8 +31,9 @@ type RestoreRequest struct {
 // RestoreReport is the report of a restore.
 type RestoreReport struct {
 	fsm.Restored
-	DryRun bool       // nothing was changed: this is what the restore would do
-	CA     RestoredCA // "" if it is no longer known
+	DryRun    bool       // nothing was changed: this is what the restore would do
+	CA        RestoredCA // "" if it is no longer known
+	DueTokens DueTokens  // empty unless the restore brings records back
 }
 
 // RestoredCA is what a restore did with the cluster's CA.
@@ -172,11 +173,13 @@ func (s *Service) restore(ctx context.Context, who security.Identity, r RestoreR
 // preview returns what the restore would do. This node's state has the whole stage,
 // because propose waits for that.
 func (st *staging) preview() (RestoreReport, error) {
-	restored, code := st.commit.Preview(st.service.state.Current())
+	after, code := st.commit.PreviewState(st.service.state.Current())
 	if err := st.refused(code, false); err != nil {
 		return RestoreReport{}, err
 	}
-	return RestoreReport{Restored: *restored, DryRun: true}, nil
+	report := reportOf(after, st.service.now())
+	report.DryRun = true
+	return report, nil
 }
 
 func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
@@ -190,12 +193,13 @@ func (st *staging) switchOver(ctx context.Context) (RestoreReport, error) {
 	if err != nil {
 		return RestoreReport{}, err
 	}
-	restored := st.service.state.Current().Restored()
+	state := st.service.state.Current()
+	restored := state.Restored()
 	if restored == nil || restored.ID != st.commit.ID {
 		return RestoreReport{}, &RestoreError{ID: st.commit.ID, Err: peer.ErrOutcomeUnknown} // another restore has already followed
 	}
 	st.service.logger.Info("a backup was restored", "id", restored.ID, "index", restored.Source.Index, "foreign", restored.Foreign)
-	return RestoreReport{Restored: *restored}, nil
+	return reportOf(state, st.service.now()), nil
 }
 
 // refused returns why the restore did not take effect; nil if it did.
@@ -231,7 +235,7 @@ func (s *Service) LastRestore(ctx context.Context, who security.Identity, id str
 	case id != "" && last.ID != id:
 		return RestoreReport{}, &NodeError{NodeUnknown, "the last restore was not [" + id + "] but [" + last.ID + "]: it did not happen, or another restore followed it"}
 	}
-	return RestoreReport{Restored: *last}, nil
+	return reportOf(state, s.now()), nil
 }
 
 // openCA returns the backup's CA with its key, or nil without a passphrase.

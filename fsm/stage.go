@@ -175,3 +175,6 @@ func (c *CommitRestore) Preview(s *State) (*Restored, Code) {
 	}
 	return after.restored, OK
 }
+
+// PreviewState is like Preview, but returns the whole state that the restore would leave.
+func (c *CommitRestore) PreviewState(s *State) (*State, Code) { return c.plan(s) }

@@ -112,7 +112,14 @@ func restoreBodyOf(r admin.RestoreReport) response.Restore {
 	for _, l := range r.Listings {
 		body.Records = append(body.Records, response.RestoredRecords{Kind: l.Kind, What: l.What, Total: l.Total, Names: append([]string{}, l.Names...)})
 	}
+	if due := r.DueTokens; due.Recovering.Total+due.Expired.Total > 0 {
+		body.DueTokens = response.DueTokens{Recovering: tokenNamesOf(due.Recovering), Expired: tokenNamesOf(due.Expired)}
+	}
 	return body
+}
+
+func tokenNamesOf(l admin.TokenNames) response.TokenNames {
+	return response.TokenNames{Total: l.Total, Names: append([]string{}, l.Names...)}
 }
 
 // timestamp formats Unix milliseconds as RFC 3339.

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"fmt"
+	"iter"
 	"strings"
 	"time"
 
@@ -32,10 +33,31 @@ func (e *EarlyRenewalError) Error() string {
 
 // Renewal returns the status of the value that the caller has presented.
 func (s *Service) Renewal(ctx context.Context, who Identity) (RenewalStatus, error) {
+	status := s.renewalOf(who)
+	// Guards and proxies ask every minute, which would push other events out of the audit log. So a value
+	// that is not due has no event once the token's use in this hour is recorded.
+	if status.DueInMillis > 0 && who.serviceToken.LastUsed >= s.now().Truncate(time.Hour).UnixMilli() && who.May(account.ActionAuthenticate) {
+		return status, nil
+	}
 	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 		return RenewalStatus{}, err
 	}
-	return s.renewalOf(who), nil
+	return status, nil
+}
+
+// DueTokens yields the renewable tokens that were due at a time in Unix milliseconds, whether or not they
+// have expired. It omits those of deleted accounts, which nobody can renew or rotate.
+func DueTokens(state *fsm.State, at int64) iter.Seq[fsm.ServiceToken] {
+	return func(yield func(fsm.ServiceToken) bool) {
+		for t := range state.AllServiceTokens() {
+			if t.Renewal == nil || lifetime.Due(t.Expires, state.NextLifetime(&t)) > at {
+				continue
+			}
+			if _, exists := state.ServiceAccount(t.Account); (exists || builtInAccount(t.Account) != nil) && !yield(t) {
+				return
+			}
+		}
+	}
 }
 
 func (s *Service) renewalOf(who Identity) RenewalStatus {

@@ -34,3 +34,19 @@ func TestTheRepairOfAnExpiredTokenWorksForAnAccountThatLooksLikeAFlag(t *testing
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestAHoldersChecksAreAuditedAboutOnceAnHour(t *testing.T) {
+	n := oneNode(t)
+	n.account(true)
+	value := presented(n.createOwn("token1", TokenOptions{Expiration: 24 * time.Hour, Renewable: true}))
+	for i, want := range []int{1, 0, 1, 0} {
+		holder := n.expectAccepted(value)
+		n.Audited.Recorded()
+		expectPermitted(t, second(n.Renewal(t.Context(), holder)))
+		if got := n.Audited.Recorded(); len(got) != want {
+			t.Errorf("check %d has the events %q", i, got)
+		}
+		expectPermitted(t, n.NoteUses(t.Context()))
+		n.world.Later(time.Duration(i%2) * time.Hour)
+	}
+}

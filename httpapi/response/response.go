@@ -86,6 +86,19 @@ type Restore struct {
 	CA              string            `json:"ca,omitempty"`
 	Counts          Counts            `json:"counts"`
 	Records         []RestoredRecords `json:"records"`
+	DueTokens       DueTokens         `json:"due_tokens,omitzero"`
+}
+
+// DueTokens are the renewable tokens that fell due between a backup and a restore that brings records back.
+type DueTokens struct {
+	Recovering TokenNames `json:"recovering"` // their holders repeat the renewal by themselves
+	Expired    TokenNames `json:"expired"`    // a person must rotate them
+}
+
+// TokenNames lists tokens as NAMESPACE/SERVICE/NAME.
+type TokenNames struct {
+	Total int      `json:"total"`
+	Names []string `json:"names"` // may be fewer than Total
 }
 
 // Backup identifies a backup.

@@ -203,6 +203,20 @@ components:
         ca: {type: string, description: What happened to the CA.}
         counts: {$ref: BackupCounts}
         records: {type: array, items: {$ref: RestoredRecords}}
+        due_tokens: {$ref: DueTokens}
+    DueTokens:
+      type: object
+      description: The renewable tokens that fell due between the backup and a restore that brings records back, and have no new value yet. Absent if there are none.
+      required: [recovering, expired]
+      properties:
+        recovering: {$ref: TokenNames, description: Their holders repeat the renewal by themselves.}
+        expired: {$ref: TokenNames, description: A person must rotate them.}
+    TokenNames:
+      type: object
+      required: [total, names]
+      properties:
+        total: {type: integer}
+        names: {$ref: Strings, description: "At most 1,000, as NAMESPACE/SERVICE/NAME."}
     Backup:
       type: object
       required: [cluster_uuid, cluster_name, index, made, version]

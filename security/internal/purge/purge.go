@@ -104,8 +104,10 @@ func (p Purger) overdue(state *fsm.State, inUse func(*fsm.OAuthToken) bool) *fsm
 	for t := range first(&room, state.ReplacementPairs(), func(t *fsm.ReplacementPair) bool { return t.At < c.ReplacementPairsBefore }) {
 		c.ReplacementPairs = append(c.ReplacementPairs, t.ID)
 	}
+	// A restore asks people to rotate the renewable tokens that have expired since the backup, however old that is.
+	justRestored := state.Restored() != nil && state.Restored().At >= c.ServiceTokensBefore
 	for t := range first(&room, state.AllServiceTokens(), func(t fsm.ServiceToken) bool {
-		return t.Expires != 0 && t.Expires < c.ServiceTokensBefore
+		return t.Expires != 0 && t.Expires < c.ServiceTokensBefore && (t.Renewal == nil || !justRestored)
 	}) {
 		c.ServiceTokens = append(c.ServiceTokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
 	}

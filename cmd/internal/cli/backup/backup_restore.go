@@ -31,7 +31,10 @@ trusts and services with those of a backup, on all nodes at once. What this clus
 revoked since the backup stays revoked. What was created since is deleted. The output lists
 both. The members and the cluster settings that are set stay as they are, and so does the CA
 unless you give the backup's passphrase. Existing trusts, services and role mappings keep
-their settings unless you give --bring-back. Try it with --dry-run first.`,
+their settings unless you give --bring-back. Try it with --dry-run first.
+
+A restore into a new cluster, or with --bring-back, undoes later revocations and renewals.
+It names the renewable tokens that fell due since the backup, and says which need a rotation.`,
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
@@ -62,6 +65,7 @@ their settings unless you give --bring-back. Try it with --dry-run first.`,
 			}
 			return restoreTable(answer).Write(w)
 		})
+		adviseAfterRestore(p.Stderr, answer)
 		if err == nil && answer.CA == "rotation_failed" {
 			err = fmt.Errorf("the CA of the backup was not restored: repeat the command with --id=%s to try again", shell.Quote(answer.ID))
 		}
@@ -133,6 +137,32 @@ func restoreTable(r jetonclient.Restore) cli.Table {
 		t.Rows = append(t.Rows, []string{strings.ReplaceAll(l.Kind, "_", " "), what, fmt.Sprint(l.Total), names})
 	}
 	return t
+}
+
+// adviseAfterRestore prints what a person must do after a restore that brings records back.
+func adviseAfterRestore(w io.Writer, r jetonclient.Restore) {
+	if !r.Foreign && !r.BringBack {
+		return
+	}
+	fmt.Fprintf(w, "Repeat every revocation and rotation that was made after %s: the restore undoes them.\n", r.Backup.Made)
+	if l := r.DueTokens.Recovering; l.Total > 0 {
+		fmt.Fprintf(w, "These renewable tokens fell due since the backup. Their holders recover by themselves, guards and proxies "+
+			"within about a minute, and others at the next 'jeton token renew': %s\n", tokenNames(l, maxShown))
+	}
+	if l := r.DueTokens.Expired; l.Total > 0 {
+		fmt.Fprintf(w, "These renewable tokens have expired since the backup, so their holders are locked out. Within a week, run "+
+			"'jeton token rotate NAMESPACE/SERVICE NAME' for each, and deliver the new value: %s\n", tokenNames(l, len(l.Names)))
+	}
+}
+
+// tokenNames returns up to limit names, and the number of the others.
+func tokenNames(l jetonclient.TokenNames, limit int) string {
+	shown := l.Names[:min(len(l.Names), limit)]
+	text := cli.Visible(strings.Join(shown, " "))
+	if more := l.Total - len(shown); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
 }
 
 // explainRestore prints what is not in the table.
