@@ -28,6 +28,7 @@ ENGINE    ?= docker
 VERSION   ?=
 # Only the command line sets these: other tools put such names into the environment.
 SINCE     =
+DRIVER    =
 UPDATE    =
 PREFIX    = /usr
 PLATFORM  =
@@ -47,7 +48,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -139,6 +140,11 @@ model: ## every state of the small model of docs/consistency.md
 
 simulate: ## the cluster over a simulated network: RUNS=1000 runs from SEED=1; docs/testing.md
 	$(GO) test -run '^TestSimulation$$' -v -count 1 -timeout 24h ./cluster -sim.seed $(or $(filter-out 0,$(SEED)),1) -sim.runs $(or $(filter-out 0,$(RUNS)),1000)
+
+# DRIVER=estate runs one driver. SEED=17 RUNS=1 repeats a run, and RUNS alone takes the place of TIME.
+soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 of each driver; docs/testing.md
+	$(GO) test -vet=off -count 1 -timeout 0 ./cmd/internal/story/soak -run 'TestSoak/$(DRIVER)' -soak.seed $(SEED) \
+		$(if $(filter-out 0,$(RUNS)),-soak.runs $(RUNS),-soak.time $(TIME))
 
 variants: ## the simulation with each known way of getting the protocol wrong: it must find them all
 	cd test && $(GO) test -v -count 1 -timeout $(TIMEOUT) ./variants

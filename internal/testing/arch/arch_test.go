@@ -126,6 +126,9 @@ var rules = []rule{
 		ours: []string{"fsm", "internal/freshness", "internal/lending"},
 	},
 	{
+		pkg: "internal/testing/spec", // the reference model must not share the product's mistakes
+	},
+	{
 		pkg:  "internal/testing/programtest",
 		ours: []string{"internal/testing/testkit"},
 	},

@@ -38,7 +38,7 @@ type Caller struct {
 	via  Credential // what such an access token depends on
 	// disabled is set for an account that a JWT matches in vain. It still keeps the JWT from passing as another.
 	disabled bool
-	once ID         // a JWT that can only be exchanged, and only once
+	once     ID // a JWT that can only be exchanged, and only once
 }
 
 // Secret is a value of a service token, or an imported key.
@@ -189,7 +189,7 @@ func (s *State) Deadlines(c Credential) []time.Time {
 	case Secret:
 		if name, exists := s.TokenOf(c); exists {
 			t := s.Tokens[name]
-			return []time.Time{t.Old.Until, s.due(t), t.Value.Until, t.Value.Until.Add(listedFor)}
+			return []time.Time{t.Old.Until, s.due(t), t.Value.Until, t.Value.Until.Add(listedFor), s.Restored.Add(listedFor)}
 		}
 	case JWT:
 		return []time.Time{c.Expires}

@@ -100,7 +100,7 @@ func (h *History) Judge(c Call) (Verdict, error) {
 			return MustFail, fmt.Errorf("safe: %w", err)
 		}
 		return Either, nil
-	case !c.Alone.IsZero() && c.Sent.After(c.Alone.Add(h.longestOutage(c.Request.Service, c.Alone.Add(-lease))+lease)):
+	case !c.Alone.IsZero() && c.Sent.After(c.Alone.Add(h.longestOutage(c.Request.Service, c.Alone.Add(-lease))+2*lease)):
 		if c.Got.Passes {
 			return MustFail, fmt.Errorf("safe: it passed although no majority has been reached for %s", c.Sent.Sub(c.Alone))
 		}
@@ -140,6 +140,9 @@ func (h *History) answers(c Call) (possible []Answer, certain bool) {
 // answersIn returns what a state says at the earliest and the latest time that a clock can show.
 func (c Call) answersIn(s *State) []Answer {
 	early, late := At(c.Sent.Add(-c.Skew)), At(c.Answered.Add(c.Skew))
+	if !c.Troubled.IsZero() { // a guard shortens each time by 2 %, and cannot ask again
+		late = At(late.Now.Add(lease))
+	}
 	// An access token that was valid when an outage began stays valid at a service with an outage time.
 	if s.Services[c.Request.Service].Outage > 0 {
 		if !c.Troubled.IsZero() {

@@ -34,6 +34,7 @@ type State struct {
 	Tokens      map[Name]Token
 	Imported    map[ID]bool // every key that was ever imported
 	MaxLifetime time.Duration
+	Restored    time.Time // when a backup last was
 
 	Issuer   Issuer
 	Trusts   map[Name]Trust

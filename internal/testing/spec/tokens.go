@@ -120,10 +120,11 @@ func (s *State) RevokeValue(c Secret) bool {
 	return drop(s.Tokens, name)
 }
 
-// Purge forgets the tokens that expired over a week ago, which frees their names.
+// Purge forgets the tokens that expired over a week ago, which frees their names. Renewable ones also stay for a
+// week after a restore.
 func (s *State) Purge(now time.Time) {
 	maps.DeleteFunc(s.Tokens, func(_ Name, t Token) bool {
-		return !t.Value.worksAt(now.Add(-listedFor)) && !t.Old.worksAt(now)
+		return !t.Value.worksAt(now.Add(-listedFor)) && (t.Lifetime == 0 || now.Sub(s.Restored) >= listedFor)
 	})
 }
 

@@ -3,14 +3,115 @@
 package soak_test
 
 import (
+	"fmt"
 	"log/slog"
 	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
 
 	"github.com/hashicorp/raft"
+	"github.com/spf13/cobra"
 
 	"jeton/cluster/raftstore"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/program"
 	"jeton/fsm"
+	"jeton/internal/testing/spec"
+	"jeton/internal/testing/testkit"
 )
+
+// TestFixedSeeds also fails if a feature has skipped the model: see checkDrawn.
+func TestFixedSeeds(t *testing.T) {
+	total := new(tally)
+	t.Run("runs", func(t *testing.T) {
+		start := func(name string, runOf func(*testing.T) *run) {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				total.add(runOf(t))
+			})
+		}
+		start("each procedure of the estate", func(t *testing.T) *run { return play(t, playEstate, tour()).report(t, "") })
+		for seed := range uint64(2) {
+			start(fmt.Sprint("estate ", seed+1), func(t *testing.T) *run { return estateOf(t, seed+1) })
+		}
+		for seed := range uint64(8) {
+			start(fmt.Sprint("calendar ", seed+1), func(t *testing.T) *run { return calendarOf(t, seed+1) })
+		}
+	})
+	if t.Log(total); t.Failed() || total.runs != 11 { // -run may have left some out
+		return
+	}
+	if total.share(spec.Either) > 5 || total.share(spec.MustPass) < 10 {
+		t.Errorf("the runs show too little: %s", total)
+	}
+	checkDrawn(t, total.seen)
+}
+
+// tour has each procedure once, because the fixed seeds are too few to draw all of them.
+func tour() (plan []move) {
+	for i, s := range slices.Concat([]step{{do: saveBackup}}, procedureSteps) {
+		plan = append(plan, move{s, uint64(i)})
+	}
+	return plan
+}
+
+// credentialKinds says which type of the model stands for each file security/credential_KIND.go.
+var credentialKinds = map[string]spec.Credential{
+	"servicetoken": spec.Secret{}, "importedkey": spec.Secret{}, "accesstoken": spec.AccessToken{}, "jwt": spec.JWT{}, "trust": spec.JWT{},
+	"user": spec.Password{}, "person": spec.Session{}, "filetoken": spec.FileSecret{}, "fileuser": spec.FileSecret{},
+	"basis": spec.AccessToken{}, // of a stream
+}
+
+// excused has what no step draws, by the reason.
+var excused = map[string]string{
+	"it changes nothing in a cluster": `jeton version, jeton man, jeton whoami, jeton ready, jeton export, jeton gateway, jeton join-secret,
+		jeton backup inspect, jeton ca status, jeton node list, jeton settings list, jeton token list, jeton token inspect, jeton trust explain,
+		jeton account list, jeton account show, jeton issuer list, jeton issuer show, jeton trust list, jeton trust show, jeton role list,
+		jeton role show, jeton role-mapping list, jeton role-mapping show, jeton user list, jeton user show, jeton user left-behind,
+		jeton service list, jeton service show, jeton service callers, jeton service explain, jeton service suggest,
+		jeton service-tokens list, jeton users list`,
+	"the estate starts its nodes with nodetest, which can crash them and set their clocks": "jeton start, jeton init, jeton dev",
+}
+
+// checkDrawn fails for each command of fsm, kind of credential and command of jeton that is neither drawn nor
+// excused, and for each excuse that is not needed.
+func checkDrawn(t *testing.T, seen map[string]bool) {
+	const root = "../../../.."
+	var all []string
+	for _, match := range regexp.MustCompile(`(?m)^\t\{"(\w+)", `).FindAllStringSubmatch(testkit.ReadFile(t, root+"/fsm/commands.go"), -1) {
+		all = append(all, match[1])
+	}
+	files, _ := filepath.Glob(root + "/security/credential_*.go") // the pattern is valid
+	for _, file := range slices.DeleteFunc(files, func(file string) bool { return strings.HasSuffix(file, "_test.go") }) {
+		kind := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(file), "credential_"), ".go")
+		all, seen[kind] = append(all, kind), seen[fmt.Sprintf("%T", credentialKinds[kind])]
+	}
+	all = append(all, commandsBelow(program.Root(new(cli.Program)))...)
+
+	for reason, names := range excused {
+		for name := range strings.SplitSeq(names, ",") {
+			if name = strings.TrimSpace(name); !slices.Contains(all, name) {
+				t.Errorf("%q is excused because %s, but does not exist", name, reason)
+			}
+			seen[name] = true
+		}
+	}
+	if missing := slices.DeleteFunc(all, func(name string) bool { return seen[name] }); len(missing) > 0 {
+		t.Errorf("no run has drawn %q: add a step and teach internal/testing/spec its effect, or excuse it with a reason", missing)
+	}
+}
+
+func commandsBelow(cmd *cobra.Command) (paths []string) {
+	if !cmd.HasSubCommands() {
+		return []string{cmd.CommandPath()}
+	}
+	for _, below := range cmd.Commands() {
+		paths = append(paths, commandsBelow(below)...)
+	}
+	return paths
+}
 
 // noteCommands reads the log of a stopped node.
 func (e *estate) noteCommands(m *member) {

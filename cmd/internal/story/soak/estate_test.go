@@ -112,6 +112,8 @@ func playEstate(t *testing.T, plan []move) *run {
 	}
 	e.heal() // and everything must work again
 	e.pass(2 * settling)
+	e.stopNode(e.nodes[0], false)
+	e.noteCommands(e.nodes[0])
 	return e.run
 }
 

@@ -94,16 +94,18 @@ func calendarOf(t *testing.T, seed uint64) *run {
 	if r.failure != "" && *shrinking {
 		r = shrink(t, playCalendar, plan, r)
 	}
-	return r.report(t, "calendar", seed)
+	return r.report(t, fmt.Sprintf(repeatWith, "calendar", seed))
 }
 
 func estateOf(t *testing.T, seed uint64) *run {
-	return play(t, playEstate, draw(seed, estateSteps, 70)).report(t, "estate", seed)
+	return play(t, playEstate, draw(seed, estateSteps, 70)).report(t, fmt.Sprintf(repeatWith, "estate", seed))
 }
 
-func (r *run) report(t *testing.T, driver string, seed uint64) *run {
+const repeatWith = "Repeat it with: make soak DRIVER=%s SEED=%d RUNS=1"
+
+func (r *run) report(t *testing.T, advice string) *run {
 	if r.failure != "" {
-		t.Errorf("%s\n\n%s\n\nRepeat it with: make soak DRIVER=%s SEED=%d RUNS=1", r.failure, strings.Join(r.story, "\n"), driver, seed)
+		t.Errorf("%s\n\n%s\n\n%s", r.failure, strings.Join(r.story, "\n"), advice)
 	}
 	return r
 }

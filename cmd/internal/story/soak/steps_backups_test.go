@@ -37,12 +37,14 @@ func (r *run) restore(b backup, bringBack, newCluster bool) {
 	if r.estate != nil {
 		defer r.estate.restoring(b, bringBack || newCluster)()
 	}
+	now := r.now()
 	r.lastRestore = r.jeton(change{endsLogins: true, effect: func(s *spec.State) bool {
 		if bringBack || newCluster {
 			s.BringBack(b.state)
 		} else {
 			s.Restore(b.state)
 		}
+		s.Restored = now
 		return true
 	}}, "backup", "restore", b.file, fmt.Sprint("--bring-back=", bringBack))
 }
