@@ -1,11 +1,11 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"fmt"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -22,9 +22,13 @@ type Config struct {
 	// picks one of the nearest nodes at random.
 	URL string
 
-	// CAFile names a file with the CA certificates to trust instead of the system's. It is read
-	// once.
+	// CAFile names a file with the CA certificates to trust instead of the system's. Changes apply
+	// within a second, so a CA rotation needs no restart. If the file becomes unusable, the previous
+	// certificates stay in use.
 	CAFile string
+
+	// Logger reports changes of CAFile. It defaults to that of log/slog.
+	Logger *slog.Logger
 
 	// Transport, if set, sends the requests to the nodes, and CAFile must be empty. It must not
 	// repeat requests that it has sent, and if it adds credentials, Protect lets nobody pass. The
@@ -93,14 +97,10 @@ func New(config Config) (*Client, error) {
 		c.nodes = append(c.nodes, node)
 	}
 	if c.transport == nil {
-		transport, err := newTransport(config.CAFile)
-		if err != nil {
+		var err error
+		if c.transport, err = newTransport(config); err != nil {
 			return nil, err
 		}
-		if config.Dialer != nil {
-			transport.DialContext = config.Dialer.DialContext
-		}
-		c.transport = transport
 	}
 	return c, nil
 }
@@ -121,28 +121,24 @@ func parseNode(address string) (*url.URL, error) {
 	return u, nil
 }
 
-func newTransport(caFile string) (*http.Transport, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if caFile != "" {
-		pem, err := readText(caFile)
-		if err != nil {
-			return nil, fmt.Errorf("jeton: cannot read the CA: %w", err)
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM([]byte(pem)) {
-			return nil, fmt.Errorf("jeton: %s contains no PEM certificate", caFile)
-		}
-	}
-	return &http.Transport{
+func newTransport(config Config) (http.RoundTripper, error) {
+	transport := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
 		DialContext:           (&net.Dialer{Timeout: connectTimeout}).DialContext,
-		TLSClientConfig:       config,
+		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:   connectTimeout,
 		ResponseHeaderTimeout: time.Minute, // above a node's request.timeout
 		MaxIdleConnsPerHost:   256,         // Protect needs one for each concurrent request
 		IdleConnTimeout:       90 * time.Second,
 		DisableCompression:    true,
-	}, nil
+	}
+	if config.Dialer != nil {
+		transport.DialContext = config.Dialer.DialContext
+	}
+	if config.CAFile == "" {
+		return transport, nil
+	}
+	return followCA(config.CAFile, transport, cmp.Or(config.Logger, slog.Default()))
 }
 
 // Do sends any request of the API, with failover. The request's URL is a path, such as

@@ -148,7 +148,8 @@ func (c *Client) answers(ctx context.Context, node int, path string) bool {
 
 // hangUp closes the idle connections of a transport that separate has made. Each costs its node memory.
 func (c *Client) hangUp() {
-	if t, ok := c.transport.(*http.Transport); ok {
-		t.CloseIdleConnections()
+	switch c.transport.(type) {
+	case *http.Transport, *caTransport:
+		(&http.Client{Transport: c.transport}).CloseIdleConnections()
 	}
 }

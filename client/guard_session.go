@@ -21,8 +21,11 @@ const (
 // separate returns a transport that shares no connection, if it can. A session then stays at its node
 // even behind a load balancer.
 func separate(transport http.RoundTripper) http.RoundTripper {
-	if t, ok := transport.(*http.Transport); ok {
+	switch t := transport.(type) {
+	case *http.Transport:
 		return t.Clone()
+	case *caTransport:
+		return t.clone()
 	}
 	return transport
 }

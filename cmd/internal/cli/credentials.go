@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -19,6 +20,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	jetonclient "jeton/client"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
@@ -114,7 +116,39 @@ func (p *Program) Addresses(f ClientFlags) (all []string) {
 
 // AnonymousClient is like NewClient, but ignores all credentials.
 func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
-	var nodes []*url.URL
+	nodes, err := p.nodes(f)
+	if err != nil {
+		return nil, err
+	}
+	h, err := p.newHTTPClient(p.caFile(f))
+	if err != nil {
+		return nil, err
+	}
+	return Client{HTTP: h, flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+}
+
+// ServerClient is AnonymousClient for a command that keeps running. Its API follows the CA file, and sends
+// token, which may be nil. Use only API and the methods that explain its errors.
+func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slog.Logger) (*Client, error) {
+	nodes, err := p.nodes(f)
+	if err != nil {
+		return nil, err
+	}
+	c := &Client{Nodes: nodes, Unattended: true, flags: f.Words()}
+	c.HTTP, _ = p.newHTTPClient("") // tells Where about proxies; only a CA file can fail
+	c.API, err = jetonclient.New(jetonclient.Config{
+		URL: strings.Join(p.Addresses(f), ","), CAFile: p.caFile(f), Token: token, Dialer: p.Machine.Dialer(ConnectTimeout), Logger: log,
+	})
+	if err != nil {
+		_, withFlags := p.newHTTPClient(p.caFile(f))
+		return nil, cmp.Or(withFlags, err)
+	}
+	return c, nil
+}
+
+func (p *Program) caFile(f ClientFlags) string { return cmp.Or(f.caCert, p.Getenv("JETON_CACERT")) }
+
+func (p *Program) nodes(f ClientFlags) (nodes []*url.URL, err error) {
 	for _, address := range p.Addresses(f) {
 		u, err := parseURL(address)
 		if err != nil {
@@ -122,11 +156,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 		}
 		nodes = append(nodes, u)
 	}
-	h, err := p.newHTTPClient(cmp.Or(f.caCert, p.Getenv("JETON_CACERT")))
-	if err != nil {
-		return nil, err
-	}
-	return Client{HTTP: h, flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+	return nodes, nil
 }
 
 // WithClient is the RunE of a command that begins with a client. Without credentials in the flags or

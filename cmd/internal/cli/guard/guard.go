@@ -19,7 +19,6 @@ import (
 type options struct {
 	service             string
 	nodes               cli.ClientFlags
-	caCert              string
 	token, tokenFile    string
 	listen, adminListen forward.Address
 	upstream            string
@@ -49,7 +48,7 @@ the access log.`,
   jeton guard shop/orders --token-file guard.token --listen 8000 --upstream http://127.0.0.1:8080`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			o.service, o.caCert = args[0], cmp.Or(cmd.Flag("cacert").Value.String(), p.Getenv("JETON_CACERT"))
+			o.service = args[0]
 			switch {
 			case o.listen == "":
 				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"os/signal"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -102,14 +101,9 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := p.AnonymousClient(g.nodes) // checks the flags, and explains errors in their terms
+	nodes, err := p.ServerClient(g.nodes, credential, g.log)
 	if err != nil {
 		return err
-	}
-	nodes.Unattended = true
-	jeton, err := client.New(client.Config{URL: strings.Join(p.Addresses(g.nodes), ","), CAFile: g.caCert, Token: credential, Dialer: p.Machine.Dialer(cli.ConnectTimeout)})
-	if err != nil {
-		return nodes.Explained(err)
 	}
 	renewal.Start(ctx, nodes.API, g.tokenFile, g.log) // the Guard reads the file for each request to a node
 	host, _ := os.Hostname()
@@ -118,7 +112,7 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if g.accessLog != "" {
 		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
 	}
-	g.guard, err = jeton.Guard(g.service, g.proxy, options)
+	g.guard, err = nodes.API.Guard(g.service, g.proxy, options)
 	return nodes.Explained(err)
 }
 

@@ -41,7 +41,7 @@ type process struct {
 
 func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	x := &process{options: o, machine: p.Machine}
-	if err := x.connect(p); err != nil {
+	if x.login, err = x.credential(p); err != nil {
 		return err
 	}
 	var child *exec.Cmd
@@ -53,6 +53,9 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 		level = slog.LevelWarn // standard error belongs to the child
 	}
 	x.log = p.ServerLogger(level, "")
+	if err := x.connect(p); err != nil {
+		return err
+	}
 
 	// A signal does not end ctx, because open requests and the child still need tokens.
 	command := ctx
@@ -96,13 +99,9 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 
 // connect prepares the logins, but sends nothing.
 func (x *process) connect(p *cli.Program) (err error) {
-	if x.login, err = x.credential(p); err != nil {
+	if x.jeton, err = p.ServerClient(x.nodes, nil, x.log); err != nil {
 		return err
 	}
-	if x.jeton, err = p.AnonymousClient(x.nodes); err != nil {
-		return err
-	}
-	x.jeton.Unattended = true
 	for _, node := range x.jeton.Nodes {
 		if err := x.checkEncrypted(node); err != nil {
 			return err
