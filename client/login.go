@@ -31,6 +31,9 @@ type Login struct {
 	// Service, as NAMESPACE/NAME, confines the access token to that service. Every other service
 	// refuses it, and so does Jeton's API.
 	Service string
+	// Outlast asks for an access token that lives for twice that service's outage time, if that is longer than
+	// usual. It is for a program that keeps its token. [Client.Transport] sets it by itself.
+	Outlast bool
 }
 
 // An AccessToken is a short-lived bearer token.
@@ -46,6 +49,8 @@ type AccessToken struct {
 	// ServiceURL and TokenHeader are the url and the token_header of that service. Jeton tells them
 	// only to an account that the service admits.
 	ServiceURL, TokenHeader string
+
+	secret uint64 // see noting; only a Transport sets it
 }
 
 type accessTokenResponse struct {
@@ -135,6 +140,9 @@ func (l Login) form(ctx context.Context) (url.Values, error) {
 	}
 	if l.Service != "" {
 		form.Set("service", l.Service)
+	}
+	if l.Outlast {
+		form.Set("outlast", "true")
 	}
 	source, parameter := l.Token, "client_secret"
 	if l.JWT != nil {

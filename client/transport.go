@@ -22,7 +22,9 @@ const loginTimeout = time.Minute
 // outage time accepts that. If its guard cannot decide about a token that was just renewed, the request is
 // repeated with the previous one.
 //
-// With [Login].Service, it sends the token in that service's token_header, if there is one.
+// With [Login].Service, it sends the token in that service's token_header, if there is one. It also asks
+// for a token that lives for twice the service's outage time, so it passes in an outage if the service has
+// admitted it within that time. For that, a request waits up to a second for a renewal that is overdue.
 //
 // Every server that you call through it receives the token. A redirect gets it only while scheme,
 // host and port stay the same.
@@ -30,7 +32,20 @@ func (c *Client) Transport(l Login, base http.RoundTripper) http.RoundTripper {
 	if base == nil {
 		base = http.DefaultTransport
 	}
-	return &loginTransport{base, c.transport, onDemand(func(ctx context.Context) (AccessToken, error) { return c.Login(ctx, l) })}
+	login := func(outlast bool) func(context.Context) (AccessToken, error) {
+		return func(ctx context.Context) (AccessToken, error) {
+			l, secret := l, uint64(0)
+			l.Outlast, l.Token = outlast, noting(l.Token, &secret)
+			token, err := c.Login(ctx, l)
+			token.secret = secret
+			return token, err
+		}
+	}
+	tokens := onDemand(login(false))
+	if l.Service != "" {
+		tokens.outlast = detached(login(true))
+	}
+	return &loginTransport{base, c.transport, tokens}
 }
 
 type loginTransport struct {
@@ -41,14 +56,22 @@ type loginTransport struct {
 // grant is what a tokenSource keeps.
 type grant = AccessToken
 
+// sameSetup reports whether two tokens come from the same secret, and are sent in the same way.
+func sameSetup(a, b *grant) bool { return a.secret == b.secret && a.TokenHeader == b.TokenHeader }
+
 // onDemand returns a tokenSource whose logins get the values of the context of the request that starts them.
 func onDemand(login func(context.Context) (AccessToken, error)) *tokenSource {
-	return &tokenSource{now: wallClock, log: slog.New(slog.DiscardHandler), onDemand: true, login: func(ctx context.Context) (*grant, error) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loginTimeout) // other requests may still need it
+	return &tokenSource{now: wallClock, log: slog.New(slog.DiscardHandler), onDemand: true, login: detached(login)}
+}
+
+// detached lets a login continue after its request has ended, because other requests may need it.
+func detached(login func(context.Context) (AccessToken, error)) func(context.Context) (*grant, error) {
+	return func(ctx context.Context) (*grant, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), loginTimeout)
 		defer cancel()
 		token, err := login(ctx)
 		return &token, err
-	}}
+	}
 }
 
 func (t *loginTransport) RoundTrip(req *http.Request) (*http.Response, error) {

@@ -97,3 +97,30 @@ func TestAStreamGetsItsRefusalWhateverBecomesOfTheNextLogin(t *testing.T) {
 		})
 	}
 }
+
+func TestAServiceThatRefusesEveryTokenGetsFewLongLivedOnes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		long := 0
+		tokens := onDemand(func(context.Context) (AccessToken, error) {
+			return AccessToken{Value: "short", Expires: time.Now().Add(20 * time.Minute)}, nil
+		})
+		tokens.outlast = func(context.Context) (*grant, error) {
+			long++
+			return &grant{Value: "long", Expires: time.Now().Add(48 * time.Hour)}, nil
+		}
+		guard := service{}
+		transport := &loginTransport{base: guard, tokens: tokens}
+		for range 47 * 60 {
+			post(transport, "http://orders", nil)
+			time.Sleep(time.Minute)
+		}
+		if long > 13 {
+			t.Errorf("%d tokens live for two days", long)
+		}
+		guard["Bearer short"], guard["Bearer long"] = http.StatusOK, http.StatusAccepted
+		time.Sleep(6 * time.Hour)
+		if got := post(transport, "http://orders", nil); got != "202 " {
+			t.Errorf("after the refusals have ended: %s", got)
+		}
+	})
+}

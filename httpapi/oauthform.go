@@ -27,7 +27,7 @@ const formType = "application/x-www-form-urlencoded"
 
 var (
 	// publicParams may also be in the URL.
-	publicParams = []string{"grant_type", "scope", "resource", "audience", "service", "client_id"}
+	publicParams = []string{"grant_type", "scope", "resource", "audience", "service", "outlast", "client_id"}
 	// secretParams must be in the body.
 	secretParams = []string{"client_secret", "token", "access_token", "refresh_token", "password", "client_assertion", "assertion", "subject_token"}
 	// singleParams may not have different values.

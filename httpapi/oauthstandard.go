@@ -71,12 +71,13 @@ func (s *server) createAccessToken(ctx context.Context, r *request) (answer, err
 	return ok(standardTokenOf(t)), err
 }
 
-// accessRequest reads how the client wants its token to be limited. Each parameter but service may be repeated.
+// accessRequest reads how the client wants its token to be limited. Each parameter but service and outlast may be repeated.
 func (r *request) accessRequest() security.AccessRequest {
 	return security.AccessRequest{
 		Scope:     strings.Fields(strings.Join(r.form["scope"], " ")),
 		Audiences: slices.Concat(r.form["resource"], r.form["audience"]),
 		Service:   r.form.Get("service"),
+		Outlast:   r.form.Get("outlast") == "true",
 	}
 }
 

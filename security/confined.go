@@ -38,9 +38,17 @@ func (id Identity) mayIntrospect(owner Identity) bool {
 
 // destination says how to reach the service to which a token is confined, if that admits its owner.
 func (d *directory) destination(state *fsm.State, owner Identity) (url, tokenHeader string) {
+	if p := d.admitting(state, owner); p != nil {
+		return p.URL, p.TokenHeader
+	}
+	return "", ""
+}
+
+// admitting returns the service to which a token is confined, or nil unless that admits its owner.
+func (d *directory) admitting(state *fsm.State, owner Identity) *policy {
 	p := d.policies.named(state, owner.Service)
 	if p == nil || !p.observes() && len(p.Positions(service.Caller{Account: owner.Username, Roles: owner.existingRoles()})) == 0 {
-		return "", ""
+		return nil
 	}
-	return p.URL, p.TokenHeader
+	return p
 }

@@ -3,6 +3,7 @@ package security
 import (
 	"context"
 	"errors"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/reason"
@@ -61,7 +62,7 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 		return IssuedToken{}, err
 	}
-	t, err := s.oauth.createForWorkload(ctx, who, r, once)
+	t, err := s.oauth.createForWorkload(ctx, who, r, once, time.UnixMilli(holder.Expires))
 	if errors.Is(err, errReplayed) {
 		err = s.audit.refusedFor(ctx, account.ActionCreateToken,
 			&AuthenticationError{Kind: BadJWT, Reason: err.Error(), Principal: who.Username, TokenName: w.Trust, Subject: w.Subject, cause: causeFor(reason.UntrustedJWT, who)})
@@ -69,7 +70,8 @@ func (s *Service) ExchangeJWT(ctx context.Context, a Assertion, r AccessRequest)
 	return t, err
 }
 
-func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r AccessRequest, once *fsm.UsedJWT) (IssuedToken, error) {
+// createForWorkload creates the access token for a JWT that expires at exp. Only the usual lifetime outlives that.
+func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r AccessRequest, once *fsm.UsedJWT, exp time.Time) (IssuedToken, error) {
 	// Apply settles a race. This check only keeps replays out of the log.
 	if once != nil {
 		if _, used := o.state.Current().UsedJWT(once.Digest); used {
@@ -88,5 +90,5 @@ func (o *oauthServer) createForWorkload(ctx context.Context, who Identity, r Acc
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, clientOf(who), who, owner, false, once)
+	return o.issueAs(ctx, clientOf(who), who, owner, false, once, min(o.outlasting(who, owner, r), exp.Sub(o.now())))
 }

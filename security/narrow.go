@@ -94,6 +94,8 @@ type AccessRequest struct {
 	Scope     []string // roles
 	Audiences []string // services: the values of resource (RFC 8707) and audience (RFC 8693)
 	Service   string   // NAMESPACE/NAME: the only service at which it is valid
+	// Outlast asks for a lifetime of twice that service's outage time, if that is longer than usual.
+	Outlast bool
 }
 
 // narrow returns the owner as an access token for the request will authenticate it; issue stores

@@ -182,18 +182,19 @@ func (o *oauthServer) issue(ctx context.Context, client fsm.Client, owner Identi
 	if err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, client, owner, kept, refreshable, nil)
+	return o.issueAs(ctx, client, owner, kept, refreshable, nil, 0)
 }
 
 // issueAs is issue for a caller that already has the result of ownerOf. If once is not nil, the
-// same log entry records that JWT as used; the error is errReplayed if it was.
-func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT) (IssuedToken, error) {
+// same log entry records that JWT as used; the error is errReplayed if it was. minLife can extend the
+// token's lifetime, but not beyond that of owner's credential.
+func (o *oauthServer) issueAs(ctx context.Context, client fsm.Client, owner Identity, kept fsm.Owner, refreshable bool, once *fsm.UsedJWT, minLife time.Duration) (IssuedToken, error) {
 	ctx, cancel := o.replica.WhileConfirmed(ctx) // in an outage, the caller keeps its last access token instead
 	defer cancel()
 	if err := o.checkOwner(ctx, kept); err != nil {
 		return IssuedToken{}, err
 	}
-	pair, life := token.NewPair(o.now()), o.settings.Timeout
+	pair, life := token.NewPair(o.now()), max(o.settings.Timeout, minLife)
 	if client.Realm == realmConsole {
 		life = sessionLife
 	}

@@ -51,7 +51,7 @@ func (o *oauthServer) createForAccount(ctx context.Context, who Identity, r Acce
 		"revoke unused ones at /oauth2/revoke, or give each instance of the client its own service token"); err != nil {
 		return IssuedToken{}, err
 	}
-	return o.issueAs(ctx, clientOf(who), who, owner, false, nil)
+	return o.issueAs(ctx, clientOf(who), who, owner, false, nil, o.outlasting(who, owner, r))
 }
 
 // checkSecret refuses a token above maxTokensOfSecret. secret and advice are parts of the message.

@@ -96,6 +96,12 @@ func insteadOfNarrowing(before, after *fsm.State, b Budget) string {
 // bounded separately, so that stored data never makes a login fail.
 func LoginLimit(budget int64) int64 { return max(budget/4, 1<<20) }
 
+// HasSpareLogins reports whether the account's budget uses less than half of its limit for OAuth tokens.
+func (t *Table) HasSpareLogins(state *fsm.State, principal string) bool {
+	stored, enforced := clustersettings.BudgetOf(state)
+	return !enforced || t.usage(state, t.Of(principal), fsm.UsageOfLogins) < LoginLimit(stored)/2
+}
+
 // CheckLogin returns an error, in words for the team, if the account's budget has no room for another OAuth token.
 func (t *Table) CheckLogin(state *fsm.State, principal string) error {
 	stored, enforced := clustersettings.BudgetOf(state)

@@ -144,6 +144,7 @@ components:
         resource: {type: string, description: Binds the token to this service of `oauth.audiences`. It may be repeated.}
         audience: {type: string, description: The same as `resource`.}
         service: {type: string, description: "Confines the token to this service, such as `shop/orders`."}
+        outlast: {type: boolean, description: "With `service`, asks for a token that lives for twice that service's `outage`."}
         assertion: {type: string, description: The JWT of the grant `jwt-bearer`.}
         subject_token: {type: string, description: The JWT of the grant `token-exchange`.}
         subject_token_type: {type: string, examples: ["urn:ietf:params:oauth:token-type:jwt"]}

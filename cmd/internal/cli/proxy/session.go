@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"reflect"
 	"time"
 
 	"jeton/client"
@@ -27,12 +28,18 @@ type grant struct {
 	Expires time.Time // named as in client.AccessToken, for tokenSource
 	// target is where requests go. It differs from recorded, the service's url or nil, only with --to.
 	target, recorded *url.URL
+	secret           uint64 // see noting
+}
+
+// sameSetup reports whether two tokens come from the same secret, and are sent in the same way.
+func sameSetup(a, b *grant) bool {
+	return a.secret == b.secret && a.header == b.header && reflect.DeepEqual(a.recorded, b.recorded)
 }
 
 // logIn gets an access token for a port's service.
-func (x *process) logIn(ctx context.Context, p port) (*grant, error) {
-	l := x.login
-	l.Service = p.service
+func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, error) {
+	l, secret := x.login, uint64(0)
+	l.Service, l.Outlast, l.Token = p.service, outlast, noting(l.Token, &secret)
 	token, err := x.jeton.API.Login(ctx, l)
 	switch {
 	case errors.Is(err, client.ErrUnavailable), errors.Is(err, client.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
@@ -40,7 +47,7 @@ func (x *process) logIn(ctx context.Context, p port) (*grant, error) {
 	case err != nil:
 		return nil, fmt.Errorf("cannot log in as %s: %w%s", l.Account, x.jeton.Explained(err), advice(l, err))
 	}
-	g := &grant{header: "Authorization", value: "Bearer " + token.Value, Expires: token.Expires, recorded: parseTarget(token.ServiceURL)}
+	g := &grant{header: "Authorization", value: "Bearer " + token.Value, Expires: token.Expires, recorded: parseTarget(token.ServiceURL), secret: secret}
 	if token.TokenHeader != "" {
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
 	}
@@ -55,15 +62,18 @@ func (x *process) logIn(ctx context.Context, p port) (*grant, error) {
 
 // newSession returns the tokenSource of a port.
 func (x *process) newSession(p port) *tokenSource {
-	return &tokenSource{now: wallClock, log: x.log.With("service", p.service), login: func(context.Context) (*grant, error) {
-		ctx, cancel := context.WithTimeout(context.Background(), loginTimeout) // a request's context has its trace hooks
-		defer cancel()
-		g, err := x.logIn(ctx, p)
-		if err != nil {
-			return nil, loginError{err}
+	login := func(outlast bool) func(context.Context) (*grant, error) {
+		return func(context.Context) (*grant, error) {
+			ctx, cancel := context.WithTimeout(context.Background(), loginTimeout) // a request's context has its trace hooks
+			defer cancel()
+			g, err := x.logIn(ctx, p, outlast)
+			if err != nil {
+				return nil, loginError{err}
+			}
+			return g, nil
 		}
-		return g, nil
-	}}
+	}
+	return &tokenSource{now: wallClock, log: x.log.With("service", p.service), login: login(false), outlast: login(true)}
 }
 
 // keep logs in whenever that is due, until ctx ends: only a token that is valid when an outage begins outlasts

@@ -5,6 +5,7 @@ package proxy
 import (
 	"cmp"
 	"context"
+	"hash/maphash"
 	"log/slog"
 	"net/http"
 	"sync"
@@ -12,7 +13,7 @@ import (
 	"time"
 )
 
-// Client.Transport and jeton proxy share this file. Each of their packages defines grant and isOutage.
+// Client.Transport and jeton proxy share this file. Each of their packages defines grant, sameSetup and isOutage.
 
 const (
 	// After failed logins, the pause grows from minPause to maxPause, or to urgentPause in an outage.
@@ -20,13 +21,20 @@ const (
 	// urgentPause separates the logins that requests cause ahead of time. A service that refuses every token
 	// must not use up the account's 1,000 access tokens.
 	urgentPause = 5 * time.Second
+	// usualLife is the longest lifetime that a token has without outlast. While it keeps a longer one, a
+	// tokenSource logs in every recheckEvery, to notice a new secret or a change of the service.
+	usualLife, recheckEvery = time.Hour, 10 * time.Minute
+	// loginPatience is how long a request that has some token waits for a better one. The nodes may hang.
+	loginPatience = time.Second
 )
 
 // A tokenSource keeps an access token for one service, and decides which token each request carries.
 type tokenSource struct {
 	login func(context.Context) (*grant, error) // must set its own timeout, and outlast its context
-	now   func() time.Time
-	log   *slog.Logger
+	// outlast, if set, is login for a token that lives for twice the service's outage time.
+	outlast func(context.Context) (*grant, error)
+	now     func() time.Time
+	log     *slog.Logger
 	// onDemand is set if only requests start logins, and their callers can handle a login's error.
 	onDemand bool
 
@@ -35,9 +43,12 @@ type tokenSource struct {
 
 	mu sync.Mutex
 	loginState
-	due     time.Time // of the next login
-	pause   time.Duration
-	hurried time.Time // when a request last caused a login ahead of time
+	due       time.Time // of the next login
+	pause     time.Duration
+	hurried   time.Time // when a request last caused a login ahead of time
+	keepUntil time.Time // half of latest's life; zero if the service has refused it
+
+	nextOutlast time.Time // only the login in progress uses it
 }
 
 // loginState is the result of a tokenSource's logins.
@@ -47,6 +58,7 @@ type loginState struct {
 	err      error         // of the last login
 	running  chan struct{} // closed when the login in progress ends; nil without one
 	began    time.Time     // of the login in progress
+	overdue  bool          // requests should wait for that login
 }
 
 // usable reports whether there is a valid token, or in an outage any token.
@@ -76,12 +88,61 @@ func (s *tokenSource) poll(ctx context.Context, urgent bool) loginState {
 		s.fallback = nil
 	}
 	s.running, s.began = make(chan struct{}), now
+	// After an idle time, the token may expire within the outage time. The guard must see its successor instead.
+	s.overdue = s.outlast != nil && s.err == nil && now.Sub(s.due) > loginPatience
 	go s.renew(ctx)
 	return s.loginState
 }
 
+// keepable returns the latest token, or nil if that needs a successor.
+func (s *tokenSource) keepable() *grant {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.now().Before(s.keepUntil) {
+		return s.latest
+	}
+	return nil
+}
+
+// next logs in, and returns the token to use from now on. That is the same one after a recheck without news.
+func (s *tokenSource) next(ctx context.Context) (*grant, error) {
+	mayOutlast := s.outlast != nil && !s.now().Before(s.nextOutlast)
+	if !mayOutlast || s.keepable() != nil {
+		g, err := s.login(ctx)
+		if kept := s.keepable(); err == nil && kept != nil && s.outlast != nil && sameSetup(kept, g) {
+			return kept, nil
+		}
+		if err != nil || !mayOutlast {
+			return g, err
+		}
+	}
+	g, err := s.outlast(ctx)
+	if err == nil {
+		// A service that refuses every token must not fill the account's limits with long-lived ones. This
+		// allows five at once, and then eight in each lifetime.
+		now := s.now()
+		life := g.Expires.Sub(now)
+		s.nextOutlast = now.Add(max(s.nextOutlast.Sub(now), -life/2) + life/8)
+	}
+	return g, err
+}
+
+var secretSeed = maphash.MakeSeed()
+
+// noting returns a source that stores a digest of each secret that it reads, or nil for nil.
+func noting[Secret ~string](read func(context.Context) (Secret, error), digest *uint64) func(context.Context) (Secret, error) {
+	if read == nil {
+		return nil
+	}
+	return func(ctx context.Context) (Secret, error) {
+		secret, err := read(ctx)
+		*digest = maphash.String(secretSeed, string(secret))
+		return secret, err
+	}
+}
+
 func (s *tokenSource) renew(ctx context.Context) {
-	g, err := s.login(ctx)
+	g, err := s.next(ctx)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -91,7 +152,15 @@ func (s *tokenSource) renew(ctx context.Context) {
 		if s.err != nil {
 			s.log.Info("logged in")
 		}
-		s.loginState, s.pause, s.due = loginState{latest: g}, 0, now.Add(max(g.Expires.Sub(now)/2, minPause))
+		left := g.Expires.Sub(now)
+		if g != s.latest {
+			s.keepUntil = now.Add(left / 2)
+		}
+		wait := s.keepUntil.Sub(now)
+		if left > usualLife {
+			wait = min(wait, recheckEvery)
+		}
+		s.loginState, s.pause, s.due = loginState{latest: g}, 0, now.Add(max(wait, minPause))
 		return
 	}
 	// The proxy exits with the refusal of its first login.
@@ -101,14 +170,19 @@ func (s *tokenSource) renew(ctx context.Context) {
 	if s.pause = min(max(2*s.pause, minPause), maxPause); isOutage(err) {
 		s.pause = min(s.pause, urgentPause)
 	}
-	s.err, s.running, s.due = err, nil, now.Add(s.pause)
+	s.err, s.running, s.overdue, s.due = err, nil, false, now.Add(s.pause)
 }
 
-// token returns a valid access token, or in an outage the last one. It waits for a login only if there is none.
-// An impatient caller gets the expired token after a second, because the nodes may hang.
+// token returns a valid access token, or in an outage the last one. It waits for a login only if there is none,
+// and briefly for an overdue one. An impatient caller gets the expired token after a second, because the nodes may hang.
 func (s *tokenSource) token(ctx context.Context, impatient bool) (*grant, error) {
 	st := s.poll(ctx, false)
 	if st.usable(s.now()) {
+		if st.overdue {
+			if g, err := s.await(ctx, st, time.After(st.began.Add(loginPatience).Sub(s.now()))); err == nil {
+				return g, nil
+			}
+		}
 		return cmp.Or(st.fallback, st.latest), nil
 	}
 	if st.running == nil {
@@ -116,7 +190,7 @@ func (s *tokenSource) token(ctx context.Context, impatient bool) (*grant, error)
 	}
 	var giveUp <-chan time.Time
 	if impatient && st.latest != nil {
-		giveUp = time.After(st.began.Add(time.Second).Sub(s.now()))
+		giveUp = time.After(st.began.Add(loginPatience).Sub(s.now()))
 	}
 	return s.await(ctx, st, giveUp)
 }
@@ -180,6 +254,9 @@ func (s *tokenSource) replace(ctx context.Context, refused *grant, patient bool)
 	s.mu.Lock()
 	if s.fallback == refused {
 		s.fallback = nil
+	}
+	if s.latest == refused {
+		s.keepUntil = time.Time{}
 	}
 	replaced := s.latest != refused && s.now().Before(s.latest.Expires) // in an outage, both may have expired
 	var giveUp <-chan time.Time

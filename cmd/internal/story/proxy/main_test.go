@@ -32,7 +32,9 @@ func TestMain(m *testing.M) {
 // shop is a node with the account shop/web.
 type shop struct {
 	*testing.T
+	cluster   *nodetest.Cluster
 	node      *nodetest.Node
+	caFile    string
 	url       string
 	transport *http.Transport
 	tokenFile string
@@ -43,10 +45,13 @@ type shop struct {
 func newShop(t *testing.T, settings ...string) shop {
 	s := shop{T: t, transport: testkit.Transport(t), names: new(atomic.Int32), ahead: new(atomic.Int64)}
 	now := func() time.Time { return time.Now().Add(time.Duration(s.ahead.Load())) }
-	s.node = nodetest.StartWith(t, 1, nodetest.Options{
+	s.cluster = nodetest.StartWith(t, 1, nodetest.Options{
 		Settings: append(settings, story.TokenServiceOn),
 		Tune:     func(_ string, o *node.Options) { o.Now = now },
-	}).Nodes[0]
+	})
+	s.node, s.caFile = s.cluster.Nodes[0], filepath.Join(t.TempDir(), "ca.crt")
+	testkit.WriteFile(t, s.caFile, string(s.cluster.CACert()))
+	s.cluster.Trust(s.cluster.CACert())
 	s.url = s.node.URL()
 	s.jeton("account", "create", "shop/web")
 	s.tokenFile = s.newToken("shop/web", "main")
@@ -74,7 +79,7 @@ func (s shop) must(err error) {
 
 // environ is that of an administrator's terminal.
 func (s shop) environ() []string {
-	return []string{"JETON_URL=" + s.url, "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}
+	return []string{"JETON_URL=" + s.url, "JETON_CACERT=" + s.caFile, "JETON_USER=elastic", "JETON_PASSWORD=" + nodetest.Password}
 }
 
 func (s shop) run(args ...string) programtest.Outcome {

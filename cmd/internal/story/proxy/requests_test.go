@@ -225,7 +225,12 @@ func TestTheProxyOutlastsAnOutage(t *testing.T) {
 		var logins atomic.Int32
 		counter := s.serve((&httputil.ReverseProxy{
 			Transport: testkit.Transport(t),
-			Rewrite:   func(r *httputil.ProxyRequest) { r.SetURL(node) },
+			Rewrite: func(r *httputil.ProxyRequest) {
+				if r.SetURL(node); r.Out.Body != nil { // like an older node, so that the token expires during the outage
+					form, _ := io.ReadAll(r.Out.Body)
+					r.Out.Body = io.NopCloser(strings.NewReader(strings.Replace(string(form), "outlast=", "ignored=", 1)))
+				}
+			},
 			ModifyResponse: func(r *http.Response) error {
 				if r.Request.URL.Path == "/oauth2/token" {
 					logins.Add(1)
