@@ -36,7 +36,7 @@
 //     tokensearch.go, oldvalues.go, expiredtokens.go, import.go.
 //   - OAuth tokens and the console's sessions: oauth.go, oauthstandard.go, oauthrefresh.go,
 //     oauthinvalidate.go, owners.go, session.go.
-//   - Tokens that are limited to some roles or services: narrow.go, audience.go, confined.go.
+//   - Tokens that are limited to some roles or services: narrow.go, audience.go, confined.go, outlast.go.
 //   - JWTs of workloads: jwtexchange.go, jwtexplain.go, issuers.go, issuerkeys.go, trusts.go.
 //   - People and single sign-on: signin.go, signin_refusal.go, login.go, people.go,
 //     people_earlier.go, mappings.go, verdicts.go, doubts.go.
