@@ -207,7 +207,11 @@ func (h *History) outlasts(c Call) bool {
 	if c.Known.IsZero() {
 		return false
 	}
-	changes := h.since(c.Known, c.Answered)
+	since := c.Known
+	if c.Proxied { // its token may be as old as the outage time, and is made for the service of that time
+		since = since.Add(-h.StateAt(since).Services[c.Request.Service].Outage)
+	}
+	changes := h.since(since, c.Answered)
 	first := changes[0].after
 	service, account := first.Services[c.Request.Service], first.Check(c.Credential, c.Request, At(c.Known)).As
 	for _, change := range changes {

@@ -134,6 +134,7 @@ type Login struct {
 	With              Credential
 	Only              Narrowing
 	Audience, Service string
+	Outlast           bool          // it asks for a token that outlasts an outage of the service
 	Lifetime          time.Duration // the node's setting
 }
 
@@ -145,7 +146,7 @@ func (s *State) LogIn(l Login, id ID, now time.Time) (AccessToken, bool) {
 		if c.via == nil || c.disabled || c.IsAccount && c.Name != l.Account || !within(l.Only, s.existing(c.Roles)) {
 			continue
 		}
-		expires := earlier(now.Add(l.Lifetime), c.ends)
+		expires := earlier(s.usualEnd(l, c, now), c.ends)
 		if !known || s.UsedJWTs[c.once] || expires.Sub(now) < time.Second {
 			break
 		}
@@ -156,6 +157,19 @@ func (s *State) LogIn(l Login, id ID, now time.Time) (AccessToken, bool) {
 		return AccessToken{id, c.via, now, expires, l.Only, l.Audience, l.Service}, true
 	}
 	return AccessToken{}, false
+}
+
+// usualEnd returns when an access token expires unless its service token does so earlier.
+func (s *State) usualEnd(l Login, c Caller, now time.Time) time.Time {
+	usual, service := now.Add(l.Lifetime), s.Services[l.Service]
+	if c.Roles = l.Only.Of(c.Roles); !l.Outlast || service.Observed || !s.mayAdmit(service, c) {
+		return usual
+	}
+	long := now.Add(2 * service.Outage)
+	if jwt, is := l.With.(JWT); is {
+		long = earlier(long, jwt.Expires)
+	}
+	return slices.MaxFunc([]time.Time{usual, long}, time.Time.Compare)
 }
 
 // Refresh exchanges a refresh token for a new pair, once. The old access token stays valid.

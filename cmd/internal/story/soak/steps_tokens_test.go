@@ -162,7 +162,7 @@ func logIn(r *run) {
 	case 0:
 		l.Audience = pick(r, spec.ListedAudience, urlOf(pick(r, services...)))
 	case 1, 2:
-		l.Service = pick(r, services...)
+		l.Service, l.Outlast = pick(r, services...), r.oneIn(2)
 	}
 	if with.user != "" {
 		l = spec.Login{With: with.Credential}
@@ -206,6 +206,9 @@ func formOf(l spec.Login) url.Values {
 		if value != "" {
 			form.Set(name, value)
 		}
+	}
+	if l.Outlast {
+		form.Set("outlast", "true")
 	}
 	return form
 }
