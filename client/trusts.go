@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"net/http"
 	"time"
@@ -17,13 +18,18 @@ func (c *Client) AllTrusts(ctx context.Context, unusedFor time.Duration) iter.Se
 	return listTyped[Trust, wireTrust](ctx, c, TrustKind, filter)
 }
 
-// RefreshIssuer asks the leader to fetch an issuer's keys now. [Issuer.Keys] shows the result later.
+// RefreshIssuer has the leader fetch an issuer's keys now, and returns once no node accepts a withdrawn key.
+// It fails if the fetch does. A node of an earlier release does not wait, and [Issuer.Keys] shows the result later.
 func (c *Client) RefreshIssuer(ctx context.Context, name string) error {
 	path, err := IssuerKind.path(name)
 	if err != nil {
 		return err
 	}
-	return c.change(ctx, http.MethodPost, path+"/_refresh", nil)
+	a, err := fetch[acknowledgement](ctx, c, http.MethodPost, path+"/_refresh", nil)
+	if err == nil && a.complete() && !*a.Acknowledged {
+		err = errors.New("jeton: " + printable(a.Reason))
+	}
+	return err
 }
 
 // ExplainJWT says why a JWT is accepted or refused, and does not use it up. It compares the trusts

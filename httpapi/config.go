@@ -84,6 +84,14 @@ func rawJSON(record any) json.RawMessage {
 	return body
 }
 
+func (s *server) confirmRevocations(ctx context.Context, r *request) (answer, error) {
+	var of security.Revocations
+	if err := r.decodeBody("confirm_revocations_request", map[string]any{"accounts": &of.Accounts, "services": &of.Services, "all": &of.All}); err != nil {
+		return answer{}, err
+	}
+	return ok(acknowledged{true}), s.security.ConfirmRevocations(ctx, r.who, of)
+}
+
 const maxCheckedChanges = 1000
 
 // checkChanges says what would happen to each change. It decodes a body as the change's route does.

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"jeton/security"
@@ -17,7 +18,11 @@ const (
 var trustsParams = params{"unused_for": timeValue, "issuer": anything}
 
 func (s *server) refreshIssuer(ctx context.Context, r *request) (answer, error) {
-	return ok(acknowledged{true}), s.security.RefreshIssuer(ctx, r.who, r.segment("name"))
+	err := s.security.RefreshIssuer(ctx, r.who, r.segment("name"))
+	if failed, is := errors.AsType[*security.FetchError](err); is { // programs have always got a 200 for this
+		return ok(object{{"acknowledged", false}, {"reason", failed.Reason}}), nil
+	}
+	return ok(acknowledged{true}), err
 }
 
 func (s *server) issuers(ctx context.Context, r *request) (answer, error) {

@@ -194,6 +194,7 @@ var routes = []route{
 
 	{methods: "GET", path: configPath, handler: (*server).config, params: params{"name": anything}},
 	{methods: "POST", path: configPath + "/_check", handler: (*server).checkChanges, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
+	{methods: "POST", path: "/_jeton/revocations/_confirm", handler: (*server).confirmRevocations, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
 
 	{methods: "GET", path: "/_jeton/openapi.json", handler: (*server).openAPI},
 	{methods: "GET", path: "/_jeton/audit", handler: (*server).searchAudit, params: auditParams},

@@ -179,6 +179,13 @@ var useCases = []struct {
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.Budgets(ctx, who)) },
 	},
 	{
+		"ConfirmRevocations", "cluster:admin/xpack/security/service_account/get",
+		[]string{"manage_service_account", "read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return s.ConfirmRevocations(ctx, who, Revocations{})
+		},
+	},
+	{
 		"Rehearse", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {

@@ -24,7 +24,9 @@ func (s *Service) Put(ctx context.Context, who Identity, kind *resource.Kind, na
 		return false, nil, err
 	}
 	if c.afterwards != nil {
-		c.afterwards()
+		if err := c.afterwards(ctx); err != nil {
+			return false, nil, err
+		}
 	}
 	return created, c.warnings, nil
 }
@@ -52,8 +54,8 @@ type change struct {
 
 	// The kind's store sets these.
 	warnings   []string
-	completed  resource.Settings // the settings with what the cluster adds, if it adds anything
-	afterwards func()            // called after a real put
+	completed  resource.Settings           // the settings with what the cluster adds, if it adds anything
+	afterwards func(context.Context) error // completes a real put
 }
 
 // target is what a change is made to: the cluster, or the private state of a Rehearsal.

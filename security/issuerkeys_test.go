@@ -51,12 +51,36 @@ func TestAnAdministratorsRefreshReachesTheLeaderAndStaleKeysShowInTheMetrics(t *
 	})
 	n.eventually(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
 	down.Store(true)
-	expectPermitted(t, n.RefreshIssuer(t.Context(), elastic, "ci"))
+	if _, failed := errors.AsType[*FetchError](n.RefreshIssuer(t.Context(), elastic, "ci")); !failed {
+		t.Error("a refresh whose fetch failed was acknowledged")
+	}
 	n.eventually(func() bool { return n.shownIssuer("ci").Keys.State == trust.Failing })
 	stop()
 	n.world.Later(24 * time.Hour)
 	if m := n.FetchedKeys(); len(m) != 1 || m[0].Usable != 0 || !m[0].Failed {
 		t.Errorf("the metrics are %+v", m)
+	}
+}
+
+func TestARefreshDoesNotCountAFetchThatBeganEarlier(t *testing.T) {
+	n, platform := oneNode(t), testissuer.Offline("", "ES256")
+	n.putIssuer("ci", trust.Issuer{URL: "https://issuer.example"})
+	var fetches atomic.Int32
+	began := make(chan struct{})
+	defer n.keepKeys(func() ([]byte, error) {
+		keys := platform.JWKS()
+		if fetches.Add(1) == 1 {
+			close(began)
+		}
+		time.Sleep(50 * time.Millisecond)
+		return keys, nil
+	})()
+	<-began
+	platform.Rotate()
+	platform.WithdrawOld()
+	expectPermitted(t, n.RefreshIssuer(t.Context(), elastic, "ci"))
+	if ids := n.shownIssuer("ci").Keys.IDs; len(ids) != 1 || ids[0] != platform.KeyID() {
+		t.Errorf("after the refresh, the keys are %q", ids)
 	}
 }
 

@@ -1,7 +1,9 @@
 package security
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -19,13 +21,45 @@ type NotFoundError struct{ Kind, Name string }
 
 func (e *NotFoundError) Error() string { return fmt.Sprintf("%s [%s] does not exist", e.Kind, e.Name) }
 
-// PutIssuer creates or replaces an issuer. It does not wait for its keys, which the leader
-// fetches in the background. The warnings name the pasted keys that cannot be used.
+// PutIssuer creates or replaces an issuer. If the issuer keeps fetched keys, it then refreshes them like
+// RefreshIssuer. Otherwise the leader fetches them in the background. The warnings name the pasted keys that
+// cannot be used, or say why the refresh has failed.
 func (s *Service) PutIssuer(ctx context.Context, who Identity, name string, settings trust.Issuer) (created bool, warnings []string, err error) {
 	return s.Put(ctx, who, resource.Issuers, resource.Name{name}, &settings)
 }
 
-// RefreshIssuer asks the leader to fetch an issuer's keys now. It does not wait for them.
+// fetchKeys follows the put of an issuer whose keys are fetched. It waits only if the fetch can withdraw a key.
+func (c *change) fetchKeys(ctx context.Context) error {
+	name := c.name.String()
+	if issuer, there := c.s.state.Current().Issuer(name); !there || len(issuer.Keys) == 0 && issuer.Confirmed == 0 {
+		c.s.keys.FetchNow(name)
+		return nil
+	}
+	err := c.s.refreshKeys(ctx, name)
+	if failed, is := errors.AsType[*FetchError](err); is {
+		c.warnings = append(c.warnings, failed.Reason)
+	} else if err != nil {
+		return ErrOutcomeUnknown // any other error would say that nothing was changed
+	}
+	return nil
+}
+
+// FetchError says why an issuer's keys were not refreshed. Its previous keys may still be in use.
+type FetchError struct{ Reason string }
+
+func (e *FetchError) Error() string { return e.Reason }
+
+// refreshKeys acknowledges whatever the fetch returns, because an earlier one may have withdrawn a key.
+func (s *Service) refreshKeys(ctx context.Context, name string) error {
+	failure := s.keys.Await(ctx, name)
+	if err := s.proposer.confirm(ctx, Revocations{All: true}); err != nil || failure == nil {
+		return err
+	}
+	return &FetchError{failure.Error()}
+}
+
+// RefreshIssuer has the leader fetch an issuer's keys now. Like any revocation, it returns once no node accepts
+// a withdrawn key. The error is a *FetchError if the fetch fails or takes too long.
 func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) error {
 	if err := s.Authorize(ctx, who, account.ActionPutIssuer); err != nil {
 		return err
@@ -39,12 +73,11 @@ func (s *Service) RefreshIssuer(ctx context.Context, who Identity, name string) 
 	}
 	switch issuer, there := state.Issuer(name); {
 	case !there:
-		return &NotFoundError{"issuer", name}
+		return cmp.Or[error](s.proposer.confirm(ctx, Revocations{All: true}), &NotFoundError{"issuer", name})
 	case issuer.Pasted:
 		return &ArgumentError{"the keys of issuer [" + name + "] are pasted, and never fetched; replace its [jwks]"}
 	}
-	s.keys.FetchNow(name)
-	return nil
+	return s.refreshKeys(ctx, name)
 }
 
 // DeleteIssuer removes an issuer. One with trusts is removed only with force, together with them.

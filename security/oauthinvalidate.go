@@ -100,10 +100,11 @@ func (o *oauthServer) invalidateOne(ctx context.Context, secret token.Secret, ki
 
 // unknownToken is the result for a token that does not exist.
 func (o *oauthServer) unknownToken(ctx context.Context) (Invalidated, error) {
+	err := o.proposer.warnAboutUnknown(ctx) // after a restore, the guards of the lost cluster may know the token
 	if o.state.Current().OAuthSince() == 0 {
-		return Invalidated{}, ErrNothingToInvalidate
+		return Invalidated{}, cmp.Or(err, ErrNothingToInvalidate)
 	}
-	return Invalidated{Unknown: true}, o.proposer.warnAboutUnknown(ctx)
+	return Invalidated{Unknown: true}, err
 }
 
 // invalidateAll invalidates all valid tokens. A blank name means all names.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"jeton/cluster/peer"
@@ -49,6 +50,8 @@ type proposer struct {
 	replica   *replica.Replica
 	audit     *auditTrail
 	directory *directory
+	// acknowledged is an index whose barrier has ended. That covers all earlier revocations too.
+	acknowledged *atomic.Uint64
 }
 
 func (p *proposer) propose(ctx context.Context, term uint64, c fsm.Command) (code fsm.Code, again bool, err error) {
@@ -155,6 +158,9 @@ func (p *proposer) carryOut(ctx context.Context, term uint64, c fsm.Command, gua
 			return "", again, err
 		}
 		outcome, known := p.state.Outcome(proposal.ID)
+		if known && fsm.Revokes(c) {
+			p.acknowledged.Store(outcome.Index)
+		}
 		switch {
 		case !known:
 			return "", again, ErrOutcomeUnknown

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/cluster/peer"
@@ -142,7 +143,7 @@ func New(c Config) (*Service, error) {
 		Unreported: s.noteUnreported,
 	})
 	s.guardUses = newGuardUses(s.audit, c.Lending.HasLent)
-	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
+	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory, new(atomic.Uint64)}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
 		Propose: s.proposer.outcomeOf, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,

@@ -36,7 +36,7 @@ func (issuerStore) put(ctx context.Context, c *change) (fsm.Conditional, error) 
 			c.warnings = []string{fmt.Sprintf("keys in [jwks] that are ignored: %d; the first is %s", len(skipped), skipped[0])}
 		}
 	} else {
-		c.afterwards = func() { c.s.keys.FetchNow(record.Name) }
+		c.afterwards = c.fetchKeys
 	}
 	c.completed = new(stored.SortedSettings(record))
 	state, err := c.target.fresh(ctx)

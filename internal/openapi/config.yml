@@ -62,6 +62,25 @@ paths:
         "200":
           description: One result for each change, in the order of the request.
           schema: {type: object, required: [changes], properties: {changes: {type: array, items: {$ref: CheckedChange}}}}
+  /_jeton/revocations/_confirm:
+    post:
+      operationId: confirmRevocations
+      summary: Find out where earlier revocations may not hold yet
+      description: A team may do this too. It changes no record. A name that the caller may not see counts as `all`, and so do more than 200 names.
+      x-privileges: [read_security]
+      requestBody:
+        required: true
+        schema:
+          type: object
+          properties:
+            accounts: {$ref: Strings, description: "Revocations of these accounts, and of their tokens and trusts. `NAMESPACE/*` includes deleted accounts."}
+            services: {$ref: Strings, description: "Revocations of access to these services. `NAMESPACE/*` includes deleted services."}
+            all: {type: boolean, description: "Any revocation, such as that of an issuer's key."}
+      responses:
+        "200":
+          description: They hold everywhere, unless `X-Jeton-Pending` is set.
+          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
+          schema: {$ref: Acknowledged}
   /_jeton/audit:
     get:
       operationId: searchAudit

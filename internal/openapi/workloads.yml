@@ -27,10 +27,19 @@ paths:
     parameters: [$ref: Name]
     post:
       operationId: refreshIssuer
-      summary: Start to fetch an issuer's keys
-      description: It does not wait. The issuer's `keys` show the result.
+      summary: Fetch an issuer's keys now
+      description: It waits for the keys, for up to 20 seconds. A withdrawn key is a revocation.
       x-privileges: [manage_security]
-      responses: {"200": {$ref: Accepted}}
+      responses:
+        "200":
+          description: No node accepts a withdrawn key, unless `acknowledged` is false.
+          headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}
+          schema:
+            type: object
+            required: [acknowledged]
+            properties:
+              acknowledged: {type: boolean, description: False if the fetch has failed or has not finished.}
+              reason: {type: string, description: Why it is false.}
   /_security/service/_trusts:
     get: &list
       operationId: listAllTrusts

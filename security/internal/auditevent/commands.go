@@ -67,6 +67,9 @@ func ChangeBy(c fsm.Command) audit.Change {
 	case *fsm.PutUser:
 		return changed("put_user", "put.user", is("name", c.User.Name), is("enabled", !c.User.Disabled), is("roles", c.User.Roles), is("has_password", c.User.Password != ""))
 	case *fsm.DeleteUser:
+		if c.Name == "" {
+			return audit.Change{} // it only waits for earlier revocations
+		}
 		return changed("delete_user", "delete.user", is("name", c.Name))
 	case *fsm.SetPassword:
 		return changed("change_password", "change.password.user", is("name", c.Name))

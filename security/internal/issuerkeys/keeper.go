@@ -10,6 +10,7 @@ import (
 	"maps"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/fsm"
@@ -50,6 +51,7 @@ type KeyKeeper struct {
 	now       func() time.Time
 	requests  chan fetchRequest // to be sent to the leader
 	wake      chan struct{}
+	started   atomic.Bool // KeepKeys was called
 
 	mu      sync.Mutex
 	plans   map[string]*fetchPlan // by issuer; empty unless this node leads
@@ -159,6 +161,7 @@ func (k *KeyKeeper) wakeUp() {
 
 // KeepKeys keeps the keys of issuers up to date until ctx ends. Every node runs it.
 func (k *KeyKeeper) KeepKeys(ctx context.Context, source KeySource) {
+	k.started.Store(true)
 	var running sync.WaitGroup
 	defer running.Wait()
 	tick := time.NewTicker(keyTick)

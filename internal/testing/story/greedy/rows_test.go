@@ -68,6 +68,9 @@ var rows = map[string]row{
 	"POST " + servicePath + "/_explain": repeats(func(p *player) request {
 		return request{body: encode(object{"account": p.named(usual), "roles": roles, "method": "GET", "path": longPaths(1)[0]})}
 	}),
+	"POST /_jeton/revocations/_confirm": repeats(func(p *player) request {
+		return request{body: encode(object{"accounts": numbered(p.named(usual), 100), "services": numbered(p.named(usual), 100)})}
+	}),
 	"POST /_jeton/config/_check":                          repeats(func(p *player) request { return request{body: p.mostChanges()} }),
 	"GET,POST /_security/_query/service":                  repeats(func(*player) request { return request{body: mostClauses()} }),
 	"GET,POST /_security/user/_has_privileges":            repeats(func(*player) request { return request{body: mostPrivileges()} }),
