@@ -239,7 +239,10 @@ func (c *console) serve(w http.ResponseWriter, hr *http.Request, rt *route) {
 	ctx, report := security.WithReport(hr.Context())
 	r.Request = r.WithContext(ctx)
 	d, err := c.carryOut(r, rt)
-	r.pending = pendingNotice(report.PendingUntil())
+	if _, revoked := report.Confirmation(); !revoked && (isGone(err) || err == nil && d.next != "") {
+		r.pending = c.confirmEarlier(r, rt.name)
+	}
+	r.pending += pendingNotice(report.PendingUntil())
 	switch {
 	case err != nil:
 		v, pageErr := rt.page(c, r)

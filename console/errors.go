@@ -83,6 +83,9 @@ func (c *console) explain(ctx context.Context, err error) (status int, text stri
 	case as[*security.AuthenticationError](err) != nil: // revoked while the form was carried out
 		return http.StatusUnauthorized, "Your session has ended. Sign in, and try again."
 	}
+	if failed := as[*security.FetchError](err); failed != nil {
+		return http.StatusConflict, sentence(failed) // a proxy might replace the page of a 502
+	}
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return http.StatusRequestEntityTooLarge, "The form is too large. Nothing was changed. Enter shorter texts, or select less at once."
 	}

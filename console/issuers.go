@@ -106,7 +106,7 @@ func (c *console) createIssuer(r *request) (done, error) {
 
 func (c *console) refreshIssuer(r *request) (done, error) {
 	name := r.PostForm.Get("issuer")
-	return done{next: issuerEditor.link(name), notice: "The leader was asked to fetch the keys of " + name + "."}, c.Security.RefreshIssuer(r.Context(), r.who, name)
+	return done{next: issuerEditor.link(name), notice: "The keys of " + name + " were fetched."}, c.Security.RefreshIssuer(r.Context(), r.who, name)
 }
 
 // trustsOfIssuer returns the trusts that deleting the issuer would delete, as ACCOUNT/NAME.

@@ -1,10 +1,15 @@
 package console
 
 import (
+	"errors"
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 	"time"
 
+	"jeton/internal/resource"
+	"jeton/security"
 	"jeton/security/service"
 )
 
@@ -18,6 +23,33 @@ func pendingNotice(pending map[string]time.Time) (notice string) {
 		notice += " Warning: a node or a guard of " + name + " is unreachable, and may admit the caller until " + until + "."
 	}
 	return notice
+}
+
+// isGone reports whether a form was refused because its record is gone or has changed, as when it is sent again.
+func isGone(err error) bool {
+	if e, ok := errors.AsType[*refusal](err); ok {
+		return e.status == http.StatusNotFound || e.status == http.StatusConflict
+	}
+	return errors.Is(err, security.ErrPreconditionFailed) || as[*security.UnknownAccountError](err) != nil || as[*security.TokenUnknownError](err) != nil
+}
+
+// confirmEarlier makes a form that has found nothing left to revoke wait and warn as if it had revoked it. It
+// returns a notice if that fails.
+func (c *console) confirmEarlier(r *request, form string) (notice string) {
+	verb, _, _ := strings.Cut(form, "-")
+	if !slices.Contains([]string{"change", "edit", "delete", "rotate"}, verb) {
+		return ""
+	}
+	of := security.Revocations{All: form == "delete-role"}
+	for _, kind := range resource.Kinds {
+		if strings.HasSuffix(form, "-"+kind.Command()) || form == "rotate-token" && kind == resource.Accounts {
+			of.Accounts, of.Services, of.All = kind.Revokes(editorOf(kind).nameIn(r).String())
+		}
+	}
+	if err := c.Security.ConfirmRevocations(r.Context(), r.who, of); err != nil && as[*security.PermissionError](err) == nil {
+		return " Warning: the cluster has not confirmed that earlier revocations hold everywhere. Send the form again."
+	}
+	return ""
 }
 
 // aboutOutages returns what needs attention among the outage times of services.

@@ -29,6 +29,15 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		renew(true)
 
 		s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))
+		// These forms find nothing left to revoke.
+		const warning = "a guard of shop/orders is unreachable"
+		s.kim.expect(404, warning)(s.kim.send("delete-rule-of-service", "service=shop/orders", "rule=gone"))
+		s.kim.expect(409, warning)(s.kim.send("change-service", "service=shop/orders", "shown=earlier"))
+		s.kim.expect(404, warning)(s.kim.send("delete-trust", "account=shop/web", "trust=gone"))
+		s.kim.expect(200, warning)(s.kim.send("change-account", "account=shop/web", "roles=shop-read"))
+		if _, page := s.kim.send("delete-service", "service=shop/other"); strings.Contains(page, "Warning:") {
+			t.Errorf("another service's form warns:\n%s", page)
+		}
 		for _, page := range []string{"", ordersPage} {
 			s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(page))
 		}

@@ -58,7 +58,7 @@ func TestAWorkloadIsTrustedExplainedAndShutOut(t *testing.T) {
 		issuerSays("Fetch failed")
 		ann.expect(200, "Issuer github: There are no keys")(ann.open(""))
 		github.SetDown(false)
-		ann.expect(200, "was asked to fetch")(ann.send("refresh-issuer", "issuer=github"))
+		ann.expect(200, "The keys of github were fetched.")(ann.send("refresh-issuer", "issuer=github"))
 		issuerSays(">fresh<")
 
 		trust := []string{"account=apps/deploy", "trust=main", "issuer=github", "limit=true", "roles=viewer", "description=two\nlines"}

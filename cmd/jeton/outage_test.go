@@ -1,7 +1,6 @@
 package main
 
 import (
-	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -21,13 +20,7 @@ func TestCommandsNameTheServiceOfAGuardThatHasVanished(t *testing.T) {
 			t.Errorf("the status is\n%s", status)
 		}
 
-		// This guard takes a lease, and leaves without giving up its callers.
-		send := func(message string) nodetest.Answer {
-			return w.node.Do(http.MethodPost, "/_jeton/service/shop/catalog/_lease", `{"level":5,"floor":0`+message+`}`, nodetest.Bearer(w.tokens["shop/catalog"]))
-		}
-		session := fmt.Sprintf(`,"session":%q`, send("").JSON(t)["session"])
-		testkit.Eventually(t, "the guard has outage time", func() bool { return send(session).JSON(t)["outage"] != nil })
-		send(session + `,"end":true`)
+		w.loseGuard()
 
 		const warning = "warning: a guard of shop/catalog is unreachable, and may admit it until "
 		w.prints(w.do("token revoke shop/web t"), 0, warning)

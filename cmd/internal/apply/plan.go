@@ -110,6 +110,7 @@ type Plan struct {
 	caller   string   // the service account that runs the plan, if it is one
 	order    []Kind   // see creationOrder
 	problems Problems // prevent the plan
+	matched  []ID     // what an earlier run may have changed or deleted; see Confirm
 }
 
 // NewPlan compares the wanted records with the actual ones.
@@ -129,6 +130,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 			p.Steps = append(p.Steps, Step{Action: Create, ID: id, After: want.stored, Body: want.body})
 		case !same(id.Kind, have.Body, want.stored):
 			if p.keepUnknownFields(&want, have) && same(id.Kind, have.Body, want.stored) {
+				p.matched = append(p.matched, id)
 				p.warnAboutUnchanged(id, want)
 				continue
 			}
@@ -139,13 +141,22 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 			if want.blankRoles && len(accessOf(have.Body).Roles) > 0 {
 				p.warn(want.at, "%s loses all roles, because a value is missing; if that is intended, write `roles: []`", id)
 			}
+			if want.listsTrusts { // an earlier run may have deleted one
+				p.matched = append(p.matched, id)
+			}
 			p.Steps = append(p.Steps, s)
 		default:
+			p.matched = append(p.matched, id)
 			p.warnAboutUnchanged(id, want)
 		}
 	}
 	for _, kind := range w.pruned {
 		managed[scope{kind: kind}] = true
+	}
+	for s, isManaged := range managed {
+		if prune && isManaged { // nothing has the names of what an earlier run has pruned
+			p.matched = append(p.matched, ID{s.kind, s.namespace + "/*"})
+		}
 	}
 	for _, have := range actual.Records {
 		id := idOf(have)

@@ -64,10 +64,10 @@ func OutputFlag(flags *pflag.FlagSet, choices ...string) *Choice {
 	return c
 }
 
-// Print prints v as JSON if -o asks for it, else what write writes.
+// Print prints v as JSON if -o asks for it, else what write writes. Call it after the command's last revocation.
 func (p *Program) Print(output *Choice, v any, write func(io.Writer) error) error {
 	if output.Value == "json" {
-		return WriteJSON(p.Stdout, v)
+		return p.WriteResult(p.Stdout, v)
 	}
 	out := &checkedWriter{w: p.Stdout}
 	return cmp.Or(write(out), out.err)

@@ -1,7 +1,14 @@
 package cli
 
 import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
 	"maps"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -29,6 +36,64 @@ func (s *pendingServices) add(p jetonclient.Pending) {
 		}
 	}
 	s.services[p.Service] = p
+}
+
+// pendingService is an element of the field pending in JSON output.
+type pendingService struct {
+	Service string `json:"service"`
+	Until   int64  `json:"until"` // Unix milliseconds
+}
+
+// list returns the services in order. s may be nil.
+func (s *pendingServices) list() (list []pendingService) {
+	if s == nil {
+		return nil
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, name := range slices.Sorted(maps.Keys(s.services)) {
+		list = append(list, pendingService{name, s.services[name].Until.UnixMilli()})
+	}
+	return list
+}
+
+// WriteResult writes a command's result as JSON. An object gets the further field pending if a revocation of the
+// command may not hold yet.
+func (p *Program) WriteResult(w io.Writer, v any) error {
+	pending := p.pending.list()
+	if pending == nil {
+		return WriteJSON(w, v)
+	}
+	data, err := marshal(v, "")
+	if err != nil {
+		return err
+	}
+	if members, isObject := bytes.CutSuffix(data, []byte("}")); isObject {
+		if string(members) != "{" {
+			members = append(members, ',')
+		}
+		field, _ := json.Marshal(pending) // strings and numbers
+		data = fmt.Appendf(members, `"pending":%s}`, field)
+	}
+	return WriteJSON(w, json.RawMessage(data))
+}
+
+// Confirm makes a command that sends no revocation, because it finds nothing left to revoke, wait and warn as if it
+// had sent one. A node of an earlier release cannot do that, which is no error.
+func (c *Client) Confirm(ctx context.Context, r jetonclient.Revocations) error {
+	err := c.API.ConfirmRevocations(ctx, r)
+	if refused, responded := errors.AsType[*jetonclient.Error](err); responded && c.Where(err).tooOld(refused) != "" {
+		return nil
+	}
+	return c.Explained(err)
+}
+
+// Gone returns the error of a command that cannot revoke something because it is gone, after Confirm.
+func (p *Program) Gone(ctx context.Context, c *Client, r jetonclient.Revocations, gone error) error {
+	if err := c.Confirm(ctx, r); err != nil && !IsStatus(err, http.StatusForbidden) {
+		p.Notef("warning: cannot tell whether an earlier revocation holds everywhere, so repeat the command: %v", err)
+	}
+	return gone
 }
 
 // warn prints a line for each service.

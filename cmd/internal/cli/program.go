@@ -40,8 +40,9 @@ type Program struct {
 	Version string
 	Machine machine.Machine
 
-	args   []string // as they were given
-	parsed bool     // the command line was parsed without an error
+	args    []string         // as they were given
+	parsed  bool             // the command line was parsed without an error
+	pending *pendingServices // nil outside of Execute
 }
 
 // Execute runs the command that args name, and returns the exit code. The end of ctx acts like SIGTERM.
@@ -59,8 +60,8 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	root.SetOut(help)
 	root.SetErr(p.Stderr)
 	checkBuiltInArgs(root, words)
-	var pending pendingServices
-	cmd, err := root.ExecuteContextC(jetonclient.WithPending(ctx, pending.add))
+	p.pending = new(pendingServices)
+	cmd, err := root.ExecuteContextC(jetonclient.WithPending(ctx, p.pending.add))
 	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
 		p.Notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
 	}
@@ -68,7 +69,7 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 		p.parsed, err = true, help.err
 	}
 	code := p.report(cmd, err)
-	pending.warn(p)
+	p.pending.warn(p)
 	p.CloseLog()
 	return code
 }

@@ -95,6 +95,11 @@ func runApply(ctx context.Context, p *cli.Program, c *cli.Client, o applyOptions
 	for _, warning := range plan.Warnings {
 		p.Notef("warning: %s", warning)
 	}
+	if !o.dryRun && !o.check && len(plan.Steps) == 0 {
+		if err := plan.Confirm(ctx, cluster.confirm); err != nil {
+			return unconfirmed(err)
+		}
+	}
 	if o.dryRun || o.check || len(plan.Steps) == 0 {
 		if err := p.Print(o.output, plan, cli.Text(plan.String())); err != nil || !o.check || len(plan.Steps) == 0 {
 			return err
@@ -114,13 +119,23 @@ func runApply(ctx context.Context, p *cli.Program, c *cli.Client, o applyOptions
 			return err
 		}
 	}
-	if err := runPlan(ctx, p, plan, cluster); err != nil {
+	// The steps may revoke the caller's own credential, so this comes first. Its failure must not prevent them.
+	doubt := unconfirmed(plan.Confirm(ctx, cluster.confirm))
+	if err := cmp.Or(runPlan(ctx, p, plan, cluster), doubt); err != nil {
 		return errors.Join(err, p.Print(o.output, plan, cli.Text("")))
 	}
 	if err := p.Print(o.output, plan, cli.Text("Applied.\n")); err != nil {
 		return fmt.Errorf("the plan was applied, but this result could not be printed: %w", err)
 	}
 	return nil
+}
+
+// unconfirmed words an error of Plan.Confirm, and returns nil for nil.
+func unconfirmed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("the cluster matches the files, but has not confirmed that earlier revocations hold everywhere, so repeat the command: %w", err)
 }
 
 func makePlan(ctx context.Context, p *cli.Program, cluster configAPI, o applyOptions) (*apply.Plan, error) {

@@ -1,6 +1,7 @@
 package apply
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,12 +48,17 @@ func (a configAPI) Do(ctx context.Context, s apply.Step) error {
 	case s.Kind == apply.Token && cli.IsNotFound(err):
 		return nil
 	case cli.IsStatus(err, http.StatusPreconditionFailed):
-		return apply.ErrConflict
+		// The step counts as done if somebody else has made the same change, which may not hold everywhere yet.
+		return cmp.Or(a.confirm(ctx, apply.Revocations(s.ID)), apply.ErrConflict)
 	case mayHaveHappened(err):
 		return &apply.UnknownError{Err: err}
 	default:
 		return markBusy(err)
 	}
+}
+
+func (a configAPI) confirm(ctx context.Context, r jetonclient.Revocations) error {
+	return markBusy(a.client.Confirm(ctx, r))
 }
 
 // markBusy marks a 503 that has changed nothing. That of a proxy does not say so.

@@ -173,6 +173,9 @@ func accountEnableCommand(g *group, verb, short string, enabled bool) *cobra.Com
 			}
 			return settings, nil
 		})
+		if !enabled {
+			err = g.gone(ctx, c, name, err)
+		}
 		return verb + "d", err
 	})
 }

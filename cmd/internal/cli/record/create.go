@@ -58,6 +58,9 @@ func (g *group) create(special creation) *cobra.Command {
 		if g.kind.Parent == resource.Accounts {
 			err = cli.MissingOr(ctx, err, c.Account, g.kind.Owner(g.kind.Split(name)))
 		}
+		if replace {
+			err = g.gone(ctx, c, name, err)
+		}
 		if err == nil && special.after != nil {
 			special.after(ctx, c, name, resolved, stored)
 		}

@@ -45,7 +45,7 @@ func issuerCreateCommand(g *group) *cobra.Command {
 		replaceUsage: "change an issuer that exists, in what you give; a new URL or audience revokes what was obtained through it",
 		before: func(ctx context.Context, c *cli.Client, name string, current resource.Body) (err error) {
 			if known = (trust.IssuerInfo{}); len(current) > 0 {
-				known, err = getIssuer(ctx, c, name)
+				known, err = issuerBeforeFetch(ctx, c, name)
 			}
 			if known.InCluster() {
 				delete(current, "allow_private_addresses") // the preset gave this consent, and only for the API server
@@ -66,7 +66,7 @@ func issuerCreateCommand(g *group) *cobra.Command {
 				return
 			}
 			if err := awaitFetch(ctx, c, name, known.Keys, 3*time.Second); err != nil {
-				g.p.Notef("warning: %v", err)
+				g.warn([]string{err.Error()}) // the node may have said the same
 			}
 		},
 	})
@@ -131,18 +131,25 @@ func issuerDetails(i trust.IssuerInfo) details {
 
 func issuerRefreshCommand(g *group) *cobra.Command {
 	cmd := g.changing("refresh", "Fetch an issuer's keys now", func(ctx context.Context, c *cli.Client, name string) (string, error) {
-		before, err := getIssuer(ctx, c, name)
+		before, err := issuerBeforeFetch(ctx, c, name)
 		if err != nil {
-			return "", err
+			return "", g.gone(ctx, c, name, err)
 		}
 		if err := c.Explained(c.API.RefreshIssuer(ctx, name)); err != nil {
 			return "", err
 		}
+		// A node of an earlier release has not waited.
 		return "refreshed", awaitFetch(ctx, c, name, before.Keys, 30*time.Second)
 	})
-	cmd.Long = `Fetch an issuer's keys now, and wait for the result. The leader also does that every five
-minutes, and when a JWT names an unknown key.`
+	cmd.Long = `Fetch an issuer's keys now, and wait until no node accepts a withdrawn one. The leader also
+fetches them every five minutes, and when a JWT names an unknown key.`
 	return cmd
+}
+
+// issuerBeforeFetch is getIssuer for awaitFetch, which tells fetches apart by their millisecond.
+func issuerBeforeFetch(ctx context.Context, c *cli.Client, name string) (trust.IssuerInfo, error) {
+	defer time.Sleep(time.Millisecond)
+	return getIssuer(ctx, c, name)
 }
 
 // awaitFetch waits for a later fetch than those in before, and returns an error unless it succeeds.

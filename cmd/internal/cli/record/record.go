@@ -5,6 +5,7 @@ package record
 import (
 	"cmp"
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -124,6 +125,17 @@ func deleteRecord(ctx context.Context, c *cli.Client, kind *resource.Kind, name 
 		return unlisted(c, kind, name)
 	}
 	return err
+}
+
+// gone returns err. If that says that the record or a part of it does not exist, it first warns as their
+// deletion would.
+func (g *group) gone(ctx context.Context, c *cli.Client, name string, err error) error {
+	if !cli.IsMissing(err) && !errors.Is(err, errNoRule) {
+		return err
+	}
+	var r jetonclient.Revocations
+	r.Accounts, r.Services, r.All = g.kind.Revokes(name)
+	return g.p.Gone(ctx, c, r, err)
 }
 
 // unlisted returns the error for a missing record that advises to list the others.

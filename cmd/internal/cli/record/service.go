@@ -124,13 +124,15 @@ func (rules rulesFlag) Set(text string) error {
 	return nil
 }
 
+var errNoRule = errors.New("the service has no rule")
+
 func changeRules(settings resource.Body, added rulesFlag, removed []string) error {
 	had := resource.Value[map[string]resource.Body](settings, "allow")
 	rules := map[string]resource.Body{}
 	maps.Copy(rules, had)
 	for _, name := range removed {
 		if _, exists := had[name]; !exists { // a misspelt name must not look like a revocation
-			return fmt.Errorf("the service has no rule %s, so nothing was changed; 'jeton service show' lists its rules", cli.Visible(name))
+			return fmt.Errorf("%w %s, so nothing was changed; 'jeton service show' lists its rules", errNoRule, cli.Visible(name))
 		}
 		delete(rules, name)
 	}

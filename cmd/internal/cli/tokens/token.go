@@ -134,10 +134,12 @@ or the time that the token has left becomes the lifetime of all its values.`,
 		}
 		token, err := c.API.RotateToken(ctx, args[0], args[1], o)
 		err = cli.MissingOr(ctx, c.Explained(err), c.Account, args[0])
-		if cli.IsStatus(err, http.StatusNotFound) {
-			err = fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args...))
-		}
-		if err != nil {
+		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
+		case cli.IsStatus(err, http.StatusNotFound):
+			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args...)))
+		case cli.IsMissing(err):
+			return p.Gone(ctx, c, revoked, err)
+		case err != nil:
 			return err
 		}
 		if err := printToken(p, c, output, "rotated", args[0], token); err != nil {

@@ -92,7 +92,7 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	}
 	var text bytes.Buffer
 	if o.format.Value == "json" {
-		_ = cli.WriteJSON(&text, response) // a Buffer does not fail
+		_ = p.WriteResult(&text, response) // a Buffer does not fail
 	} else {
 		p.Notef("%s", done)
 		text.WriteString(cli.Visible(response.Token.Value) + "\n")
