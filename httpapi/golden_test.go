@@ -13,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"jeton/fsm"
 )
 
 // The files testdata/*.golden have requests and responses as they are on the wire:
@@ -87,7 +89,8 @@ func (c golden) check(t *testing.T, a answered) {
 			t.Errorf("%s: %q, want %q", name, got, want)
 		}
 	}
-	want := regexp.QuoteMeta(c.body)
+	// The files stay as they are when the newest feature level rises.
+	want := regexp.QuoteMeta(strings.ReplaceAll(c.body, `"level":9`, fmt.Sprint(`"level":`, fsm.Level)))
 	if start, ok := strings.CutSuffix(want, "\n…"); ok {
 		want = start + `\n(?s:.+)`
 	}

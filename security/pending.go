@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"jeton/cluster/peer"
@@ -24,9 +25,9 @@ const (
 
 // revoked says what a revocation can have taken away. The zero value stands for anything.
 type revoked struct {
-	account string // only this account's access
-	service string // only access to this service
-	nothing bool   // no access to any service
+	// Only the access of these accounts, and that to these services. NAMESPACE/* stands for all names in it.
+	accounts, services []string
+	nothing            bool // no access to any service
 }
 
 // revokedBy lists the commands whose effect is known to be narrow. The state has the command.
@@ -34,31 +35,31 @@ func revokedBy(state *fsm.State, c fsm.Command, code fsm.Code) revoked {
 	created := code == fsm.OK // a Put has replaced nothing
 	switch c := c.(type) {
 	case *fsm.DeleteServiceToken:
-		return revoked{account: c.Account}
+		return revoked{accounts: []string{c.Account}}
 	case *fsm.RotateServiceToken:
-		return revoked{account: c.Account}
+		return revoked{accounts: []string{c.Account}}
 	case *fsm.RevokePreviousSecret:
-		return revoked{account: c.Account}
+		return revoked{accounts: []string{c.Account}}
 	case *fsm.PutServiceAccount:
-		return revoked{account: c.Account.Name, nothing: created}
+		return revoked{accounts: []string{c.Account.Name}, nothing: created}
 	case *fsm.DeleteServiceAccount:
-		return revoked{account: c.Name}
+		return revoked{accounts: []string{c.Name}}
 	case *fsm.PutTrust:
-		return revoked{account: c.Trust.Account, nothing: created}
+		return revoked{accounts: []string{c.Trust.Account}, nothing: created}
 	case *fsm.DeleteTrust:
-		return revoked{account: c.Account}
+		return revoked{accounts: []string{c.Account}}
 	case *fsm.InvalidateOAuthToken:
 		if t, exists := state.OAuthToken(c.ID); exists {
-			return revoked{account: t.Owner.Username, nothing: t.Owner.Realm != realmServiceAccount.Name}
+			return revoked{accounts: []string{t.Owner.Username}, nothing: t.Owner.Realm != realmServiceAccount.Name}
 		}
 	case *fsm.PutRecord:
 		if c.Record.Kind == fsm.ServiceKind {
-			return revoked{service: c.Record.Name, nothing: created}
+			return revoked{services: []string{c.Record.Name}, nothing: created}
 		}
 		return revoked{nothing: c.Record.Kind == resource.RoleMappings.Name}
 	case *fsm.DeleteRecord:
 		if c.Kind == fsm.ServiceKind {
-			return revoked{service: c.Name}
+			return revoked{services: []string{c.Name}}
 		}
 		return revoked{nothing: c.Kind == resource.RoleMappings.Name}
 	case *fsm.PutRole:
@@ -126,16 +127,13 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 		}
 	}
 	for _, e := range exposures {
-		if what.service != "" && e.Service != outage.Others && (e.Service != what.service || e.Current) {
-			continue
-		}
 		m, known := examined[e.Service]
-		if !known && what.account != "" && len(examined) < maxExamined {
-			m = p.directory.mentions(state, e.Service, what.account, oldest[e.Service])
+		if !known && len(examined) < maxExamined && what.accounts != nil {
+			m = p.directory.mentions(state, e.Service, what.accounts, oldest[e.Service])
 			examined[e.Service] = m
 		}
 		switch {
-		case m == never && what.account != e.Service: // its guards log in as that account
+		case what.spares(e, m):
 		case m == byName || sees.has(e.Service): // a team sees what its own accounts may call
 			report.mayStillAdmit(e.Service, e.Until)
 		default:
@@ -143,6 +141,22 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 		}
 	}
 	return nil
+}
+
+// spares reports whether the revocation cannot concern an exposure. m is about its accounts.
+func (r revoked) spares(e outage.Exposure, m mention) bool {
+	switch {
+	case len(r.accounts)+len(r.services) == 0, e.Service == outage.Others:
+		return false
+	case covers(r.services, e.Service) && !e.Current:
+		return false
+	}
+	return len(r.accounts) == 0 || m == never && !covers(r.accounts, e.Service) // its guards log in as that account
+}
+
+func covers(names []string, name string) bool {
+	namespace, _, _ := strings.Cut(name, "/")
+	return slices.Contains(names, name) || slices.Contains(names, namespace+"/*")
 }
 
 // exposures asks the members which guards may lack the revocation at an index. The state has that index.
@@ -181,7 +195,7 @@ func (s *Service) uninformedGuards(ctx context.Context, body []byte) ([]byte, er
 // warnAboutUnknown is for a revocation that has found nothing in an up-to-date state. A node or a guard that
 // is cut off may still know the credential.
 func (p *proposer) warnAboutUnknown(ctx context.Context) error {
-	return p.warnAbout(ctx, revoked{}, p.state.Current().LastRevocation(), peer.Confirmation{})
+	return p.confirm(ctx, Revocations{All: true})
 }
 
 // mention says whether the rules of a service can admit an account.
@@ -194,34 +208,43 @@ const (
 )
 
 // mentions judges by all rules and roles that there have been since an index.
-func (d *directory) mentions(state *fsm.State, service, account string, since uint64) mention {
-	names := func(patterns []string) bool {
-		return slices.ContainsFunc(patterns, func(pattern string) bool { return wildcard.MatchStars(pattern, account) })
-	}
+func (d *directory) mentions(state *fsm.State, service string, accounts []string, since uint64) mention {
 	earlier := state.WithdrawnFromService(service, since)
 	if row, exists := state.Outages().Service(service); exists && row.Changed <= since {
 		earlier = fsm.Withdrawal{} // that is certain also below fsm.WithdrawalsLevel
 	}
+	var named []string
 	wanted := earlier.Roles
 	if p := d.policies.named(state, service); p != nil {
 		for rule := range p.Rules() {
-			if names(rule.Accounts) {
-				return byName
-			}
-			if rule.Accounts == nil {
+			if named = append(named, rule.Accounts...); rule.Accounts == nil {
 				wanted = append(wanted, rule.Roles...)
 			}
 		}
 	}
-	if service == outage.Others || earlier.Unknown || names(earlier.Accounts) {
-		return perhaps
+	slices.Sort(wanted)
+	m := never
+	for _, account := range accounts {
+		namespace, whole := strings.CutSuffix(account, "/*")
+		matches := func(pattern string) bool {
+			if whole { // a star can also stand for the slash
+				first, _, _ := strings.Cut(pattern, "/")
+				prefix, _, starred := strings.Cut(first, "*")
+				return first == namespace || starred && strings.HasPrefix(namespace, prefix)
+			}
+			return wildcard.MatchStars(pattern, account)
+		}
+		had := state.WithdrawnFromAccount(account, since)
+		if a, exists := state.ServiceAccount(account); exists {
+			had.Roles = append(had.Roles, a.Roles...)
+		}
+		switch byRule := slices.ContainsFunc(named, matches); {
+		case byRule && !whole:
+			return byName
+		case byRule, earlier.Unknown, slices.ContainsFunc(earlier.Accounts, matches),
+			len(wanted) > 0 && (whole || had.Unknown || len(intersection(had.Roles, wanted)) > 0):
+			m = perhaps
+		}
 	}
-	had := state.WithdrawnFromAccount(account, since)
-	if a, exists := state.ServiceAccount(account); exists {
-		had.Roles = append(had.Roles, a.Roles...)
-	}
-	if len(wanted) > 0 && (had.Unknown || len(intersection(had.Roles, wanted)) > 0) {
-		return perhaps
-	}
-	return never
+	return m
 }
