@@ -1,75 +1,100 @@
 package security
 
 import (
-	"errors"
-	"maps"
+	"encoding/json"
 	"testing"
 
-	"jeton/fsm"
-	"jeton/security/trust"
+	"jeton/internal/resource"
 )
 
-func TestATeamMayTakeRightsFromAnAccountWithAStrongerRole(t *testing.T) {
-	n, ann := shop(t)
-	put := func(enabled bool, roles ...string) error {
-		_, err := n.PutServiceAccount(t.Context(), ann, "shop", "api", AccountSettings{Roles: roles, Enabled: enabled})
-		return err
-	}
-	expectPermitted(t, n.putAs(elastic, "shop/api", "billing-read", "shop-read", "superuser"), n.putAs(elastic, "billing/api"))
-	expectOutside(t, put(false, "billing-read", "shop-write"), "[billing-read]")
-	expectPermitted(t, put(true, "billing-read", "shop-read"), put(false, "billing-read", "shop-read"), put(false, "billing-read", "shop-read"))
-	expectOutside(t, put(true, "billing-read"), "[billing-read]")
-	expectOutside(t, put(false, "superuser"), "[superuser]")
-	_, err := n.PutServiceAccount(t.Context(), ann, "billing", "api", AccountSettings{})
-	expectOutside(t, err, "is not delegated")
-	_, err = n.PutServiceAccount(IfMatch(t.Context(), "0123"), ann, "shop", "api", AccountSettings{})
-	if !errors.Is(err, ErrPreconditionFailed) {
-		t.Errorf("with another ETag: %v", err)
-	}
+// keyChange has two versions of a record that differ in one key.
+type keyChange struct {
+	key, before, after string
+	effect             effect
 }
 
-func TestAReductionDoesNotUndoAConcurrentOne(t *testing.T) {
-	for name, first := range map[string]fsm.Command{
-		"disabled": &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api", Roles: []string{"billing-read", "shop-read"}, Disabled: true}},
-		"weakened": &fsm.PutServiceAccount{Account: fsm.ServiceAccount{Name: "shop/api", Roles: []string{"shop-read"}}},
-		"deleted":  &fsm.DeleteServiceAccount{Name: "shop/api"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			n, ann := shop(t)
-			expectPermitted(t, n.putAs(elastic, "shop/api", "billing-read", "shop-read"))
-			n.meanwhile(first)
-			expectOutside(t, n.putAs(ann, "shop/api", "billing-read"), "[billing-read]")
-		})
-	}
+type effect int
+
+const (
+	takesAway effect = iota // only the change from before to after is a reduction
+	replaces                // neither direction is one
+	ignored                 // both directions are
+)
+
+func ruleWith(keys string) string { return `{"allow":{"a":{` + keys + `}}}` }
+
+func trustWith(key string) string { return `{"claims":{"sub":"a"},` + key + `}` }
+
+var keyChanges = map[*resource.Kind][]keyChange{
+	resource.Services: {
+		{"description", `{"description":"a"}`, `{}`, takesAway},
+		{"description", `{"description":"a"}`, `{"description":"b"}`, replaces},
+		{"url", `{"url":"https://a.example"}`, `{}`, replaces},
+		{"upstream", `{"upstream":"https://a.example"}`, `{}`, replaces},
+		{"forward_keys", `{"forward_keys":true}`, `{}`, takesAway},
+		{"token_header", `{"token_header":"Key"}`, `{}`, replaces},
+		{"mode", `{"mode":"observe"}`, `{"mode":"enforce"}`, takesAway},
+		{"challenge", `{"challenge":"basic"}`, `{}`, takesAway},
+		{"cors_preflight", `{"cors_preflight":true}`, `{}`, takesAway},
+		{"outage", `{"outage":"1h"}`, `{"outage":"10m"}`, takesAway},
+		{"outage", `{"outage":"1h"}`, `{}`, takesAway},
+		{"outage", `{}`, `{"outage":"0s"}`, ignored},
+		{"public", `{"public":["/a"]}`, `{"public":["/a/b"]}`, takesAway},
+		{"allow", ruleWith(`"roles":["a"]`), `{}`, takesAway},
+		{"allow.accounts", ruleWith(`"accounts":["a/*"]`), ruleWith(`"accounts":["a/web"]`), takesAway},
+		{"allow.roles", ruleWith(`"roles":["a","b"]`), ruleWith(`"roles":["a"]`), takesAway},
+		{"allow.methods", ruleWith(`"methods":["GET"]`), ruleWith(`"methods":["HEAD"]`), takesAway},
+		{"allow.methods", ruleWith(`"methods":["GET"]`), ruleWith(`"methods":["PUT"]`), replaces},
+		{"allow.paths", ruleWith(``), ruleWith(`"paths":["/a"]`), takesAway},
+	},
+	resource.Trusts: {
+		{"description", trustWith(`"description":"a"`), trustWith(`"description":"b"`), ignored},
+		{"issuer", trustWith(`"issuer":"a"`), trustWith(`"issuer":"b"`), replaces},
+		{"claims", `{"claims":{"sub":"a*"}}`, `{"claims":{"sub":"ab"}}`, takesAway},
+		{"roles", trustWith(`"roles":null`), trustWith(`"roles":["a"]`), takesAway},
+		{"single_use", trustWith(`"single_use":false`), trustWith(`"single_use":true`), takesAway},
+	},
+	resource.Accounts: {
+		{"description", `{"enabled":true,"description":"a"}`, `{"enabled":true,"description":"b"}`, replaces},
+		{"enabled", `{"enabled":true}`, `{"enabled":false}`, takesAway},
+		{"roles", `{"enabled":true,"roles":["a","b"]}`, `{"enabled":true,"roles":["a"]}`, takesAway},
+	},
 }
 
-func TestATeamMayOnlyNarrowTheTrustsOfAnAccountWithAStrongerRole(t *testing.T) {
-	n, ann := shop(t)
-	n.withIssuer().putIssuer("other", trust.Issuer{Preset: trust.GitHub, JWKS: n.shownIssuer("ci").JWKS})
-	expectPermitted(t, n.putAs(elastic, "shop/api", "billing-read", "shop-read"))
-	stored := trust.Trust{Issuer: "ci", Claims: map[string]string{"repository_id": "42", "ref": "refs/heads/*"}, Roles: []string{"billing-read"}, SingleUse: true}
-	for name, c := range map[string]struct {
-		change    func(*trust.Trust)
-		permitted bool
-	}{
-		"another claim":      {func(t *trust.Trust) { t.Claims["environment"] = "live" }, true},
-		"a narrower pattern": {func(t *trust.Trust) { t.Claims["ref"] = "refs/heads/release-*" }, true},
-		"fewer roles":        {func(t *trust.Trust) { t.Roles = []string{} }, true},
-		"a wider pattern":    {func(t *trust.Trust) { t.Claims["ref"] = "refs/*" }, false},
-		"another value":      {func(t *trust.Trust) { t.Claims["repository_id"] = "7" }, false},
-		"a claim less":       {func(t *trust.Trust) { delete(t.Claims, "ref") }, false},
-		"the event of forks": {func(t *trust.Trust) { t.Claims["/event_name"] = "pull_request_target" }, false},
-		"all roles":          {func(t *trust.Trust) { t.Roles = nil }, false},
-		"reusable JWTs":      {func(t *trust.Trust) { t.SingleUse = false }, false},
-		"another issuer":     {func(t *trust.Trust) { t.Issuer = "other" }, false},
-	} {
-		expectPermitted(t, n.putTrustAs(elastic, "shop/api/main", stored))
-		changed := stored
-		changed.Claims = maps.Clone(stored.Claims)
-		c.change(&changed)
-		denied := n.rehearse(ann).PutTrust("shop/api", "main", changed).Denied
-		if err := n.putTrustAs(ann, "shop/api/main", changed); (err == nil) != c.permitted || (denied == nil) != c.permitted {
-			t.Errorf("%s: %v; rehearsed: %v", name, err, denied)
+func TestEveryKeyThatATeamCanSetIsClassifiedForReductions(t *testing.T) {
+	for _, kind := range resource.Kinds {
+		if !kind.Teams {
+			continue
 		}
+		reduces := func(before, after string) bool {
+			previous, c := kind.New(), &change{kind: kind, settings: kind.New()}
+			expectPermitted(t, json.Unmarshal([]byte(before), previous), json.Unmarshal([]byte(after), c.settings))
+			return c.reduces(previous)
+		}
+		classified := map[string]bool{}
+		for _, c := range keyChanges[kind] {
+			classified[c.key] = true
+			if forth, back := reduces(c.before, c.after), reduces(c.after, c.before); forth != (c.effect != replaces) || back != (c.effect == ignored) {
+				t.Errorf("%s from %s to %s: a reduction %t, and its reverse %t", kind.Name, c.before, c.after, forth, back)
+			}
+		}
+		var check func(prefix string, fields []resource.Field)
+		check = func(prefix string, fields []resource.Field) {
+			for _, f := range fields {
+				if !classified[prefix+f.Key] {
+					t.Errorf("the %s's key %s is not in keyChanges: decide which of its changes only take access away, and make change.reduces recognise them", kind.Name, prefix+f.Key)
+				}
+				check(prefix+f.Key+".", f.Fields)
+			}
+		}
+		check("", kind.Fields)
 	}
+}
+
+func TestOverItsBudgetATeamCanLowerItsOutageTime(t *testing.T) {
+	n, ann := shop(t)
+	expectPermitted(t, n.serviceAs(elastic, ordersName, `{"outage": "1h"}`))
+	n.setBudget(n.usages(ann)[0].Bytes - 10)
+	expectErrorWith(t, n.serviceAs(ann, ordersName, `{"outage": "10h"}`), "[namespace.budget]")
+	expectPermitted(t, n.serviceAs(ann, ordersName, `{"outage": "10m"}`))
 }

@@ -9,7 +9,8 @@ import (
 )
 
 // NarrowsService reports whether a change only removes rules and values, replaces patterns by narrower ones,
-// limits rules by further lists, or begins to enforce them. It compares rules of the same name.
+// limits rules by further lists, begins to enforce them, or shortens the outage time. It compares rules of the
+// same name. A key that it does not know must stay as it is.
 func NarrowsService(before, after service.Service) bool {
 	c := new(comparison)
 	for name, rule := range after.Allow {
@@ -21,7 +22,23 @@ func NarrowsService(before, after service.Service) bool {
 		return false
 	}
 	after.Allow, after.Public, after.Mode = before.Allow, before.Public, before.Mode
+	was, _ := service.ParseOutage(before.Outage)
+	if is, valid := service.ParseOutage(after.Outage); valid && is <= was {
+		after.Outage = before.Outage
+	}
+	allowRemoval(&after.CORSPreflight, before.CORSPreflight)
+	allowRemoval(&after.ForwardKeys, before.ForwardKeys)
+	// These give no access, so removing them does not spoil a reduction.
+	allowRemoval(&after.Description, before.Description)
+	allowRemoval(&after.Challenge, before.Challenge)
 	return reflect.DeepEqual(after, before)
+}
+
+// allowRemoval puts a value back that the change has removed, so that the comparison does not notice.
+func allowRemoval[T comparable](after *T, before T) {
+	if *after == *new(T) {
+		*after = before
+	}
 }
 
 // maxCompared limits the bytes that one change has compared, because each new value is compared with each
@@ -32,8 +49,10 @@ type comparison struct{ bytes int }
 
 func (c *comparison) narrowsRule(before, after service.Rule) bool {
 	// Only a star of the previous pattern can match a star of the new one.
-	return c.narrowsList(after.Accounts, before.Accounts, wildcard.MatchStars) && WithinLimit(after.Roles, before.Roles) &&
-		WithinLimit(after.Methods, before.Methods) && c.narrowsList(after.Paths, before.Paths, coversPath)
+	narrows := c.narrowsList(after.Accounts, before.Accounts, wildcard.MatchStars) && WithinLimit(after.Roles, before.Roles) &&
+		c.narrowsList(after.Methods, before.Methods, coversMethod) && c.narrowsList(after.Paths, before.Paths, coversPath)
+	after.Accounts, after.Roles, after.Methods, after.Paths = before.Accounts, before.Roles, before.Methods, before.Paths
+	return narrows && reflect.DeepEqual(after, before)
 }
 
 // narrowsList compares two lists of a rule, where nil admits everything.
@@ -56,6 +75,8 @@ func (c *comparison) covered(values, patterns []string, covers func(pattern, val
 	}
 	return true
 }
+
+func coversMethod(listed, method string) bool { return listed == "GET" && method == "HEAD" }
 
 func coversPath(pattern, value string) bool {
 	wide, valid := service.ParsePath(pattern)
