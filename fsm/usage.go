@@ -224,6 +224,9 @@ func (u *UsedJWT) charge() charge {
 	return charge{kind, u.Account, receiptOverhead + len(u.Digest) + len(u.Account)}
 }
 
+// Bytes returns what a service account's token adds to UsageOfLogins, and 0 for any other token.
+func (t *OAuthToken) Bytes() int64 { return int64(t.charge().bytes) }
+
 func (t *OAuthToken) charge() charge {
 	if t.Owner.Realm != "_service_account" {
 		return charge{}

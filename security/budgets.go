@@ -2,6 +2,8 @@ package security
 
 import (
 	"context"
+	"sync"
+	"time"
 
 	"jeton/fsm"
 	"jeton/internal/budget"
@@ -38,6 +40,26 @@ func (d *directory) budgets(state *fsm.State) *budget.Table {
 	c := &cachedBudgets{budget.NewTable(patterns), state.RolesVersion(), file}
 	d.budgetCache.Store(c)
 	return c.table
+}
+
+// cachedLapsed is the latest result of lapsedTokens.
+type cachedLapsed struct {
+	mu     sync.Mutex
+	lapsed budget.Lapsed
+	table  *budget.Table
+	at     time.Time
+}
+
+// lapsedTokens returns the OAuth tokens that count against no limit of logins. Finding them reads all tokens, so
+// the result is up to a second old. For that second after a purge, the purged tokens leave room twice.
+func (d *directory) lapsedTokens(state *fsm.State) budget.Lapsed {
+	c, table := &d.lapsedCache, d.budgets(state)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now := d.now(); c.table != table || now.Sub(c.at).Abs() >= time.Second {
+		c.lapsed, c.table, c.at = table.Lapsed(state, realmServiceAccount.Name, now), table, now
+	}
+	return c.lapsed
 }
 
 // delegated returns what only a delegation lets the caller change. An administrator's change has no
@@ -83,11 +105,11 @@ func (s *Service) Budgets(ctx context.Context, who Identity) (budget.Report, err
 	if err != nil {
 		return budget.Report{}, err
 	}
-	return s.directory.budgets(state).Report(state, visible.has), nil
+	return s.directory.budgets(state).Report(state, s.directory.lapsedTokens(state), visible.has), nil
 }
 
 // LocalBudgets reports all budgets by this node's state, which may be outdated. It is for the node's metrics.
 func (s *Service) LocalBudgets() budget.Report {
 	state := s.state.Current()
-	return s.directory.budgets(state).Report(state, visible{all: true}.has)
+	return s.directory.budgets(state).Report(state, s.directory.lapsedTokens(state), visible{all: true}.has)
 }

@@ -29,6 +29,7 @@ type directory struct {
 	mappings  mappingCache
 
 	budgetCache atomic.Pointer[cachedBudgets]
+	lapsedCache cachedLapsed
 	now         func() time.Time
 }
 

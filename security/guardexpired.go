@@ -4,33 +4,53 @@ import (
 	"context"
 	"encoding/json"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/internal/clustersettings"
+	"jeton/security/internal/purge"
 )
 
 // A request can stay open after its access token has expired, and revoking that token must still close
 // it. A revocation needs the token's record, so the leader does not purge those that a guard relies on.
+// The guard decides how long that lasts, so such a token counts against its service, and not against its owner.
 
-// aboutToExpire allows for a leader whose clock is ahead.
-const aboutToExpire = time.Minute
+const (
+	// aboutToExpire allows for a leader whose clock is ahead.
+	aboutToExpire = time.Minute
+	// byService is the body of a topicOpenTokens that wants the ids by service. Older releases ignore it.
+	byService = "by_service"
+	// maxListed keeps a node's answer, in bytes, below what a peer accepts. The leader would otherwise ignore it.
+	maxListed = 20 << 20
+	// smallestToken is less than the bytes of any OAuth token.
+	smallestToken = 500
+)
 
 // openTokens knows the expired access tokens that have open requests.
 type openTokens struct {
-	mu        sync.Mutex
-	rechecked map[string]time.Time // at this node, by id; such a request may have no loan
+	rechecks sync.Map // *rechecks, by the name of the services' budget
 
-	polling      sync.Mutex // guards the polls
-	older, newer tokenPoll
+	polling sync.Mutex // guards the following fields
+	newest  tokenPoll
+	// Of the tokens that had ended by a time in Unix milliseconds, the two latest polls have found those in kept.
+	judged int64
+	kept   map[string]bool
+}
+
+// rechecks says when this node last confirmed open requests of one budget's services. They may have no loan.
+type rechecks struct {
+	mu sync.Mutex
+	at map[purge.Hold]time.Time
 }
 
 // tokenPoll is what all nodes have reported to the leader.
 type tokenPoll struct {
 	began, ended time.Time
-	open         map[string]bool
+	holds        []purge.Hold // an older release names no service
 }
 
 // guardGrace is how long a guard keeps a request open that no node confirms. The minimum leaves time to
@@ -39,30 +59,83 @@ func guardGrace(state *fsm.State) time.Duration {
 	return max(clustersettings.AuthOf(state).Lease, 2*time.Second)
 }
 
-func (o *openTokens) noteRecheck(state *fsm.State, id string, now time.Time) {
-	if t, exists := state.OAuthToken(id); !exists || t.Until > now.Add(aboutToExpire).UnixMilli() {
+// holdBound returns the bound that the leader applies.
+func (s *Service) holdBound(state *fsm.State) purge.Bound {
+	budgets := s.directory.budgets(state)
+	return purge.Bound{State: state, BudgetOf: func(owner string) string { return budgets.Of(owner).Name }, Bytes: budget.HeldLimit(state)}
+}
+
+// localHoldBound is wider than holdBound, because a node also lists the tokens that are about to expire.
+func (s *Service) localHoldBound(state *fsm.State) purge.Bound {
+	bound := s.holdBound(state)
+	bound.Bytes *= 2
+	return bound
+}
+
+// noteRecheck records that a service has an open request with the access token of that id, if there is one.
+func (s *Service) noteRecheck(state *fsm.State, service, id string) {
+	t, exists := state.OAuthToken(id)
+	if !exists || t.Until > s.now().Add(aboutToExpire).UnixMilli() {
 		return
 	}
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.rechecked == nil {
-		o.rechecked = map[string]time.Time{}
+	bound := s.localHoldBound(state)
+	known, _ := s.openTokens.rechecks.LoadOrStore(bound.BudgetOf(service), new(rechecks))
+	r := known.(*rechecks)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.at == nil {
+		r.at = map[purge.Hold]time.Time{}
 	}
-	o.rechecked[id] = now
+	r.at[purge.Hold{Service: service, Token: t.ID}] = s.now()
+	if int64(len(r.at)) > 2*bound.Bytes/smallestToken { // many services can each hold the same tokens
+		kept, _ := bound.Apply(r.recent(state, s.now()))
+		at := make(map[purge.Hold]time.Time, len(kept))
+		for _, h := range kept {
+			at[h] = r.at[h]
+		}
+		r.at = at
+	}
+}
+
+// recent forgets the requests that must have ended, and returns the others. The caller holds r.mu.
+func (r *rechecks) recent(state *fsm.State, now time.Time) []purge.Hold {
+	oldest := now.Add(-2 * guardGrace(state))
+	if maps.DeleteFunc(r.at, func(_ purge.Hold, at time.Time) bool { return at.Before(oldest) }); len(r.at) == 0 {
+		r.at = nil // a map never shrinks
+	}
+	return slices.Collect(maps.Keys(r.at))
 }
 
 // listOpenTokens answers topicOpenTokens with the ids that this node's guards rely on.
-func (s *Service) listOpenTokens(context.Context, []byte) ([]byte, error) {
-	o, state, now := &s.openTokens, s.state.Current(), s.now()
-	o.mu.Lock()
-	maps.DeleteFunc(o.rechecked, func(_ string, at time.Time) bool { return now.Sub(at) > 2*guardGrace(state) })
-	rechecked := maps.Clone(o.rechecked)
-	o.mu.Unlock()
-	var ids []string
+func (s *Service) listOpenTokens(_ context.Context, body []byte) ([]byte, error) {
+	state, now := s.state.Current(), s.now()
+	var holds []purge.Hold
+	for _, known := range s.openTokens.rechecks.Range {
+		r := known.(*rechecks)
+		r.mu.Lock()
+		holds = append(holds, r.recent(state, now)...)
+		r.mu.Unlock()
+	}
 	for t := range state.OAuthTokens() {
-		if _, is := rechecked[t.ID]; is || t.Until < now.Add(aboutToExpire).UnixMilli() && s.lender.RestsOn(t.ID) {
-			ids = append(ids, t.ID)
+		if t.Until < now.Add(aboutToExpire).UnixMilli() {
+			for _, service := range s.lender.ServicesOn(t.ID) {
+				holds = append(holds, purge.Hold{Service: service, Token: t.ID})
+			}
 		}
+	}
+	holds, _ = s.localHoldBound(state).Apply(holds)
+	ids, room := map[string][]string{}, maxListed
+	for _, h := range holds {
+		if ids[h.Service] == nil {
+			room -= len(h.Service) + len(`"":[],`)
+		}
+		if room -= len(h.Token) + len(`"",`); room < 0 {
+			break
+		}
+		ids[h.Service] = append(ids[h.Service], h.Token)
+	}
+	if string(body) != byService {
+		return json.Marshal(slices.Concat(slices.Collect(maps.Values(ids))...))
 	}
 	return json.Marshal(ids)
 }
@@ -71,35 +144,72 @@ func (s *Service) listOpenTokens(context.Context, []byte) ([]byte, error) {
 // between two nodes. But within its grace, a guard rechecks each open request or closes it, so two polls
 // that far apart find it.
 func (s *Service) mayBeOpen(ctx context.Context, state *fsm.State) func(*fsm.OAuthToken) bool {
-	polls := sync.OnceValues(func() (older, newer tokenPoll) {
+	polls := sync.OnceValues(func() (judged int64, kept map[string]bool) {
 		o := &s.openTokens
 		o.polling.Lock()
 		defer o.polling.Unlock()
-		if s.now().Sub(o.newer.ended) > guardGrace(state) {
-			o.older, o.newer = o.newer, s.pollOpenTokens(ctx)
+		if s.now().Sub(o.newest.ended) > guardGrace(state) {
+			older := o.newest
+			o.newest, o.judged = s.pollOpenTokens(ctx), older.began.UnixMilli()
+			o.kept = s.tokensToKeep(state, slices.Concat(older.holds, o.newest.holds), o.judged)
 		}
-		return o.older, o.newer
+		return o.judged, o.kept
 	})
 	hasServices := state.HasRecords(fsm.ServiceKind)
 	return func(t *fsm.OAuthToken) bool {
 		if !hasServices || t.Owner.Realm != realmServiceAccount.Name {
 			return false
 		}
-		older, newer := polls()
-		return t.Until > older.began.UnixMilli() || older.open[t.ID] || newer.open[t.ID]
+		judged, kept := polls()
+		return t.Until > judged || kept[t.ID]
 	}
+}
+
+// tokensToKeep returns the ids of the tokens that had ended by a time, and that a service holds within its bound.
+func (s *Service) tokensToKeep(state *fsm.State, holds []purge.Hold, ended int64) map[string]bool {
+	keep := map[string]bool{}
+	holds = slices.DeleteFunc(holds, func(h purge.Hold) bool {
+		if h.Service == "" { // during an upgrade, nothing says whose bound applies
+			keep[h.Token] = true
+		}
+		t, exists := state.OAuthToken(h.Token)
+		return h.Service == "" || !exists || t.Until > ended
+	})
+	kept, excess := s.holdBound(state).Apply(holds)
+	for _, h := range kept {
+		keep[h.Token] = true
+	}
+	lost := map[string]int{}
+	for _, h := range excess {
+		if !keep[h.Token] {
+			lost[h.Service]++
+		}
+	}
+	for service, count := range lost {
+		s.logger.Warn("a service has open requests with too many expired access tokens, so its oldest ones end: "+
+			"let its callers reuse their access tokens, or raise the cluster setting namespace.budget", "service", service, "tokens", count)
+	}
+	return keep
 }
 
 // pollOpenTokens ignores a node that does not answer, because its guards move to another one.
 func (s *Service) pollOpenTokens(ctx context.Context) tokenPoll {
-	poll := tokenPoll{began: s.now(), open: map[string]bool{}}
-	ask(ctx, s.peers, topicOpenTokens, nil, func(_ peer.Member, body []byte) error {
-		var ids []string
-		err := json.Unmarshal(body, &ids)
-		for _, id := range ids {
-			poll.open[id] = true
+	poll := tokenPoll{began: s.now()}
+	ask(ctx, s.peers, topicOpenTokens, []byte(byService), func(_ peer.Member, body []byte) error {
+		var ids map[string][]string
+		if json.Unmarshal(body, &ids) != nil {
+			var ofOlderRelease []string
+			if err := json.Unmarshal(body, &ofOlderRelease); err != nil {
+				return err
+			}
+			ids = map[string][]string{"": ofOlderRelease}
 		}
-		return err
+		for service, tokens := range ids {
+			for _, id := range tokens {
+				poll.holds = append(poll.holds, purge.Hold{Service: service, Token: id})
+			}
+		}
+		return nil
 	})
 	poll.ended = s.now()
 	return poll

@@ -212,7 +212,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		case passes[i] && caller == nil:
 			result.Requests[i] = new(lending.Yes)
 		case passes[i]:
-			s.openTokens.noteRecheck(judgedIn, caller.Access, s.now())
+			s.noteRecheck(judgedIn, name, caller.Access)
 			if working.Err() != nil || positions > maxPositions {
 				r.Session = "" // the remaining requests continue without a loan
 			}

@@ -11,6 +11,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/budget"
 	"jeton/security/account"
 	"jeton/security/internal/oauthledger"
 	"jeton/security/internal/replica"
@@ -260,10 +261,13 @@ func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
 	var full error
 	return o.checkRoom(ctx, owner,
 		func(state *fsm.State) bool {
-			if owner.Realm == realmServiceAccount.Name {
-				full = o.directory.budgets(state).CheckLogin(state, owner.Username)
+			tokens := state.OAuthTokenList(owner.Username, owner.Realm).Len()
+			if owner.Realm != realmServiceAccount.Name {
+				return tokens < o.limit
 			}
-			return full == nil && state.OAuthTokenList(owner.Username, owner.Realm).Len() < o.limit
+			lapsed := func() budget.Lapsed { return o.directory.lapsedTokens(state) }
+			full = o.directory.budgets(state).CheckLogin(state, owner.Username, lapsed)
+			return full == nil && (tokens < o.limit || tokens-lapsed().Tokens(owner.Username) < o.limit)
 		},
 		func() string {
 			if full != nil {

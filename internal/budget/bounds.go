@@ -85,7 +85,7 @@ func insteadOfNarrowing(before, after *fsm.State, b Budget) string {
 	grows := func(kind fsm.Usage) bool { return after.Usage(kind, b.prefix) > before.Usage(kind, b.prefix) }
 	switch {
 	case grows(fsm.UsageOfServices):
-		return "; to take access away, remove a rule or a public path, which always works"
+		return "; to take access away, remove a rule, a public path or the outage time, which always works"
 	case grows(fsm.UsageOfTrusts):
 		return "; to take access away, delete the trust, which always works"
 	}
@@ -97,10 +97,14 @@ func insteadOfNarrowing(before, after *fsm.State, b Budget) string {
 func LoginLimit(budget int64) int64 { return max(budget/4, 1<<20) }
 
 // CheckLogin returns an error, in words for the team, if the account's budget has no room for another OAuth token.
-func (t *Table) CheckLogin(state *fsm.State, principal string) error {
+// It calls lapsed only if the budget looks full.
+func (t *Table) CheckLogin(state *fsm.State, principal string, lapsed func() Lapsed) error {
 	stored, enforced := clustersettings.BudgetOf(state)
 	b, limit := t.Of(principal), LoginLimit(stored)
-	if !enforced || state.Usage(fsm.UsageOfLogins, b.prefix) < limit || t.usage(state, b, fsm.UsageOfLogins) < limit {
+	if !enforced || state.Usage(fsm.UsageOfLogins, b.prefix) < limit {
+		return nil
+	}
+	if used := t.usage(state, b, fsm.UsageOfLogins); used < limit || used-lapsed().bytes[b] < limit {
 		return nil
 	}
 	return fmt.Errorf("the access tokens and used JWTs of %s take %s, the limit: let clients reuse each access token until it expires, "+

@@ -53,7 +53,7 @@ func (u *Usage) remedy() string {
 }
 
 // Report lists the budgets that have a visible owner.
-func (t *Table) Report(state *fsm.State, visible func(owner string) bool) Report {
+func (t *Table) Report(state *fsm.State, lapsed Lapsed, visible func(owner string) bool) Report {
 	usages, shown := map[Budget]*Usage{}, map[Budget]bool{}
 	for kind := range fsm.UsageOfLogins + 1 {
 		for owner, bytes := range state.Owners(kind, "") {
@@ -74,6 +74,7 @@ func (t *Table) Report(state *fsm.State, visible func(owner string) bool) Report
 	r.LoginLimit = LoginLimit(r.Budget)
 	for b, u := range usages {
 		if shown[b] {
+			u.Logins = max(0, u.Logins-lapsed.bytes[b])
 			u.Warnings = r.warnings(b, u)
 			r.Namespaces = append(r.Namespaces, *u)
 		}

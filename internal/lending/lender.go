@@ -161,9 +161,15 @@ func (l *Lender[S]) Knows(sessionID string) bool {
 	return l.sessions[sessionID] != nil
 }
 
-// RestsOn reports whether any loan rests on a name.
-func (l *Lender[S]) RestsOn(name string) bool {
+// ServicesOn returns the services whose guards have a loan that rests on a name. It may repeat one.
+func (l *Lender[S]) ServicesOn(name string) (services []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return len(l.restingOn[name].entries) > 0
+	for f := range l.restingOn[name].entries {
+		for lent := range f.loans.entries {
+			services = append(services, lent.session.Service)
+			break // all loans of a fact have the same terms
+		}
+	}
+	return services
 }

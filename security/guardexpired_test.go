@@ -1,0 +1,110 @@
+package security
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/fsm"
+	"jeton/internal/lending"
+	"jeton/security/service"
+)
+
+// openStreams has the streams of apps/worker, which logs in for each of them.
+type openStreams struct {
+	*node
+	t      *testing.T
+	worker Identity
+	open   map[string][]lending.OpenRequest // by service
+}
+
+func newOpenStreams(t *testing.T, services ...string) *openStreams {
+	n := oneNode(t)
+	worker, err := n.asBearer(strings.TrimPrefix(n.workerWith(), "Bearer "))
+	expectPermitted(t, err)
+	for _, name := range services {
+		expectPermitted(t, n.serviceAs(elastic, name, admitsWorker))
+	}
+	n.setBudget(1 << 20)
+	return &openStreams{n, t, worker, map[string][]lending.OpenRequest{}}
+}
+
+func (s *openStreams) add(name string, count int) {
+	s.t.Helper()
+	for range count {
+		issued, err := s.CreateAccessToken(s.t.Context(), s.worker, nil)
+		if err != nil {
+			s.t.Fatal(err)
+		}
+		p, err := s.CheckService(s.t.Context(), ServiceRequest{
+			Service: name, Request: service.Request{Method: "GET", Target: "/"}, Authorizations: []string{"Bearer " + issued.AccessToken}, Guard: "none",
+		})
+		expectPermitted(s.t, err)
+		s.open[name] = append(s.open[name], lending.OpenRequest{Basis: p.Yes.Basis, Method: "GET", Target: "/"})
+	}
+}
+
+// outliveTokens lets an hour pass, in which the guards recheck their streams and the leader purges.
+func (s *openStreams) outliveTokens() {
+	for range 3 {
+		s.world.Later(20 * time.Minute)
+		s.recheck()
+		for s.purgeStep() {
+		}
+	}
+	s.recheck()
+}
+
+func (s *openStreams) recheck() {
+	for name, all := range s.open {
+		s.open[name] = nil
+		for requests := range slices.Chunk(all, maxRechecked) {
+			answer, err := s.Recheck(s.t.Context(), Identity{Username: name, ServiceAccount: true}, name, lending.Recheck{Requests: requests})
+			expectPermitted(s.t, err)
+			for i, yes := range answer.Requests {
+				if yes != nil {
+					s.open[name] = append(s.open[name], requests[i])
+				}
+			}
+		}
+	}
+}
+
+func TestTheExpiredTokensOfStreamsCountAgainstNoLimitOfTheCaller(t *testing.T) {
+	const streams = 900 // about half of the namespace's limit
+	s := newOpenStreams(t, ordersName)
+	s.oauth.limit = 2 * streams
+	for range 3 {
+		s.add(ordersName, streams)
+		s.outliveTokens()
+	}
+	if open := len(s.open[ordersName]); open != 3*streams {
+		t.Errorf("%d streams are open, want %d", open, 3*streams)
+	}
+	for _, u := range s.usages(elastic) {
+		if u.Logins != 0 {
+			t.Errorf("got %+v, want no logins", u)
+		}
+	}
+}
+
+func TestOnlyTheServiceWithTooManyExpiredTokensLosesStreams(t *testing.T) {
+	s := newOpenStreams(t, ordersName, "shop/cart", "ads/feed")
+	s.add("shop/cart", 10)
+	s.add("ads/feed", 10)
+	s.open[ordersName] = slices.Concat(s.open["shop/cart"], s.open["ads/feed"])
+	// Large tokens reach the bound sooner.
+	s.worker.limit = numbered(strings.Repeat("r", 400)+"%d", 100)
+	for range 8 {
+		s.add(ordersName, 20)
+		s.outliveTokens()
+	}
+	if got := fmt.Sprint(len(s.open["shop/cart"]), len(s.open["ads/feed"])); got != "10 10" {
+		t.Errorf("the other services have %s streams", got)
+	}
+	if kept := s.State.Current().Usage(fsm.UsageOfLogins, "apps/"); kept > 4<<20+20<<10 || kept < 4<<20-100<<10 {
+		t.Errorf("the expired tokens take %d bytes, want about 4 MiB", kept)
+	}
+}
