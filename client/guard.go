@@ -81,11 +81,12 @@ type Guard struct {
 
 	unreported unreported
 
-	fallback  *session // admits callers in an outage; it may be the current session, or nil
-	renounced []string // sessions that the cluster may still take for fallbacks
-	served    bool     // when the Guard last tried all nodes, one answered without opening a session
-	failure   string   // as last logged
-	inOutage  bool     // when that was logged; only borrow uses it
+	fallback  *session      // admits callers in an outage; it may be the current session, or nil
+	handover  time.Duration // until then, the next session is expected, because the last one has ended in order
+	renounced []string      // sessions that the cluster may still take for fallbacks
+	served    bool          // when the Guard last tried all nodes, one answered without opening a session
+	failure   string        // as last logged
+	inOutage  bool          // when that was logged; only borrow uses it
 }
 
 // GuardStatus is the condition of a [Guard].

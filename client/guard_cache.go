@@ -48,6 +48,8 @@ type session struct {
 	dueUses  [][3]uint64   // for the next request
 	reported time.Duration // when all uses were last due
 	poll     uint64        // the node's request for all uses, until they are due
+	reports  uint64        // the number of the latest request
+	canceled [][3]uint64   // its uses, if it was canceled and so may not have arrived
 }
 
 // yes is a node's decision that a request may pass.
@@ -267,9 +269,26 @@ func (s *session) report(now time.Duration, last bool) leaseRequest {
 		}
 	}
 	r := leaseRequest{Session: s.id, Confirmed: s.sequence, Released: s.released, Uses: s.dueUses, End: last}
-	s.released, s.dueUses = nil, nil
+	s.reports++
+	r.Report, s.released, s.dueUses = s.reports, nil, nil
+	if len(s.canceled)+len(r.Uses) <= maxUses {
+		r.Repeated, s.canceled = s.canceled, nil
+	}
 	if len(s.used) == 0 {
 		r.Polled, s.poll = s.poll, 0
 	}
 	return r
+}
+
+// leftOver counts the admitted requests that did not fit into the latest report.
+func (s *session) leftOver() (count int64) {
+	for _, use := range s.canceled {
+		count += int64(use[2])
+	}
+	for _, y := range s.used {
+		for _, uses := range y.uses {
+			count += int64(uses)
+		}
+	}
+	return count
 }

@@ -129,11 +129,12 @@ func (g *Guard) addUnreported(message *leaseRequest) {
 func (g *Guard) settleReport(message leaseRequest, sent time.Duration, received bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if received {
+	switch {
+	case !received:
+		for _, use := range message.Uses {
+			g.unreported.add(int64(use[2]), sent)
+		}
+	case !message.End: // a node that has lost the session does not believe its last message
 		g.unreported.count = max(0, g.unreported.count-message.Unreported)
-		return
-	}
-	for _, use := range message.Uses {
-		g.unreported.add(int64(use[2]), sent)
 	}
 }

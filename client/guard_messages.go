@@ -34,6 +34,9 @@ type leaseRequest struct {
 	Floor     uint64      `json:"floor"`
 	Forget    []string    `json:"forget,omitempty"`
 
+	Report   uint64      `json:"report,omitempty"`
+	Repeated [][3]uint64 `json:"repeated,omitempty"`
+
 	Polled        uint64 `json:"polled,omitempty"`
 	Unreported    int64  `json:"unreported,omitempty"`
 	UnreportedAge int64  `json:"unreported_age,omitempty"`
@@ -114,10 +117,11 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	c := g.lender
 	message.Floor, message.WantsTicket = g.floor.Load(), g.options.AccessLog != nil
 	g.addUnreported(&message)
-	sent, stopped := g.now(), ctx.Err() != nil
+	sent := g.now()
 	defer func() {
-		held := !stopped && errors.Is(err, context.Canceled) // a Guard that stops cancels the request that its node holds
-		g.settleReport(message, sent, held || err == nil)
+		if !errors.Is(err, context.Canceled) { // a Guard that stops repeats the report in its last message
+			g.settleReport(message, sent, err == nil)
+		}
 	}()
 	body, _ := json.Marshal(message) // numbers and strings cannot fail
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))

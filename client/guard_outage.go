@@ -14,6 +14,9 @@ import (
 const (
 	// patience is how long a request that the fallback would admit waits for a node.
 	patience = 500 * time.Millisecond
+	// handoverTime is more than a Guard needs to move from a node that stops to one that runs. It asks the nodes
+	// meanwhile, because the audit log does not learn whom the fallback admits.
+	handoverTime = 2 * time.Second
 	// maxCarries bounds the attempts to carry a caller that a node accepts but does not lend.
 	maxCarries = 3
 	// maxForgotten is how many sessions a node releases for one request.
@@ -45,8 +48,9 @@ func (g *Guard) byFallback(o *openRequest, single, asked bool) (y *yes, timeout 
 		return nil, checkTimeout
 	}
 	lease := s != nil && s.hasLease(now)
-	nodeAnswers := lease || s != nil && (s.carrying || s.refused)
+	nodeAnswers := lease || s != nil && (s.carrying || s.refused) || s == nil && now < g.handover
 	y, rule, _ := f.decide(o, single, f.outlasts, now)
+	public := y == f.public
 	if y == nil {
 		// Only a node knows which values a service with forward_keys may get.
 		if !f.terms.Observed || f.terms.ForwardKeys && single || lease && !asked {
@@ -60,8 +64,10 @@ func (g *Guard) byFallback(o *openRequest, single, asked bool) (y *yes, timeout 
 	}
 	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, now, struct{}{}
 	g.status.Local++
-	if y != f.public {
+	if !public {
 		g.unreported.add(1, now)
+	}
+	if y != f.public {
 		o.writer.decision.noteRule(f.terms, y.Rules[rule])
 	}
 	return y, 0

@@ -104,7 +104,7 @@ func sleep(ctx context.Context, d time.Duration) bool {
 func (g *Guard) noteNoSession(err error) {
 	g.mu.Lock()
 	left, repeated := g.fallback.outageLeft(g.now()), g.failure == err.Error()
-	g.failure, g.status.Err = err.Error(), err
+	g.failure, g.status.Err, g.handover = err.Error(), err, 0
 	if g.served = errors.Is(err, errNoMajority); g.served {
 		g.status.Err = nil
 	}
@@ -173,7 +173,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, compass *compass, ca
 // each request until it has a recall, and the next request confirms that.
 func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b backoff, calm time.Duration) (withdrawn bool, err error) {
 	mustCarry := s.carrying
-	for refusal := ""; ; {
+	for refusal := ""; ctx.Err() == nil; {
 		g.mu.Lock()
 		asked, wallAsked := g.now(), time.Now()
 		message, timeout := s.report(asked, false), exchangeTimeout
@@ -190,6 +190,11 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		waiting, cancel := context.WithTimeout(ctx, timeout)
 		r, err := g.exchange(waiting, s.node, message)
 		cancel()
+		if errors.Is(err, context.Canceled) {
+			g.mu.Lock()
+			s.canceled = message.Uses
+			g.mu.Unlock()
+		}
 		if err != nil || r.Ended {
 			return r.Withdrawn, err
 		}
@@ -226,6 +231,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		}
 		refusal = r.Refusal
 	}
+	return false, ctx.Err()
 }
 
 // endSession gives up the lease, and the cache unless that is the fallback. It then tells the node, so that it
@@ -234,6 +240,12 @@ func (g *Guard) endSession(s *session, renounce, wait bool) {
 	g.mu.Lock()
 	g.session, s.until = nil, 0
 	message := s.report(g.now(), true)
+	if count := s.leftOver(); count > 0 {
+		g.unreported.add(count, s.reported)
+	}
+	if wait {
+		g.handover = g.now() + handoverTime
+	}
 	if s != g.fallback {
 		s.forgetLoans()
 		g.renounce(s)

@@ -12,7 +12,8 @@ import (
 )
 
 // lentFile is an empty file in the data directory. It exists while guards may hold leases from this node,
-// so that a node without guards need not wait for any after a crash.
+// so that a node without guards need not wait for any after a crash. It also says that the audit log may lack
+// their last reports.
 const lentFile = "lent"
 
 func (n *Node) lending() lending.Node {
@@ -34,7 +35,8 @@ func (n *Node) lending() lending.Node {
 			if lent {
 				return localfile.Write(n.id.path(lentFile), nil)
 			}
-			return n.id.drop(lentFile)
+			n.leasesReturned.Store(true) // see close
+			return nil
 		},
 		Log: n.log,
 	}

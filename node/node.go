@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"jeton/admin"
@@ -102,6 +103,8 @@ type Node struct {
 	pod      *pod     // nil outside of a StatefulSet
 	contacts contacts // with other clusters
 	rejoined bool     // it was a member before this start
+
+	leasesReturned atomic.Bool // no guard holds a lease, and none will get one
 
 	ctx        context.Context // canceled when the node stops
 	cancel     context.CancelFunc
@@ -453,9 +456,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	if n.cluster != nil {
 		// First, because the guards report their last uses as they leave.
-		if err := n.security.Lender().Close(ctx); err != nil {
-			n.log.Warn("cannot record that no guard holds a lease, so revocations will wait two seconds after the next start", "error", err)
-		}
+		_ = n.security.Lender().Close(ctx) // it only sets leasesReturned
 		n.stopOutages(ctx)
 		n.recordUses(ctx, time.Second)
 		n.gatherCalls(ctx)
@@ -473,6 +474,12 @@ func (n *Node) close(ctx context.Context) error {
 	}
 	if n.cluster != nil {
 		n.recordCalls(ctx, time.Second) // those that were served during the stop
+		// Only now does the audit log have the guards' last reports. The next process cannot have started yet.
+		if n.leasesReturned.Load() {
+			if err := n.id.drop(lentFile); err != nil {
+				n.log.Warn("cannot record that no guard holds a lease, so revocations will wait two seconds after the next start", "error", err)
+			}
+		}
 		errs = append(errs, n.cluster.Close())
 	}
 	n.background.Wait()

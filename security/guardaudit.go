@@ -2,17 +2,30 @@ package security
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/base64"
 	"maps"
+	"path"
 	"slices"
 	"time"
 
+	"jeton/fsm"
 	"jeton/internal/lending"
 	"jeton/security/audit"
 	"jeton/security/internal/guarduses"
 )
 
-// reportPatience is how long a search waits for the latest reports of guards.
-const reportPatience = 1500 * time.Millisecond
+const (
+	// reportPatience is how long a search waits for the latest reports of guards.
+	reportPatience = 1500 * time.Millisecond
+	// lossNoticed is more than the time from a guard's last report until its node has dropped the session, and
+	// until the horizon of its row.
+	lossNoticed = 30 * time.Second
+	// guardLease is how long the guards of a previous process may still admit callers by its leases.
+	guardLease = 2 * time.Second
+	// maxForgotten is how many sessions one request of a guard can release.
+	maxForgotten = 16
+)
 
 // newGuardUses returns the log of what guards admit. crashed is set if the previous process had guards, and
 // did not stop in order.
@@ -23,7 +36,7 @@ func newGuardUses(t *auditTrail, crashed bool) *guarduses.Log {
 		}
 	}, t.drain)
 	if crashed {
-		uses.Missing("", 0, time.UnixMilli(0), t.now())
+		uses.Missing("", 0, time.UnixMilli(0), t.now().Add(guardLease))
 	}
 	return uses
 }
@@ -42,12 +55,83 @@ func (s *Service) noteUnreported(g lending.Guard, count int64, age time.Duration
 	s.guardUses.Missing(g.Service, count, s.now().Add(-age-guarduses.Lag), s.now())
 }
 
-// flushGuardUses writes what guards have admitted. A lost guard may admit callers by its outage time and never
-// report them, so each call marks the last minute as a gap while there is one.
+// A guard without a session may admit callers by its outage time. It says how many in its next session, before it
+// has its row deleted. If it never gets that far, the row is the only evidence. So a search counts the row of a lost
+// guard as a gap, and a node that deletes such a row first writes that gap to its log.
+
+// outageSpan returns between which times the guard of a row may have admitted callers after losing its session.
+func outageSpan(state *fsm.State, row *fsm.OutageGuard, now time.Time) (from, to time.Time) {
+	horizon := state.Outages().Horizon(row)
+	return time.UnixMilli(min(horizon, now.UnixMilli())).Add(-lossNoticed), time.UnixMilli(min(horizon+row.Outage, now.UnixMilli()))
+}
+
+// lostGuards returns the rows of the guards that have no session, as far as this node can tell. Each member
+// speaks for its own guards, also if it cannot record their loss.
+func (s *Service) lostGuards(ctx context.Context, state *fsm.State) (lost []*fsm.OutageGuard) {
+	own := map[string]bool{}
+	keys, _ := s.outages.Uninformed(ctx, 0) // every state has that index, and every session knows of it
+	for _, key := range keys {
+		own[path.Base(key)] = true
+	}
+	for row := range state.Outages().Guards() {
+		if _, isMember := state.Member(row.Node); row.Vanished != 0 || !isMember || own[path.Base(row.Key)] {
+			lost = append(lost, row)
+		}
+	}
+	return lost
+}
+
+// writeGaps records in the audit log that the guards of these rows will never report.
+func (s *Service) writeGaps(state *fsm.State, rows []*fsm.OutageGuard) {
+	since, now := map[string]time.Time{}, s.now()
+	for _, row := range rows {
+		if from, _ := outageSpan(state, row, now); since[row.Service].IsZero() || from.Before(since[row.Service]) {
+			since[row.Service] = from
+		}
+	}
+	s.guardUses.WriteMissing(since, now)
+}
+
+// proposeOutages implements outage.Config.Propose. It writes the gaps of the rows that a purge is about to drop.
+func (s *Service) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, error) {
+	if note, is := c.(*fsm.NoteOutages); is && note.Purge && s.audit.wants(audit.AccessGranted) {
+		state, err := s.Fresh(ctx) // a node that has just started may not have the rows yet
+		if err != nil {
+			return "", err
+		}
+		rows := state.Outages()
+		s.writeGaps(state, slices.DeleteFunc(slices.Collect(rows.Guards()), func(row *fsm.OutageGuard) bool {
+			return rows.Horizon(row)+row.Outage >= note.Now
+		}))
+	}
+	return s.proposer.outcomeOf(ctx, c)
+}
+
+// noteLeaving writes the gaps of the rows that a guard's last message releases, unless it has a session in which
+// to say what it has admitted.
+func (s *Service) noteLeaving(service string, r lending.Request) {
+	if s.lender.Knows(r.Session) {
+		return
+	}
+	state := s.state.Current()
+	var rows []*fsm.OutageGuard
+	for _, session := range r.Forget[:min(len(r.Forget), maxForgotten)] {
+		digest := sha256.Sum256([]byte(session)) // as in package outage
+		if row, exists := state.Outages().Guard(service + "/" + base64.RawURLEncoding.EncodeToString(digest[:15])); exists {
+			rows = append(rows, row)
+		}
+	}
+	s.writeGaps(state, rows)
+}
+
+// flushGuardUses writes what guards have admitted. While a guard is lost, each call also marks the last minute
+// as a gap, for those who ship the log instead of searching it.
 func (s *Service) flushGuardUses() {
-	for _, o := range s.LocalOutages() {
-		if o.GuardUntil > 0 {
-			s.guardUses.Missing(o.Service, 0, s.now().Add(-time.Minute), s.now())
+	rows, now := s.state.Current().Outages(), s.now()
+	for row := range rows.Guards() {
+		// A guard that moves to another node is lost for a moment.
+		if lost := now.UnixMilli() - row.Vanished; row.Vanished != 0 && lost > reportDelay.Milliseconds() && lost < row.Outage {
+			s.guardUses.Missing(row.Service, 0, now.Add(-time.Minute), now)
 		}
 	}
 	s.guardUses.Flush()
@@ -66,28 +150,38 @@ func (a guardedAudit) Prepare(ctx context.Context, q audit.Query) (gaps []audit.
 	if !q.CoversGuardsOf("") {
 		return nil
 	}
-	lacks := map[string]audit.Cause{} // by service
-	if q.Until.IsZero() || s.now().Sub(q.Until) < reportDelay {
+	lacks := map[string]audit.Gap{} // by service
+	lack := func(service string, cause audit.Cause, before time.Time) {
+		if q.CoversGuardsOf(service) && !before.Before(lacks[service].Before) {
+			lacks[service] = audit.Gap{Events: "requests that guards of " + service + " admitted", Cause: cause, Before: before}
+		}
+	}
+	if q.Until.IsZero() || s.now().Sub(q.Until) < lossNoticed {
 		ctx, cancel := context.WithTimeout(ctx, reportPatience)
 		defer cancel()
 		for _, late := range s.lender.Poll(ctx, q.CoversGuardsOf) {
-			lacks[late.Service] = audit.NotPolled
+			lack(late.Service, audit.NotPolled, s.now())
+		}
+	}
+	// The rows come before the flush, because a guard reports before its row is deleted.
+	state := s.state.Current()
+	for _, row := range s.lostGuards(ctx, state) {
+		if from, to := outageSpan(state, row, s.now()); q.Until.IsZero() || !from.After(q.Until) {
+			lack(row.Service, audit.InOutage, to)
+		}
+	}
+	for _, o := range s.LocalOutages() {
+		if o.NodeUntil > 0 {
+			lack(o.Service, audit.InOutage, s.now())
 		}
 	}
 	s.guardUses.Flush()
-	for _, o := range s.LocalOutages() {
-		if max(o.NodeUntil, o.GuardUntil) > 0 && q.CoversGuardsOf(o.Service) {
-			lacks[o.Service] = audit.InOutage
-		}
-	}
 	const maxNamed = 5
 	for i, service := range slices.Sorted(maps.Keys(lacks)) {
-		gap := audit.Gap{Events: "requests that guards of " + service + " admitted", Cause: lacks[service], Before: s.now()}
 		if i == maxNamed {
-			gap.Events = "requests that guards of further services admitted"
-			return append(gaps, gap)
+			return append(gaps, audit.Gap{Events: "requests that guards of further services admitted", Cause: lacks[service].Cause, Before: s.now()})
 		}
-		gaps = append(gaps, gap)
+		gaps = append(gaps, lacks[service])
 	}
 	return gaps
 }

@@ -58,6 +58,7 @@ const maxGuardName = 100
 // RenewGuard opens, renews or ends the session of a guard. Errors include *NotFoundError.
 func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
+		s.noteLeaving(name, r)
 		return s.outages.Renew(ctx, name, r), nil
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {

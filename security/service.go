@@ -145,7 +145,7 @@ func New(c Config) (*Service, error) {
 	s.proposer = &proposer{c.Log, c.Peers, c.State, s.replica, s.audit, s.directory}
 	s.outages = outage.New(outage.Config{
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
-		Propose: s.proposer.outcomeOf, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
+		Propose: s.proposeOutages, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
 	})
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)
 	s.authenticator = &authenticator{s.replica, s.directory, s.verifier, s.uses, unknown, c.Now}

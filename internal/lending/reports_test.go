@@ -49,3 +49,33 @@ func TestReportsThatMayBeLostAreNoted(t *testing.T) {
 		}
 	})
 }
+
+func TestUsesThatAreNotCountedInTimeAreNoted(t *testing.T) {
+	tell(t, func(s *story) {
+		var counts []int64
+		s.cfg.Unreported = func(_ Guard, count int64, _ time.Duration) { counts = append(counts, count) }
+		g := s.guard("shop/orders")
+		loan := g.mustBorrow("web")
+		g.send(Request{Uses: [][3]uint64{{loan + 1, 0, 3}}})
+		time.Sleep(2 * length)
+		g.send(Request{Uses: [][3]uint64{{loan, 0, 5}}, End: true})
+		if want := []int64{3, 0}; !slices.Equal(counts, want) {
+			t.Errorf("noted %v, want %v", counts, want)
+		}
+	})
+}
+
+func TestARepeatedReportCountsOnce(t *testing.T) {
+	for _, arrived := range []bool{false, true} {
+		s := &session[*state]{unreported: time.Second}
+		s.loans.put(1, new(sharedFact[*state]))
+		canceled := [][3]uint64{{1, 0, 5}}
+		var used []use[*state]
+		if arrived {
+			used, _ = s.credit(Request{Report: 1, Uses: canceled})
+		}
+		if last, _ := s.credit(Request{Report: 2, Repeated: canceled, End: true}); len(used)+len(last) != 1 {
+			t.Errorf("arrived %t: counted %v and %v", arrived, used, last)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -37,6 +38,7 @@ type session[S State] struct {
 	wake     chan struct{}
 	idle     *time.Timer
 	heard    time.Duration // when its latest request arrived
+	report   uint64        // the highest Request.Report
 	// pollDue is the Poll that its next response carries, if any, and polled the latest that it has answered.
 	pollDue, polled uint64
 }
@@ -142,16 +144,24 @@ type use[S State] struct {
 	count int64
 }
 
-// credit returns as much of the reported uses as the session's loans and leases could have admitted.
-func (s *session[S]) credit(reported [][3]uint64) (used []use[S]) {
+// credit returns as much of the reported uses as the session's loans and leases could have admitted, and
+// the number of those whose loan is gone.
+func (s *session[S]) credit(r Request) (used []use[S], lost int64) {
+	reported := r.Uses
+	if r.Report > s.report+1 {
+		reported = slices.Concat(r.Repeated, r.Uses)
+	}
+	s.report = max(s.report, r.Report)
 	for _, u := range reported[:min(len(reported), maxUses)] {
 		id, rule, count := u[0], u[1], min(u[2], uint64(s.unreported/quickestRequest))
-		if f := s.loans.entries[id]; f != nil && count > 0 {
+		if f := s.loans.entries[id]; f == nil {
+			lost += int64(count)
+		} else if count > 0 {
 			s.unreported -= time.Duration(count) * quickestRequest
 			used = append(used, use[S]{f.Fact, int(rule), int64(count)})
 		}
 	}
-	return used
+	return used, lost
 }
 
 // receive takes in what a request reports. It returns the session unless that has ended, the uses that
@@ -163,7 +173,12 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 		l.noteDiscarded(service, r)
 		return nil, nil, 0
 	}
-	used, s.heard = s.credit(r.Uses), now
+	used, lost := s.credit(r)
+	// Uses count as recent when they arrive, so those of a guard that has hung are missing from their own time.
+	if silence := now - s.heard; lost > 0 || len(used) > 0 && silence > l.cfg.Length {
+		l.cfg.Unreported(s.Guard, lost, silence)
+	}
+	s.heard = now
 	l.noteUnreported(s.Guard, r)
 	if r.End {
 		l.drop(s)

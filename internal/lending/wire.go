@@ -17,6 +17,10 @@ type Request struct {
 	Released []uint64 `json:"released"`
 	// Uses count admitted requests. Each has a loan, the position of a rule in the terms, and a count.
 	Uses [][3]uint64 `json:"uses"`
+	// Report numbers the requests of a session. Repeated has the Uses of the previous request, if the guard has
+	// canceled that one. They count only if it has not arrived.
+	Report   uint64      `json:"report"`
+	Repeated [][3]uint64 `json:"repeated"`
 	// End says that the guard has given up its lease and all of its loans.
 	End bool `json:"end"`
 	// Floor is the highest Revocation that the guard has seen. It is nil for a guard without outages.

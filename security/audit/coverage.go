@@ -46,6 +46,9 @@ type coverage struct {
 	Summaries time.Time `json:"summaries,omitzero"`
 	// HasSummaries is false in the file of a release that did not record them.
 	HasSummaries bool `json:"has_summaries,omitempty"`
+	// Missing repeats the lines about missing reports that reach far back, the oldest first. A search of the past
+	// skips the files that have them.
+	Missing []missingReports `json:"missing,omitempty"`
 }
 
 func (l *Log) coveragePath() string { return filepath.Join(l.o.CoverageDir, l.o.Name+".json") }
@@ -78,13 +81,21 @@ func (l *Log) setCoverage(c coverage) {
 	}
 }
 
-// noteWritten records the time of the first line.
+// noteWritten records the time of the first line, and the missing reports that reach far back.
 func (l *Log) noteWritten(lines []byte) {
-	if c := l.coverage.Load(); c != nil && c.First.IsZero() {
-		written := *c
-		written.First, _ = timeOf(lines)
-		l.setCoverage(written)
+	c := l.coverage.Load()
+	if c == nil {
+		return
 	}
+	missing := longMissingReports(lines)
+	if !c.First.IsZero() && missing == nil {
+		return
+	}
+	written := *c
+	if written.Missing = withMissingReports(c.Missing, missing); c.First.IsZero() {
+		written.First, _ = timeOf(lines)
+	}
+	l.setCoverage(written)
 }
 
 // gaps returns what the files lack at their beginning.

@@ -48,6 +48,9 @@ func (l *Log) IsPipe() bool {
 
 func (l *Log) searchFiles(ctx context.Context, q Query) (Found, error) {
 	s := search{query: q, sieve: q.sieve()}
+	if c := l.coverage.Load(); c != nil {
+		s.missing = c.Missing
+	}
 	if err := s.file(ctx, l.out.path()); err != nil || s.done {
 		return s.Found, err
 	}
@@ -66,8 +69,9 @@ type search struct {
 	Found
 	query   Query
 	sieve   func([]byte) bool
-	size    int           // of the records' lines
-	read    []fs.FileInfo // the files so far; one of them may come again under its rolled-over name
+	size    int              // of the records' lines
+	read    []fs.FileInfo    // the files so far; one of them may come again under its rolled-over name
+	missing []missingReports // as in coverage
 	done    bool
 	dropped bool // Gaps has the latest dropped events
 }
@@ -91,6 +95,10 @@ func (s *search) file(ctx context.Context, path string) error {
 	}
 	s.read = append(s.read, info)
 	if first, ok := firstTime(f); ok && s.tooNew(first.Add(-disorder)) {
+		for _, m := range slices.Backward(s.missing) {
+			s.noteMissingReports(m)
+		}
+		s.missing = nil
 		return nil
 	}
 	return linesBackward(f, info.Size(), func(line []byte) bool {
@@ -114,8 +122,9 @@ func (s *search) line(ctx context.Context, line []byte) {
 	}
 	began := at
 	if from, isSummary := summarySpan.beginning(line); isSummary {
-		if began = from; !s.tooNew(from) && bytes.Contains(line, []byte(reportsMissing)) {
-			s.noteMissingReports(line)
+		began = from
+		if m, is := missingReportsIn(line); is {
+			s.noteMissingReports(m)
 		}
 	}
 	switch {

@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"slices"
 	"testing"
 	"time"
 )
@@ -35,6 +36,27 @@ func TestASearchFindsASummaryByItsPeriodAndNamesMissingReports(t *testing.T) {
 		const sentence = "shop/web (token leaked) was allowed 4 requests by guards of shop/orders in the 30s before, by the rule web"
 		if c.query.Token != "" && found.Records[0].Sentence() != sentence {
 			t.Errorf("%s: %s", name, found.Records[0].Sentence())
+		}
+	}
+}
+
+func TestASearchOfThePastFindsAGapThatALaterFileRecords(t *testing.T) {
+	o := options(t)
+	o.Kinds, o.CoverageDir = 1<<AccessGranted, t.TempDir()
+	l, now := opened(t, o), time.Now()
+	l.Record(Event{Kind: AccessGranted, Time: now, Summary: &Summary{From: now.Add(-time.Hour), To: now, Missing: true}, Gateway: Gateway{Service: "shop/stock"}})
+	closed(t, l)
+	l = opened(t, o)
+	defer closed(t, l)
+
+	for q, want := range map[Query]bool{
+		{Until: now.Add(-30 * time.Minute)}:                         true,
+		{Until: now.Add(-30 * time.Minute), Service: "shop/orders"}: false,
+		{Until: now.Add(-2 * time.Hour)}:                            false,
+	} {
+		found, err := l.Search(t.Context(), q)
+		if err != nil || slices.ContainsFunc(found.Gaps, func(g Gap) bool { return g.Cause == NotReported }) != want {
+			t.Errorf("%+v: gaps %+v, %v", q, found.Gaps, err)
 		}
 	}
 }

@@ -13,8 +13,9 @@ import (
 )
 
 const (
-	// Lag is more than the time from a request to its report.
-	Lag = 3 * time.Second
+	// Lag is more than the time from a request to its report: a guard reports with its first renewal after two
+	// seconds, and renews within its lease of two more.
+	Lag = 4 * time.Second
 	// period is how long requests are summed up. A search allows for lines that are a minute out of order.
 	period = 30 * time.Second
 	// maxSums bounds the sums of one budget in a period, at about 12 MiB.
@@ -78,6 +79,16 @@ func (l *Log) Missing(service string, count int64, since, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.add(Key{Service: service}, count, since, now)
+}
+
+// WriteMissing is Missing for several services, with a time for each. It returns when the audit log has the gaps.
+func (l *Log) WriteMissing(since map[string]time.Time, now time.Time) {
+	for services := range slices.Chunk(slices.Sorted(maps.Keys(since)), burst) {
+		for _, service := range services {
+			l.write(Key{Service: service}, audit.Summary{From: since[service], To: now, Missing: true})
+		}
+		l.drain()
+	}
 }
 
 // Flush returns when the audit log has everything that was added before.
