@@ -58,6 +58,7 @@ const maxGuardName = 100
 // RenewGuard opens, renews or ends the session of a guard. Errors include *NotFoundError.
 func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
+		s.noteLeaving(name, r)
 		return s.outages.Renew(ctx, name, r), nil
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
@@ -212,7 +213,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		case passes[i] && caller == nil:
 			result.Requests[i] = new(lending.Yes)
 		case passes[i]:
-			s.openTokens.noteRecheck(judgedIn, caller.Access, s.now())
+			s.noteRecheck(judgedIn, name, caller.Access)
 			if working.Err() != nil || positions > maxPositions {
 				r.Session = "" // the remaining requests continue without a loan
 			}
