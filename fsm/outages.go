@@ -97,6 +97,9 @@ func (o Outages) Horizon(g *OutageGuard) int64 {
 	return g.Vanished
 }
 
+// IsOver reports whether a guard's outage time has ended by then.
+func (o Outages) IsOver(g *OutageGuard, now int64) bool { return o.Horizon(g)+g.Outage < now }
+
 // trackOutages updates the rows of the services whose records differ from those of the previous state.
 func (s *State) trackOutages(previous *State) {
 	s.trackWithdrawals(previous)
@@ -207,7 +210,7 @@ func (o Outages) Overdue(now int64) int {
 
 func (o *Outages) purge(now int64) {
 	for guard := range o.Guards() {
-		if o.Horizon(guard)+guard.Outage < now {
+		if o.IsOver(guard, now) {
 			o.guards = remove(o.guards, guard.Key)
 		}
 	}

@@ -2,8 +2,6 @@ package security
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
 	"maps"
 	"path"
 	"slices"
@@ -11,6 +9,7 @@ import (
 
 	"jeton/fsm"
 	"jeton/internal/lending"
+	"jeton/internal/outage"
 	"jeton/security/audit"
 	"jeton/security/internal/guarduses"
 )
@@ -23,8 +22,6 @@ const (
 	lossNoticed = 30 * time.Second
 	// guardLease is how long the guards of a previous process may still admit callers by its leases.
 	guardLease = 2 * time.Second
-	// maxForgotten is how many sessions one request of a guard can release.
-	maxForgotten = 16
 )
 
 // newGuardUses returns the log of what guards admit. crashed is set if the previous process had guards, and
@@ -101,7 +98,7 @@ func (s *Service) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, 
 		}
 		rows := state.Outages()
 		s.writeGaps(state, slices.DeleteFunc(slices.Collect(rows.Guards()), func(row *fsm.OutageGuard) bool {
-			return rows.Horizon(row)+row.Outage >= note.Now
+			return !rows.IsOver(row, note.Now)
 		}))
 	}
 	return s.proposer.outcomeOf(ctx, c)
@@ -114,14 +111,7 @@ func (s *Service) noteLeaving(service string, r lending.Request) {
 		return
 	}
 	state := s.state.Current()
-	var rows []*fsm.OutageGuard
-	for _, session := range r.Forget[:min(len(r.Forget), maxForgotten)] {
-		digest := sha256.Sum256([]byte(session)) // as in package outage
-		if row, exists := state.Outages().Guard(service + "/" + base64.RawURLEncoding.EncodeToString(digest[:15])); exists {
-			rows = append(rows, row)
-		}
-	}
-	s.writeGaps(state, rows)
+	s.writeGaps(state, outage.RowsOf(state, service, r.Forget))
 }
 
 // flushGuardUses writes what guards have admitted. While a guard is lost, each call also marks the last minute

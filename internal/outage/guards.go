@@ -130,17 +130,23 @@ func (k *Keeper) noteLease(state *fsm.State, service, id string) (key string) {
 	return key
 }
 
+// RowsOf returns the rows of the sessions that a guard asks to forget, as far as one request releases them.
+func RowsOf(state *fsm.State, service string, sessions []string) (rows []*fsm.OutageGuard) {
+	for _, id := range sessions[:min(len(sessions), maxForgotten)] {
+		if row, exists := state.Outages().Guard(keyOf(service, id)); exists {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
 // release has the rows of sessions deleted. It reports whether they all are already.
 func (k *Keeper) release(state *fsm.State, service string, sessions []string) (deleted bool) {
 	deleted = len(sessions) > 0
-	for _, id := range sessions[:min(len(sessions), maxForgotten)] {
-		key := keyOf(service, id)
-		if _, exists := state.Outages().Guard(key); !exists {
-			continue
-		}
+	for _, row := range RowsOf(state, service, sessions) {
 		deleted = false
 		k.mu.Lock()
-		k.released[key] = struct{}{}
+		k.released[row.Key] = struct{}{}
 		k.mu.Unlock()
 		select {
 		case k.wake <- struct{}{}:

@@ -227,6 +227,9 @@ func (e *estate) checkAudit() {
 		}
 	}
 	complete := result.Complete != nil && *result.Complete && !result.More
+	if !complete && !result.More && len(e.losses) == 0 && !e.logsLost && since.After(e.began.Add(settling)) {
+		e.fail("truthful: nothing was lost, but the audit log calls itself incomplete from %s to %s: %+v", since.Sub(e.began), until.Sub(e.began), result.Nodes)
+	}
 	if e.count(map[bool]spec.Verdict{true: spec.MustPass, false: spec.Either}[complete]); complete && found < made {
 		e.fail("truthful: the audit log calls itself complete from %s to %s, but has %d of %d calls of %s", since.Sub(e.began), until.Sub(e.began), found, made, service)
 	}

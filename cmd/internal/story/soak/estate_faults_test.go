@@ -228,7 +228,7 @@ func (e *estate) setClock(m *member, ahead time.Duration) {
 	m.ahead.Store(int64(ahead))
 	time.Sleep(settling)
 	if leap.Abs() > time.Minute {
-		e.locked(func() { e.skew, e.admitted = 5*time.Second, nil }) // the audit log has the wrong times too
+		e.locked(func() { e.skew, e.admitted, e.logsLost = 5*time.Second, nil, true }) // the audit log has the wrong times too
 		e.setReady(time.Now().Add(settling))
 	}
 }

@@ -86,6 +86,7 @@ func (e *estate) replaceNode() {
 
 // rejoin starts a node with an empty disk.
 func (e *estate) rejoin(m *member) {
+	e.logsLost = true
 	e.loseDisk(m)
 	token := e.joinToken(e.anyNode())
 	e.bringUp(m.name+" joins with an empty disk", []*member{m}, func() { e.must(m.TryStart(token)) })

@@ -5,6 +5,7 @@ package soak_test
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -178,7 +179,7 @@ func (e *estate) startCaller(h *holder) {
 			"--account", h.token.name.Account, "--token-file", h.token.path, "--to", h.guard.service+"="+h.guard.url)
 		base, stop = proxy.Ready(), func() { proxy.Stop() }
 	} else {
-		jeton, err := client.New(client.Config{URL: e.urls(), CAFile: e.caFile, Dialer: on})
+		jeton, err := client.New(client.Config{URL: e.urls(), CAFile: e.caFile, Dialer: on, Logger: slog.New(slog.DiscardHandler)})
 		e.must(err)
 		with.Transport = jeton.Transport(client.Login{Account: h.token.name.Account, Token: client.File(h.token.path), Service: h.guard.service}, with.Transport)
 		e.calls.Go(func() { // the timer of systemd
@@ -247,7 +248,7 @@ func (e *estate) tokenFiles() (files []*tokenFile) {
 // restoring is called before a restore, and its result afterwards. A restore must name the tokens that it locks out.
 func (e *estate) restoring(b backup, bringsBack bool) (restored func()) {
 	var lockedOut []*tokenFile
-	if bringsBack {
+	if e.logsLost = true; bringsBack {
 		lockedOut = e.goBack(b.saved)
 	}
 	// Fetched keys are in no backup, and a guard may have lost its token.

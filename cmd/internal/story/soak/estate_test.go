@@ -57,6 +57,7 @@ type estate struct {
 	skew      time.Duration
 	losses    []*spec.Loss
 	doubtful  bool // the cluster has lost changes, so it cannot know which guards are out there
+	logsLost  bool // a node was replaced, a backup restored, or a clock far off
 	admitted  []admission
 	streaming int
 }

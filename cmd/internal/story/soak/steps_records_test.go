@@ -162,6 +162,7 @@ func (r *run) drawEdit(service string) (e edit) {
 		e.reduces = func(spec.Service) bool { return !on }
 	case 9:
 		e = set("cors-preflight", fmt.Sprint(on), func(s *spec.Service) { s.Preflight = on })
+		e.reduces = func(spec.Service) bool { return !on }
 	case 10:
 		url := map[bool]string{true: urlOf(service)}[on || r.oneIn(2)]
 		e = set("url", url, func(s *spec.Service) { s.URL = url })
