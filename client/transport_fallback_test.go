@@ -124,3 +124,26 @@ func TestAServiceThatRefusesEveryTokenGetsFewLongLivedOnes(t *testing.T) {
 		}
 	})
 }
+
+func TestATransportLogsInAgainWhenItsFallbackIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		logins := 0
+		guard := service{"Bearer t1": http.StatusOK, "Bearer t2": http.StatusServiceUnavailable}
+		transport := &loginTransport{base: guard, tokens: onDemand(func(context.Context) (AccessToken, error) {
+			logins++
+			return AccessToken{Value: Secret(fmt.Sprint("t", logins)), Expires: time.Now().Add(time.Hour)}, nil
+		})}
+		call := func() string { return post(transport, "http://orders.example", http.NoBody) }
+		call()
+		time.Sleep(31 * time.Minute)
+		call()
+		synctest.Wait()
+		call() // the guard is cut off, and does not know the second token
+
+		clear(guard) // a restore has dropped both
+		guard["Bearer t3"] = http.StatusOK
+		if got := call(); !strings.HasPrefix(got, "200") {
+			t.Errorf("after %d logins: %s", logins, got)
+		}
+	})
+}

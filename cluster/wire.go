@@ -86,10 +86,15 @@ func (t queued) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *ra
 	return t.retryStale(func() error { return t.NetworkTransport.RequestPreVote(id, to, args, resp) })
 }
 
+// TimeoutNow implements raft.Transport. Raft gives up a transfer of leadership after one attempt.
+func (t queued) TimeoutNow(id raft.ServerID, to raft.ServerAddress, args *raft.TimeoutNowRequest, resp *raft.TimeoutNowResponse) error {
+	return t.retryStale(func() error { return t.NetworkTransport.TimeoutNow(id, to, args, resp) })
+}
+
 const maxPool = 4 // unused connections to each member
 
-// retryStale repeats a failed request for a vote, for at most two heartbeats. Raft's pool keeps the
-// connections to a member that has restarted, and drops each only when a call fails on it. A
+// retryStale repeats a failed request for a vote or a takeover, for at most two heartbeats. Raft's pool keeps
+// the connections that a restart or a new CA has closed, and drops each only when a call fails on it. A
 // candidate asks each voter once, so each such connection would cost an election timeout.
 func (t queued) retryStale(call func() error) error {
 	began := time.Now()

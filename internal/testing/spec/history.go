@@ -207,7 +207,7 @@ func (h *History) outlasts(c Call) bool {
 	if c.Known.IsZero() {
 		return false
 	}
-	since := c.Known
+	since := c.Known.Add(-lease) // between two sessions, a guard learns nothing
 	if c.Proxied { // its token may be as old as the outage time, and is made for the service of that time
 		since = since.Add(-h.StateAt(since).Services[c.Request.Service].Outage)
 	}
@@ -218,12 +218,23 @@ func (h *History) outlasts(c Call) bool {
 		s := change.after
 		same := reflect.DeepEqual(s.Services[c.Request.Service], service) && reflect.DeepEqual(s.Accounts[account], first.Accounts[account]) &&
 			reflect.DeepEqual(s.Issuer, first.Issuer) && reflect.DeepEqual(s.Roles, first.Roles)
-		if !same {
+		if !same || s.isRecalledUnchecked(c.Credential) && !(reflect.DeepEqual(s.Tokens, first.Tokens) && reflect.DeepEqual(s.Trusts, first.Trusts)) {
 			return false
 		}
 	}
 	usable := service.Outage*98/100 - lease
 	return c.Alone.Sub(c.Known) < usable && c.Answered.Sub(c.Alone) < usable
+}
+
+// isRecalledUnchecked reports whether a change of other tokens or trusts can make a guard forget a credential.
+func (s *State) isRecalledUnchecked(c Credential) bool {
+	switch c := c.(type) {
+	case AccessToken:
+		return s.isRecalledUnchecked(c.From)
+	case Secret:
+		return s.Imported[c.ID]
+	}
+	return true
 }
 
 // longestOutage returns the longest outage time that a service has had since then.

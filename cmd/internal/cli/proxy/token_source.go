@@ -252,13 +252,14 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 func (s *tokenSource) replace(ctx context.Context, refused *grant, patient bool) (*grant, error) {
 	s.admitted.CompareAndSwap(refused, nil)
 	s.mu.Lock()
-	if s.fallback == refused {
+	fellBack := s.fallback == refused // whatever has ended it may have ended the latest token too
+	if fellBack {
 		s.fallback = nil
 	}
-	if s.latest == refused {
+	if s.latest == refused || fellBack {
 		s.keepUntil = time.Time{}
 	}
-	replaced := s.latest != refused && s.now().Before(s.latest.Expires) // in an outage, both may have expired
+	replaced := !fellBack && s.latest != refused && s.now().Before(s.latest.Expires) // in an outage, both may have expired
 	var giveUp <-chan time.Time
 	if !patient || isOutage(s.err) { // the nodes may hang
 		giveUp = time.After(urgentPause)

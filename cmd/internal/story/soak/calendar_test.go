@@ -165,7 +165,7 @@ func (c *calendar) environ() []string { return []string{"JETON_URL=" + c.url} }
 func (c *calendar) steady() bool      { return true }
 
 // acknowledged judges nothing, because the calendar has no guards that could be lost.
-func (c *calendar) acknowledged(change, reply) {}
+func (c *calendar) acknowledged(change, time.Time, reply) {}
 
 func (c *calendar) send(req *http.Request) (*http.Response, error) {
 	req.RequestURI, req.RemoteAddr, req.Host = req.URL.RequestURI(), "127.0.0.1:1", "127.0.0.1"

@@ -5,6 +5,7 @@ package soak_test
 import (
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -152,11 +153,13 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 	verdict, err := e.history.Judge(c)
 	if c.Got.As != "" && c.Opened == nil {
 		e.admitted = append(e.admitted, admission{c.Request.Service, c.Sent})
-		if at.alone.IsZero() && !c.Recovering && c.Sent.After(e.shaken) {
+		if at.alone.IsZero() && !c.Recovering && c.Sent.After(e.shaken) && c.Sent.After(e.suspended) {
 			if at.known == nil {
 				at.known = map[caller]time.Time{}
 			}
 			at.known[who] = c.Sent
+		} else if at.alone.IsZero() && who.holder != nil {
+			delete(at.known, who) // the holder now returns to a token that the guard may not have learned
 		}
 	}
 	e.mu.Unlock()
@@ -166,7 +169,7 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 }
 
 // acknowledged checks that each warning has a cause.
-func (e *estate) acknowledged(c change, got reply) {
+func (e *estate) acknowledged(c change, began time.Time, got reply) {
 	var unfounded []string
 	e.locked(func() {
 		for service := range got.warned {
@@ -174,12 +177,18 @@ func (e *estate) acknowledged(c change, got reply) {
 				unfounded = append(unfounded, service)
 			}
 		}
-		for _, g := range e.guards {
-			for who := range g.known {
-				if c.endsLogins && who.holder != nil {
-					delete(g.known, who)
-				}
+		delayed := began.Sub(e.lostAt) < 3*time.Second && time.Since(began) > 250*time.Millisecond
+		if delayed {
+			e.suspension = max(10*time.Second, 2*e.suspension)
+			e.suspended = time.Now().Add(e.suspension + 3*time.Second)
+		}
+		for _, h := range e.holders {
+			if c.endsLogins && h.token.readyAt.Before(time.Now().Add(settling)) {
+				h.token.readyAt = time.Now().Add(settling)
 			}
+		}
+		for _, g := range e.guards {
+			maps.DeleteFunc(g.known, func(who caller, _ time.Time) bool { return delayed || c.endsLogins && who.holder != nil })
 		}
 	})
 	if unfounded != nil {

@@ -71,7 +71,7 @@ func (e *estate) reassess(at *entrance, alone bool, loss spec.Loss) {
 
 func (e *estate) lose(at *entrance, loss spec.Loss) {
 	if at.loss == nil {
-		loss.Lost = time.Now()
+		loss.Lost, e.lostAt = time.Now(), time.Now()
 		at.loss, e.losses = &loss, append(e.losses, &loss)
 	}
 }

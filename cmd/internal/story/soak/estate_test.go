@@ -51,15 +51,18 @@ type estate struct {
 	calls   sync.WaitGroup
 	ctx     context.Context // ends with the run
 
-	shaken    time.Time // until then, the last fault or repair may not have been overcome
-	troubled  time.Time // since when something has been failing
-	calmAt    time.Time // when that has been overcome; zero while it lasts
-	skew      time.Duration
-	losses    []*spec.Loss
-	doubtful  bool // the cluster has lost changes, so it cannot know which guards are out there
-	logsLost  bool // a node was replaced, a backup restored, or a clock far off
-	admitted  []admission
-	streaming int
+	shaken   time.Time // until then, the last fault or repair may not have been overcome
+	troubled time.Time // since when something has been failing
+	calmAt   time.Time // when that has been overcome; zero while it lasts
+	skew     time.Duration
+	// A guard that is lost during a revocation delays it, and its service then gets no lease for a while.
+	lostAt, suspended time.Time
+	suspension        time.Duration
+	losses            []*spec.Loss
+	doubtful          bool // the cluster has lost changes, so it cannot know which guards are out there
+	logsLost          bool // a node was replaced, a backup restored, or a clock far off
+	admitted          []admission
+	streaming         int
 }
 
 // A member is a node, as an entrance for gateways too.
@@ -99,6 +102,7 @@ func playEstate(t *testing.T, plan []move) *run {
 	e.furnish()
 	e.startGuards()
 	e.startCallers()
+	time.Sleep(settling)
 	e.story = nil
 	for _, m := range plan {
 		if e.broken() != "" {

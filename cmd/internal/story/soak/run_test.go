@@ -37,7 +37,7 @@ type place interface {
 	// steady waits until the last fault has been overcome, and reports whether that was so already.
 	steady() bool
 	// acknowledged lets the place judge the warnings of a change.
-	acknowledged(change, reply)
+	acknowledged(c change, began time.Time, got reply)
 }
 
 // A run is one sequence of steps, with the model's state beside the product's.
@@ -230,7 +230,7 @@ func (r *run) perform(text string, c change, attempt func() reply) reply {
 	case !accepted:
 		r.tell("    is refused")
 	}
-	r.acknowledged(c, got)
+	r.acknowledged(c, entry.Began, got)
 	if c.revokes {
 		r.repeat = func() { r.perform(text, c, attempt) }
 	}

@@ -110,5 +110,5 @@ func trespass(r *run) {
 		[]string{"account", "create", "billing/report", "--replace", "--role", "shop-admin"},
 		[]string{"role", "delete", "reader"},
 	)
-	r.jeton(change{by: "billing", about: spec.Subject{Nobody: true}, effect: func(*spec.State) bool { return false }}, args...)
+	r.jeton(change{by: "billing", effect: func(*spec.State) bool { return false }}, args...)
 }
