@@ -208,7 +208,7 @@ func (h *History) outlasts(c Call) bool {
 		return false
 	}
 	since := c.Known.Add(-lease) // between two sessions, a guard learns nothing
-	if c.Proxied { // its token may be as old as the outage time, and is made for the service of that time
+	if c.Proxied {               // its token may be as old as the outage time, and is made for the service of that time
 		since = since.Add(-h.StateAt(since).Services[c.Request.Service].Outage)
 	}
 	changes := h.since(since, c.Answered)

@@ -7,8 +7,7 @@ import (
 
 // A Loss is a guard or a node that has vanished, or is cut off. Only a Loss justifies a warning.
 type Loss struct {
-	Service string    // of a guard; empty for a node
-	Started time.Time // it knows no earlier state
+	Service string // of a guard; empty for a node
 	Lost    time.Time
 	Found   time.Time // zero until it has been reconnected
 }
@@ -21,22 +20,23 @@ type Subject struct {
 }
 
 // Justifies reports whether the loss is a reason for a change to warn about a service, or about "*". So one
-// team's lost guard makes another team's revocation warn only if it can have known a rule and a role that
-// admit the account.
+// team's lost guard makes another team's revocation warn only if a rule and a role have admitted the
+// account. Jeton remembers those for a day, which is longer than a run of the estate.
 func (h *History) Justifies(l Loss, warned string, about Subject, now time.Time) bool {
 	if about.Nobody || !l.Found.IsZero() && now.After(l.Found) {
 		return false
 	}
-	known := h.since(l.Started, now)
 	var roles []string
-	for _, c := range known {
+	for _, c := range h.changes {
 		roles = append(roles, c.after.Accounts[about.Account].Roles...)
 	}
-	for _, c := range known {
+	for _, c := range h.changes {
 		for name, service := range c.after.Services {
-			concerned := (l.Service == "" || l.Service == name) && (warned == "*" || warned == name) && (about.Service == "" || about.Service == name)
-			if concerned && now.Before(l.Lost.Add(h.longestOutage(name, l.Started)+3*lease)) && h.longestOutage(name, l.Started) > 0 &&
-				(about.Account == "" || about.Account == name || service.couldAdmit(about.Account, roles)) {
+			outage := h.longestOutage(name, l.Lost.Add(-3*lease))
+			switch {
+			case l.Service != "" && l.Service != name, warned != "*" && warned != name, about.Service != "" && about.Service != name:
+			case outage == 0 || now.After(l.Lost.Add(outage+3*lease)):
+			case about.Account == "" || about.Account == name || service.couldAdmit(about.Account, roles):
 				return true
 			}
 		}

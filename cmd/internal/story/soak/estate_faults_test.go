@@ -29,10 +29,10 @@ func (e *estate) happen(text string, plan, act func()) {
 		plan()
 		e.shaken = forever
 		for _, g := range e.guards {
-			e.reassess(&g.entrance, g.server != nil && (g.host.cut.fromNodes || !e.hasMajority()), spec.Loss{Service: g.service, Started: g.started})
+			e.reassess(&g.entrance, g.server != nil && (g.host.cut.fromNodes || !e.hasMajority()), g.service)
 		}
 		for _, m := range e.nodes {
-			e.reassess(&m.entrance, m.host.cut.fromNodes || !e.hasMajority(), spec.Loss{Started: time.Now().Add(-settling)})
+			e.reassess(&m.entrance, m.host.cut.fromNodes || !e.hasMajority(), "")
 		}
 		if e.troubled.IsZero() || !e.calmAt.IsZero() && time.Now().After(e.calmAt) {
 			e.troubled = time.Now()
@@ -57,22 +57,23 @@ func (e *estate) happen(text string, plan, act func()) {
 }
 
 // reassess notes that an entrance has lost the majority, or has found it again.
-func (e *estate) reassess(at *entrance, alone bool, loss spec.Loss) {
+func (e *estate) reassess(at *entrance, alone bool, service string) {
 	switch {
 	case alone && at.alone.IsZero():
 		if at.alone = time.Now(); at.alone.Before(at.readyAt) {
 			at.known = nil
 		}
-		e.lose(at, loss)
+		e.lose(at, service)
 	case !alone && !at.alone.IsZero():
 		at.alone, at.readyAt = time.Time{}, forever
 	}
 }
 
-func (e *estate) lose(at *entrance, loss spec.Loss) {
+// lose records a reason for warnings. The service is that of a guard, and empty for a node.
+func (e *estate) lose(at *entrance, service string) {
 	if at.loss == nil {
-		loss.Lost, e.lostAt = time.Now(), time.Now()
-		at.loss, e.losses = &loss, append(e.losses, &loss)
+		at.loss, e.lostAt = &spec.Loss{Service: service, Lost: time.Now()}, time.Now()
+		e.losses = append(e.losses, at.loss)
 	}
 }
 
@@ -108,7 +109,7 @@ func hangs(c cut) string { return map[bool]string{false: ", and its connections 
 func (e *estate) stopNode(m *member, crash bool) {
 	e.happen(m.name+map[bool]string{true: " crashes", false: " stops in order"}[crash], func() {
 		if m.stopped, m.process, m.known = true, m.process+1, nil; crash {
-			e.lose(&m.entrance, spec.Loss{Started: time.Now().Add(-settling)})
+			e.lose(&m.entrance, "")
 		}
 	}, func() {
 		if !crash {
@@ -191,7 +192,7 @@ func (e *estate) endGuard(kill bool) {
 	server := g.server
 	e.locked(func() {
 		if kill || time.Now().Before(g.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet
-			e.lose(&g.entrance, spec.Loss{Service: g.service, Started: g.started})
+			e.lose(&g.entrance, g.service)
 		}
 		g.process, g.server, g.alone, g.loss = g.process+1, nil, time.Time{}, nil
 	})

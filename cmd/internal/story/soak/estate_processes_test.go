@@ -42,7 +42,6 @@ type guard struct {
 	service string
 	token   *tokenFile
 	server  *commandtest.Server
-	started time.Time
 }
 
 // A holder is a program that calls one service, through jeton proxy or the Go transport.
@@ -149,10 +148,7 @@ func (e *estate) startGuard(g *guard) {
 	g.server = commandtest.StartOn(e.t, host.machine(), e.allNodes(),
 		"guard", g.service, "--token-file", g.token.path, "--listen", strings.TrimPrefix(g.url, "http://"), "--upstream", e.upstream)
 	g.server.Ready()
-	e.locked(func() {
-		g.entrance = entrance{name: g.name, url: g.url, host: host, process: g.process + 1}
-		g.started = time.Now()
-	})
+	e.locked(func() { g.entrance = entrance{name: g.name, url: g.url, host: host, process: g.process + 1} })
 }
 
 // startCallers starts busy callers, and idle ones whose access tokens expire between their calls.

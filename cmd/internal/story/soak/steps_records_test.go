@@ -31,15 +31,24 @@ func putAccount(r *run) {
 }
 
 func (r *run) setRoles(by, name string, roles []string) {
-	present, exists := r.state().Accounts[name]
+	before := r.state()
+	present, exists := before.Accounts[name]
 	r.jeton(change{
 		by: by, about: spec.Subject{Account: name}, revokes: exists, reduces: exists && len(spec.Narrowing(roles).Of(present.Roles)) == len(roles),
 		effect: func(s *spec.State) bool {
-			a, found := s.Accounts[name]
+			a := s.Accounts[name]
 			a.Roles = roles
-			return found && !exists || s.PutAccount(name, a) // creating an account takes nothing from an earlier one
+			return isNew(before.Accounts, s.Accounts, name) || s.PutAccount(name, a)
 		},
 	}, "account", "create", name, "--replace", "--role", strings.Join(roles, ","))
+}
+
+// isNew reports whether a change has created a record that another state has. The model also applies a change to
+// earlier states, to see whether it is a revocation. Creating a record is none, even if it replaces a deleted one.
+func isNew[V spec.Account | spec.Service](before, other map[string]V, name string) bool {
+	_, existed := before[name]
+	_, exists := other[name]
+	return exists && !existed
 }
 
 func describeAccount(r *run) {
@@ -187,13 +196,14 @@ func editService(r *run) {
 }
 
 func (r *run) edit(by, name string, e edit) {
-	present, exists := r.state().Services[name]
+	before := r.state()
+	present, exists := before.Services[name]
 	r.jeton(change{
 		by: by, about: spec.Subject{Service: name, Nobody: e.harmless}, revokes: exists && !e.harmless,
 		reduces: exists && e.reduces != nil && e.reduces(present),
 		effect: func(s *spec.State) bool {
-			service, found := s.Services[name]
-			return found && !exists || e.apply(&service) && s.PutService(name, service)
+			service := s.Services[name]
+			return isNew(before.Services, s.Services, name) || e.apply(&service) && s.PutService(name, service)
 		},
 	}, append([]string{"service", "create", name, "--replace"}, e.flags...)...)
 }
@@ -230,16 +240,18 @@ type (
 // applyFile replaces a whole account or service. A key that the file lacks gets its default.
 func applyFile(r *run) {
 	var file appliedFile
-	c := change{revokes: true}
+	c, before := change{revokes: true}, r.state()
 	if name := pick(r, slices.Concat(accounts, services)...); slices.Contains(accounts, name) {
 		a := spec.Account{Roles: r.some(roles...), Disabled: r.oneIn(3)}
 		file.Accounts = map[string]appliedAccount{name: {a.Roles, !a.Disabled}}
-		c.by, c.about.Account, c.effect = r.owner(name), name, func(s *spec.State) bool { return s.PutAccount(name, a) }
+		c.by, c.about.Account, c.effect = r.owner(name), name, func(s *spec.State) bool { return isNew(before.Accounts, s.Accounts, name) || s.PutAccount(name, a) }
 	} else {
 		present, rule := r.state().Services[name], r.drawRule()
 		service := spec.Service{URL: present.URL, TokenHeader: present.TokenHeader, Outage: present.Outage, Rules: map[string]spec.Rule{"a": rule}}
 		file.Services = map[string]appliedService{name: {service.URL, service.TokenHeader, flagOf(service.Outage), map[string]appliedRule{"a": appliedRule(rule)}}}
-		c.about.Service, c.effect = name, func(s *spec.State) bool { return s.PutService(name, service) }
+		c.about.Service, c.effect = name, func(s *spec.State) bool {
+			return isNew(before.Services, s.Services, name) || s.PutService(name, service)
+		}
 	}
 	text, err := json.Marshal(file)
 	r.must(err)
