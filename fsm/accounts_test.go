@@ -88,3 +88,7 @@ func TestServiceAccountsAreListedByName(t *testing.T) {
 	}
 	want(t, "names", list, "a/b b/a ")
 }
+
+func TestPuttingTheSameServiceAccountWithoutATimeChangesNothing(t *testing.T) {
+	want(t, "put", employed(t).do(&PutServiceAccount{Account: account("viewer")}), Unchanged)
+}

@@ -101,3 +101,15 @@ func TestAStepOfAPreviousRotationToTheSameCAChangesNothing(t *testing.T) {
 	s.mustDo(&SwitchCA{Fingerprint: "fb", Version: s.Current().CARotation().Version})
 	want(t, "the first rotation's end", s.do(&FinishCARotation{Fingerprint: "fb", Version: first + 1}), Changed)
 }
+
+func TestARotationDeletesUnusedJoinTokens(t *testing.T) {
+	// The first release kept them, and recorded no keys.
+	for key, kept := range map[string]bool{"key": false, "": true} {
+		s := bootstrapped(t)
+		s.mustDo(&CreateJoinToken{Token: JoinToken{ID: "unused", Expires: hour}},
+			&AdmitMember{TokenID: "jt", Member: withKey(member("id1", "node1"), key)},
+			&BeginCARotation{CA: nextCA("b"), Fingerprint: "fb"})
+		wantFound(t, "the used token", func() (*JoinToken, bool) { return s.Current().JoinToken("jt") }, true)
+		wantFound(t, "the unused token", func() (*JoinToken, bool) { return s.Current().JoinToken("unused") }, kept)
+	}
+}

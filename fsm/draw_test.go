@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"encoding/json"
+	"strings"
 
 	"pgregory.net/rapid"
 
@@ -282,6 +283,110 @@ func (s *story) aimed(c Command) Command {
 		}
 	case *StageRestore, *DropRestore, *CommitRestore:
 		return s.aimedRestore(c)
+	}
+	return c
+}
+
+// anyCACommand draws from two CAs, so that steps often name the current rotation.
+func anyCACommand() *rapid.Generator[Command] {
+	return rapid.Custom(func(t *rapid.T) Command {
+		name := rapid.SampledFrom([]string{"b", "c"}).Draw(t, "ca")
+		switch rapid.IntRange(0, 4).Draw(t, "command") {
+		case 0, 1:
+			return &BeginCARotation{CA: nextCA(name), Fingerprint: name, Held: rapid.Bool().Draw(t, "held")}
+		case 2:
+			return &ReleaseCARotation{Fingerprint: name}
+		case 3:
+			return &SwitchCA{Fingerprint: name}
+		default:
+			return &FinishCARotation{Fingerprint: name}
+		}
+	})
+}
+
+// asStaged and asWhole are replaced by the machine's values when the command is applied.
+const (
+	asStaged = -1
+	asWhole  = "whole"
+)
+
+// longUUID is longer than any cluster's.
+var longUUID = strings.Repeat("u", 65)
+
+func anyRestoreCommand() *rapid.Generator[Command] {
+	stages := rapid.SampledFrom([]string{"s1", "s1", "s1", "s2"})
+	return rapid.Custom(func(t *rapid.T) Command {
+		switch rapid.IntRange(0, 11).Draw(t, "command") {
+		case 0, 1, 2, 3:
+			return &StageRestore{
+				Stage: stages.Draw(t, "stage"), Seq: rapid.SampledFrom([]int{asStaged, asStaged, asStaged, 0, 1}).Draw(t, "seq"),
+				Now: anyTime.Draw(t, "now"), Digest: anyID.Draw(t, "digest"), Records: rapid.SliceOfN(anyRecord(), 0, 8).Draw(t, "records"),
+			}
+		case 4, 5:
+			return &CommitRestore{
+				ID: anyID.Draw(t, "id"), Stage: stages.Draw(t, "stage"), Digest: rapid.SampledFrom([]string{asWhole, asWhole, ""}).Draw(t, "digest"),
+				Now: anyTime.Draw(t, "now"), BringBack: rapid.Bool().Draw(t, "bring back"), Reserved: "a",
+				Source: BackupSource{
+					ClusterUUID: rapid.SampledFrom([]string{"uuid", "uuid", "other", "third", longUUID}).Draw(t, "cluster"),
+					Lineage:     rapid.SampledFrom([][]string{nil, {"fourth"}, {"other"}, {"other", longUUID}}).Draw(t, "previous"),
+				},
+			}
+		case 6:
+			return &DropRestore{Stage: stages.Draw(t, "stage"), Chunks: rapid.IntRange(0, 2).Draw(t, "chunks")}
+		case 7, 8:
+			return anyTokenCommand().Draw(t, "of a token")
+		case 9:
+			return anyUserCommand().Draw(t, "of a user")
+		case 10:
+			return anyRoleCommand().Draw(t, "of a role")
+		default:
+			return anyOAuthCommand().Draw(t, "of OAuth")
+		}
+	})
+}
+
+// anyRecord draws a record from the commands that create such records.
+func anyRecord() *rapid.Generator[Restorable] {
+	return rapid.Custom(func(t *rapid.T) Restorable {
+		for {
+			c := rapid.OneOf(anyTokenCommand(), anyUserCommand(), anyRoleCommand(), anyOAuthCommand()).Draw(t, "made by")
+			switch c := c.(type) {
+			case *CreateServiceToken:
+				return Restorable{ServiceToken: &c.Token}
+			case *PutUser:
+				return Restorable{User: &c.User}
+			case *PutRole:
+				return Restorable{Role: &c.Role}
+			case *PutApplicationPrivilege:
+				return Restorable{ApplicationPrivilege: &c.Privilege}
+			case *PutServiceAccount:
+				return Restorable{ServiceAccount: &c.Account}
+			case *CreateOAuthToken:
+				return Restorable{OAuthToken: &c.Token}
+			case *RefreshOAuthToken:
+				return Restorable{ReplacementPair: &ReplacementPair{ID: c.ID, At: c.Now, Sealed: c.Sealed}}
+			}
+		}
+	})
+}
+
+// aimedRestore gives a command what its proposer would know about the stage.
+func (s *story) aimedRestore(c Command) Command {
+	st, _ := s.Current().Staging()
+	switch c := c.(type) {
+	case *StageRestore:
+		aimed := *c
+		if aimed.Seq == asStaged && st.ID == c.Stage {
+			aimed.Seq = st.Chunks
+		}
+		aimed.Seq = max(aimed.Seq, 0)
+		return &aimed
+	case *CommitRestore:
+		aimed := *c
+		if stage := s.Current().stage; stage != nil && c.Digest == asWhole {
+			aimed.Chunks, aimed.Digest, aimed.Records = stage.Chunks, stage.Digest, stage.records.Counts()
+		}
+		return &aimed
 	}
 	return c
 }

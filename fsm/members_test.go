@@ -318,3 +318,31 @@ func TestOutstandingAnswersStillCountAfterARecovery(t *testing.T) {
 		want(t, "what is outstanding", s.Current().Settings().Outstanding, left)
 	}
 }
+
+func TestARecoveryDoesNotLowerTheLevel(t *testing.T) {
+	s, c := bootstrapped(t), recovery()
+	c.Level = 1
+	s.mustDo(s.everybody(), c)
+	want(t, "level", s.Current().Level(), Level)
+}
+
+func TestTheJoinSecretAdmitsByTheSameRulesAsAJoinToken(t *testing.T) {
+	s := bootstrapped(t)
+	s.mustDo(&AdmitSeededMember{Member: member("id1", "node1")}, &RemoveMember{ID: "id3"})
+	want(t, "a removed id", s.do(&AdmitSeededMember{Member: member("id3", "node3")}), Removed)
+	want(t, "a taken name", s.do(&AdmitSeededMember{Member: member("id2", "node1"), Replaces: "id0"}), NameTaken)
+	want(t, "replacing the holder", s.do(&AdmitSeededMember{Member: member("id2", "node1"), Replaces: "id1"}), OK)
+	if got := values(s.Current().members); !slices.Equal(got, []Member{member("id0", "node0"), member("id2", "node1")}) {
+		t.Errorf("the members are %+v", got)
+	}
+}
+
+func TestAnAutopilotSettingStaysUntilItIsSetAgain(t *testing.T) {
+	s := newStory(t)
+	s.mustDo(&PutAutopilotSettings{CleanupDeadServers: new("true"), DeadServerThreshold: new(int64(1)), LastContact: new(int64(2))},
+		&PutAutopilotSettings{Stabilization: new(int64(3)), MaxTrailingLogs: new(int64(4)), MinQuorum: new(int64(5))},
+		&PutAutopilotSettings{Settings: &PutSettings{Lease: new(int64(3000))}})
+	want(t, "autopilot", s.Current().Autopilot(), AutopilotSettings{
+		CleanupDeadServers: "true", DeadServerThreshold: 1, LastContact: 2, Stabilization: 3, MaxTrailingLogs: 4, MinQuorum: 5,
+	})
+}

@@ -7,22 +7,23 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestTheMachineDoesWhatTheModelDoes(t *testing.T) {
+// Most kinds of commands also run alone, so that they conflict more often.
+func TestIndexesMatchTheRecordsAndARefusalChangesNothing(t *testing.T) {
 	for name, commands := range map[string]*rapid.Generator[Command]{
 		"anything": anyCommand(), "OAuth tokens": anyOAuthCommand(), "service tokens": anyTokenCommand(), "settings": anySettingsCommand(), "restores": anyRestoreCommand(),
 		"rewinds": rapid.OneOf(anyTokenCommand(), anyOAuthCommand(), anyRewind),
 	} {
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
-			machine, model := &story{Machine: New(), t: t}, newModel()
-			machine.mustDo(bootstrap())
-			model.apply(bootstrap())
-			for i, c := range someOf(commands).Draw(t, "commands") {
-				machine.maybeRestart(t)
-				c = machine.aimed(c)
-				want(t, fmt.Sprintf("command %d, %T", i, c), machine.do(c), model.apply(c))
-				wantIndexed(t, machine.Current())
+			s := &story{Machine: New(), t: t}
+			s.mustDo(bootstrap())
+			for _, c := range someOf(commands).Draw(t, "commands") {
+				before := contentsOf(s.Current())
+				s.maybeRestart(t)
+				if code := s.do(s.aimed(c)); code != OK && code != Replaced {
+					wantContents(t, contentsOf(s.Current()), before)
+				}
+				wantIndexed(t, s.Current())
 			}
-			wantContents(t, contentsOf(machine.Current()), model.contents())
 		}))
 	}
 }

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 )
@@ -51,4 +52,18 @@ func TestRewindingMovesBackTheTimesOfCallsTrustsAndIssuers(t *testing.T) {
 	want(t, "its count", s.counted(today)[byWeb], 1)
 	want(t, "yesterday's call", s.Current().CallsBy(orders, byCron.Account)[0].Last(), (today-1)*DayMillis)
 	want(t, "a second rewind", s.do(rewind), Unchanged)
+}
+
+func TestRewindingDeletesOAuthTokensAndMovesBackUsesFromTheFuture(t *testing.T) {
+	const after = 2*hour + 100
+	s := issued(t, pair("1", ann), pair("2", ann))
+	s.mustDo(refresh("1", after), refresh("2", after+1), &CreateServiceToken{Token: lasting("id1")}, use("id1", 5*hour))
+
+	s.mustDo(&RewindTimes{After: after, To: after - 50})
+
+	want(t, "tokens", ids(s.Current().OAuthTokens()), "1 1+ 2 ")
+	want(t, "replacement pairs", fmt.Sprint(keys(s.Current().replacementPairs)), "[1]")
+	used := lasting("id1")
+	used.LastUsed = 2 * hour
+	wantToken(t, s, used)
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -156,6 +157,29 @@ func contentsOf(s *State) contents {
 		Restored:   normalRestored(s.Restored()),
 		Stage:      stagedContentsOf(s.stage),
 	}
+}
+
+// stagedContents are a stage as plain values.
+type stagedContents struct {
+	Meta    stageMeta
+	Records contents
+}
+
+func stagedContentsOf(s *stage) *stagedContents {
+	if s == nil {
+		return nil
+	}
+	return &stagedContents{s.stageMeta, contentsOf(s.records)}
+}
+
+// normal sorts listings, so that tests do not depend on their order.
+func normal(list []Listing) []Listing {
+	list = append([]Listing{}, list...)
+	for i := range list {
+		list[i].Names = slices.Sorted(slices.Values(list[i].Names))
+	}
+	slices.SortFunc(list, func(a, b Listing) int { return cmp.Compare(a.Kind+a.What, b.Kind+b.What) })
+	return list
 }
 
 func normalRestored(r *Restored) *Restored {

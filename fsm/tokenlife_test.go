@@ -176,3 +176,13 @@ func TestAPurgeKeepsATokenThatWasRecreated(t *testing.T) {
 		&PurgeExpired{Now: 9 * hour, ServiceTokens: []TokenKey{{Account: fleet, Name: "t1"}}, ServiceTokensBefore: 8 * hour})
 	wantToken(t, s, recreated)
 }
+
+func TestATokenIsTrackedFromItsLevelUntilARotationNamesNoRecipient(t *testing.T) {
+	s := bootstrapped(t)
+	tracked := func(name string) bool { found, _ := s.Current().ServiceToken(fleet, name); return found.Tracked }
+	s.mustDo(&CreateServiceToken{Token: token(fleet, "old")}, s.everybody(), &CreateServiceToken{Token: lasting("id1")})
+	want(t, "created before the upgrade", tracked("old"), false)
+	want(t, "created after it", tracked("t1"), true)
+	s.mustDo(rotation("new", 0))
+	want(t, "rotated", tracked("t1"), false)
+}

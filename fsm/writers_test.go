@@ -55,3 +55,24 @@ func TestATrustHasNoWritersBelowTheirLevel(t *testing.T) {
 	trust, _ := s.Trust(worker, "t")
 	want(t, "writers", len(trust.Writers), 0)
 }
+
+func TestTheWritersOfAUserAreThoseWhoChangedThePassword(t *testing.T) {
+	s := newStory(t)
+	s.mustDo(&PutUser{User: user("u")})
+	for i, step := range []struct {
+		command Command
+		want    Writers
+	}{
+		{&PutUser{User: User{Name: "u"}, By: goldenAnn}, nil},
+		{&SetPassword{Name: "u", Password: "1", By: goldenAnn}, Writers{goldenAnn}},
+		{&SetPassword{Name: "u", Password: "1", By: goldenBob}, Writers{goldenAnn}},
+		{&PutUser{User: User{Name: "u", Password: "2"}, By: goldenBob}, Writers{goldenAnn, goldenBob}},
+		{&SetPassword{Name: "u", Password: "3", By: goldenAnn}, Writers{goldenBob, goldenAnn}},
+		{&SetPassword{Name: "u", Password: "4"}, Writers{goldenBob, goldenAnn}},
+	} {
+		s.do(step.command)
+		if u, _ := s.Current().User("u"); !slices.Equal(u.Writers, step.want) {
+			t.Errorf("after command %d: got %v, want %v", i, u.Writers, step.want)
+		}
+	}
+}
