@@ -143,7 +143,7 @@ simulate: ## the cluster over a simulated network: RUNS=1000 runs from SEED=1; d
 
 # DRIVER=estate runs one driver. SEED=17 RUNS=1 repeats a run, and RUNS alone takes the place of TIME.
 soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 of each driver; docs/testing.md
-	$(GO) test -vet=off -count 1 -timeout 0 ./cmd/internal/story/soak -run 'TestSoak/$(DRIVER)' -soak.seed $(SEED) \
+	cd cmd/internal/story/soak && $(GO) test -vet=off -timeout 0 -run 'TestSoak/$(DRIVER)' -soak.seed $(SEED) \
 		$(if $(filter-out 0,$(RUNS)),-soak.runs $(RUNS),-soak.time $(TIME))
 
 variants: ## the simulation with each known way of getting the protocol wrong: it must find them all

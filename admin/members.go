@@ -23,8 +23,7 @@ func (s *Service) RemoveNode(ctx context.Context, who security.Identity, name st
 		return err
 	}
 	s.logger.InfoContext(ctx, "removing "+m.Name+" from the cluster", "id", m.ID, "by", who.Username)
-	s.security.PrepareRemoval(ctx, m.ID)
-	err = s.peers.Remove(ctx, m.ID)
+	err = s.security.Removing(ctx, m.ID, func() error { return s.peers.Remove(ctx, m.ID) })
 	s.auditNode(ctx, "remove_node", []string{"delete", "node"}, m.Node, err)
 	return err
 }
@@ -35,8 +34,7 @@ func (s *Service) Leave(ctx context.Context, who security.Identity) error {
 		return err
 	}
 	self := s.peers.Self()
-	s.security.PrepareRemoval(ctx, self.ID)
-	err := s.peers.Leave(ctx)
+	err := s.security.Removing(ctx, self.ID, func() error { return s.peers.Leave(ctx) })
 	s.auditNode(ctx, "leave_node", []string{"delete", "node"}, self.Node, err)
 	return err
 }

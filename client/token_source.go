@@ -280,8 +280,8 @@ func (s *tokenSource) accepted(g *grant) {
 // no node admits only tokens that it has seen, and an outage may begin just after a renewal.
 func (s *tokenSource) fallBack(unknown *grant) *grant {
 	known, now := s.admitted.Load(), s.now()
-	if earlier := s.earlier.Load(); known == unknown && earlier != nil && now.Before(earlier.Expires) {
-		known = earlier // the last one has only reached public paths
+	if earlier := s.earlier.Load(); known == unknown && earlier != nil {
+		known = earlier // the last one has only reached public paths, or a node without a lease has admitted it
 	}
 	if known == nil || known == unknown {
 		return unknown

@@ -147,3 +147,26 @@ func TestATransportLogsInAgainWhenItsFallbackIsRefused(t *testing.T) {
 		}
 	})
 }
+
+func TestATransportReturnsToAnExpiredTokenIfTheGuardKnowsNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		logins := 0
+		guard := service{"Bearer t1": http.StatusOK, "Bearer t2": http.StatusOK} // a node without a lease admits the second
+		transport := &loginTransport{base: guard, tokens: onDemand(func(context.Context) (AccessToken, error) {
+			logins++
+			return AccessToken{Value: Secret(fmt.Sprint("t", logins)), Expires: time.Now().Add(time.Hour)}, nil
+		})}
+		call := func() string { return post(transport, "http://orders.example", http.NoBody) }
+		call()
+		time.Sleep(40 * time.Minute)
+		call()
+		synctest.Wait()
+		call()
+
+		guard["Bearer t2"] = http.StatusServiceUnavailable // that node has died too
+		time.Sleep(25 * time.Minute)
+		if got := call(); !strings.HasPrefix(got, "200") {
+			t.Errorf("after %d logins: %s", logins, got)
+		}
+	})
+}

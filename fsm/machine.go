@@ -89,7 +89,7 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 			m.show(p.ID, &next)
 			code = p.applyTo(&next)
 		}
-		if Revokes(p.Command) {
+		if barrier, is := p.Command.(*DeleteUser); Revokes(p.Command) && (!is || barrier.Name != "") { // without a name, it only waits for earlier ones
 			next.lastRevocation = index
 		}
 		m.memory.put(Outcome{ID: p.ID, Index: index, Code: code})

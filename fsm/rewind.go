@@ -56,6 +56,12 @@ func (c *RewindTimes) rewindOutages(before, next *State) {
 			next.outages.guards = put(next.outages.guards, &row)
 		}
 	}
+	for known := range walk(before.outages.withdrawals, "") {
+		if row := *known; row.Noted > c.After {
+			row.Noted = c.To
+			next.outages.withdrawals = put(next.outages.withdrawals, &row)
+		}
+	}
 }
 
 func (c *RewindTimes) rewindUses(before, next *State) {

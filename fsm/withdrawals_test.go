@@ -38,6 +38,14 @@ func TestWhomARuleHasNamedIsRememberedWhileSomebodyCanKnowIt(t *testing.T) {
 	want(t, "later", withdrawn(known), "[] [] false")
 }
 
+func TestAWithdrawalDoesNotLastUntilTheTimeOfAWrongClock(t *testing.T) {
+	s := storyAtLevel(t, WithdrawalsLevel)
+	known := s.Index()
+	s.do(withRule("", `{"roles":["reader"]}`))
+	s.mustDo(s.heartbeat("a", 9000*anHour), &RewindTimes{After: 2 * anHour, To: anHour}, s.heartbeat("a", 27*anHour))
+	want(t, "the names", len(s.Current().WithdrawnFromService("shop/catalog", known).Accounts), 0)
+}
+
 func TestANewDescriptionIsNoChangeOfAService(t *testing.T) {
 	for level, same := range map[int]bool{WithdrawalsLevel - 1: false, WithdrawalsLevel: true} { // earlier entries must replay unchanged
 		s := storyAtLevel(t, level)

@@ -12,7 +12,8 @@ import (
 )
 
 // maxConfirmed bounds the accounts and services that one request judges separately. More stand for anything.
-const maxConfirmed = 200
+// So does a name that is longer than any record's.
+const maxConfirmed, maxConfirmedName = 200, 300
 
 // Revocations selects earlier revocations by what they took away. The zero value selects those that concern
 // no service, such as that of a user. NAMESPACE/* stands for all names in a namespace, including deleted ones.
@@ -39,7 +40,7 @@ func (s *Service) ConfirmRevocations(ctx context.Context, who Identity, r Revoca
 // hasAll is false for any pattern other than NAMESPACE/*.
 func (v visible) hasAll(names []string) bool {
 	return !slices.ContainsFunc(names, func(name string) bool {
-		return strings.Contains(strings.TrimSuffix(name, "/*"), "*") || !v.has(name)
+		return len(name) > maxConfirmedName || strings.Contains(strings.TrimSuffix(name, "/*"), "*") || !v.has(name)
 	})
 }
 

@@ -30,10 +30,12 @@ func (s *Service) LocalOutages() []service.Outage {
 
 func (s *Service) outagesIn(state *fsm.State, visible visible, exposures []outage.Exposure) (list []service.Outage) {
 	nodes, guards := outage.Pending{}, outage.Pending{}
+	lost, _ := state.Outages().Service(outage.Others)
 	for _, e := range exposures {
-		if e.Guard {
+		switch {
+		case e.Guard:
 			guards.Add(e.Service, e.Until)
-		} else {
+		case lost == nil || e.Service == outage.Others || e.Index >= lost.Changed: // nobody can start a lost cluster's node
 			nodes.Add(e.Service, e.Until)
 		}
 	}

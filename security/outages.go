@@ -2,9 +2,11 @@ package security
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"math"
 	"slices"
+	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -20,20 +22,40 @@ func (s *Service) KeepOutages(ctx context.Context) { s.outages.Run(ctx) }
 // StopOutages ends KeepOutages, and records that revocations need not warn about this node while it is down.
 func (s *Service) StopOutages(ctx context.Context) error { return s.outages.Stop(ctx) }
 
-// PrepareRemoval tells a member to decide nothing more without a lease, so that revocations need not warn about
-// it once it is gone. They do if it does not hear of this.
-func (s *Service) PrepareRemoval(ctx context.Context, id string) {
-	if s.state.Current().Outages().InUse() {
-		ask(ctx, s.peers, topicLeaving, []byte(id), func(peer.Member, []byte) error { return nil })
+// leaving is the request of topicLeaving.
+type leaving struct {
+	Node  string        `json:"node"`
+	Pause time.Duration `json:"pause"`
+}
+
+// Removing runs the removal of a member, and first tells it to decide nothing more without a lease. Revocations
+// then need not warn about it once it is gone. They do if it has not heard of this.
+func (s *Service) Removing(ctx context.Context, id string, remove func() error) error {
+	tell := func(pause time.Duration) {
+		if s.state.Current().Outages().InUse() {
+			body, _ := json.Marshal(leaving{id, pause}) // a string and a number cannot fail
+			ask(context.WithoutCancel(ctx), s.peers, topicLeaving, body, func(peer.Member, []byte) error { return nil })
+		}
 	}
+	tell(time.Minute)
+	err := remove()
+	if err != nil {
+		tell(0)
+	}
+	return err
 }
 
 // prepareToLeave answers topicLeaving. The row is this node's change, which needs no privilege of the caller.
-func (s *Service) prepareToLeave(ctx context.Context, id []byte) ([]byte, error) {
-	if string(id) != s.peers.Self().ID {
-		return nil, nil
+func (s *Service) prepareToLeave(ctx context.Context, body []byte) ([]byte, error) {
+	var r leaving
+	if err := json.Unmarshal(body, &r); err != nil || r.Node != s.peers.Self().ID {
+		return nil, err
 	}
-	return nil, s.outages.Pause(WithRequest(ctx, nil))
+	// Without a majority nobody is removed, and the node could not write the row that ends its pause.
+	if _, err := s.replica.CatchUp(ctx); err != nil && r.Pause > 0 {
+		return nil, err
+	}
+	return nil, s.outages.Pause(WithRequest(ctx, nil), r.Pause)
 }
 
 // strictGuard is the floor of a guard that states none, because its release has no outages.

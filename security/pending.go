@@ -21,6 +21,8 @@ const (
 	unreachableTimeout = 300 * time.Millisecond
 	// maxExamined bounds the services whose rules one revocation reads. It warns about further ones.
 	maxExamined = 100
+	// maxCompared bounds how often it compares one of its accounts with a value in those rules.
+	maxCompared = 500_000
 )
 
 // revoked says what a revocation can have taken away. The zero value stands for anything.
@@ -120,6 +122,7 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 	}
 	who, _, _, _ := requestOf(ctx).allowed() // without one, the caller sees no service
 	get, examined := resource.Services.Actions().Get, map[string]mention{}
+	comparisons := maxCompared
 	sees, oldest := visible{who.May(get), who.delegate(get)}, map[string]uint64{}
 	for _, e := range exposures {
 		if index, known := oldest[e.Service]; !known || e.Index < index {
@@ -129,7 +132,7 @@ func (p *proposer) warnAbout(ctx context.Context, what revoked, index uint64, co
 	for _, e := range exposures {
 		m, known := examined[e.Service]
 		if !known && len(examined) < maxExamined && what.accounts != nil {
-			m = p.directory.mentions(state, e.Service, what.accounts, oldest[e.Service])
+			m = p.directory.mentions(state, e.Service, what.accounts, oldest[e.Service], &comparisons)
 			examined[e.Service] = m
 		}
 		switch {
@@ -207,8 +210,8 @@ const (
 	byName
 )
 
-// mentions judges by all rules and roles that there have been since an index.
-func (d *directory) mentions(state *fsm.State, service string, accounts []string, since uint64) mention {
+// mentions judges by all rules and roles that there have been since an index. It counts its comparisons down.
+func (d *directory) mentions(state *fsm.State, service string, accounts []string, since uint64, comparisons *int) mention {
 	earlier := state.WithdrawnFromService(service, since)
 	if row, exists := state.Outages().Service(service); exists && row.Changed <= since {
 		earlier = fsm.Withdrawal{} // that is certain also below fsm.WithdrawalsLevel
@@ -221,6 +224,9 @@ func (d *directory) mentions(state *fsm.State, service string, accounts []string
 				wanted = append(wanted, rule.Roles...)
 			}
 		}
+	}
+	if *comparisons -= len(accounts) * (len(named) + len(wanted)); *comparisons < 0 {
+		return perhaps
 	}
 	slices.Sort(wanted)
 	m := never

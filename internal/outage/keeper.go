@@ -39,8 +39,10 @@ type Keeper struct {
 	// noted is set once this process has written the node's row. A row of the previous process may be
 	// about to be marked as stopped.
 	noted, stopped atomic.Bool
-	pauses         atomic.Int32 // that have not ended
-	wake           chan struct{}
+	// leavingUntil is the time until which the node's rows say that it has stopped, in Unix nanoseconds. retired is
+	// the horizon of the last such row, which may still be on its way, and 0 once a newer row has replaced it.
+	leavingUntil, retired atomic.Int64
+	wake                  chan struct{}
 
 	mu       sync.Mutex
 	sessions map[string]*session // that this process has registered, by the keys of their rows
@@ -57,15 +59,16 @@ func New(cfg Config) *Keeper {
 // The caller must take the permit before the state.
 func (k *Keeper) Left(permit freshness.Permit, state *fsm.State, service string) time.Duration {
 	row, chosen := state.Outages().Service(service)
-	if !chosen {
+	if node, exists := state.Outages().Node(k.cfg.Node()); !chosen || !exists || node.Stopped || k.retired.Load() != 0 {
 		return 0
 	}
 	return k.left(permit, state, row.Outage)
 }
 
+// left is also for guards, whose time counts from the horizon even if the node itself decides nothing.
 func (k *Keeper) left(permit freshness.Permit, state *fsm.State, outage int64) time.Duration {
 	node, exists := state.Outages().Node(k.cfg.Node())
-	if !exists || node.Stopped || !k.noted.Load() || k.idle() || !permit.Confirmed || permit.Epoch != state.Epoch() {
+	if !exists || !k.noted.Load() || k.stopped.Load() || !permit.Confirmed || permit.Epoch != state.Epoch() {
 		return 0
 	}
 	return max(0, usable(outage)-max(permit.Age, k.cfg.Now().Sub(time.UnixMilli(node.Horizon))))
@@ -126,21 +129,14 @@ func (k *Keeper) Stop(ctx context.Context) error {
 }
 
 // Pause is Stop for a node that is about to be removed, after which it could record nothing. If the node is
-// still a member a minute later, it writes a new row and decides again.
-func (k *Keeper) Pause(ctx context.Context) error {
-	k.pauses.Add(1)
-	time.AfterFunc(time.Minute, func() {
-		k.noted.Store(false) // the row that says so may still be on its way
-		k.pauses.Add(-1)
-	})
+// still a member after that time, it writes a new row and decides again. A time of 0 ends a pause.
+func (k *Keeper) Pause(ctx context.Context, length time.Duration) error {
+	k.leavingUntil.Store(time.Now().Add(length).UnixNano())
 	if !k.cfg.State.Current().Outages().InUse() {
 		return nil
 	}
 	return k.note(ctx, false)
 }
-
-// idle reports whether the node decides nothing without a lease.
-func (k *Keeper) idle() bool { return k.stopped.Load() || k.pauses.Load() > 0 }
 
 // note advances the horizon, and records the guards that have vanished or left.
 func (k *Keeper) note(ctx context.Context, purge bool) error {
@@ -184,7 +180,14 @@ func (k *Keeper) proposeWithPurge(ctx context.Context, c *fsm.NoteOutages) error
 
 func (k *Keeper) command() *fsm.NoteOutages {
 	now := k.cfg.Now()
-	node := fsm.OutageNode{ID: k.cfg.Node(), Horizon: now.Add(2 * k.cfg.Interval).UnixMilli(), Index: k.cfg.State.Index(), Stopped: k.idle()}
+	node := fsm.OutageNode{ID: k.cfg.Node(), Horizon: now.Add(2 * k.cfg.Interval).UnixMilli(), Index: k.cfg.State.Index(), Stopped: k.stopped.Load()}
+	switch retired := k.retired.Load(); {
+	case time.Now().UnixNano() < k.leavingUntil.Load():
+		node.Stopped = true
+		k.retired.Store(max(retired, node.Horizon))
+	case node.Horizon == retired:
+		node.Horizon++ // only a later horizon is sure to win
+	}
 	return &fsm.NoteOutages{Node: node, Now: now.UnixMilli()}
 }
 
@@ -194,6 +197,9 @@ func (k *Keeper) propose(ctx context.Context, c *fsm.NoteOutages) error {
 	_, err := k.cfg.Propose(ctx, c)
 	if err == nil {
 		k.noted.Store(true)
+		if retired := k.retired.Load(); !c.Node.Stopped && c.Node.Horizon > retired {
+			k.retired.CompareAndSwap(retired, 0)
+		}
 	}
 	return err
 }

@@ -7,6 +7,7 @@ type outageNode struct {
 	leaseAge byte   // ticks since it asked for the last one in this epoch
 	learned  bool   // it has obtained a lease since the revocation was answered
 	wrote    bool   // this process has applied a row that it proposed
+	leaving  bool   // it decides nothing until it has applied a newer row, but its guards may
 	removed  bool
 	late     write
 }
@@ -54,7 +55,7 @@ func (m *outageModel) nodeActions(s *outageState, v int) {
 func (m *outageModel) decides(n *outageNode, v int) bool {
 	l := &n.state
 	switch {
-	case l.revoked, l.withdrawn, !has(m.deciders, v), n.leaseAge >= l.outage && m.wrong != leaseAgeIgnored:
+	case l.revoked, l.withdrawn, n.leaving, !has(m.deciders, v), n.leaseAge >= l.outage && m.wrong != leaseAgeIgnored:
 		return false
 	case !l.nodes[v].exists:
 		return m.wrong == nodeWithoutRow
@@ -98,7 +99,7 @@ func (m *outageModel) writeRow(s outageState, v int) {
 	m.commit(&s.committed, v, w)
 	m.emit(s, nodeWrites, v)
 	s.apply(v)
-	s.nodes[v].wrote = true
+	s.nodes[v].wrote, s.nodes[v].leaving = true, false
 	m.emit(s, nodeSeesWrite, v)
 }
 
@@ -148,7 +149,7 @@ func (m *outageModel) restart(s outageState, v int) {
 
 // leave keeps the node's state, lease and sessions. If it is not removed, it writes a new row later.
 func (m *outageModel) leave(s outageState, v int) {
-	s.nodes[v].wrote, s.nodes[v].late = m.wrong == decidesAfterLeave, write{kind: hasStopped}
+	s.nodes[v].leaving, s.nodes[v].late = m.wrong != decidesAfterLeave, write{kind: hasStopped}
 	m.emit(s, nodeLeaves, v)
 }
 

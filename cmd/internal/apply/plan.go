@@ -141,9 +141,7 @@ func NewPlan(w *Wanted, actual client.Configuration, prune bool) *Plan {
 			if want.blankRoles && len(accessOf(have.Body).Roles) > 0 {
 				p.warn(want.at, "%s loses all roles, because a value is missing; if that is intended, write `roles: []`", id)
 			}
-			if want.listsTrusts { // an earlier run may have deleted one
-				p.matched = append(p.matched, id)
-			}
+			p.matched = append(p.matched, id) // the step may change only the description, while an earlier run has revoked something
 			p.Steps = append(p.Steps, s)
 		default:
 			p.matched = append(p.matched, id)

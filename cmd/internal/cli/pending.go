@@ -103,7 +103,7 @@ func (s *pendingServices) warn(p *Program) {
 	for _, name := range slices.Sorted(maps.Keys(s.services)) {
 		pending, who := s.services[name], "a guard of "+Visible(name)
 		if name == "*" {
-			who = "a guard of another service"
+			who = "a guard of another service, or of a previous cluster,"
 		}
 		if !pending.NodesConfirmed {
 			who = "a node or " + who

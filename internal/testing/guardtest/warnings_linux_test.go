@@ -64,18 +64,32 @@ func TestANodeThatIsRemovedWhileItRunsCausesNoWarning(t *testing.T) {
 	})
 }
 
-func TestANodeThatCannotLeaveHonoursOutageTimesAgain(t *testing.T) {
+func TestANodeThatCannotLeaveKeepsItsOutageTime(t *testing.T) {
 	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		c, web := withService(t, 1, outlastsAnHour)
-		g := startGuard(t, c, guardedName, c.Nodes[0])
-		if a := c.Nodes[0].Do(http.MethodPost, "/_jeton/nodes/_local/_leave", ""); a.Status == http.StatusOK {
-			t.Fatal("the only node has left")
-		}
-		time.Sleep(70 * time.Second)
-		g.learn(http.MethodGet, "/", web)
-		c.Nodes[0].Drop()
-		g.awaitOutage()
-		g.wantStatus(http.StatusOK, "/", web)
-	})
+	for name, nodes := range map[string]int{"it is the only one": 1, "it has no majority": 3} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				c, web := withService(t, nodes, outlastsAnHour)
+				n := c.Leader()
+				g := startGuard(t, c, guardedName, n)
+				g.learn(http.MethodGet, "/", web)
+				for _, other := range c.Nodes {
+					if other != n {
+						other.Drop()
+					}
+				}
+				if a, _ := n.Try(http.MethodPost, "/_jeton/nodes/_local/_leave", ""); a.Status == http.StatusOK {
+					t.Fatal("the node has left")
+				}
+				time.Sleep(10 * time.Second)
+				if status := atGateway(n, guardedName, web); status != http.StatusOK {
+					t.Errorf("the node answers %d", status)
+				}
+				n.Drop()
+				g.awaitOutage()
+				g.wantStatus(http.StatusOK, "/", web)
+			})
+		})
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -115,8 +116,7 @@ func (h *History) Judge(c Call) (Verdict, error) {
 	return MustPass, nil
 }
 
-// shows reports whether the caller has seen that answer. A proxy's stale token passes an observed service
-// without an identity.
+// shows reports whether the caller has seen that answer. Of an open request, it sees only that it is open.
 func (c Call) shows(a Answer) bool { return a == c.Got || c.Opened != nil }
 
 // answers returns the ways in which the call may pass, and whether it cannot fail.
@@ -161,11 +161,12 @@ func (c Call) answersIn(s *State) []Answer {
 		r.Header = s.Services[r.Service].TokenHeader
 	}
 	answers := []Answer{s.Check(c.Credential, r, early), s.Check(c.Credential, r, late)}
-	if c.Proxied { // it needs a login even where anybody passes, and may send a token that is no longer valid
-		answers = append(answers, keep([]Answer{s.Check(nil, r, early)}, func(a Answer) bool { return a.Passes })...)
-		if c.Credential.callers(s, late) == nil {
-			answers = append(answers, Answer{})
-		}
+	// An observed service gets a request without an identity if no node names the caller, or a proxy's token is old.
+	if anonymous := s.Check(nil, r, early); anonymous.Passes && (c.Proxied || !c.Troubled.IsZero()) {
+		answers = append(answers, anonymous)
+	}
+	if c.Proxied && c.Credential.callers(s, late) == nil { // it needs a login even where anybody passes
+		answers = append(answers, Answer{})
 	}
 	// A guard stays with the trust that has admitted a JWT, even if a further trust matches since.
 	if jwt, is := c.Credential.(JWT); is && len(jwt.callers(s, early)) > 1 {
@@ -180,7 +181,10 @@ func (c Call) answersIn(s *State) []Answer {
 // That includes a revocation which is repeated, and so changes nothing.
 func (h *History) excuse(c Call) error {
 	passesIn := func(s *State) bool {
-		return slices.ContainsFunc(c.answersIn(s), func(a Answer) bool { return a.Passes && c.shows(a) })
+		return slices.ContainsFunc(c.answersIn(s), func(a Answer) bool {
+			// A role that is created later takes nothing away.
+			return a.Passes && (c.shows(a) || a.As == c.Got.As && within(strings.FieldsFunc(c.Got.Roles, isComma), strings.Split(a.Roles, ",")))
+		})
 	}
 	past := h.changes[:slices.Index(h.changes, h.since(c.Sent, c.Sent)[0])+1]
 	last := len(past) - 1
@@ -201,8 +205,7 @@ func (h *History) excuse(c Call) error {
 	return nil
 }
 
-// outlasts reports whether the outage time covers a call. A change of the service, the account or the issuer
-// can make a guard forget the caller.
+// outlasts reports whether the outage time covers a call.
 func (h *History) outlasts(c Call) bool {
 	if c.Known.IsZero() {
 		return false
@@ -215,10 +218,7 @@ func (h *History) outlasts(c Call) bool {
 	first := changes[0].after
 	service, account := first.Services[c.Request.Service], first.Check(c.Credential, c.Request, At(c.Known)).As
 	for _, change := range changes {
-		s := change.after
-		same := reflect.DeepEqual(s.Services[c.Request.Service], service) && reflect.DeepEqual(s.Accounts[account], first.Accounts[account]) &&
-			reflect.DeepEqual(s.Issuer, first.Issuer) && reflect.DeepEqual(s.Roles, first.Roles)
-		if !same || s.isRecalledUnchecked(c.Credential) && !(reflect.DeepEqual(s.Tokens, first.Tokens) && reflect.DeepEqual(s.Trusts, first.Trusts)) {
+		if !reflect.DeepEqual(change.after.concerning(c, account), first.concerning(c, account)) {
 			return false
 		}
 	}
@@ -226,15 +226,27 @@ func (h *History) outlasts(c Call) bool {
 	return c.Alone.Sub(c.Known) < usable && c.Answered.Sub(c.Alone) < usable
 }
 
-// isRecalledUnchecked reports whether a change of other tokens or trusts can make a guard forget a credential.
-func (s *State) isRecalledUnchecked(c Credential) bool {
-	switch c := c.(type) {
-	case AccessToken:
-		return s.isRecalledUnchecked(c.From)
-	case Secret:
-		return s.Imported[c.ID]
+// concerning returns the part of the state whose change can make a guard forget a caller of that account.
+func (s *State) concerning(c Call, account string) *State {
+	part := New()
+	part.Services[c.Request.Service], part.Accounts[account] = s.Services[c.Request.Service], s.Accounts[account]
+	for _, role := range s.Accounts[account].Roles {
+		part.Roles[role] = s.Roles[role]
 	}
-	return true
+	origin := c.Credential
+	if token, is := origin.(AccessToken); is {
+		origin = token.From
+	}
+	secret, isSecret := origin.(Secret)
+	if !isSecret {
+		part.Issuer = s.Issuer
+	}
+	if !isSecret || s.Imported[secret.ID] {
+		for _, name := range slices.Concat(namesOf(s.Tokens, account), namesOf(s.Trusts, account)) {
+			part.Tokens[name], part.Trusts[name] = s.Tokens[name], s.Trusts[name]
+		}
+	}
+	return part
 }
 
 // longestOutage returns the longest outage time that a service has had since then.

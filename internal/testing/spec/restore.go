@@ -17,10 +17,15 @@ func (s *State) Restore(backup *State) {
 	}
 	s.Users = inBoth(present.Users, backup.Users)
 	for name, u := range s.Users {
-		u.Roles, u.Disabled = backup.Users[name].Roles, u.Disabled || backup.Users[name].Disabled
-		s.Users[name] = u
+		if old := backup.Users[name]; old.ID == u.ID {
+			u.Roles, u.Disabled = old.Roles, u.Disabled || old.Disabled
+			s.Users[name] = u
+		}
 	}
 	s.Tokens, s.Grants, s.Trusts = inBoth(present.Tokens, backup.Tokens), inBoth(present.Grants, backup.Grants), inBoth(present.Trusts, backup.Trusts)
+	maps.DeleteFunc(s.Tokens, func(name Name, _ Token) bool {
+		return !has(present.Accounts, name.Account) && has(backup.Accounts, name.Account)
+	})
 	if s.Issuer = present.Issuer; backup.Issuer.ID == 0 {
 		s.Issuer = Issuer{}
 	}

@@ -110,9 +110,9 @@ type Grant struct {
 
 // User is a local user.
 type User struct {
-	Password ID
-	Roles    []string
-	Disabled bool
+	ID, Password ID
+	Roles        []string
+	Disabled     bool
 }
 
 // Person is somebody who has signed in through the identity provider.

@@ -154,5 +154,5 @@ func advice(l client.Login, err error) string {
 	case l.JWT != nil:
 		return "; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'"
 	}
-	return "; check --account; a value that has expired or was replaced needs 'jeton token rotate', and a revoked token 'jeton token create --renewable'"
+	return "; check --account; after a restore, a renewable token recovers within a minute; otherwise a value that has expired or was replaced needs 'jeton token rotate', and a revoked token 'jeton token create --renewable'"
 }

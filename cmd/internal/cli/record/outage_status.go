@@ -20,8 +20,8 @@ func outageStatus(outages []jetonclient.Outage) (chosen map[string]string, atten
 	}
 	for _, o := range outages {
 		if o.Service == "*" && !o.NodeUntil.IsZero() {
-			attention = append(attention, fmt.Sprintf("revocations warn for another %s, because a guard or a node that this cluster does not know may "+
-				"run on an outage time, as after a recovery or a restore into a new cluster; make sure that no such process is left", time.Until(o.NodeUntil).Round(time.Second)))
+			attention = append(attention, fmt.Sprintf("revocations warn for another %s, because after a recovery or a restore into a new cluster, "+
+				"guards and nodes of the previous cluster may still admit callers; if you have stopped or reconnected all of them, you can ignore that warning", time.Until(o.NodeUntil).Round(time.Second)))
 			continue
 		}
 		if o.Length > 0 {

@@ -25,14 +25,15 @@ func (c *calendar) try(held *credential) {
 		Username string
 		Roles    []string
 	}](got)
-	c.compare(held, "the API", s.Authenticate(held.Credential, at), c.answerIf(got.ok, who.Username, who.Roles))
+	existing := slices.DeleteFunc(who.Roles, func(role string) bool { return !s.Roles[role] }) // only this route lists others
+	c.compare(held, "the API", s.Authenticate(held.Credential, at), answerIf(got.ok, who.Username, existing))
 
 	if held.user == "" {
 		token := decode[struct {
 			Active          bool
 			Username, Scope string
 		}](c.request(administrator, http.MethodPost, "/oauth2/introspect", url.Values{"token": {held.value}}.Encode()))
-		c.compare(held, "introspection", s.Introspect(held.Credential, at), c.answerIf(token.Active, token.Username, strings.Fields(token.Scope)))
+		c.compare(held, "introspection", s.Introspect(held.Credential, at), answerIf(token.Active, token.Username, strings.Fields(token.Scope)))
 	}
 
 	want, stated := c.drawRequirement()
@@ -53,11 +54,11 @@ func (c *calendar) mustSend(req *http.Request) *http.Response {
 	return resp
 }
 
-func (c *calendar) answerIf(passes bool, name string, had []string) spec.Answer {
+func answerIf(passes bool, name string, had []string) spec.Answer {
 	if !passes {
 		return spec.Answer{}
 	}
-	return answerOf(name, slices.DeleteFunc(had, func(role string) bool { return !c.state().Roles[role] }))
+	return answerOf(name, had)
 }
 
 func (c *calendar) compare(held *credential, where string, want, got spec.Answer) {

@@ -76,7 +76,7 @@ var excused = map[string]string{
 }
 
 // checkDrawn fails for each command of fsm, kind of credential and command of jeton that is neither drawn nor
-// excused, and for each excuse that is not needed.
+// excused, and for each excuse of something that does not exist.
 func checkDrawn(t *testing.T, seen map[string]bool) {
 	const root = "../../../.."
 	var all []string

@@ -141,6 +141,8 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 		return
 	}
 	c.Answered, c.Skew, c.Alone, c.Known, c.Recovering = time.Now(), e.skew, at.alone, at.known[who], at.readyAt.After(c.Sent)
+	// A node needs a leader whenever it has no lease, and a gateway then asks the next node.
+	c.Recovering = c.Recovering || at.host.isNode && at.alone.IsZero() && c.Sent.Before(e.shaken)
 	if e.calmAt.IsZero() || e.calmAt.After(c.Sent) {
 		c.Troubled = e.troubled
 	}
@@ -151,6 +153,14 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 		c.Credential = who.held.Credential
 	}
 	verdict, err := e.history.Judge(c)
+	if h := who.holder; h != nil && c.Got.Passes { // its access token may be from an earlier value
+		for i := 0; err != nil && i < len(h.token.earlier); i++ {
+			c.Credential = h.token.earlier[i]
+			if _, objection := e.history.Judge(c); objection == nil {
+				verdict, err = spec.Either, nil
+			}
+		}
+	}
 	if c.Got.As != "" && c.Opened == nil {
 		e.admitted = append(e.admitted, admission{c.Request.Service, c.Sent})
 		if at.alone.IsZero() && !c.Recovering && c.Sent.After(e.shaken) && c.Sent.After(e.suspended) {
@@ -173,7 +183,7 @@ func (e *estate) acknowledged(c change, began time.Time, got reply) {
 	var unfounded []string
 	e.locked(func() {
 		for service := range got.warned {
-			if !e.doubtful && !slices.ContainsFunc(e.losses, func(l *spec.Loss) bool { return e.history.Justifies(*l, service, c.about, time.Now()) }) {
+			if !e.doubtful && !slices.ContainsFunc(slices.Concat(e.losses, e.moves), func(l *spec.Loss) bool { return e.history.Justifies(*l, service, c.about, time.Now()) }) {
 				unfounded = append(unfounded, service)
 			}
 		}
@@ -182,13 +192,14 @@ func (e *estate) acknowledged(c change, began time.Time, got reply) {
 			e.suspension = max(10*time.Second, 2*e.suspension)
 			e.suspended = time.Now().Add(e.suspension + 3*time.Second)
 		}
+		loggedOut := func(h *holder) bool { return h != nil && (c.endsLogins == "*" || c.endsLogins == h.token.name.Account) }
 		for _, h := range e.holders {
-			if c.endsLogins && h.token.readyAt.Before(time.Now().Add(settling)) {
+			if loggedOut(h) && h.token.readyAt.Before(time.Now().Add(settling)) {
 				h.token.readyAt = time.Now().Add(settling)
 			}
 		}
 		for _, g := range e.guards {
-			maps.DeleteFunc(g.known, func(who caller, _ time.Time) bool { return delayed || c.endsLogins && who.holder != nil })
+			maps.DeleteFunc(g.known, func(who caller, _ time.Time) bool { return delayed || loggedOut(who.holder) })
 		}
 	})
 	if unfounded != nil {

@@ -13,7 +13,7 @@ import (
 var faultSteps = []step{
 	{name: "break a node", weight: 6, do: inEstate((*estate).breakNode), atOnce: true},
 	{name: "break all nodes", weight: 3, do: inEstate((*estate).breakAllNodes), atOnce: true},
-	{name: "cut off a guard", weight: 8, do: inEstate((*estate).cutOffGuard), atOnce: true},
+	{name: "partition a guard", weight: 8, do: inEstate((*estate).partitionGuard), atOnce: true},
 	{name: "stop a guard", weight: 3, do: inEstate((*estate).stopGuard), atOnce: true},
 	{name: "kill a guard", weight: 3, do: inEstate((*estate).killGuard), atOnce: true},
 	{name: "set a clock wrong", weight: 2, do: inEstate((*estate).setClockWrong)},
@@ -101,19 +101,20 @@ func (e *estate) breakIn(m *member, way int) {
 		return
 	}
 	c := cut{fromNodes: true, fromClients: way%2 == 0, resets: way < 4}
-	e.happen(m.name+map[bool]string{true: " is cut off", false: " is cut off from the other nodes"}[c.fromClients]+hangs(c), func() { m.host.setCut(c) }, func() {})
+	e.happen(m.name+map[bool]string{true: " is partitioned", false: " is partitioned from the other nodes"}[c.fromClients]+hangs(c), func() { m.host.setCut(c) }, func() {})
 }
 
 func hangs(c cut) string { return map[bool]string{false: ", and its connections hang"}[c.resets] }
 
 func (e *estate) stopNode(m *member, crash bool) {
-	e.happen(m.name+map[bool]string{true: " crashes", false: " stops in order"}[crash], func() {
+	e.happen(m.name+map[bool]string{true: " crashes", false: " shuts down gracefully"}[crash], func() {
 		if m.stopped, m.process, m.known = true, m.process+1, nil; crash {
 			e.lose(&m.entrance, "")
 		}
 	}, func() {
 		if !crash {
 			m.Stop()
+			e.guardsMove()
 			return
 		}
 		was := m.host.cut
@@ -121,6 +122,13 @@ func (e *estate) stopNode(m *member, crash bool) {
 		m.Drop()
 		time.Sleep(time.Millisecond)
 		m.host.setCut(was)
+	})
+}
+
+// guardsMove allows for the moment in which the guards of a node that has stopped have no session.
+func (e *estate) guardsMove() {
+	e.locked(func() {
+		e.moves = append(e.moves, &spec.Loss{Lost: time.Now(), Found: time.Now().Add(3 * time.Second)})
 	})
 }
 
@@ -173,9 +181,9 @@ func (e *estate) runningGuard() *guard {
 	return nil
 }
 
-func (e *estate) cutOffGuard() {
+func (e *estate) partitionGuard() {
 	if g, c := e.runningGuard(), (cut{fromNodes: true, resets: e.oneIn(2)}); g != nil {
-		e.happen(g.name+" is cut off"+hangs(c), func() { g.host.setCut(c) }, func() {})
+		e.happen(g.name+" is partitioned"+hangs(c), func() { g.host.setCut(c) }, func() {})
 	}
 }
 
@@ -188,7 +196,7 @@ func (e *estate) endGuard(kill bool) {
 	if g == nil {
 		return
 	}
-	e.tell("%s %s", g.name, map[bool]string{true: "is killed", false: "stops in order"}[kill])
+	e.tell("%s %s", g.name, map[bool]string{true: "is killed", false: "shuts down gracefully"}[kill])
 	server := g.server
 	e.locked(func() {
 		if kill || time.Now().Before(g.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet

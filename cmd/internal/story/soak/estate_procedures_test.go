@@ -11,7 +11,7 @@ import (
 	"jeton/internal/testing/spec"
 )
 
-// procedureSteps are an operator's tasks, as the manual describes them. Guards that are cut off stay so.
+// procedureSteps are an operator's tasks, as the manual describes them. Guards that are partitioned stay so.
 var procedureSteps = []step{
 	{name: "restart the nodes one by one", weight: 2, do: onHealthyNodes((*estate).rollingRestart)},
 	{name: "rotate the CA", weight: 2, do: onHealthyNodes((*estate).rotateCA)},
@@ -71,6 +71,7 @@ func (e *estate) leave() {
 	e.happen(m.name+" leaves", func() { m.stopped, m.process, m.known = true, m.process+1, nil }, func() {
 		e.operate("node", "leave", "--url", m.url)
 		m.Stop()
+		e.guardsMove()
 	})
 	e.rejoin(m)
 }

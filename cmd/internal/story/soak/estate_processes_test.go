@@ -31,6 +31,7 @@ type tokenFile struct {
 	name    spec.Name
 	path    string
 	secret  spec.Secret
+	earlier []spec.Secret // that a person has replaced
 	value   string
 	renewed []time.Time // when the file got each value
 	// readyAt is when its holder can be expected to work. It is forever if a person must deliver a new value.
@@ -91,14 +92,14 @@ func (e *estate) deliver(f *tokenFile) {
 		return
 	}
 	id, now := e.newID(), time.Now()
-	c := change{about: spec.Subject{Account: f.name.Account}, endsLogins: true, effect: func(s *spec.State) bool {
+	c := change{about: spec.Subject{Account: f.name.Account}, endsLogins: f.name.Account, effect: func(s *spec.State) bool {
 		return s.RotateToken(f.name, id, spec.TokenOptions{}, now) || s.CreateToken(f.name, id, spec.TokenOptions{}, now)
 	}}
 	args := []string{"token", "rotate", "--grace=0"}
 	if _, exists := e.state().Tokens[f.name]; !exists {
 		args, c.effect = []string{"token", "create"}, func(s *spec.State) bool { return s.CreateToken(f.name, id, spec.TokenOptions{}, now) }
 	}
-	e.locked(func() { f.secret, f.readyAt = spec.Secret{ID: id}, forever })
+	e.locked(func() { f.earlier, f.secret, f.readyAt = append(f.earlier, f.secret), spec.Secret{ID: id}, forever })
 	e.jeton(c, append(args, f.name.Account, f.name.Name, "--renewable", "--expires", flagOf(tokenLifetime), "--output-file", f.path)...)
 	e.locked(func() { f.renewed, f.readyAt = append(f.renewed, now), time.Now().Add(settling) })
 }
@@ -114,6 +115,12 @@ func (e *estate) deliverToGuards() {
 			e.deliver(g.token)
 			e.locked(func() { g.readyAt = time.Now().Add(settling) })
 		}
+	}
+}
+
+// replaceGuards starts a guard for each service that has none.
+func (e *estate) replaceGuards() {
+	for _, g := range e.guards {
 		if _, exists := e.state().Services[g.service]; exists && g.server == nil {
 			e.startGuard(g)
 		}

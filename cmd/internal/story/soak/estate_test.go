@@ -58,7 +58,7 @@ type estate struct {
 	// A guard that is lost during a revocation delays it, and its service then gets no lease for a while.
 	lostAt, suspended time.Time
 	suspension        time.Duration
-	losses            []*spec.Loss
+	losses, moves     []*spec.Loss
 	doubtful          bool // the cluster has lost changes, so it cannot know which guards are out there
 	logsLost          bool // a node was replaced, a backup restored, or a clock far off
 	admitted          []admission
@@ -167,6 +167,7 @@ func (e *estate) prepare(s step) {
 	if e.hasMajority() && (!s.atOnce || e.skew > time.Minute) {
 		e.steady()
 		e.deliverToGuards()
+		e.replaceGuards()
 	}
 	// The outcome of a step must not depend on which side of a deadline a clock is.
 	for slices.ContainsFunc(e.issued, func(c *credential) bool {
@@ -187,7 +188,7 @@ func (e *estate) steady() bool {
 	return left <= 0
 }
 
-// healthy returns the nodes that run and are not cut off.
+// healthy returns the nodes that run and are not partitioned.
 func (e *estate) healthy() []*member {
 	return slices.DeleteFunc(slices.Clone(e.nodes), func(m *member) bool { return m.stopped || m.host.cut.fromNodes })
 }

@@ -186,8 +186,8 @@ type change struct {
 	revokes bool
 	// reduces is set if it only takes access away, or stores nothing more.
 	reduces bool
-	// endsLogins is set if it can revoke the access tokens of proxies.
-	endsLogins bool
+	// endsLogins is the account whose proxies may lose their access tokens, or * for all.
+	endsLogins string
 	// anyStatus is set if the manual leaves open whether it counts as a success.
 	anyStatus bool
 }
@@ -256,7 +256,7 @@ func (r *run) operate(args ...string) reply {
 	return got
 }
 
-var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+) is unreachable, and may admit it until (\d\d:\d\d)(?: on (\S+))?`)
+var warning = regexp.MustCompile(`warning: .*guard of (another service|\S+)(?:, or .*)? is unreachable, and may admit it until (\d\d:\d\d)(?: on (\S+))?`)
 
 // command runs a command as the administrator, or as a team.
 func (r *run) command(team string, args ...string) reply {

@@ -38,7 +38,7 @@ func (r *run) restore(b backup, bringBack, newCluster bool) {
 		defer r.estate.restoring(b, bringBack || newCluster)()
 	}
 	now := r.now()
-	r.lastRestore = r.jeton(change{endsLogins: true, effect: func(s *spec.State) bool {
+	r.lastRestore = r.jeton(change{endsLogins: "*", effect: func(s *spec.State) bool {
 		if bringBack || newCluster {
 			s.BringBack(b.state)
 		} else {

@@ -26,7 +26,7 @@ func changeUser(r *run) {
 	var set reply
 	switch _, exists := r.state().Users[name]; {
 	case !exists:
-		set = r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.CreateUser(name, spec.User{Password: id, Roles: given}) }},
+		set = r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.CreateUser(name, spec.User{ID: id, Password: id, Roles: given}) }},
 			"user", "create", name, "--role", strings.Join(given, ","), "--new-password-file", r.file("password", password))
 	case r.oneIn(4):
 		set = r.jeton(edit(func(u *spec.User) { u.Password = id }), "user", "password", name, "--new-password-file", r.file("password", password))

@@ -264,7 +264,7 @@ func invalidate(r *run) {
 func invalidateAll(r *run) {
 	owner := pick(r, slices.Concat(accounts, users)...)
 	body := fmt.Sprintf(`{"username":%q}`, owner)
-	r.perform("DELETE "+tokenPath+" "+body, change{revokes: true, endsLogins: true, anyStatus: true, effect: func(s *spec.State) bool {
+	r.perform("DELETE "+tokenPath+" "+body, change{revokes: true, endsLogins: owner, anyStatus: true, effect: func(s *spec.State) bool {
 		s.InvalidateAll(owner)
 		return true
 	}}, func() reply { return r.request(administrator, http.MethodDelete, tokenPath, body) })
