@@ -2,11 +2,15 @@ package guardtest
 
 import (
 	"net/http"
+	"path/filepath"
 	"testing"
 	"time"
 
+	"golang.org/x/crypto/bcrypt"
+
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
 )
 
 func TestALostGuardConcernsOnlyTheAccountsThatItCanHaveKnownToPass(t *testing.T) {
@@ -74,13 +78,21 @@ func TestANodeThatCannotLeaveKeepsItsOutageTime(t *testing.T) {
 				n := c.Leader()
 				g := startGuard(t, c, guardedName, n)
 				g.learn(http.MethodGet, "/", web)
+				// Without a majority, only a file user is accepted.
+				hash, err := bcrypt.GenerateFromPassword([]byte(nodetest.Password), bcrypt.MinCost)
+				if err != nil {
+					t.Fatal(err)
+				}
+				testkit.WriteFile(t, filepath.Join(n.Dir, "config", "users"), "op:"+string(hash)+"\n")
+				testkit.WriteFile(t, filepath.Join(n.Dir, "config", "users_roles"), "superuser:op\n")
+				time.Sleep(10 * time.Second)
 				for _, other := range c.Nodes {
 					if other != n {
 						other.Drop()
 					}
 				}
-				if a, _ := n.Try(http.MethodPost, "/_jeton/nodes/_local/_leave", ""); a.Status == http.StatusOK {
-					t.Fatal("the node has left")
+				if a, _ := n.Try(http.MethodPost, "/_jeton/nodes/_local/_leave", "", func(r *http.Request) { r.SetBasicAuth("op", nodetest.Password) }); a.Status < http.StatusConflict {
+					t.Fatalf("the request to leave gets %d", a.Status)
 				}
 				time.Sleep(10 * time.Second)
 				if status := atGateway(n, guardedName, web); status != http.StatusOK {
@@ -92,4 +104,21 @@ func TestANodeThatCannotLeaveKeepsItsOutageTime(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestConfirmationsAtSeveralNodesDoNotCauseFurtherOnes(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, admitsEveryAccount)
+		confirmAtAll := func() (index uint64) {
+			for _, n := range c.Nodes {
+				story.Must(t, n, http.MethodPost, "/_jeton/revocations/_confirm", `{}`)
+			}
+			index, _ = c.Leader().Fingerprint()
+			return index
+		}
+		if first, second := confirmAtAll(), confirmAtAll(); second != first {
+			t.Errorf("the second round has written %d entries", second-first)
+		}
+	})
 }

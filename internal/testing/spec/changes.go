@@ -32,13 +32,14 @@ func (s *State) PutAccount(name string, a Account) bool {
 	if !has(s.Accounts, name) && len(namesOf(s.Tokens, name)) > 0 {
 		return false
 	}
+	a.Writes = s.Accounts[name].Writes + 1
 	s.Accounts[name] = a
 	return true
 }
 
 // EditAccount changes an account that exists.
 func (s *State) EditAccount(name string, edit func(*Account)) bool {
-	return change(s.Accounts, name, edit)
+	return change(s.Accounts, name, edit) && s.PutAccount(name, s.Accounts[name])
 }
 
 func change[K comparable, V any](records map[K]V, name K, edit func(*V)) bool {

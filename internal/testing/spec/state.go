@@ -54,6 +54,7 @@ type Account struct {
 	Roles       []string // which need not exist
 	Disabled    bool
 	Description string
+	Writes      int // also those that change nothing
 }
 
 // Service says who may call it.
