@@ -55,6 +55,7 @@ func TestACommandThatFindsNothingToRevokeStillWarns(t *testing.T) {
 
 		w.prints(w.apply(web), 0, catalogWarning)
 		w.prints(w.apply(web), 0, "No changes", catalogWarning)
+		w.prints(w.apply("accounts: {shop/web: {enabled: false, description: stolen}}\n"), 0, "Applied", catalogWarning)
 		w.prints(w.apply(web+"roles: {new: {}}\n"), 0, "Applied", catalogWarning)
 		w.prints(w.apply(catalogFile), 0, "No changes", catalogWarning)
 		w.holdsEverywhere(w.apply(web, "--dry-run"))

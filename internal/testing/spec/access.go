@@ -92,8 +92,8 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 	if r.Header != service.TokenHeader && (service.TokenHeader != "" || r.Header != "Authorization" && r.Header != "X-Api-Key") {
 		c = nil
 	}
-	named := s.bearer(c, at, func(c Caller) bool { return s.mayAdmit(service, c) })
-	for _, caller := range named {
+	if callers := s.bearerAt(service, c, at); len(callers) > 0 {
+		caller := callers[0]
 		confinedElsewhere := caller.Service != "" && caller.Service != r.Service
 		boundElsewhere := caller.Audience != "" && caller.Audience != service.URL
 		if !confinedElsewhere && !boundElsewhere && s.admits(service, caller, r) {
@@ -101,6 +101,11 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 		}
 	}
 	return Answer{Passes: service.Observed}
+}
+
+// bearerAt counts the callers that a rule names: by their account or, if it has no accounts, by a role.
+func (s *State) bearerAt(service Service, c Credential, at Moment) []Caller {
+	return s.bearer(c, at, func(c Caller) bool { return c.IsAccount && service.couldAdmit(c.Name, s.existing(c.Roles)) })
 }
 
 // Continues says whether a request stays open at a guard. Its service has acted on the caller's name and
@@ -122,9 +127,8 @@ func (s *State) Continues(c Credential, r Request, opened Answer, at Moment) boo
 // has admitted it.
 func (s *State) Pinned(c Credential, r Request, at Moment) Credential {
 	if _, is := c.(JWT); is {
-		service := s.Services[r.Service]
-		if admitted := keep(s.bearer(c, at, func(c Caller) bool { return s.mayAdmit(service, c) }), func(c Caller) bool { return s.admits(service, c, r) }); len(admitted) > 0 {
-			return admitted[0].via
+		if callers := s.bearerAt(s.Services[r.Service], c, at); len(callers) > 0 {
+			return callers[0].via
 		}
 	}
 	return c

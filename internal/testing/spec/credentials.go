@@ -183,7 +183,8 @@ func (c FileSecret) callers(s *State, _ Moment) []Caller {
 	return []Caller{{Name: c.Name, IsAccount: c.IsAccount}}
 }
 
-// Deadlines returns the times at which something happens to a credential by itself.
+// Deadlines returns the times at which something happens to a credential by itself. For a service token, the
+// second is when it may renew.
 func (s *State) Deadlines(c Credential) []time.Time {
 	switch c := c.(type) {
 	case Secret:

@@ -135,7 +135,7 @@ func (c *calendar) openManyStreams() {
 	c.passUntil(c.now().Add(2 * c.scale.access))
 	c.passUntil(c.now().Add(time.Minute))
 	with := c.held(is[spec.Secret])
-	if with == nil || len(c.streams) > 4*manyStreams {
+	if with == nil || len(c.streams) > 4*manyStreams || c.now().Sub(c.began) >= 400*day {
 		return
 	}
 	l := spec.Login{With: with.Credential, Account: c.accountOf(with.Credential)}

@@ -186,16 +186,15 @@ func (c *calendar) signIn(name string, groups []string) string {
 	return decode[pair](c.request(nil, http.MethodPost, "/_jeton/login/token", fmt.Sprintf(`{"code":%q,"code_verifier":%q}`, code.Reveal(), verifier))).Access
 }
 
-// wait lets some time pass, within the 400 days.
+// wait lets some time pass.
 func (c *calendar) wait() {
 	longest := pick(c.run, time.Minute, 20*time.Minute, 20*time.Minute, 3*time.Hour, 3*day, 60*day)
-	if until := c.now().Add(time.Duration(c.random.Int64N(int64(longest))).Truncate(time.Second)); until.Before(c.began.Add(400 * day)) {
-		c.passUntil(until)
-	}
+	c.passUntil(c.now().Add(time.Duration(c.random.Int64N(int64(longest))).Truncate(time.Second)))
 }
 
-// passUntil stops just before and just after each deadline on the way.
+// passUntil stops just before and just after each deadline on the way, within the 400 days.
 func (c *calendar) passUntil(end time.Time) {
+	end = slices.MinFunc([]time.Time{end, c.began.Add(400 * day)}, time.Time.Compare)
 	stops := []time.Time{end}
 	for _, held := range c.issued {
 		for _, deadline := range c.state().Deadlines(held.Credential) {

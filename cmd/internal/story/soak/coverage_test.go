@@ -32,7 +32,14 @@ func TestFixedSeeds(t *testing.T) {
 				total.add(runOf(t))
 			})
 		}
-		start("each procedure of the estate", func(t *testing.T) *run { return play(t, playEstate, tour()).report(t, "") })
+		// The fixed seeds are too few to draw every step.
+		start("each procedure of the estate", func(t *testing.T) *run {
+			return play(t, playEstate, inTurn(append([]step{{do: saveBackup}}, procedureSteps...), 1)).report(t, "")
+		})
+		start("each step of the calendar", func(t *testing.T) *run {
+			quick := slices.DeleteFunc(slices.Clone(calendarSteps), func(s step) bool { return s.name == "open many streams" })
+			return play(t, playCalendar, inTurn(quick, 6)).report(t, "")
+		})
 		for seed := range uint64(2) {
 			start(fmt.Sprint("estate ", seed+1), func(t *testing.T) *run { return estateOf(t, seed+1) })
 		}
@@ -40,7 +47,7 @@ func TestFixedSeeds(t *testing.T) {
 			start(fmt.Sprint("calendar ", seed+1), func(t *testing.T) *run { return calendarOf(t, seed+1) })
 		}
 	})
-	if t.Log(total); t.Failed() || total.runs != 11 { // -run may have left some out
+	if t.Log(total); t.Failed() || total.runs != 12 { // -run may have left some out
 		return
 	}
 	if total.share(spec.Either) > 5 || total.share(spec.MustPass) < 10 {
@@ -49,9 +56,8 @@ func TestFixedSeeds(t *testing.T) {
 	checkDrawn(t, total.seen)
 }
 
-// tour has each procedure once, because the fixed seeds are too few to draw all of them.
-func tour() (plan []move) {
-	for i, s := range slices.Concat([]step{{do: saveBackup}}, procedureSteps) {
+func inTurn(steps []step, rounds int) (plan []move) {
+	for i, s := range slices.Repeat(steps, rounds) {
 		plan = append(plan, move{s, uint64(i)})
 	}
 	return plan
@@ -66,13 +72,20 @@ var credentialKinds = map[string]spec.Credential{
 
 // excused has what no step draws, by the reason.
 var excused = map[string]string{
-	"it changes nothing in a cluster": `jeton version, jeton man, jeton whoami, jeton ready, jeton export, jeton gateway, jeton join-secret,
+	"it changes nothing in a cluster": `jeton version, jeton status, jeton audit, jeton man, jeton whoami, jeton ready, jeton export, jeton gateway, jeton join-secret,
 		jeton backup inspect, jeton ca status, jeton node list, jeton settings list, jeton token list, jeton token inspect, jeton trust explain,
 		jeton account list, jeton account show, jeton issuer list, jeton issuer show, jeton trust list, jeton trust show, jeton role list,
 		jeton role show, jeton role-mapping list, jeton role-mapping show, jeton user list, jeton user show, jeton user left-behind,
 		jeton service list, jeton service show, jeton service callers, jeton service explain, jeton service suggest,
 		jeton service-tokens list, jeton users list`,
-	"the estate starts its nodes with nodetest, which can crash them and set their clocks": "jeton start, jeton init, jeton dev",
+	"the estate starts its nodes with nodetest, which can crash them and set their clocks":      "jeton start, jeton init, jeton dev",
+	"steps send its requests without the command, which needs a browser or a runner":            "jeton login, jeton logout",
+	"it edits a node's files like the drawn commands, and the tests of filetools have the rest": "jeton reset-password, jeton users passwd, jeton users roles",
+	"the model has no privileges, so only the conformance stories have it":                      "put_application_privilege, delete_application_privilege, runas",
+	"it concerns only how a node joins, which the stories of formation and membership show":     "admit_seeded_member, delete_join_token",
+	"it is never in a log; the estate draws jeton node recover":                                 "recover_cluster",
+	"it needs a majority of wrong clocks, after which the manual promises no expiry":            "rewind_times",
+	"only the first release has issued it":                                                      "unbound",
 }
 
 // checkDrawn fails for each command of fsm, kind of credential and command of jeton that is neither drawn nor

@@ -56,7 +56,8 @@ type run struct {
 	backups     []backup
 	repeat      func() // the last revocation
 	lastRestore reply
-	// overBudget is the namespace whose team must expect that only reductions work.
+	// overBudget is the namespace that is just over the budget, so that only reductions must work. The other
+	// one may be far over it.
 	overBudget string
 
 	mu      sync.Mutex // the estate's callers use the rest too
@@ -203,7 +204,7 @@ type reply struct {
 func (r *run) perform(text string, c change, attempt func() reply) reply {
 	r.tell("%s%s", map[bool]string{true: "the team of " + c.by + ": "}[c.by != ""], text)
 	first := sync.OnceValue(attempt)
-	if c.by != "" && c.by == r.overBudget && !c.reduces && strings.Contains(first().text, "namespace.budget") {
+	if c.by != "" && r.overBudget != "" && (c.by != r.overBudget || !c.reduces) && strings.Contains(first().text, "namespace.budget") {
 		r.count(spec.Either)
 		return first()
 	}

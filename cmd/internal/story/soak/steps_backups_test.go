@@ -27,7 +27,11 @@ func saveBackup(r *run) {
 func (r *run) lastBackup() backup { return pick(r, r.backups[len(r.backups)-1], pick(r, r.backups...)) }
 
 func restoreBackup(r *run) {
-	if len(r.backups) > 0 {
+	switch {
+	case len(r.backups) == 0:
+	case r.oneIn(5):
+		r.operate("backup", "restore", r.lastBackup().file, "--dry-run")
+	default:
 		r.restore(r.lastBackup(), r.oneIn(3), false)
 	}
 }

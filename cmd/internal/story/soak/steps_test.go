@@ -83,6 +83,7 @@ func (r *run) furnish() {
 	r.keys = []spec.ID{r.newID()}
 	r.putIssuer(publicURL)
 	r.putTrust("", spec.Name{Account: accounts[0], Name: "a"}, spec.Trust{Subject: "job:web*"})
+	changeUser(r)
 	r.putMapping("a", spec.Mapping{Group: "staff", Roles: roles[:1]})
 }
 

@@ -104,6 +104,9 @@ func renewToken(r *run) {
 	if holder == nil {
 		return
 	}
+	if deadlines := r.state().Deadlines(holder.Credential); r.calendar != nil && r.oneIn(2) { // until just before or after it is due
+		r.calendar.passUntil(deadlines[1].Add(pick(r, -time.Second, time.Second, time.Second)))
+	}
 	id, now := r.newID(), r.now()
 	file := r.file(fmt.Sprint(id, ".token"), holder.value)
 	got := r.perform("jeton token renew, with "+holder.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
@@ -221,6 +224,11 @@ func (r *run) handPair(token spec.AccessToken, p pair, origin string) {
 }
 
 func refresh(r *run) {
+	if password := r.held(is[spec.Password]); password != nil && r.oneIn(2) {
+		if token, got := r.logIn(password, spec.Login{With: password.Credential}); got.ok {
+			r.handPair(token, decode[pair](got), "from "+password.label)
+		}
+	}
 	old := r.held(is[spec.RefreshToken])
 	if old == nil {
 		return
