@@ -58,6 +58,7 @@ type Call struct {
 	Request        Request
 	Sent, Answered time.Time
 	Got            Answer // the zero Answer if it was refused, or not decided
+	Refused        bool   // the response blames the caller, and does not say that nothing could decide
 	// Opened is set if the call only observes a request that was admitted earlier, with that Answer.
 	Opened *Answer
 	// Proxied is set if a proxy or a transport has exchanged the credential for an access token.
@@ -96,6 +97,8 @@ const (
 func (h *History) Judge(c Call) (Verdict, error) {
 	possible, certain := h.answers(c)
 	switch {
+	case c.Refused && certain && !c.Recovering:
+		return MustPass, fmt.Errorf("available: it may remain undecided, but is valid as %+v", possible[0])
 	case c.Got.Passes && !slices.ContainsFunc(possible, c.shows):
 		if err := h.excuse(c); err != nil {
 			return MustFail, fmt.Errorf("safe: %w", err)

@@ -66,9 +66,6 @@ func (c *calendar) restart() {
 }
 
 func (c *calendar) moveToNewCluster() {
-	if len(c.backups) == 0 {
-		return
-	}
 	c.rewind("the cluster is lost, and a new one is formed", spec.New())
 	c.node.Load().stop()
 	c.start(servicetest.New(c.t))

@@ -91,6 +91,7 @@ func playCalendar(t *testing.T, plan []move) *run {
 		c.operate("account", "create", service)
 		c.guardTokens[service] = &credential{value: decode[struct{ Token struct{ Value string } }](c.operate("token", "create", service, "guard", "-o", "json")).Token.Value}
 	}
+	saveBackup(c.run)
 	c.story = nil
 	for _, m := range plan {
 		if c.failure == "" {

@@ -34,7 +34,7 @@ func TestFixedSeeds(t *testing.T) {
 		}
 		// The fixed seeds are too few to draw every step.
 		start("each procedure of the estate", func(t *testing.T) *run {
-			return play(t, playEstate, inTurn(append([]step{{do: saveBackup}}, procedureSteps...), 1)).report(t, "")
+			return play(t, playEstate, inTurn(append([]step{{do: inEstate((*estate).awaitRenewals)}}, procedureSteps...), 1)).report(t, "")
 		})
 		start("each step of the calendar", func(t *testing.T) *run {
 			quick := slices.DeleteFunc(slices.Clone(calendarSteps), func(s step) bool { return s.name == "open many streams" })

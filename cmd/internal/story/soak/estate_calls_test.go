@@ -89,6 +89,10 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 			body, _ := io.ReadAll(resp.Body) // only for the message
 			outcome += " " + string(body)
 		}
+		// In an outage, a node may refuse a holder's access token that has expired.
+		if c.Refused = resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden; who.holder != nil {
+			c.Refused = resp.Header.Get("X-Jeton-Proxy-Error") == "login_failed"
+		}
 	}
 	e.judge(at, process, who, c, outcome)
 	if stream && c.Got.Passes {

@@ -147,9 +147,6 @@ func (e *estate) recoverFromSurvivor() {
 
 // rebuild forms a new cluster. Its CA is new, so guards and proxies reach it only after the restore.
 func (e *estate) rebuild() {
-	if len(e.backups) == 0 {
-		return
-	}
 	e.loseAll()
 	e.loseDisk(e.nodes[0])
 	e.rewind("every disk is lost", spec.New())

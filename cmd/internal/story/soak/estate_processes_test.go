@@ -34,6 +34,9 @@ type tokenFile struct {
 	earlier []spec.Secret // that a person has replaced
 	value   string
 	renewed []time.Time // when the file got each value
+	repeats bool        // its holder repeats a forgotten renewal, which gives the same value a later expiry
+	// unattended reports whether its holder is down, or reaches no node.
+	unattended func() bool
 	// readyAt is when its holder can be expected to work. It is forever if a person must deliver a new value.
 	readyAt time.Time
 }
@@ -55,23 +58,29 @@ type holder struct {
 	stop    func()
 }
 
-func (e *estate) newTokenFile(account, name string) *tokenFile {
-	f := &tokenFile{name: spec.Name{Account: account, Name: name}, path: filepath.Join(e.dir, fmt.Sprint(e.newID(), ".token"))}
+func (e *estate) newTokenFile(account, name string, unattended func() bool) *tokenFile {
+	f := &tokenFile{unattended: unattended, name: spec.Name{Account: account, Name: name}, path: filepath.Join(e.dir, fmt.Sprint(e.newID(), ".token"))}
 	e.deliver(f)
 	e.calls.Go(func() {
 		for hindered := time.Now(); sleep(e.ctx, 5*time.Second); {
 			value, _ := os.ReadFile(f.path) // it is replaced in one step
+			var overdue bool
 			e.locked(func() {
 				if string(value) != f.value {
-					f.value, f.renewed = string(value), append(f.renewed, time.Now())
+					f.value, f.renewed, f.repeats = string(value), append(f.renewed, time.Now()), false
 				}
-				if !e.history.Present().Identifies(f.secret, time.Now()) || !e.hasMajority() {
+				if !e.history.Present().Identifies(f.secret, time.Now()) || !e.hasMajority() || f.unattended() {
 					hindered = time.Now()
 				}
-				if time.Since(f.renewed[len(f.renewed)-1]) > tokenLifetime-time.Minute && time.Since(hindered) < time.Minute {
+				age := time.Since(f.renewed[len(f.renewed)-1])
+				if age > tokenLifetime-time.Minute && time.Since(hindered) < 2*time.Minute {
 					f.readyAt = forever // it could not renew in time
 				}
+				overdue = age > tokenLifetime/2+2*time.Minute && time.Since(hindered) > 2*time.Minute && !f.repeats && !f.readyAt.Equal(forever)
 			})
+			if overdue {
+				e.fail("available: the token %s/%s is not renewed", f.name.Account, f.name.Name)
+			}
 		}
 	})
 	return f
@@ -141,7 +150,8 @@ func (e *estate) revokeCallersToken() {
 func (e *estate) startGuards() {
 	for _, service := range services {
 		e.setRoles("", service, nil)
-		g := &guard{service: service, token: e.newTokenFile(service, "guard")}
+		g := &guard{service: service}
+		g.token = e.newTokenFile(service, "guard", func() bool { return g.process%2 == 1 || !g.alone.IsZero() })
 		g.name, g.url, g.process = "the guard of "+service, "http://"+testkit.FreeAddress(e.t), 1
 		e.guards = append(e.guards, g)
 		e.startGuard(g)
@@ -166,7 +176,7 @@ func (e *estate) startCallers() {
 	} {
 		account := accounts[i/3%2*(i%2)]
 		h.name = fmt.Sprintf("the %s of %s that calls every %s", map[bool]string{true: "proxy", false: "transport"}[h.isProxy], account, h.every)
-		h.token = e.newTokenFile(account, fmt.Sprint("host", i))
+		h.token = e.newTokenFile(account, fmt.Sprint("host", i), func() bool { return false })
 		e.holders = append(e.holders, h)
 		e.startCaller(h)
 	}
@@ -232,7 +242,7 @@ func (e *estate) goBack(to time.Time) (lockedOut []*tokenFile) {
 				lockedOut = append(lockedOut, f)
 			}
 		default:
-			f.readyAt = time.Now().Add(2 * time.Minute)
+			f.readyAt, f.repeats = time.Now().Add(2*time.Minute), true
 		}
 	}
 	return lockedOut

@@ -76,6 +76,7 @@ type member struct {
 
 var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
 	{name: "wait", weight: 24, do: inEstate((*estate).wait), atOnce: true},
+	{name: "wait for renewals", weight: 5, do: inEstate((*estate).awaitRenewals), rare: true, often: []string{"restore into a new cluster", "restore a backup"}},
 	{name: "deliver a token", weight: 3, do: inEstate((*estate).deliverToCaller)},
 	{name: "revoke a caller's token", weight: 1, do: inEstate((*estate).revokeCallersToken), atOnce: true},
 	{name: "restart a caller", weight: 1, do: inEstate((*estate).restartCaller)},
@@ -103,6 +104,7 @@ func playEstate(t *testing.T, plan []move) *run {
 	e.startGuards()
 	e.startCallers()
 	time.Sleep(settling)
+	saveBackup(e.run)
 	e.story = nil
 	for _, m := range plan {
 		if e.broken() != "" {
@@ -233,6 +235,16 @@ func (e *estate) signIn(name string, groups []string) string {
 
 func (e *estate) wait() {
 	e.pass(pick(e.run, 2*time.Second, 10*time.Second, 30*time.Second, 50*time.Second, 100*time.Second))
+}
+
+// awaitRenewals lets each renewable token of a guard or a caller fall due.
+func (e *estate) awaitRenewals() {
+	e.heal()
+	e.tell("half a token's lifetime passes")
+	for range 6 {
+		time.Sleep((tokenLifetime/2 + 3*time.Minute) / 6)
+		e.probe()
+	}
 }
 
 // pass lets time pass, in which the holders of all credentials keep calling.

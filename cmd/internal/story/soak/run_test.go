@@ -159,13 +159,13 @@ func (r *run) some(values ...string) []string {
 	return slices.DeleteFunc(slices.Clone(values), func(string) bool { return r.oneIn(2) })
 }
 
-// held picks a credential that passes the test, and prefers one that is valid. It returns nil if there is none.
+// held picks a credential that passes the test, and prefers a valid one, above all the newest. It returns nil if there is none.
 func (r *run) held(test func(spec.Credential) bool) *credential {
 	all := slices.DeleteFunc(slices.Clone(r.issued), func(c *credential) bool { return !test(c.Credential) })
 	valid := slices.DeleteFunc(slices.Clone(all), func(c *credential) bool { return !r.state().Identifies(c.Credential, r.now()) })
 	switch {
 	case len(valid) > 0 && !r.oneIn(5):
-		return pick(r, valid...)
+		return pick(r, valid[len(valid)-1], pick(r, valid...))
 	case len(all) > 0:
 		return pick(r, all...)
 	}

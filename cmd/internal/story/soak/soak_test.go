@@ -39,6 +39,8 @@ type step struct {
 	atOnce bool
 	// rare is set if the step is so slow that most seeds leave it out.
 	rare bool
+	// often names the steps that follow this one half of the time, because they act on its result.
+	often []string
 }
 
 // A move is a step with the seed of its choices. So it stays much the same when earlier moves are dropped.
@@ -56,8 +58,12 @@ func draw(seed uint64, steps []step, moves int) (plan []move) {
 			urn = append(urn, slices.Repeat([]step{s}, s.weight)...)
 		}
 	}
-	for range moves {
-		plan = append(plan, move{urn[random.IntN(len(urn))], random.Uint64()})
+	for next := urn; len(plan) < moves; {
+		s := next[random.IntN(len(next))]
+		plan = append(plan, move{s, random.Uint64()})
+		if next = slices.DeleteFunc(slices.Clone(steps), func(other step) bool { return !slices.Contains(s.often, other.name) }); len(next) == 0 || random.IntN(2) == 0 {
+			next = urn
+		}
 	}
 	return slices.DeleteFunc(plan, func(m move) bool { return slices.Contains(strings.Split(*without, ","), m.name) })
 }

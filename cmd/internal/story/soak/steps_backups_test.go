@@ -28,7 +28,6 @@ func (r *run) lastBackup() backup { return pick(r, r.backups[len(r.backups)-1], 
 
 func restoreBackup(r *run) {
 	switch {
-	case len(r.backups) == 0:
 	case r.oneIn(5):
 		r.operate("backup", "restore", r.lastBackup().file, "--dry-run")
 	default:

@@ -3,6 +3,7 @@
 package soak_test
 
 import (
+	"slices"
 	"strings"
 
 	"jeton/internal/testing/spec"
@@ -25,9 +26,9 @@ var userSteps = []step{
 	{name: "delete a role", weight: 1, do: deleteRole, atOnce: true},
 	{name: "put an account", weight: 4, do: putAccount, atOnce: true},
 	{name: "describe an account", weight: 1, do: describeAccount},
-	{name: "disable an account", weight: 1, do: disableAccount, atOnce: true},
+	{name: "disable an account", weight: 1, do: disableAccount, atOnce: true, often: []string{"enable an account", "restore a backup"}},
 	{name: "enable an account", weight: 3, do: enableAccount},
-	{name: "delete an account", weight: 1, do: deleteAccount, atOnce: true},
+	{name: "delete an account", weight: 1, do: deleteAccount, atOnce: true, often: []string{"put an account", "restore a backup"}},
 	{name: "edit a service", weight: 8, do: editService},
 	{name: "delete a service", weight: 1, do: deleteService, atOnce: true},
 	{name: "apply a file", weight: 2, do: applyFile},
@@ -36,12 +37,12 @@ var userSteps = []step{
 
 	{name: "create a token", weight: 7, do: createToken},
 	{name: "import a key", weight: 2, do: importKey},
-	{name: "rotate a token", weight: 3, do: rotateToken},
+	{name: "rotate a token", weight: 3, do: rotateToken, often: []string{"rotate a token", "revoke a value", "wait"}},
 	{name: "renew a token", weight: 3, do: renewToken},
 	{name: "revoke a token", weight: 2, do: revokeToken, atOnce: true},
 	{name: "revoke a value", weight: 2, do: revokeValue, atOnce: true},
 
-	{name: "log in", weight: 8, do: logIn},
+	{name: "log in", weight: 8, do: logIn, often: []string{"log in", "invalidate a token", "revoke a value", "rotate a token", "refresh"}},
 	{name: "refresh", weight: 2, do: refresh},
 	{name: "invalidate a token", weight: 2, do: invalidate, atOnce: true},
 	{name: "invalidate an owner's tokens", weight: 1, do: invalidateAll, atOnce: true},
@@ -51,12 +52,12 @@ var userSteps = []step{
 	{name: "change the platform's keys", weight: 2, do: changeKeys},
 	{name: "put a trust", weight: 3, do: putTrust},
 	{name: "delete a trust", weight: 1, do: deleteTrust, atOnce: true},
-	{name: "start a workload", weight: 4, do: startWorkload},
+	{name: "start a workload", weight: 4, do: startWorkload, often: []string{"log in", "put a trust", "delete a trust", "change the platform's keys"}},
 
 	{name: "change a user", weight: 3, do: changeUser},
 	{name: "change a mapping", weight: 1, do: changeMapping},
-	{name: "sign in", weight: 2, do: signIn},
-	{name: "offboard a person", weight: 1, do: changePerson},
+	{name: "sign in", weight: 2, do: signIn, often: []string{"offboard a person", "change a mapping"}},
+	{name: "offboard a person", weight: 1, do: changePerson, often: []string{"offboard a person", "sign in"}},
 
 	{name: "save a backup", weight: 2, do: saveBackup},
 	{name: "restore a backup", weight: 1, do: restoreBackup},
@@ -76,13 +77,15 @@ func (r *run) furnish() {
 		r.setRoles("", account, roles[i%2:])
 		r.createToken("", spec.Name{Account: account, Name: "a"}, spec.TokenOptions{})
 	}
+	r.createToken("", spec.Name{Account: accounts[0], Name: "b"}, spec.TokenOptions{Expires: slices.Max(r.scale.expires), Renewable: true})
 	for i, service := range services {
-		r.edit("", service, setRule("a", []spec.Rule{{Accounts: []string{"shop/*"}}, {Accounts: []string{"shop/web"}}, {Roles: roles[:1]}}[i]))
+		r.edit("", service, setRule("a", []spec.Rule{{Accounts: []string{"shop/*"}}, {Accounts: []string{"shop/web"}, Methods: []string{"GET"}, Paths: []string{"/orders/*"}}, {Roles: roles[:1]}}[i]))
 		r.edit("", service, setOutage(r.scale.outage[(i+1)%len(r.scale.outage)]))
 	}
 	r.keys = []spec.ID{r.newID()}
 	r.putIssuer(publicURL)
 	r.putTrust("", spec.Name{Account: accounts[0], Name: "a"}, spec.Trust{Subject: "job:web*"})
+	r.putTrust("", spec.Name{Account: accounts[1], Name: "a"}, spec.Trust{Subject: "job:cron", SingleUse: true})
 	changeUser(r)
 	r.putMapping("a", spec.Mapping{Group: "staff", Roles: roles[:1]})
 }

@@ -3,6 +3,7 @@
 package soak_test
 
 import (
+	"cmp"
 	"crypto/rand"
 	"fmt"
 	"net/http"
@@ -107,6 +108,12 @@ func renewToken(r *run) {
 	if deadlines := r.state().Deadlines(holder.Credential); r.calendar != nil && r.oneIn(2) { // until just before or after it is due
 		r.calendar.passUntil(deadlines[1].Add(pick(r, -time.Second, time.Second, time.Second)))
 	}
+	if r.renew(holder); r.oneIn(2) {
+		r.renew(holder)
+	}
+}
+
+func (r *run) renew(holder *credential) {
 	id, now := r.newID(), r.now()
 	file := r.file(fmt.Sprint(id, ".token"), holder.value)
 	got := r.perform("jeton token renew, with "+holder.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool {
@@ -168,11 +175,20 @@ func logIn(r *run) {
 		l.Service, l.Outlast = pick(r, services...), r.oneIn(2)
 	}
 	if with.user != "" {
-		l = spec.Login{With: with.Credential}
+		l = r.passwordLogin(with)
 	}
 	if token, got := r.logIn(with, l); got.ok {
 		r.handPair(token, decode[pair](got), "from "+with.label)
 	}
+}
+
+// passwordLogin asks only for roles that the user has, because Elasticsearch's API ignores an unknown scope.
+func (r *run) passwordLogin(with *credential) spec.Login {
+	l := spec.Login{With: with.Credential}
+	if role := pick(r, roles...); strings.Contains(r.state().Authenticate(l.With, spec.At(r.now())).Roles, role) && r.oneIn(2) {
+		l.Only = spec.Narrowing{role}
+	}
+	return l
 }
 
 // accountOf returns the account that the holder of a credential names, which is mostly the right one.
@@ -181,6 +197,9 @@ func (r *run) accountOf(c spec.Credential) string {
 		if name, exists := r.state().TokenOf(secret); exists {
 			return name.Account
 		}
+	}
+	if jwt, isJWT := c.(spec.JWT); isJWT && jwt.Subject == "job:cron" && !r.oneIn(4) {
+		return accounts[1]
 	}
 	return pick(r, accounts[0], pick(r, accounts...))
 }
@@ -194,8 +213,8 @@ func (r *run) logIn(with *credential, l spec.Login) (spec.AccessToken, reply) {
 		return ok
 	}}
 	if with.user != "" {
-		body := fmt.Sprintf(`{"grant_type":"password","username":%q,"password":%q}`, with.user, with.value)
-		return token, r.perform("a login with "+with.label, c, func() reply { return r.request(administrator, http.MethodPost, tokenPath, body) })
+		body := fmt.Sprintf(`{"grant_type":"password","username":%q,"password":%q,"scope":%q}`, with.user, with.value, cmp.Or(strings.Join(l.Only, " "), "full"))
+		return token, r.perform(fmt.Sprint("a login with ", with.label, l.Only), c, func() reply { return r.request(administrator, http.MethodPost, tokenPath, body) })
 	}
 	form := formOf(l)
 	text := fmt.Sprintf("a login with %s: %s", with.label, form.Encode())
@@ -225,7 +244,7 @@ func (r *run) handPair(token spec.AccessToken, p pair, origin string) {
 
 func refresh(r *run) {
 	if password := r.held(is[spec.Password]); password != nil && r.oneIn(2) {
-		if token, got := r.logIn(password, spec.Login{With: password.Credential}); got.ok {
+		if token, got := r.logIn(password, r.passwordLogin(password)); got.ok {
 			r.handPair(token, decode[pair](got), "from "+password.label)
 		}
 	}

@@ -57,7 +57,7 @@ func (r *run) refreshKeys() {
 }
 
 func (r *run) trustName() spec.Name {
-	return spec.Name{Account: pick(r, accounts[0], pick(r, accounts...)), Name: pick(r, "a", "b")}
+	return spec.Name{Account: pick(r, accounts[0], pick(r, accounts...)), Name: pick(r, "a", "a", "b")}
 }
 
 func putTrust(r *run) {
@@ -98,7 +98,7 @@ func deleteTrust(r *run) {
 
 func startWorkload(r *run) {
 	jwt := spec.JWT{
-		ID: r.newID(), Key: r.keys[len(r.keys)-1], Subject: pick(r, "job:web", "job:web", "job:web2", "job:cron"),
+		ID: r.newID(), Key: r.keys[len(r.keys)-1], Subject: pick(r, "job:web", "job:web2", "job:cron"),
 		Audience: pick(r, publicURL, publicURL, publicURL, otherAudience), Expires: r.now().Add(pick(r, r.scale.jwtExpiry...)).Truncate(time.Second),
 	}
 	r.tell("the platform signs a JWT with the key %d: sub=%s aud=%s exp=%s", jwt.Key, jwt.Subject, jwt.Audience, jwt.Expires.Sub(r.began))
