@@ -19,6 +19,7 @@ import (
 type entrance struct {
 	name, url string
 	host      *host
+	token     *tokenFile // of a guard
 	// process counts its starts and stops, so it is odd while the entrance is down.
 	process int
 	alone   time.Time // see spec.Call
@@ -145,6 +146,9 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 		return
 	}
 	c.Answered, c.Skew, c.Alone, c.Known, c.Recovering = time.Now(), e.skew, at.alone, at.known[who], at.readyAt.After(c.Sent)
+	if at.token != nil && at.token.readyAt.After(c.Sent) { // a guard whose token is refused gives up its callers
+		c.Recovering, at.known = true, nil
+	}
 	// A node needs a leader whenever it has no lease, and a gateway then asks the next node.
 	c.Recovering = c.Recovering || at.host.isNode && at.alone.IsZero() && c.Sent.Before(e.shaken)
 	if e.calmAt.IsZero() || e.calmAt.After(c.Sent) {

@@ -199,7 +199,7 @@ func (e *estate) endGuard(kill bool) {
 	e.tell("%s %s", g.name, map[bool]string{true: "is killed", false: "shuts down gracefully"}[kill])
 	server := g.server
 	e.locked(func() {
-		if kill || time.Now().Before(g.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet
+		if kill || time.Now().Before(g.readyAt) || time.Now().Before(g.token.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet
 			e.lose(&g.entrance, g.service)
 		}
 		g.process, g.server, g.alone, g.loss = g.process+1, nil, time.Time{}, nil

@@ -22,6 +22,9 @@ import (
 // tokenLifetime leaves a value three outage times when it is renewed.
 const tokenLifetime = 20 * time.Minute
 
+// repeatTime is more than a holder needs to notice a forgotten renewal, repeat it, and log in again.
+const repeatTime = 2 * time.Minute
+
 // forever stands for a time that is not yet known.
 var forever = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
@@ -44,7 +47,6 @@ type tokenFile struct {
 type guard struct {
 	entrance
 	service string
-	token   *tokenFile
 	server  *commandtest.Server
 }
 
@@ -70,7 +72,9 @@ func (e *estate) newTokenFile(account, name string, unattended func() bool) *tok
 					f.value, f.renewed, f.repeats = string(value), append(f.renewed, time.Now()), false
 				}
 				if !e.history.Present().Identifies(f.secret, time.Now()) || !e.hasMajority() || f.unattended() {
-					hindered = time.Now()
+					if hindered = time.Now(); f.repeats && !f.readyAt.Equal(forever) {
+						f.readyAt = time.Now().Add(repeatTime)
+					}
 				}
 				age := time.Since(f.renewed[len(f.renewed)-1])
 				if age > tokenLifetime-time.Minute && time.Since(hindered) < 2*time.Minute {
@@ -122,7 +126,6 @@ func (e *estate) deliverToGuards() {
 	for _, g := range e.guards {
 		if e.needsPerson(g.token) {
 			e.deliver(g.token)
-			e.locked(func() { g.readyAt = time.Now().Add(settling) })
 		}
 	}
 }
@@ -165,7 +168,9 @@ func (e *estate) startGuard(g *guard) {
 	g.server = commandtest.StartOn(e.t, host.machine(), e.allNodes(),
 		"guard", g.service, "--token-file", g.token.path, "--listen", strings.TrimPrefix(g.url, "http://"), "--upstream", e.upstream)
 	g.server.Ready()
-	e.locked(func() { g.entrance = entrance{name: g.name, url: g.url, host: host, process: g.process + 1} })
+	e.locked(func() {
+		g.entrance = entrance{name: g.name, url: g.url, host: host, token: g.token, process: g.process + 1}
+	})
 }
 
 // startCallers starts busy callers, and idle ones whose access tokens expire between their calls.
@@ -242,7 +247,7 @@ func (e *estate) goBack(to time.Time) (lockedOut []*tokenFile) {
 				lockedOut = append(lockedOut, f)
 			}
 		default:
-			f.readyAt, f.repeats = time.Now().Add(2*time.Minute), true
+			f.readyAt, f.repeats = time.Now().Add(repeatTime), true
 		}
 	}
 	return lockedOut
@@ -284,11 +289,6 @@ func (e *estate) setReady(at time.Time) {
 	defer e.mu.Unlock()
 	for _, entrance := range e.entrances() {
 		entrance.readyAt, entrance.known = at, nil
-	}
-	for _, g := range e.guards {
-		if g.token.readyAt.After(at) && !g.token.readyAt.Equal(forever) {
-			g.readyAt = g.token.readyAt.Add(settling)
-		}
 	}
 }
 

@@ -104,7 +104,10 @@ func calendarOf(t *testing.T, seed uint64) *run {
 }
 
 func estateOf(t *testing.T, seed uint64) *run {
-	return play(t, playEstate, draw(seed, estateSteps, 70)).report(t, fmt.Sprintf(repeatWith, "estate", seed))
+	// A failure within virtual time also shows the logs of the nodes, guards and proxies.
+	return play(t, func(t *testing.T, plan []move) *run {
+		return playEstate(t, plan).report(t, fmt.Sprintf(repeatWith, "estate", seed))
+	}, draw(seed, estateSteps, 70))
 }
 
 const repeatWith = "Repeat it with: make soak DRIVER=%s SEED=%d RUNS=1"
