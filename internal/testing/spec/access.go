@@ -68,7 +68,7 @@ func (s *State) Require(c Credential, r Requirement, at Moment) Answer {
 			return false
 		case c.Audience != "" && c.Audience != r.Audience && (r.Audience != "" || c.Audience == ListedAudience):
 			return false
-		case r.Account != "" && !(c.IsAccount && matchesAccount([]string{r.Account}, c.Name)):
+		case r.Account != "" && (!c.IsAccount || !matchesAccount([]string{r.Account}, c.Name)):
 			return false
 		}
 		return r.Role == "" || slices.Contains(s.existing(c.Roles), r.Role)

@@ -37,7 +37,7 @@ func (c *calendar) exceedBudget() {
 // editFiles adds a file token or a file user, or removes the one that is there.
 func (c *calendar) editFiles() {
 	name, id := pick(c.run, "elastic/kibana", "fay"), c.newID()
-	isAccount, password, old := name != "fay", fmt.Sprint("a password, number ", id), c.fileSecrets[name]
+	isAccount, password, old := name != "fay", passwordOf(id), c.fileSecrets[name]
 	args := map[[2]bool][]string{
 		{true, true}: {"service-tokens", "create", name, "a"}, {true, false}: {"service-tokens", "delete", name, "a"},
 		{false, true}: {"users", "useradd", name, "-p", password}, {false, false}: {"users", "userdel", name},

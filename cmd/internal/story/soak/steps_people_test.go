@@ -18,18 +18,16 @@ var (
 )
 
 func changeUser(r *run) {
-	name, id, given := pick(r, users...), r.newID(), r.some(roles...)
-	password := fmt.Sprint("a password, number ", id)
+	name, id, given := pick(r, users...), r.newID(), pick(r, roles, r.some(roles...))
 	edit := func(f func(*spec.User)) change {
 		return change{about: nobody, effect: func(s *spec.State) bool { return s.EditUser(name, f) }}
 	}
-	var set reply
 	switch _, exists := r.state().Users[name]; {
 	case !exists:
-		set = r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.CreateUser(name, spec.User{ID: id, Password: id, Roles: given}) }},
-			"user", "create", name, "--role", strings.Join(given, ","), "--new-password-file", r.file("password", password))
+		r.createUser(name, given)
 	case r.oneIn(4):
-		set = r.jeton(edit(func(u *spec.User) { u.Password = id }), "user", "password", name, "--new-password-file", r.file("password", password))
+		r.jeton(edit(func(u *spec.User) { u.Password = id }), "user", "password", name, "--new-password-file", r.file("password", passwordOf(id)))
+		r.handPassword(spec.Password{User: name, ID: id}, name, passwordOf(id))
 	case r.oneIn(4):
 		r.jeton(edit(func(u *spec.User) { u.Roles = given }), "user", "create", name, "--replace", "--role", strings.Join(given, ","))
 	case r.oneIn(4):
@@ -38,9 +36,15 @@ func changeUser(r *run) {
 		disable := !r.state().Users[name].Disabled
 		r.jeton(edit(func(u *spec.User) { u.Disabled = disable }), "user", map[bool]string{true: "disable", false: "enable"}[disable], name)
 	}
-	if set.ok {
-		r.handPassword(spec.Password{User: name, ID: id}, name, password)
-	}
+}
+
+func passwordOf(id spec.ID) string { return fmt.Sprint("a password, number ", id) }
+
+func (r *run) createUser(name string, roles []string) {
+	id := r.newID()
+	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.CreateUser(name, spec.User{ID: id, Password: id, Roles: roles}) }},
+		"user", "create", name, "--role", strings.Join(roles, ","), "--new-password-file", r.file("password", passwordOf(id)))
+	r.handPassword(spec.Password{User: name, ID: id}, name, passwordOf(id))
 }
 
 func (r *run) handPassword(c spec.Credential, user, password string) {
@@ -71,7 +75,7 @@ func signIn(r *run) {
 		_, ok := s.SignIn(name, in, id, now)
 		return ok
 	}}, func() reply {
-		value := r.place.signIn(name, in)
+		value := r.signIn(name, in)
 		return reply{ok: value != "", out: value}
 	})
 	if got.ok {

@@ -86,7 +86,7 @@ func (r *run) furnish() {
 	r.putIssuer(publicURL)
 	r.putTrust("", spec.Name{Account: accounts[0], Name: "a"}, spec.Trust{Subject: "job:web*"})
 	r.putTrust("", spec.Name{Account: accounts[1], Name: "a"}, spec.Trust{Subject: "job:cron", SingleUse: true})
-	changeUser(r)
+	r.createUser(users[0], roles)
 	r.putMapping("a", spec.Mapping{Group: "staff", Roles: roles[:1]})
 }
 
