@@ -29,6 +29,7 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		renew(true)
 
 		s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))
+		mustPut(t, s.Node, orders, `{"outage":"1h","allow":{"web":{"accounts":["shop/web"],"methods":["GET"]}}}`)
 		// These forms find nothing left to revoke.
 		const warning = "a guard of shop/orders is unreachable"
 		s.kim.expect(404, warning)(s.kim.send("delete-rule-of-service", "service=shop/orders", "rule=gone"))

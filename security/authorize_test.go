@@ -707,6 +707,7 @@ var withoutIdentity = map[string]string{
 	"KeepKeys":              "the leader fetches the keys of issuers",
 	"KeepOutages":           "the program that runs the node",
 	"StopOutages":           "the program that runs the node",
+	"Removing":              "package admin, once it has authorized the removal",
 	"LocalOutages":          "the node's metrics, which need their own privilege",
 	"LocalCalls":            "the node's metrics, which need their own privilege",
 	"LocalBudgets":          "the node's metrics, which need their own privilege",

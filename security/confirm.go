@@ -51,11 +51,12 @@ func (p *proposer) confirm(ctx context.Context, r Revocations) error {
 		return err
 	}
 	index := state.LastRevocation()
-	var confirmation peer.Confirmation
-	if index > p.acknowledged.Load() {
-		if confirmation, err = p.barrier(ctx); err != nil {
-			return err
-		}
+	confirmation, err := p.barrier(ctx, index)
+	if err != nil {
+		return err
+	}
+	if confirmation.Members > 0 {
+		reportOf(ctx).confirmed(confirmation)
 	}
 	var what revoked
 	if !r.All {
@@ -67,12 +68,14 @@ func (p *proposer) confirm(ctx context.Context, r Revocations) error {
 // barrier waits until no lease covers a state without the last revocation, which may have timed out, or may still
 // be waiting. Only a log entry has a barrier, so it deletes a user that cannot exist. The node does that by itself,
 // because the revocation may have been that of the caller's own credential.
-func (p *proposer) barrier(ctx context.Context) (peer.Confirmation, error) {
+func (p *proposer) barrier(ctx context.Context, last uint64) (peer.Confirmation, error) {
+	if last <= p.acknowledged.Load() {
+		return peer.Confirmation{}, nil
+	}
 	own, report := WithReport(withCondition(WithRequest(ctx, nil), ""))
 	if _, err := p.outcomeOf(own, &fsm.DeleteUser{}); err != nil {
 		return peer.Confirmation{}, err
 	}
 	confirmation, _ := report.Confirmation()
-	reportOf(ctx).confirmed(confirmation)
 	return confirmation, nil
 }

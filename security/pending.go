@@ -198,7 +198,12 @@ func (s *Service) uninformedGuards(ctx context.Context, body []byte) ([]byte, er
 // warnAboutUnknown is for a revocation that has found nothing in an up-to-date state. A node or a guard that
 // is cut off may still know the credential.
 func (p *proposer) warnAboutUnknown(ctx context.Context) error {
-	return p.confirm(ctx, Revocations{All: true})
+	index := p.state.Current().LastRevocation()
+	confirmation, err := p.barrier(ctx, index)
+	if err != nil {
+		return err
+	}
+	return p.warnAbout(ctx, revoked{}, index, confirmation)
 }
 
 // mention says whether the rules of a service can admit an account.

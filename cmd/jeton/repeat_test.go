@@ -17,6 +17,7 @@ import (
 
 const (
 	catalogFile    = "services:\n  shop/catalog: {outage: 1h, allow: {web: {accounts: [shop/web, mall/*]}}}\n"
+	narrowedFile   = "services:\n  shop/catalog: {outage: 1h, allow: {web: {accounts: [shop/web, mall/*], methods: [GET]}}}\n"
 	catalogWarning = "guard of shop/catalog is unreachable, and may admit it until "
 )
 
@@ -57,7 +58,9 @@ func TestACommandThatFindsNothingToRevokeStillWarns(t *testing.T) {
 		w.prints(w.apply(web), 0, "No changes", catalogWarning)
 		w.prints(w.apply("accounts: {shop/web: {enabled: false, description: stolen}}\n"), 0, "Applied", catalogWarning)
 		w.prints(w.apply(web+"roles: {new: {}}\n"), 0, "Applied", catalogWarning)
-		w.prints(w.apply(catalogFile), 0, "No changes", catalogWarning)
+		w.holdsEverywhere(w.apply(catalogFile)) // the guard has these rules
+		w.prints(w.apply(narrowedFile), 0, "Applied", catalogWarning)
+		w.prints(w.apply(narrowedFile), 0, "No changes", catalogWarning)
 		w.holdsEverywhere(w.apply(web, "--dry-run"))
 		w.holdsEverywhere(w.apply(web, "--check"))
 
@@ -129,7 +132,7 @@ func TestJSONOutputHasTheWarning(t *testing.T) {
 		w := newCatalog(t)
 		w.loseGuard()
 		for _, o := range []outcome{
-			w.apply(catalogFile, "-o", "json"), w.do("token rotate shop/web t -o json"), w.do("token revoke shop/web t -o json"),
+			w.apply(narrowedFile, "-o", "json"), w.do("token rotate shop/web t -o json"), w.do("token revoke shop/web t -o json"),
 		} {
 			var result struct {
 				Pending []struct {
