@@ -15,6 +15,7 @@ import (
 
 func TestALostGuardConcernsOnlyTheAccountsThatItCanHaveKnownToPass(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		const rules = `"outage":"1h","allow":{"readers":{"roles":["reader"]}`
 		c, _ := withService(t, 1, `{`+rules+`,"partner":{"accounts":["pay/api"]}}}`)

@@ -15,6 +15,7 @@ import (
 )
 
 func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t, "xpack.security.http.ssl.enabled=true", "xpack.security.authc.token.timeout=10s")
 		address, lines := testkit.FreeAddress(t), make(chan string, 1)
@@ -67,6 +68,7 @@ func TestGuardsAndProxiesFollowACARotation(t *testing.T) {
 
 // The outage begins at several points in the life of an access token, each time almost the outage time after a call.
 func TestAnIdleCallerOutlastsAnOutage(t *testing.T) {
+	testkit.Long(t)
 	for _, lastCall := range []time.Duration{55 * time.Second, 105 * time.Second} {
 		t.Run(lastCall.String(), func(t *testing.T) {
 			t.Parallel()
@@ -97,6 +99,9 @@ func TestAnIdleCallerOutlastsAnOutage(t *testing.T) {
 }
 
 func TestAProxyWithALongLivedTokenFollowsItsServiceAndItsSecret(t *testing.T) {
+	if testkit.RealTime {
+		t.Skip("the race detector is on, so each of its waits would really take eleven minutes")
+	}
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newShop(t)
 		service, moved := s.record(s.serve(describe), `,"outage":"24h"`), s.serve(describe)

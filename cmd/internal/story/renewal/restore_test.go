@@ -76,6 +76,7 @@ func TestAHolderRepeatsTheRenewalThatARestoreForgot(t *testing.T) {
 }
 
 func TestGuardsAndProxiesRecoverFromARestore(t *testing.T) {
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		w := newWorld(t, 1)
 		upstream := testkit.Serve(t, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
