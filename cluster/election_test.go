@@ -100,6 +100,9 @@ func TestAVoterThatWasRestartedGetsTheNextRequestForItsVote(t *testing.T) {
 		"pre-vote": func() error {
 			return transport.RequestPreVote(id, to, &raft.RequestPreVoteRequest{RPCHeader: header}, new(raft.RequestPreVoteResponse))
 		},
+		"takeover": func() error { // except for this one, which starts an election
+			return transport.TimeoutNow(id, to, &raft.TimeoutNowRequest{RPCHeader: header}, new(raft.TimeoutNowResponse))
+		},
 	} {
 		tm.eventually("a connection in the pool", func() bool { return ask() == nil })
 		voter.stop()

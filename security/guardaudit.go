@@ -3,7 +3,6 @@ package security
 import (
 	"context"
 	"maps"
-	"path"
 	"slices"
 	"time"
 
@@ -20,20 +19,18 @@ const (
 	// lossNoticed is more than the time from a guard's last report until its node has dropped the session, and
 	// until the horizon of its row.
 	lossNoticed = 30 * time.Second
-	// guardLease is how long the guards of a previous process may still admit callers by its leases.
-	guardLease = 2 * time.Second
 )
 
 // newGuardUses returns the log of what guards admit. crashed is set if the previous process had guards, and
-// did not stop in order.
+// did not shut down gracefully.
 func newGuardUses(t *auditTrail, crashed bool) *guarduses.Log {
 	uses := guarduses.New(func(e audit.Event) {
 		if t.wants(e.Kind) {
 			t.auditor.Record(e)
 		}
 	}, t.drain)
-	if crashed {
-		uses.Missing("", 0, time.UnixMilli(0), t.now().Add(guardLease))
+	if crashed { // its guards may still admit callers by its leases
+		uses.Missing("", 0, time.UnixMilli(0), t.now().Add(lending.DefaultLength))
 	}
 	return uses
 }
@@ -68,10 +65,10 @@ func (s *Service) lostGuards(ctx context.Context, state *fsm.State) (lost []*fsm
 	own := map[string]bool{}
 	keys, _ := s.outages.Uninformed(ctx, 0) // every state has that index, and every session knows of it
 	for _, key := range keys {
-		own[path.Base(key)] = true
+		own[outage.DigestOf(key)] = true
 	}
 	for row := range state.Outages().Guards() {
-		if _, isMember := state.Member(row.Node); row.Vanished != 0 || !isMember || own[path.Base(row.Key)] {
+		if _, isMember := state.Member(row.Node); row.Vanished != 0 || !isMember || own[outage.DigestOf(row.Key)] {
 			lost = append(lost, row)
 		}
 	}

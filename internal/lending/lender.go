@@ -12,6 +12,9 @@ import (
 	"time"
 )
 
+// DefaultLength is that of a guard's lease, unless Config has another.
+const DefaultLength = 2 * time.Second
+
 // State is one immutable state of the node.
 type State interface {
 	comparable
@@ -94,7 +97,7 @@ type Lender[S State] struct {
 
 // New returns a Lender without sessions.
 func New[S State](cfg Config[S]) *Lender[S] {
-	cfg.Length, cfg.Grain = cmp.Or(cfg.Length, 2*time.Second), cmp.Or(cfg.Grain, 100*time.Millisecond)
+	cfg.Length, cfg.Grain = cmp.Or(cfg.Length, DefaultLength), cmp.Or(cfg.Grain, 100*time.Millisecond)
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	if cfg.Unreported == nil {
 		cfg.Unreported = func(Guard, int64, time.Duration) {}

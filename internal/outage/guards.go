@@ -50,8 +50,8 @@ func keyOf(service, session string) string {
 	return service + "/" + base64.RawURLEncoding.EncodeToString(digest[:15])
 }
 
-// digestOf returns the end of a row's key, which alone identifies the row. It leaves a digest as it is.
-func digestOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
+// DigestOf returns the end of a row's key, which alone identifies the row. It leaves a digest as it is.
+func DigestOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
 
 // Admits reports whether a new session of the guard may have an outage time.
 func Admits(state *fsm.State, guard lending.Guard) bool {
@@ -196,7 +196,7 @@ func (k *Keeper) Uninformed(ctx context.Context, index uint64) ([]string, error)
 	// Every revocation waits for this list, which one team can fill with vanished guards of long names.
 	if k.cfg.State.Current().Level() >= digestsLevel {
 		for i, key := range keys {
-			keys[i] = digestOf(key)
+			keys[i] = DigestOf(key)
 		}
 	}
 	return keys, err

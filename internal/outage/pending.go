@@ -37,7 +37,7 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 	rows, uninformed := state.Outages(), map[string]bool{}
 	for _, keys := range answers {
 		for _, key := range keys {
-			uninformed[digestOf(key)] = true
+			uninformed[DigestOf(key)] = true
 		}
 	}
 	// A lease that is granted from now on covers the revocation.
@@ -47,7 +47,7 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 		}
 	}
 	for guard := range rows.Guards() {
-		if _, answered := answers[guard.Node]; answered && !uninformed[digestOf(guard.Key)] {
+		if _, answered := answers[guard.Node]; answered && !uninformed[DigestOf(guard.Key)] {
 			continue
 		}
 		service, exists := rows.Service(guard.Service)

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A Loss is a guard or a node that has vanished, or is cut off. Only a Loss justifies a warning.
+// A Loss is a guard or a node that has vanished, or is partitioned. Only a Loss justifies a warning.
 type Loss struct {
 	Service string // of a guard; empty for a node
 	Lost    time.Time
