@@ -89,7 +89,7 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 	if service.isPublic(r) {
 		return Answer{Passes: true}
 	}
-	if r.Header != service.TokenHeader && (service.TokenHeader != "" || r.Header != "Authorization" && r.Header != "X-Api-Key") {
+	if !service.reads(r.Header) {
 		c = nil
 	}
 	if callers := s.bearerAt(service, c, at); len(callers) > 0 {
@@ -146,6 +146,11 @@ func (s *State) Explain(account string, only Narrowing, r Request) (outcome stri
 		return "allowed"
 	}
 	return "refused"
+}
+
+// reads reports whether a credential in that header counts.
+func (service Service) reads(header string) bool {
+	return header == service.TokenHeader || service.TokenHeader == "" && (header == "Authorization" || header == "X-Api-Key")
 }
 
 func (service Service) isPublic(r Request) bool {

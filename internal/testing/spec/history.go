@@ -97,7 +97,7 @@ const (
 func (h *History) Judge(c Call) (Verdict, error) {
 	possible, certain := h.answers(c)
 	switch {
-	case c.Refused && certain && !c.Recovering:
+	case c.Refused && certain && !c.Recovering && !h.challenged(c):
 		return MustPass, fmt.Errorf("available: it may remain undecided, but is valid as %+v", possible[0])
 	case c.Got.Passes && !slices.ContainsFunc(possible, c.shows):
 		if err := h.excuse(c); err != nil {
@@ -117,6 +117,13 @@ func (h *History) Judge(c Call) (Verdict, error) {
 		return MustPass, fmt.Errorf("available: it must pass as %+v", possible[0])
 	}
 	return MustPass, nil
+}
+
+// challenged reports whether a call in an outage lacks a credential that the service needed when the outage began.
+func (h *History) challenged(c Call) bool {
+	return !c.Alone.IsZero() && slices.ContainsFunc(h.since(c.Alone.Add(-lease), c.Alone), func(known *Change) bool {
+		return !known.after.Services[c.Request.Service].reads(c.Request.Header) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
+	})
 }
 
 // shows reports whether the caller has seen that answer. Of an open request, it sees only that it is open.

@@ -145,6 +145,10 @@ func revokeValue(r *run) {
 		return
 	}
 	r.tell("%s has leaked", leaked.label)
+	r.revokeLeaked(leaked)
+}
+
+func (r *run) revokeLeaked(leaked *credential) {
 	r.jeton(change{revokes: true, anyStatus: !r.state().Identifies(leaked.Credential, r.now()), effect: func(s *spec.State) bool {
 		if secret, isSecret := leaked.Credential.(spec.Secret); isSecret {
 			return s.RevokeValue(secret)
@@ -152,6 +156,7 @@ func revokeValue(r *run) {
 		s.Invalidate(leaked.Credential)
 		return true
 	}}, "token", "revoke", "--value-file", r.file(fmt.Sprint(r.newID(), ".leak"), leaked.value))
+	r.repeat = func() { r.revokeLeaked(leaked) } // it may have expired by then
 }
 
 const tokenPath = "/_security/oauth2/token"
