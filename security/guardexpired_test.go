@@ -108,3 +108,16 @@ func TestOnlyTheServiceWithTooManyExpiredTokensLosesStreams(t *testing.T) {
 		t.Errorf("the expired tokens take %d bytes, want about 4 MiB", kept)
 	}
 }
+
+func TestTheStreamsOfOneServiceDoNotShortenTheTokensForAnother(t *testing.T) {
+	const streams = 1000 // over half of the namespace's limit, and of the account's
+	s := newOpenStreams(t, ordersName)
+	s.oauth.limit = 2 * streams
+	expectPermitted(t, s.serviceAs(elastic, "ads/feed", `{"outage": "1h", "allow": {"apps": {"accounts": ["apps/*"]}}}`))
+	s.add(ordersName, streams)
+	s.outliveTokens()
+	issued, err := s.CreateAccessTokenFor(t.Context(), s.worker, AccessRequest{Service: "ads/feed", Outlast: true})
+	if err != nil || issued.ExpiresIn != 2*time.Hour {
+		t.Errorf("the token lives for %s, want twice the outage time; error: %v", issued.ExpiresIn, err)
+	}
+}

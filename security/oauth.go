@@ -257,18 +257,21 @@ type TokenLimitError struct {
 // Unwrap returns the GrantError.
 func (e *TokenLimitError) Unwrap() error { return e.GrantError }
 
+// hasFewerTokens reports whether an owner is below a limit. Tokens that only a guard keeps do not count.
+func (o *oauthServer) hasFewerTokens(state *fsm.State, owner fsm.Owner, limit int) bool {
+	tokens := state.OAuthTokenList(owner.Username, owner.Realm).Len()
+	return tokens < limit || owner.Realm == realmServiceAccount.Name && tokens-o.directory.lapsedTokens(state).Tokens(owner.Username) < limit
+}
+
 // checkOwner refuses a token above the limit of its owner, or of the owner's namespace.
 func (o *oauthServer) checkOwner(ctx context.Context, owner fsm.Owner) error {
 	var full error
 	return o.checkRoom(ctx, owner,
 		func(state *fsm.State) bool {
-			tokens := state.OAuthTokenList(owner.Username, owner.Realm).Len()
-			if owner.Realm != realmServiceAccount.Name {
-				return tokens < o.limit
+			if owner.Realm == realmServiceAccount.Name {
+				full = o.directory.budgets(state).CheckLogin(state, owner.Username, func() budget.Lapsed { return o.directory.lapsedTokens(state) })
 			}
-			lapsed := func() budget.Lapsed { return o.directory.lapsedTokens(state) }
-			full = o.directory.budgets(state).CheckLogin(state, owner.Username, lapsed)
-			return full == nil && (tokens < o.limit || tokens-lapsed().Tokens(owner.Username) < o.limit)
+			return full == nil && o.hasFewerTokens(state, owner, o.limit)
 		},
 		func() string {
 			if full != nil {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/budget"
 )
 
 // outlasting returns how long an access token must live so that its client outlasts an outage of the service to
@@ -21,8 +22,8 @@ func (o *oauthServer) outlasting(owner Identity, kept fsm.Owner, r AccessRequest
 	case p.observes() && !p.ForwardKeys:
 		return 0 // everybody passes in an outage, and no 401 would tell a client that its token was revoked
 	case state.ValidAccessTokens(kept, o.now().UnixMilli()) >= maxTokensOfSecret/2,
-		state.OAuthTokenList(kept.Username, kept.Realm).Len() >= o.limit/2,
-		!o.directory.budgets(state).HasSpareLogins(state, kept.Username):
+		!o.hasFewerTokens(state, kept, o.limit/2),
+		!o.directory.budgets(state).HasSpareLogins(state, kept.Username, func() budget.Lapsed { return o.directory.lapsedTokens(state) }):
 		return 0 // a different team may choose the outage time, so it must not be able to fill a limit
 	}
 	return 2 * time.Duration(p.record.Outage) * time.Millisecond

@@ -97,20 +97,25 @@ func insteadOfNarrowing(before, after *fsm.State, b Budget) string {
 func LoginLimit(budget int64) int64 { return max(budget/4, 1<<20) }
 
 // HasSpareLogins reports whether the account's budget uses less than half of its limit for OAuth tokens.
-func (t *Table) HasSpareLogins(state *fsm.State, principal string) bool {
+func (t *Table) HasSpareLogins(state *fsm.State, principal string, lapsed func() Lapsed) bool {
 	stored, enforced := clustersettings.BudgetOf(state)
-	return !enforced || t.usage(state, t.Of(principal), fsm.UsageOfLogins) < LoginLimit(stored)/2
+	return !enforced || t.loginsBelow(state, t.Of(principal), LoginLimit(stored)/2, lapsed)
+}
+
+// loginsBelow calls lapsed only if the budget seems to have reached the limit.
+func (t *Table) loginsBelow(state *fsm.State, b Budget, limit int64, lapsed func() Lapsed) bool {
+	if state.Usage(fsm.UsageOfLogins, b.prefix) < limit {
+		return true
+	}
+	used := t.usage(state, b, fsm.UsageOfLogins)
+	return used < limit || used-lapsed().bytes[b] < limit
 }
 
 // CheckLogin returns an error, in words for the team, if the account's budget has no room for another OAuth token.
-// It calls lapsed only if the budget looks full.
 func (t *Table) CheckLogin(state *fsm.State, principal string, lapsed func() Lapsed) error {
 	stored, enforced := clustersettings.BudgetOf(state)
 	b, limit := t.Of(principal), LoginLimit(stored)
-	if !enforced || state.Usage(fsm.UsageOfLogins, b.prefix) < limit {
-		return nil
-	}
-	if used := t.usage(state, b, fsm.UsageOfLogins); used < limit || used-lapsed().bytes[b] < limit {
+	if !enforced || t.loginsBelow(state, b, limit, lapsed) {
 		return nil
 	}
 	return fmt.Errorf("the access tokens and used JWTs of %s take %s, the limit: let clients reuse each access token until it expires, "+
