@@ -104,8 +104,9 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 }
 
 // bearerAt counts the callers that a rule names: by their account or, if it has no accounts, by a role.
+// A deleted role counts too.
 func (s *State) bearerAt(service Service, c Credential, at Moment) []Caller {
-	return s.bearer(c, at, func(c Caller) bool { return c.IsAccount && service.couldAdmit(c.Name, s.existing(c.Roles)) })
+	return s.bearer(c, at, func(c Caller) bool { return c.IsAccount && service.couldAdmit(c.Name, c.Roles) })
 }
 
 // Continues says whether a request stays open at a guard. Its service has acted on the caller's name and

@@ -36,7 +36,7 @@ func (s *State) Restore(backup *State) {
 		s.Mappings = inBoth(present.Mappings, backup.Mappings)
 	}
 	s.People = inBoth(present.People, backup.People)
-	s.keepDisabled(present, backup)
+	s.keepOffboarded(present, backup)
 }
 
 // BringBack restores everything as it was. So does the first restore into a new cluster.
@@ -52,20 +52,19 @@ func (s *State) BringBack(backup *State) {
 	}
 	maps.Copy(s.UsedJWTs, present.UsedJWTs)
 	maps.Copy(s.Imported, present.Imported)
-	s.keepDisabled(&present)
+	s.keepOffboarded(&present)
 }
 
-// keepDisabled disables the people who are disabled in one of the states.
-func (s *State) keepDisabled(states ...*State) {
+// keepOffboarded disables the people who are disabled in one of the states, and remembers the deleted ones.
+func (s *State) keepOffboarded(states ...*State) {
 	for _, state := range states {
 		for name, p := range state.People {
-			if !p.Disabled {
-				continue
-			}
-			if !has(s.People, name) {
+			if (p.Disabled || p.Deleted) && !has(s.People, name) {
 				s.People[name] = p
 			}
-			s.SetPersonEnabled(name, false)
+			if p.Disabled {
+				s.SetPersonEnabled(name, false)
+			}
 		}
 	}
 }

@@ -41,7 +41,8 @@ func (s *State) CreateToken(name Name, id ID, o TokenOptions, now time.Time) boo
 	return true
 }
 
-// ImportKey skips a key that was imported before, unless revive is set and no token has it.
+// ImportKey skips a key that was imported before, unless revive is set and no token has it. Its earlier
+// access tokens stay revoked.
 func (s *State) ImportKey(name Name, id ID, o TokenOptions, revive bool, now time.Time) bool {
 	if _, present := s.TokenOf(Secret{id}); present || s.Imported[id] && !revive {
 		return has(s.Accounts, name.Account)
@@ -50,6 +51,7 @@ func (s *State) ImportKey(name Name, id ID, o TokenOptions, revive bool, now tim
 		return false
 	}
 	s.Imported[id] = true
+	s.invalidateIf(func(g Grant) bool { return g.From == Secret{id} })
 	return true
 }
 
@@ -66,6 +68,9 @@ func (s *State) TokenOf(c Secret) (Name, bool) {
 // RotateToken gives a token a new value. The old one works for the grace period, and never beyond the end of either.
 func (s *State) RotateToken(name Name, id ID, o TokenOptions, now time.Time) bool {
 	t, exists := s.Tokens[name]
+	if !t.Value.worksAt(now) && s.MaxLifetime > 0 {
+		o.Expires = min(o.Expires, s.MaxLifetime)
+	}
 	until, allowed := s.end(o.Expires, now)
 	switch {
 	case o.Expires > 0:
@@ -153,7 +158,7 @@ func (s *State) LogIn(l Login, id ID, now time.Time) (AccessToken, bool) {
 		if c.once != 0 {
 			s.UsedJWTs[c.once] = true
 		}
-		s.Grants[id] = Grant{Owner: c.Name, Access: true, Refresh: !c.IsAccount, First: id}
+		s.Grants[id] = Grant{Owner: c.Name, From: c.via, Access: true, Refresh: !c.IsAccount, First: id}
 		return AccessToken{id, c.via, now, expires, l.Only, l.Audience, l.Service}, true
 	}
 	return AccessToken{}, false

@@ -145,6 +145,7 @@ func (c *calendar) openManyStreams() {
 		return
 	}
 	c.tell("%d such logins, each with a stream: %+v", manyStreams, r)
+	c.busyUntil = c.now().Add(2 * c.scale.access)
 	form := formOf(l)
 	form.Set("client_secret", with.value)
 	for i := range manyStreams {

@@ -59,6 +59,8 @@ type run struct {
 	// overBudget is the namespace that is just over the budget, so that only reductions must work. The other
 	// one may be far over it.
 	overBudget string
+	// Until busyUntil, a caller may have used half of its limit, and then gets no token that outlasts an outage.
+	busyUntil time.Time
 
 	mu      sync.Mutex // the estate's callers use the rest too
 	history *spec.History

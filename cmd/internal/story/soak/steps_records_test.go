@@ -240,21 +240,32 @@ type (
 // applyFile replaces a whole account or service. A key that the file lacks gets its default.
 func applyFile(r *run) {
 	var file appliedFile
-	c, before := change{revokes: true}, r.state()
+	var c change
+	var effect func(before, s *spec.State) bool
 	if name := pick(r, slices.Concat(accounts, services)...); slices.Contains(accounts, name) {
 		a := spec.Account{Roles: r.some(roles...), Disabled: r.oneIn(3)}
 		file.Accounts = map[string]appliedAccount{name: {a.Roles, !a.Disabled}}
-		c.by, c.about.Account, c.effect = r.owner(name), name, func(s *spec.State) bool { return isNew(before.Accounts, s.Accounts, name) || s.PutAccount(name, a) }
+		c.by, c.about.Account, effect = r.owner(name), name, func(before, s *spec.State) bool {
+			return isNew(before.Accounts, s.Accounts, name) || s.PutAccount(name, a)
+		}
 	} else {
 		present, rule := r.state().Services[name], r.drawRule()
 		service := spec.Service{URL: present.URL, TokenHeader: present.TokenHeader, Outage: present.Outage, Rules: map[string]spec.Rule{"a": rule}}
 		file.Services = map[string]appliedService{name: {service.URL, service.TokenHeader, flagOf(service.Outage), map[string]appliedRule{"a": appliedRule(rule)}}}
-		c.about.Service, c.effect = name, func(s *spec.State) bool {
+		c.about.Service, effect = name, func(before, s *spec.State) bool {
 			return isNew(before.Services, s.Services, name) || s.PutService(name, service)
 		}
 	}
 	text, err := json.Marshal(file)
 	r.must(err)
 	r.tell("%s", text)
-	r.jeton(c, "apply", "-f", r.file(fmt.Sprint(r.newID(), ".json"), string(text)))
+	r.apply(r.file(fmt.Sprint(r.newID(), ".json"), string(text)), c, effect)
+}
+
+// apply looks anew at each repetition whether the file creates its record.
+func (r *run) apply(file string, c change, effect func(before, s *spec.State) bool) {
+	before := r.state()
+	c.revokes, c.effect = true, func(s *spec.State) bool { return effect(before, s) }
+	r.jeton(c, "apply", "-f", file)
+	r.repeat = func() { r.apply(file, c, effect) }
 }

@@ -177,7 +177,7 @@ func logIn(r *run) {
 	case 0:
 		l.Audience = pick(r, spec.ListedAudience, urlOf(pick(r, services...)))
 	case 1, 2:
-		l.Service, l.Outlast = pick(r, services...), r.oneIn(2)
+		l.Service, l.Outlast = pick(r, services...), r.oneIn(2) && r.now().After(r.busyUntil)
 	}
 	if with.user != "" {
 		l = r.passwordLogin(with)
