@@ -127,6 +127,20 @@ func (c AccessToken) callers(s *State, at Moment) (all []Caller) {
 	return all
 }
 
+// narrowed stands for the access tokens, with only some roles, that a transport gets for a credential.
+type narrowed struct {
+	from Credential
+	only Narrowing
+}
+
+func (c narrowed) callers(s *State, at Moment) (all []Caller) {
+	for _, caller := range c.from.callers(s, at) {
+		caller.Roles = c.only.Of(caller.Roles)
+		all = append(all, caller)
+	}
+	return all
+}
+
 // RefreshToken only gets a new pair. It identifies nobody.
 type RefreshToken struct{ Of AccessToken }
 

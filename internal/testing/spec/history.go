@@ -61,8 +61,9 @@ type Call struct {
 	Refused        bool   // the response blames the caller, and does not say that nothing could decide
 	// Opened is set if the call only observes a request that was admitted earlier, with that Answer.
 	Opened *Answer
-	// Proxied is set if a proxy or a transport has exchanged the credential for an access token.
+	// Proxied is set if a proxy or a transport has exchanged the credential for an access token, with Only these roles.
 	Proxied bool
+	Only    Narrowing
 
 	// Skew bounds the difference of the clocks.
 	Skew time.Duration
@@ -170,12 +171,17 @@ func (c Call) answersIn(s *State) []Answer {
 	if c.Proxied && s.Services[r.Service].TokenHeader != "" {
 		r.Header = s.Services[r.Service].TokenHeader
 	}
-	answers := []Answer{s.Check(c.Credential, r, early), s.Check(c.Credential, r, late)}
+	presented := c.Credential
+	if c.Only != nil {
+		presented = narrowed{c.Credential, c.Only}
+	}
+	answers := []Answer{s.Check(presented, r, early), s.Check(presented, r, late)}
 	// An observed service gets a request without an identity if no node names the caller, or a proxy's token is old.
 	if anonymous := s.Check(nil, r, early); anonymous.Passes && (c.Proxied || !c.Troubled.IsZero()) {
 		answers = append(answers, anonymous)
 	}
-	if c.Proxied && c.Credential.callers(s, late) == nil { // it needs a login even where anybody passes
+	mayLogIn := func(caller Caller) bool { return within(c.Only, s.existing(caller.Roles)) }
+	if c.Proxied && !slices.ContainsFunc(c.Credential.callers(s, late), mayLogIn) { // it needs a login even where anybody passes
 		answers = append(answers, Answer{})
 	}
 	// A guard stays with the trust that has admitted a JWT, even if a further trust matches since.

@@ -36,6 +36,11 @@ func (c *calendar) try(held *credential) {
 		c.compare(held, "introspection", s.Introspect(held.Credential, at), answerIf(token.Active, token.Username, strings.Fields(token.Scope)))
 	}
 
+	// Trying a valid refresh token would use it up, and a used one may return its pair again.
+	if refresh, is := held.Credential.(spec.RefreshToken); is && !s.Identifies(refresh, c.now()) && !s.Grants[refresh.Of.ID].Refreshed {
+		c.compare(held, "a refresh", spec.Answer{}, spec.Answer{Passes: c.requestRefresh(held).ok})
+	}
+
 	want, stated := c.drawRequirement()
 	req := newRequest(held, http.MethodGet, "/_jeton/auth/", "")
 	req.Header.Set("X-Jeton-Require", stated)

@@ -72,6 +72,9 @@ func (e *estate) probe() {
 // call sends a request, and has the model judge its outcome.
 func (e *estate) call(at *entrance, who caller, with *http.Client, base string, stream bool) {
 	req := requestFor(who.held, base, who.request).WithContext(e.ctx)
+	if who.holder != nil && who.holder.isProxy { // many programs insist on a credential of their own
+		req.Header.Set("Authorization", "Bearer placeholder")
+	}
 	e.mu.Lock()
 	process, c := at.process, spec.Call{Request: who.request, Sent: time.Now()}
 	if stream = stream && e.streaming < 8; stream {
@@ -157,6 +160,7 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 	var label string
 	if h := who.holder; h != nil {
 		c.Credential, c.Proxied, c.Recovering, label = h.token.secret, true, c.Recovering || h.token.readyAt.After(c.Sent), h.name
+		c.Only = h.only
 	} else if label = who.held.label; c.Credential == nil {
 		c.Credential = who.held.Credential
 	}

@@ -56,6 +56,7 @@ type holder struct {
 	token   *tokenFile
 	guard   *guard
 	isProxy bool
+	only    spec.Narrowing // of a transport
 	every   time.Duration
 	stop    func()
 }
@@ -177,7 +178,7 @@ func (e *estate) startGuard(g *guard) {
 func (e *estate) startCallers() {
 	for i, h := range []*holder{
 		{guard: e.guards[0], isProxy: true, every: 3 * time.Second}, {guard: e.guards[1], isProxy: true, every: 70 * time.Second},
-		{guard: e.guards[1], every: 4 * time.Second}, {guard: e.guards[0], every: 80 * time.Second}, {guard: e.guards[2], isProxy: true, every: 11 * time.Second},
+		{guard: e.guards[1], every: 4 * time.Second, only: roles[:1]}, {guard: e.guards[0], every: 80 * time.Second}, {guard: e.guards[2], isProxy: true, every: 11 * time.Second},
 	} {
 		account := accounts[i/3%2*(i%2)]
 		h.name = fmt.Sprintf("the %s of %s that calls every %s", map[bool]string{true: "proxy", false: "transport"}[h.isProxy], account, h.every)
@@ -193,13 +194,14 @@ func (e *estate) startCaller(h *holder) {
 	with, base, stop := &http.Client{Transport: testkit.Transport(e.t)}, h.guard.url, func() {}
 	if h.isProxy {
 		e.tally.saw("jeton proxy")
-		proxy := commandtest.StartOn(e.t, on, e.allNodes(), "proxy", h.guard.service+"=0",
+		environ := append(e.allNodes(), "JETON_TOKEN="+e.issued[0].value) // the flag takes precedence
+		proxy := commandtest.StartOn(e.t, on, environ, "proxy", h.guard.service+"=0",
 			"--account", h.token.name.Account, "--token-file", h.token.path, "--to", h.guard.service+"="+h.guard.url)
 		base, stop = proxy.Ready(), func() { proxy.Stop() }
 	} else {
 		jeton, err := client.New(client.Config{URL: e.urls(), CAFile: e.caFile, Dialer: on, Logger: slog.New(slog.DiscardHandler)})
 		e.must(err)
-		with.Transport = jeton.Transport(client.Login{Account: h.token.name.Account, Token: client.File(h.token.path), Service: h.guard.service}, with.Transport)
+		with.Transport = jeton.Transport(client.Login{Account: h.token.name.Account, Token: client.File(h.token.path), Service: h.guard.service, Roles: h.only}, with.Transport)
 		e.calls.Go(func() { // the timer of systemd
 			for sleep(ctx, 30*time.Second) {
 				commandtest.Run(e.t, []string{"jeton", "token", "renew", "--file", h.token.path}, nil, new(strings.Builder), new(strings.Builder), e.allNodes())

@@ -129,7 +129,7 @@ func newEstate(t *testing.T) *estate {
 	e.network = &network{Machine: testkit.Machine(t), nodes: map[string]*host{}, changed: make(chan struct{})}
 	e.run = newRun(t, e, scale{
 		access:  30 * time.Second,
-		expires: []time.Duration{0, 0, 2 * time.Minute, 6 * time.Minute}, grace: []time.Duration{0, time.Minute},
+		expires: []time.Duration{0, time.Minute, 2 * time.Minute, 6 * time.Minute}, grace: []time.Duration{0, time.Minute},
 		outage: []time.Duration{0, 3 * time.Minute, 2 * time.Minute}, jwtExpiry: []time.Duration{time.Minute, time.Hour},
 	})
 	e.estate, e.platform, e.caFile = e, testissuer.NewWith(t, "ES256"), filepath.Join(e.dir, "ca.crt")

@@ -35,7 +35,7 @@ var userSteps = []step{
 	{name: "trespass", weight: 1, do: trespass},
 	{name: "repeat a revocation", weight: 4, do: repeatRevocation},
 
-	{name: "create a token", weight: 7, do: createToken},
+	{name: "create a token", weight: 7, do: createToken, often: []string{"partition a guard", "break all nodes"}},
 	{name: "import a key", weight: 2, do: importKey},
 	{name: "rotate a token", weight: 3, do: rotateToken, often: []string{"rotate a token", "revoke a value", "wait"}},
 	{name: "renew a token", weight: 3, do: renewToken},
@@ -43,8 +43,8 @@ var userSteps = []step{
 	{name: "revoke a value", weight: 2, do: revokeValue, atOnce: true},
 
 	{name: "log in", weight: 8, do: logIn, often: []string{"log in", "invalidate a token", "revoke a value", "rotate a token", "refresh"}},
-	{name: "refresh", weight: 2, do: refresh},
-	{name: "invalidate a token", weight: 2, do: invalidate, atOnce: true},
+	{name: "refresh", weight: 2, do: refresh, often: []string{"invalidate a token", "wait"}},
+	{name: "invalidate a token", weight: 2, do: invalidate, atOnce: true, often: []string{"invalidate an owner's tokens"}},
 	{name: "invalidate an owner's tokens", weight: 1, do: invalidateAll, atOnce: true},
 
 	{name: "put the issuer", weight: 1, do: putIssuer},

@@ -50,6 +50,9 @@ func flagsOf(o spec.TokenOptions) (flags []string) {
 func createToken(r *run) {
 	name := r.tokenName(false)
 	r.createToken(r.owner(name.Account), name, spec.TokenOptions{Expires: pick(r, r.scale.expires...), Only: r.narrowing(), Renewable: r.oneIn(3)})
+	if newest := r.issued[len(r.issued)-1]; is[spec.Secret](newest.Credential) && r.oneIn(2) {
+		r.logInWith(newest)
+	}
 }
 
 func (r *run) createToken(by string, name spec.Name, o spec.TokenOptions) {
@@ -169,9 +172,12 @@ type pair struct {
 
 func logIn(r *run) {
 	with := r.held(func(c spec.Credential) bool { return is[spec.Secret](c) || is[spec.JWT](c) || is[spec.Password](c) })
-	if with == nil {
-		return
+	if with != nil {
+		r.logInWith(with)
 	}
+}
+
+func (r *run) logInWith(with *credential) {
 	l := spec.Login{With: with.Credential, Account: r.accountOf(with.Credential), Only: r.narrowing()}
 	switch r.random.IntN(6) {
 	case 0:
@@ -266,12 +272,14 @@ func refresh(r *run) {
 	got := r.perform("a refresh with "+old.label, change{about: spec.Subject{Nobody: true}, anyStatus: repeated, effect: func(s *spec.State) bool {
 		_, ok := s.Refresh(presented, id, now)
 		return ok
-	}}, func() reply {
-		return r.request(administrator, http.MethodPost, tokenPath, fmt.Sprintf(`{"grant_type":"refresh_token","refresh_token":%q}`, old.value))
-	})
+	}}, func() reply { return r.requestRefresh(old) })
 	if got.ok {
 		r.handPair(token, decode[pair](got), "from a refresh")
 	}
+}
+
+func (r *run) requestRefresh(with *credential) reply {
+	return r.request(administrator, http.MethodPost, tokenPath, fmt.Sprintf(`{"grant_type":"refresh_token","refresh_token":%q}`, with.value))
 }
 
 func invalidate(r *run) {
@@ -294,7 +302,7 @@ func invalidate(r *run) {
 }
 
 func invalidateAll(r *run) {
-	owner := pick(r, slices.Concat(accounts, users)...)
+	owner := pick(r, users[0], pick(r, slices.Concat(accounts, users)...))
 	body := fmt.Sprintf(`{"username":%q}`, owner)
 	r.perform("DELETE "+tokenPath+" "+body, change{revokes: true, endsLogins: owner, anyStatus: true, effect: func(s *spec.State) bool {
 		s.InvalidateAll(owner)

@@ -102,7 +102,10 @@ func startWorkload(r *run) {
 		Audience: pick(r, publicURL, publicURL, publicURL, otherAudience), Expires: r.now().Add(pick(r, r.scale.jwtExpiry...)).Truncate(time.Second),
 	}
 	r.tell("the platform signs a JWT with the key %d: sub=%s aud=%s exp=%s", jwt.Key, jwt.Subject, jwt.Audience, jwt.Expires.Sub(r.began))
-	r.hand(jwt, r.platform.Sign(testissuer.Claims{
+	held := r.hand(jwt, r.platform.Sign(testissuer.Claims{
 		"iss": r.platform.URL, "sub": jwt.Subject, "aud": jwt.Audience, "iat": r.now().Unix(), "exp": jwt.Expires.Unix(), "jti": fmt.Sprint(jwt.ID),
 	}), "JWT")
+	if r.oneIn(2) {
+		r.logInWith(held)
+	}
 }
