@@ -75,9 +75,7 @@ func (g *Guard) borrow(ctx context.Context) {
 			compass.backoff = compass.backoff.afterTimeout()
 		}
 		if refusesGuard(err) {
-			g.mu.Lock()
-			g.renounce(g.fallback)
-			g.mu.Unlock()
+			g.giveUpFallback(node)
 		}
 		if errors.Is(err, errNoMajority) {
 			c.current.Store(int32(node))
@@ -273,15 +271,24 @@ func (g *Guard) tell(node int, message leaseRequest) {
 	_, _ = g.exchange(ctx, node, message)
 }
 
-// leave renounces the fallback of a Guard that is closed between two sessions, so that revocations do not warn
-// about it.
-func (g *Guard) leave() {
+// giveUpFallback renounces the fallback of a Guard between two sessions. It tells a node at once, because there may
+// be no next session, and revocations would warn about the Guard until its outage time expires.
+func (g *Guard) giveUpFallback(node int) {
 	g.mu.Lock()
 	unused := g.fallback == nil || g.fallback.renounced
-	g.replaceFallback(nil)
+	g.renounce(g.fallback)
 	message := leaseRequest{End: true, Forget: slices.Clone(g.renounced)}
 	g.mu.Unlock()
 	if !unused {
-		g.tell(int(g.checker.client.current.Load()), message)
+		g.wakeWatch()
+		g.tell(node, message)
 	}
+}
+
+// leave ends the fallback of a Guard that is closed.
+func (g *Guard) leave() {
+	g.giveUpFallback(int(g.checker.client.current.Load()))
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.replaceFallback(nil)
 }

@@ -123,3 +123,20 @@ func TestConfirmationsAtSeveralNodesDoNotCauseFurtherOnes(t *testing.T) {
 		}
 	})
 }
+
+func TestAGuardThatReturnsToADeletedServiceCausesNoMoreWarnings(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 1, outlastsAnHour)
+		g := startGuard(t, c, guardedName, c.Nodes...)
+		g.awaitLease()
+		g.cut.Store(allNodes)
+		g.awaitOutage()
+		time.Sleep(15 * time.Second) // until its last message has failed, and the node has given up its session
+		wantPending(t, c.Leader(), http.MethodDelete, guardedPath, "", guardedName)
+
+		g.cut.Store(0)
+		awaitNoWarning(c, guardedPath)
+	})
+}
