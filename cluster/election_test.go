@@ -100,9 +100,6 @@ func TestAVoterThatWasRestartedGetsTheNextRequestForItsVote(t *testing.T) {
 		"pre-vote": func() error {
 			return transport.RequestPreVote(id, to, &raft.RequestPreVoteRequest{RPCHeader: header}, new(raft.RequestPreVoteResponse))
 		},
-		"takeover": func() error { // except for this one, which starts an election
-			return transport.TimeoutNow(id, to, &raft.TimeoutNowRequest{RPCHeader: header}, new(raft.TimeoutNowResponse))
-		},
 	} {
 		tm.eventually("a connection in the pool", func() bool { return ask() == nil })
 		voter.stop()
@@ -111,6 +108,24 @@ func TestAVoterThatWasRestartedGetsTheNextRequestForItsVote(t *testing.T) {
 		if err := ask(); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func TestAVoterThatWasRestartedGetsTheRequestToTakeOver(t *testing.T) {
+	t.Parallel()
+	tm := newTeam(t, 3)
+	followers := tm.others(tm.leader())
+	sender, voter := followers[0], followers[1] // a follower's own Raft does not use up the stale connection
+	transport, header := sender.wire.transport(), headerOf(sender.cfg.Self.ID)
+	id, to := raft.ServerID(voter.cfg.Self.ID), raft.ServerAddress(voter.cfg.Self.ID)
+	tm.eventually("a connection in the pool", func() bool {
+		return transport.RequestVote(id, to, &raft.RequestVoteRequest{RPCHeader: header}, new(raft.RequestVoteResponse)) == nil
+	})
+	voter.stop()
+	voter.restart()
+	voter.catchUp()
+	if err := transport.TimeoutNow(id, to, &raft.TimeoutNowRequest{RPCHeader: header}, new(raft.TimeoutNowResponse)); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -29,7 +29,7 @@ func newGuardUses(t *auditTrail, crashed bool) *guarduses.Log {
 			t.auditor.Record(e)
 		}
 	}, t.drain)
-	if crashed { // its guards may still admit callers by its leases
+	if crashed { // guards may still hold leases from the previous process
 		uses.Missing("", 0, time.UnixMilli(0), t.now().Add(lending.DefaultLength))
 	}
 	return uses

@@ -102,7 +102,8 @@ func (t *Table) HasSpareLogins(state *fsm.State, principal string, lapsed func()
 	return !enforced || t.loginsBelow(state, t.Of(principal), LoginLimit(stored)/2, lapsed)
 }
 
-// loginsBelow calls lapsed only if the budget seems to have reached the limit.
+// loginsBelow reports whether the budget's OAuth tokens take fewer bytes than the limit. It calls lapsed only if
+// they seem to have reached it.
 func (t *Table) loginsBelow(state *fsm.State, b Budget, limit int64, lapsed func() Lapsed) bool {
 	if state.Usage(fsm.UsageOfLogins, b.prefix) < limit {
 		return true

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// DefaultLength is that of a guard's lease, unless Config has another.
+// DefaultLength is how long a guard's lease lasts if Config does not say.
 const DefaultLength = 2 * time.Second
 
 // State is one immutable state of the node.

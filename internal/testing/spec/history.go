@@ -59,6 +59,7 @@ type Call struct {
 	Sent, Answered time.Time
 	Got            Answer // the zero Answer if it was refused, or not decided
 	Refused        bool   // the response blames the caller, and does not say that nothing could decide
+	Challenged     bool   // it is the 401 of a node
 	// Opened is set if the call only observes a request that was admitted earlier, with that Answer.
 	Opened *Answer
 	// Proxied is set if a proxy or a transport has exchanged the credential for an access token, with Only these roles.
@@ -98,7 +99,7 @@ const (
 func (h *History) Judge(c Call) (Verdict, error) {
 	possible, certain := h.answers(c)
 	switch {
-	case c.Refused && certain && !c.Recovering && !h.challenged(c):
+	case c.Refused && certain && !c.Recovering && !h.mayChallenge(c):
 		return MustPass, fmt.Errorf("available: it may remain undecided, but is valid as %+v", possible[0])
 	case c.Got.Passes && !slices.ContainsFunc(possible, c.shows):
 		if err := h.excuse(c); err != nil {
@@ -120,10 +121,12 @@ func (h *History) Judge(c Call) (Verdict, error) {
 	return MustPass, nil
 }
 
-// challenged reports whether a call in an outage lacks a credential that the service needed when the outage began.
-func (h *History) challenged(c Call) bool {
-	return !c.Alone.IsZero() && slices.ContainsFunc(h.since(c.Alone.Add(-lease), c.Alone), func(known *Change) bool {
-		return !known.after.Services[c.Request.Service].reads(c.Request.Header) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
+// mayChallenge reports whether a node in an outage has asked for a credential that the service needed when the
+// outage began.
+func (h *History) mayChallenge(c Call) bool {
+	return c.Challenged && !c.Alone.IsZero() && slices.ContainsFunc(h.since(c.Alone.Add(-lease), c.Alone), func(known *Change) bool {
+		service := known.after.Services[c.Request.Service]
+		return service.Outage > 0 && !service.reads(c.Request.Header) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
 	})
 }
 

@@ -104,7 +104,7 @@ type Trust struct {
 // Grant says which halves of an access token and its refresh token have not been revoked.
 type Grant struct {
 	Owner           string
-	From            Credential // of a login
+	From            Credential // with which the owner logged in
 	Access, Refresh bool
 	Refreshed       bool
 	First           ID // the grant from which refreshes have led to this one

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -36,8 +37,8 @@ func (c *calendar) try(held *credential) {
 		c.compare(held, "introspection", s.Introspect(held.Credential, at), answerIf(token.Active, token.Username, strings.Fields(token.Scope)))
 	}
 
-	// Trying a valid refresh token would use it up, and a used one may return its pair again.
-	if refresh, is := held.Credential.(spec.RefreshToken); is && !s.Identifies(refresh, c.now()) && !s.Grants[refresh.Of.ID].Refreshed {
+	// Trying a valid refresh token would use it up.
+	if refresh, is := held.Credential.(spec.RefreshToken); is && !s.Identifies(refresh, c.now()) && !c.mayRepeat(refresh) {
 		c.compare(held, "a refresh", spec.Answer{}, spec.Answer{Passes: c.requestRefresh(held).ok})
 	}
 
@@ -150,7 +151,7 @@ func (c *calendar) openManyStreams() {
 		return
 	}
 	c.tell("%d such logins, each with a stream: %+v", manyStreams, r)
-	c.busyUntil = c.now().Add(2 * c.scale.access)
+	c.busyUntil[path.Dir(l.Account)] = c.now().Add(2 * c.scale.access)
 	form := formOf(l)
 	form.Set("client_secret", with.value)
 	for i := range manyStreams {

@@ -72,11 +72,11 @@ func (e *estate) probe() {
 // call sends a request, and has the model judge its outcome.
 func (e *estate) call(at *entrance, who caller, with *http.Client, base string, stream bool) {
 	req := requestFor(who.held, base, who.request).WithContext(e.ctx)
-	if who.holder != nil && who.holder.isProxy { // many programs insist on a credential of their own
+	if who.holder != nil && who.holder.placeholder {
 		req.Header.Set("Authorization", "Bearer placeholder")
 	}
 	e.mu.Lock()
-	process, c := at.process, spec.Call{Request: who.request, Sent: time.Now()}
+	process, isNode, c := at.process, at.host.isNode, spec.Call{Request: who.request, Sent: time.Now()}
 	if stream = stream && e.streaming < 8; stream {
 		req.Header.Set("Accept", "text/event-stream")
 		with = &http.Client{Transport: with.Transport}
@@ -93,6 +93,7 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 			body, _ := io.ReadAll(resp.Body) // only for the message
 			outcome += " " + string(body)
 		}
+		c.Challenged = isNode && resp.StatusCode == http.StatusUnauthorized
 		// In an outage, a node may refuse a holder's access token that has expired.
 		if c.Refused = resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden; who.holder != nil {
 			c.Refused = resp.Header.Get("X-Jeton-Proxy-Error") == "login_failed"

@@ -59,6 +59,8 @@ type holder struct {
 	only    spec.Narrowing // of a transport
 	every   time.Duration
 	stop    func()
+	// placeholder is set if the program behind a proxy insists on sending a credential of its own.
+	placeholder bool
 }
 
 func (e *estate) newTokenFile(account, name string, unattended func() bool) *tokenFile {
@@ -177,7 +179,7 @@ func (e *estate) startGuard(g *guard) {
 // startCallers starts busy callers, and idle ones whose access tokens expire between their calls.
 func (e *estate) startCallers() {
 	for i, h := range []*holder{
-		{guard: e.guards[0], isProxy: true, every: 3 * time.Second}, {guard: e.guards[1], isProxy: true, every: 70 * time.Second},
+		{guard: e.guards[0], isProxy: true, every: 3 * time.Second, placeholder: true}, {guard: e.guards[1], isProxy: true, every: 70 * time.Second},
 		{guard: e.guards[1], every: 4 * time.Second, only: roles[:1]}, {guard: e.guards[0], every: 80 * time.Second}, {guard: e.guards[2], isProxy: true, every: 11 * time.Second},
 	} {
 		account := accounts[i/3%2*(i%2)]

@@ -59,8 +59,8 @@ type run struct {
 	// overBudget is the namespace that is just over the budget, so that only reductions must work. The other
 	// one may be far over it.
 	overBudget string
-	// Until busyUntil, a caller may have used half of its limit, and then gets no token that outlasts an outage.
-	busyUntil time.Time
+	// Until that time, a namespace may have used half of its limit, and then gets no token that outlasts an outage.
+	busyUntil map[string]time.Time
 
 	mu      sync.Mutex // the estate's callers use the rest too
 	history *spec.History
@@ -85,7 +85,8 @@ type credential struct {
 }
 
 func newRun(t *testing.T, p place, s scale) *run {
-	return &run{t: t, place: p, scale: s, dir: t.TempDir(), history: spec.NewHistory(), began: p.now(), random: rand.New(rand.NewPCG(1, 1))}
+	return &run{t: t, place: p, scale: s, dir: t.TempDir(), history: spec.NewHistory(), began: p.now(), random: rand.New(rand.NewPCG(1, 1)),
+		busyUntil: map[string]time.Time{}}
 }
 
 func (r *run) state() *spec.State {

@@ -262,7 +262,7 @@ func applyFile(r *run) {
 	r.apply(r.file(fmt.Sprint(r.newID(), ".json"), string(text)), c, effect)
 }
 
-// apply looks anew at each repetition whether the file creates its record.
+// apply checks again at each repetition whether the file creates its record.
 func (r *run) apply(file string, c change, effect func(before, s *spec.State) bool) {
 	before := r.state()
 	c.revokes, c.effect = true, func(s *spec.State) bool { return effect(before, s) }

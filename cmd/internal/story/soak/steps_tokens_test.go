@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -183,7 +184,7 @@ func (r *run) logInWith(with *credential) {
 	case 0:
 		l.Audience = pick(r, spec.ListedAudience, urlOf(pick(r, services...)))
 	case 1, 2:
-		l.Service, l.Outlast = pick(r, services...), r.oneIn(2) && r.now().After(r.busyUntil)
+		l.Service, l.Outlast = pick(r, services...), r.oneIn(2) && r.now().After(r.busyUntil[path.Dir(l.Account)])
 	}
 	if with.user != "" {
 		l = r.passwordLogin(with)
@@ -265,17 +266,20 @@ func refresh(r *run) {
 	}
 	id, now, presented := r.newID(), r.now(), old.Credential.(spec.RefreshToken)
 	token, _ := r.state().Clone().Refresh(presented, id, now)
-	// For 30 seconds, a repeated request returns the same pair again.
-	repeated := r.state().Grants[presented.Of.ID].Refreshed && slices.ContainsFunc(r.issued, func(c *credential) bool {
-		return is[spec.RefreshToken](c.Credential) && now.Sub(c.Credential.(spec.RefreshToken).Of.Issued) < 45*time.Second
-	})
-	got := r.perform("a refresh with "+old.label, change{about: spec.Subject{Nobody: true}, anyStatus: repeated, effect: func(s *spec.State) bool {
+	got := r.perform("a refresh with "+old.label, change{about: spec.Subject{Nobody: true}, anyStatus: r.mayRepeat(presented), effect: func(s *spec.State) bool {
 		_, ok := s.Refresh(presented, id, now)
 		return ok
 	}}, func() reply { return r.requestRefresh(old) })
 	if got.ok {
 		r.handPair(token, decode[pair](got), "from a refresh")
 	}
+}
+
+// mayRepeat allows for the 30 seconds in which a repeated refresh returns the same pair again.
+func (r *run) mayRepeat(used spec.RefreshToken) bool {
+	return r.state().Grants[used.Of.ID].Refreshed && slices.ContainsFunc(r.issued, func(c *credential) bool {
+		return is[spec.RefreshToken](c.Credential) && r.now().Sub(c.Credential.(spec.RefreshToken).Of.Issued) < 45*time.Second
+	})
 }
 
 func (r *run) requestRefresh(with *credential) reply {
