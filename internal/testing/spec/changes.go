@@ -1,6 +1,7 @@
 package spec
 
 import (
+	"cmp"
 	"maps"
 	"reflect"
 	"slices"
@@ -161,7 +162,7 @@ func (s *State) SignIn(name string, groups []string, id ID, now time.Time) (Sess
 	if p.Disabled || !hasRole && (!known || p.Deleted) {
 		return Session{}, false
 	}
-	s.People[name] = Person{Groups: groups}
+	s.People[name] = Person{Groups: groups, FirstSession: cmp.Or(p.FirstSession, id)}
 	if hasRole {
 		s.Grants[id] = Grant{Owner: name, Access: true}
 	}
@@ -171,13 +172,18 @@ func (s *State) SignIn(name string, groups []string, id ID, now time.Time) (Sess
 // SetPersonEnabled also works for a deleted person. Disabling ends all sessions for good.
 func (s *State) SetPersonEnabled(name string, enabled bool) bool {
 	if !enabled {
-		s.InvalidateAll(name)
+		s.endSessions(name)
 	}
 	return change(s.People, name, func(p *Person) { p.Disabled = !enabled })
 }
 
 // DeletePerson ends all sessions. A disabled person stays disabled.
 func (s *State) DeletePerson(name string) bool {
-	s.InvalidateAll(name)
+	s.endSessions(name)
 	return !s.People[name].Deleted && change(s.People, name, func(p *Person) { p.Deleted, p.Groups = true, nil })
+}
+
+func (s *State) endSessions(name string) {
+	s.InvalidateAll(name)
+	change(s.People, name, func(p *Person) { p.FirstSession = 0 })
 }

@@ -39,7 +39,8 @@ func (s *State) Restore(backup *State) {
 	s.keepOffboarded(present, backup)
 }
 
-// BringBack restores everything as it was. So does the first restore into a new cluster.
+// BringBack restores everything as it was, except for the people who are known or disabled. So does the first
+// restore into a new cluster.
 func (s *State) BringBack(backup *State) {
 	present := *s
 	*s = *backup.Clone()
@@ -52,7 +53,14 @@ func (s *State) BringBack(backup *State) {
 	}
 	maps.Copy(s.UsedJWTs, present.UsedJWTs)
 	maps.Copy(s.Imported, present.Imported)
-	s.keepOffboarded(&present)
+	for name, old := range backup.People {
+		if p, exists := present.People[name]; exists && (p.Disabled || !p.Deleted) {
+			if s.People[name] = p; p.FirstSession != old.FirstSession {
+				s.InvalidateAll(name)
+			}
+		}
+	}
+	s.keepOffboarded(&present, backup)
 }
 
 // keepOffboarded disables the people who are disabled in one of the states, and remembers the deleted ones.

@@ -121,6 +121,7 @@ type User struct {
 type Person struct {
 	Groups            []string
 	Disabled, Deleted bool
+	FirstSession      ID // since they were last disabled or deleted
 }
 
 // Mapping gives roles to the people in a group.

@@ -102,7 +102,8 @@ func (s *State) RenewToken(c Secret, id ID, now time.Time) bool {
 	if c.callers(s, At(now)) == nil || t.Value.ID != c.ID || t.Lifetime == 0 || now.Before(s.due(t)) {
 		return false
 	}
-	t.Value, t.Old = Value{id, now.Add(s.nextLifetime(t))}, t.Value
+	t.Lifetime = s.nextLifetime(t)
+	t.Value, t.Old = Value{id, now.Add(t.Lifetime)}, t.Value
 	s.Tokens[name] = t
 	return true
 }
