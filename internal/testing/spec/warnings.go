@@ -9,6 +9,7 @@ import (
 type Loss struct {
 	Service string // of a guard; empty for a node
 	Lost    time.Time
+	Noticed time.Time // later than Lost if the node that had to record it was down, or had no majority
 	Found   time.Time // zero until it has been reconnected
 }
 
@@ -35,7 +36,7 @@ func (h *History) Justifies(l Loss, warned string, about Subject, now time.Time)
 			outage := h.longestOutage(name, l.Lost.Add(-3*lease))
 			switch {
 			case l.Service != "" && l.Service != name, warned != "*" && warned != name, about.Service != "" && about.Service != name:
-			case outage == 0 || now.After(l.Lost.Add(outage+3*lease)):
+			case outage == 0 || now.After(l.Noticed.Add(outage+3*lease)):
 			case about.Account == "" || about.Account == name || service.couldAdmit(about.Account, roles):
 				return true
 			}

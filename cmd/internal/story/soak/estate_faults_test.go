@@ -72,7 +72,7 @@ func (e *estate) reassess(at *entrance, alone bool, service string) {
 // lose records a reason for warnings. The service is that of a guard, and empty for a node.
 func (e *estate) lose(at *entrance, service string) {
 	if at.loss == nil {
-		at.loss, e.lostAt = &spec.Loss{Service: service, Lost: time.Now()}, time.Now()
+		at.loss, e.lostAt = &spec.Loss{Service: service, Lost: time.Now(), Noticed: time.Now()}, time.Now()
 		e.losses = append(e.losses, at.loss)
 	}
 }
@@ -128,7 +128,7 @@ func (e *estate) stopNode(m *member, crash bool) {
 // guardsMove allows for the moment in which the guards of a node that has stopped have no session.
 func (e *estate) guardsMove() {
 	e.locked(func() {
-		e.moves = append(e.moves, &spec.Loss{Lost: time.Now(), Found: time.Now().Add(3 * time.Second)})
+		e.moves = append(e.moves, &spec.Loss{Lost: time.Now(), Noticed: time.Now(), Found: time.Now().Add(3 * time.Second)})
 	})
 }
 
@@ -148,8 +148,14 @@ func (e *estate) healNodes() {
 
 // bringUp reconnects nodes, and waits until those that start are ready.
 func (e *estate) bringUp(text string, members []*member, start func()) {
+	var unnoticed []*spec.Loss
 	e.happen(text, func() {
 		for _, m := range members {
+			for _, l := range e.losses {
+				if l.Service != "" && !m.lagging.IsZero() && l.Noticed.After(m.lagging.Add(-settling)) {
+					unnoticed = append(unnoticed, l)
+				}
+			}
 			m.host.setCut(cut{})
 			m.stopped, m.lagging = false, time.Time{}
 		}
@@ -159,6 +165,9 @@ func (e *estate) bringUp(text string, members []*member, start func()) {
 		e.locked(func() {
 			for _, m := range members {
 				m.process += m.process % 2
+			}
+			for _, l := range unnoticed {
+				l.Noticed = time.Now()
 			}
 		})
 	})
