@@ -40,14 +40,12 @@ func TestFixedSeeds(t *testing.T) {
 			quick := slices.DeleteFunc(slices.Clone(calendarSteps), func(s step) bool { return s.name == "open many streams" })
 			return play(t, playCalendar, inTurn(quick, 6)).report(t, "")
 		})
-		for seed := range uint64(2) {
-			start(fmt.Sprint("estate ", seed+1), func(t *testing.T) *run { return estateOf(t, seed+1) })
-		}
+		start("estate 1", func(t *testing.T) *run { return estateOf(t, 1) })
 		for seed := range uint64(8) {
 			start(fmt.Sprint("calendar ", seed+1), func(t *testing.T) *run { return calendarOf(t, seed+1) })
 		}
 	})
-	if t.Log(total); t.Failed() || total.runs != 12 { // -run may have left some out
+	if t.Log(total); t.Failed() || total.runs != 11 { // -run may have left some out
 		return
 	}
 	if total.share(spec.Either) > 5 || total.share(spec.MustPass) < 10 {

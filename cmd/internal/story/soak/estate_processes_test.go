@@ -59,7 +59,7 @@ type holder struct {
 	only    spec.Narrowing // of a transport
 	every   time.Duration
 	stop    func()
-	// placeholder is set if the program behind a proxy insists on sending a credential of its own.
+	// placeholder is set if the program behind a proxy insists on sending a credential.
 	placeholder bool
 }
 
