@@ -193,6 +193,7 @@ func (g *Guard) carry(ctx context.Context, s *session) {
 	}
 	g.mu.Unlock()
 	for attempts := 0; ctx.Err() == nil; sleep(ctx, retryPause) {
+		g.checker.client.current.Store(int32(s.node)) // a failover may have chosen a node that accepts but cannot lend
 		if !g.carryCallers(ctx, s, callers) || !g.carryRequests(ctx, s) {
 			continue
 		}

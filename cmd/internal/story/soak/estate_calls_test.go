@@ -187,6 +187,9 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 	}
 	e.mu.Unlock()
 	if e.count(verdict); err != nil {
+		if !c.Known.IsZero() {
+			outcome += fmt.Sprint("\nThe guard has admitted it at ", c.Known.Sub(e.began))
+		}
 		e.fail("%v\n%s at %s, sent at %s: %+v\n%s", err, label, at.name, c.Sent.Sub(e.began), c.Request, outcome)
 	}
 }
