@@ -161,7 +161,7 @@ func TestAuthorisationComesFirst(t *testing.T) {
 				Action: u.action, Caller: nobody, GrantedBy: u.grantedBy,
 			})
 			n.Log.ExpectTrips(0, 0)
-			if n.Peers.Asked+len(n.Peers.Removed)+len(n.Peers.Leadership) != 0 {
+			if n.Peers.Asked.Load() != 0 || len(n.Peers.Removed)+len(n.Peers.Leadership) != 0 {
 				t.Error("other nodes were asked")
 			}
 		})

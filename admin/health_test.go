@@ -39,8 +39,8 @@ func TestMembersAreAskedOnceForConcurrentRequests(t *testing.T) {
 		})
 	}
 	waiting.Wait()
-	if most := int(time.Since(began)/surveyEvery) + 1; n.Peers.Asked > most {
-		t.Errorf("the members were asked %d times, want %d at the most", n.Peers.Asked, most)
+	if most := int64(time.Since(began)/surveyEvery) + 1; n.Peers.Asked.Load() > most {
+		t.Errorf("the members were asked %d times, want %d at the most", n.Peers.Asked.Load(), most)
 	}
 }
 
@@ -72,9 +72,9 @@ func TestUnauthenticatedProbesAskTheMembersOncePerSecond(t *testing.T) {
 	n := oneNode(t)
 	n.VoterStatus(t.Context())
 	n.survey.at = n.survey.at.Add(voterStatusMaxAge * 1000) // as if it had just been
-	asked := n.Peers.Asked
+	asked := n.Peers.Asked.Load()
 	n.VoterStatus(t.Context())
-	if n.Peers.Asked != asked {
+	if n.Peers.Asked.Load() != asked {
 		t.Error("unauthenticated requests can cause any number of surveys")
 	}
 }

@@ -83,7 +83,7 @@ func TestClearingAnInvalidNameAsksNoNode(t *testing.T) {
 	n := oneNode(t)
 	_, err := n.ClearTokenCache(t.Context(), elastic, "elastic", "fleet-server", []string{"token1", "_token2"})
 	expectError(t, err, &TokenNameError{"_token2"})
-	if n.Peers.Asked != 0 {
+	if n.Peers.Asked.Load() != 0 {
 		t.Error("other nodes were asked")
 	}
 }

@@ -239,7 +239,7 @@ func TestCredentialsOfOneNodeAreTheStatesAndThatNodesFile(t *testing.T) {
 		Nodes: NodesHeader{Total: 1, Successful: 1},
 	}, here.world.fleetTokens("token-a", "token-b")...)
 	there.Log.ExpectTrips(0, 1)
-	if there.Peers.Asked != 0 {
+	if there.Peers.Asked.Load() != 0 {
 		t.Error("other nodes were asked")
 	}
 }

@@ -3,6 +3,7 @@ package servicetest
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 
 	"jeton/cluster/peer"
 	"jeton/security/token"
@@ -16,7 +17,9 @@ type Handler = func(ctx context.Context, body []byte) ([]byte, error)
 type Peers struct {
 	node *Node
 
-	Asked      int
+	// Asked is atomic, because a service also asks from its background goroutines.
+	Asked atomic.Int64
+
 	Removed    []string // ids
 	Leadership []string // ids that it was handed to
 	Votes      []string // ids that were to vote, and with a dash before, not to
@@ -41,7 +44,7 @@ func (p *Peers) Members() []peer.Member {
 
 // Ask implements admin.Peers. Nodes use their own handlers.
 func (p *Peers) Ask(ctx context.Context, topic string, body []byte) []peer.Answer {
-	p.Asked++
+	p.Asked.Add(1)
 	var answers []peer.Answer
 	for _, n := range p.node.World.Nodes {
 		a := peer.Answer{Member: n.Member, Err: errNoAnswer}
