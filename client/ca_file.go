@@ -27,6 +27,7 @@ type caFile struct {
 	mu       sync.Mutex
 	text     string
 	roots    *x509.CertPool // replaced only if the certificates differ
+	digests  []string       // the fingerprints of roots
 	checked  time.Time
 	unusable bool // the log has said so
 }
@@ -37,7 +38,7 @@ func followCA(path string, base *http.Transport, log *slog.Logger) (http.RoundTr
 	if err != nil {
 		return nil, fmt.Errorf("jeton: cannot read the CA: %w", err)
 	}
-	roots, _ := parseCAs(text) // a damaged file is better than none
+	roots, digests, _ := parseCAs(text) // a damaged file is better than none
 	if roots == nil {
 		return nil, fmt.Errorf("jeton: %s contains no PEM certificate", path)
 	}
@@ -48,11 +49,12 @@ func followCA(path string, base *http.Transport, log *slog.Logger) (http.RoundTr
 	if absolute, err := filepath.Abs(path); err == nil { // the program may change its directory
 		path = absolute
 	}
-	return &caTransport{file: &caFile{path: path, log: log, text: text, roots: roots, checked: time.Now()}, current: base}, nil
+	return &caTransport{file: &caFile{path: path, log: log, text: text, roots: roots, digests: digests, checked: time.Now()}, current: base}, nil
 }
 
-// parseCAs returns the certificates, or nil if there are none, and whether the text ends within a PEM block.
-func parseCAs(text string) (roots *x509.CertPool, truncated bool) {
+// parseCAs returns the certificates, or nil if there are none, their fingerprints, and whether the text ends
+// within a PEM block.
+func parseCAs(text string) (roots *x509.CertPool, digests []string, truncated bool) {
 	const begin = "-----BEGIN "
 	// Files may be indented, or joined without a line break.
 	var rest []byte
@@ -60,13 +62,13 @@ func parseCAs(text string) (roots *x509.CertPool, truncated bool) {
 		rest = append(append(rest, strings.Trim(strings.TrimSpace(line), "\u200b")...), '\n')
 	}
 	if roots = x509.NewCertPool(); !roots.AppendCertsFromPEM(rest) {
-		return nil, false
+		return nil, nil, false
 	}
-	for block := new(pem.Block); block != nil; {
-		block, rest = pem.Decode(rest)
+	for block, after := pem.Decode(rest); block != nil; block, after = pem.Decode(rest) {
+		digests, rest = append(digests, fingerprint(block.Bytes)), after
 	}
 	tail := strings.TrimSpace(string(rest))
-	return roots, strings.Contains(tail, begin) || tail != "" && strings.HasPrefix(begin, tail)
+	return roots, digests, strings.Contains(tail, begin) || tail != "" && strings.HasPrefix(begin, tail)
 }
 
 // rootsWithin returns the certificates, after reading the file unless that was done within maxAge.
@@ -83,13 +85,21 @@ func (f *caFile) rootsWithin(maxAge time.Duration) *x509.CertPool {
 	return f.roots
 }
 
+// fingerprints returns those of the certificates that requests trust.
+func (f *caFile) fingerprints() []string {
+	f.rootsWithin(caCheckEvery)
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.digests
+}
+
 // reload compares the contents, because a file's size and time can stay the same.
 func (f *caFile) reload() error {
 	text, err := readText(f.path)
 	if err != nil || text == f.text {
 		return err
 	}
-	roots, truncated := parseCAs(text)
+	roots, digests, truncated := parseCAs(text)
 	switch {
 	case roots == nil:
 		return errors.New("it contains no PEM certificate")
@@ -97,7 +107,7 @@ func (f *caFile) reload() error {
 		return errors.New("its last certificate is incomplete")
 	}
 	if f.text = text; !roots.Equal(f.roots) {
-		f.roots = roots
+		f.roots, f.digests = roots, digests
 		f.log.Info("loaded the changed CA file", "file", f.path)
 	}
 	return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net"
@@ -72,8 +73,9 @@ type Client struct {
 	user      string
 	password  func() Secret // a function, because fmt prints unexported fields as they are
 
-	current atomic.Int32              // index of the node to ask first
-	heard   atomic.Pointer[time.Time] // when a node last decided a request
+	current atomic.Int32                     // index of the node to ask first
+	heard   atomic.Pointer[time.Time]        // when a node last decided a request
+	root    atomic.Pointer[x509.Certificate] // that last verified a node
 }
 
 // New returns a Client. It does not contact the cluster.

@@ -182,6 +182,7 @@ func (c *Client) try(ctx context.Context, node int, req *http.Request) attempt {
 		}
 		return attempt{node: node, err: err, next: !sent || !isStream(req)}
 	}
+	c.noteRoot(resp.TLS)
 	reportPending(ctx, resp.Header)
 	if resp.StatusCode/100 == 2 {
 		return attempt{node: node, resp: resp}

@@ -24,6 +24,11 @@ import (
 type GuardOptions struct {
 	// Name tells the guards of one service apart in `jeton status`. The default is the host's name.
 	Name string
+	// Version is shown by `jeton fleet list`. The default is that of this module.
+	Version string
+	// Problem, if set, returns what `jeton status` should report about this Guard, or "". It is called for each
+	// renewal of the lease, so it must be quick.
+	Problem func() Problem
 	// Logger defaults to that of log/slog.
 	Logger *slog.Logger
 	// Clock measures leases. It must keep running while the machine sleeps, which Go's own clock does
@@ -67,6 +72,10 @@ type Guard struct {
 	floor atomic.Uint64
 	// ticket makes nodes explain their decisions. It is nil without an AccessLog.
 	ticket atomic.Pointer[string]
+
+	instance string // identifies the Guard across sessions
+	// leaving is set once the Guard is shutting down, and announced once a node knows that.
+	leaving, announced atomic.Bool
 
 	asking     chan struct{} // limits the checks in progress
 	wake       chan struct{} // makes watch look at the open requests
@@ -152,6 +161,7 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 		open:    map[*openRequest]struct{}{},
 		status:  GuardStatus{Err: errors.New("jeton: the guard has not reached a node yet")},
 	}
+	g.instance, g.options.Version = rand.Text(), cmp.Or(options.Version, moduleVersion())
 	g.tokenHeader.Store(new(string))
 	if start := time.Now(); g.now == nil {
 		g.now = func() time.Duration { return time.Since(start) }
@@ -186,9 +196,26 @@ func (g *Guard) Status() GuardStatus {
 	return status
 }
 
+// BeginShutdown gives up the service's outage time, and tells the cluster that the Guard is shutting down. Call it
+// before [http.Server.Shutdown], so that no warning is left if the process is killed while requests finish. The
+// Guard keeps deciding until Close.
+func (g *Guard) BeginShutdown() {
+	g.mu.Lock()
+	g.leaving.Store(true)
+	g.renounce(g.fallback)
+	g.renounce(g.session)
+	node := int(g.checker.client.current.Load())
+	if g.session != nil {
+		node = g.session.node
+	}
+	g.mu.Unlock()
+	g.giveUpFallback(node)
+}
+
 // Close returns the lease, so that no revocation waits for this Guard. It aborts the requests that are still
 // open and refuses new ones, so call it after [http.Server.Shutdown].
 func (g *Guard) Close() {
+	g.leaving.Store(true)
 	g.stop()
 	g.background.Wait()
 	g.mu.Lock()

@@ -233,7 +233,7 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 	if now < s.until {
 		s.renewed = now
 	}
-	if outage := time.Duration(r.Outage) * time.Millisecond; r.Lease > 0 {
+	if outage := time.Duration(r.Outage) * time.Millisecond; r.Lease > 0 && !s.renounced {
 		s.outageUntil, s.wallOutageUntil = asked+outage, wallAsked.Round(0).Add(outage)
 	}
 }

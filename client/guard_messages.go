@@ -41,6 +41,10 @@ type leaseRequest struct {
 	Unreported    int64  `json:"unreported,omitempty"`
 	UnreportedAge int64  `json:"unreported_age,omitempty"`
 	WantsTicket   bool   `json:"wants_ticket,omitempty"`
+
+	Instance string `json:"instance"`
+	About    *about `json:"about,omitempty"`
+	Leaving  bool   `json:"leaving,omitempty"`
 }
 
 type leaseResponse struct {
@@ -116,6 +120,7 @@ func (r *recheckResponse) complete() bool { return r.Requests != nil }
 func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
 	c := g.lender
 	message.Floor, message.WantsTicket = g.floor.Load(), g.options.AccessLog != nil
+	message.Instance, message.Leaving = g.instance, g.leaving.Load()
 	g.addUnreported(&message)
 	sent := g.now()
 	defer func() {
@@ -143,6 +148,9 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 		return r, a.err
 	}
 	err = c.newResponse(req, a.resp).whole(&r)
+	if err == nil && message.Leaving {
+		g.announced.Store(true)
+	}
 	if ticket := r.Ticket; ticket != "" {
 		g.ticket.Store(&ticket)
 	}

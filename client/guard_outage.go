@@ -154,6 +154,9 @@ func (g *Guard) adopt(s *session) {
 	switch {
 	case s.terms.Outage == 0:
 		g.replaceFallback(nil)
+	case g.leaving.Load(): // the session was requested before the shutdown began
+		g.replaceFallback(nil)
+		g.renounce(s)
 	case g.fallback == nil:
 		g.fallback = s
 	default:

@@ -124,7 +124,7 @@ func (g *Guard) noteNoSession(err error) {
 func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.extend(exchangeTimeout))
 	defer cancel()
-	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, Level: guardLevel, NoClock: g.options.Clock == nil})
+	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, About: g.about(), Level: guardLevel, NoClock: g.options.Clock == nil})
 	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
 		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", g.lender.nodes[node])
 	}
@@ -173,7 +173,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, compass *compass, ca
 // keepLease renews the lease until the node ends the session, a request fails, or move is set. The node holds
 // each request until it has a recall, and the next request confirms that.
 func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b backoff, calm time.Duration) (withdrawn bool, err error) {
-	mustCarry := s.carrying
+	mustCarry, described := s.carrying, new(description[about])
 	for refusal := ""; ctx.Err() == nil; {
 		g.mu.Lock()
 		asked, wallAsked := g.now(), time.Now()
@@ -187,6 +187,9 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		message.Forget = slices.Clone(g.renounced)
 		g.mu.Unlock()
 		message.NoClock = g.options.Clock == nil
+		if about := g.about(); described.due(about) {
+			message.Name, message.About = g.options.Name, about
+		}
 
 		waiting, cancel := context.WithTimeout(ctx, timeout)
 		r, err := g.exchange(waiting, s.node, message)
@@ -271,15 +274,17 @@ func (g *Guard) tell(node int, message leaseRequest) {
 	_, _ = g.exchange(ctx, node, message)
 }
 
-// giveUpFallback renounces the fallback of a Guard between two sessions. It tells a node at once, because there may
-// be no next session, and revocations would warn about the Guard until its outage time expires.
+// giveUpFallback renounces the fallback of a Guard that is between two sessions, or is shutting down. It tells a
+// node at once, because there may be no next request, and revocations would warn about the Guard until its outage
+// time expires.
 func (g *Guard) giveUpFallback(node int) {
 	g.mu.Lock()
-	unused := g.fallback == nil || g.fallback.renounced
+	used := g.fallback != nil && !g.fallback.renounced
+	unannounced := g.leaving.Load() && !g.announced.Load() && g.terms != nil
 	g.renounce(g.fallback)
 	message := leaseRequest{End: true, Forget: slices.Clone(g.renounced)}
 	g.mu.Unlock()
-	if !unused {
+	if used || unannounced {
 		g.wakeWatch()
 		g.tell(node, message)
 	}

@@ -28,7 +28,8 @@ type Token struct {
 	PreviousLastUsed time.Time
 	// PreviousInUse is true if a caller will probably fail at PreviousUntil.
 	PreviousInUse bool
-	// ExpiredInUse is true if the token has expired, and a caller has sent it in the last 26 hours. Only lists
+	// ExpiredInUse is true if the token has expired, and a caller has sent it in the last 26 hours, or it is
+	// renewable and was in use until then. Only lists
 	// of the tokens of all accounts have it.
 	ExpiredInUse bool
 

@@ -139,6 +139,7 @@ var routes = []route{
 	{name: "{$}", title: "Overview", page: (*console).overview},
 	{name: "services", title: "Services", action: resource.Services.Actions().Get, page: (*console).services, search: true},
 	{name: "service", action: resource.Services.Actions().Get, page: (*console).service},
+	{name: "fleet", title: "Fleet", action: resource.Services.Actions().Get, page: (*console).fleet, search: true},
 	{name: "accounts", title: "Accounts", action: account.ActionGetServiceAccounts, page: (*console).accounts, search: true},
 	{name: "account", action: account.ActionGetServiceCredentials, page: (*console).account, search: true},
 	{name: "tokens", title: "Tokens", action: account.ActionAllCredentials, page: (*console).tokens, search: true},
@@ -158,6 +159,7 @@ var routes = []route{
 
 	{name: "admit-to-service", action: resource.Services.Actions().Put, page: (*console).service, do: (*console).admit},
 	{name: "delete-rule-of-service", action: resource.Services.Actions().Put, page: (*console).service, do: (*console).deleteRule, ask: (*console).askDeleteRule},
+	{name: "forget-in-fleet", action: resource.Services.Actions().Put, page: (*console).fleet, do: (*console).forget, ask: (*console).askForget},
 	{name: "explain-service", action: resource.Services.Actions().Get, page: (*console).service, do: (*console).explainRequest},
 
 	{name: "create-account", action: account.ActionPutServiceAccount, page: (*console).accounts, do: (*console).createAccount},

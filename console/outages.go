@@ -52,9 +52,13 @@ func (c *console) confirmEarlier(r *request, form string) (notice string) {
 	return ""
 }
 
-// aboutOutages returns what needs attention among the outage times of services.
-func aboutOutages(outages []service.Outage, now time.Time) (list []attention) {
+// aboutOutages returns what needs attention among the outage times of services, apart from the warnings that the
+// findings of the fleet explain.
+func aboutOutages(outages []service.Outage, explained []string, now time.Time) (list []attention) {
 	for _, o := range outages {
+		if _, named := slices.BinarySearch(explained, o.Service); named && (o.Service == "*" || o.NodeUntil == 0) {
+			continue
+		}
 		a := attention{Link: "service?service=" + o.Service, Button: "Review"}
 		switch until := max(o.NodeUntil, o.GuardUntil); {
 		case len(list) == pageSize:

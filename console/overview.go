@@ -28,6 +28,8 @@ type overviewData struct {
 	Totals      []total
 	Delegations []account.Delegation
 	Budgets     budgetTable
+
+	explained []string // see fleet.List.Explained
 }
 
 // total is the length of a list.
@@ -67,6 +69,7 @@ func (c *console) overview(r *request) (view, error) {
 		add          func(*request, *overviewData) error
 	}{
 		{"files", account.ActionNodesInfo, c.aboutFiles},
+		{"guards and proxies", resource.Services.Actions().Get, c.aboutFleet},
 		{"services", resource.Services.Actions().Get, c.aboutServices},
 		{"accounts", account.ActionGetServiceAccounts, c.aboutAccounts},
 		{"budgets", account.ActionGetServiceAccounts, c.aboutBudgets},
@@ -144,10 +147,10 @@ func (c *console) aboutServices(r *request, data *overviewData) error {
 	data.review(unasked, "service", "has"+unseen+"its rules", "have"+unseen+"their rules", "services?show=unasked")
 	const refused = "called this week by an account without a rule for the call"
 	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
-	data.Attention = append(data.Attention, aboutOutages(guards.Outages, c.Now())...)
+	data.Attention = append(data.Attention, aboutOutages(guards.Outages, data.explained, c.Now())...)
 	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})
 	if len(guards.Guards) > 0 {
-		data.Totals = append(data.Totals, total{"Guards", "services", len(guards.Guards)})
+		data.Totals = append(data.Totals, total{"Guards", "fleet", len(guards.Guards)})
 	}
 	slices.SortStableFunc(rows, func(a, b serviceRow) int { return cmp.Compare(b.Allowed+b.Refused, a.Allowed+a.Refused) })
 	data.Services = serviceTable{Rows: rows[:min(len(rows), 5)], Coverage: coverage}
@@ -174,6 +177,7 @@ func (c *console) aboutTokens(r *request, data *overviewData) error {
 		security.TokenSearch
 		one, many, show string
 	}{
+		{security.TokenSearch{ExpiredInUse: true}, "has expired while it was in use", "have expired while they were in use", "expired"},
 		{security.TokenSearch{SecondHolder: true}, "has two holders, so it was copied or stolen", "have two holders, so they were copied or stolen", "holders"},
 		{security.TokenSearch{OldValueInUse: true}, "is still used with its previous secret, which will expire", "are still used with their previous secrets, which will expire", "previous"},
 		{security.TokenSearch{ExpiresWithin: soon}, "expires within 7 days", "expire within 7 days", "expiring-7"},

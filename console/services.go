@@ -127,7 +127,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		Guards: guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
 	data.Warnings, data.Open = servicelint.Warnings(*data.Settings), servicelint.OpenPath(*data.Settings) != ""
-	for _, a := range aboutOutages(slices.DeleteFunc(slices.Clone(guards.Outages), func(o service.Outage) bool { return o.Service != rec.Name }), c.Now()) {
+	for _, a := range aboutOutages(slices.DeleteFunc(slices.Clone(guards.Outages), func(o service.Outage) bool { return o.Service != rec.Name }), nil, c.Now()) {
 		data.Warnings = append(data.Warnings, strings.TrimSuffix(a.Text, "."))
 	}
 	for _, rule := range found.UnusedRules {

@@ -35,6 +35,7 @@ var tokenFilters = []tokenFilter{
 	{"unused-90", "Unused 90 days", security.TokenSearch{UnusedFor: 90 * day}},
 	{"expiring-7", "Expiring in 7 days", security.TokenSearch{ExpiresWithin: 7 * day}},
 	{"expiring-30", "Expiring in 30 days", security.TokenSearch{ExpiresWithin: 30 * day}},
+	{"expired", "Expired in use", security.TokenSearch{ExpiredInUse: true}},
 	{"previous", "Previous secret in use", security.TokenSearch{OldValueInUse: true}},
 	{"holders", "Two holders", security.TokenSearch{SecondHolder: true}},
 	{"imported", "Imported keys", security.TokenSearch{Imported: true}},

@@ -89,6 +89,9 @@ var commands = []command{
 	{"redeem_login_code", PeopleLevel, false, func() Command { return new(RedeemLoginCode) }},
 
 	{"rewind_times", RewindLevel, true, func() Command { return new(RewindTimes) }},
+
+	{"mark_guarded", FleetLevel, false, func() Command { return new(MarkGuarded) }},
+	{"forget_instance", FleetLevel, false, func() Command { return new(ForgetInstance) }},
 }
 
 var (

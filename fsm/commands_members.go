@@ -127,6 +127,7 @@ func (c *RemoveMember) apply(next *State) Code {
 
 // retire removes the member, if there is one, and its id can never be used again.
 func (s *State) retire(id string) {
+	s.keepNodeName(id)
 	s.members = remove(s.members, id)
 	s.replicas = remove(s.replicas, id)
 	s.removed = put(s.removed, new(memberID(id)))

@@ -88,7 +88,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-claims.txt":  goldenGivenSnapshotWith(addClaims),
 	"testdata/snapshot/v1-level9.txt":  goldenLevel9Snapshot,
 
-	"testdata/snapshot/v1-withdrawals.txt": goldenSnapshot,
+	"testdata/snapshot/v1-withdrawals.txt": goldenWithdrawalsSnapshot,
+	"testdata/snapshot/v1-fleet.txt":       goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

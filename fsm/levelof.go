@@ -67,6 +67,8 @@ func levelOfFields(c Command) (level int) {
 	case *DeletePerson:
 		return levelIf(c.At != 0, ClaimsLevel)
 
+	case *NoteOutages:
+		return c.level()
 	case *RecoverCluster:
 		return levelIf(c.Now != 0, WithdrawalsLevel)
 	case *PutSettings:

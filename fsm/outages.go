@@ -12,8 +12,8 @@ const (
 	// maxOutageServices bounds the rows of deleted services, which no budget counts. Further ones share
 	// the row "*".
 	maxOutageServices = 100_000
-	// lostCluster is the id in the row that stands for the nodes and guards of a cluster that was lost.
-	lostCluster = "restored"
+	// LostCluster is the id in the row that stands for the nodes and guards of a cluster that was lost.
+	LostCluster = "restored"
 )
 
 // OutageService describes a service that has an outage time, or has had one recently.
@@ -34,6 +34,9 @@ type OutageNode struct {
 	Index   uint64 `json:"index"` // the node decides from no older state
 	// Stopped means that the node itself decides nothing without a lease. Its guards may.
 	Stopped bool `json:"stopped,omitempty"`
+	// Name is set when the node is removed, and Forgotten when somebody has declared it dead.
+	Name      string       `json:"name,omitempty"`
+	Forgotten *Declaration `json:"forgotten,omitempty"`
 }
 
 // OutageGuard describes the session of a guard whose service has an outage time.
@@ -46,6 +49,10 @@ type OutageGuard struct {
 	Index   uint64 `json:"index"` // of a state that had the session's terms
 	// Vanished is when the node was found to have lost the session; 0: it has not been.
 	Vanished int64 `json:"vanished,omitempty"`
+	// Instance and Host say which process has the session. Forgotten is set when somebody has declared it dead.
+	Instance  string       `json:"instance,omitempty"`
+	Host      string       `json:"host,omitempty"`
+	Forgotten *Declaration `json:"forgotten,omitempty"`
 }
 
 func (r *OutageService) key() string { return r.Name }
@@ -100,7 +107,7 @@ func (o Outages) Horizon(g *OutageGuard) int64 {
 // IsOver reports whether a guard's outage time has ended by then.
 func (o Outages) IsOver(g *OutageGuard, now int64) bool { return o.Horizon(g)+g.Outage < now }
 
-// trackOutages updates the rows of the services whose records differ from those of the previous state.
+// trackOutages updates the rows and markers of the services whose records differ from those of the previous state.
 func (s *State) trackOutages(previous *State) {
 	s.trackWithdrawals(previous)
 	if s.records == previous.records {
@@ -109,6 +116,9 @@ func (s *State) trackOutages(previous *State) {
 	removed, added := difference(previous.records, s.records)
 	described := map[string]bool{}
 	for _, r := range removed {
+		if _, exists := s.Record(ServiceKind, r.Name); !exists {
+			s.guarded = remove(s.guarded, r.Name)
+		}
 		if r.Outage == 0 {
 			continue
 		}
@@ -138,7 +148,7 @@ func (s *State) inheritOutages(now int64) {
 			s.distrustOutages(now)
 			return
 		case r.Outage > 0:
-			s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: lostCluster, Horizon: now})
+			s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: LostCluster, Horizon: now})
 			return
 		}
 	}
@@ -147,7 +157,7 @@ func (s *State) inheritOutages(now int64) {
 // distrustOutages makes every revocation warn for the longest outage time, because changes have been lost. They
 // may have given any service such a time, and any guard a session.
 func (s *State) distrustOutages(now int64) {
-	s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: lostCluster, Horizon: now})
+	s.outages.nodes = put(s.outages.nodes, &OutageNode{ID: LostCluster, Horizon: now})
 	s.outages.putService(&OutageService{Name: "*", Changed: max(1, s.index), Earlier: longestOutage})
 }
 

@@ -49,6 +49,8 @@ type line struct {
 	OutageGuard   *OutageGuard   `json:"outage_guard,omitempty"`
 	Withdrawal    *Withdrawal    `json:"withdrawal,omitempty"`
 
+	Guarded *GuardedService `json:"guarded,omitempty"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -99,6 +101,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.outages.nodes, func(r *OutageNode) line { return line{OutageNode: r} })
 	writeAll(out, state.outages.guards, func(r *OutageGuard) line { return line{OutageGuard: r} })
 	writeAll(out, state.outages.withdrawals, func(r *Withdrawal) line { return line{Withdrawal: r} })
+	writeAll(out, state.guarded, func(r *GuardedService) line { return line{Guarded: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -322,6 +325,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.outages.guards = put(s.outages.guards, l.OutageGuard)
 	case l.Withdrawal != nil:
 		s.outages.withdrawals = put(s.outages.withdrawals, l.Withdrawal)
+	case l.Guarded != nil:
+		s.guarded = put(s.guarded, l.Guarded)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

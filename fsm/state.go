@@ -12,6 +12,7 @@ type State struct {
 
 	lastRevocation uint64
 	outages        Outages
+	guarded        *tree[*GuardedService]
 
 	cluster    *Cluster
 	ca         *CA

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"jeton/internal/fleet"
 	"jeton/internal/lending"
 	"jeton/internal/resource"
 )
@@ -50,7 +51,7 @@ func guardFloor(h http.Header) *uint64 {
 func guardedService(r *request) string { return recordHandlers{resource.Services}.name(r).String() }
 
 // decodeGuardMessage ignores unknown fields, which a guard of a newer release may send.
-func decodeGuardMessage[T lending.Request | lending.Recheck](r *request) (message T, err error) {
+func decodeGuardMessage[T lending.Request | lending.Recheck | fleet.ProxyReport](r *request) (message T, err error) {
 	if json.Unmarshal(r.body, &message) != nil {
 		err = illegalArgument("the body is not a message of a guard")
 	}

@@ -22,7 +22,7 @@ type route struct {
 	action  string // the caller must be allowed to do this before the body is read
 
 	open    bool          // needs no credentials
-	guard   bool          // only for a guard of the service in the path
+	guard   bool          // only for a guard or a proxy with the account in the path
 	timeout time.Duration // default deadline; 0 means the server's
 
 	streams bool // the handler reads the body while it arrives
@@ -203,6 +203,9 @@ var routes = []route{
 	{methods: "GET", path: "/_jeton/calls/:namespace/:service", handler: (*server).accountCalls},
 	{methods: "GET", path: "/_jeton/budget", handler: (*server).budgets},
 	{methods: "GET", path: "/_jeton/guards", handler: (*server).listGuards},
+	{methods: "GET", path: fleetPath, handler: (*server).listFleet},
+	{methods: "POST", path: fleetPath + "/:id/_forget", handler: (*server).forgetInstance, findOut: findInstance},
+	{methods: "POST", path: fleetPath + "/proxy/:namespace/:name", handler: (*server).reportProxy, body: requiredBody, guard: true, reads: true},
 	{methods: "GET", path: "/_jeton/role", handler: (*server).roleNames},
 	{methods: "GET", path: "/_jeton/role/:name/holders", handler: (*server).roleHolders},
 

@@ -9,8 +9,18 @@ import (
 	"jeton/security/service"
 )
 
-// maxOutageSeries bounds the services of one namespace in the metrics of outages.
-const maxOutageSeries = 200
+// maxSeries bounds the services or tokens of one namespace in a metric.
+const maxSeries = 200
+
+// namespaceSeries counts the series of a metric, by namespace.
+type namespaceSeries map[string]int
+
+// admit reports whether the namespace of a service or an account has room for another series.
+func (s namespaceSeries) admit(name string) bool {
+	namespace, _, _ := strings.Cut(name, "/")
+	s[namespace]++
+	return s[namespace] <= maxSeries
+}
 
 // outageCollector has the services that have chosen an outage time, and those that run on it.
 type outageCollector struct {
@@ -39,10 +49,9 @@ func (c *outageCollector) Collect(out chan<- prometheus.Metric) {
 			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value.Seconds(), labels...)
 		}
 	}
-	series := map[string]int{}
+	series := namespaceSeries{}
 	for _, o := range c.read() {
-		namespace, _, _ := strings.Cut(o.Service, "/")
-		if series[namespace]++; series[namespace] > maxOutageSeries {
+		if !series.admit(o.Service) {
 			continue
 		}
 		add(c.chosen, time.Duration(o.Length)*time.Millisecond, o.Service)

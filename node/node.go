@@ -202,7 +202,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.adapter.security, n.adapter.admin = n.security, n.admin
 	n.metrics = newMetrics(n.opts.Version, newNodeCollector(n.reading), newCertCollector(n.certReading),
 		newAuditCollector(n.auditStats), newKeyCollector(n.security.FetchedKeys), newBudgetCollector(n.security.LocalBudgets),
-		newOutageCollector(n.security.LocalOutages), expiredCollector(n.security.ExpiredTokensInUse),
+		newOutageCollector(n.security.LocalOutages), expiredCollector(n.expiredInUse), unguardedCollector(n.state.Current),
 		newCallCollector(n.security.LocalCalls()), newLogStoreCollector(n.adapter.logStore), raftMetrics())
 	// Serve clients before joining, which may take long: /livez must answer, and
 	// file tokens work without a cluster.
@@ -230,6 +230,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(n.keepCertificates)
 	n.background.Go(n.keepTokens)
 	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
+	n.background.Go(func() { n.security.KeepFleet(n.ctx, n.Leads) })
 	n.background.Go(n.keepKeys)
 	n.background.Go(n.warnOfDifferences)
 	if n.provider != nil {

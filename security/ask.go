@@ -57,6 +57,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		topicNoteCalls:     s.noteCallsNow,
 		topicOpenTokens:    s.listOpenTokens,
 		topicGuards:        s.localGuards,
+		topicFleet:         s.localFleet,
 		topicLastHour:      s.localHour,
 		topicUninformed:    s.uninformedGuards,
 		topicLeaving:       s.prepareToLeave,

@@ -9,6 +9,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/remedy"
+	"jeton/security/internal/lastuse"
 	"jeton/security/internal/lifetime"
 )
 
@@ -24,9 +25,9 @@ func (s *Service) listExpiredTokens(context.Context, []byte) ([]byte, error) {
 	return json.Marshal(s.ExpiredTokensInUse())
 }
 
-// stillSent returns a test for the expired tokens that callers send to any node that answers. It asks the nodes
-// when it sees the first expired token.
-func (s *Service) stillSent(ctx context.Context, now time.Time) func(*fsm.ServiceToken) bool {
+// stillSent returns a test for the tokens that have expired in use, or that callers send to any node that answers.
+// It asks the nodes when it sees the first expired token.
+func (s *Service) stillSent(ctx context.Context, state *fsm.State, now time.Time) func(*fsm.ServiceToken) bool {
 	gather := sync.OnceValue(func() map[fsm.TokenKey]bool {
 		sent := map[fsm.TokenKey]bool{}
 		// A list is read while its response is written, which may be after ctx has ended.
@@ -41,8 +42,19 @@ func (s *Service) stillSent(ctx context.Context, now time.Time) func(*fsm.Servic
 		return sent
 	})
 	return func(t *fsm.ServiceToken) bool {
-		return lifetime.HasExpired(t, now) && gather()[fsm.TokenKey{Account: t.Account, Name: t.Name}]
+		return ExpiredUnrenewed(state, t, now) || lifetime.HasExpired(t, now) && gather()[fsm.TokenKey{Account: t.Account, Name: t.Name}]
 	}
+}
+
+// ExpiredUnrenewed reports whether a renewable token has expired although it was due, and in use on its last day.
+// That shows in the state, so it outlasts both a holder that has given up and a restart of the nodes.
+func ExpiredUnrenewed(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
+	if t.Renewal == nil || !lifetime.HasExpired(t, now) {
+		return false
+	}
+	a, exists := state.ServiceAccount(t.Account)
+	works := exists && !a.Disabled || builtInAccount(t.Account) != nil
+	return works && t.LastUsed >= max(lifetime.Due(t.Expires, state.NextLifetime(t)), t.Expires-lastuse.StillSentFor.Milliseconds())
 }
 
 // renewedBy returns the command that repairs an expired token.

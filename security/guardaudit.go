@@ -56,7 +56,11 @@ func (s *Service) noteUnreported(g lending.Guard, count int64, age time.Duration
 // outageSpan returns between which times the guard of a row may have admitted callers after losing its session.
 func outageSpan(state *fsm.State, row *fsm.OutageGuard, now time.Time) (from, to time.Time) {
 	horizon := state.Outages().Horizon(row)
-	return time.UnixMilli(min(horizon, now.UnixMilli())).Add(-lossNoticed), time.UnixMilli(min(horizon+row.Outage, now.UnixMilli()))
+	end := min(horizon+row.Outage, now.UnixMilli())
+	if row.Forgotten != nil {
+		end = min(end, row.Forgotten.At)
+	}
+	return time.UnixMilli(min(horizon, end)).Add(-lossNoticed), time.UnixMilli(end)
 }
 
 // lostGuards returns the rows of the guards that have no session, as far as this node can tell. Each member
@@ -104,7 +108,8 @@ func (s *Service) proposeOutages(ctx context.Context, c fsm.Command) (fsm.Code, 
 // noteLeaving writes the gaps of the rows that a guard's last message releases, unless it has a session in which
 // to say what it has admitted.
 func (s *Service) noteLeaving(service string, r lending.Request) {
-	if s.lender.Knows(r.Session) {
+	// A guard that begins to drain keeps its session, and names it last.
+	if s.lender.Knows(r.Session) || r.Leaving && len(r.Forget) > 0 && s.lender.Knows(r.Forget[len(r.Forget)-1]) {
 		return
 	}
 	state := s.state.Current()
@@ -117,7 +122,7 @@ func (s *Service) flushGuardUses() {
 	rows, now := s.state.Current().Outages(), s.now()
 	for row := range rows.Guards() {
 		// A guard that moves to another node is lost for a moment.
-		if lost := now.UnixMilli() - row.Vanished; row.Vanished != 0 && lost > reportDelay.Milliseconds() && lost < row.Outage {
+		if lost := now.UnixMilli() - row.Vanished; row.Vanished != 0 && row.Forgotten == nil && lost > reportDelay.Milliseconds() && lost < row.Outage {
 			s.guardUses.Missing(row.Service, 0, now.Add(-time.Minute), now)
 		}
 	}

@@ -1,6 +1,7 @@
 package security
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/internal/fleet"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
@@ -59,12 +61,17 @@ const maxGuardName = 100
 func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r lending.Request) (lending.Response, error) {
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
 		s.noteLeaving(name, r)
+		s.fleet.NoteGuard(name, source(ctx), r, who.Username == name)
 		return s.outages.Renew(ctx, name, r), nil
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Response{}, err
 	}
 	response, err := s.renewSession(ctx, who, name, r)
+	if err == nil && !response.Ended {
+		r.Session = cmp.Or(r.Session, response.Session)
+		s.fleet.NoteGuard(name, source(ctx), r, true)
+	}
 	if r.WantsTicket {
 		response.Ticket = ticketFor(s.state.Current(), name, s.now())
 	}
@@ -91,7 +98,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
 	}
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
-	guard.Budget = s.budgetOf(state, name)
+	guard.Budget, guard.Host = s.budgetOf(state, name), fleet.Host(r.Name)
 	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
 	described := terms.describe(p)
 	if r.WantsTicket {
@@ -103,7 +110,8 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 		return lending.Response{Terms: described}, nil
 	}
 	session, err := s.lender.Open(guard, terms)
-	if err == nil && !r.NoClock && terms.outlasts && outage.Admits(state, guard) {
+	if err == nil && !r.NoClock && !r.Leaving && terms.outlasts && outage.Admits(state, guard) {
+		guard.Instance = fleet.GuardID(name, r.Instance, session)
 		// The row is this node's change, which needs no privilege of the guard.
 		described.Outage, err = s.outages.Register(WithRequest(ctx, nil), state, guard, session)
 		described.Challenge = p.Challenge

@@ -207,7 +207,8 @@ type TokenInfo struct {
 	// While the previous secret is valid: the hour of its last recorded use since the rotation, and OldValueInUse.
 	PreviousLastUsed int64 `json:"previous_secret_last_used,omitempty"`
 	PreviousInUse    bool  `json:"previous_secret_in_use,omitempty"`
-	// ExpiredInUse is set if callers still send the expired token. Only lists of all accounts' tokens have it.
+	// ExpiredInUse is set if callers still send the expired token, or if it is ExpiredUnrenewed. Only lists of all
+	// accounts' tokens have it.
 	ExpiredInUse bool `json:"expired_in_use,omitempty"`
 
 	Renewable      bool             `json:"renewable,omitempty"`
@@ -360,7 +361,7 @@ func (s *Service) listCredentials(ctx context.Context, visible visible, unusedFo
 			accounts = append(accounts, t.Account)
 		}
 	}
-	stillSent := s.stillSent(ctx, now)
+	stillSent := s.stillSent(ctx, state, now)
 	slices.Sort(accounts) // the state has apps/ci-2/NAME before apps/ci/NAME
 	return count, func(yield func(TokenInfo) bool) {
 		for _, principal := range accounts {

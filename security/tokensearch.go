@@ -21,6 +21,7 @@ type TokenSearch struct {
 	Imported      bool          // only tokens for which an imported key is still valid
 	OldValueInUse bool          // only tokens for which the function of that name is true
 	SecondHolder  bool          // only tokens that two holders have tried to renew
+	ExpiredInUse  bool          // only tokens for which TokenInfo.ExpiredInUse would be set
 	Offset, Limit int
 	Order         TokenOrder
 	Descending    bool
@@ -102,8 +103,9 @@ func (s *Service) SearchTokens(ctx context.Context, who Identity, q TokenSearch)
 		slices.SortStableFunc(found, func(a, b match) int { return cmp.Compare(a.rank, b.rank) })
 		found = found[:min(len(found), end)]
 	}
+	stillSent := s.stillSent(ctx, state, now)
 	for t := range visible.tokens(state, q.Account) {
-		if !q.selects(state, &t, now) {
+		if !q.selects(state, &t, now) || q.ExpiredInUse && (t.Expires == 0 || !stillSent(new(t))) {
 			continue
 		}
 		page.Total++

@@ -17,6 +17,7 @@ var copiedTypes = []struct{ file, names string }{
 	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore DueTokens TokenNames Backup Counts RestoredRecords"},
 	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
+	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding Forgotten"},
 	{"internal/filecompare/responses.go", "FileComparison FileEntry"},
 	{"security/token/finding.go", "Finding Kind=TokenKind"},
 	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},
@@ -39,7 +40,7 @@ func TestTheClientHasTheTypesOfTheServer(t *testing.T) {
 				copied = regexp.MustCompile(`([ \]*])`+name+`\b`).ReplaceAllString(copied, "${1}"+other)
 			}
 		}
-		source += strings.ReplaceAll(copied, "*person.", "*")
+		source += strings.NewReplacer("*person.", "*", "remedy.Command", "Remedy").Replace(copied)
 	}
 	want, err := format.Source([]byte(source))
 	if err != nil {

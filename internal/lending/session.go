@@ -16,6 +16,9 @@ type Guard struct {
 	Address string `json:"address"`
 	// Budget names the namespace of the service, or the namespaces that share their limits with it.
 	Budget string `json:"-"`
+	// Instance and Host are how the fleet lists the guard.
+	Instance string `json:"-"`
+	Host     string `json:"-"`
 	// Outdated guards do not know every key of their service, so they must not decide by themselves.
 	Outdated bool `json:"outdated,omitempty"`
 }

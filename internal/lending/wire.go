@@ -6,7 +6,7 @@ package lending
 // Request opens a session, renews its lease or ends it.
 type Request struct {
 	Session string `json:"session"` // "" opens one
-	Name    string `json:"name"`    // of the guard, when it opens a session
+	Name    string `json:"name"`    // of the guard, when it opens a session or sends About
 	NoClock bool   `json:"no_clock"`
 	// Level is the newest feature level whose keys of a service the guard knows. The first guards, which
 	// know level 4, state none.
@@ -35,6 +35,22 @@ type Request struct {
 	UnreportedAge int64 `json:"unreported_age"`
 	// WantsTicket is set by a guard that logs its decisions.
 	WantsTicket bool `json:"wants_ticket"`
+	// Instance is a secret that the guard has chosen for the life of its process. Earlier releases have none.
+	Instance string `json:"instance"`
+	// About comes with a new session, when it has changed, and every few minutes.
+	About *About `json:"about"`
+	// Leaving says that the guard is shutting down, and uses no outage time from now on.
+	Leaving bool `json:"leaving"`
+}
+
+// About is what a guard or a proxy says about itself. Nothing in it is verified.
+type About struct {
+	Version string `json:"version"`
+	// CAs has the fingerprints of the certificates in its CA file. With NoCAFile, it has only that of the CA
+	// that last verified a node, if any.
+	CAs      []string `json:"cas"`
+	NoCAFile bool     `json:"no_ca_file"`
+	Problem  string   `json:"problem"`
 }
 
 // Response answers a Request.

@@ -40,6 +40,9 @@ paths:
             unreported: {type: integer, format: int64, description: Admitted requests that no report may have.}
             unreported_age: {type: integer, format: int64, description: Milliseconds since the first of them.}
             wants_ticket: {type: boolean, description: The guard logs its decisions.}
+            instance: {type: string, description: A secret that the guard has chosen for the life of its process.}
+            about: {$ref: ProcessDescription, description: "Comes with `name` in a new session, after a change, and at least every two minutes."}
+            leaving: {type: boolean, description: "The guard is shutting down, and uses no outage time from now on."}
       responses:
         "200": {description: "A new session, a lease, or the end of the session.", schema: {$ref: GuardLease}}
   /_jeton/service/{namespace}/{name}/_recheck:

@@ -31,6 +31,7 @@ tags:
   - {name: budgets, x-displayName: Budgets, description: Each namespace has a budget for what it stores.}
   - {name: calls, x-displayName: Callers of services, description: Nodes count who calls which service.}
   - {name: guards, x-displayName: Guards, description: A guard decides the requests of one service under a lease from a node.}
+  - {name: fleet, x-displayName: The fleet, description: Guards and proxies report to the nodes.}
   - {name: users, x-displayName: Users, description: A user logs in with a password.}
   - {name: people, x-displayName: People, description: A person signs in through the OpenID Connect provider.}
   - {name: roles, x-displayName: Roles and privileges, description: A role grants privileges on Jeton and on your applications.}

@@ -191,7 +191,7 @@ components:
             time: {$ref: UnixMillis}
             renewed_from: {type: string, description: The address of the holder that has renewed it.}
             refused_from: {type: string, description: The address of the other one.}
-        expired_in_use: {type: boolean, description: "A caller has sent the expired token in the last 26 hours. Only the list of all tokens has it."}
+        expired_in_use: {type: boolean, description: "A caller has sent the expired token in the last 26 hours, or it is renewable and was in use until it expired. Only the list of all tokens has it."}
         roles: {$ref: Strings, description: Absent unless the token is narrowed.}
         imported: {type: boolean, description: "Its secret is an imported key, or its previous one is and still works."}
         imported_key_last_used: {$ref: UnixMillis, description: The hour in which the imported key itself was last used.}

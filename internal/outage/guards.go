@@ -50,6 +50,9 @@ func keyOf(service, session string) string {
 	return service + "/" + base64.RawURLEncoding.EncodeToString(digest[:15])
 }
 
+// RowOf returns the digest that identifies the row of a session.
+func RowOf(session string) string { return DigestOf(keyOf("", session)) }
+
 // DigestOf returns the end of a row's key, which alone identifies the row. It leaves a digest as it is.
 func DigestOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }
 
@@ -73,6 +76,9 @@ func (k *Keeper) Register(ctx context.Context, state *fsm.State, guard lending.G
 	service, _ := state.Outages().Service(guard.Service)
 	c, key := k.command(), keyOf(guard.Service, id)
 	c.Guard = &fsm.OutageGuard{Key: key, Service: guard.Service, Budget: guard.Budget, Node: c.Node.ID, Outage: service.Outage, Index: state.Index()}
+	if state.Level() >= fsm.FleetLevel {
+		c.Guard.Instance, c.Guard.Host = guard.Instance, guard.Host
+	}
 	k.mu.Lock()
 	k.sessions[key] = &session{id: id}
 	k.mu.Unlock()
@@ -94,7 +100,7 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 	if after.Epoch() != before.Epoch() {
 		response.Revocation = math.MaxInt64 // the lease may cover a newer state than either
 	}
-	if response.Lease == 0 {
+	if response.Lease == 0 || r.Leaving {
 		return response
 	}
 	key := k.noteLease(before, service, r.Session)
@@ -102,7 +108,8 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 		return response
 	}
 	row, exists := before.Outages().Guard(key)
-	if !exists || row.Vanished != 0 { // this node was cut off for longer than the row lasted
+	// This node was partitioned for longer than the row lasted, or somebody has taken the guard for dead.
+	if !exists || row.Vanished != 0 || row.Forgotten != nil {
 		return lending.Response{Ended: true}
 	}
 	response.Outage = k.left(permit, before, row.Outage).Milliseconds()

@@ -26,14 +26,23 @@ type Exposure struct {
 	Index uint64
 	// Guard is set for a guard, and unset for a node that decides for gateways.
 	Guard bool
+	// Row is the key of the guard's row, or the id of the node.
+	Row string
 }
 
 // Answers has the result of Keeper.Uninformed for each node that has answered, by its id.
 type Answers map[string][]string
 
 // Exposures returns the guards and nodes that may lack a revocation, given a state that has it. It repeats a
-// service that has several.
-func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Exposure) {
+// service that has several, and leaves out those that were declared dead.
+func Exposures(state *fsm.State, answers Answers, now time.Time) []Exposure {
+	return exposuresOf(state, answers, now, false)
+}
+
+// Forgotten returns the exposures that Exposures leaves out.
+func Forgotten(state *fsm.State, now time.Time) []Exposure { return exposuresOf(state, nil, now, true) }
+
+func exposuresOf(state *fsm.State, answers Answers, now time.Time, forgotten bool) (exposures []Exposure) {
 	rows, uninformed := state.Outages(), map[string]bool{}
 	for _, keys := range answers {
 		for _, key := range keys {
@@ -47,21 +56,21 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) (exposures []Ex
 		}
 	}
 	for guard := range rows.Guards() {
-		if _, answered := answers[guard.Node]; answered && !uninformed[DigestOf(guard.Key)] {
+		if _, answered := answers[guard.Node]; answered && !uninformed[DigestOf(guard.Key)] || (guard.Forgotten != nil) != forgotten {
 			continue
 		}
 		service, exists := rows.Service(guard.Service)
-		add(Exposure{Service: guard.Service, Current: exists && service.Changed <= guard.Index, Index: guard.Index, Guard: true}, rows.Horizon(guard), guard.Outage)
+		add(Exposure{Service: guard.Service, Current: exists && service.Changed <= guard.Index, Index: guard.Index, Guard: true, Row: guard.Key}, rows.Horizon(guard), guard.Outage)
 	}
 	for node := range rows.Nodes() {
-		if _, answered := answers[node.ID]; answered || node.Stopped {
+		if _, answered := answers[node.ID]; answered || node.Stopped || (node.Forgotten != nil) != forgotten {
 			continue
 		}
 		for service := range rows.Services() {
 			if service.Changed <= node.Index {
-				add(Exposure{Service: service.Name, Current: true, Index: node.Index}, node.Horizon, service.Outage)
+				add(Exposure{Service: service.Name, Current: true, Index: node.Index, Row: node.ID}, node.Horizon, service.Outage)
 			} else {
-				add(Exposure{Service: service.Name, Index: node.Index}, node.Horizon, max(service.Outage, service.Earlier))
+				add(Exposure{Service: service.Name, Index: node.Index, Row: node.ID}, node.Horizon, max(service.Outage, service.Earlier))
 			}
 		}
 	}

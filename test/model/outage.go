@@ -37,6 +37,8 @@ type outageScenario struct {
 	recovers bool
 	// withdraws: before the revocation, the rule or the role that admits the token may be taken away.
 	withdraws bool
+	// declares: before the revocation, somebody may declare the guard or a removed node dead, although it is not.
+	declares bool
 }
 
 // The ways of getting outages wrong.
@@ -57,6 +59,9 @@ const (
 	recoveryTrustsTimes variant = "a recovered cluster warns for the outage time that its survivor knew"
 	presentRulesOnly    variant = "a warning is left out by the present rules and roles"
 	withdrawalForgotten variant = "a rule or role that was taken away is remembered only for the outage time"
+
+	nodeTakesGuards   variant = "declaring a node dead also declares its guards dead"
+	declaredIsRenewed variant = "a session that was declared dead gets further outage time"
 
 	timeWithoutRow      variant = "a session gets outage time after its row has expired"
 	restartHidesGuards  variant = "a restarted node does not list the guards that it had"
@@ -81,6 +86,7 @@ type ledger struct {
 	withdrawn  bool // no rule admits the token's account any longer
 	remembered byte // ticks for which the state still says that one did
 	inherited  byte // ticks for which nodes and guards of a lost cluster may decide
+	declared   bool // somebody has been declared dead
 
 	nodes  [maxOutageNodes]nodeRow
 	guards [maxSessions]guardRow
@@ -90,6 +96,7 @@ type nodeRow struct {
 	exists  bool
 	age     byte // since the node proposed it
 	changed bool // the node had applied the change of outage
+	dead    bool // as declared
 }
 
 type guardRow struct {
@@ -98,6 +105,7 @@ type guardRow struct {
 	outage   byte
 	vanished bool
 	age      byte // since it vanished
+	dead     bool // as declared
 }
 
 // outageState is a state of the whole model of outages.
@@ -109,7 +117,9 @@ type outageState struct {
 
 	opened, restarts byte // number so far
 	recovered        bool
-	revocation       revocation
+	// excused is the exception to the guarantee: the set of nodes that were declared dead. See also outageGuard.
+	excused    byte
+	revocation revocation
 }
 
 // outageModel is a scenario with the right protocol or with one wrong variant.
@@ -147,6 +157,7 @@ func (m *outageModel) successors(s *outageState) []transition[outageState, outag
 	if s.revocation.stage == notBegun {
 		m.withdraw(*s)
 		m.recover(*s)
+		m.declare(*s)
 	}
 	for v := range m.nodes {
 		m.nodeActions(s, v)
@@ -286,6 +297,33 @@ func (m *outageModel) recover(from outageState) {
 	}
 }
 
+// declare marks the rows of a removed node, or those that the guard has. Either may only be partitioned.
+func (m *outageModel) declare(from outageState) {
+	if !m.declares || from.committed.declared {
+		return
+	}
+	from.committed.declared = true
+	markGuard := func(l *ledger) {
+		for k, row := range l.guards {
+			l.guards[k].dead = row.exists
+		}
+	}
+	for v := range m.nodes {
+		if s := from; s.nodes[v].removed && s.committed.nodes[v].exists {
+			s.committed.nodes[v].dead, s.excused = true, bit(v)
+			if m.wrong == nodeTakesGuards {
+				markGuard(&s.committed)
+			}
+			m.emit(s, nodeDeclaredDead, v)
+		}
+	}
+	if s := from; s.opened > 0 {
+		markGuard(&s.committed)
+		s.guard.excused = true
+		m.emit(s, guardDeclaredDead, 0)
+	}
+}
+
 // expire deletes the rows whose time is over, and an earlier outage that no node can use.
 func (m *outageModel) expire(s outageState) {
 	l, before := &s.committed, s.committed
@@ -329,6 +367,9 @@ const (
 
 	accessWithdrawn  event = "The rule or the role that admits the token is taken away."
 	clusterRecovered event = "The majority is lost, and a new cluster is made from the state of N."
+
+	nodeDeclaredDead  event = "An administrator declares N dead."
+	guardDeclaredDead event = "The service's owner declares G dead."
 
 	revocationCommitted event = "The revocation is committed."
 	barrierPasses       event = "The barrier passes."

@@ -31,6 +31,7 @@ type outageGuard struct {
 	unused   byte // set of sessions whose rows it wants deleted
 	covered  bool // its last lease covered the revocation
 	learned  bool // it has obtained a lease since the revocation was answered
+	excused  bool // it was declared dead, and has had no lease from a node that knows that
 	response leaseResponse
 }
 
@@ -38,6 +39,7 @@ type outageGuard struct {
 type leaseResponse struct {
 	sent, recalls    bool
 	covered, learned bool
+	declared         bool // its node knew of the declaration
 	left             byte
 }
 
@@ -72,7 +74,7 @@ func (m *outageModel) sessionActions(s outageState, k int) {
 	se, g := m.sweep(&s, k), &s.guard
 	v := int(se.node)
 	if se.stage == ended && se.changed != s.nodes[v].state.changed {
-		*g = outageGuard{unused: g.unused | sessionSet(g.session) | sessionSet(g.source), covered: g.covered, learned: g.learned}
+		*g = outageGuard{unused: g.unused | sessionSet(g.session) | sessionSet(g.source), covered: g.covered, learned: g.learned, excused: g.excused}
 		m.emit(s, termsChange, v)
 	}
 	if se.stage != open || !s.nodes[v].leased {
@@ -155,7 +157,7 @@ func (m *outageModel) giveUp(s outageState, k int) {
 func (m *outageModel) sendLease(s outageState, k int) {
 	se := s.sessions[k]
 	l := &s.nodes[se.node].state
-	if s.guard.response.sent {
+	if s.guard.response.sent || l.guards[k].dead && m.wrong != declaredIsRenewed {
 		return
 	}
 	left := m.guardTime(l, k)
@@ -165,7 +167,7 @@ func (m *outageModel) sendLease(s outageState, k int) {
 	if !s.nodes[se.node].wrote {
 		left = 0
 	}
-	s.guard.response = leaseResponse{sent: true, recalls: se.recalled, covered: l.revoked, learned: s.revocation.stage == answered, left: left}
+	s.guard.response = leaseResponse{sent: true, recalls: se.recalled, covered: l.revoked, learned: s.revocation.stage == answered, declared: l.declared, left: left}
 	m.emit(s, leaseSent, int(se.node))
 }
 
@@ -179,7 +181,7 @@ func (m *outageModel) useLease(s outageState) {
 		g.unused |= sessionSet(g.source)
 		g.source, g.carried = g.session, false
 	}
-	g.cached = g.cached && !r.recalls
+	g.cached, g.excused = g.cached && !r.recalls, g.excused && !r.declared
 	g.left, g.covered, g.learned, g.response = r.left, r.covered, g.learned || r.learned, leaseResponse{}
 	m.emit(s, leaseUsed, 0)
 }

@@ -71,12 +71,12 @@ func (m *outageModel) mayLack(se *outageSession, row guardRow) bool {
 func (m *outageModel) respond(s outageState) {
 	l, r, warning := &s.committed, s.revocation, byte(0)
 	for v := range m.nodes {
-		if !has(r.answered, v) {
+		if !has(r.answered, v) && !l.nodes[v].dead {
 			warning = max(warning, m.nodeTime(l, v))
 		}
 	}
 	for k, row := range l.guards {
-		if has(r.listed, k) || !has(r.answered, int(row.node)) && m.wrong != guardsOfSilentNode {
+		if !row.dead && (has(r.listed, k) || !has(r.answered, int(row.node)) && m.wrong != guardsOfSilentNode) {
 			warning = max(warning, m.guardTime(l, k))
 		}
 	}
@@ -97,6 +97,7 @@ func (m *outageModel) admit(s *outageState, what event, who int, learned bool) {
 	switch r := s.revocation; {
 	case learned:
 		what = brokeLearned
+	case what == guardAdmits && s.guard.excused, what == nodeAdmits && has(s.excused, who):
 	case r.stage == answered && r.warning == 0:
 		what = brokeWarning
 	}

@@ -32,6 +32,7 @@ func lateWrites(sc *outageScenario) { sc.lateWrites = true }
 func departure(sc *outageScenario)  { sc.leaves, sc.removes = true, true }
 func recovery(sc *outageScenario)   { sc.recovers = true }
 func withdrawal(sc *outageScenario) { sc.withdraws = true }
+func declaring(sc *outageScenario)  { sc.declares = true }
 func secondNode(sc *outageScenario) { sc.nodes = 2 }
 
 func outageScenarios() []outageScenario {
@@ -51,6 +52,9 @@ func outageScenarios() []outageScenario {
 		outages("a recovery with a guard", sessions(1), recovery, changing(1, 2)),
 		outages("access is withdrawn at a node", longer, withdrawal, lateWrites),
 		outages("access is withdrawn at a guard", sessions(1), longer, withdrawal),
+		outages("a removed node is declared dead", longer, removal, declaring),
+		outages("a guard or its node is declared dead", sessions(1), removal, declaring),
+		outages("a guard that was declared dead returns", sessions(2), declaring),
 	}
 }
 
@@ -102,6 +106,9 @@ func TestEachWrongVariantOfOutagesBreaksAGuarantee(t *testing.T) {
 		recoveryTrustsTimes: outages("", secondNode, recovery, changing(1, 2)),
 		presentRulesOnly:    outages("", sessions(1), withdrawal),
 		withdrawalForgotten: outages("", sessions(1), longer, withdrawal),
+
+		nodeTakesGuards:   outages("", sessions(1), removal, declaring),
+		declaredIsRenewed: outages("", sessions(1), declaring),
 
 		timeWithoutRow:      outages("", sessions(1)),
 		restartHidesGuards:  outages("", sessions(1), oneRestart),

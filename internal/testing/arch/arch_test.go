@@ -41,8 +41,9 @@ var rules = []rule{
 	commands("apply", "cmd/internal/apply", "internal/resource"),
 	commands("audit", "internal/text/timevalue", "security/token"),
 	commands("backup", "admin/backup"),
-	commands("cluster", "node", "node/settings"),
+	commands("cluster", "cmd/internal/cli/fleet", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
+	commands("fleet", "internal/text/wildcard"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
 	commands("guard", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
 	{
@@ -58,7 +59,7 @@ var rules = []rule{
 		ours:    []string{"client", "cmd/internal/cli", "internal/system/localfile", "internal/person"},
 		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
 	},
-	commands("status", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
+	commands("status", "cmd/internal/cli/fleet", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
 	commands("tokens", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
@@ -76,7 +77,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
+		ours:    []string{"httpapi/response", "internal/fleet", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -85,7 +86,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "console",
-		ours: []string{"internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
+		ours: []string{"internal/fleet", "internal/remedy", "internal/system/connlimit", "internal/oidc", "internal/text/bytesize", "internal/person", "internal/rolemapping", "internal/servicelint", "admin", "security", "security/account", "security/audit", "security/service", "security/token", "security/trust", "internal/resource", "internal/text/shell"},
 	},
 	{
 		pkg:  "admin",
@@ -93,7 +94,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "security",
-		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage"},
+		ours:    []string{"internal/filecompare", "internal/remedy", "internal/person", "internal/servicelint", "internal/text/spelling", "internal/budget", "security/service", "internal/rolemapping", "fsm", "security/internal/...", "internal/headers", "internal/resource", "security/token", "security/account", "security/audit", "security/tokenfile", "security/userfile", "security/rolefile", "security/keyfile", "security/query", "internal/clustersettings", "internal/freshness", "internal/text/timevalue", "internal/text/wildcard", "cluster/peer", "internal/text/shell", "security/trust", "security/workload", "internal/lending", "internal/outage", "internal/fleet"},
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
@@ -120,6 +121,10 @@ var rules = []rule{
 	{
 		pkg:  "internal/filecompare",
 		ours: []string{"internal/system/longlock", "cluster/peer"},
+	},
+	{
+		pkg:  "internal/fleet",
+		ours: []string{"cluster/peer", "fsm", "internal/lending", "internal/outage", "internal/remedy"},
 	},
 	{
 		pkg:  "internal/outage",

@@ -24,7 +24,7 @@ func is(name string, value any) audit.Field { return audit.Field{Name: name, Val
 // that no node proposes.
 func ChangeBy(c fsm.Command) audit.Change {
 	switch c := c.(type) {
-	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
+	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.MarkGuarded, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:
@@ -60,6 +60,12 @@ func ChangeBy(c fsm.Command) audit.Change {
 			names[i] = t.Account + "/" + t.Name
 		}
 		return changed("import_service_tokens", "create.service_tokens", is("names", names))
+
+	case *fsm.ForgetInstance:
+		if c.Service == "" {
+			return changed("forget_instance", "change.node", is("id", c.ID), is("name", c.Host))
+		}
+		return changed("forget_instance", "change.service", is("name", c.Service), is("instance", c.ID), is("host", c.Host))
 
 	case *fsm.SetIssuerKeys:
 		return changed("change_issuer_keys", "change.issuer", is("name", c.Name), is("keys", thumbprints(c.Keys)))

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// stillSentFor is how long an expired token counts as being sent. It covers a nightly job.
-	stillSentFor = 26 * time.Hour
+	// StillSentFor is how long an expired token counts as being sent. It covers a nightly job.
+	StillSentFor = 26 * time.Hour
 	// maxExpired bounds the tokens of one budget.
 	maxExpired = 100
 )
@@ -40,7 +40,7 @@ func (e *Expired) Note(t *fsm.ServiceToken, budget string, now time.Time) {
 	}
 	tokens, key := e.byBudget[budget], fsm.TokenKey{Account: strings.Clone(t.Account), Name: strings.Clone(t.Name)}
 	if len(tokens) >= maxExpired {
-		maps.DeleteFunc(tokens, func(_ fsm.TokenKey, last attempt) bool { return now.Sub(last.at) >= stillSentFor })
+		maps.DeleteFunc(tokens, func(_ fsm.TokenKey, last attempt) bool { return now.Sub(last.at) >= StillSentFor })
 	}
 	if _, known := tokens[key]; known || len(tokens) < maxExpired {
 		tokens[key] = attempt{now, t.Expires}
@@ -53,7 +53,7 @@ func (e *Expired) List(state *fsm.State, now time.Time) (list []fsm.TokenKey) {
 	defer e.mu.Unlock()
 	for _, tokens := range e.byBudget {
 		for key, last := range tokens {
-			if t, exists := state.ServiceToken(key.Account, key.Name); exists && t.Expires == last.expires && now.Sub(last.at) < stillSentFor {
+			if t, exists := state.ServiceToken(key.Account, key.Name); exists && t.Expires == last.expires && now.Sub(last.at) < StillSentFor {
 				list = append(list, key)
 			} else {
 				delete(tokens, key)

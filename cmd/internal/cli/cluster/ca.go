@@ -12,6 +12,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/fleet"
 )
 
 func CACommand(p *cli.Program) *cobra.Command {
@@ -41,7 +42,20 @@ func caStatusCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		return p.Print(output, view, func(w io.Writer) error { return writeCA(w, view) })
+		status := struct {
+			jetonclient.CA
+			Fleet *fleet.Readiness `json:"fleet,omitempty"`
+		}{CA: view}
+		if view.Stage == "prepared" || view.Stage == "trusting" {
+			status.Fleet = new(fleet.ReadinessOf(ctx, c))
+		}
+		return p.Print(output, status, func(w io.Writer) error {
+			if err := writeCA(w, view); err != nil || status.Fleet == nil {
+				return err
+			}
+			fmt.Fprintln(w)
+			return status.Fleet.Write(w)
+		})
 	})
 	return cmd
 }
@@ -77,7 +91,7 @@ func day(text string) string {
 }
 
 func caRotateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	var prepare bool
+	var prepare, ifReady, yes bool
 	timeout := 10 * time.Minute
 	cmd := &cobra.Command{
 		Use:   "rotate",
@@ -89,19 +103,58 @@ done, and you may interrupt it.
 
 With --prepare, the cluster does only the first step. Give clients and gateways both
 certificates, from 'jeton node ca', and reload each gateway. Then continue with
-'jeton ca rotate'. A gateway that has not loaded the new CA fails every request.`,
+'jeton ca rotate'. A gateway that has not loaded the new CA fails every request.
+
+Before the switch, the command names the guards and proxies that lack the new CA. It
+then asks a terminal whether to continue, and only warns a script. With --if-ready it
+fails instead, also while its list may be incomplete. It cannot see gateways.`,
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().BoolVar(&prepare, "prepare", false, "only make the nodes trust the new CA")
+	cmd.Flags().BoolVar(&ifReady, "if-ready", false, "do not switch unless every guard and proxy is known to trust the new CA")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before a switch for which guards or proxies are not ready")
+	cmd.MarkFlagsMutuallyExclusive("if-ready", "prepare")
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "how long to wait until the rotation is done")
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		if !prepare {
+			if err := confirmSwitch(ctx, p, c, ifReady, yes); err != nil {
+				return err
+			}
+		}
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
 		w := &caWaiter{Program: p, client: c, output: output, prepare: prepare}
 		return w.rotate(ctx, timeout)
 	})
 	return cmd
+}
+
+// confirmSwitch returns nil if the rotation may switch to the next CA, or no longer needs a command for that.
+func confirmSwitch(ctx context.Context, p *cli.Program, c *cli.Client, ifReady, yes bool) error {
+	ca, err := getCA(ctx, c)
+	if err != nil || ca.Stage != "idle" && ca.Stage != "prepared" {
+		return err
+	}
+	readiness := fleet.ReadinessOf(ctx, c)
+	if err := readiness.Write(p.Stderr); err != nil || readiness.Ready() {
+		return err
+	}
+	advice := "give them the certificates from `jeton node ca`"
+	if ca.Stage == "idle" {
+		advice = "run `jeton ca rotate --prepare`, and " + advice
+	}
+	if len(readiness.Lacking) == 0 {
+		advice = "wait until `jeton fleet list` is complete"
+	}
+	switch {
+	case ifReady:
+		return errors.New("nothing was changed, because not every guard and proxy is known to be ready: " + advice)
+	case !yes && cli.IsTerminalIn(p.Stdin) && cli.IsTerminal(p.Stderr):
+		return p.Confirm("Switch to the next CA anyway?", advice+", or skip the question with --yes")
+	}
+	p.Notef("warning: switching although not every guard and proxy is known to be ready; --if-ready refuses that")
+	return nil
 }
 
 // caWaiter starts a rotation, follows it and prints its progress.

@@ -108,7 +108,7 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	renewal.Start(ctx, nodes.API, g.tokenFile, g.log) // the Guard reads the file for each request to a node
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
-	options := client.GuardOptions{Name: host + ":" + port, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
+	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
 	if g.accessLog != "" {
 		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
 	}
@@ -188,6 +188,7 @@ func (g *process) unready() error {
 // drain waits for the open requests. The Guard keeps its lease meanwhile, so revocations still end them.
 func (g *process) drain(server *http.Server) {
 	g.stopping.Store(true)
+	g.guard.BeginShutdown() // first, because whoever sent the signal may kill the process before the drain ends
 	g.log.Info("stopping", "open_requests", g.guard.Status().Open)
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()

@@ -20,6 +20,7 @@ import (
 	"jeton/cmd/internal/cli/backup"
 	"jeton/cmd/internal/cli/cluster"
 	"jeton/cmd/internal/cli/filetools"
+	"jeton/cmd/internal/cli/fleet"
 	"jeton/cmd/internal/cli/gateway"
 	"jeton/cmd/internal/cli/guard"
 	"jeton/cmd/internal/cli/proxy"
@@ -83,6 +84,7 @@ they copy.`,
 	)
 	addGroup(root, "Watch a cluster",
 		status.StatusCommand(p),
+		fleet.Command(p),
 		status.HealthCommand(p),
 		status.ReadyCommand(p),
 		audit.AuditCommand(p),

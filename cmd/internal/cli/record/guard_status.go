@@ -26,8 +26,8 @@ func (n GuardCount) String() string {
 }
 
 // GuardStatus counts the guards, and returns what needs attention among them. The count is nil if the
-// user may not see guards, or the node does not report them.
-func GuardStatus(ctx context.Context, c *cli.Client) (count *GuardCount, attention []string) {
+// user may not see guards, or the node does not report them. explained is client.Fleet's.
+func GuardStatus(ctx context.Context, c *cli.Client, explained []string) (count *GuardCount, attention []string) {
 	list, err := c.API.Guards(ctx)
 	if err != nil {
 		if err := unlessUnavailable(c.Explained(err)); err != nil {
@@ -36,7 +36,7 @@ func GuardStatus(ctx context.Context, c *cli.Client) (count *GuardCount, attenti
 		return nil, attention
 	}
 	count = &GuardCount{Total: len(list.Guards), MissingNodes: list.MissingNodes}
-	count.Outages, attention = outageStatus(list.Outages)
+	count.Outages, attention = outageStatus(list.Outages, explained)
 	var suspended, without []string
 	for _, g := range list.Guards {
 		if g.HasLease {

@@ -12,9 +12,9 @@ func (s *clusterStatus) compareFiles(ctx context.Context, c *cli.Client) {
 	files, err := c.API.CompareFiles(ctx, "")
 	switch {
 	case err == nil:
-		s.Files, s.notes, s.Attention = &files, files.Notes, append(s.Attention, files.Warnings...)
+		s.Files, s.Notes, s.Attention = &files, files.Notes, append(s.Attention, files.Warnings...)
 	case cli.IsStatus(err, http.StatusBadRequest): // how a node refuses an unknown route
-		s.notes = []string{"the nodes' files were not compared; " + cli.UpgradeAdvice}
+		s.Notes = []string{"the nodes' files were not compared; " + cli.UpgradeAdvice}
 	case !cli.IsStatus(err, http.StatusNotFound): // a proxy may pass only some routes
 		s.Attention = append(s.Attention, "the nodes' files were not compared: "+c.Explained(err).Error())
 	}

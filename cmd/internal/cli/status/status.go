@@ -15,6 +15,7 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/fleet"
 	"jeton/cmd/internal/cli/record"
 	"jeton/cmd/internal/cli/tokens"
 )
@@ -33,8 +34,8 @@ type clusterStatus struct {
 	Guards *record.GuardCount `json:"guards,omitempty"`
 	// Files is nil if the nodes' files were not compared.
 	Files *jetonclient.FileComparison `json:"file_comparison,omitempty"`
-
-	notes []string // need no attention
+	// Notes need no attention.
+	Notes []string `json:"notes,omitempty"`
 }
 
 const (
@@ -101,15 +102,18 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 	s.Attention = append(s.Attention, list.Warnings...)
 	s.Attention = append(s.Attention, providerStatus(c, list.Nodes)...)
 	s.compareFiles(ctx, c)
+	var processes fleet.Status
 	if h.Status == "red" { // each list would wait for a leader until its request times out
 		s.Attention = append(s.Attention, "the tokens are not shown, nor trusts, services and budgets, because the cluster has no leader")
 	} else {
+		processes = fleet.StatusOf(ctx, c)
+		s.Attention, s.Notes = append(s.Attention, processes.Attention...), append(s.Notes, processes.Notes...)
 		if err := tokenStatus(ctx, c, &s, limit); err != nil {
 			s.Attention = append(s.Attention, "the tokens are not shown, so some may be unused or about to expire: "+err.Error())
 		}
 		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.RoleMappingStatus(ctx, c, list.Nodes), record.BudgetStatus(ctx, c), disabledStatus(ctx, c))...)
 	}
-	guards, aboutGuards := record.GuardStatus(ctx, c)
+	guards, aboutGuards := record.GuardStatus(ctx, c, processes.Explained)
 	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)
 	return s, nil
 }
@@ -177,10 +181,10 @@ func (s clusterStatus) write(w io.Writer) error {
 		fmt.Fprintf(w, "\n%s\n", s.Guards.OutageLine())
 	}
 	noteAuditOff(w, s.Nodes)
-	if len(s.notes) > 0 {
+	if len(s.Notes) > 0 {
 		fmt.Fprintln(w)
 	}
-	for _, note := range s.notes {
+	for _, note := range s.Notes {
 		fmt.Fprintf(w, "note: %s\n", cli.Visible(note))
 	}
 	if len(s.Attention) > 0 {

@@ -8,10 +8,13 @@ import (
 	"jeton/internal/remedy"
 )
 
-// ExpiredWarning says that callers still send an expired token, and how to repair that.
+// ExpiredWarning says that callers rely on an expired token, and how to repair that.
 func (t TokenInfo) ExpiredWarning(c *cli.Client) string {
-	return fmt.Sprintf("the token %s/%s expired %s and is still being sent; give its callers a new value from: %s",
-		t.ServiceAccount, t.Name, cli.Minute(t.Expires), t.rotateCommand(c))
+	use := "and is still being sent"
+	if t.Renewable { // its holder may have given up
+		use = "while it was in use, because nothing renewed it"
+	}
+	return fmt.Sprintf("the token %s/%s expired %s %s; give its callers a new value from: %s", t.ServiceAccount, t.Name, cli.Minute(t.Expires), use, t.rotateCommand(c))
 }
 
 // rotateCommand returns the command that gives the token a new value that works.

@@ -240,6 +240,8 @@ func (t TokenInfo) row() []string {
 		expires = cli.Minute(t.Expires)
 	}
 	switch {
+	case t.ExpiredInUse && t.Renewable:
+		expires = "expired " + expires + " (in use)"
 	case t.ExpiredInUse:
 		expires = "expired " + expires + " (still sent)"
 	case t.Expired:

@@ -47,6 +47,13 @@ var rows = map[string]row{
 	"POST " + servicePath + "/_lease":             {play: reportAndOpenSessions, fresh: true},
 	"POST " + servicePath + "/_recheck":           {play: borrowByRechecks, fresh: true},
 
+	// The fleet.
+	"POST /_jeton/fleet/proxy/{namespace}/{name}": {play: reportProxies, fresh: true},
+	"POST /_jeton/fleet/{id}/_forget":             {play: forgetsInVain},
+	"POST /_console/forget-in-fleet":              {play: forgetsInVain},
+	"GET /_jeton/fleet":                           reads,
+	"GET,POST /_console/fleet":                    searches,
+
 	// OAuth.
 	"POST /oauth2/token":      {play: logInWithSecretsAndJWTs, fresh: true},
 	"POST /oauth2/revoke":     {play: logInAndRevoke, fresh: true},

@@ -175,7 +175,7 @@ func (p *player) try(r request) nodetest.Answer {
 	method, path, _ := strings.Cut(p.route, " ")
 	path = strings.NewReplacer(
 		"{namespace}", cmp.Or(r.namespace, p.namespace), "{username}", p.namespace, "{service}", cmp.Or(r.account, usual), "{name}", cmp.Or(r.name, usual),
-		"{path}", cmp.Or(r.path, usual), "{metrics}", "http", "{$}", "",
+		"{path}", cmp.Or(r.path, usual), "{id}", cmp.Or(r.path, usual), "{metrics}", "http", "{$}", "",
 	).Replace(path)
 	path = placeholder.ReplaceAllString(path, usual)
 	options := []nodetest.Option{p.caller.credential}

@@ -1,0 +1,62 @@
+//go:build unix
+
+package fleet_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// distribute gives the administrator and some processes the cluster's certificates.
+func (s *site) distribute(to ...*process) {
+	certificates := s.run("node", "ca").Stdout
+	s.replace(s.caFile, certificates)
+	s.cluster.Trust([]byte(certificates))
+	for _, p := range to {
+		s.replace(p.caFile, certificates)
+	}
+	time.Sleep(5 * time.Second)
+}
+
+func TestARotationOfTheCAKnowsWhoIsReady(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders")
+		guard, proxy, replaced := s.guard("shop/orders"), s.proxy("shop/orders"), s.guard("shop/orders")
+		replaced.kill()
+		s.refuses("run `jeton ca rotate --prepare`", "ca", "rotate", "--if-ready")
+
+		s.jeton("ca", "rotate", "--prepare")
+		s.distribute(guard)
+		status := s.jeton("ca", "status")
+		s.wantIn(status, "lack the next CA", "shop/web", "Gateways and other clients are not visible")
+		if strings.Contains(status, " guard ") {
+			s.Errorf("a guard that is ready or gone is named:\n%s", status)
+		}
+		s.wantIn(s.finding("lack the next CA"), "the proxy of shop/web")
+		s.refuses("shop/web", "ca", "rotate", "--if-ready")
+
+		s.distribute(proxy)
+		s.wantQuiet()
+		s.refuses("wait until `jeton fleet list` is complete", "ca", "rotate", "--if-ready")
+		time.Sleep(warmUp)
+		s.wantIn(s.jeton("ca", "rotate", "--if-ready"), "No guard or proxy lacks the next CA", "the cluster's CA is now")
+		s.distribute(guard, proxy)
+		s.wantQuiet()
+	})
+}
+
+func TestAScriptIsOnlyWarnedAndTheStatusNamesWhoWasLeftBehind(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders")
+		guard := s.guard("shop/orders")
+		s.jeton("ca", "rotate", "--prepare")
+		s.distribute()
+		s.wantIn(s.jeton("ca", "rotate"), "shop/orders", "warning: switching although")
+		s.distribute()
+		time.Sleep(warmUp) // its connection lasts, and it reports again
+		s.wantIn(s.finding("lack the cluster's CA"), "the guard of shop/orders")
+		s.distribute(guard)
+		s.wantQuiet()
+	})
+}

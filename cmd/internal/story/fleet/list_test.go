@@ -1,0 +1,165 @@
+//go:build unix
+
+package fleet_test
+
+import (
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/node/nodetest"
+)
+
+func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
+	tell(t, 3, func(s *site) {
+		s.service("shop/orders")
+		s.service("billing/ledger")
+		s.guard("shop/orders")
+		s.guard("billing/ledger")
+		job := s.proxy("shop/orders", "billing/ledger")
+		all := []string{"guard shop/orders connected", "guard billing/ledger connected", "proxy shop/orders connected", "proxy billing/ledger connected"}
+		for _, i := range s.wantFleet(all...) {
+			if i.Host == "" || i.Version != "dev" || i.Trusts != "current" || time.Since(time.UnixMilli(i.LastContact)) > 10*time.Second {
+				s.Errorf("the list has %+v", i)
+			}
+		}
+		s.as("billing").wantFleet("guard billing/ledger connected")
+		if selected := s.fleet("billing/*").Instances; len(selected) != 2 {
+			s.Errorf("the pattern selects %+v", selected)
+		}
+		s.wantIn(s.jeton("fleet", "list"), "the list may be incomplete: a node has started")
+
+		// Proxies report to one node, so the others learn of them only with their next report.
+		for _, n := range s.cluster.Nodes {
+			n.Stop()
+			n.RestartAtSameAddress()
+			s.cluster.WaitReady()
+		}
+		for began := time.Now(); !s.fleet().Complete; time.Sleep(5 * time.Second) {
+			if s.wantQuiet(); time.Since(began) > warmUp {
+				s.Fatal("the list stays incomplete")
+			}
+		}
+		s.wantFleet(all...)
+		s.wantIn(s.jeton("fleet", "list"), "The list has been complete since")
+
+		job.Stop()
+		s.wantFleet(all[:2]...)
+		s.wantQuiet()
+	})
+}
+
+func TestAServiceWhoseLastGuardHasVanishedIsNamedAlsoAfterAllNodesHaveRestarted(t *testing.T) {
+	tell(t, 3, func(s *site) {
+		const alert = `jeton_service_without_guard{service="shop/orders"} 1`
+		s.service("shop/orders")
+		replaced, last := s.guard("shop/orders"), s.guard("shop/orders")
+		replaced.kill()
+		time.Sleep(absentAfter)
+		s.wantFleet("guard shop/orders lost", "guard shop/orders connected")
+		s.wantQuiet()
+
+		last.kill()
+		for _, n := range s.cluster.Nodes {
+			n.Stop()
+		}
+		for _, n := range s.cluster.Nodes {
+			n.RestartAtSameAddress()
+		}
+		s.cluster.WaitReady()
+		time.Sleep(absentAfter)
+		s.wantIn(s.as("shop").finding("shop/orders has no guard"), strings.TrimPrefix(last.url, "http://127.0.0.1"))
+		s.wantMetric(alert, true)
+		s.as("billing").wantQuiet()
+
+		next := s.guard("shop/orders")
+		s.wantQuiet()
+		s.wantMetric(alert, false)
+		next.Stop()
+		time.Sleep(absentAfter)
+		s.wantQuiet()
+
+		s.guard("shop/orders").kill() // the service moves behind a gateway
+		time.Sleep(absentAfter)
+		s.as("shop").jeton(s.remedy("shop/orders has no guard")...)
+		time.Sleep(absentAfter)
+		s.wantFleet()
+		s.wantQuiet()
+	})
+}
+
+func TestAGuardOfAnEarlierReleaseIsListedByItsSession(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders", "--outage", "1h")
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "old").Stdout))
+		const lease = "/_jeton/service/shop/orders/_lease"
+		session, _ := n.Do(http.MethodPost, lease, `{"name":"old $(host)\n","level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
+		n.Do(http.MethodPost, lease, `{"session":"`+session+`","floor":0}`, token)
+		connected := s.wantFleet("guard shop/orders connected")[0]
+		if connected.Host != "old___host__" || connected.Trusts != "unknown" {
+			s.Errorf("the list has %+v", connected)
+		}
+		time.Sleep(absentAfter)
+		s.wantFleet("guard shop/orders lost")
+		s.jeton("fleet", "forget", connected.ID)
+		s.wantNoWarning()
+	})
+}
+
+func TestAServiceCannotReportInTheNameOfItsCaller(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("billing/ledger")
+		file := filepath.Join(s.TempDir(), "token")
+		s.jeton("token", "create", "shop/web", "main", "--output-file", file)
+		confined := s.run("login", "shop/web", "--token-file", file, "--service", "billing/ledger")
+		for _, token := range []string{confined.Stdout, s.run("token", "create", "billing/ledger", "own").Stdout} {
+			a := s.cluster.Nodes[0].Do(http.MethodPost, "/_jeton/fleet/proxy/shop/web", `{"instance":"x","services":{"billing/ledger":""}}`, nodetest.Bearer(strings.TrimSpace(token)))
+			if token == "" || a.Status != http.StatusForbidden && a.Status != http.StatusUnauthorized {
+				s.Errorf("the report gets %d: %s %s", a.Status, a.Body, confined.Stderr)
+			}
+		}
+		s.wantFleet()
+	})
+}
+
+func TestAProxyThatAServiceNoLongerAdmitsIsNamed(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders")
+		s.service("billing/ledger")
+		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1")
+		s.proxy("shop/orders", "billing/ledger")
+		s.wantFleet("proxy shop/orders connected", "proxy billing/ledger connected not_admitted")
+		s.wantIn(s.as("shop").finding("the proxy of shop/web"), "cannot call billing/ledger")
+
+		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=shop/web")
+		time.Sleep(70 * time.Second)
+		s.wantQuiet()
+	})
+}
+
+func TestARenewableTokenThatExpiredInUseIsNamedButNotThatOfAFinishedJob(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		n := s.cluster.Nodes[0]
+		create := func(name string) nodetest.Option {
+			return nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/web", name, "--renewable", "--expires", "4h").Stdout))
+		}
+		// The node is down in between, because virtual hours are expensive while it runs.
+		after := func(d time.Duration) {
+			n.Stop()
+			time.Sleep(d)
+			n.RestartAtSameAddress()
+			s.cluster.WaitReady()
+		}
+		stuck, job := create("stuck"), create("job")
+		n.Do(http.MethodGet, "/_security/_authenticate", "", job)
+		after(210 * time.Minute)
+		n.Do(http.MethodGet, "/_security/_authenticate", "", stuck)
+		after(time.Hour)
+		time.Sleep(65 * time.Second) // for the upkeep
+		s.wantMetric(`jeton_service_token_expired_in_use{account="shop/web",token="stuck"} 1`, true)
+		s.jeton(s.remedy("shop/web/stuck", "while it was in use")...)
+		s.wantQuiet()
+	})
+}

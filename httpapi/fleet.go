@@ -1,0 +1,30 @@
+package httpapi
+
+import (
+	"context"
+
+	"jeton/internal/fleet"
+)
+
+const (
+	fleetPath    = "/_jeton/fleet"
+	findInstance = "look at GET " + fleetPath + "; sending the same request again is safe"
+)
+
+func (s *server) listFleet(ctx context.Context, r *request) (answer, error) {
+	list, err := s.security.ListFleet(ctx, r.who)
+	return ok(list), err
+}
+
+func (s *server) forgetInstance(ctx context.Context, r *request) (answer, error) {
+	forgotten, err := s.security.ForgetInstance(ctx, r.who, r.segment("id"))
+	return ok(forgotten), err
+}
+
+func (s *server) reportProxy(ctx context.Context, r *request) (answer, error) {
+	report, err := decodeGuardMessage[fleet.ProxyReport](r)
+	if err != nil {
+		return answer{}, err
+	}
+	return ok(acknowledged{true}), s.security.ReportProxy(ctx, r.who, guardedService(r), report)
+}

@@ -1,0 +1,158 @@
+package fleet
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/internal/remedy"
+)
+
+const (
+	// maxNamed bounds the instances in one finding, and maxOfNamespace the findings about one namespace.
+	maxNamed, maxOfNamespace = 10, 10
+
+	forgetCommand, listCommand = "jeton fleet forget", "jeton fleet list"
+)
+
+// findings says what to do about a list. Instances of one account that have the same trouble share a finding.
+func findings(list List, now time.Time) []Finding {
+	type trouble struct{ account, service, kind, what string }
+	var order []trouble
+	groups := map[trouble][]Instance{}
+	var behind, outdated []Instance
+	for _, i := range list.Instances {
+		t := trouble{i.Account, i.Service, i.Kind, troubleOf(i)}
+		if t.what == NotRenewing {
+			t.service = ""
+		}
+		if t.what != "" {
+			if groups[t] == nil {
+				order = append(order, t)
+			}
+			groups[t] = append(groups[t], i)
+		}
+		switch {
+		case i.State != Connected && !i.LastGuard:
+		case i.Trusts == TrustsPrevious:
+			outdated = append(outdated, i)
+		case i.Trusts == TrustsCurrent && list.NextCA != "" && !i.LastGuard:
+			behind = append(behind, i)
+		}
+	}
+	all, count := []Finding{}, map[string]int{}
+	for _, t := range order {
+		namespace := namespaceOf(t.account)
+		switch count[namespace]++; {
+		case count[namespace] <= maxOfNamespace || namespace == "":
+			all = append(all, findingAbout(t.what, groups[t], now))
+		case count[namespace] == maxOfNamespace+1:
+			all = append(all, Finding{Text: "further guards or proxies of " + namespace + " need attention; see", Remedy: command(listCommand, namespace+"/*")})
+		}
+	}
+	all = append(all, lacking("the cluster's CA, and cannot connect again", outdated)...)
+	return append(all, lacking("the next CA, and will fail after the switch", behind)...)
+}
+
+func lacking(what string, instances []Instance) []Finding {
+	if instances == nil {
+		return nil
+	}
+	text := "guards and proxies that lack " + what + ": " + some(instances, Name) + "; replace their CA files with the output of"
+	return []Finding{{Text: text, Remedy: command("jeton node ca")}}
+}
+
+// The troubles besides an Instance's Problem.
+const unguarded, warning = "unguarded", "warning"
+
+// troubleOf returns "" for a lost process that only leaves a gap, such as a replaced pod or a finished job.
+func troubleOf(i Instance) string {
+	switch {
+	case i.LastGuard:
+		return unguarded
+	case i.State == Declared:
+		return Declared
+	case i.OutageUntil != 0:
+		return warning
+	}
+	return i.Problem
+}
+
+func findingAbout(trouble string, group []Instance, now time.Time) Finding {
+	first := group[0]
+	who, forget := some(group, Name), command(forgetCommand)
+	var until int64
+	for _, i := range group[:min(len(group), maxNamed)] {
+		until, forget.Operands = max(until, i.OutageUntil), append(forget.Operands, i.ID)
+	}
+	left := rounded(time.UnixMilli(until).Sub(now))
+	seen := func(i Instance) string {
+		if i.LastContact == 0 {
+			return Name(i)
+		}
+		return fmt.Sprintf("%s (last contact %s ago)", Name(i), rounded(now.Sub(time.UnixMilli(i.LastContact))))
+	}
+	switch {
+	case trouble == unguarded:
+		text := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
+		if until != 0 && first.State == Lost {
+			text += ", and revocations warn about it for another " + left
+		}
+		return Finding{Text: text + "; start it, or read in its log why no node accepts it; if it is dead for good, declare that with", Remedy: forget}
+	case trouble == Declared:
+		declared := func(i Instance) string { return Name(i) + " by " + i.ForgottenBy }
+		return Finding{Note: true, Text: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
+	case first.Kind == Cluster:
+		return Finding{Remedy: forget, Text: "revocations warn for another " + left + ", because after a recovery or a restore into a new cluster, guards and nodes " +
+			"of the previous cluster may still admit callers; once you have stopped or reconnected all of them, declare that with"}
+	case trouble == warning:
+		return Finding{Remedy: forget, Text: "revocations warn for another " + left + " about " + some(group, seen) +
+			"; reconnect what is partitioned, and declare what is dead with"}
+	case trouble == NotAdmitted:
+		return Finding{Remedy: command("jeton service show", first.Service), Text: who + " cannot call " + first.Service +
+			", which does not exist, has no url, or has no rule for that account; its owner can check that with"}
+	case trouble == NotRenewing:
+		return Finding{Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
+	}
+	return Finding{Text: who + " does not work for " + first.Service + "; its log says why"}
+}
+
+// Name returns a phrase such as "the guard of shop/orders on web1:8000".
+func Name(i Instance) string {
+	switch {
+	case i.Kind == Cluster:
+		return "the previous cluster"
+	case i.Kind == Node:
+		return "the removed node " + cmp.Or(i.Host, i.ID)
+	}
+	return "the " + i.Kind + " of " + i.Account + " on " + cmp.Or(i.Host, "an unknown host")
+}
+
+// some lists the first instances. The ports of a proxy count as one.
+func some(instances []Instance, phrase func(Instance) string) string {
+	var phrases []string
+	for _, i := range instances {
+		phrases = append(phrases, phrase(i))
+	}
+	if phrases = slices.Compact(slices.Sorted(slices.Values(phrases))); len(phrases) > maxNamed {
+		phrases = append(phrases[:maxNamed], fmt.Sprintf("and %d more", len(phrases)-maxNamed))
+	}
+	return strings.Join(phrases, ", ")
+}
+
+func command(name string, operands ...string) remedy.Command {
+	return remedy.Command{Command: name, Operands: append([]string{}, operands...)}
+}
+
+func rounded(d time.Duration) string { return max(0, d).Round(time.Second).String() }
+
+// Warning says what it means that the instance was declared dead, or is "" if nothing rests on that.
+func Warning(i Instance, now time.Time) string {
+	if i.OutageUntil == 0 {
+		return ""
+	}
+	return "revocations no longer warn about " + Name(i) + ", so the guarantee now rests on this statement: if it still runs, it may admit revoked callers for another " +
+		rounded(time.UnixMilli(i.OutageUntil).Sub(now))
+}

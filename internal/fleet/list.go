@@ -1,0 +1,213 @@
+package fleet
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"jeton/fsm"
+	"jeton/internal/outage"
+)
+
+// PreviousCluster is the id of the instance that stands for the unknown guards and nodes of a lost cluster.
+const PreviousCluster = "previous-cluster"
+
+// Scope says whose instances a list has.
+type Scope struct {
+	// Has reports whether it has those of an account. Namespaces has at least the namespaces of those accounts, in
+	// order. It is nil for an administrator, who also sees nodes and clusters.
+	Has        func(account string) bool
+	Namespaces []string
+}
+
+// Survey is a list, with what is needed to forget one of its instances.
+type Survey struct {
+	List
+	rows map[string][]string // the keys of a guard's rows, or the id in a node's row, by the id of its instance
+}
+
+// Survey asks the members for their processes. exposures asks them which rows would make a revocation warn;
+// reachable says whether all have just responded.
+func (k *Keeper) Survey(ctx context.Context, scope Scope, exposures func(state *fsm.State, reachable bool) []outage.Exposure) Survey {
+	answers, missing := k.cfg.Ask(ctx, Query{Namespaces: scope.Namespaces})
+	b := builder{state: k.cfg.State(), now: k.cfg.Now(), processes: merge(answers), gone: map[string]*Instance{}}
+	b.rows, b.MissingNodes = map[string][]string{}, missing
+	b.current, b.NextCA = clusterCAs(b.state)
+	b.addCoverage(answers)
+	if b.state.Outages().InUse() {
+		b.addRows(slices.Concat(exposures(b.state, missing == nil), outage.Forgotten(b.state, b.now)))
+	}
+	b.addMarkers()
+	b.addProcesses()
+
+	b.Instances = slices.DeleteFunc(b.Instances, func(i Instance) bool {
+		return i.Account == "" && scope.Namespaces != nil || i.Account != "" && !scope.Has(i.Account)
+	})
+	slices.SortFunc(b.Instances, func(x, y Instance) int {
+		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Service, y.Service), cmp.Compare(x.Host, y.Host), cmp.Compare(x.ID, y.ID))
+	})
+	b.Findings = findings(b.List, b.now)
+	for _, i := range b.Instances {
+		if i.State == Lost && i.OutageUntil != 0 {
+			b.Explained = append(b.Explained, cmp.Or(i.Service, outage.Others))
+		}
+	}
+	b.Explained = slices.Compact(slices.Sorted(slices.Values(b.Explained)))
+	return b.Survey
+}
+
+// builder makes a Survey.
+type builder struct {
+	Survey
+	state     *fsm.State
+	now       time.Time
+	current   string // the fingerprint of the CA
+	processes map[string]*Process
+	gone      map[string]*Instance // those that the replicated state knows to be lost, by their ids
+}
+
+func (b *builder) addCoverage(answers []Answer) {
+	b.Complete = b.MissingNodes == nil
+	for _, a := range answers {
+		b.CompleteSince = max(b.CompleteSince, b.now.Add(warmUp-a.Listening).UnixMilli())
+		b.Complete = b.Complete && a.Listening >= warmUp && a.Truncated == nil
+		b.Truncated = append(b.Truncated, a.Truncated...)
+	}
+	b.Truncated = slices.Compact(slices.Sorted(slices.Values(b.Truncated)))
+}
+
+// instanceOf describes a process, but none of its ports.
+func (b *builder) instanceOf(p *Process) Instance {
+	i := Instance{
+		ID: p.ID, Kind: p.Kind, State: Lost, Account: p.Account, Host: p.Host, Address: p.Address, Version: p.Version,
+		LastContact: b.now.Add(-p.Silence).UnixMilli(), Trusts: p.trusts(b.current, b.NextCA),
+	}
+	if p.connected() {
+		i.State = Connected
+	}
+	return i
+}
+
+// lostGuard returns the instance of a guard that the state knows, or nil if it is connected.
+func (b *builder) lostGuard(id, service, host string, lastContact int64) *Instance {
+	i := Instance{ID: id, Kind: Guard, State: Lost, Account: service, Host: host, LastContact: lastContact}
+	if p := b.processes[id]; p != nil {
+		i = b.instanceOf(p)
+	}
+	if i.Service = service; i.State == Lost && b.gone[id] == nil {
+		b.gone[id] = &i
+	}
+	return b.gone[id]
+}
+
+// addRows adds whoever may admit revoked callers.
+func (b *builder) addRows(exposures []outage.Exposure) {
+	until, bySession := outage.Pending{}, map[string]string{}
+	for _, e := range exposures {
+		until.Add(e.Row, e.Until)
+	}
+	for _, p := range b.processes {
+		bySession[p.Row] = p.ID
+	}
+	rows, now := b.state.Outages(), b.now.UnixMilli()
+	for row := range rows.Guards() {
+		// A session from before the feature level has no instance in its row.
+		digest := outage.DigestOf(row.Key)
+		id := cmp.Or(row.Instance, bySession[digest], sessionID(row.Service, digest))
+		if p := b.processes[id]; until[row.Key] == 0 && (p == nil || p.Left || rows.IsOver(row, now)) {
+			continue
+		}
+		// A node keeps the session of a silent guard for a few seconds, and would warn as soon as it recalls a loan.
+		horizon := min(rows.Horizon(row), now)
+		b.addRow(b.lostGuard(id, row.Service, row.Host, horizon), row.Key, horizon+row.Outage, row.Forgotten)
+	}
+	for row := range rows.Nodes() {
+		if _, isMember := b.state.Member(row.ID); isMember || until[row.ID] == 0 {
+			continue
+		}
+		i := &Instance{ID: row.ID, Kind: Node, State: Lost, Host: row.Name, LastContact: min(row.Horizon, now)}
+		if row.ID == fsm.LostCluster {
+			i.ID, i.Kind = PreviousCluster, Cluster
+		}
+		b.gone[i.ID] = i
+		b.addRow(i, row.ID, until[row.ID], row.Forgotten)
+	}
+}
+
+// addRow does nothing for a nil instance. An instance is forgotten only if all of its rows are.
+func (b *builder) addRow(i *Instance, row string, until int64, declared *fsm.Declaration) {
+	switch {
+	case i == nil:
+		return
+	case declared == nil:
+		i.State, i.ForgottenBy, i.ForgottenAt = Lost, "", 0
+		b.rows[i.ID] = append(b.rows[i.ID], row)
+	case b.rows[i.ID] == nil:
+		i.State, i.ForgottenBy, i.ForgottenAt = Declared, declared.By, declared.At
+	}
+	i.OutageUntil = max(i.OutageUntil, until)
+}
+
+// addMarkers adds the last guard of each service that has none.
+func (b *builder) addMarkers() {
+	guarded := map[string]bool{} // the marker may be a moment behind
+	for _, p := range b.processes {
+		guarded[p.Account] = guarded[p.Account] || p.Kind == Guard && p.connected()
+	}
+	for marker := range b.state.GuardedServices() {
+		if marker.Lost && !guarded[marker.Service] {
+			i := b.lostGuard(marker.Instance, marker.Service, marker.Host, marker.LastContact)
+			i.LastGuard, i.LastContact = true, cmp.Or(marker.LastContact, i.LastContact)
+		}
+	}
+}
+
+// addProcesses completes the instances. It leaves out a lost process that causes no warning if it was restarted.
+func (b *builder) addProcesses() {
+	type place struct{ kind, account, service, host string }
+	taken := map[place]bool{}
+	b.Instances = []Instance{}
+	for _, p := range b.processes {
+		if p.Left || b.gone[p.ID] != nil {
+			continue
+		}
+		for service, problem := range p.Ports {
+			i := b.instanceOf(p)
+			if i.Service = service; i.State == Connected {
+				i.Problem, taken[place{i.Kind, i.Account, service, i.Host}] = cmp.Or(problem, p.Problem), true
+			}
+			b.Instances = append(b.Instances, i)
+		}
+	}
+	b.Instances = slices.DeleteFunc(b.Instances, func(i Instance) bool { return i.State == Lost && taken[place{i.Kind, i.Account, i.Service, i.Host}] })
+	for i := range maps.Values(b.gone) {
+		b.Instances = append(b.Instances, *i)
+	}
+}
+
+// Find returns the instance with an id.
+func (l List) Find(id string) (Instance, bool) {
+	if at := slices.IndexFunc(l.Instances, func(i Instance) bool { return i.ID == id }); at >= 0 {
+		return l.Instances[at], true
+	}
+	return Instance{}, false
+}
+
+// maxDeclared bounds the rows in one entry. Only a process that misbehaves has more.
+const maxDeclared = 1000
+
+// Forget returns the command that declares an instance dead, or nil if the state has nothing about it.
+func (s Survey) Forget(i Instance, declared fsm.Declaration) *fsm.ForgetInstance {
+	c, rows := &fsm.ForgetInstance{ID: i.ID, Host: i.Host, Declaration: declared}, s.rows[i.ID]
+	switch {
+	case i.Kind == Guard:
+		c.Service, c.Guards = i.Service, rows[:min(len(rows), maxDeclared)]
+	case rows != nil:
+		c.Node = rows[0]
+	default:
+		return nil
+	}
+	return c
+}

@@ -1,0 +1,62 @@
+package fleet
+
+import "jeton/internal/remedy"
+
+// These types are in responses of the API, and package client has a copy of them.
+
+// List is the response of GET /_jeton/fleet. Its times are Unix milliseconds.
+type List struct {
+	Instances []Instance `json:"instances"` // sorted by account, kind, service and host
+	// Complete is false before CompleteSince, because a node that has started or was unavailable has not heard from
+	// every proxy yet. It is also false if MissingNodes did not respond, or the Truncated namespaces have too
+	// many instances.
+	Complete      bool     `json:"complete"`
+	CompleteSince int64    `json:"complete_since"`
+	MissingNodes  []string `json:"missing_nodes,omitempty"`
+	Truncated     []string `json:"truncated,omitempty"`
+	// NextCA is the fingerprint of the CA that the cluster is about to switch to, if any.
+	NextCA   string    `json:"next_ca,omitempty"`
+	Findings []Finding `json:"findings"`
+	// Explained has the services, in order, about which revocations warn because of a lost guard in this list. It
+	// has * for a previous cluster or a removed node.
+	Explained []string `json:"explained,omitempty"`
+}
+
+// Instance is a guard, or a proxy's port for one service. A removed node and a previous cluster are instances
+// for as long as they may admit callers. Host, Version, Trusts and Problem are what the process claims.
+type Instance struct {
+	ID      string `json:"id"`    // the same for all ports of a proxy
+	Kind    string `json:"kind"`  // guard, proxy, node or cluster
+	State   string `json:"state"` // connected, lost or forgotten
+	Account string `json:"account,omitempty"`
+	Service string `json:"service,omitempty"`
+	Host    string `json:"host,omitempty"`
+	Address string `json:"address,omitempty"` // as its node saw it
+	Version string `json:"version,omitempty"`
+	// LastContact is 0 if no node remembers it.
+	LastContact int64 `json:"last_contact,omitempty"`
+	// Trusts is current or next, for the newest of the cluster's CAs that it trusts. It is previous if it
+	// trusts only a CA that was replaced, other if it needs none of them, and unknown if it does not say.
+	Trusts  string `json:"trusts,omitempty"`
+	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing or failing
+	// LastGuard is set for a lost guard whose service has no other.
+	LastGuard bool `json:"last_guard,omitempty"`
+	// OutageUntil is how long it may admit revoked callers. Revocations warn until then, unless it is forgotten.
+	OutageUntil int64  `json:"outage_until,omitempty"`
+	ForgottenBy string `json:"forgotten_by,omitempty"`
+	ForgottenAt int64  `json:"forgotten_at,omitempty"`
+}
+
+// Finding is a sentence about the fleet that says what to do.
+type Finding struct {
+	Text   string         `json:"text"`
+	Remedy remedy.Command `json:"remedy,omitzero"` // completes the sentence
+	Note   bool           `json:"note,omitempty"`  // it needs no attention
+}
+
+// Forgotten is the response of POST /_jeton/fleet/{id}/_forget.
+type Forgotten struct {
+	Instance Instance `json:"instance"`
+	// Warning says that the guarantee now rests on this statement, if it does.
+	Warning string `json:"warning,omitempty"`
+}

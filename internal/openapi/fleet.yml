@@ -1,0 +1,102 @@
+paths:
+  /_jeton/fleet:
+    get:
+      operationId: getFleet
+      summary: List the guards and proxies
+      description: A team sees those of the accounts that it manages. Only a cluster privilege shows removed nodes and a previous cluster.
+      x-privileges: [read_security]
+      responses:
+        "200": {description: "The instances, and what to do about them.", schema: {$ref: Fleet}}
+  /_jeton/fleet/{id}/_forget:
+    parameters:
+      - {name: id, in: path, required: true, description: The instance's `id`., schema: {type: string}}
+    post:
+      operationId: forgetInstance
+      summary: Declare a lost instance dead
+      description: >-
+        Revocations then no longer warn about it, so the guarantee rests on this statement. A team may do this for the
+        services that it manages. An instance that is in contact is refused with 409.
+      x-privileges: [manage_security]
+      responses:
+        "200":
+          description: The instance is forgotten.
+          schema:
+            type: object
+            required: [instance]
+            properties:
+              instance: {$ref: FleetInstance}
+              warning: {type: string, description: Set if the instance could still admit revoked callers.}
+  /_jeton/fleet/proxy/{namespace}/{name}:
+    parameters:
+      - {name: namespace, in: path, required: true, description: The part of the account's name before the slash., schema: {type: string}}
+      - $ref: Name
+    post:
+      operationId: reportProxy
+      summary: Report a running proxy
+      description: >-
+        A proxy sends this to any node, after each change and at least every two minutes. Its credential must not be
+        confined or bound to a service.
+      x-caller: the account in the path
+      requestBody:
+        required: true
+        schema:
+          type: object
+          required: [instance, services]
+          properties:
+            instance: {type: string, description: A secret that the process has chosen for its whole life.}
+            name: {type: string, description: Its host. It is cut after 100 characters.}
+            about: {$ref: ProcessDescription}
+            leaving: {type: boolean, description: The process is shutting down.}
+            services: {type: object, description: "A problem or an empty string for each of up to 1,000 services.", additionalProperties: {type: string}}
+      responses:
+        "200": {description: The node has the report., schema: {$ref: Acknowledged}}
+components:
+  schemas:
+    ProcessDescription:
+      type: object
+      description: What a guard or a proxy says about itself.
+      properties:
+        version: {type: string}
+        cas: {$ref: Strings, description: The SHA-256 fingerprints of the certificates in its CA file.}
+        no_ca_file: {type: boolean, description: "It follows no CA file, and `cas` has only the CA that last verified a node."}
+        problem: {type: string}
+    Fleet:
+      type: object
+      required: [instances, complete, complete_since, findings]
+      properties:
+        instances: {type: array, items: {$ref: FleetInstance}}
+        complete: {type: boolean, description: "False before `complete_since`, and if there are `missing_nodes` or `truncated` namespaces."}
+        complete_since: {$ref: UnixMillis, description: "When every proxy has had time to report. It is in the future after a node has started, left or been unavailable."}
+        missing_nodes: {$ref: Strings}
+        truncated: {$ref: Strings, description: The namespaces that have more instances than a node lists.}
+        next_ca: {type: string, description: The fingerprint of the CA that the cluster is about to switch to.}
+        findings:
+          type: array
+          items:
+            type: object
+            required: [text]
+            properties:
+              text: {type: string}
+              remedy: {$ref: CommandLine, description: The command that completes the text.}
+              note: {type: boolean, description: It needs no attention.}
+        explained: {$ref: Strings, description: "The services about which revocations warn because of a lost guard in this list, and `*` for a removed node or a previous cluster."}
+    FleetInstance:
+      type: object
+      description: "A guard, a proxy's port for one service, a removed node or a previous cluster. `host`, `version`, `trusts` and `problem` are what the process claims."
+      required: [id, kind, state]
+      properties:
+        id: {type: string, description: The same for all ports of a proxy.}
+        kind: {type: string, enum: [guard, proxy, node, cluster]}
+        state: {type: string, enum: [connected, lost, forgotten]}
+        account: {type: string}
+        service: {type: string}
+        host: {type: string}
+        address: {type: string, description: "Its IPv4 address, or the /64 network of its IPv6 address."}
+        version: {type: string}
+        last_contact: {$ref: UnixMillis, description: Missing if no node remembers it.}
+        trusts: {type: string, enum: [previous, current, next, other, unknown], description: "The newest of the cluster's CAs that it trusts, or `other` if it needs none."}
+        problem: {type: string, enum: [not_admitted, not_renewing, failing]}
+        last_guard: {type: boolean, description: The guard's service has no other.}
+        outage_until: {$ref: UnixMillis, description: "How long it may admit revoked callers. Revocations warn until then, unless it is forgotten."}
+        forgotten_by: {type: string}
+        forgotten_at: {$ref: UnixMillis}
