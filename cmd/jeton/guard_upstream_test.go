@@ -88,7 +88,7 @@ func TestAGuardDoesNotFollowItsRecordToItself(t *testing.T) {
 
 func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("only on Linux does SSL_CERT_FILE name the CAs")
+		t.Skip("only on Linux can a test replace the system's CAs")
 	}
 	t.Parallel()
 	s := newShop(t)
@@ -96,7 +96,7 @@ func TestAGuardVerifiesAnUpstreamWithTLS(t *testing.T) {
 	t.Cleanup(secure.Close)
 	g := s.guardProcess(nil, "--upstream", secure.URL)
 	answers(t, "http://"+g.address, s.web, http.StatusBadGateway, "")
-	g.WaitLogged("name the upstream's CA in SSL_CERT_FILE")
+	g.WaitLogged("put the service's CA into the file of --upstream-cacert")
 
 	ca := filepath.Join(t.TempDir(), "ca.pem")
 	writeFile(t, ca, string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: secure.Certificate().Raw})))

@@ -2,12 +2,14 @@ package forward
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"jeton/internal/system/machine"
@@ -29,6 +31,14 @@ type Transport struct {
 	dialer      machine.Dialer
 	own         Address
 	socket      string
+	idleTimeout time.Duration
+	cas         *CAs
+	pools       atomic.Pointer[pools]
+}
+
+// pools hold the connections that one set of CAs has verified.
+type pools struct {
+	roots       *x509.CertPool
 	plain, grpc *http.Transport
 }
 
@@ -37,20 +47,35 @@ type Transport struct {
 //
 // idleTimeout must be shorter than the upstream's keep-alive. A POST cannot be repeated if the server closes
 // its connection just as it is sent.
-func NewTransport(on machine.Machine, own Address, socket string, idleTimeout time.Duration) *Transport {
-	t := &Transport{dialer: on.Dialer(10 * time.Second), own: own, socket: socket}
-	t.plain, t.grpc = t.newPool(idleTimeout), t.newPool(grpcIdleTimeout)
-	t.plain.Protocols.SetHTTP1(true)
-	t.grpc.Protocols.SetUnencryptedHTTP2(true)
+func NewTransport(on machine.Machine, own Address, socket string, idleTimeout time.Duration, cas *CAs) *Transport {
+	t := &Transport{dialer: on.Dialer(10 * time.Second), own: own, socket: socket, idleTimeout: idleTimeout, cas: cas}
+	t.pools.Store(t.newPools(cas.roots.Load()))
 	return t
 }
 
-func (t *Transport) newPool(idleTimeout time.Duration) *http.Transport {
+// currentPools replaces the pools after a change of the CAs. Open requests keep their connections, which get no
+// further request and end by their idle timeout.
+func (t *Transport) currentPools() *pools {
+	if p, roots := t.pools.Load(), t.cas.roots.Load(); p.roots != roots {
+		t.pools.CompareAndSwap(p, t.newPools(roots))
+	}
+	return t.pools.Load()
+}
+
+func (t *Transport) newPools(roots *x509.CertPool) *pools {
+	p := &pools{roots, t.newPool(roots, t.idleTimeout), t.newPool(roots, grpcIdleTimeout)}
+	p.plain.Protocols.SetHTTP1(true)
+	p.grpc.Protocols.SetUnencryptedHTTP2(true)
+	return p
+}
+
+func (t *Transport) newPool(roots *x509.CertPool, idleTimeout time.Duration) *http.Transport {
 	protocols := new(http.Protocols)
 	protocols.SetHTTP2(true)
 	return &http.Transport{
 		Protocols:             protocols,
 		DialContext:           t.dial,
+		TLSClientConfig:       &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:   10 * time.Second,
 		ExpectContinueTimeout: time.Second, // so that the service can refuse an upload before it is sent
 		MaxIdleConnsPerHost:   256,
@@ -68,13 +93,14 @@ func IsGRPC(r *http.Request) bool {
 
 // RoundTrip implements http.RoundTripper. gRPC needs HTTP/2, which only TLS can negotiate.
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
-	pool := t.plain
+	pools := t.currentPools()
+	pool := pools.plain
 	if IsGRPC(r) {
-		pool = t.grpc
+		pool = pools.grpc
 	}
 	response, err := pool.RoundTrip(r)
 	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
-		err = fmt.Errorf("%w; name the upstream's CA in SSL_CERT_FILE, because --cacert is only for the nodes", err)
+		err = fmt.Errorf("%w; put the service's CA into the file of --upstream-cacert, because --cacert is only for the nodes", err)
 	}
 	return response, err
 }

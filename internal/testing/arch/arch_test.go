@@ -345,7 +345,8 @@ var rules = []rule{
 		pkg: "internal/system/connlimit",
 	},
 	{
-		pkg: "cmd/internal/forward",
+		pkg:  "cmd/internal/forward",
+		ours: []string{"internal/system/localfile"},
 	},
 	{
 		pkg:  "node/internal/clientport",

@@ -22,6 +22,7 @@ type options struct {
 	token, tokenFile    string
 	listen, adminListen forward.Address
 	upstream            string
+	upstreamCA          string
 	trusted             cli.TrustedProxies
 	tlsCert, tlsKey     string
 	accessLog           string
@@ -66,7 +67,8 @@ the access log.`,
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
 	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
-	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record); SSL_CERT_FILE can name its CA")
+	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record)")
+	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of an https service, instead of the system's; read again when it changes")
 	o.trusted.Register(flags)
 	flags.StringVar(&o.tlsCert, "tls-cert", "", "`file` with the certificate for --listen, read again when it changes")
 	flags.StringVar(&o.tlsKey, "tls-key", "", "`file` with the certificate's key")

@@ -1,6 +1,7 @@
 package guard
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"net/http"
@@ -26,14 +27,18 @@ type proxy struct {
 }
 
 // newProxy takes the upstream of --upstream, or nil.
-func newProxy(on machine.Machine, own forward.Address, given *upstream, log *slog.Logger) *proxy {
+func newProxy(ctx context.Context, on machine.Machine, o options, given *upstream, log *slog.Logger) (*proxy, error) {
+	cas, err := forward.FollowCAs(ctx, on, o.upstreamCA, log)
+	if err != nil {
+		return nil, err
+	}
 	p, socket := &proxy{log: log}, ""
 	if p.upstream.Store(given); given != nil {
 		socket = given.socket
 	}
-	p.transport = forward.NewTransport(on, own, socket, upstreamIdleTimeout)
+	p.transport = forward.NewTransport(on, o.listen, socket, upstreamIdleTimeout, cas)
 	p.forward = forward.NewHandler(forward.Options{Transport: p, Fail: p.fail, Log: log})
-	return p
+	return p, nil
 }
 
 // ServeHTTP implements http.Handler.

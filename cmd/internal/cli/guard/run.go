@@ -50,7 +50,9 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 			return err
 		}
 	}
-	g.proxy = newProxy(p.Machine, o.listen, given, g.log)
+	if g.proxy, err = newProxy(ctx, p.Machine, o, given, g.log); err != nil {
+		return err
+	}
 	if err := g.connect(ctx, p); err != nil {
 		return err
 	}

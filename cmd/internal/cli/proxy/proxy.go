@@ -21,6 +21,7 @@ type options struct {
 	nodes              cli.ClientFlags
 	account            string
 	tokenFile, jwtFile string
+	upstreamCA         string
 	allowedHosts       []string
 	allowPlainHTTP     bool
 	adminListen        forward.Address
@@ -80,7 +81,8 @@ environment. The proxy ends with it, and has its exit code.`,
 	flags.StringVar(&o.account, "account", "", "the account to log in as, `NAMESPACE/NAME`")
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with a token of the account, which is renewed if it is renewable; - for stdin")
 	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with a workload's JWT, read for each login; - for stdin (JETON_JWT_FILE)")
-	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`; SSL_CERT_FILE can name its CA")
+	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`")
+	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of https services, instead of the system's; read again when it changes")
 	flags.BoolVar(&o.allowPlainHTTP, "allow-plain-http", false, "send tokens to services and nodes on other machines without TLS")
 	flags.StringSliceVar(&o.allowedHosts, "allow-host", nil, "a further `name` by which callers may reach the ports")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez and /readyz, without authentication")

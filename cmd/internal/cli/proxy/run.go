@@ -33,6 +33,7 @@ type process struct {
 	log     *slog.Logger
 	jeton   *cli.Client
 	login   client.Login
+	cas     *forward.CAs
 	routes  []*route
 
 	ready atomic.Bool  // each service has had an access token
@@ -66,6 +67,9 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	signaled, restoreSignals := cli.UntilSignal(command)
 	defer restoreSignals()
 
+	if x.cas, err = forward.FollowCAs(ctx, x.machine, o.upstreamCA, x.log); err != nil {
+		return err
+	}
 	for _, port := range o.ports {
 		r, err := x.newRoute(port)
 		if err != nil {
