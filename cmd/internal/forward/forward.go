@@ -62,7 +62,7 @@ func Check(r *http.Request) (status int, message string) {
 
 // ServeHTTP implements http.Handler.
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	w.Header()["Content-Type"] = nil // or else net/http guesses one if the upstream sends none
+	w = untyped{w}
 
 	// After any other upgrade, such as to h2c, a client could send unchecked requests.
 	if !strings.EqualFold(r.Header.Get("Upgrade"), "websocket") {
@@ -85,6 +85,21 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		_ = r.Body.Close() // an unread body would break the connection's next request
 	}
 }
+
+// untyped keeps net/http from guessing a Content-Type if the upstream sends none.
+type untyped struct{ http.ResponseWriter }
+
+// WriteHeader implements http.ResponseWriter. Nothing earlier would last, because ReverseProxy clears the
+// headers after each 1xx response.
+func (w untyped) WriteHeader(status int) {
+	if h := w.Header(); h["Content-Type"] == nil {
+		h["Content-Type"] = nil
+	}
+	w.ResponseWriter.WriteHeader(status)
+}
+
+// Unwrap is for http.ResponseController.
+func (w untyped) Unwrap() http.ResponseWriter { return w.ResponseWriter }
 
 func rewrite(r *httputil.ProxyRequest) {
 	in, out := r.In.URL, r.Out

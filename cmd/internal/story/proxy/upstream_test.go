@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -20,6 +21,7 @@ func TestTheWayToTheService(t *testing.T) {
 	t.Parallel()
 	tell(t, testkit.Virtual, map[string]func(shop){
 		"guards and proxies follow the service's CA file": upstreamCA,
+		"no Content-Type is invented after a 103":         earlyHints,
 	})
 }
 
@@ -84,5 +86,19 @@ func upstreamCA(s shop) {
 			s.Errorf("the stream through the %s ends with %q, %v", args[0], body, err)
 		}
 		s.must(stream.Body.Close())
+	}
+}
+
+func earlyHints(s shop) {
+	untyped := func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusEarlyHints)
+		w.Header()["Content-Type"] = nil
+		_, _ = io.Copy(w, strings.NewReader("<html>an upload of some user"))
+	}
+	guarded, _ := s.guarded(untyped, "")
+	for _, service := range []string{s.record(s.serve(untyped), ""), guarded} {
+		if kind := s.get(s.proxy(service)).want(http.StatusOK, "", "<html>").header["Content-Type"]; kind != nil {
+			s.Errorf("the response of %s has become %s", service, kind)
+		}
 	}
 }
