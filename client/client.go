@@ -124,9 +124,11 @@ func parseNode(address string) (*url.URL, error) {
 }
 
 func newTransport(config Config) (http.RoundTripper, error) {
+	// Otherwise each idle connection to a vanished node would make one request wait for its timeout.
+	keepAlive := net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 3}
 	transport := &http.Transport{
 		Proxy:                 http.ProxyFromEnvironment,
-		DialContext:           (&net.Dialer{Timeout: connectTimeout}).DialContext,
+		DialContext:           (&net.Dialer{Timeout: connectTimeout, KeepAliveConfig: keepAlive}).DialContext,
 		TLSClientConfig:       &tls.Config{MinVersion: tls.VersionTLS12},
 		TLSHandshakeTimeout:   connectTimeout,
 		ResponseHeaderTimeout: time.Minute, // above a node's request.timeout

@@ -20,6 +20,8 @@ const (
 	grpcIdleTimeout = 90 * time.Second
 	// earlyResponseTime bounds the reading of a response that has already arrived.
 	earlyResponseTime = 500 * time.Millisecond
+	// An HTTP/2 connection gets a ping after pingAfter without a frame, and is closed pingTimeout later.
+	pingAfter, pingTimeout = 10 * time.Second, 15 * time.Second
 )
 
 // ErrOwnAddress means that the upstream is the address at which the request has arrived.
@@ -65,6 +67,8 @@ func (t *Transport) currentPools() *pools {
 func (t *Transport) newPools(roots *x509.CertPool) *pools {
 	p := &pools{roots, t.newPool(roots, t.idleTimeout), t.newPool(roots, grpcIdleTimeout)}
 	p.plain.Protocols.SetHTTP1(true)
+	// gRPC gets no pings: its servers close a connection, with all streams, after three within five minutes.
+	p.plain.HTTP2.SendPingTimeout, p.plain.HTTP2.PingTimeout = pingAfter, pingTimeout
 	p.grpc.Protocols.SetUnencryptedHTTP2(true)
 	return p
 }
@@ -118,6 +122,7 @@ func (t *Transport) dial(ctx context.Context, network, address string) (net.Conn
 		return nil, ErrOwnAddress
 	}
 	open, closed := context.WithCancel(context.Background())
+	context.AfterFunc(open, failIfVanished(c))
 	return &upstreamConn{c.(halfCloser), open, closed}, nil
 }
 

@@ -49,10 +49,12 @@ type Dialer interface {
 	DialContext(ctx context.Context, network, address string) (net.Conn, error)
 }
 
-// Dialer returns a Dialer that gives up after the timeout. 0 is none.
+// Dialer returns a Dialer that gives up after the timeout. 0 is none. An idle connection fails 25 seconds after
+// its peer has vanished, so that a pool does not hand it out for minutes.
 func (m Machine) Dialer(timeout time.Duration) Dialer {
 	if m.Network == nil {
-		return &net.Dialer{Timeout: timeout}
+		keepAlive := net.KeepAliveConfig{Enable: true, Idle: 10 * time.Second, Interval: 5 * time.Second, Count: 3}
+		return &net.Dialer{Timeout: timeout, KeepAliveConfig: keepAlive}
 	}
 	return m.Network
 }

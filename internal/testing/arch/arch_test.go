@@ -345,8 +345,9 @@ var rules = []rule{
 		pkg: "internal/system/connlimit",
 	},
 	{
-		pkg:  "cmd/internal/forward",
-		ours: []string{"internal/system/localfile"},
+		pkg:     "cmd/internal/forward",
+		ours:    []string{"internal/system/localfile"},
+		foreign: []string{"golang.org/x/sys"},
 	},
 	{
 		pkg:  "node/internal/clientport",
