@@ -252,6 +252,7 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	o.writer.decision.noteCaller(&y.identity)
+	o.writer.hasCaller = y.identity[0] != ""
 	identity := y.identity // a copy, because the handler may change its headers
 	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
 	r.Header = y.headers(o, r.Header, &identity)

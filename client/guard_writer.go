@@ -34,6 +34,7 @@ type abortableWriter struct {
 	ctx         context.Context
 	cancel      context.CancelFunc
 	http1, grpc bool
+	hasCaller   bool
 	aborted     atomic.Pointer[ruling]
 	hijacked    atomic.Pointer[hijackedConn]
 	written     atomic.Int64 // bytes of the body
@@ -151,9 +152,26 @@ func (w *abortableWriter) WriteHeader(status int) {
 	w.using.Lock()
 	defer w.using.Unlock()
 	final := w.begun || status >= http.StatusOK || status == http.StatusSwitchingProtocols
-	if w.begin() {
+	if first := !w.begun; w.begin() {
+		if first {
+			w.mark(status)
+		}
 		w.ResponseWriter.WriteHeader(status)
 		w.begun = final
+	}
+}
+
+// mark sets the headers by which a caller decides whether to repeat a request. Only the Guard may set them.
+func (w *abortableWriter) mark(status int) {
+	h := w.ResponseWriter.Header()
+	delete(h, "X-Jeton-Undecided")
+	switch {
+	case status != http.StatusUnauthorized:
+		delete(h, passedHeader)
+	case w.hasCaller:
+		h.Set(passedHeader, passedAdmitted)
+	default:
+		h.Set(passedHeader, "anonymous")
 	}
 }
 

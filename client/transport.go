@@ -16,7 +16,8 @@ const loginTimeout = time.Minute
 //
 // It logs in on the first request. After half of the token's lifetime, a request renews it
 // in the background, so a short outage of Jeton goes unnoticed. After a 401 it logs in again, at
-// most once in five seconds, and repeats the request if its body allows that.
+// most once in five seconds, and repeats the request if its body allows that. It never repeats a request
+// that a [Guard] has passed on, and that the service itself has answered with 401.
 //
 // While no node can log it in, it keeps sending the last access token, even after its expiry. A service with an
 // outage time accepts that. If its guard cannot decide about a token that was just renewed, the request is

@@ -28,6 +28,15 @@ const (
 	loginPatience = time.Second
 )
 
+// passedHeader marks a 401 that comes from the service, and not from its guard. The value is passedAdmitted if the
+// guard has accepted the token, and different if only a public path or mode observe has let the request pass.
+const passedHeader, passedAdmitted = "X-Jeton-Passed", "admitted"
+
+// refusesToken reports whether a response is a 401 that a new token might avoid.
+func refusesToken(resp *http.Response) bool {
+	return resp.StatusCode == http.StatusUnauthorized && resp.Header.Get(passedHeader) != passedAdmitted
+}
+
 // A tokenSource keeps an access token for one service, and decides which token each request carries.
 type tokenSource struct {
 	login func(context.Context) (*grant, error) // must set its own timeout, and outlast its context
@@ -216,7 +225,7 @@ func (s *tokenSource) await(ctx context.Context, st loginState, giveUp <-chan ti
 }
 
 // roundTrip sends a request with the token g. If the request is repeatable, it tries a different token after
-// a guard could not decide about the first, and after a 401.
+// a guard could not decide about the first, and after a 401 that is not marked as the service's own.
 func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, send func(*grant) (*http.Response, error)) (resp *http.Response, err error) {
 	try := func(with *grant) {
 		if resp != nil {
@@ -227,7 +236,7 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 		}
 		g = with
 		// A 5xx may come from a load balancer, before any guard has seen the token.
-		if resp, err = send(g); err == nil && resp.StatusCode != http.StatusUnauthorized && resp.StatusCode < http.StatusInternalServerError {
+		if resp, err = send(g); err == nil && !refusesToken(resp) && resp.StatusCode < http.StatusInternalServerError {
 			s.accepted(g)
 		}
 	}
@@ -235,7 +244,8 @@ func (s *tokenSource) roundTrip(ctx context.Context, g *grant, repeatable bool, 
 	if err == nil && resp.StatusCode == http.StatusServiceUnavailable && resp.Header["X-Jeton-Undecided"] != nil {
 		try(s.fallBack(g))
 	}
-	if err == nil && resp.StatusCode == http.StatusUnauthorized {
+	if err == nil && refusesToken(resp) {
+		repeatable = repeatable && resp.Header[passedHeader] == nil
 		needsLogin := s.onDemand && repeatable
 		if fresh, failure := s.replace(ctx, g, needsLogin); failure == nil {
 			try(fresh)
