@@ -9,6 +9,8 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/http/httptrace"
+	"net/textproto"
 	"net/url"
 	"slices"
 	"strings"
@@ -26,6 +28,8 @@ const (
 	maxRepeatable = 64 << 10
 	// idleTimeout is shorter than the keep-alive of gateways, of which Apache's five seconds are the shortest.
 	idleTimeout = 4 * time.Second
+	// lookUpEvery separates the logins that look for a failing service's new url. Each uses up an access token.
+	lookUpEvery = 30 * time.Second
 )
 
 // route passes the requests of one port on to its service.
@@ -39,12 +43,13 @@ type route struct {
 	forward   *forward.Handler
 	transport *forward.Transport
 	logged    logthrottle.Each
+	lookUps   logthrottle.Throttle
 }
 
 type connKey struct{}
 
 // errForeignRedirect keeps a service from using its caller's tokens for other services.
-var errForeignRedirect = errors.New("the service redirects to the proxy's port for a different service")
+var errForeignRedirect = errors.New("the service redirects or links to the proxy's port for a different service")
 
 // newRoute opens a port. Its requests wait until serve.
 func (x *process) newRoute(p port) (*route, error) {
@@ -115,12 +120,26 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	repeatable := req.Body == nil || req.GetBody != nil
-	response, err := r.session.roundTrip(req.Context(), g, repeatable, func(g *grant) (*http.Response, error) { return r.send(req, g) })
+	send := func(g *grant) (*http.Response, error) { return r.send(req, g) }
+	response, err := r.session.roundTrip(req.Context(), g, repeatable, send)
+	if r.to == nil && mayHaveMoved(response, err) && r.lookUps.Due(lookUpEvery) {
+		login := r.session.recheck(req.Context())
+		if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && repeatable {
+			if next, _ := r.session.await(req.Context(), login, time.After(loginPatience)); next != nil && *next.target != *g.target {
+				response, err = r.session.roundTrip(req.Context(), next, repeatable, send)
+			}
+		}
+	}
 	if err == nil {
 		delete(response.Header, errorHeader)
 		delete(response.Header, forward.UndecidedHeader)
 	}
 	return response, err
+}
+
+// mayHaveMoved reports whether nobody has responded at a service's address, or only a gateway that lacks the service.
+func mayHaveMoved(response *http.Response, err error) bool {
+	return err != nil || response.StatusCode >= http.StatusBadGateway && response.StatusCode <= http.StatusGatewayTimeout && response.Header[forward.UndecidedHeader] == nil
 }
 
 // keepSmallBody sets GetBody. A body of unknown length is never kept, because its caller may wait for the
@@ -149,19 +168,41 @@ func (r *route) send(req *http.Request, g *grant) (*http.Response, error) {
 	if req.GetBody != nil {
 		out.Body, _ = req.GetBody() // cannot fail
 	}
-	response, err := r.transport.RoundTrip(&out)
+	local := func(reference string) string {
+		return localLocation(reference, out.URL, req.Host, g.target, g.recorded)
+	}
+	hints := &httptrace.ClientTrace{Got1xxResponse: func(_ int, h textproto.MIMEHeader) error { // runs before ReverseProxy's
+		if !r.localize(http.Header(h), local) {
+			clear(h)
+		}
+		return nil
+	}}
+	response, err := r.transport.RoundTrip(out.WithContext(httptrace.WithClientTrace(req.Context(), hints)))
 	if err != nil {
 		return nil, fmt.Errorf("no response from %s at %s: %w", r.service, g.target, err)
 	}
-	if location := response.Header.Get("Location"); location != "" {
-		location = localLocation(location, out.URL, req.Host, g.target, g.recorded)
-		if slices.ContainsFunc(r.process.routes, func(other *route) bool { return other != r && mayLeadTo(location, other.listener.Addr()) }) {
-			_ = response.Body.Close()
-			return nil, errForeignRedirect
-		}
-		response.Header.Set("Location", location)
+	if !r.localize(response.Header, local) {
+		_ = response.Body.Close()
+		return nil, errForeignRedirect
 	}
 	return response, nil
+}
+
+// localize rewrites the URLs in Location and Link. It returns false if one may lead to a different port of the proxy.
+func (r *route) localize(h http.Header, local func(string) string) bool {
+	var urls []string
+	if location := h.Get("Location"); location != "" {
+		urls = []string{local(location)}
+		h.Set("Location", urls[0])
+	}
+	for i, links := range h["Link"] {
+		h["Link"][i] = replaceLinks(links, local)
+		// Clients are lenient about the syntax, so any word may be taken for a URL.
+		urls = append(urls, strings.FieldsFunc(h["Link"][i], func(c rune) bool { return strings.ContainsRune(`<>,;"' `, c) })...)
+	}
+	return !slices.ContainsFunc(urls, func(u string) bool {
+		return slices.ContainsFunc(r.process.routes, func(other *route) bool { return other != r && mayLeadTo(u, other.listener.Addr()) })
+	})
 }
 
 func (r *route) fail(w http.ResponseWriter, req *http.Request, err error) {

@@ -83,6 +83,17 @@ func (s *tokenSource) keep(ctx context.Context) {
 	}
 }
 
+// recheck logs in ahead of time, which replaces the token if the service's url has changed. Unlike an urgent poll,
+// it does not delay the login that a 401 needs.
+func (s *tokenSource) recheck(ctx context.Context) loginState {
+	s.mu.Lock()
+	if s.err == nil { // otherwise the next attempt is already scheduled
+		s.due = s.now()
+	}
+	s.mu.Unlock()
+	return s.poll(ctx, false)
+}
+
 // loginError means that a request has no token.
 type loginError struct{ error }
 

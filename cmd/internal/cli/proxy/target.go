@@ -72,6 +72,19 @@ func localLocation(location string, sent *url.URL, localHost string, addresses .
 	return to.String()
 }
 
+// linkPart matches a link's target, or a quoted parameter, which may contain brackets.
+var linkPart = regexp.MustCompile(`<[^>]*>|"(?:[^"\\]|\\.)*"`)
+
+// replaceLinks replaces each target in the value of a Link header (RFC 8288).
+func replaceLinks(links string, replace func(string) string) string {
+	return linkPart.ReplaceAllStringFunc(links, func(part string) string {
+		if part[0] != '<' {
+			return part
+		}
+		return "<" + replace(part[1:len(part)-1]) + ">"
+	})
+}
+
 var portInURL = regexp.MustCompile(`:0*([0-9]+)(?:[/\\?#]|$)`)
 
 // mayLeadTo reports whether a client could read a Location as this local address. It looks only at the port,
