@@ -49,6 +49,7 @@ account. A port alone means 127.0.0.1, and SERVICE=unix:PATH is a Unix socket.
 The proxy logs in with --token-file or --jwt-file, or else with JETON_TOKEN,
 JETON_JWT_FILE or JETON_JWT. It never logs in as a person. It exits if the cluster
 refuses its first login. If no node can be reached, it answers 503 and keeps trying.
+If one of several services does not admit it, it serves the others and keeps trying.
 
 With a COMMAND, the proxy starts it once the ports work, or fails after 30 seconds.
 The command gets the proxy's signals, but not Jeton's credentials from the

@@ -112,6 +112,10 @@ func (r *route) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 // RoundTrip implements http.RoundTripper. It repeats a request only if the service has not received it, or has
 // refused its token.
 func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
+	// If requests hurried these logins, a few such ports would use up the access tokens of the others.
+	if s := r.session.poll(req.Context(), false); isAboutRecord(s.err) && !s.usable(wallClock()) {
+		return nil, s.err
+	}
 	g, err := r.session.token(req.Context(), false)
 	if err != nil {
 		return nil, err

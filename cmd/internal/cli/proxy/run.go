@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os/exec"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -132,12 +133,14 @@ func (x *process) serveAdmin() (*http.Server, error) {
 }
 
 // awaitLogins waits until each service has an access token, or ctx ends. It returns an error only for a
-// mistake that shows at the start. Later, an administrator's correction is worth waiting for.
+// mistake that shows at the start. Later, an administrator's correction is worth waiting for. So is that of a
+// service's owner, who must not be able to take the other services away from a caller.
 func (x *process) awaitLogins(ctx context.Context) error {
 	began := time.Now()
+	needsAll := x.command != nil || !slices.ContainsFunc(x.ports, func(p port) bool { return p.service != x.ports[0].service })
 	for _, r := range x.routes {
 		s := r.session.poll(ctx, false)
-		for ; s.latest == nil; s = r.session.poll(ctx, false) {
+		for ; s.latest == nil && (needsAll || !isAboutRecord(s.err)); s = r.session.poll(ctx, false) {
 			overdue := x.command != nil && time.Since(began) > startTimeout
 			if s.err != nil && (overdue || !errors.Is(s.err, errOutage)) {
 				return s.err
@@ -149,7 +152,11 @@ func (x *process) awaitLogins(ctx context.Context) error {
 	}
 	x.ready.Store(true)
 	for _, r := range x.routes {
-		x.log.Info("ready", "service", r.service, "url", r.url(), "to", r.session.poll(ctx, false).latest.target.String())
+		if s := r.session.poll(ctx, false); s.latest != nil {
+			x.log.Info("ready", "service", r.service, "url", r.url(), "to", s.latest.target.String())
+		} else {
+			x.log.Warn("this port does not work yet, and the proxy keeps trying", "service", r.service, "url", r.url(), "error", s.err)
+		}
 	}
 	return nil
 }

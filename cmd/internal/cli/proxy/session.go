@@ -21,6 +21,11 @@ var errOutage = errors.New("the cluster is unavailable")
 
 func isOutage(err error) bool { return errors.Is(err, errOutage) }
 
+// recordError means that the cluster accepts the proxy, but that a service's record does not let its port work.
+type recordError struct{ error }
+
+func isAboutRecord(err error) bool { return errors.As(err, new(recordError)) }
+
 // grant is an access token for one service, and where to send it.
 type grant struct {
 	header  string
@@ -52,9 +57,11 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
 	}
 	if g.target = cmp.Or(p.to, g.recorded); g.target == nil {
-		return nil, fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner, or give its address with --to %[1]s=URL", p.service, l.Account)
+		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner, or give its address with --to %[1]s=URL", p.service, l.Account)}
 	}
-	if err := x.checkEncrypted(g.target); err != nil {
+	if err := x.checkEncrypted(g.target); err != nil && p.to == nil {
+		return nil, recordError{err}
+	} else if err != nil {
 		return nil, err
 	}
 	return g, nil
@@ -62,12 +69,18 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 
 // newSession returns the tokenSource of a port.
 func (x *process) newSession(p port) *tokenSource {
+	var failure error // of the last login; only one runs at a time
 	login := func(outlast bool) func(context.Context) (*grant, error) {
 		return func(context.Context) (*grant, error) {
 			ctx, cancel := context.WithTimeout(context.Background(), loginTimeout) // a request's context has its trace hooks
 			defer cancel()
+			if outlast && isAboutRecord(failure) { // long-lived tokens that nobody can use would pile up
+				if _, failure = x.logIn(ctx, p, false); failure != nil {
+					return nil, loginError{failure}
+				}
+			}
 			g, err := x.logIn(ctx, p, outlast)
-			if err != nil {
+			if failure = err; err != nil {
 				return nil, loginError{err}
 			}
 			return g, nil
