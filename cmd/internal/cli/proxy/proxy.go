@@ -86,7 +86,7 @@ environment. The proxy ends with it, and has its exit code.`,
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of https services, instead of the system's; read again when it changes")
 	flags.BoolVar(&o.allowPlainHTTP, "allow-plain-http", false, "send tokens to services and nodes on other machines without TLS")
 	flags.StringSliceVar(&o.allowedHosts, "allow-host", nil, "a further `name` by which callers may reach the ports")
-	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez and /readyz, without authentication")
+	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
 	return cmd
 }
 

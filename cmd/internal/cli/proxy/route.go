@@ -14,6 +14,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"jeton/cmd/internal/forward"
@@ -44,6 +45,9 @@ type route struct {
 	transport *forward.Transport
 	logged    logthrottle.Each
 	lookUps   logthrottle.Throttle
+
+	failure  atomic.Pointer[error] // see portState
+	requests [len(results)]atomic.Uint64
 }
 
 type connKey struct{}
@@ -66,6 +70,7 @@ func (x *process) newRoute(p port) (*route, error) {
 			x.log.Warn("whoever reaches this address acts as the account", "address", r.address, "account", x.account)
 		}
 	}
+	r.failure.Store(new(error))
 	r.session = x.newSession(p)
 	r.transport = forward.NewTransport(x.machine, r.address, "", idleTimeout, x.cas)
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
@@ -97,13 +102,13 @@ func (r *route) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	conn.Received(req)
 	switch status, message := forward.Check(req); {
 	case !isOwnHost(req.Host, conn.LocalAddr(), r.hosts):
-		respond(w, req, http.StatusForbidden, "foreign_host", "the request's Host is not this proxy: call it by its address, or allow the name with --allow-host")
+		r.respond(w, req, http.StatusForbidden, "foreign_host", "the request's Host is not this proxy: call it by its address, or allow the name with --allow-host")
 	case isFromOtherSite(req):
-		respond(w, req, http.StatusForbidden, "foreign_origin", "the request comes from a web page of another origin, which must not act as the account")
+		r.respond(w, req, http.StatusForbidden, "foreign_origin", "the request comes from a web page of another origin, which must not act as the account")
 	case req.Method == http.MethodTrace:
-		respond(w, req, http.StatusMethodNotAllowed, "invalid_request", "TRACE is not supported, because its response would show the token")
+		r.respond(w, req, http.StatusMethodNotAllowed, "invalid_request", "TRACE is not supported, because its response would show the token")
 	case status != 0:
-		respond(w, req, status, "invalid_request", message)
+		r.respond(w, req, status, "invalid_request", message)
 	default:
 		r.forward.ServeHTTP(w, req)
 	}
@@ -134,9 +139,17 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 			}
 		}
 	}
+	failure := err
 	if err == nil {
+		if response.Header[forward.UndecidedHeader] != nil {
+			failure = errUndecided
+		}
+		r.count(forwarded)
 		delete(response.Header, errorHeader)
 		delete(response.Header, forward.UndecidedHeader)
+	}
+	if !errors.Is(err, context.Canceled) && !errors.Is(err, errForeignRedirect) {
+		r.failure.Store(&failure)
 	}
 	return response, err
 }
@@ -224,11 +237,12 @@ func (r *route) fail(w http.ResponseWriter, req *http.Request, err error) {
 	case r.logged.Due(message, logthrottle.Others):
 		r.process.log.Error("responding with 502", "error", message)
 	}
-	respond(w, req, status, cause, message)
+	r.respond(w, req, status, cause, message)
 }
 
 // respond sends one of the proxy's own errors.
-func respond(w http.ResponseWriter, req *http.Request, status int, cause, message string) {
+func (r *route) respond(w http.ResponseWriter, req *http.Request, status int, cause, message string) {
+	r.count(cause)
 	message = "jeton proxy: " + message
 	w.Header().Set(errorHeader, cause)
 	if !forward.IsGRPC(req) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"os/exec"
 	"slices"
 	"sync"
@@ -37,8 +36,8 @@ type process struct {
 	cas     *forward.CAs
 	routes  []*route
 
-	ready atomic.Bool  // each service has had an access token
-	open  atomic.Int64 // requests in progress
+	stopping atomic.Bool
+	open     atomic.Int64 // requests in progress
 }
 
 func run(ctx context.Context, p *cli.Program, o options) (err error) {
@@ -115,23 +114,6 @@ func (x *process) connect(p *cli.Program) (err error) {
 	return nil
 }
 
-func (x *process) serveAdmin() (*http.Server, error) {
-	mux := http.NewServeMux()
-	mux.HandleFunc("GET /livez", func(http.ResponseWriter, *http.Request) {})
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if !x.ready.Load() {
-			http.Error(w, "the proxy has not logged in, or is stopping; its log says why", http.StatusServiceUnavailable)
-		}
-	})
-	listener, err := x.machine.Listen(string(x.adminListen))
-	if err != nil {
-		return nil, err
-	}
-	server := forward.NewServer(mux, x.log)
-	go func() { _ = server.Serve(listener) }()
-	return server, nil
-}
-
 // awaitLogins waits until each service has an access token, or ctx ends. It returns an error only for a
 // mistake that shows at the start. Later, an administrator's correction is worth waiting for. So is that of a
 // service's owner, who must not be able to take the other services away from a caller.
@@ -150,7 +132,6 @@ func (x *process) awaitLogins(ctx context.Context) error {
 			}
 		}
 	}
-	x.ready.Store(true)
 	for _, r := range x.routes {
 		if s := r.session.poll(ctx, false); s.latest != nil {
 			x.log.Info("ready", "service", r.service, "url", r.url(), "to", s.latest.target.String())
@@ -163,7 +144,7 @@ func (x *process) awaitLogins(ctx context.Context) error {
 
 // drain waits for the open requests.
 func (x *process) drain() {
-	x.ready.Store(false)
+	x.stopping.Store(true)
 	x.log.Info("stopping", "open_requests", x.open.Load())
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()
