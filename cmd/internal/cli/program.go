@@ -43,6 +43,7 @@ type Program struct {
 	args    []string         // as they were given
 	parsed  bool             // the command line was parsed without an error
 	pending *pendingServices // nil outside of Execute
+	fatal   os.Signal        // of an ExitError
 }
 
 // Execute runs the command that args name, and returns the exit code. The end of ctx acts like SIGTERM.
@@ -72,6 +73,17 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	p.pending.warn(p)
 	p.CloseLog()
 	return code
+}
+
+// Exit ends the process, with the code of Execute or by the signal of an ExitError.
+func (p *Program) Exit(code int) {
+	// Process 1 cannot die by its own signal, and Windows cannot send one.
+	if self, err := os.FindProcess(os.Getpid()); err == nil && p.fatal != nil && self.Pid != 1 {
+		if signal.Reset(p.fatal); self.Signal(p.fatal) == nil {
+			time.Sleep(time.Second) // a different thread may receive it
+		}
+	}
+	os.Exit(code)
 }
 
 // LastArgs returns the last n arguments unchanged, for another program. Commands get theirs without final line
@@ -138,7 +150,8 @@ func UsageErrorf(format string, a ...any) error {
 // ExitError ends a command with the exit code of a program that it has run.
 type ExitError struct {
 	Code    int
-	Message string // empty if that program has spoken for itself
+	Message string    // empty if that program has spoken for itself
+	Signal  os.Signal // if not nil, the process should die by it instead
 }
 
 func (e *ExitError) Error() string { return e.Message }
@@ -157,6 +170,7 @@ func (p *Program) report(cmd *cobra.Command, err error) int {
 		if exit.Message != "" {
 			fmt.Fprintf(p.Stderr, "jeton: %s\n", p.errorText(cmd, exit.Message))
 		}
+		p.fatal = exit.Signal
 		return exit.Code
 	case errors.As(err, &tool):
 		tool.Message = p.errorText(cmd, tool.Message)

@@ -34,7 +34,8 @@ import (
 
 // Main runs the command line of this process, and exits.
 func Main(version string) {
-	os.Exit(Run(context.Background(), &cli.Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(), Version: version}, os.Args))
+	p := &cli.Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(), Version: version}
+	p.Exit(Run(context.Background(), p, os.Args))
 }
 
 // Run runs the command line and returns the exit code. args[0] is the name that the program

@@ -1,10 +1,12 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -24,7 +26,7 @@ const (
 )
 
 // newChild prepares the command after --. It must precede the logger, which replaces p.Stderr.
-func newChild(ctx context.Context, p *cli.Program, command []string, l client.Login) (*exec.Cmd, error) {
+func newChild(ctx context.Context, p *cli.Program, o options, l client.Login) (*exec.Cmd, error) {
 	source := l.Token
 	if source == nil {
 		source = l.JWT
@@ -33,7 +35,7 @@ func newChild(ctx context.Context, p *cli.Program, command []string, l client.Lo
 	if err != nil {
 		return nil, err
 	}
-	child := exec.Command(command[0], command[1:]...)
+	child := exec.Command(o.command[0], o.command[1:]...)
 	child.Stdin, child.Stdout, child.Stderr = p.Stdin, p.Stdout, p.Stderr
 	child.Env = []string{} // nil would inherit everything
 	for _, variable := range p.Environ {
@@ -41,7 +43,32 @@ func newChild(ctx context.Context, p *cli.Program, command []string, l client.Lo
 			child.Env = append(child.Env, variable)
 		}
 	}
+	child.Env = append(child.Env, o.noProxy(p)...) // the last value of a variable counts
 	return child, nil
+}
+
+// noProxy returns the variables that keep a command from sending its requests for the ports to an HTTP proxy.
+// Without such a proxy it returns none, because Python would then ignore the system's settings.
+func (o options) noProxy(p *cli.Program) (variables []string) {
+	if !slices.ContainsFunc([]string{"http_proxy", "https_proxy", "all_proxy", "grpc_proxy"}, func(name string) bool {
+		return p.Getenv(name)+p.Getenv(strings.ToUpper(name)) != ""
+	}) {
+		return nil
+	}
+	hosts := slices.Concat([]string{"localhost", "127.0.0.1"}, o.allowedHosts)
+	for _, port := range o.ports {
+		if host, _, _ := net.SplitHostPort(string(port.address)); host != "" && !slices.Contains(hosts, host) {
+			hosts = append(hosts, host)
+		}
+	}
+	for _, name := range []string{"no_proxy", "NO_PROXY"} { // programs differ in which one they prefer
+		value := cmp.Or(p.Getenv(name), p.Getenv("no_proxy"), p.Getenv("NO_PROXY"))
+		if value != "*" { // is a wildcard only when it stands alone
+			value = strings.TrimPrefix(value+","+strings.Join(hosts, ","), ",")
+		}
+		variables = append(variables, name+"="+value)
+	}
+	return variables
 }
 
 // mayHoldCredential also covers the variables with which a job of GitHub or Forgejo requests a JWT.
@@ -62,7 +89,7 @@ func runChild(ctx context.Context, child *exec.Cmd) error {
 	}
 	defer signal.Stop(signals)
 	if ctx.Err() != nil {
-		return errors.New("a signal arrived before the command was started")
+		return context.Cause(ctx)
 	}
 	hideFromChild()
 	if err := child.Start(); err != nil {
@@ -73,7 +100,7 @@ func runChild(ctx context.Context, child *exec.Cmd) error {
 		return &cli.ExitError{Code: code, Message: fmt.Sprint("cannot run the command: ", err)}
 	}
 	ended := make(chan error, 1)
-	go func() { ended <- child.Wait() }()
+	go func() { ended <- wait(child) }()
 	for {
 		select {
 		case s := <-signals:
@@ -82,7 +109,7 @@ func runChild(ctx context.Context, child *exec.Cmd) error {
 				_ = child.Process.Signal(s) // it may have ended
 			}
 		case err := <-ended:
-			return exitOf(err)
+			return err
 		}
 	}
 }
@@ -93,7 +120,17 @@ func exitOf(err error) error {
 		return err
 	}
 	if status, ok := exit.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return &cli.ExitError{Code: exitSignaled + int(status.Signal())}
+		return exitBy(status.Signal())
 	}
 	return &cli.ExitError{Code: exit.ExitCode()}
+}
+
+// exitBy ends the proxy like a command that a signal has killed. After Ctrl-C, a shell continues its script unless
+// the command has died by SIGINT. The Go runtime dies quietly only by these three signals.
+func exitBy(s syscall.Signal) *cli.ExitError {
+	exit := &cli.ExitError{Code: exitSignaled + int(s)}
+	if s == syscall.SIGINT || s == syscall.SIGTERM || s == syscall.SIGHUP {
+		exit.Signal = s
+	}
+	return exit
 }

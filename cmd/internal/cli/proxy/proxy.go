@@ -53,7 +53,8 @@ If one of several services does not admit it, it serves the others and keeps try
 
 With a COMMAND, the proxy starts it once the ports work, or fails after 30 seconds.
 The command gets the proxy's signals, but not Jeton's credentials from the
-environment. The proxy ends with it, and has its exit code.`,
+environment. The proxy ends with it, revokes its access tokens, and has its exit
+code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignored.`,
 		Example: `  jeton token create shop/web host1 --expires 30d --renewable --output-file web.token
   jeton proxy shop/orders=8001 --account shop/web --token-file web.token -- curl http://127.0.0.1:8001/orders`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"os/exec"
+	"os/signal"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"jeton/client"
@@ -35,6 +38,7 @@ type process struct {
 	login   client.Login
 	cas     *forward.CAs
 	routes  []*route
+	issued  *jobTokens // nil without a command
 
 	stopping atomic.Bool
 	open     atomic.Int64 // requests in progress
@@ -48,12 +52,16 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	var child *exec.Cmd
 	level := slog.LevelInfo
 	if o.command != nil {
-		if child, err = newChild(ctx, p, o.command, x.login); err != nil {
+		if child, err = newChild(ctx, p, o, x.login); err != nil {
 			return err
 		}
+		x.issued = &jobTokens{expires: map[client.Secret]time.Time{}}
 		level = slog.LevelWarn // standard error belongs to the child
 	}
 	x.log = p.ServerLogger(level, "")
+	if child == nil {
+		defer x.ignoreHangups()()
+	}
 	if err := x.connect(p); err != nil {
 		return err
 	}
@@ -63,9 +71,12 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
 	awaitRenewal := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.log)
 	defer awaitRenewal()
-	defer cancel()
-	signaled, restoreSignals := cli.UntilSignal(command)
+	signaled, restoreSignals := x.untilSignal(command)
 	defer restoreSignals()
+	if child != nil {
+		defer x.revokeJobTokens()
+	}
+	defer cancel()
 
 	if x.cas, err = forward.FollowCAs(ctx, x.machine, o.upstreamCA, x.log); err != nil {
 		return err
@@ -99,6 +110,40 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	restoreSignals() // so that a second signal ends the process
 	x.drain()
 	return nil
+}
+
+// untilSignal is like cli.UntilSignal. If a signal ends the context, its cause is the exit of a proxy that has not
+// started its command.
+func (x *process) untilSignal(ctx context.Context) (_ context.Context, stop func()) {
+	signal.Ignore(syscall.SIGPIPE) // sent when the reader of the log has gone
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	if x.command != nil && !signal.Ignored(syscall.SIGHUP) { // nohup ignores it
+		signal.Notify(signals, syscall.SIGHUP)
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		select {
+		case s := <-signals:
+			exit := exitBy(s.(syscall.Signal))
+			exit.Message = "a signal arrived before the command was started"
+			cancel(exit)
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, func() { signal.Stop(signals); cancel(nil) }
+}
+
+// ignoreHangups keeps the proxy running when a service manager or logrotate asks it to reload.
+func (x *process) ignoreHangups() (stop func()) {
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	go func() {
+		for range hangups {
+			x.log.Info("SIGHUP ignored: the proxy follows its files by itself; to stop it, send SIGTERM")
+		}
+	}()
+	return func() { signal.Stop(hangups); close(hangups) }
 }
 
 // connect prepares the logins, but sends nothing.

@@ -52,6 +52,9 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 	case err != nil:
 		return nil, fmt.Errorf("cannot log in as %s: %w%s", l.Account, x.jeton.Explained(err), advice(l, err))
 	}
+	if x.issued != nil {
+		x.issued.add(token)
+	}
 	g := &grant{header: "Authorization", value: "Bearer " + token.Value, Expires: token.Expires, recorded: parseTarget(token.ServiceURL), secret: secret}
 	if token.TokenHeader != "" {
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
@@ -94,6 +97,13 @@ func (x *process) newSession(p port) *tokenSource {
 func (s *tokenSource) keep(ctx context.Context) {
 	for s.poll(ctx, false); cli.Pause(ctx, minPause); s.poll(ctx, false) {
 	}
+}
+
+// current is poll without a login.
+func (s *tokenSource) current() loginState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.loginState
 }
 
 // recheck logs in ahead of time, which replaces the token if the service's url has changed. Unlike an urgent poll,

@@ -3,6 +3,7 @@ package proxy
 import (
 	"io"
 	"os"
+	"os/exec"
 	"syscall"
 )
 
@@ -12,3 +13,5 @@ var passedSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
 const errConnectionRefused = syscall.Errno(10061) // WSAECONNREFUSED
 
 func isInForeground(io.Reader) bool { return true }
+
+func wait(child *exec.Cmd) error { return exitOf(child.Wait()) }
