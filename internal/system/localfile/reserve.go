@@ -14,14 +14,17 @@ const reservedSize = 4 << 10
 // Reserved is a file that is ready for a secret that does not exist yet. What can fail has mostly
 // been done, so that a secret that is shown only once is not created in vain.
 type Reserved struct {
+	// Narrows says that the file's group or others can read it now, and cannot after Commit.
+	Narrows bool
+
 	temporary *os.File
 	target    string
 	keep      bool // the temporary file was renamed, or is the only one with the secret
 }
 
-// Reserve prepares to replace or create the file, with mode 0600. An existing file keeps its owner,
-// so that its program can still read it, and a symbolic link stays. Unlike Write, it never writes in
-// place. The caller must call Release.
+// Reserve prepares to replace or create the file, with mode 0600. An existing file keeps its owner, its
+// label and the users and groups that its ACL names, so that its program can still read it, and a symbolic
+// link stays. Unlike Write, it never writes in place. The caller must call Release.
 func Reserve(path string) (*Reserved, error) {
 	existing, err := os.Stat(path)
 	switch {
@@ -43,13 +46,25 @@ func Reserve(path string) (*Reserved, error) {
 	}
 	r := &Reserved{temporary: f, target: target}
 	if _, err = f.Write(make([]byte, reservedSize)); err == nil && existing != nil {
-		err = keepOwner(f, existing)
+		err = r.keepRights(existing)
 	}
 	if err != nil {
 		r.Release()
 		return nil, cause(err)
 	}
 	return r, nil
+}
+
+func (r *Reserved) keepRights(existing fs.FileInfo) error {
+	if err := keepOwner(r.temporary, existing); err != nil {
+		return err
+	}
+	if err := setRights(r.temporary, r.target, 0o600); err != nil {
+		return err
+	}
+	now, err := r.temporary.Stat()
+	r.Narrows = err == nil && modeOf(r.target, existing)&^modeOf(r.temporary.Name(), now)&0o044 != 0
+	return err
 }
 
 // cause returns the error without the name of a file, which may be a temporary one.

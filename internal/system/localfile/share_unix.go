@@ -28,7 +28,7 @@ func ownerOf(info fs.FileInfo) owner {
 	return owner{int(stat.Uid), int(stat.Gid)}
 }
 
-// share gives f, which will replace target, its owner, group and mode.
+// share gives f, which will replace target, its owner, group, mode, ACL and label.
 func share(f *os.File, target string) (warnings []string, err error) {
 	existing, err := os.Stat(target)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -42,21 +42,21 @@ func share(f *os.File, target string) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	mode := existing.Mode().Perm()
+	mode := modeOf(target, existing)
 	if got.uid != want.uid {
 		warnings = append(warnings, fmt.Sprintf("Owner of file [%s] used to be [%s], but now is [%s]", target, userName(want.uid), userName(got.uid)))
 	}
 	if got.gid != want.gid {
 		warnings = append(warnings, fmt.Sprintf("Group of file [%s] used to be [%s], but now is [%s]", target, groupName(want.gid), groupName(got.gid)))
 		if mode&groupBits != 0 { // the mode was meant for the previous group
+			warnings = append(warnings, fmt.Sprintf("The file permissions of [%s] have changed from [%s] to [%s]", target, bits(mode), bits(mode&^groupBits)))
 			mode &^= groupBits
-			warnings = append(warnings, fmt.Sprintf("The file permissions of [%s] have changed from [%s] to [%s]", target, bits(existing.Mode()), bits(mode)))
 		}
 	}
 	if warnings != nil {
 		warnings = append(warnings, pleaseCheck)
 	}
-	return warnings, f.Chmod(mode)
+	return warnings, setRights(f, target, mode)
 }
 
 // shareNew is share for a target that does not exist yet.

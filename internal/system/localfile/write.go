@@ -11,6 +11,8 @@ import (
 	"syscall"
 )
 
+var errRights = errors.New("its ACL or its security label cannot be kept")
+
 // Write replaces or creates the file with mode 0600: for files that only this program uses,
 // such as those in path.data. If it returns nil, the new content survives a power cut;
 // otherwise the file has the previous or the new content, never a part. If path is a symbolic
@@ -25,7 +27,8 @@ func Write(path string, data []byte) error {
 // WriteShared is Write for files that another user reads too, such as those in the config
 // directory: the server must be able to read what a tool run by root writes.
 //
-// An existing file keeps owner, group and mode. A new one gets the owner and group of its
+// An existing file keeps owner, group and mode. On Linux it also keeps its ACL and its security
+// label, and is overwritten if they cannot be copied. A new one gets the owner and group of its
 // directory if this process may do that (root), else only the group. Its mode is 0600 if it
 // then belongs to the directory's owner, else 0640. Packages create config directories that
 // belong to root and the server's group; there, the mode is 0640.
@@ -44,29 +47,31 @@ func WriteShared(path string, data []byte) (warnings []string, err error) {
 	return warnings, err
 }
 
-// WriteLike replaces or creates the file with the owner and the mode of the model, which may be the
+// WriteLike replaces or creates the file with the owner, mode, ACL and label of the model, which may be the
 // file itself, and with its group if the mode depends on that. Unlike WriteShared, it fails if that is
 // impossible, and never writes in place.
 func WriteLike(path, model string, data []byte) error {
+	_, err := replace(path, data, false, func(f *os.File, _ string) error { return makeLike(f, model) })
+	if err == nil {
+		removeLeftovers(path)
+	}
+	return err
+}
+
+func makeLike(f *os.File, model string) error {
 	want, err := os.Stat(model)
 	if err != nil {
 		return err
 	}
-	_, err = replace(path, data, false, func(f *os.File, _ string) error {
-		if err := keepOwner(f, want); err != nil {
-			return err
-		}
-		if _, err := share(f, model); err != nil {
-			return err
-		}
-		got, err := f.Stat()
-		if err == nil && got.Mode().Perm() != want.Mode().Perm() {
-			err = errors.New("its group or its mode would change: run the command as a member of that group or as root")
-		}
+	if err := keepOwner(f, want); err != nil {
 		return err
-	})
-	if err == nil {
-		removeLeftovers(path)
+	}
+	if _, err := share(f, model); err != nil {
+		return err
+	}
+	got, err := f.Stat()
+	if err == nil && modeOf(f.Name(), got) != modeOf(model, want) {
+		err = errors.New("its group or its mode would change: run the command as a member of that group or as root")
 	}
 	return err
 }
@@ -103,7 +108,9 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 	if _, err := f.Write(data); err != nil {
 		return false, err
 	}
-	if err := prepare(f, target); err != nil {
+	if err := prepare(f, target); errors.Is(err, errRights) && orInPlace {
+		return false, Overwrite(target, bytes.NewReader(data))
+	} else if err != nil {
 		return false, err
 	}
 	if err := f.Sync(); err != nil {

@@ -100,6 +100,9 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	var notSaved error
 	if o.file != nil {
 		savedIn, err := o.file.Commit(text.Bytes())
+		if err == nil && o.file.Narrows {
+			p.Notef("warning: the file's group and others can no longer read %s; if a program needs that, restore the mode with chmod", o.path)
+		}
 		switch {
 		case err == nil:
 			return nil

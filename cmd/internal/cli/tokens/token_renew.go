@@ -20,9 +20,9 @@ func tokenRenewCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 must have been created or rotated with --renewable. The command sends only that token.
 
 The exit code is 0 whether or not the token was due. The command is safe to run from a timer,
-and to repeat after a crash. The file keeps its owner and mode, and its directory must be
-writable. The old value works until its own expiry. On a file system without locks, such as
-NFS, only one process may renew a file.
+and to repeat after a crash. The file keeps its owner and mode, and on Linux its ACL. Its
+directory must be writable. The old value works until its own expiry. On a file system without
+locks, such as NFS, only one process may renew a file.
 
 The old value stays beside the file, in .NAME.previous, until it expires. If a restore has made
 the cluster forget the last renewal, the command repeats it, and the file's value works again.`,
