@@ -11,7 +11,10 @@ import (
 	"syscall"
 )
 
-var errRights = errors.New("its ACL or its security label cannot be kept")
+var (
+	errRights     = errors.New("its ACL or its security label cannot be kept")
+	errMountPoint = errors.New("it is a mount point: mount its directory instead")
+)
 
 // Write replaces or creates the file with mode 0600: for files that only this program uses,
 // such as those in path.data. If it returns nil, the new content survives a power cut;
@@ -97,7 +100,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 		return false, overwriteUnlessNew(target, data, err)
 	}
 	if err != nil {
-		return false, fmt.Errorf("no file can be created in %s: %w", dir, cause(err))
+		return false, cannotCreateIn(dir, err)
 	}
 	defer func() {
 		if !replaced {
@@ -122,7 +125,7 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 	err = os.Rename(f.Name(), target)
 	if errors.Is(err, syscall.EBUSY) { // the file itself is a mount point
 		if !orInPlace {
-			return false, errors.New("it is a mount point: mount its directory instead")
+			return false, errMountPoint
 		}
 		return false, Overwrite(target, bytes.NewReader(data))
 	}
@@ -133,6 +136,28 @@ func replace(path string, data []byte, orInPlace bool, prepare func(f *os.File, 
 		return true, fmt.Errorf("%s was replaced, but a power cut may undo it: %w", target, err)
 	}
 	return true, nil
+}
+
+func cannotCreateIn(dir string, err error) error {
+	return fmt.Errorf("no file can be created in %s: %w; move it to a directory that this process can write to", dir, cause(err))
+}
+
+// CheckReplaceable returns the error that WriteLike would return for replacing the file. It leaves the
+// file alone, because other programs may reload when it changes.
+func CheckReplaceable(path string) error {
+	target, err := resolve(path)
+	if err != nil {
+		return err
+	}
+	f, err := os.CreateTemp(filepath.Dir(target), "."+filepath.Base(target)+".*.tmp")
+	if err != nil {
+		return cannotCreateIn(filepath.Dir(target), err)
+	}
+	defer func() { _, _ = f.Close(), os.Remove(f.Name()) }()
+	if err := checkPinned(target, f.Name()+".tmp"); err != nil {
+		return err
+	}
+	return makeLike(f, target)
 }
 
 // CheckWritable returns an error if Write could neither replace nor overwrite the file.

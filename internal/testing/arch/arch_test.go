@@ -52,7 +52,7 @@ var rules = []rule{
 		foreign: []string{"github.com/spf13", "golang.org/x/sys"},
 	},
 	commands("record", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
-	commands("renewal", "security/token"),
+	commands("renewal", "security/token", "security/workload"),
 	commands("server", "node", "node/settings", "security/token"),
 	{
 		pkg:     "cmd/internal/cli/signin",

@@ -107,7 +107,7 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
-	renewal.Start(ctx, nodes.API, g.tokenFile, g.log) // the Guard reads the file for each request to a node
+	renewal.Start(ctx, nodes.API, g.tokenFile, credential, g.log) // the Guard reads the file for each request to a node
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
 	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}

@@ -69,8 +69,8 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	// A signal does not end ctx, because open requests and the child still need tokens.
 	command := ctx
 	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
-	awaitRenewal := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.log)
-	defer awaitRenewal()
+	keeper := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.login.Token, x.log)
+	defer keeper.Wait()
 	signaled, restoreSignals := x.untilSignal(command)
 	defer restoreSignals()
 	if child != nil {

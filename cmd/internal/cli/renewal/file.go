@@ -47,6 +47,19 @@ func (f *file) cannotReplace(err error) error {
 	return fmt.Errorf("%s %w, so its token is not renewed: %w", f.path, errCannotReplace, err)
 }
 
+// CheckFile returns an error if Renew will be unable to replace the file once its token is due.
+func CheckFile(path string) error {
+	unlock, _, err := localfile.LockForEdit(path)
+	if err == nil {
+		defer unlock()
+		err = localfile.CheckReplaceable(path)
+	}
+	if err == nil || errors.Is(err, localfile.ErrLocked) { // the other program will finish
+		return nil
+	}
+	return (&file{path: path}).cannotReplace(err)
+}
+
 // interrupted reports whether a renewal was begun and not finished.
 func (f *file) interrupted() bool {
 	_, err := os.Lstat(f.nextPath)

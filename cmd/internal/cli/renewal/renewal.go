@@ -123,20 +123,20 @@ func askOrRepeat(ctx context.Context, c *client.Client, f *file) (Result, error)
 // renewTo asks the cluster to replace a value by the next.
 func renewTo(ctx context.Context, c *client.Client, value, next token.Bearer) (Result, error) {
 	body, _ := json.Marshal(map[string]string{"hash": token.HashRepeatably(next.Secret).Text()}) // strings cannot fail
-	return send(ctx, c, http.MethodPost, value, body)
+	return send(ctx, c, http.MethodPost, value.Encode(), body)
 }
 
 // ask returns whether and when the value may renew itself.
 func ask(ctx context.Context, c *client.Client, value token.Bearer) (Result, error) {
-	return send(ctx, c, http.MethodGet, value, nil)
+	return send(ctx, c, http.MethodGet, value.Encode(), nil)
 }
 
-func send(ctx context.Context, c *client.Client, method string, value token.Bearer, body []byte) (Result, error) {
+func send(ctx context.Context, c *client.Client, method, value string, body []byte) (Result, error) {
 	req, err := http.NewRequestWithContext(ctx, method, "/_jeton/renewal", bytes.NewReader(body))
 	if err != nil {
 		return Result{}, err
 	}
-	req.Header.Set("Authorization", "Bearer "+value.Encode())
+	req.Header.Set("Authorization", "Bearer "+value)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header["Idempotency-Key"] = nil // if a node fails, the next one may be asked
 	resp, err := c.Do(req)
@@ -145,7 +145,10 @@ func send(ctx context.Context, c *client.Client, method string, value token.Bear
 	}
 	defer resp.Body.Close()
 	// A proxy's login page also has the status 200, and must not make a value replace the valid one.
-	result := Result{Token: value.QualifiedName()}
+	var result Result
+	if bearer, ok := token.ParseBearer(value); ok { // an imported key does not state its name
+		result.Token = bearer.QualifiedName()
+	}
 	if json.NewDecoder(resp.Body).Decode(&result.Renewal) != nil || !result.Renewable && result.Reason == "" {
 		return Result{}, fmt.Errorf("the response is not the expected JSON: is %s a Jeton node?", c.URL())
 	}

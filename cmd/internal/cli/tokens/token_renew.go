@@ -47,6 +47,9 @@ the cluster forget the last renewal, the command repeats it, and the file's valu
 		case !result.Renewable:
 			return fmt.Errorf("cannot renew %s: %s", result.Token, cli.Visible(result.Reason))
 		}
+		if err := renewal.CheckFile(*path); err != nil {
+			p.Notef("warning: %s", cli.Visible(err.Error()))
+		}
 		text := fmt.Sprintf("%s is not due until %s, and expires %s\n", result.Token, cli.Minute(time.Now().UnixMilli()+result.DueInMillis), cli.Minute(result.Expiration))
 		if result.Renewed {
 			text = fmt.Sprintf("renewed %s, which expires %s\n", result.Token, cli.Minute(result.Expiration))
