@@ -48,7 +48,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults fleet floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -214,6 +214,9 @@ faults: ## whole nodes that are broken while clients use them: stories in five m
 	$(GO) test ./cmd/internal/story/processes -v -count 1 -timeout $(TIMEOUT) -run Machines
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
+
+fleet: ## ten services as processes, through two CA rotations and a replaced node, then broken in six ways: 7 minutes
+	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout $(TIMEOUT) -run Unattended -fleet
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait
 	cd test && $(GO) test ./floods -v -count 1 -timeout $(TIMEOUT) -floods.time=$(TIME)

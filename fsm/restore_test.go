@@ -60,6 +60,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"callBatches":      func(s *State) { s.callBatches = nil },
 		"restoredServices": func(s *State) { s.restoredServices = nil },
 		"outages":          func(s *State) { s.outages = Outages{} },
+		"guarded":          func(s *State) { s.guarded = nil },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}

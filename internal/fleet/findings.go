@@ -112,7 +112,7 @@ func findingAbout(trouble string, group []Instance, now time.Time) Finding {
 			"; reconnect what is partitioned, and declare what is dead with"}
 	case trouble == NotAdmitted:
 		return Finding{Remedy: command("jeton service show", first.Service), Text: who + " cannot call " + first.Service +
-			", which does not exist, has no url, or has no rule for that account; its owner can check that with"}
+			", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
 	case trouble == NotRenewing:
 		return Finding{Text: who + " cannot renew its token, and will fail when that expires; its log says what to do"}
 	}

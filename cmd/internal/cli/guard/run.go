@@ -107,10 +107,10 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
-	renewal.Start(ctx, nodes.API, g.tokenFile, credential, g.log) // the Guard reads the file for each request to a node
+	keeper := renewal.Start(ctx, nodes.API, g.tokenFile, credential, g.log) // the Guard reads the file for each request to a node
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
-	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
+	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Problem: keeper.FleetProblem, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}
 	if g.accessLog != "" {
 		options.AccessLog = func(r *http.Request, d client.Decision) { exchangeOf(r).decision = &d }
 	}

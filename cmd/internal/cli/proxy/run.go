@@ -103,6 +103,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	if err := x.awaitLogins(signaled); err != nil {
 		return err
 	}
+	defer x.report(ctx, p.Version, keeper)()
 	if child != nil {
 		return runChild(signaled, child)
 	}

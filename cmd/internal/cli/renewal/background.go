@@ -80,6 +80,18 @@ func (k *Keeper) Problem() error {
 	return nil
 }
 
+// FleetProblem is Problem for `jeton status`. It leaves out a token that is not renewable, because a person or a
+// secret store may replace that by plan, and the status lists it before it expires.
+func (k *Keeper) FleetProblem() client.Problem {
+	if err := k.Problem(); err == nil || errors.Is(err, errNotRenewable) {
+		return ""
+	}
+	return client.NotRenewing
+}
+
+// errNotRenewable marks the Problem of a token that nothing could renew.
+var errNotRenewable = errors.New(neverRenewed)
+
 // Keeper keeps the token of one file alive. Its times are those of the wall clock, which keeps
 // running while the machine sleeps.
 type Keeper struct {
@@ -186,6 +198,9 @@ func (k *Keeper) inspect(ctx context.Context) {
 func (k *Keeper) ignore(result Result, why string) {
 	if k.ignored = true; result.Expiration != 0 {
 		problem := fmt.Errorf("%s: %s", neverRenewed, why)
+		if !result.Renewable {
+			problem = fmt.Errorf("%w: %s", errNotRenewable, why)
+		}
 		k.problem.Store(&problem)
 		k.log.Warn(neverRenewed, "token", result.Token, "expires", time.UnixMilli(result.Expiration).UTC().Format(time.RFC3339), "error", why)
 	}

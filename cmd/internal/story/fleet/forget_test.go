@@ -27,11 +27,7 @@ func TestTheOwnerDeclaresALostGuardDead(t *testing.T) {
 			s.Errorf("one lost guard needs %q", lines)
 		}
 
-		for _, n := range s.cluster.Nodes { // the host is replicated
-			n.Stop()
-			n.RestartAtSameAddress()
-			s.cluster.WaitReady()
-		}
+		s.restartOneByOne() // the host is replicated
 		time.Sleep(lostAfter)
 		forget := s.as("shop").remedy("revocations warn", strings.TrimPrefix(doomed.url, "http://127.0.0.1"), "last contact")
 		s.as("billing").refuses("no instance that you manage", forget...)
@@ -43,7 +39,7 @@ func TestTheOwnerDeclaresALostGuardDead(t *testing.T) {
 		s.wantFleet("guard shop/orders connected", "guard shop/orders forgotten")
 		s.wantIn(s.jeton("status"), "note: for another 59m", "by shop")
 		s.wantIn(s.as("shop").jeton("fleet", "list"), "forgotten by shop")
-		s.wantIn(s.jeton("audit", "--user", "shop", "-o", "json"), "forget_instance", forget[2])
+		s.wantIn(s.jeton("audit", "--action", "forget_instance", "-o", "json"), `"shop"`, forget[2])
 	})
 }
 

@@ -32,11 +32,7 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 		s.wantIn(s.jeton("fleet", "list"), "the list may be incomplete: a node has started")
 
 		// Proxies report to one node, so the others learn of them only with their next report.
-		for _, n := range s.cluster.Nodes {
-			n.Stop()
-			n.RestartAtSameAddress()
-			s.cluster.WaitReady()
-		}
+		s.restartOneByOne()
 		for began := time.Now(); !s.fleet().Complete; time.Sleep(5 * time.Second) {
 			if s.wantQuiet(); time.Since(began) > warmUp {
 				s.Fatal("the list stays incomplete")
@@ -128,7 +124,7 @@ func TestAProxyThatAServiceNoLongerAdmitsIsNamed(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		s.service("shop/orders")
 		s.service("billing/ledger")
-		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1")
+		s.jeton("service", "create", "billing/ledger", "--replace", "--url", "http://127.0.0.1:1", "--rule", "web: accounts=billing/web")
 		s.proxy("shop/orders", "billing/ledger")
 		s.wantFleet("proxy shop/orders connected", "proxy billing/ledger connected not_admitted")
 		s.wantIn(s.as("shop").finding("the proxy of shop/web"), "cannot call billing/ledger")
@@ -160,6 +156,8 @@ func TestARenewableTokenThatExpiredInUseIsNamedButNotThatOfAFinishedJob(t *testi
 		time.Sleep(65 * time.Second) // for the upkeep
 		s.wantMetric(`jeton_service_token_expired_in_use{account="shop/web",token="stuck"} 1`, true)
 		s.jeton(s.remedy("shop/web/stuck", "while it was in use")...)
-		s.wantQuiet()
+		if line := s.finding("the token"); line != "" {
+			s.Errorf("the status says: %s", line)
+		}
 	})
 }

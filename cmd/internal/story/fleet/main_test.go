@@ -196,9 +196,11 @@ func tell(t *testing.T, nodes int, play func(*site)) {
 		s.replace(s.caFile, string(s.cluster.CACert()))
 		s.replace(s.caFile+".password", nodetest.Password)
 		s.jeton("account", "create", "shop/web")
+		s.cluster.Trust(s.cluster.CACert())
+		story.Must(t, s.cluster.Leader(), http.MethodPut, "/_security/role/monitor", `{"cluster":["monitor"]}`)
 		for _, team := range []string{"shop", "billing"} {
-			s.jeton("role", "create", team, "--manage", team+"/*", "--cluster", "monitor")
-			s.jeton("user", "create", team, "--role", team, "--new-password-file", s.caFile+".password")
+			s.jeton("role", "create", team, "--manage", team+"/*")
+			s.jeton("user", "create", team, "--role", team, "--role", "monitor", "--new-password-file", s.caFile+".password")
 		}
 		play(s)
 	})
@@ -221,6 +223,14 @@ func (s *site) service(name string, flags ...string) {
 	s.Helper()
 	s.jeton("account", "create", name)
 	s.jeton(append([]string{"service", "create", name, "--rule", "web: accounts=shop/web", "--url", "http://" + testkit.FreeAddress(s.T)}, flags...)...)
+}
+
+func (s *site) restartOneByOne() {
+	for _, n := range s.cluster.Nodes {
+		n.Stop()
+		n.RestartAtSameAddress()
+		s.jeton("health", "--wait-for-status", "green")
+	}
 }
 
 func (s *site) wantMetric(line string, present bool) {
@@ -302,3 +312,5 @@ func (c linked) Write(p []byte) (int, error) {
 	}
 	return c.Conn.Write(p)
 }
+
+func (c linked) CloseWrite() error { return c.Conn.(interface{ CloseWrite() error }).CloseWrite() }

@@ -237,6 +237,7 @@ func (e *estate) checkStatus() {
 	if strings.Contains(got.out, " is green") != (broken == nil) || slices.ContainsFunc(broken, func(name string) bool { return !strings.Contains(attention, name) }) {
 		e.fail("truthful: the broken nodes are %v, but the status is:\n%s", broken, got.text)
 	}
+	e.checkFleet(attention)
 }
 
 // checkAudit searches a stretch of the past. If the answer calls itself complete, it must have every call.

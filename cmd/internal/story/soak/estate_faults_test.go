@@ -196,12 +196,11 @@ func (e *estate) partitionGuard() {
 	}
 }
 
-func (e *estate) stopGuard() { e.endGuard(false) }
-func (e *estate) killGuard() { e.endGuard(true) }
+func (e *estate) stopGuard() { e.end(e.runningGuard(), false) }
+func (e *estate) killGuard() { e.end(e.runningGuard(), true) }
 
-// endGuard ends a guard. A new one starts before the next step that waits for a steady cluster.
-func (e *estate) endGuard(kill bool) {
-	g := e.runningGuard()
+// end ends a guard, which may be nil. A new one starts before the next step that waits for a steady cluster.
+func (e *estate) end(g *guard, kill bool) {
 	if g == nil {
 		return
 	}

@@ -19,7 +19,9 @@ var procedureSteps = []step{
 	{name: "change the lease", weight: 1, do: onHealthyNodes((*estate).changeLease)},
 	{name: "let a node leave", weight: 2, do: onHealthyNodes((*estate).leave)},
 	{name: "replace a lost node", weight: 1, do: onHealthyNodes((*estate).replaceNode)},
-	{name: "recover from a lost majority", weight: 2, do: inEstate((*estate).recoverFromSurvivor)},
+	{name: "lose a guard for a while", weight: 2, do: onHealthyNodes((*estate).loseGuard), often: []string{"forget the dead"}},
+	{name: "forget the dead", weight: 3, do: inEstate((*estate).forgetTheDead)},
+	{name: "recover from a lost majority", weight: 2, do: inEstate((*estate).recoverFromSurvivor), often: []string{"forget the dead"}},
 	{name: "restore into a new cluster", weight: 2, do: inEstate((*estate).rebuild)},
 }
 
@@ -45,8 +47,10 @@ func (e *estate) awaitGreen() {
 
 func (e *estate) rotateCA() {
 	e.operate("ca", "rotate", "--prepare")
+	e.checkReadiness(false)
 	e.distributeCA([]byte(e.operate("node", "ca").out))
 	e.pass(10 * time.Second)
+	e.checkReadiness(true)
 	e.operate("ca", "rotate")
 	e.distributeCA([]byte(e.operate("node", "ca").out))
 }

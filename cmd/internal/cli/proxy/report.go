@@ -1,0 +1,44 @@
+package proxy
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/renewal"
+)
+
+// jobDelay keeps short jobs out of the fleet, so that they end without a further request.
+const jobDelay = 10 * time.Second
+
+// report shows the proxy in the fleet until stop is called.
+func (x *process) report(ctx context.Context, version string, keeper *renewal.Keeper) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		if x.command != nil && !cli.Pause(ctx, jobDelay) {
+			return
+		}
+		x.jeton.API.ReportProxy(ctx, x.login, func() client.ProxyStatus {
+			status := client.ProxyStatus{Version: version, Problem: keeper.FleetProblem(), Services: map[string]client.Problem{}}
+			for _, r := range x.routes {
+				status.Services[r.service] = problemOf(r.state().unready)
+			}
+			return status
+		})
+	}()
+	return func() { cancel(); <-done }
+}
+
+func problemOf(unready error) client.Problem {
+	switch {
+	case unready == nil, errors.Is(unready, errNoLogin), isOutage(unready): // the status names the nodes
+		return ""
+	case isAboutRecord(unready):
+		return client.NotAdmitted
+	}
+	return client.Failing
+}

@@ -1,0 +1,125 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/client"
+	"jeton/internal/testing/spec"
+)
+
+// absentAfter is more than the cluster needs to report a service without a guard.
+const absentAfter = 45 * time.Second
+
+func (e *estate) fleet() client.Fleet {
+	return decode[client.Fleet](e.operate("fleet", "list", "-o", "json"))
+}
+
+// holds reports whether a holder's token has been valid for some time.
+func (e *estate) holds(f *tokenFile, since time.Duration) (holds bool) {
+	e.locked(func() { holds = time.Since(f.readyAt) > since && e.history.Present().Identifies(f.secret, time.Now()) })
+	return holds
+}
+
+// works reports whether a guard must have a session.
+func (e *estate) works(g *guard) bool {
+	_, exists := e.state().Services[g.service]
+	return exists && g.server != nil && g.alone.IsZero() && time.Now().After(g.readyAt) && e.holds(g.token, 0)
+}
+
+// checkFleet expects no report about a guard that works, a cause for each lost one, and every proxy in a
+// complete list.
+func (e *estate) checkFleet(attention string) {
+	list := e.fleet()
+	connected := func(kind, account, service string) bool {
+		return slices.ContainsFunc(list.Instances, func(i client.Instance) bool {
+			return i.Kind == kind && i.Account == account && i.Service == service && i.State == "connected"
+		})
+	}
+	for _, g := range e.guards {
+		if e.works(g) && (!connected("guard", g.service, g.service) || strings.Contains(attention, g.service+" has no guard")) {
+			e.fail("truthful: %s works, but the fleet is %+v, and the status:%s", g.name, list.Instances, attention)
+		}
+		if g.host.cut.fromNodes && connected("guard", g.service, g.service) {
+			e.fail("truthful: %s is partitioned or gone, but listed as connected", g.name)
+		}
+	}
+	for _, i := range list.Instances {
+		if i.OutageUntil != 0 && !e.doubtful && !slices.ContainsFunc(e.losses, func(l *spec.Loss) bool { return l.Service == i.Service }) {
+			e.fail("truthful: nothing was lost that explains %+v", i)
+		}
+	}
+	for _, h := range e.holders {
+		if h.isProxy && list.Complete && e.holds(h.token, repeatTime) && !connected("proxy", h.token.name.Account, h.guard.service) {
+			e.fail("truthful: the fleet calls itself complete, but lacks %s: %+v", h.name, list.Instances)
+		}
+	}
+}
+
+// loseGuard kills a guard, and replaces it only after the status has named its service.
+func (e *estate) loseGuard() {
+	g := pick(e.run, e.guards...)
+	if e.pass(settling / 2); !e.works(g) {
+		return
+	}
+	for _, i := range e.fleet().Instances {
+		if i.State == "connected" && e.command("", "fleet", "forget", i.ID).ok {
+			e.fail("safe: %+v was forgotten although it is in contact", i)
+		}
+	}
+	e.end(g, true)
+	e.pass(absentAfter)
+	if got := e.operate("status"); !strings.Contains(got.out, g.service+" has no guard") {
+		e.fail("truthful: %s has vanished, but the status is:\n%s", g.name, got.text)
+	}
+}
+
+// forgetTheDead repairs everything, and declares dead what is still lost. Nothing may warn afterwards.
+func (e *estate) forgetTheDead() {
+	e.heal()
+	e.steady()
+	e.deliverToGuards()
+	e.pass(max(settling, time.Until(e.suspended))) // a guard needs a lease to give up its previous session
+	for began := time.Now(); slices.ContainsFunc(e.guards, func(g *guard) bool { return g.server != nil && !e.works(g) }); e.pass(settling) {
+		if time.Since(began) > repeatTime { // its service was deleted
+			return
+		}
+	}
+	for _, i := range e.fleet().Instances {
+		if i.State == "lost" && i.Kind != "proxy" {
+			e.operate("fleet", "forget", i.ID)
+		}
+	}
+	e.locked(func() {
+		for _, l := range e.losses {
+			if l.Found.IsZero() {
+				l.Found = time.Now()
+			}
+		}
+		e.doubtful, e.logsLost = false, e.logsLost || e.doubtful
+	})
+	if got := e.request(administrator, "POST", "/_jeton/revocations/_confirm", `{"all":true}`); len(got.warned) > 0 {
+		e.fail("truthful: revocations warn about %v, and the fleet has nothing left to forget: %+v", got.warned, e.fleet().Instances)
+	}
+}
+
+// checkReadiness expects that the running guards and proxies all lack the next CA, or all have it.
+func (e *estate) checkReadiness(distributed bool) {
+	lacking := decode[struct {
+		Fleet struct {
+			Lacking []client.Instance `json:"lacking_next_ca"`
+		}
+	}](e.operate("ca", "status", "-o", "json")).Fleet.Lacking
+	for _, g := range e.guards {
+		named := slices.ContainsFunc(lacking, func(i client.Instance) bool { return i.Kind == "guard" && i.Service == g.service })
+		if e.works(g) && named == distributed {
+			e.fail("truthful: %s has the next CA: %t, but these are said to lack it: %+v", g.name, distributed, lacking)
+		}
+	}
+	if !distributed && len(lacking) > 0 && e.command("", "ca", "rotate", "--if-ready").ok {
+		e.fail("truthful: the CA was rotated although these lack the next one: %+v", lacking)
+	}
+}
