@@ -32,8 +32,8 @@ type GuardOptions struct {
 	// Logger defaults to that of log/slog.
 	Logger *slog.Logger
 	// Clock measures leases. It must keep running while the machine sleeps, which Go's own clock does
-	// not. On Linux the default is CLOCK_BOOTTIME. Elsewhere there is no default, and without a clock the
-	// Guard asks a node about every request.
+	// not. Linux, macOS and Windows have a default. Without a clock, the Guard logs a warning, asks a node
+	// about every request, and has no outage time.
 	Clock func() time.Duration
 	// AccessLog, if set, is called at the end of each request that the Guard has refused or passed on.
 	AccessLog func(*http.Request, Decision)
@@ -147,7 +147,7 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 	host, _ := os.Hostname()
 	options.Name, options.Logger = cmp.Or(options.Name, host), cmp.Or(options.Logger, slog.Default())
 	if options.Clock == nil {
-		options.Clock = bootClock()
+		options.Clock = bootClock(sinceBoot, options.Logger)
 	}
 	own := &Client{nodes: c.nodes, transport: c.transport, token: c.token}
 	g := &Guard{

@@ -1,8 +1,8 @@
-//go:build !linux
+//go:build !linux && !darwin && !windows
 
 package client
 
 import "time"
 
-// bootClock returns nil, because the standard library has no clock here that runs while the machine sleeps.
-func bootClock() func() time.Duration { return nil }
+// sinceBoot fails, because no clock is known to run here while the machine sleeps.
+func sinceBoot() (time.Duration, bool) { return 0, false }
