@@ -100,6 +100,23 @@ func TestANodeAnswersTheRequestsOfKubernetesGateways(t *testing.T) {
 	}
 }
 
+// Envoy's router adds x-envoy-original-path when it rewrites a path, after the route has removed headers.
+// Only suppress_envoy_headers prevents that, which Istio calls envoyDebugHeaders.disabled.
+func TestRulesWithPathsWorkBehindAnIstioIngressThatRewrites(t *testing.T) {
+	s := newSite(t, 1, nodetest.Options{})
+	s.putService(t, orders, "https://orders.example", "http://orders.shop.svc:8080", `"allow":{"cron":{"accounts":["apps/cron"],"paths":["/orders"]}}`)
+	node := &gateway{url: s.Nodes[0].URL()}
+	check := "GET /_jeton/check/shop/orders/orders/7 HTTP/1.1\r\nHost: orders.example\r\nAuthorization: Bearer " + s.cron + "\r\n"
+	rewritten := check + "X-Envoy-Original-Path: /api/orders/7\r\n"
+	node.send(rewritten).has(t, "a request with the header", 403)
+
+	suppresses := regexp.MustCompile(`\nmeshConfig:\n  defaultConfig:\n    proxyHeaders: \{envoyDebugHeaders: \{disabled: true\}\}`)
+	if suppresses.MatchString(readFile(t, "../../docs/gateways-kubernetes.md")) {
+		rewritten = check
+	}
+	node.send(rewritten).has(t, "a request through the recipe's ingress", 200)
+}
+
 // Envoy sends an authorizer only the listed headers, and a node cannot refuse what it does not see.
 func TestKubernetesGatewaysShowANodeTheHeadersThatMatter(t *testing.T) {
 	o := services(generator.Service{Name: orders, URL: "https://orders.example", Upstream: "http://orders.shop.svc:8080"})

@@ -134,6 +134,9 @@ func TestTheRecipeForIstioHasItsTypes(t *testing.T) {
 	if !strings.HasPrefix(provider.GetEnvoyExtAuthzHttp().GetService(), checks.Name+"."+checks.Namespace+".") {
 		t.Errorf("%v does not ask the Service %s", provider, checks.Name)
 	}
+	if !config.GetDefaultConfig().GetProxyHeaders().GetEnvoyDebugHeaders().GetDisabled().GetValue() {
+		t.Error("a proxy that rewrites a path adds x-envoy-original-path, and no rule with paths matches")
+	}
 	for heading, ambient := range map[string]bool{"With sidecars": false, "In ambient mode": true} {
 		var policies []*istio.AuthorizationPolicy
 		for _, document := range recipe(t, heading) {
