@@ -81,6 +81,12 @@ nfpms:
         dst: /usr/lib/systemd/system/jeton.service
       - src: packaging/systemd/jeton-guard@.service
         dst: /usr/lib/systemd/system/jeton-guard@.service
+      - src: packaging/systemd/jeton-proxy@.service
+        dst: /usr/lib/systemd/system/jeton-proxy@.service
+      - src: packaging/systemd/jeton-users
+        dst: /usr/lib/systemd/system-generators/jeton-users
+        file_info:
+          mode: 0755
       - src: packaging/systemd/jeton-renew@.service
         dst: /usr/lib/systemd/system/jeton-renew@.service
       - src: packaging/systemd/jeton-renew@.timer

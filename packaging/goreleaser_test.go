@@ -79,6 +79,8 @@ func TestThePackageInstallsWhatTheUnitNames(t *testing.T) {
 		"packaging/jeton.default":                "/etc/default/jeton",
 		"packaging/systemd/jeton.service":        "/usr/lib/systemd/system/jeton.service",
 		"packaging/systemd/jeton-guard@.service": "/usr/lib/systemd/system/jeton-guard@.service",
+		"packaging/systemd/jeton-proxy@.service": "/usr/lib/systemd/system/jeton-proxy@.service",
+		"packaging/systemd/jeton-users":          "/usr/lib/systemd/system-generators/jeton-users",
 		"packaging/systemd/jeton-renew@.service": "/usr/lib/systemd/system/jeton-renew@.service",
 		"packaging/systemd/jeton-renew@.timer":   "/usr/lib/systemd/system/jeton-renew@.timer",
 		"packaging/systemd/jeton.sysusers":       "/usr/lib/sysusers.d/jeton.conf",

@@ -121,8 +121,11 @@ func TestThePackageMakesTheServicesUserAndItsDirectory(t *testing.T) {
 	}
 }
 
-func TestTheUnitOfAGuardIsConfinedLikeThatOfANode(t *testing.T) {
-	node, guard := parseUnit(t, read(t, "systemd", "jeton.service")), parseUnit(t, read(t, "systemd", "jeton-guard@.service"))
+func TestTheUnitOfAGuardIsConfinedLikeThatOfANode(t *testing.T) { expectConfined(t, "jeton-guard") }
+func TestTheUnitOfAProxyIsConfinedLikeThatOfANode(t *testing.T) { expectConfined(t, "jeton-proxy") }
+
+func expectConfined(t *testing.T, template string) {
+	node, guard := parseUnit(t, read(t, "systemd", "jeton.service")), parseUnit(t, read(t, "systemd", template+"@.service"))
 	for key, want := range node["Service"] {
 		for _, prefix := range []string{"NoNew", "Capability", "Protect", "Private", "Restrict", "SystemCall", "Memory", "Lock", "Limit", "Restart"} {
 			if got := guard["Service"][key]; strings.HasPrefix(key, prefix) && !slices.Equal(got, want) {
@@ -130,8 +133,18 @@ func TestTheUnitOfAGuardIsConfinedLikeThatOfANode(t *testing.T) {
 			}
 		}
 	}
-	if guard["Service"]["User"] != nil || guard.one(t, "DynamicUser") != "yes" {
-		t.Error("a guard must not run as the node's user, who can read the cluster's data")
+	if guard.one(t, "User") != template+"-%i" || guard.one(t, "DynamicUser") != "yes" {
+		t.Error("each instance needs its own user, who can read neither the cluster's data nor other tokens")
+	}
+}
+
+func TestAProxyKeepsItsTokenAsAGuardDoes(t *testing.T) {
+	start := func(file string) string {
+		script, _, _ := strings.Cut(parseUnit(t, read(t, "systemd", file)).one(t, "ExecStart"), binary)
+		return script
+	}
+	if guard, proxy := start("jeton-guard@.service"), start("jeton-proxy@.service"); guard != proxy {
+		t.Errorf("a proxy starts with %s, and a guard with %s", proxy, guard)
 	}
 }
 
@@ -151,6 +164,7 @@ func TestAGuardKeepsItsRenewedTokenUntilAnotherIsDelivered(t *testing.T) {
 
 func TestSystemdAcceptsTheUnitsWithoutWarnings(t *testing.T) {
 	for file, name := range map[string]string{"jeton.service": "jeton.service", "jeton-guard@.service": `jeton-guard@shop-order\x2dapi.service`,
+		"jeton-proxy@.service": "jeton-proxy@shop-web.service",
 		"jeton-renew@.service": "jeton-renew@etc-web.token.service", "jeton-renew@.timer": "jeton-renew@etc-web.token.timer"} {
 		t.Run(file, func(t *testing.T) { verifyUnit(t, file, name) })
 	}
@@ -175,8 +189,8 @@ func verifyUnit(t *testing.T, file, name string) {
 	if strings.Contains(string(out), "sysinit.target not found") {
 		t.Skip("systemd's own units are not installed")
 	}
-	// Ignore warnings about other units.
-	if strings.Contains(string(out), "jeton") {
+	// Ignore warnings about other units, and the notice about a user name that jeton-users replaces.
+	if strings.Contains(strings.ReplaceAll(string(out), `Accepting user/group name 'jeton-guard-shop-order\x2dapi'`, ""), "jeton") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -39,10 +39,11 @@ if [ "$prefix" != /usr ] && [ "$prefix" != /usr/local ] || { [ -z "$destdir" ] &
 	esac
 	exit 0
 fi
-mkdir -p "$root/lib/systemd/system" "$root/lib/sysusers.d" "$root/lib/tmpfiles.d"
-for unit in jeton.service jeton-guard@.service jeton-renew@.service jeton-renew@.timer; do
+mkdir -p "$root/lib/systemd/system" "$root/lib/systemd/system-generators" "$root/lib/sysusers.d" "$root/lib/tmpfiles.d"
+for unit in jeton.service jeton-guard@.service jeton-proxy@.service jeton-renew@.service jeton-renew@.timer; do
 	sed "/^ExecStart=/s|/usr/bin/jeton|$prefix/bin/jeton|" "packaging/systemd/$unit" >"$root/lib/systemd/system/$unit"
 done
+install packaging/systemd/jeton-users "$root/lib/systemd/system-generators/jeton-users"
 install -m 0644 packaging/systemd/jeton.sysusers "$root/lib/sysusers.d/jeton.conf"
 install -m 0644 packaging/systemd/jeton.tmpfiles "$root/lib/tmpfiles.d/jeton.conf"
 [ -n "$destdir" ] || sh packaging/scripts/postinstall.sh

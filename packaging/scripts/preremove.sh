@@ -6,6 +6,6 @@ upgrade | failed-upgrade | 1) exit 0 ;;
 esac
 if [ -d /run/systemd/system ]; then
 	systemctl disable --now jeton.service
-	systemctl stop 'jeton-guard@*.service' 'jeton-renew@*.timer'
-	systemctl disable jeton-guard@.service jeton-renew@.timer
+	systemctl stop 'jeton-guard@*.service' 'jeton-proxy@*.service' 'jeton-renew@*.timer'
+	systemctl disable jeton-guard@.service jeton-proxy@.service jeton-renew@.timer
 fi
