@@ -67,6 +67,12 @@ func stories() []story {
 		{"a guard is cut off", "JetonServiceOnOutageTime", []string{`jeton_outage_remaining_seconds{at="guard", job="jeton", service="shop/catalog"} 3600-60x20`}, 3 * m, []string{`{job="jeton", service="shop/catalog"}`}},
 		{"a service has only chosen one", "JetonServiceOnOutageTime", []string{`jeton_outage_seconds{job="jeton", service="shop/catalog"} 3600x20`}, 3 * m, nil},
 
+		{"the last guard is gone", "JetonServiceWithoutGuard", []string{`jeton_service_without_guard{instance="node0", job="jeton", service="shop/orders"} _ 1x9`, `jeton_service_without_guard{instance="node1", job="jeton", service="shop/orders"} _ 1x9`}, 5 * m, []string{`{job="jeton", service="shop/orders"}`}},
+		{"its pod is replaced", "JetonServiceWithoutGuard", []string{`jeton_service_without_guard{instance="node0", job="jeton", service="shop/orders"} _ 1 stale`}, 5 * m, nil},
+
+		{"a service no longer admits a proxy", "JetonProxyPortNotReady", []string{`jeton_proxy_port_ready{instance="web-1", job="proxies", service="shop/orders"} 1x2 0x9`}, 6 * m, []string{`{instance="web-1", job="proxies", service="shop/orders"}`}},
+		{"a proxy starts", "JetonProxyPortNotReady", []string{`jeton_proxy_port_ready{instance="web-1", job="proxies", service="shop/orders"} 0 1x9`}, 3 * m, nil},
+
 		{"a guard reaches no node", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 1x2 0x9`, `jeton_guard_ready{instance="web-2", job="guards"} 1x12`}, 6 * m, []string{`{instance="web-1", job="guards"}`}},
 		{"a guard starts", "JetonGuardNotReady", []string{`jeton_guard_ready{instance="web-1", job="guards"} 0 1x9`}, 3 * m, nil},
 

@@ -156,7 +156,32 @@ groups:
             A node or a guard reaches no majority, or a guard has crashed. Until
             that time ends, known callers pass there, even if they are revoked
             meanwhile. Afterwards they get a 503. "jeton status" names the nodes
-            that are missing: start them, or repair the network.
+            and guards that are missing: start them, or repair the network. If a
+            guard is dead, run "jeton fleet forget".
+
+      - alert: JetonServiceWithoutGuard
+        expr: max by (job, service) (jeton_service_without_guard) == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The last guard of {{ $labels.service }} has vanished without shutting down"
+          description: >-
+            "jeton status" names its host. Start it, or read in its log why no
+            node accepts it. If the service no longer needs a guard, run "jeton
+            fleet forget".
+
+      - alert: JetonProxyPortNotReady
+        expr: jeton_proxy_port_ready == 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The proxy {{ $labels.instance }} cannot call {{ $labels.service }}"
+          description: >-
+            Its callers get a 502 or a 503. The proxy's log says why: check that
+            it reaches a node, that its token or trust is still valid, and that
+            the service has a url and a rule for its account.
 
       - alert: JetonGuardNotReady
         expr: jeton_guard_ready == 0
@@ -411,7 +436,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The token {{ $labels.account }}/{{ $labels.token }} of {{ $labels.job }} has expired, and is still being sent"
+          summary: "The token {{ $labels.account }}/{{ $labels.token }} of {{ $labels.job }} has expired while it was in use"
           description: >-
             Run "jeton token rotate {{ $labels.account }} {{ $labels.token }}
             --expires 90d" and give its programs the new value. If nothing should
