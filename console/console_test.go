@@ -290,8 +290,8 @@ func TestOnlyWhatTheCallerMayDoIsOffered(t *testing.T) {
 		put(t, n, "/_security/service/apps/ci/credential/token/build", "")
 
 		for _, c := range []struct{ username, pages string }{
-			{"elastic", "Overview Services Accounts Tokens Trusts Issuers Role mappings Users Roles Audit"},
-			{"ann", "Overview Services Accounts Tokens Trusts Issuers Role mappings Users Roles"},
+			{"elastic", "Overview Services Fleet Accounts Tokens Trusts Issuers Role mappings Users Roles Audit"},
+			{"ann", "Overview Services Fleet Accounts Tokens Trusts Issuers Role mappings Users Roles"},
 			{"bob", "Overview"},
 		} {
 			password := "s3krit-password"

@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -39,8 +40,19 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		if _, page := s.kim.send("delete-service", "service=shop/other"); strings.Contains(page, "Warning:") {
 			t.Errorf("another service's form warns:\n%s", page)
 		}
-		for _, page := range []string{"", ordersPage} {
-			s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(page))
+		s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(ordersPage))
+		s.kim.expect(200, "about the guard of shop/orders")(s.kim.open(""))
+
+		_, page := s.kim.open("fleet?show=lost")
+		button := regexp.MustCompile(`name="id" value="(\w+)"`).FindStringSubmatch(page)
+		if button == nil {
+			t.Fatalf("the page does not offer to forget the guard:\n%s", page)
+		}
+		s.kim.expect(200, "looks the same")(s.kim.send("forget-in-fleet", "id="+button[1]))
+		s.kim.expect(200, "the guarantee now rests on this statement")(s.kim.confirm("forget-in-fleet", "id="+button[1]))
+		s.kim.expect(200, "by kim")(s.kim.open("fleet"))
+		if _, page := s.kim.send("delete-trust", "account=shop/web", "trust=gone"); strings.Contains(page, warning) {
+			t.Errorf("a form still warns:\n%s", page)
 		}
 	})
 }

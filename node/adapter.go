@@ -37,6 +37,7 @@ type adapter struct {
 	others      atomic.Pointer[[]string]            // members of other clusters at discovery.seed_hosts, as text
 	holders     atomic.Pointer[[]prometheus.Metric] // the second holders, as of the last upkeep
 	expiring    atomic.Pointer[expiringTokens]      // as of the last upkeep
+	unrenewed   atomic.Pointer[[]fsm.TokenKey]      // as of the last upkeep
 	unprotected atomic.Pointer[unprotectedServices] // likewise
 	opened      chan struct{}                       // closed once the cluster is open
 	closing     <-chan struct{}                     // closed when the node stops

@@ -2,12 +2,13 @@ package node
 
 import (
 	"cmp"
-	"maps"
 	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/fsm"
+	"jeton/security"
 )
 
 var expiredInUse = prometheus.NewDesc("jeton_service_token_expired_in_use",
@@ -26,11 +27,25 @@ func (c expiredCollector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
+// findUnrenewed reads every token, so the upkeep calls it and a scrape does not.
+func findUnrenewed(state *fsm.State, now time.Time) (tokens []fsm.TokenKey) {
+	series := namespaceSeries{}
+	for t := range state.AllServiceTokens() {
+		if security.ExpiredUnrenewed(state, &t, now) && series.admit(t.Account) {
+			tokens = append(tokens, fsm.TokenKey{Account: t.Account, Name: t.Name})
+		}
+	}
+	return tokens
+}
+
 // expiredInUse joins the tokens that this node has refused with those that the last upkeep has found.
 func (n *Node) expiredInUse() []fsm.TokenKey {
-	tokens := map[fsm.TokenKey]bool{}
-	for _, t := range slices.Concat(n.security.ExpiredTokensInUse(), cmp.Or(n.adapter.expiring.Load(), new(expiringTokens)).unrenewed) {
-		tokens[t] = true
+	tokens := n.security.ExpiredTokensInUse()
+	if unrenewed := n.adapter.unrenewed.Load(); unrenewed != nil {
+		tokens = append(tokens, *unrenewed...)
 	}
-	return slices.Collect(maps.Keys(tokens))
+	slices.SortFunc(tokens, func(a, b fsm.TokenKey) int {
+		return cmp.Or(cmp.Compare(a.Account, b.Account), cmp.Compare(a.Name, b.Name))
+	})
+	return slices.Compact(tokens)
 }

@@ -245,6 +245,14 @@ func everythingMeasured(t *testing.T) measurable {
 	if _, _, err := n.security.Propose(t.Context(), &fsm.NoteOutages{Node: fsm.OutageNode{ID: "gone", Horizon: now}, Guard: lost}); err != nil {
 		t.Fatal(err)
 	}
+	service, marker := fsm.Record{Kind: fsm.ServiceKind, Name: "shop/api", Fields: fsm.Fields{JSON: []byte("{}")}}, fsm.GuardedService{Service: "shop/api"}
+	absent := marker
+	absent.Lost = true
+	for _, c := range []fsm.Command{&fsm.PutRecord{Record: service}, &fsm.MarkGuarded{Put: []fsm.GuardedService{marker, absent}}} {
+		if _, _, err := n.security.Propose(t.Context(), c); err != nil {
+			t.Fatal(err)
+		}
+	}
 	m := n.metrics
 	for _, outcome := range []string{httpapi.OutcomeAccepted, httpapi.OutcomeRefused, httpapi.OutcomeUndecided} {
 		m.observe(httpapi.Observation{Method: "GET", Route: "/", Status: 200, Authentication: &httpapi.Authentication{Outcome: outcome}})
@@ -280,6 +288,12 @@ func everythingMeasured(t *testing.T) measurable {
 	}
 	for _, sample := range regexp.MustCompile(`(?m)^(jeton_guard_\w+)(?:\{(\w+)="(\w+)"\})? %d`).FindAllStringSubmatch(string(template), -1) {
 		a.names[sample[1]], a.labels[sample[2]] = true, append(a.labels[sample[2]], sample[3])
+	}
+	if template, err = os.ReadFile("../cmd/internal/cli/proxy/admin.go"); err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range regexp.MustCompile(`# TYPE (jeton_proxy_\w+)`).FindAllStringSubmatch(string(template), -1) {
+		a.names[kind[1]] = true
 	}
 	return a
 }

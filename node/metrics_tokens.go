@@ -17,8 +17,6 @@ type expiringTokens struct {
 	day, week, month int
 	// oldValues counts the tokens whose old value is in use, by the end of the grace period.
 	oldValues struct{ day, week, month int }
-	// unrenewed has the tokens that are security.ExpiredUnrenewed, as far as namespaceSeries admits them.
-	unrenewed []fsm.TokenKey
 }
 
 // countExpiring reads every token, so the upkeep calls it and a scrape does not.
@@ -37,13 +35,10 @@ func countExpiring(state *fsm.State, now time.Time) (n expiringTokens) {
 			*inDay++
 		}
 	}
-	usedSince, series := now.Add(-inUseFor).UnixMilli(), namespaceSeries{}
+	usedSince := now.Add(-inUseFor).UnixMilli()
 	for t := range state.AllServiceTokens() {
 		if t.Expires > now.UnixMilli() && t.LastUsed >= usedSince && !state.RenewsInTime(&t, now.UnixMilli()) { // 0 is never
 			count(t.Account, t.Expires, &n.day, &n.week, &n.month)
-		}
-		if security.ExpiredUnrenewed(state, &t, now) && series.admit(t.Account) {
-			n.unrenewed = append(n.unrenewed, fsm.TokenKey{Account: t.Account, Name: t.Name})
 		}
 		if security.OldValueInUse(&t, now) {
 			count(t.Account, t.Previous.Until, &n.oldValues.day, &n.oldValues.week, &n.oldValues.month)

@@ -32,6 +32,7 @@ func (n *Node) upkeep(ctx context.Context) {
 	n.recordCalls(ctx, upkeepTime)
 	n.adapter.holders.Store(new(findSecondHolders(n.state.Current(), n.clock.Now())))
 	n.adapter.expiring.Store(new(countExpiring(n.state.Current(), n.clock.Now())))
+	n.adapter.unrenewed.Store(new(findUnrenewed(n.state.Current(), n.clock.Now())))
 	n.adapter.unprotected.Store(countUnprotected(n.state.Current(), n.adapter.unprotected.Load()))
 	if n.Leads() {
 		if err := n.admin.DropAbandonedRestore(ctx); err != nil {

@@ -161,7 +161,7 @@ func TestEveryUseCaseAuditsItsAuthorization(t *testing.T) {
 				access := slices.DeleteFunc(n.Audited.Recorded(), func(s string) bool { return !strings.HasPrefix(s, "access_") })
 				everybodys := slices.Contains([]string{"WhoAmI", "HasPrivileges", "UserPrivileges", "ChangePassword", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}, o.Name)
 				want := c.want
-				if o.Name == "RenewGuard" || o.Name == "Recheck" { // no privilege grants these
+				if o.Name == "RenewGuard" || o.Name == "Recheck" || o.Name == "ReportProxy" { // no privilege grants these
 					want = "access_denied"
 				}
 				if len(access) != 1 || !strings.HasPrefix(access[0], want) && !everybodys {

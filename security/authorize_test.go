@@ -152,6 +152,18 @@ var useCases = []struct {
 		func(ctx context.Context, s *Service, who Identity) error { return second(s.ListGuards(ctx, who)) },
 	},
 	{
+		"ForgetInstance", resource.Services.Actions().Put,
+		[]string{"manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error {
+			return second(s.ForgetInstance(ctx, who, "unknown"))
+		},
+	},
+	{
+		"ListFleet", resource.Services.Actions().Get,
+		[]string{"read_security", "manage_security", "all"},
+		func(ctx context.Context, s *Service, who Identity) error { return second(s.ListFleet(ctx, who)) },
+	},
+	{
 		"AccountCalls", "cluster:admin/xpack/security/service_account/get",
 		[]string{"manage_service_account", "read_security", "manage_security", "all"},
 		func(ctx context.Context, s *Service, who Identity) error {
@@ -705,6 +717,7 @@ var withoutIdentity = map[string]string{
 	"NoteCalls":             "the node records the calls that it has counted",
 	"GatherCalls":           "a node that stops makes the others do so",
 	"KeepKeys":              "the leader fetches the keys of issuers",
+	"KeepFleet":             "the program that runs the node",
 	"KeepOutages":           "the program that runs the node",
 	"StopOutages":           "the program that runs the node",
 	"Removing":              "package admin, once it has authorized the removal",
@@ -728,7 +741,7 @@ var withoutIdentity = map[string]string{
 }
 
 // Operations for which every caller has the privilege, which no privilege grants, or which take what is required.
-var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
+var notInTable = []string{"Authorize", "AuthorizeGateway", "UserPrivileges", "WhoAmI", "CreateAccessToken", "CreateAccessTokenFor", "IntrospectToken", "RevokeToken", "StartSession", "EndSession", "RenewGuard", "Recheck", "ReportProxy", "Renewal", "RenewOwnToken", "CreateLoginCode", "Self"}
 
 // Nothing may be looked at before the identity.
 func TestNoUseCaseForgetsTheCheck(t *testing.T) {

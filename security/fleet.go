@@ -10,7 +10,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
-	"jeton/internal/fleet"
+	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
 	"jeton/security/account"
@@ -23,16 +23,16 @@ const topicFleet = "fleet"
 func (s *Service) KeepFleet(ctx context.Context, leads func() bool) { s.fleet.Run(ctx, leads) }
 
 // ListFleet returns the guards and proxies of the accounts that the caller may see.
-func (s *Service) ListFleet(ctx context.Context, who Identity) (fleet.List, error) {
+func (s *Service) ListFleet(ctx context.Context, who Identity) (jetonfleet.List, error) {
 	visible, err := s.authorizeList(ctx, who, resource.Services.Actions().Get)
 	if err != nil {
-		return fleet.List{}, err
+		return jetonfleet.List{}, err
 	}
 	return s.surveyFleet(ctx, visible).List, nil
 }
 
-func (s *Service) surveyFleet(ctx context.Context, visible visible) fleet.Survey {
-	scope := fleet.Scope{Has: visible.has}
+func (s *Service) surveyFleet(ctx context.Context, visible visible) jetonfleet.Survey {
+	scope := jetonfleet.Scope{Has: visible.has}
 	if !visible.all { // a team does not wait while the nodes list the processes of others
 		scope.Namespaces = []string{}
 		for _, a := range visibleAccounts(s.state.Current(), visible) {
@@ -51,49 +51,49 @@ func (s *Service) surveyFleet(ctx context.Context, visible visible) fleet.Survey
 // ForgetInstance declares a lost instance of the fleet dead, so that nothing warns about it any longer. That needs
 // the privilege to change its service, whose owner could also choose mode observe. A node or a cluster concerns
 // all services. Errors include *NotFoundError.
-func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (fleet.Forgotten, error) {
+func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (jetonfleet.Forgotten, error) {
 	put := resource.Services.Actions().Put
 	ctx, visible, err := s.authorizeClaim(ctx, who, claim{action: put})
 	if err != nil {
-		return fleet.Forgotten{}, err
+		return jetonfleet.Forgotten{}, err
 	}
 	if _, err := s.Fresh(ctx); err != nil {
-		return fleet.Forgotten{}, err
+		return jetonfleet.Forgotten{}, err
 	}
 	survey, now := s.surveyFleet(ctx, visible), s.now()
 	i, found := survey.Find(id)
 	switch {
 	case !found:
-		return fleet.Forgotten{}, &NotFoundError{"instance", id}
-	case i.State == fleet.Connected:
+		return jetonfleet.Forgotten{}, &NotFoundError{"instance", id}
+	case i.State == jetonfleet.Connected:
 		ago := now.Sub(time.UnixMilli(i.LastContact)).Round(time.Second)
-		return fleet.Forgotten{}, &peer.Refusal{Reason: fmt.Sprintf("the %s [%s] was in contact %s ago, so it is not lost: stop it, and wait until 'jeton fleet list' shows it as lost", i.Kind, id, ago)}
+		return jetonfleet.Forgotten{}, &peer.Refusal{Reason: fmt.Sprintf("the %s [%s] was in contact %s ago, so it is not lost: stop it, and wait until 'jeton fleet list' shows it as lost", i.Kind, id, ago)}
 	case !visible.all:
 		if ctx, err = s.authorizeAccounts(ctx, who, put, i.Account); err != nil {
-			return fleet.Forgotten{}, err
+			return jetonfleet.Forgotten{}, err
 		}
 	}
 	declared := fsm.Declaration{By: who.Username, At: now.UnixMilli()}
 	if c := survey.Forget(i, declared); c != nil {
 		if _, _, err := s.Propose(ctx, c); err != nil {
-			return fleet.Forgotten{}, err
+			return jetonfleet.Forgotten{}, err
 		}
 	}
-	s.askAboutFleet(ctx, fleet.Query{Drop: id, Namespaces: []string{}})
-	if i.State != fleet.Declared {
-		i.State, i.ForgottenBy, i.ForgottenAt = fleet.Declared, declared.By, declared.At
+	s.askAboutFleet(ctx, jetonfleet.Query{Drop: id, Namespaces: []string{}})
+	if i.State != jetonfleet.Declared {
+		i.State, i.ForgottenBy, i.ForgottenAt = jetonfleet.Declared, declared.By, declared.At
 	}
-	return fleet.Forgotten{Instance: i, Warning: fleet.Warning(i, now)}, nil
+	return jetonfleet.Forgotten{Instance: i, Warning: jetonfleet.Warning(i, now)}, nil
 }
 
 // ReportProxy records what a proxy of the account says about itself. Like a guard, it must present a credential of
 // the account that is not confined, because any service could report with the tokens that it receives.
-func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r fleet.ProxyReport) error {
+func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r jetonfleet.ProxyReport) error {
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return err
 	}
-	if r.Instance == "" || len(r.Services) == 0 || len(r.Services) > fleet.MaxPorts {
-		return &ArgumentError{fmt.Sprintf("a proxy's report needs [instance], and between 1 and %d [services]", fleet.MaxPorts)}
+	if r.Instance == "" || len(r.Services) == 0 || len(r.Services) > jetonfleet.MaxPorts {
+		return &ArgumentError{fmt.Sprintf("a proxy's report needs [instance], and between 1 and %d [services]", jetonfleet.MaxPorts)}
 	}
 	for service := range r.Services {
 		if namespace, local, _ := strings.Cut(service, "/"); account.CheckServiceName(namespace, local) != nil {
@@ -105,10 +105,10 @@ func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r 
 }
 
 // askAboutFleet implements fleet.Config.Ask.
-func (s *Service) askAboutFleet(ctx context.Context, q fleet.Query) (answers []fleet.Answer, missing []string) {
+func (s *Service) askAboutFleet(ctx context.Context, q jetonfleet.Query) (answers []jetonfleet.Answer, missing []string) {
 	body, _ := json.Marshal(q) // strings cannot fail
 	nodes := ask(ctx, s.peers, topicFleet, body, func(_ peer.Member, body []byte) error {
-		var a fleet.Answer
+		var a jetonfleet.Answer
 		err := json.Unmarshal(body, &a)
 		if err == nil {
 			answers = append(answers, a)
@@ -124,7 +124,7 @@ func (s *Service) askAboutFleet(ctx context.Context, q fleet.Query) (answers []f
 
 // localFleet answers topicFleet.
 func (s *Service) localFleet(_ context.Context, body []byte) ([]byte, error) {
-	var q fleet.Query
+	var q jetonfleet.Query
 	if err := json.Unmarshal(body, &q); err != nil {
 		return nil, err
 	}

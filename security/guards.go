@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"jeton/fsm"
-	"jeton/internal/fleet"
+	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
@@ -98,7 +98,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 		return lending.Response{}, &NotFoundError{resource.Services.Name, name}
 	}
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
-	guard.Budget, guard.Host = s.budgetOf(state, name), fleet.Host(r.Name)
+	guard.Budget, guard.Host = s.budgetOf(state, name), jetonfleet.Host(r.Name)
 	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
 	described := terms.describe(p)
 	if r.WantsTicket {
@@ -111,7 +111,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 	}
 	session, err := s.lender.Open(guard, terms)
 	if err == nil && !r.NoClock && !r.Leaving && terms.outlasts && outage.Admits(state, guard) {
-		guard.Instance = fleet.GuardID(name, r.Instance, session)
+		guard.Instance = jetonfleet.GuardID(name, r.Instance, session)
 		// The row is this node's change, which needs no privilege of the guard.
 		described.Outage, err = s.outages.Register(WithRequest(ctx, nil), state, guard, session)
 		described.Challenge = p.Challenge

@@ -11,7 +11,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/fsm"
 	"jeton/internal/filecompare"
-	"jeton/internal/fleet"
+	jetonfleet "jeton/internal/fleet"
 	"jeton/internal/freshness"
 	"jeton/internal/lending"
 	"jeton/internal/outage"
@@ -96,7 +96,7 @@ type Service struct {
 	calls         *calls.Counter
 	lender        *lending.Lender[guardState]
 	outages       *outage.Keeper
-	fleet         *fleet.Keeper
+	fleet         *jetonfleet.Keeper
 	openTokens    openTokens
 	fileComparer  filecompare.Comparer
 	guardUses     *guarduses.Log
@@ -150,7 +150,7 @@ func New(c Config) (*Service, error) {
 		Node: sync.OnceValue(func() string { return c.Peers.Self().ID }), State: c.State, Permit: s.replica.Permit,
 		Propose: s.proposeOutages, Lender: s.lender, Now: c.Now, Reached: c.Bounds.Reached, Logger: s.logger,
 	})
-	s.fleet = fleet.New(fleet.Config{
+	s.fleet = jetonfleet.New(jetonfleet.Config{
 		State: c.State.Current, BudgetOf: s.budgetOf, Ask: s.askAboutFleet, Ready: s.replica.Ready, Propose: s.proposer.outcomeOf, Now: c.Now,
 	})
 	s.keys = issuerkeys.NewKeyKeeper(c.State, s.proposer.outcomeOf, s.askForKeys, c.Now)

@@ -25,7 +25,7 @@ func TestCommandsNameTheServiceOfAGuardThatHasVanished(t *testing.T) {
 		const warning = "warning: a guard of shop/catalog is unreachable, and may admit it until "
 		w.prints(w.do("token revoke shop/web t"), 0, warning)
 		w.prints(w.do("token revoke shop/web t"), 1, warning)
-		w.prints(w.do("status"), 0, "at a guard that has crashed or is cut off: shop/catalog (")
+		w.prints(w.do("status"), 0, "about the guard of shop/catalog", "jeton fleet forget")
 
 		w.node.Do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.consistency":"quorum"}}`)
 		w.prints(w.do("service create shop/late --outage 1h"), 0, "[outage] has no effect")

@@ -181,6 +181,8 @@ var deeds = map[string]string{
 	"put_service":    "saved the service {name} in mode {mode}",
 	"delete_service": "deleted the service {name}",
 
+	"forget_instance": "declared the instance {instance} dead",
+
 	"create_token":      "obtained an access token for {name}",
 	"refresh_token":     "refreshed an access token of {name}",
 	"invalidate_token":  "revoked an OAuth token",

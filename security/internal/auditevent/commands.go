@@ -63,7 +63,7 @@ func ChangeBy(c fsm.Command) audit.Change {
 
 	case *fsm.ForgetInstance:
 		if c.Service == "" {
-			return changed("forget_instance", "change.node", is("id", c.ID), is("name", c.Host))
+			return changed("forget_instance", "change.node", is("name", c.Host), is("instance", c.ID))
 		}
 		return changed("forget_instance", "change.service", is("name", c.Service), is("instance", c.ID), is("host", c.Host))
 

@@ -47,7 +47,10 @@ func caStatusCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 			Fleet *fleet.Readiness `json:"fleet,omitempty"`
 		}{CA: view}
 		if view.Stage == "prepared" || view.Stage == "trusting" {
-			status.Fleet = new(fleet.ReadinessOf(ctx, c))
+			// In the second stage the switch follows by itself, so only a process that is known to lack the CA is news.
+			if readiness := fleet.ReadinessOf(ctx, c); view.Stage == "prepared" || len(readiness.Lacking) > 0 {
+				status.Fleet = &readiness
+			}
 		}
 		return p.Print(output, status, func(w io.Writer) error {
 			if err := writeCA(w, view); err != nil || status.Fleet == nil {

@@ -271,7 +271,7 @@ func (f *farm) breakInSixWays() {
 	f.jeton("ca", "rotate", "--prepare")
 	f.distribute(f.proxies[5])
 
-	f.named("lack the next CA", "switch: the proxy of team5/web on")
+	f.named("lack the next CA", "the proxy of team5/web")
 	f.replace(f.proxies[5].caFile, f.run(f.remedy("lack the next CA")...).Stdout)
 
 	f.named("the guard of team4/api", "cannot renew its token", "its log says what to do")
