@@ -66,7 +66,7 @@ STEPS = format arch vet api lint test openapi clients+exhaustive race+vuln cross
 # All packages would leave a check no margin within 50 minutes. These have the concurrent code, and
 # their whole nodes run the rest.
 CONCURRENT = ./security/... ./node ./node/internal/clientport ./cluster/... ./internal/testing/guardtest ./internal/lending ./internal/system/localfile \
-	./internal/oidc ./internal/outage ./internal/testing/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
+	./internal/oidc ./internal/outage ./internal/fleet ./internal/testing/story/consistency ./cmd/internal/story/proxy ./cmd/internal/story/renewal ./cmd/internal/story/signin jeton/client
 
 check: ## everything that must hold before a change lands, with times and skipped tests; STEPS='vet test' runs a part
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" INSTALLED="$(INSTALLED)" sh tools/lint/check.sh "$(STEPS)" SHORT=-short PLATFORMS=windows/amd64 RACED="$(CONCURRENT)"
@@ -215,7 +215,7 @@ faults: ## whole nodes that are broken while clients use them: stories in five m
 	cd test && $(GO) test ./faults -v -count 1 -timeout $(FAULTSTIMEOUT) -run Faults \
 		-faults.runs=$(RUNS) -faults.seed=$(SEED) -faults.time=$(TIME)
 
-fleet: ## ten services as processes, through two CA rotations and a replaced node, then broken in six ways: 7 minutes
+fleet: ## ten services as processes, through two CA rotations and a replaced node, then broken in six ways: 6 minutes
 	$(GO) test ./cmd/internal/story/fleet -v -count 1 -timeout $(TIMEOUT) -run Unattended -fleet
 
 floods: ## what strangers can do to a node, TIME=5s each: memory, and how long its users wait

@@ -205,12 +205,14 @@ type Fleet struct {
 	CompleteSince int64    `json:"complete_since"`
 	MissingNodes  []string `json:"missing_nodes,omitempty"`
 	Truncated     []string `json:"truncated,omitempty"`
+	// OwnOnly is set if the caller sees only the accounts that it manages.
+	OwnOnly bool `json:"own_only,omitempty"`
 	// NextCA is the fingerprint of the CA that the cluster is about to switch to, if any.
 	NextCA   string         `json:"next_ca,omitempty"`
 	Findings []FleetFinding `json:"findings"`
-	// Explained has the services, in order, about which revocations warn because of a lost guard in this list. It
+	// Warned has the services, in order, about which revocations warn because of a lost guard in this list. It
 	// has * for a previous cluster or a removed node.
-	Explained []string `json:"explained,omitempty"`
+	Warned []string `json:"warned_services,omitempty"`
 }
 
 // Instance is a guard, or a proxy's port for one service. A removed node and a previous cluster are instances
@@ -245,10 +247,10 @@ type FleetFinding struct {
 	Note   bool   `json:"note,omitempty"`  // it needs no attention
 }
 
-// Forgotten is the response of POST /_jeton/fleet/{id}/_forget.
-type Forgotten struct {
+// ForgetResult is the response of POST /_jeton/fleet/{id}/_forget.
+type ForgetResult struct {
 	Instance Instance `json:"instance"`
-	// Warning says that the guarantee now rests on this statement, if it does.
+	// Warning says that the guarantee now rests on this statement, or that an absence is no longer reported.
 	Warning string `json:"warning,omitempty"`
 }
 

@@ -53,7 +53,7 @@ func (c *console) aboutFleet(r *request, data *overviewData) error {
 	if len(found) > pageSize {
 		found = append(found[:pageSize], attention{Text: "Further guards and proxies need attention too.", Link: "fleet", Button: "Review"})
 	}
-	data.Attention, data.explained = append(data.Attention, found...), list.Explained
+	data.Attention, data.explained = append(data.Attention, found...), list.Warned
 	return err
 }
 

@@ -29,7 +29,7 @@ type overviewData struct {
 	Delegations []account.Delegation
 	Budgets     budgetTable
 
-	explained []string // see fleet.List.Explained
+	explained []string // see fleet.List.Warned
 }
 
 // total is the length of a list.

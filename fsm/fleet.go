@@ -80,7 +80,8 @@ func (c *ForgetInstance) apply(next *State) Code {
 		row.Forgotten = &c.Declaration
 		o.nodes = put(o.nodes, &row)
 	}
-	if marker, exists := next.Guarded(c.Service); exists && marker.Instance == c.ID {
+	// An absence that nobody has seen yet must still be reported.
+	if marker, exists := next.Guarded(c.Service); exists && marker.Instance == c.ID && marker.Lost {
 		next.guarded = remove(next.guarded, c.Service)
 	}
 	if *next == before {

@@ -21,6 +21,8 @@ func TestAMarkerLastsAsLongAsItsServiceAndItsGuard(t *testing.T) {
 	want(t, "markers", len(markers()), 1)
 	want(t, "after a late report about a replaced guard", markers()[0], GuardedService{Service: "shop/catalog", Instance: "a"})
 
+	want(t, "forgetting it before its absence is reported", s.do(&ForgetInstance{ID: "a", Service: "shop/catalog"}), Unchanged)
+	mark("shop/catalog", "a", true)
 	want(t, "forgetting a different guard", s.do(&ForgetInstance{ID: "b", Service: "shop/catalog"}), Unchanged)
 	s.mustDo(&ForgetInstance{ID: "a", Service: "shop/catalog"})
 	mark("shop/catalog", "a", true)

@@ -63,6 +63,10 @@ func (s *server) renewGuard(ctx context.Context, r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
+	if message.End && message.Instance == "" && r.who.Username == "" && r.authorization != "" {
+		// Only its credential shows whether a guard of an earlier release is shutting down, or was refused.
+		r.who, _ = s.security.AuthenticateGuard(ctx, guardedService(r), r.authorization)
+	}
 	response, err := s.security.RenewGuard(ctx, r.who, guardedService(r), message)
 	if response.Terms != nil {
 		response.Terms.Issuer = cmp.Or(response.Terms.Issuer, s.url)

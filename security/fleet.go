@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
@@ -28,10 +27,10 @@ func (s *Service) ListFleet(ctx context.Context, who Identity) (jetonfleet.List,
 	if err != nil {
 		return jetonfleet.List{}, err
 	}
-	return s.surveyFleet(ctx, visible).List, nil
+	return s.listFleet(ctx, visible).List, nil
 }
 
-func (s *Service) surveyFleet(ctx context.Context, visible visible) jetonfleet.Survey {
+func (s *Service) listFleet(ctx context.Context, visible visible) jetonfleet.Listing {
 	scope := jetonfleet.Scope{Has: visible.has}
 	if !visible.all { // a team does not wait while the nodes list the processes of others
 		scope.Namespaces = []string{}
@@ -42,7 +41,7 @@ func (s *Service) surveyFleet(ctx context.Context, visible visible) jetonfleet.S
 		slices.Sort(scope.Namespaces)
 		scope.Namespaces = slices.Compact(scope.Namespaces)
 	}
-	return s.fleet.Survey(ctx, scope, func(state *fsm.State, reachable bool) []outage.Exposure {
+	return s.fleet.List(ctx, scope, func(state *fsm.State, reachable bool) []outage.Exposure {
 		exposures, _ := s.proposer.exposures(ctx, state, state.LastRevocation(), reachable)
 		return exposures
 	})
@@ -51,39 +50,39 @@ func (s *Service) surveyFleet(ctx context.Context, visible visible) jetonfleet.S
 // ForgetInstance declares a lost instance of the fleet dead, so that nothing warns about it any longer. That needs
 // the privilege to change its service, whose owner could also choose mode observe. A node or a cluster concerns
 // all services. Errors include *NotFoundError.
-func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (jetonfleet.Forgotten, error) {
+func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (jetonfleet.ForgetResult, error) {
 	put := resource.Services.Actions().Put
 	ctx, visible, err := s.authorizeClaim(ctx, who, claim{action: put})
 	if err != nil {
-		return jetonfleet.Forgotten{}, err
+		return jetonfleet.ForgetResult{}, err
 	}
 	if _, err := s.Fresh(ctx); err != nil {
-		return jetonfleet.Forgotten{}, err
+		return jetonfleet.ForgetResult{}, err
 	}
-	survey, now := s.surveyFleet(ctx, visible), s.now()
-	i, found := survey.Find(id)
-	switch {
-	case !found:
-		return jetonfleet.Forgotten{}, &NotFoundError{"instance", id}
-	case i.State == jetonfleet.Connected:
-		ago := now.Sub(time.UnixMilli(i.LastContact)).Round(time.Second)
-		return jetonfleet.Forgotten{}, &peer.Refusal{Reason: fmt.Sprintf("the %s [%s] was in contact %s ago, so it is not lost: stop it, and wait until 'jeton fleet list' shows it as lost", i.Kind, id, ago)}
-	case !visible.all:
+	listing, now := s.listFleet(ctx, visible), s.now()
+	i, found := listing.Find(id)
+	if !found {
+		return jetonfleet.ForgetResult{}, &NotFoundError{"instance", id}
+	}
+	if why := listing.WhyNotForget(i, now); why != "" {
+		return jetonfleet.ForgetResult{}, &peer.Refusal{Reason: why}
+	}
+	if !visible.all {
 		if ctx, err = s.authorizeAccounts(ctx, who, put, i.Account); err != nil {
-			return jetonfleet.Forgotten{}, err
+			return jetonfleet.ForgetResult{}, err
 		}
 	}
 	declared := fsm.Declaration{By: who.Username, At: now.UnixMilli()}
-	if c := survey.Forget(i, declared); c != nil {
-		if _, _, err := s.Propose(ctx, c); err != nil {
-			return jetonfleet.Forgotten{}, err
-		}
+	if _, _, err := s.Propose(ctx, listing.Forget(i, declared)); err != nil {
+		return jetonfleet.ForgetResult{}, err
 	}
-	s.askAboutFleet(ctx, jetonfleet.Query{Drop: id, Namespaces: []string{}})
-	if i.State != jetonfleet.Declared {
-		i.State, i.ForgottenBy, i.ForgottenAt = jetonfleet.Declared, declared.By, declared.At
+	if i.OutageUntil == 0 { // nothing keeps it in the list but the nodes' memory
+		s.askAboutFleet(ctx, jetonfleet.Request{Drop: i.ID, Namespaces: []string{}})
 	}
-	return jetonfleet.Forgotten{Instance: i, Warning: jetonfleet.Warning(i, now)}, nil
+	if i.State != jetonfleet.Forgotten {
+		i.State, i.ForgottenBy, i.ForgottenAt = jetonfleet.Forgotten, declared.By, declared.At
+	}
+	return jetonfleet.ForgetResult{Instance: i, Warning: jetonfleet.Warning(i, now)}, nil
 }
 
 // ReportProxy records what a proxy of the account says about itself. Like a guard, it must present a credential of
@@ -105,13 +104,13 @@ func (s *Service) ReportProxy(ctx context.Context, who Identity, name string, r 
 }
 
 // askAboutFleet implements fleet.Config.Ask.
-func (s *Service) askAboutFleet(ctx context.Context, q jetonfleet.Query) (answers []jetonfleet.Answer, missing []string) {
-	body, _ := json.Marshal(q) // strings cannot fail
+func (s *Service) askAboutFleet(ctx context.Context, r jetonfleet.Request) (responses []jetonfleet.Response, missing []string) {
+	body, _ := json.Marshal(r) // strings cannot fail
 	nodes := ask(ctx, s.peers, topicFleet, body, func(_ peer.Member, body []byte) error {
-		var a jetonfleet.Answer
+		var a jetonfleet.Response
 		err := json.Unmarshal(body, &a)
 		if err == nil {
-			answers = append(answers, a)
+			responses = append(responses, a)
 		}
 		return err
 	})
@@ -119,14 +118,14 @@ func (s *Service) askAboutFleet(ctx context.Context, q jetonfleet.Query) (answer
 		missing = append(missing, failure.Name)
 	}
 	slices.Sort(missing)
-	return answers, missing
+	return responses, missing
 }
 
 // localFleet answers topicFleet.
 func (s *Service) localFleet(_ context.Context, body []byte) ([]byte, error) {
-	var q jetonfleet.Query
-	if err := json.Unmarshal(body, &q); err != nil {
+	var r jetonfleet.Request
+	if err := json.Unmarshal(body, &r); err != nil {
 		return nil, err
 	}
-	return json.Marshal(s.fleet.Answer(q))
+	return json.Marshal(s.fleet.Respond(r))
 }

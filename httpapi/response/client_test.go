@@ -17,7 +17,7 @@ var copiedTypes = []struct{ file, names string }{
 	{"httpapi/response/response.go", "Members Member CA CACertificate CANode Restore DueTokens TokenNames Backup Counts RestoredRecords"},
 	{"internal/person/responses.go", "Profile=Person WhoAmI ProviderStatus"},
 	{"internal/remedy/responses.go", "LeftBehind LeftCredential Command=Remedy"},
-	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding Forgotten"},
+	{"internal/fleet/responses.go", "List=Fleet Instance Finding=FleetFinding ForgetResult"},
 	{"internal/filecompare/responses.go", "FileComparison FileEntry"},
 	{"security/token/finding.go", "Finding Kind=TokenKind"},
 	{"security/keyfile/key.go", "Request=ImportRequest Key=ImportKey Result=ImportResult Problem=ImportProblem"},

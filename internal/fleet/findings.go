@@ -24,11 +24,11 @@ func findings(list List, now time.Time) []Finding {
 	groups := map[trouble][]Instance{}
 	var behind, outdated []Instance
 	for _, i := range list.Instances {
-		t := trouble{i.Account, i.Service, i.Kind, troubleOf(i)}
-		if t.what == NotRenewing {
-			t.service = ""
-		}
-		if t.what != "" {
+		for _, what := range troublesOf(i) {
+			t := trouble{i.Account, i.Service, i.Kind, what}
+			if what == NotRenewing {
+				t.service = ""
+			}
 			if groups[t] == nil {
 				order = append(order, t)
 			}
@@ -47,7 +47,7 @@ func findings(list List, now time.Time) []Finding {
 		namespace := namespaceOf(t.account)
 		switch count[namespace]++; {
 		case count[namespace] <= maxOfNamespace || namespace == "":
-			all = append(all, findingAbout(t.what, groups[t], now))
+			all = append(all, findingAbout(t.what, groups[t], list.MissingNodes, now))
 		case count[namespace] == maxOfNamespace+1:
 			all = append(all, Finding{Text: "further guards or proxies of " + namespace + " need attention; see", Remedy: command(listCommand, namespace+"/*")})
 		}
@@ -67,20 +67,24 @@ func lacking(what string, instances []Instance) []Finding {
 // The troubles besides an Instance's Problem.
 const unguarded, warning = "unguarded", "warning"
 
-// troubleOf returns "" for a lost process that only leaves a gap, such as a replaced pod or a finished job.
-func troubleOf(i Instance) string {
+// troublesOf returns none for a lost process that only leaves a gap, such as a replaced pod or a finished job.
+func troublesOf(i Instance) []string {
 	switch {
+	case i.LastGuard && i.State == Forgotten:
+		return []string{unguarded, Forgotten}
 	case i.LastGuard:
-		return unguarded
-	case i.State == Declared:
-		return Declared
+		return []string{unguarded}
+	case i.State == Forgotten:
+		return []string{Forgotten}
 	case i.OutageUntil != 0:
-		return warning
+		return []string{warning}
+	case i.Problem != "":
+		return []string{i.Problem}
 	}
-	return i.Problem
+	return nil
 }
 
-func findingAbout(trouble string, group []Instance, now time.Time) Finding {
+func findingAbout(trouble string, group []Instance, missingNodes []string, now time.Time) Finding {
 	first := group[0]
 	who, forget := some(group, Name), command(forgetCommand)
 	var until int64
@@ -95,13 +99,15 @@ func findingAbout(trouble string, group []Instance, now time.Time) Finding {
 		return fmt.Sprintf("%s (last contact %s ago)", Name(i), rounded(now.Sub(time.UnixMilli(i.LastContact))))
 	}
 	switch {
+	case first.Kind == Guard && missingNodes != nil && (trouble == unguarded || trouble == warning):
+		return Finding{Text: "no node that responds is in contact with " + some(group, seen) + "; first start or remove " + strings.Join(missingNodes, ", ")}
 	case trouble == unguarded:
 		text := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
 		if until != 0 && first.State == Lost {
 			text += ", and revocations warn about it for another " + left
 		}
-		return Finding{Text: text + "; start it, or read in its log why no node accepts it; if it is dead for good, declare that with", Remedy: forget}
-	case trouble == Declared:
+		return Finding{Text: text + "; start it, or read in its log why no node accepts it; if the service no longer needs it, declare it dead with", Remedy: forget}
+	case trouble == Forgotten:
 		declared := func(i Instance) string { return Name(i) + " by " + i.ForgottenBy }
 		return Finding{Note: true, Text: "for another " + left + ", revocations hold only if these are really dead, as declared: " + some(group, declared)}
 	case first.Kind == Cluster:
@@ -109,7 +115,7 @@ func findingAbout(trouble string, group []Instance, now time.Time) Finding {
 			"of the previous cluster may still admit callers; once you have stopped or reconnected all of them, declare that with"}
 	case trouble == warning:
 		return Finding{Remedy: forget, Text: "revocations warn for another " + left + " about " + some(group, seen) +
-			"; reconnect what is partitioned, and declare what is dead with"}
+			"; reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with"}
 	case trouble == NotAdmitted:
 		return Finding{Remedy: command("jeton service show", first.Service), Text: who + " cannot call " + first.Service +
 			", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
@@ -121,10 +127,10 @@ func findingAbout(trouble string, group []Instance, now time.Time) Finding {
 
 // Name returns a phrase such as "the guard of shop/orders on web1:8000".
 func Name(i Instance) string {
-	switch {
-	case i.Kind == Cluster:
+	switch i.Kind {
+	case Cluster:
 		return "the previous cluster"
-	case i.Kind == Node:
+	case Node:
 		return "the removed node " + cmp.Or(i.Host, i.ID)
 	}
 	return "the " + i.Kind + " of " + i.Account + " on " + cmp.Or(i.Host, "an unknown host")
@@ -147,12 +153,3 @@ func command(name string, operands ...string) remedy.Command {
 }
 
 func rounded(d time.Duration) string { return max(0, d).Round(time.Second).String() }
-
-// Warning says what it means that the instance was declared dead, or is "" if nothing rests on that.
-func Warning(i Instance, now time.Time) string {
-	if i.OutageUntil == 0 {
-		return ""
-	}
-	return "revocations no longer warn about " + Name(i) + ", so the guarantee now rests on this statement: if it still runs, it may admit revoked callers for another " +
-		rounded(time.UnixMilli(i.OutageUntil).Sub(now))
-}

@@ -18,21 +18,21 @@ import (
 const (
 	// A guard renews its lease every second or two, and a proxy reports every two minutes. They count as lost
 	// after these times.
-	guardSilence, proxySilence = 5 * time.Second, 5 * time.Minute
+	guardSilence, proxySilence = 5 * time.Second, 135 * time.Second
 	// warmUp is how long a node needs to hear from every proxy.
-	warmUp = 135 * time.Second
+	warmUp = proxySilence
 	// remembered is how long a node keeps a process that is lost or has shut down.
 	remembered = time.Hour
-	// maxOfBudget and maxAnswered bound the instances that a node keeps for one budget, and those in its response.
-	maxOfBudget, maxAnswered = 5000, 20_000
+	// maxOfBudget and maxListed bound the instances that a node keeps for one budget, and those in its response.
+	maxOfBudget, maxListed = 5000, 20_000
 )
 
 // Config is what New needs.
 type Config struct {
 	State    func() *fsm.State
 	BudgetOf func(state *fsm.State, account string) string
-	// Ask has every member call Keeper.Answer, and returns the names of those that did not respond.
-	Ask func(context.Context, Query) (answers []Answer, missing []string)
+	// Ask has every member call Keeper.Respond, and returns the names of those that did not respond.
+	Ask func(context.Context, Request) (responses []Response, missing []string)
 	// Ready fails while this node reaches no majority.
 	Ready   func(context.Context) error
 	Propose func(context.Context, fsm.Command) (fsm.Code, error)
@@ -71,9 +71,9 @@ type Process struct {
 	// CAs are those of the cluster that it trusts. They are all that it trusts only if it has a CA file.
 	CAs                 []string
 	Described, NoCAFile bool
-	Row                 string        // the digest of a guard's latest session
+	Session             string        // the digest of a guard's latest session
 	Left                bool          // it has shut down gracefully, or is about to
-	Silence             time.Duration // since its last contact; only an Answer has it
+	Silence             time.Duration // since its last contact; only a Response has it
 
 	heard  time.Time
 	budget string
@@ -95,7 +95,7 @@ func (k *Keeper) note(contact Process, authenticated bool, change func(*Process)
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	known := k.processes[contact.ID]
-	if known == nil && !authenticated || known != nil && known.Left { // a report may arrive after the last one
+	if known == nil && !authenticated || known != nil && known.Left { // an earlier report must not undo a shutdown
 		return
 	}
 	next := *cmp.Or(known, &contact)
@@ -143,8 +143,8 @@ func (k *Keeper) noteGap(missed bool) {
 	}
 }
 
-// Query is a request to every member. The zero value asks for all processes.
-type Query struct {
+// Request is a request to every member. The zero value asks for all processes.
+type Request struct {
 	Namespaces []string `json:",omitzero"` // sorted
 	// ForMarkers asks only for the guards that decide about their service's marker.
 	ForMarkers bool `json:",omitempty"`
@@ -152,22 +152,22 @@ type Query struct {
 	Drop string `json:",omitempty"`
 }
 
-// Answer is one node's part of the fleet.
-type Answer struct {
+// Response is one node's part of the fleet.
+type Response struct {
 	Processes []*Process
 	Listening time.Duration // without a gap
 	Truncated []string      // namespaces
 }
 
-// Answer responds to a Query.
-func (k *Keeper) Answer(q Query) (a Answer) {
+// Respond returns what this node knows.
+func (k *Keeper) Respond(r Request) (a Response) {
 	k.noteGap(false)
 	wanted := func(namespace string) bool {
-		_, listed := slices.BinarySearch(q.Namespaces, namespace)
-		return listed || q.Namespaces == nil
+		_, listed := slices.BinarySearch(r.Namespaces, namespace)
+		return listed || r.Namespaces == nil
 	}
 	k.mu.Lock()
-	if p := k.processes[q.Drop]; p != nil {
+	if p := k.processes[r.Drop]; p != nil {
 		k.drop(p)
 	}
 	all, used, truncated := slices.Collect(maps.Values(k.processes)), maps.Clone(k.used), maps.Clone(k.refused)
@@ -178,12 +178,12 @@ func (k *Keeper) Answer(q Query) (a Answer) {
 		all[i] = new(*p)
 		all[i].Silence = time.Since(p.heard)
 	}
-	if q.ForMarkers {
-		all = decisive(k.cfg.State(), all)
+	if r.ForMarkers {
+		all = forMarkers(k.cfg.State(), all)
 	}
 	// One team's processes must not push those of others out of the response.
 	slices.SortFunc(all, func(a, b *Process) int { return used[a.budget] - used[b.budget] })
-	room := maxAnswered
+	room := maxListed
 	for _, p := range all {
 		switch namespace := namespaceOf(p.Account); {
 		case !wanted(namespace):
@@ -202,9 +202,9 @@ func (k *Keeper) Answer(q Query) (a Answer) {
 }
 
 // merge returns the latest that any node knows about each process, by its id.
-func merge(answers []Answer) map[string]*Process {
+func merge(responses []Response) map[string]*Process {
 	merged := map[string]*Process{}
-	for _, a := range answers {
+	for _, a := range responses {
 		for _, p := range a.Processes {
 			if known := merged[p.ID]; known == nil || !known.Left && (p.Left || p.Silence < known.Silence) {
 				merged[p.ID] = p

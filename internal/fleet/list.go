@@ -16,34 +16,35 @@ const PreviousCluster = "previous-cluster"
 
 // Scope says whose instances a list has.
 type Scope struct {
-	// Has reports whether it has those of an account. Namespaces has at least the namespaces of those accounts, in
-	// order. It is nil for an administrator, who also sees nodes and clusters.
-	Has        func(account string) bool
+	// Has reports whether the caller may see an account.
+	Has func(account string) bool
+	// Namespaces has the sorted namespaces of those accounts. It is nil for an administrator, who also sees nodes
+	// and clusters.
 	Namespaces []string
 }
 
-// Survey is a list, with what is needed to forget one of its instances.
-type Survey struct {
+// Listing is a list, with what is needed to forget one of its instances.
+type Listing struct {
 	List
 	rows map[string][]string // the keys of a guard's rows, or the id in a node's row, by the id of its instance
 }
 
-// Survey asks the members for their processes. exposures asks them which rows would make a revocation warn;
+// List asks the members for their processes. exposures asks them which rows would make a revocation warn;
 // reachable says whether all have just responded.
-func (k *Keeper) Survey(ctx context.Context, scope Scope, exposures func(state *fsm.State, reachable bool) []outage.Exposure) Survey {
-	answers, missing := k.cfg.Ask(ctx, Query{Namespaces: scope.Namespaces})
-	b := builder{state: k.cfg.State(), now: k.cfg.Now(), processes: merge(answers), gone: map[string]*Instance{}}
-	b.rows, b.MissingNodes = map[string][]string{}, missing
+func (k *Keeper) List(ctx context.Context, scope Scope, exposures func(state *fsm.State, reachable bool) []outage.Exposure) Listing {
+	responses, missing := k.cfg.Ask(ctx, Request{Namespaces: scope.Namespaces})
+	b := builder{state: k.cfg.State(), now: k.cfg.Now(), processes: merge(responses), gone: map[string]*Instance{}}
+	b.rows, b.MissingNodes, b.OwnOnly = map[string][]string{}, missing, scope.Namespaces != nil
 	b.current, b.NextCA = clusterCAs(b.state)
-	b.addCoverage(answers)
+	b.addCoverage(responses)
 	if b.state.Outages().InUse() {
-		b.addRows(slices.Concat(exposures(b.state, missing == nil), outage.Forgotten(b.state, b.now)))
+		b.addRows(slices.Concat(exposures(b.state, missing == nil), outage.Declared(b.state, b.now)))
 	}
 	b.addMarkers()
 	b.addProcesses()
 
 	b.Instances = slices.DeleteFunc(b.Instances, func(i Instance) bool {
-		return i.Account == "" && scope.Namespaces != nil || i.Account != "" && !scope.Has(i.Account)
+		return i.Account == "" && b.OwnOnly || i.Account != "" && !scope.Has(i.Account)
 	})
 	slices.SortFunc(b.Instances, func(x, y Instance) int {
 		return cmp.Or(cmp.Compare(x.Account, y.Account), cmp.Compare(x.Kind, y.Kind), cmp.Compare(x.Service, y.Service), cmp.Compare(x.Host, y.Host), cmp.Compare(x.ID, y.ID))
@@ -51,16 +52,16 @@ func (k *Keeper) Survey(ctx context.Context, scope Scope, exposures func(state *
 	b.Findings = findings(b.List, b.now)
 	for _, i := range b.Instances {
 		if i.State == Lost && i.OutageUntil != 0 {
-			b.Explained = append(b.Explained, cmp.Or(i.Service, outage.Others))
+			b.Warned = append(b.Warned, cmp.Or(i.Service, outage.Others))
 		}
 	}
-	b.Explained = slices.Compact(slices.Sorted(slices.Values(b.Explained)))
-	return b.Survey
+	b.Warned = slices.Compact(slices.Sorted(slices.Values(b.Warned)))
+	return b.Listing
 }
 
-// builder makes a Survey.
+// builder makes a Listing.
 type builder struct {
-	Survey
+	Listing
 	state     *fsm.State
 	now       time.Time
 	current   string // the fingerprint of the CA
@@ -68,9 +69,9 @@ type builder struct {
 	gone      map[string]*Instance // those that the replicated state knows to be lost, by their ids
 }
 
-func (b *builder) addCoverage(answers []Answer) {
+func (b *builder) addCoverage(responses []Response) {
 	b.Complete = b.MissingNodes == nil
-	for _, a := range answers {
+	for _, a := range responses {
 		b.CompleteSince = max(b.CompleteSince, b.now.Add(warmUp-a.Listening).UnixMilli())
 		b.Complete = b.Complete && a.Listening >= warmUp && a.Truncated == nil
 		b.Truncated = append(b.Truncated, a.Truncated...)
@@ -109,7 +110,7 @@ func (b *builder) addRows(exposures []outage.Exposure) {
 		until.Add(e.Row, e.Until)
 	}
 	for _, p := range b.processes {
-		bySession[p.Row] = p.ID
+		bySession[p.Session] = p.ID
 	}
 	rows, now := b.state.Outages(), b.now.UnixMilli()
 	for row := range rows.Guards() {
@@ -145,7 +146,7 @@ func (b *builder) addRow(i *Instance, row string, until int64, declared *fsm.Dec
 		i.State, i.ForgottenBy, i.ForgottenAt = Lost, "", 0
 		b.rows[i.ID] = append(b.rows[i.ID], row)
 	case b.rows[i.ID] == nil:
-		i.State, i.ForgottenBy, i.ForgottenAt = Declared, declared.By, declared.At
+		i.State, i.ForgottenBy, i.ForgottenAt = Forgotten, declared.By, declared.At
 	}
 	i.OutageUntil = max(i.OutageUntil, until)
 }
@@ -187,27 +188,19 @@ func (b *builder) addProcesses() {
 	}
 }
 
-// Find returns the instance with an id.
+// Find returns the instance with an id, or the only removed node with that name.
 func (l List) Find(id string) (Instance, bool) {
-	if at := slices.IndexFunc(l.Instances, func(i Instance) bool { return i.ID == id }); at >= 0 {
-		return l.Instances[at], true
+	var named []Instance
+	for _, i := range l.Instances {
+		if i.ID == id {
+			return i, true
+		}
+		if i.Kind == Node && i.Host == id {
+			named = append(named, i)
+		}
 	}
-	return Instance{}, false
-}
-
-// maxDeclared bounds the rows in one entry. Only a process that misbehaves has more.
-const maxDeclared = 1000
-
-// Forget returns the command that declares an instance dead, or nil if the state has nothing about it.
-func (s Survey) Forget(i Instance, declared fsm.Declaration) *fsm.ForgetInstance {
-	c, rows := &fsm.ForgetInstance{ID: i.ID, Host: i.Host, Declaration: declared}, s.rows[i.ID]
-	switch {
-	case i.Kind == Guard:
-		c.Service, c.Guards = i.Service, rows[:min(len(rows), maxDeclared)]
-	case rows != nil:
-		c.Node = rows[0]
-	default:
-		return nil
+	if len(named) != 1 {
+		return Instance{}, false
 	}
-	return c
+	return named[0], true
 }

@@ -18,7 +18,7 @@ import (
 // The values of an Instance's Kind, State, Trusts and Problem.
 const (
 	Guard, Proxy, Node, Cluster               = "guard", "proxy", "node", "cluster"
-	Connected, Lost, Declared                 = "connected", "lost", "forgotten"
+	Connected, Lost, Forgotten                = "connected", "lost", "forgotten"
 	TrustsPrevious, TrustsCurrent, TrustsNext = "previous", "current", "next"
 	TrustsOther, TrustsUnknown                = "other", "unknown"
 	NotAdmitted, NotRenewing, Failing         = "not_admitted", "not_renewing", "failing"
@@ -54,7 +54,7 @@ func idOf(kind, account, secret string) string {
 // a different id.
 func GuardID(service, instance, session string) string {
 	if instance == "" {
-		return sessionID(service, outage.RowOf(session))
+		return sessionID(service, outage.SessionDigest(session))
 	}
 	return idOf(Guard, service, instance)
 }
@@ -122,11 +122,13 @@ func (k *Keeper) NoteGuard(service, address string, r lending.Request, authentic
 	}
 	service = strings.Clone(service)
 	contact := Process{ID: GuardID(service, r.Instance, r.Session), Kind: Guard, Account: service, Address: address, Ports: map[string]string{service: ""}}
-	describe, left, changed := k.describe(r.Name, r.About), r.Leaving || r.End && r.Instance == "", false
+	// A guard of an earlier release does not say that it is leaving. It also ends its session if it is refused.
+	left := r.Leaving || r.End && r.Instance == "" && authenticated
+	describe, changed := k.describe(r.Name, r.About), false
 	k.note(contact, authenticated, func(p *Process) {
-		changed = left || p.Row == ""
+		changed = left || p.Session == ""
 		if describe(p); r.Session != "" {
-			p.Row = outage.RowOf(r.Session)
+			p.Session = outage.SessionDigest(r.Session)
 		}
 		p.Left = left
 	})

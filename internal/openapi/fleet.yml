@@ -15,7 +15,8 @@ paths:
       summary: Declare a lost instance dead
       description: >-
         Revocations then no longer warn about it, so the guarantee rests on this statement. A team may do this for the
-        services that it manages. An instance that is in contact is refused with 409.
+        services that it manages. The status is 409 for a proxy, for a guard that is in contact, and for any guard while a node
+        does not respond.
       x-privileges: [manage_security]
       responses:
         "200":
@@ -25,7 +26,7 @@ paths:
             required: [instance]
             properties:
               instance: {$ref: FleetInstance}
-              warning: {type: string, description: Set if the instance could still admit revoked callers.}
+              warning: {type: string, description: "Set if the instance could still admit revoked callers, or was the last guard of its service."}
   /_jeton/fleet/proxy/{namespace}/{name}:
     parameters:
       - {name: namespace, in: path, required: true, description: The part of the account's name before the slash., schema: {type: string}}
@@ -79,7 +80,8 @@ components:
               text: {type: string}
               remedy: {$ref: CommandLine, description: The command that completes the text.}
               note: {type: boolean, description: It needs no attention.}
-        explained: {$ref: Strings, description: "The services about which revocations warn because of a lost guard in this list, and `*` for a removed node or a previous cluster."}
+        own_only: {type: boolean, description: The caller sees only the accounts that it manages.}
+        warned_services: {$ref: Strings, description: "The services about which revocations warn because of a lost guard in this list, and `*` for a removed node or a previous cluster."}
     FleetInstance:
       type: object
       description: "A guard, a proxy's port for one service, a removed node or a previous cluster. `host`, `version`, `trusts` and `problem` are what the process claims."

@@ -50,8 +50,8 @@ func keyOf(service, session string) string {
 	return service + "/" + base64.RawURLEncoding.EncodeToString(digest[:15])
 }
 
-// RowOf returns the digest that identifies the row of a session.
-func RowOf(session string) string { return DigestOf(keyOf("", session)) }
+// SessionDigest returns the digest that identifies the row of a session.
+func SessionDigest(session string) string { return DigestOf(keyOf("", session)) }
 
 // DigestOf returns the end of a row's key, which alone identifies the row. It leaves a digest as it is.
 func DigestOf(key string) string { return key[strings.LastIndexByte(key, '/')+1:] }

@@ -39,10 +39,10 @@ func Exposures(state *fsm.State, answers Answers, now time.Time) []Exposure {
 	return exposuresOf(state, answers, now, false)
 }
 
-// Forgotten returns the exposures that Exposures leaves out.
-func Forgotten(state *fsm.State, now time.Time) []Exposure { return exposuresOf(state, nil, now, true) }
+// Declared returns the exposures that Exposures leaves out.
+func Declared(state *fsm.State, now time.Time) []Exposure { return exposuresOf(state, nil, now, true) }
 
-func exposuresOf(state *fsm.State, answers Answers, now time.Time, forgotten bool) (exposures []Exposure) {
+func exposuresOf(state *fsm.State, answers Answers, now time.Time, declared bool) (exposures []Exposure) {
 	rows, uninformed := state.Outages(), map[string]bool{}
 	for _, keys := range answers {
 		for _, key := range keys {
@@ -56,14 +56,14 @@ func exposuresOf(state *fsm.State, answers Answers, now time.Time, forgotten boo
 		}
 	}
 	for guard := range rows.Guards() {
-		if _, answered := answers[guard.Node]; answered && !uninformed[DigestOf(guard.Key)] || (guard.Forgotten != nil) != forgotten {
+		if _, answered := answers[guard.Node]; answered && !uninformed[DigestOf(guard.Key)] || (guard.Forgotten != nil) != declared {
 			continue
 		}
 		service, exists := rows.Service(guard.Service)
 		add(Exposure{Service: guard.Service, Current: exists && service.Changed <= guard.Index, Index: guard.Index, Guard: true, Row: guard.Key}, rows.Horizon(guard), guard.Outage)
 	}
 	for node := range rows.Nodes() {
-		if _, answered := answers[node.ID]; answered || node.Stopped || (node.Forgotten != nil) != forgotten {
+		if _, answered := answers[node.ID]; answered || node.Stopped || (node.Forgotten != nil) != declared {
 			continue
 		}
 		for service := range rows.Services() {
@@ -77,14 +77,14 @@ func exposuresOf(state *fsm.State, answers Answers, now time.Time, forgotten boo
 	return exposures
 }
 
-// Vanished returns the exposures of the guards that their nodes have reported as lost.
+// Vanished returns the exposures of the guards that their nodes have reported as lost, or whose nodes were removed.
 func Vanished(state *fsm.State, now time.Time) []Exposure {
 	answers := Answers{}
 	for node := range state.Outages().Nodes() {
 		answers[node.ID] = nil
 	}
 	for guard := range state.Outages().Guards() {
-		if guard.Vanished != 0 {
+		if _, isMember := state.Member(guard.Node); guard.Vanished != 0 || !isMember {
 			answers[guard.Node] = append(answers[guard.Node], guard.Key)
 		}
 	}

@@ -110,16 +110,19 @@ certificates, from 'jeton node ca', and reload each gateway. Then continue with
 
 Before the switch, the command names the guards and proxies that lack the new CA. It
 then asks a terminal whether to continue, and only warns a script. With --if-ready it
-fails instead, also while its list may be incomplete. It cannot see gateways.`,
+fails instead, also while its list may be incomplete. It cannot see gateways, nor
+proxies of earlier releases.`,
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().BoolVar(&prepare, "prepare", false, "only make the nodes trust the new CA")
 	cmd.Flags().BoolVar(&ifReady, "if-ready", false, "do not switch unless every guard and proxy is known to trust the new CA")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before a switch for which guards or proxies are not ready")
-	cmd.MarkFlagsMutuallyExclusive("if-ready", "prepare")
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "how long to wait until the rotation is done")
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		if prepare && ifReady {
+			return cli.UsageErrorf("--prepare does not switch, so leave out --if-ready until the second step")
+		}
 		if !prepare {
 			if err := confirmSwitch(ctx, p, c, ifReady, yes); err != nil {
 				return err
@@ -140,6 +143,9 @@ func confirmSwitch(ctx context.Context, p *cli.Program, c *cli.Client, ifReady, 
 		return err
 	}
 	readiness := fleet.ReadinessOf(ctx, c)
+	if ca.Stage == "idle" {
+		p.Notef("Without --prepare, every CA file stops working at the switch, also your own. The new certificate is then only in path.data/ca.crt of the nodes.")
+	}
 	if err := readiness.Write(p.Stderr); err != nil || readiness.Ready() {
 		return err
 	}
@@ -148,7 +154,7 @@ func confirmSwitch(ctx context.Context, p *cli.Program, c *cli.Client, ifReady, 
 		advice = "run `jeton ca rotate --prepare`, and " + advice
 	}
 	if len(readiness.Lacking) == 0 {
-		advice = "wait until `jeton fleet list` is complete"
+		advice = "try again once the list is complete, or check them yourself"
 	}
 	switch {
 	case ifReady:

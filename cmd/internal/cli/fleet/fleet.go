@@ -47,6 +47,9 @@ shutting down. 'jeton status' says which of them need attention.`,
 			list.Instances = slices.DeleteFunc(list.Instances, func(i client.Instance) bool {
 				return !wildcard.Match(args[0], i.Account) && !wildcard.Match(args[0], i.Service)
 			})
+			if len(list.Instances) == 0 {
+				defer p.Notef("no account or service matches the pattern; write a whole name, or one with a star, such as 'shop/*'")
+			}
 		}
 		defer p.WarnIncomplete(gaps(list))
 		return p.Print(output, list, func(w io.Writer) error { return writeList(w, list) })
@@ -102,6 +105,8 @@ func stateOf(i client.Instance) string {
 		return i.State + ", causes warnings until " + cli.Minute(i.OutageUntil)
 	case i.Problem != "":
 		return i.State + ", " + strings.ReplaceAll(i.Problem, "_", " ")
+	case i.Trusts == "previous":
+		return i.State + ", lacks the CA"
 	}
 	return i.State
 }
@@ -117,7 +122,8 @@ Make sure that it is dead. A partitioned guard looks just as lost, and admits re
 callers until its outage time ends. Until then, 'jeton status' notes who declared it dead.
 
 The owner of a service may forget its guards. An administrator may also forget a
-removed node, or previous-cluster after a recovery. That does not forget their guards.`,
+removed node, also by its name, or previous-cluster after a recovery. That does not
+forget their guards.`,
 		Args: cobra.MinimumNArgs(1),
 	}
 	output := cli.OutputFlag(cmd.Flags(), "text", "json")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
@@ -18,16 +19,29 @@ type Readiness struct {
 	Incomplete []string `json:"incomplete"`
 }
 
-// ReadinessOf counts only connected processes, because a replaced pod would never become ready.
+// mayReturn is how long a guard that is lost may just be between two nodes.
+const mayReturn = time.Minute
+
+// isAwaited leaves out a replaced pod, which would never become ready.
+func isAwaited(i client.Instance) bool {
+	if i.State != "lost" {
+		return i.State == "connected"
+	}
+	return i.Kind == "guard" && (i.LastGuard || i.OutageUntil != 0 || time.Since(time.UnixMilli(i.LastContact)) < mayReturn)
+}
+
+// ReadinessOf asks a node for the fleet.
 func ReadinessOf(ctx context.Context, c *cli.Client) Readiness {
 	list, err := c.API.Fleet(ctx)
 	if err != nil {
 		return Readiness{[]client.Instance{}, []string{"the guards and proxies were not checked: " + c.Explained(err).Error()}}
 	}
-	ready := func(i client.Instance) bool {
-		return i.State != "connected" || i.Trusts == "next" || i.Trusts == "other"
+	ready := func(i client.Instance) bool { return !isAwaited(i) || i.Trusts == "next" || i.Trusts == "other" }
+	r := Readiness{slices.DeleteFunc(list.Instances, ready), append([]string{}, gaps(list)...)}
+	if list.OwnOnly {
+		r.Incomplete = append(r.Incomplete, "you may see only the guards and proxies of your own accounts")
 	}
-	return Readiness{slices.DeleteFunc(list.Instances, ready), append([]string{}, gaps(list)...)}
+	return r
 }
 
 // Ready reports whether every guard and proxy is known to be ready.
@@ -48,5 +62,5 @@ func (r Readiness) Write(w io.Writer) error {
 	for _, reason := range r.Incomplete {
 		fmt.Fprintf(w, "The list may be incomplete: %s.\n", cli.Visible(reason))
 	}
-	return cli.Text("Gateways and other clients are not visible, so check them yourself.\n")(w)
+	return cli.Text("Gateways, other clients and proxies of earlier releases are not visible, so check them yourself.\n")(w)
 }

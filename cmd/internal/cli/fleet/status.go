@@ -11,7 +11,7 @@ import (
 // Status is what jeton status says about the fleet.
 type Status struct {
 	Attention, Notes []string
-	Explained        []string // as in client.Fleet
+	Warned           []string // as in client.Fleet
 }
 
 // StatusOf is empty if the user may not see the fleet, or the node's release has none.
@@ -31,7 +31,7 @@ func StatusOf(ctx context.Context, c *cli.Client) (s Status) {
 			s.Attention = append(s.Attention, sentence(c, f))
 		}
 	}
-	s.Explained = list.Explained
+	s.Warned = list.Warned
 	return s
 }
 

@@ -100,7 +100,7 @@ func (o options) refusal(err error) error {
 	for _, one := range unjoined(err) {
 		switch e, _ := errors.AsType[*client.Error](one); {
 		case errors.Is(one, client.ErrUnauthenticated):
-			return fmt.Errorf("the cluster does not accept the guard's credential: %s; for a JWT, see 'jeton trust explain'; for a new token, %s", e.Reason, o.tokenAdvice())
+			return fmt.Errorf("the cluster does not accept the guard's credential: %s; for a JWT, see 'jeton trust explain'; if a token has expired, 'jeton status' names the command that repairs it; for a new token, %s", e.Reason, o.tokenAdvice())
 		case errors.Is(one, client.ErrForbidden):
 			return fmt.Errorf("%s; check the service's name, or else %s", e.Reason, o.tokenAdvice())
 		case errors.Is(one, client.ErrNotFound):

@@ -1,8 +1,11 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"net"
+	"os"
 	"time"
 
 	"jeton/client"
@@ -17,13 +20,16 @@ const jobDelay = 10 * time.Second
 func (x *process) report(ctx context.Context, version string, keeper *renewal.Keeper) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
+	host, _ := os.Hostname()
+	_, port, _ := net.SplitHostPort(string(x.routes[0].address))
+	name := host + ":" + cmp.Or(x.routes[0].socket, port) // tells the proxies of one machine apart
 	go func() {
 		defer close(done)
 		if x.command != nil && !cli.Pause(ctx, jobDelay) {
 			return
 		}
 		x.jeton.API.ReportProxy(ctx, x.login, func() client.ProxyStatus {
-			status := client.ProxyStatus{Version: version, Problem: keeper.FleetProblem(), Services: map[string]client.Problem{}}
+			status := client.ProxyStatus{Name: name, Version: version, Problem: keeper.FleetProblem(), Services: map[string]client.Problem{}}
 			for _, r := range x.routes {
 				status.Services[r.service] = problemOf(r.state().unready)
 			}

@@ -60,7 +60,7 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
 	}
 	if g.target = cmp.Or(p.to, g.recorded); g.target == nil {
-		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner, or give its address with --to %[1]s=URL", p.service, l.Account)}
+		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner; if only the url is missing, give its address with --to %[1]s=URL", p.service, l.Account)}
 	}
 	if err := x.checkEncrypted(g.target); err != nil && p.to == nil {
 		return nil, recordError{err}

@@ -26,7 +26,7 @@ func (n GuardCount) String() string {
 }
 
 // GuardStatus counts the guards, and returns what needs attention among them. The count is nil if the
-// user may not see guards, or the node does not report them. explained is client.Fleet's.
+// user may not see guards, or the node does not report them. explained is client.Fleet.Warned.
 func GuardStatus(ctx context.Context, c *cli.Client, explained []string) (count *GuardCount, attention []string) {
 	list, err := c.API.Guards(ctx)
 	if err != nil {

@@ -43,7 +43,7 @@ func outageStatus(outages []jetonclient.Outage, explained []string) (chosen map[
 		}
 	}
 	if atNodes != nil {
-		attention = append(attention, "services that may run on their outage time at a node that is down or cut off: "+someOf(atNodes)+"; start that node, or repair its network, unless it was removed")
+		attention = append(attention, "services that may run on their outage time at a node that is down or cut off: "+someOf(atNodes)+"; start that node, repair its network, or remove it and declare it dead")
 	}
 	if atGuards != nil {
 		attention = append(attention, "services that may run on their outage time at a guard that has crashed or is cut off: "+someOf(atGuards)+"; revocations warn about them until then")

@@ -113,7 +113,7 @@ func getStatus(ctx context.Context, c *cli.Client, limit int) (clusterStatus, er
 		}
 		s.Attention = append(s.Attention, slices.Concat(record.TrustStatus(ctx, c), record.ServiceStatus(ctx, c), record.RoleMappingStatus(ctx, c, list.Nodes), record.BudgetStatus(ctx, c), disabledStatus(ctx, c))...)
 	}
-	guards, aboutGuards := record.GuardStatus(ctx, c, processes.Explained)
+	guards, aboutGuards := record.GuardStatus(ctx, c, processes.Warned)
 	s.Guards, s.Attention = guards, append(s.Attention, aboutGuards...)
 	return s, nil
 }

@@ -101,7 +101,7 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	if o.file != nil {
 		savedIn, err := o.file.Commit(text.Bytes())
 		if err == nil && o.file.Narrows {
-			p.Notef("warning: the file's group and others can no longer read %s; if a program needs that, restore the mode with chmod", o.path)
+			p.Notef("warning: the file's group and others can no longer read %s; if a program needs that, restore the mode with chmod, or with 'setfacl -m g::r' if the file has an ACL", o.path)
 		}
 		switch {
 		case err == nil:

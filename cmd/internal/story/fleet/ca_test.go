@@ -24,21 +24,23 @@ func TestARotationOfTheCAKnowsWhoIsReady(t *testing.T) {
 		s.service("shop/orders")
 		guard, proxy, replaced := s.guard("shop/orders"), s.proxy("shop/orders"), s.guard("shop/orders")
 		replaced.kill()
+		time.Sleep(time.Minute)
 		s.refuses("run `jeton ca rotate --prepare`", "ca", "rotate", "--if-ready")
 
 		s.jeton("ca", "rotate", "--prepare")
 		s.distribute(guard)
 		status := s.jeton("ca", "status")
-		s.wantIn(status, "lack the next CA", "shop/web", "Gateways and other clients are not visible")
+		s.wantIn(status, "lack the next CA", "shop/web", "are not visible")
 		if strings.Contains(status, " guard ") {
 			s.Errorf("a guard that is ready or gone is named:\n%s", status)
 		}
 		s.wantIn(s.finding("lack the next CA"), "the proxy of shop/web")
 		s.refuses("shop/web", "ca", "rotate", "--if-ready")
+		s.wantIn(s.as("billing").jeton("ca", "status"), "you may see only")
 
 		s.distribute(proxy)
 		s.wantQuiet()
-		s.refuses("wait until `jeton fleet list` is complete", "ca", "rotate", "--if-ready")
+		s.refuses("once the list is complete", "ca", "rotate", "--if-ready")
 		time.Sleep(warmUp)
 		s.wantIn(s.jeton("ca", "rotate", "--if-ready"), "No guard or proxy lacks the next CA", "the cluster's CA is now")
 		s.distribute(guard, proxy)
@@ -58,5 +60,24 @@ func TestAScriptIsOnlyWarnedAndTheStatusNamesWhoWasLeftBehind(t *testing.T) {
 		s.wantIn(s.finding("lack the cluster's CA"), "the guard of shop/orders")
 		s.distribute(guard)
 		s.wantQuiet()
+	})
+}
+
+func TestARotationWaitsForAPartitionedGuardButNotForAReplacedProxy(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders", "--outage", "1h")
+		guard := s.guard("shop/orders")
+		s.proxy("shop/orders").kill()
+		s.jeton("ca", "rotate", "--prepare")
+		s.distribute()
+		guard.link.cut.Store(true)
+		time.Sleep(warmUp)
+		s.refuses("shop/orders", "ca", "rotate", "--if-ready")
+
+		guard.link.cut.Store(false)
+		s.distribute(guard)
+		time.Sleep(lostAfter)
+		s.jeton("ca", "rotate", "--if-ready")
+		s.distribute()
 	})
 }

@@ -96,12 +96,15 @@ func TestAnAdministratorDeclaresARemovedNodeDeadButNotItsGuards(t *testing.T) {
 			}
 		}
 		time.Sleep(lostAfter)
+		s.wantIn(s.finding("the guard of shop/orders"), "first start or remove "+crashed)
+		s.refuses("may be in contact with a node that does not respond", "fleet", "forget", s.fleet().Instances[0].ID)
 		s.jeton("node", "remove", crashed)
 		forget := s.remedy("the removed node " + crashed)
 		s.as("shop").refuses("no instance that you manage", forget...)
-		s.jeton(forget...)
+		s.jeton("fleet", "forget", crashed)
 		s.wantFleet("node forgotten", "guard shop/orders lost")
 		s.wantWarning("shop/orders")
+		s.wantMetric(`jeton_outage_remaining_seconds{at="lost_guard",service="shop/orders"}`, true)
 
 		s.jeton(s.remedy("the guard of shop/orders")...)
 		s.wantNoWarning()
@@ -126,5 +129,18 @@ func TestAnAdministratorEndsTheWarningsAfterARecovery(t *testing.T) {
 		}
 		s.wantNoWarning()
 		s.wantIn(s.jeton("status"), "note: for another 23h59m", "the previous cluster by elastic")
+	})
+}
+
+func TestEndingTheWarningsDoesNotHideAnAbsenceThatNobodyHasSeen(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders", "--outage", "1h")
+		s.guard("shop/orders").kill()
+		time.Sleep(lostAfter)
+		s.jeton(s.remedy("revocations warn")...)
+		time.Sleep(absentAfter)
+		s.wantIn(s.jeton("status"), "as declared")
+		s.wantIn(s.jeton(s.remedy("shop/orders has no guard")...), "no longer reported")
+		s.wantQuiet()
 	})
 }

@@ -34,8 +34,8 @@ func TestTheListHasEachGuardAndProxyAndATeamSeesItsOwn(t *testing.T) {
 		// Proxies report to one node, so the others learn of them only with their next report.
 		s.restartOneByOne()
 		for began := time.Now(); !s.fleet().Complete; time.Sleep(5 * time.Second) {
-			if s.wantQuiet(); time.Since(began) > warmUp {
-				s.Fatal("the list stays incomplete")
+			if line := s.finding("guard"); line != "" || time.Since(began) > warmUp {
+				s.Fatalf("the list stays incomplete, or the status says %q", line)
 			}
 		}
 		s.wantFleet(all...)
@@ -158,6 +158,37 @@ func TestARenewableTokenThatExpiredInUseIsNamedButNotThatOfAFinishedJob(t *testi
 		s.jeton(s.remedy("shop/web/stuck", "while it was in use")...)
 		if line := s.finding("the token"); line != "" {
 			s.Errorf("the status says: %s", line)
+		}
+	})
+}
+
+func TestAGuardThatDiesJustAsItsPredecessorShutsDownIsMissed(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders")
+		previous, next := s.guard("shop/orders"), s.guard("shop/orders")
+		previous.Stop()
+		next.kill()
+		time.Sleep(absentAfter)
+		s.wantIn(s.finding("shop/orders has no guard"), strings.TrimPrefix(next.url, "http://127.0.0.1"))
+	})
+}
+
+// Such a guard ends its session in the same way whether it shuts down or is refused.
+func TestAGuardOfAnEarlierReleaseIsMissedOnlyIfItWasRefused(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders")
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "old").Stdout))
+		const lease = "/_jeton/service/shop/orders/_lease"
+		for _, refused := range []bool{false, true} {
+			session, _ := n.Do(http.MethodPost, lease, `{"name":"old","level":5}`, token).JSON(s.T)["session"].(string)
+			if time.Sleep(2 * time.Second); refused {
+				s.jeton("token", "revoke", "shop/orders", "old")
+			}
+			n.Do(http.MethodPost, lease, `{"session":"`+session+`","end":true}`, token, nodetest.Header("X-Jeton-Guard", session))
+			time.Sleep(absentAfter)
+			if missed := s.finding("shop/orders has no guard") != ""; missed != refused {
+				s.Errorf("refused: %t, but the status needs attention: %q", refused, s.attention())
+			}
 		}
 	})
 }

@@ -182,7 +182,9 @@ type site struct {
 // tell runs a story in virtual time.
 func tell(t *testing.T, nodes int, play func(*site)) {
 	t.Parallel()
-	testkit.Long(t)
+	if testkit.RealTime {
+		t.Skip("the race detector is on, so its waits would really take minutes or hours")
+	}
 	testkit.Virtual(t, func(t *testing.T) {
 		settings := []string{story.TokenServiceOn, story.AuditOn, "xpack.security.http.ssl.enabled=true"}
 		s := &site{cluster: nodetest.StartWith(t, nodes, nodetest.Options{Settings: settings}), caFile: filepath.Join(t.TempDir(), "ca.crt")}

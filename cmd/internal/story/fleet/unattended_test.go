@@ -207,7 +207,7 @@ func (f *farm) named(parts ...string) {
 
 func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 	if !*unattended {
-		t.Skip("it takes seven minutes; run: make fleet")
+		t.Skip("it takes six minutes; run: make fleet")
 	}
 	f := newFarm(t)
 	stop := f.keepCalling()

@@ -114,7 +114,9 @@ func (e *estate) checkReadiness(distributed bool) {
 		}
 	}](e.operate("ca", "status", "-o", "json")).Fleet.Lacking
 	for _, g := range e.guards {
-		named := slices.ContainsFunc(lacking, func(i client.Instance) bool { return i.Kind == "guard" && i.Service == g.service })
+		named := slices.ContainsFunc(lacking, func(i client.Instance) bool {
+			return i.Kind == "guard" && i.Service == g.service && i.State == "connected"
+		})
 		if e.works(g) && named == distributed {
 			e.fail("truthful: %s has the next CA: %t, but these are said to lack it: %+v", g.name, distributed, lacking)
 		}
