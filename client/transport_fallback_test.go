@@ -170,3 +170,31 @@ func TestATransportReturnsToAnExpiredTokenIfTheGuardKnowsNoOther(t *testing.T) {
 		}
 	})
 }
+
+// Otherwise the guard would know only a token that has expired when the next outage begins.
+func TestAnIdleTransportShowsItsGuardANewTokenAfterAnOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var down atomic.Bool
+		logins := 0
+		tokens := onDemand(func(context.Context) (AccessToken, error) {
+			if time.Sleep(time.Millisecond); down.Load() {
+				return AccessToken{}, ErrUnavailable
+			}
+			logins++
+			return AccessToken{Value: Secret(fmt.Sprint("t", logins)), Expires: time.Now().Add(6 * time.Minute)}, nil
+		})
+		tokens.outlast = tokens.login
+		guard := service{"Bearer t1": http.StatusOK, "Bearer t2": http.StatusAccepted, "Bearer t3": http.StatusAccepted}
+		transport := &loginTransport{base: guard, tokens: tokens}
+		post(transport, "http://orders", nil)
+		down.Store(true)
+		time.Sleep(4 * time.Minute)
+		post(transport, "http://orders", nil)
+		time.Sleep(80 * time.Second)
+		down.Store(false)
+		if got := post(transport, "http://orders", nil); got != "202 " {
+			t.Errorf("40 seconds before the first token expires: %s", got)
+		}
+		time.Sleep(time.Second) // the login must end before the test
+	})
+}

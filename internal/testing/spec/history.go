@@ -260,6 +260,11 @@ func (s *State) concerning(c Call, account string) *State {
 	if !isSecret {
 		part.Issuer = s.Issuer
 	}
+	for _, name := range namesOf(s.Tokens, account) { // a rotation changes the value's end
+		if t := s.Tokens[name]; isSecret && (t.Value.ID == secret.ID || t.Old.ID == secret.ID) {
+			part.Tokens[name] = t
+		}
+	}
 	if !isSecret || s.Imported[secret.ID] {
 		for _, name := range slices.Concat(namesOf(s.Tokens, account), namesOf(s.Trusts, account)) {
 			part.Tokens[name], part.Trusts[name] = s.Tokens[name], s.Trusts[name]

@@ -98,7 +98,10 @@ func (s *tokenSource) poll(ctx context.Context, urgent bool) loginState {
 	}
 	s.running, s.began = make(chan struct{}), now
 	// After an idle time, the token may expire within the outage time. The guard must see its successor instead.
-	s.overdue = s.outlast != nil && s.err == nil && now.Sub(s.due) > loginPatience
+	// If the last login has failed, the nodes may hang, so a request waits only if the token may not last until the next.
+	idle := now.Sub(s.due)
+	expiresSoon := s.latest != nil && now.Before(s.latest.Expires) && s.latest.Expires.Sub(now) < 2*idle
+	s.overdue = s.outlast != nil && idle > loginPatience && (s.err == nil || expiresSoon)
 	go s.renew(ctx)
 	return s.loginState
 }
