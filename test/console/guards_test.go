@@ -40,4 +40,7 @@ func TestAServicesPageShowsItsGuards(t *testing.T) {
 	b.open(n.URL() + "/_console/service?service=shop/orders")
 	b.sees("orders-7d9c5b6f4-x2x8k")
 	b.check("service-guards")
+	b.open(n.URL() + "/_console/fleet")
+	b.sees("orders-7d9c5b6f4-x2x8k")
+	b.check("fleet")
 }
