@@ -125,6 +125,9 @@ type proxyReport struct {
 // It presents the token or the JWT of l, so a JWT that may only be used once is refused. A failure is not worth an
 // error, because the program's logins fail in the same way.
 func (c *Client) ReportProxy(ctx context.Context, l Login, status func() ProxyStatus) {
+	if l.Token == nil && l.JWT == nil {
+		return
+	}
 	host, _ := os.Hostname()
 	instance, version, known := cryptorand.Text(), moduleVersion(), false
 	current := func() *proxyReport {
