@@ -207,7 +207,7 @@ func (f *farm) named(parts ...string) {
 
 func TestTenServicesRunUnattendedAndTheStatusNamesWhatBreaks(t *testing.T) {
 	if !*unattended {
-		t.Skip("it takes six minutes; run: make fleet")
+		t.Skip("make fleet runs it")
 	}
 	f := newFarm(t)
 	stop := f.keepCalling()
