@@ -2,6 +2,7 @@ package console
 
 import (
 	"errors"
+	"net/http"
 	"net/url"
 	"slices"
 	"strings"
@@ -73,6 +74,9 @@ func (c *console) askForget(r *request) (question, error) {
 
 func (c *console) forget(r *request) (done, error) {
 	forgotten, err := c.Security.ForgetInstance(r.Context(), r.who, r.text("id"))
+	if refused, ok := errors.AsType[*fleet.Refusal](err); ok {
+		return done{}, &refusal{http.StatusConflict, refused.Reason}
+	}
 	if err != nil {
 		return done{}, err
 	}

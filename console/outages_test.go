@@ -27,6 +27,8 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 			return s.Do("POST", orders+"/_lease", fmt.Sprintf(`{"session":%q,"floor":0,"end":%t}`, session, end), own)
 		}
 		testkit.Eventually(t, "the guard has outage time", func() bool { return renew(false).JSON(t)["outage"] != nil })
+		connected := regexp.MustCompile(`"id":"(\w+)"`).FindStringSubmatch(s.Do("GET", "/_jeton/fleet", "").Body)[1]
+		s.kim.expect(409, "so it is not lost")(s.kim.confirm("forget-in-fleet", "id="+connected))
 		renew(true)
 
 		s.kim.expect(200, "Warning: a node or a guard of shop/orders is unreachable")(s.kim.confirm("revoke-tokens", "token=shop/web/t"))

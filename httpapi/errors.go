@@ -10,6 +10,7 @@ import (
 
 	"jeton/admin"
 	"jeton/cluster/peer"
+	"jeton/internal/fleet"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/query"
@@ -69,6 +70,7 @@ var errorTable = []errorRow{
 		return &fault{status: row.status, kind: row.kind, reason: e.Reason}
 	}),
 	forError(func(_ *request, e *peer.Refusal) *fault { return conflict(e) }),
+	forError(func(_ *request, e *fleet.Refusal) *fault { return conflict(e) }),
 	forSentinel(context.DeadlineExceeded, deadlineExceeded),
 }
 

@@ -65,7 +65,7 @@ func (s *Service) ForgetInstance(ctx context.Context, who Identity, id string) (
 		return jetonfleet.ForgetResult{}, &NotFoundError{"instance", id}
 	}
 	if why := listing.WhyNotForget(i, now); why != "" {
-		return jetonfleet.ForgetResult{}, &peer.Refusal{Reason: why}
+		return jetonfleet.ForgetResult{}, &jetonfleet.Refusal{Reason: why}
 	}
 	if !visible.all {
 		if ctx, err = s.authorizeAccounts(ctx, who, put, i.Account); err != nil {

@@ -7,6 +7,11 @@ import (
 	"jeton/fsm"
 )
 
+// Refusal is the error of a declaration that the instance's state does not allow.
+type Refusal struct{ Reason string }
+
+func (e *Refusal) Error() string { return e.Reason }
+
 // WhyNotForget returns why nobody can declare an instance of the list dead, or "".
 func (l List) WhyNotForget(i Instance, now time.Time) string {
 	switch {

@@ -1,9 +1,11 @@
 package greedy_test
 
 import (
-	"net/http"
 	"net/url"
+	"strings"
+	"time"
 
+	"jeton/fsm"
 	"jeton/internal/fleet"
 	"jeton/internal/lending"
 )
@@ -30,13 +32,21 @@ func reportProxies(p *player) {
 	}
 }
 
-// forgetsInVain names a proxy that is in contact, which costs as much as forgetting a lost one.
-func forgetsInVain(p *player) {
-	p.on("POST /_jeton/fleet/proxy/{namespace}/{name}").as(p.token).must(p.largestReport(1))
+// forgetGuards has guards vanish with their outage time, and declares each of them dead.
+func forgetGuards(p *player) {
+	p.on("PUT " + servicePath).must(request{body: `{"outage":"24h"}`})
+	guard := p.on("POST " + servicePath + "/_lease").as(p.token)
+	for range 50 {
+		guard.must(request{body: encode(lending.Request{Name: padded(1000), Level: fsm.Level, Floor: new(uint64)})})
+	}
+	time.Sleep(time.Minute)
 	var list fleet.List
 	decode(p.t, p.on("GET /_jeton/fleet").must(request{}).Body, &list)
-	id := list.Instances[0].ID
-	if a := p.try(request{path: id, form: url.Values{"id": {id}, "sure": {"yes"}}}); a.Status != http.StatusConflict {
-		p.t.Errorf("forgetting a proxy that is in contact gets %d: %s", a.Status, a.Body)
+	for _, i := range list.Instances {
+		r := request{path: i.ID}
+		if strings.Contains(p.route, "/_console") {
+			r.form = url.Values{"id": {i.ID}, "sure": {"yes"}}
+		}
+		p.must(r)
 	}
 }

@@ -49,8 +49,8 @@ var rows = map[string]row{
 
 	// The fleet.
 	"POST /_jeton/fleet/proxy/{namespace}/{name}": {play: reportProxies, fresh: true},
-	"POST /_jeton/fleet/{id}/_forget":             {play: forgetsInVain},
-	"POST /_console/forget-in-fleet":              {play: forgetsInVain},
+	"POST /_jeton/fleet/{id}/_forget":             {play: forgetGuards, fresh: true},
+	"POST /_console/forget-in-fleet":              {play: forgetGuards, fresh: true},
 	"GET /_jeton/fleet":                           reads,
 	"GET,POST /_console/fleet":                    searches,
 
