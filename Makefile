@@ -57,7 +57,7 @@ build: ## make bin/jeton, one static binary
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/jeton ./cmd/jeton
 
 # DESTDIR=dir puts the files there and does not touch this machine.
-install: ## build and install the program into PREFIX, and as root its systemd service; docs/packaging.md
+install: ## build and install the program into PREFIX, and as root its systemd service; docs/start/install.md
 	@GO="$(GO)" MAKE="$(MAKE_COMMAND)" sh packaging/scripts/install.sh "$(DESTDIR)" "$(PREFIX)"
 
 # The cheap steps and those that fail most often come first. Targets that are joined by + run together:
@@ -135,14 +135,14 @@ busy: ## the packages whose stories use virtual time, beside 20 busy loops, neve
 race: ## all package tests with the race detector; a check runs the short ones of the concurrent packages
 	CGO_ENABLED=1 $(REPORT) $(GO) test -vet=off -race $(SHORT) -parallel 4 -timeout $(TIMEOUT) $(RACED)
 
-model: ## every state of the small model of docs/consistency.md
+model: ## every state of the small model of docs/internals/consistency.md
 	cd test && $(GO) test -timeout $(TIMEOUT) ./model
 
-simulate: ## the cluster over a simulated network: RUNS=1000 runs from SEED=1; docs/testing.md
+simulate: ## the cluster over a simulated network: RUNS=1000 runs from SEED=1; docs/internals/testing.md
 	$(GO) test -run '^TestSimulation$$' -v -count 1 -timeout 24h ./cluster -sim.seed $(or $(filter-out 0,$(SEED)),1) -sim.runs $(or $(filter-out 0,$(RUNS)),1000)
 
 # DRIVER=estate runs one driver. SEED=17 RUNS=1 repeats a run, and RUNS alone takes the place of TIME.
-soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 of each driver; docs/testing.md
+soak: ## new random runs against the reference model, for TIME=20s or RUNS=300 of each driver; docs/internals/testing.md
 	cd cmd/internal/story/soak && $(GO) test -vet=off -timeout 0 -run 'TestSoak/$(DRIVER)' -soak.seed $(SEED) \
 		$(if $(filter-out 0,$(RUNS)),-soak.runs $(RUNS),-soak.time $(TIME))
 
@@ -163,7 +163,7 @@ compose: ## docker-compose.yml, by the loader of Docker Compose v2
 	cd tools && $(REPORT) $(GO) test -count 1 ./compose
 
 # With -v, so that a skip is seen: it says in one line what is not there.
-compose-test: ## docker-compose.yml on a Docker engine, broken while clients use it: 4 minutes; docs/testing.md
+compose-test: ## docker-compose.yml on a Docker engine, broken while clients use it: 4 minutes; docs/internals/testing.md
 	cd test && $(GO) test ./compose -compose -v -count 1 -timeout 15m $(SHORT)
 
 # Never from the cache: it does not see files outside of the module of the tools.
@@ -171,7 +171,7 @@ chart: ## lint and render the Helm chart; packaging/kubernetes must be what it r
 	cd tools && $(REPORT) $(GO) test -vet=off -count 1 ./manifests
 
 # Not a part of check: it needs root, and the first run compiles Kubernetes into bin/kubernetes.
-kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Projected runs one; docs/testing.md
+kubernetes: ## the chart and workload identity in a real Kubernetes: STORY=Projected runs one; docs/internals/testing.md
 	GO="$(GO)" sh test/kubernetes/programs/build.sh bin/kubernetes
 	GO="$(GO)" sh test/kubernetes/images.sh $(RELEASE)
 	cd test && $(GO) test ./kubernetes -exec 'sh cluster.sh' -run '$(STORY)' -v -count 1 -timeout 1h
@@ -243,7 +243,7 @@ fuzz: ## every fuzz test for FUZZTIME each
 		done; \
 	done
 
-bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/performance.md
+bench: ## benchmarks that match BENCH, for BENCHTIME each: under 4 minutes; docs/operate/performance.md
 	$(GO) test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout $(TIMEOUT) $(BENCHPKGS)
 
 # vuln looks at the standard library that is released.
@@ -255,7 +255,7 @@ vuln: ## known vulnerabilities in the program, by the database that tools/go.mod
 	cd tools && nice -n 19 $(GO) test -count 1 -v -timeout $(IDLETIMEOUT) ./vuln
 
 # The image is built from the binary alone: nothing is pulled.
-image: ## make the container image IMAGE with ENGINE; docs/packaging.md
+image: ## make the container image IMAGE with ENGINE; docs/start/install.md
 	GO="$(GO)" sh packaging/scripts/image.sh "$(ENGINE)" "$(IMAGE)" "$(VERSION)"
 
 releases: ## upgrade clusters of every release, built from the history; check has only the latest
@@ -273,5 +273,5 @@ install-test: ## install from a git URL, the deb and the archive, in namespaces,
 	cd test && $(GO) test ./install -install -v -count 1 -timeout 1h
 
 # Not a part of check: it needs root, an engine and debootstrap, and asks a mirror of Debian.
-package-test: ## deb and rpm under a running systemd, in containers; docs/packaging.md
+package-test: ## deb and rpm under a running systemd, in containers; docs/start/install.md
 	GO="$(GO)" MAKE="$(MAKE)" ENGINE="$(ENGINE)" sh packaging/scripts/package-test.sh

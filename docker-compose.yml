@@ -2,7 +2,7 @@
 #
 #   make image && docker compose up -d --wait
 #
-# docs/packaging.md, "Docker Compose", has the rest. `docker-compose` from 1.29
+# docs/start/install.md, "Docker Compose", has the rest. `docker-compose` from 1.29
 # on takes this file too. What may be set in .env or the environment:
 #
 #   ELASTIC_PASSWORD          the first password of the user elastic; else it is random

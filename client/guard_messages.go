@@ -8,7 +8,7 @@ import (
 	"net/http"
 )
 
-// The messages between a guard and a node. docs/guard-protocol.md explains them. Durations are in
+// The messages between a guard and a node. docs/internals/guard-protocol.md explains them. Durations are in
 // milliseconds, and count from when the guard sent its request.
 
 const (

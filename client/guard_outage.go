@@ -9,7 +9,7 @@ import (
 )
 
 // If its service has an outage time, a Guard keeps the cache of a session that has failed as its fallback.
-// docs/outage-protocol.md explains why revocations stay honest.
+// docs/internals/outage-protocol.md explains why revocations stay honest.
 
 const (
 	// patience is how long a request that the fallback would admit waits for a node.

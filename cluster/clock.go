@@ -82,6 +82,6 @@ const maxSkew = 50 * time.Millisecond
 // clock.
 const driftShare = 50
 
-// margin is ε of docs/consistency.md: a member ends its lease so much earlier than
+// margin is ε of docs/internals/consistency.md: a member ends its lease so much earlier than
 // granted, and the leader waits so much longer.
 func (t Timing) margin(lease time.Duration) time.Duration { return lease/driftShare + t.Grain }

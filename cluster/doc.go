@@ -9,6 +9,6 @@
 // Package peer has the connections between the nodes, formation the way in which new nodes
 // find each other, and raftstore Raft's log on disk.
 //
-// The hard parts have their own pages: docs/cluster.md for identity, the cluster port and
-// joining, docs/consistency.md for commit and freshness.
+// The hard parts have their own pages: docs/internals/membership.md for identity, the cluster port and
+// joining, docs/internals/consistency.md for commit and freshness.
 package cluster

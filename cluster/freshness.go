@@ -23,7 +23,7 @@ const (
 // ReadIndex returns an index that covers everything that any node had acknowledged before
 // the call: once this node holds it, its state is fresh. It costs one round with the
 // leader, which all callers at that time share, and which also renews this node's lease
-// (docs/consistency.md). Errors: ErrNoLeader, ErrNotMember.
+// (docs/internals/consistency.md). Errors: ErrNoLeader, ErrNotMember.
 func (c *Cluster) ReadIndex(ctx context.Context) (uint64, error) {
 	ctx, cancel := c.whileOpen(ctx)
 	defer cancel()

@@ -23,7 +23,7 @@ var (
 )
 
 // TestSimulation runs this package over a simulated network, with simulated clocks and disks.
-// The seed determines the faults. The test checks what the clients received: docs/testing.md.
+// The seed determines the faults. The test checks what the clients received: docs/internals/testing.md.
 func TestSimulation(t *testing.T) {
 	testkit.Long(t)
 	withoutRaceDetector(t)

@@ -12,5 +12,5 @@
 //
 // A reader takes one [State] by [Machine.Current] and answers a whole request
 // from it. A State never changes: Apply makes the next one and publishes it
-// with one atomic store. docs/state.md has the reasons.
+// with one atomic store. docs/internals/state.md has the reasons.
 package fsm

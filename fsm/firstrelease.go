@@ -4,7 +4,7 @@ import "slices"
 
 // The first release gave four commands a different meaning under the same name. Its logs
 // must replay with the outcomes that it acknowledged, so this file recognises its entries
-// by what they contain. docs/state.md lists the differences.
+// by what they contain. docs/internals/state.md lists the differences.
 
 // markFirstRelease completes a command that was read from JSON. The first release omitted
 // an empty list of roles, which later releases never check. They write such a create in

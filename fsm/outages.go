@@ -3,7 +3,7 @@ package fsm
 import "iter"
 
 // The rows in this file say who may admit callers without a lease, and for how long. A revocation names
-// the services of those that have not learned of it; see docs/outage-protocol.md. Backups leave the rows
+// the services of those that have not learned of it; see docs/internals/outage-protocol.md. Backups leave the rows
 // out. Times are Unix milliseconds, and durations are milliseconds.
 
 const (

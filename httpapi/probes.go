@@ -67,7 +67,7 @@ func whyNoLeader(r admin.VoterStatus) string {
 	if len(r.Unreachable) > 1 {
 		verb = "do"
 	}
-	return fmt.Sprintf("no leader: %s %s not answer this node; %d of %d voters are needed, but only %d can be reached: start the missing ones, or fix the network; if their addresses have changed, set discovery.seed_hosts to the new ones and restart this node; only if their disks are lost for good, recover the cluster from a remaining node with `jeton node recover` (docs/recovery.md, \"Recover from a lost majority\"); but if `jeton node list` at another node does not show this one, it was removed: delete its path.data instead",
+	return fmt.Sprintf("no leader: %s %s not answer this node; %d of %d voters are needed, but only %d can be reached: start the missing ones, or fix the network; if their addresses have changed, set discovery.seed_hosts to the new ones and restart this node; only if their disks are lost for good, recover the cluster from a remaining node with `jeton node recover` (docs/operate/recovery.md, \"Recover from a lost majority\"); but if `jeton node list` at another node does not show this one, it was removed: delete its path.data instead",
 		listed(r.Unreachable), verb, r.Needed(), r.Voters, r.Answering())
 }
 

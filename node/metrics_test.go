@@ -177,9 +177,9 @@ func TestAJoiningNodeHasOnlyItsOwnMetrics(t *testing.T) {
 	}
 }
 
-// Nobody can use a metric that docs/metrics.md does not describe.
+// Nobody can use a metric that docs/reference/metrics.md does not describe.
 func TestEveryMetricIsDocumented(t *testing.T) {
-	page, err := os.ReadFile("../docs/metrics.md")
+	page, err := os.ReadFile("../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -191,7 +191,7 @@ func TestEveryMetricIsDocumented(t *testing.T) {
 	}
 	for _, f := range families {
 		if name := f.GetName(); strings.HasPrefix(name, "jeton_") && !bytes.Contains(page, []byte("`"+name)) {
-			t.Errorf("docs/metrics.md has no %s", name)
+			t.Errorf("docs/reference/metrics.md has no %s", name)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-# Settings of this node. docs/settings.md lists them all.
+# Settings of this node. docs/reference/settings.md lists them all.
 path.data: /var/lib/jeton
 
 # By default, only this machine can reach the node.

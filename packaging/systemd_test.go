@@ -104,7 +104,7 @@ func TestTheServiceCannotWriteToItsConfigDirectory(t *testing.T) {
 
 func TestTheServiceMayWriteToTheDocumentedBackupDirectory(t *testing.T) {
 	writable := strings.Fields(parseUnit(t, read(t, "systemd", "jeton.service")).one(t, "ReadWritePaths"))
-	_, after, found := strings.Cut(read(t, "..", "docs", "backup.md"), "\nbackup.path: ")
+	_, after, found := strings.Cut(read(t, "..", "docs", "operate", "backup.md"), "\nbackup.path: ")
 	path, _, _ := strings.Cut(after, "\n")
 	// With the "-", the node also starts if the directory does not exist.
 	if !found || !slices.Contains(writable, "-"+path) {

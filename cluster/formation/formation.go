@@ -1,6 +1,6 @@
 // Package formation is how new nodes find their cluster, or agree on the one among them
 // that bootstraps it. All have the same settings and the same join secret. See
-// docs/cluster.md.
+// docs/internals/membership.md.
 package formation
 
 import (

@@ -7,7 +7,7 @@ import (
 
 // The errors of operations that need the cluster. "Refused" (nothing happened) and
 // "unknown" (it may have happened) stay apart all the way to the client: see
-// docs/consistency.md.
+// docs/internals/consistency.md.
 var (
 	// ErrNoLeader: no leader could be reached in time; nothing happened.
 	ErrNoLeader = errors.New("no leader of the cluster could be reached in time; nothing was changed: retry, or ask another node; GET /readyz?verbose tells what this one lacks")

@@ -1,4 +1,4 @@
-# Rules for Prometheus; docs/monitoring.md says how to use them.
+# Rules for Prometheus; docs/operate/monitoring.md says how to use them.
 # One job scrapes the nodes of one cluster, and its name begins with "jeton".
 groups:
   - name: jeton
@@ -26,7 +26,7 @@ groups:
             correct the credentials of the scrape, which needs the privilege
             monitor; after 503, use a user from the node's files. Otherwise
             start the node. If its disk is lost, replace the node as
-            docs/recovery.md says. If it was removed from the cluster, remove
+            docs/operate/recovery.md says. If it was removed from the cluster, remove
             the target.
 
       - alert: JetonNoLeader
@@ -77,7 +77,7 @@ groups:
           description: >-
             A node that lost its data may have started a second cluster, which
             refuses valid tokens. "jeton status" names the node. Confirm that it
-            is the empty one, as "A second cluster" in docs/recovery.md says.
+            is the empty one, as "A second cluster" in docs/operate/recovery.md says.
 
       - alert: JetonMemberCleanedUp
         expr: increase(jeton_autopilot_removals_total[1h]) > 0
@@ -260,7 +260,7 @@ groups:
             The machine is frozen at times, for a snapshot or a migration, or
             its clock is set by hand. Let NTP adjust the clock in small steps.
             If a machine must be frozen together with its clock, set
-            auth.consistency to quorum: see docs/consistency.md.
+            auth.consistency to quorum: see docs/internals/consistency.md.
 
       - alert: JetonClockDiffers
         expr: abs(jeton_clock_offset_seconds) > 10
@@ -271,7 +271,7 @@ groups:
           summary: "The clock of {{ $labels.instance }} is off by {{ $value | humanizeDuration }}"
           description: >-
             Synchronise the clocks with NTP. While a majority of the voters
-            agrees, the node uses their time: see docs/clocks.md.
+            agrees, the node uses their time: see docs/operate/clocks.md.
 
       - alert: JetonAuditEventsDropped
         expr: increase(jeton_audit_dropped_total[15m]) > 0

@@ -2,7 +2,7 @@
 //
 // Each node compares its clock with those of the voters. If a majority agrees on a time that its own clock
 // does not show, the node uses theirs. Whatever cannot be undone waits for a time that a majority has reached.
-// docs/clocks.md has the rules for operators.
+// docs/operate/clocks.md has the rules for operators.
 //
 // A clock is remembered by its origin: the time that it showed when this machine's boot clock was zero. Nobody
 // sets the boot clock, so a remembered clock runs on, whatever happens to this machine's date.

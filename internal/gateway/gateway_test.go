@@ -16,7 +16,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-var update = flag.Bool("update", false, "write the configurations into docs/gateway-configurations.md")
+var update = flag.Bool("update", false, "write the configurations into docs/reference/gateway-configurations.md")
 
 func documented() Options {
 	return Options{
@@ -38,7 +38,7 @@ func generate(t *testing.T, name string, o Options) string {
 }
 
 func TestTheManualShowsWhatTheCommandPrints(t *testing.T) {
-	const path = "../../docs/gateway-configurations.md"
+	const path = "../../docs/reference/gateway-configurations.md"
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -219,7 +219,7 @@ func TestChangedHeadersMakeIngressNginxReload(t *testing.T) {
 }
 
 func TestTheStepsAndTheManualSayHowEachGatewayLoadsAChange(t *testing.T) {
-	page, err := os.ReadFile("../../docs/gateways.md")
+	page, err := os.ReadFile("../../docs/protect/gateways.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 // Package lending lends a part of a node's lease to guards, so that they can admit requests without
 // asking. It records each yes that a guard may cache as a loan, and recalls the loan when the state no
-// longer supports it. docs/guard-protocol.md has the protocol and its proof.
+// longer supports it. docs/internals/guard-protocol.md has the protocol and its proof.
 //
 // The package does not know what a credential is, so the simulation of package cluster runs it too.
 package lending

@@ -12,10 +12,10 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write the generated part of docs/api.md")
+var update = flag.Bool("update", false, "write the generated part of docs/reference/api.md")
 
 const (
-	referencePage = "../../docs/api.md"
+	referencePage = "../../docs/reference/api.md"
 	// The text above this line is written by hand.
 	generatedMark = "<!-- The rest is generated: change internal/openapi/*.yml, then run `go test ./internal/openapi -update`. -->\n"
 )
@@ -40,7 +40,7 @@ func TestTheReferenceIsCurrent(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if string(page) != want {
-		t.Error("docs/api.md is out of date: run go test ./internal/openapi -update")
+		t.Error("docs/reference/api.md is out of date: run go test ./internal/openapi -update")
 	}
 }
 

@@ -1,6 +1,6 @@
 // Package outage lets a node and its guards keep admitting the callers of a service while no node can
 // confirm the state. It records who may do so in the replicated state, so that a revocation can name the
-// services at which it may not hold yet. docs/outage-protocol.md has the protocol and its proof.
+// services at which it may not hold yet. docs/internals/outage-protocol.md has the protocol and its proof.
 //
 // The package does not know what a credential is, so the simulation of package cluster runs it too.
 package outage

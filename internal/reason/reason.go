@@ -2,7 +2,7 @@
 // callers, a guard's access log, the metrics and the console all use these names. An admitted request has
 // no reason, but the rule that admits it.
 //
-// The names are stored and sent, so they never change. docs/diagnosis.md explains each one.
+// The names are stored and sent, so they never change. docs/protect/troubleshooting.md explains each one.
 package reason
 
 // The reasons for which a credential is refused.

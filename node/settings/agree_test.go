@@ -9,7 +9,7 @@ import (
 )
 
 func TestTheManualMarksTheSettingsThatMustAgree(t *testing.T) {
-	page, err := os.ReadFile("../../docs/settings.md")
+	page, err := os.ReadFile("../../docs/reference/settings.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -21,6 +21,6 @@ func TestTheManualMarksTheSettingsThatMustAgree(t *testing.T) {
 	slices.Sort(marked)
 	slices.Sort(want)
 	if !slices.Equal(marked, want) {
-		t.Errorf("docs/settings.md marks %q, want %q", marked, want)
+		t.Errorf("docs/reference/settings.md marks %q, want %q", marked, want)
 	}
 }

@@ -23,9 +23,9 @@ func unknownSetting(name, origin string) error {
 	unknown := fmt.Sprintf("unknown setting [%s] in %s: ", strings.Trim(quoted(name), `"`), origin)
 	switch meant := levenshtein.Meant(name, append(namesLike(name), clustersettings.Names()...)); {
 	case meant == "" && strings.Contains(name, ".oidc"):
-		return fmt.Errorf("%sa provider's settings have the form [%s]; look them up in docs/providers.md", unknown, new(provider).setting("op.issuer"))
+		return fmt.Errorf("%sa provider's settings have the form [%s]; look them up in docs/access/providers.md", unknown, new(provider).setting("op.issuer"))
 	case meant == "":
-		return fmt.Errorf("%sremove it, or look up its name in docs/settings.md", unknown)
+		return fmt.Errorf("%sremove it, or look up its name in docs/reference/settings.md", unknown)
 	case isSetting(meant):
 		return fmt.Errorf("%sdid you mean [%s]?", unknown, meant)
 	case meant != name:

@@ -40,8 +40,8 @@ func TestMistakesInAProvidersSettingsAreExplained(t *testing.T) {
 		"other.op.issuer=https://other.example":                                "two providers",
 		"My-IdP.op.issuer=http://id.example":                                   "an https URL",
 		"My-IdP.op.issuer=https://id.example/.well-known/openid-configuration": "openid-configuration, remove that",
-		"My-IdP.rp.scopes=email":                                               "docs/providers.md",
-		"op.issuer=https://id.example":                                         "docs/providers.md",
+		"My-IdP.rp.scopes=email":                                               "docs/access/providers.md",
+		"op.issuer=https://id.example":                                         "docs/access/providers.md",
 		"My-IdP.claims.group=roles":                                            "did you mean [" + providerPrefix + "My-IdP.claims.groups]",
 		"My-IdP.rp.client_secret=s3cret":                                       "put the secret in a file",
 	} {
@@ -51,7 +51,7 @@ func TestMistakesInAProvidersSettingsAreExplained(t *testing.T) {
 	_, _, err := load(t, "", []string{providerPrefix + "corp.rp.client_id=jeton"}, nil, fakeMachine())
 	testkit.WantError(t, err, "["+providerPrefix+"corp.op.issuer]")
 	_, _, err = load(t, "", []string{"xpack.security.authc.realm.oidc.corp.rp.client_id=jeton"}, nil, fakeMachine())
-	testkit.WantError(t, err, "docs/providers.md")
+	testkit.WantError(t, err, "docs/access/providers.md")
 }
 
 func TestTheClientsSecretIsReadAsPeopleSaveIt(t *testing.T) {

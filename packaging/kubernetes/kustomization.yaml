@@ -1,5 +1,5 @@
 # kubectl apply -k packaging/kubernetes -n NAMESPACE; create the secret
-# first, as docs/kubernetes.md describes.
+# first, as docs/operate/kubernetes.md describes.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -47,4 +47,4 @@ install packaging/systemd/jeton-users "$root/lib/systemd/system-generators/jeton
 install -m 0644 packaging/systemd/jeton.sysusers "$root/lib/sysusers.d/jeton.conf"
 install -m 0644 packaging/systemd/jeton.tmpfiles "$root/lib/tmpfiles.d/jeton.conf"
 [ -n "$destdir" ] || sh packaging/scripts/postinstall.sh
-echo "installed $root/lib/systemd/system/jeton.service; docs/packaging.md shows how to start it"
+echo "installed $root/lib/systemd/system/jeton.service; docs/start/install.md shows how to start it"

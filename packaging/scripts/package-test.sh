@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests the deb and the rpm of `make package` under a running systemd. For each, it
-# follows docs/packaging.md in a fresh Debian container: install, upgrade, remove.
+# follows docs/start/install.md in a fresh Debian container: install, upgrade, remove.
 # The rpm is installed with Debian's own rpm.
 set -eu
 engine=${ENGINE:-docker} suite=${SUITE:-bookworm} root=bin/package-test/root
@@ -67,7 +67,7 @@ renewal=jeton-renew@etc-shop-web.token
 # The node's own /livez stands in for the service.
 call='curl -fsS -H "Authorization: Bearer $(cat /etc/shop/web.token)" http://127.0.0.1:8000/livez'
 
-# guard_and_timer follows docs/guards.md and docs/tokens.md. Its tokens are due for renewal after 20 s.
+# guard_and_timer follows docs/protect/guards.md and docs/call/tokens.md. Its tokens are due for renewal after 20 s.
 guard_and_timer() {
 	check "a service and its caller get renewable tokens" "$admin"'; set -e; mkdir -p /etc/jeton-guard/shop /etc/shop
 		echo "{accounts: {shop/orders: {}, shop/web: {}}, services: {shop/orders: {allow: {web: {accounts: [shop/web]}}}}}" | jeton apply -f - --yes
@@ -139,7 +139,7 @@ try() {
 	check "and is the node that it was" "$ready && $elastic"
 }
 
-# init_once follows "Join tokens" in docs/packaging.md for the first node, which then loses its disk.
+# init_once follows "Join tokens" in docs/start/install.md for the first node, which then loses its disk.
 init_once() {
 	machine
 	"$engine" exec -i "$name" sh -c "cat >/root/package" <"$1"

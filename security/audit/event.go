@@ -25,7 +25,7 @@ type Event struct {
 	Action         string // cluster:…, allowed or denied
 	Change         Change // of a SecurityConfigChange
 	Unmet          string // what a caller lacks that a gateway has refused
-	Reason         string // of a refusal, from the list in docs/diagnosis.md
+	Reason         string // of a refusal, from the list in docs/protect/troubleshooting.md
 	// Differences say what the Change has changed, such as "removed the rule reports".
 	Differences []string
 	// Summary is set if the event stands for requests that guards have admitted by themselves.

@@ -119,7 +119,7 @@ func (p *project) docker(args ...string) string {
 	return p.must(run(p.ctx, nil, "", append([]string{"docker"}, args...)...))
 }
 
-// jeton runs a command in a node's container, as docs/packaging.md describes.
+// jeton runs a command in a node's container, as docs/start/install.md describes.
 func (p *project) jeton(n *node, stdin string, args ...string) string {
 	p.t.Helper()
 	command := append(slices.Clone(p.program), "exec", "-T", n.name, "jeton")

@@ -26,7 +26,7 @@ type cluster struct {
 	password string // of the user elastic
 }
 
-// connect gets the CA certificate and a password as docs/packaging.md describes.
+// connect gets the CA certificate and a password as docs/start/install.md describes.
 func connect(p *project) *cluster {
 	p.t.Helper()
 	c := &cluster{project: p}

@@ -17,7 +17,7 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-// These stories follow docs/recovery.md: lose a disk, start the node again, wait for
+// These stories follow docs/operate/recovery.md: lose a disk, start the node again, wait for
 // `jeton health`, and continue with the next node. If the command reported success too
 // early, the operator would lose the majority for good.
 
@@ -75,7 +75,7 @@ func (c *cluster) replaceAll(replace func(lost *process)) {
 	c.t.Log(tr.conclude())
 }
 
-// waitHealth waits as docs/recovery.md describes.
+// waitHealth waits as docs/operate/recovery.md describes.
 func (c *cluster) waitHealth(at *process, nodes int) {
 	c.t.Helper()
 	cmd := exec.CommandContext(c.t.Context(), at.program, "health", "--url", at.url(),

@@ -18,7 +18,7 @@ import (
 func TestTheDocumentedCARotationFailsNoRequestThroughNginx(t *testing.T) {
 	slow(t)
 	need(t, nginx.binary)
-	page, err := os.ReadFile("../../docs/certificates.md")
+	page, err := os.ReadFile("../../docs/operate/certificates.md")
 	if err != nil {
 		t.Fatal(err)
 	}

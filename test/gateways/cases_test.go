@@ -52,7 +52,7 @@ const (
 	elsewhere = "192.0.2.0/24"
 )
 
-// table is run through every entrance, and docs/entrances.md is written from it.
+// table is run through every entrance, and docs/reference/entrances.md is written from it.
 var table = slices.Concat(basics, serviceKeys, loadBalancers, realPrograms)
 
 var basics = []group{{title: "Callers", cases: []entranceCase{

@@ -13,7 +13,7 @@ import (
 	"jeton/node/nodetest"
 )
 
-var update = flag.Bool("update", false, "write the table of entrances into docs/entrances.md")
+var update = flag.Bool("update", false, "write the table of entrances into docs/reference/entrances.md")
 
 func TestEveryEntranceHasTheResultsOfTheTable(t *testing.T) {
 	s := newSite(t, 1, nodetest.Options{Settings: []string{story.AuditOn}})
@@ -44,7 +44,7 @@ func (g group) run(t *testing.T, d *deployment) {
 }
 
 func TestTheManualShowsTheTable(t *testing.T) {
-	const path, marker = "../../docs/entrances.md", "<!-- make generate writes the rest from test/gateways/cases_test.go -->\n"
+	const path, marker = "../../docs/reference/entrances.md", "<!-- make generate writes the rest from test/gateways/cases_test.go -->\n"
 	page := readFile(t, path)
 	introduction, _, found := strings.Cut(page, marker)
 	if !found {

@@ -26,7 +26,7 @@ func shell(t *testing.T, dir, script string, env ...string) string {
 
 func TestAnotherModuleTakesTheClientFromAGitURL(t *testing.T) {
 	t.Parallel()
-	_, documented, _ := strings.Cut(string(must(os.ReadFile(root+"/docs/go-client.md"))), "```sh\n")
+	_, documented, _ := strings.Cut(string(must(os.ReadFile(root+"/docs/call/go-client.md"))), "```sh\n")
 	documented, _, _ = strings.Cut(documented, "```")
 
 	repository, module := t.TempDir(), t.TempDir()

@@ -64,7 +64,7 @@ func TestAGuardProtectsTheServiceInItsPod(t *testing.T) {
 
 func (r release) followGuardManual(shop *namespace) {
 	r.t.Helper()
-	r.followManual(shop, "docs/guards-kubernetes.md", "", "orders.yaml")
+	r.followManual(shop, "docs/protect/guards-kubernetes.md", "", "orders.yaml")
 }
 
 // followManual runs the blocks of a page that follow a heading, with this story's namespaces and images. It saves

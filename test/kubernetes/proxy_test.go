@@ -12,7 +12,7 @@ func TestAJobCallsAServiceThroughItsProxy(t *testing.T) {
 	r.followGuardManual(shop)
 	eventually(t, "the guard demands a token", prints("401", "curl", "--silent", "--max-time", "5", "--write-out", "%{http_code}", "http://orders."+shop.name+".svc:8000"))
 
-	r.followManual(shop, "docs/callers.md", "\n## In Kubernetes\n", "checkout.yaml")
+	r.followManual(shop, "docs/call/callers.md", "\n## In Kubernetes\n", "checkout.yaml")
 	if answer := shop.kubectl("logs", "job/checkout", "--container", "checkout"); strings.TrimSpace(answer) != "shop/checkout" {
 		t.Errorf("the Job got %q", answer)
 	}

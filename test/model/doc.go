@@ -1,5 +1,5 @@
 // Package model searches all states of a small model of the freshness protocol
-// (docs/consistency.md), to show that its rules are right for a few servers, entries and
+// (docs/internals/consistency.md), to show that its rules are right for a few servers, entries and
 // terms. The simulation in package cluster tests whether the code follows the rules. The
 // model shares no code with Jeton.
 //
@@ -15,7 +15,7 @@
 // Some scenarios add a guard, which caches the token under a lease that it borrows from a
 // server. In these, the revocation guarantee is checked for requests at the guard.
 //
-// A second model, in the files outage*.go, covers docs/outage-protocol.md. It takes as given
+// A second model, in the files outage*.go, covers docs/internals/outage-protocol.md. It takes as given
 // what the first one shows, so it needs neither Raft nor the length of a lease. There a
 // guarantee is broken if the token is admitted after its revocation was answered, unless the
 // response warned of that time. It is also broken if a node or guard admits the token although

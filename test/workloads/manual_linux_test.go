@@ -113,7 +113,7 @@ func followManual(t *testing.T, dir string) {
 		return []string{"JETON_URL=" + jetonURL, "ACTIONS_ID_TOKEN_REQUEST_TOKEN=job", "ACTIONS_ID_TOKEN_REQUEST_URL=" + runner.URL + "?ref=refs/heads/" + branch}
 	}
 
-	page, err := os.ReadFile("../../docs/workload-identity.md")
+	page, err := os.ReadFile("../../docs/call/workload-identity.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -220,17 +220,17 @@ func TestEveryAlertSaysWhatItIsHowBadAndWhatToDo(t *testing.T) {
 }
 
 func TestEveryAlertIsOnTheOperatorsPageWithItsSeverity(t *testing.T) {
-	page, err := os.ReadFile("../../docs/monitoring.md")
+	page, err := os.ReadFile("../../docs/operate/monitoring.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	rules := theRules(t)
 	for _, r := range rules {
 		if !strings.Contains(string(page), "| `"+r.Alert+"` | "+r.Labels["severity"]+" |") {
-			t.Errorf("docs/monitoring.md has no %s with the severity %s", r.Alert, r.Labels["severity"])
+			t.Errorf("docs/operate/monitoring.md has no %s with the severity %s", r.Alert, r.Labels["severity"])
 		}
 	}
 	if listed := strings.Count(string(page), "| `Jeton"); listed != len(rules) {
-		t.Errorf("docs/monitoring.md lists %d alerts, there are %d", listed, len(rules))
+		t.Errorf("docs/operate/monitoring.md lists %d alerts, there are %d", listed, len(rules))
 	}
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // SecondCluster is the section of the manual that says how to get back to one cluster.
-const SecondCluster = "docs/recovery.md#a-second-cluster"
+const SecondCluster = "docs/operate/recovery.md#a-second-cluster"
 
 // OtherClusterError reports a node that has the certificate of a different cluster.
 type OtherClusterError struct {

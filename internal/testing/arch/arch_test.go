@@ -474,12 +474,12 @@ func TestImportsFollowTheArrows(t *testing.T) {
 	for pkg, list := range imports {
 		i := slices.IndexFunc(rules, func(r rule) bool { return r.pkg == pkg })
 		if i < 0 {
-			t.Errorf("package %s has no rule; give it one here and a place in docs/architecture.md", pkg)
+			t.Errorf("package %s has no rule; give it one here and a place in docs/internals/architecture.md", pkg)
 			continue
 		}
 		for _, imp := range list {
 			if !rules[i].allows(imp.path) {
-				t.Errorf("%s: %s must not import %q; docs/architecture.md says why", imp.place, pkg, imp.path)
+				t.Errorf("%s: %s must not import %q; docs/internals/architecture.md says why", imp.place, pkg, imp.path)
 			}
 		}
 	}

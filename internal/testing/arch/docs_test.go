@@ -42,13 +42,13 @@ func TestTheDocumentsNameTestsThatExist(t *testing.T) {
 
 // The checklist is of use only for the version that Jeton has, and while its names are the code's.
 func TestTheRaftChecklistFollowsTheCode(t *testing.T) {
-	checklist := read(t, repository, "docs/raft.md")
+	checklist := read(t, repository, "docs/internals/raft.md")
 	version := regexp.MustCompile(`hashicorp/raft v\S+`).FindString(read(t, repository, "go.mod"))
 	if version == "" || !strings.Contains(checklist, version+" ") {
-		t.Errorf("go.mod has %q; work through docs/raft.md, then update the version there", version)
+		t.Errorf("go.mod has %q; work through docs/internals/raft.md, then update the version there", version)
 	}
 	if !command.MatchString(checklist) {
-		t.Error("docs/raft.md names no test")
+		t.Error("docs/internals/raft.md names no test")
 	}
 	var code strings.Builder
 	for _, name := range files(t, repository) {
@@ -58,7 +58,7 @@ func TestTheRaftChecklistFollowsTheCode(t *testing.T) {
 	}
 	for _, found := range regexp.MustCompile("`([a-z]\\w+)`").FindAllStringSubmatch(checklist, -1) {
 		if !regexp.MustCompile(`\n(?:type|func|func \(.*?\)) ` + found[1] + `\b`).MatchString(code.String()) {
-			t.Errorf("docs/raft.md names %s, which cluster does not declare", found[1])
+			t.Errorf("docs/internals/raft.md names %s, which cluster does not declare", found[1])
 		}
 	}
 }

@@ -1,4 +1,4 @@
-# docs/kubernetes.md shows how to use these values.
+# docs/operate/kubernetes.md shows how to use these values.
 
 # From 3 to 9; an odd number is best. Nodes join and leave the cluster by themselves.
 replicas: 3

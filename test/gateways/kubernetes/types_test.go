@@ -98,7 +98,7 @@ func TestTheRoutesHaveTheGatewayAPIsTypes(t *testing.T) {
 
 func recipe(t *testing.T, heading string) []string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/gateways-kubernetes.md")
+	page, err := os.ReadFile("../../../docs/protect/gateways-kubernetes.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -82,7 +82,7 @@ start_service() {
 	export JETON_URL=http://127.0.0.1:9200 JETON_USER=elastic JETON_PASSWORD
 }
 
-# protect puts nginx in front of a service, as docs/gateways.md describes.
+# protect puts nginx in front of a service, as docs/protect/gateways.md describes.
 protect() {
 	developer jeton account create apps/ci
 	token=$(developer jeton token create apps/ci build)

@@ -28,7 +28,7 @@ start_node() {
 unit() { systemd-escape --template "jeton-$1@.service" "$2"; }
 pid() { systemctl show -p MainPID --value "$(unit "$1" "$2")"; }
 
-# configure KIND NAME OPTIONS follows docs/guards.md and docs/callers.md. The token is due after 20 s.
+# configure KIND NAME OPTIONS follows docs/protect/guards.md and docs/call/callers.md. The token is due after 20 s.
 configure() {
 	mkdir -p "/etc/jeton-$1/${2%/*}"
 	jeton account create "$2"

@@ -1,4 +1,4 @@
-// Orders is the service of docs/guards-kubernetes.md. It checks nothing, and responds with the name
+// Orders is the service of docs/protect/guards-kubernetes.md. It checks nothing, and responds with the name
 // of the caller. On SIGTERM it finishes its open requests.
 package main
 

@@ -36,8 +36,8 @@ func TestBothSidesNameTheSecondClusterThatALostDiskStarted(t *testing.T) {
 		lost.LoseDisk()
 		lost.RestartAtSameAddress()
 
-		w.diagnoses(survivor, `"status":"yellow"`, "node0 is unreachable: a node of another cluster, [jeton], answers at "+address, "docs/recovery.md#a-second-cluster")
-		w.diagnoses(lost, `"status":"yellow"`, "another cluster, [jeton], expects one of its members at the address of node0", "docs/recovery.md#a-second-cluster")
+		w.diagnoses(survivor, `"status":"yellow"`, "node0 is unreachable: a node of another cluster, [jeton], answers at "+address, "docs/operate/recovery.md#a-second-cluster")
+		w.diagnoses(lost, `"status":"yellow"`, "another cluster, [jeton], expects one of its members at the address of node0", "docs/operate/recovery.md#a-second-cluster")
 		w.logs(lost, "another cluster, [jeton], expects one of its members at the address of node0")
 		w.logs(w.leaderOf(w.Nodes[1:]), "node0 is unreachable: a node of another cluster, [jeton], answers at "+address)
 		w.logs(survivor, "a node of another cluster answers at a member's address")
@@ -49,7 +49,7 @@ func TestBothSidesNameTheSecondClusterThatALostDiskStarted(t *testing.T) {
 			}
 		}
 
-		// The remedy of docs/recovery.md.
+		// The remedy of docs/operate/recovery.md.
 		lost.Stop()
 		lost.LoseDisk()
 		bootstrap.Store(false)

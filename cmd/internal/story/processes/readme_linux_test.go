@@ -35,7 +35,7 @@ func lastBlock(section, language string) string {
 // joinSteps are the documented commands that admit a second machine with a join token.
 func joinSteps(t *testing.T) []string {
 	t.Helper()
-	_, block, _ := strings.Cut(documented(t, "docs/operations.md", "Let a node join"), "```sh\n")
+	_, block, _ := strings.Cut(documented(t, "docs/operate/cluster.md", "Let a node join"), "```sh\n")
 	block, _, _ = strings.Cut(block, "```")
 	var steps []string
 	for line := range strings.Lines(block) {
@@ -70,7 +70,7 @@ func TestTheREADMEReplicatesATokenAndProtectsAService(t *testing.T) {
 func TestTheTutorialContinuesTheREADME(t *testing.T) {
 	t.Parallel()
 	reader := newReader(t)
-	tutorial := testkit.ReadFile(t, filepath.Join("..", "..", "..", "..", "docs", "tutorial.md"))
+	tutorial := testkit.ReadFile(t, filepath.Join("..", "..", "..", "..", "docs", "start", "tutorial.md"))
 	if join := strings.Replace(reader.dev.join, reader.dev.config(3), `"$DEV_DIR/node3/config"`, 1); !strings.Contains(tutorial, join) {
 		t.Errorf("the tutorial lacks the command that jeton dev prints: %s", join)
 	}
@@ -173,7 +173,7 @@ func TestTheDocumentedSettingsFormAClusterOfThreeMachines(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	m := newMachines(t, 3)
-	section := documented(t, "docs/operations.md", "From `jeton dev` to three machines")
+	section := documented(t, "docs/operate/cluster.md", "From `jeton dev` to three machines")
 	secret := filepath.Join(t.TempDir(), "join_secret")
 	programtest.Finish(t, programtest.Command(t, "join-secret", secret)).Expect(t, exitOK, "", "")
 	nodes := make([]*programtest.Process, 3)

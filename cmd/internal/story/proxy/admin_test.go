@@ -46,10 +46,10 @@ func portMetrics(s shop) {
 		sample("requests_total", dead, `,result="service_unreachable"} 1`), sample("requests_total", dead, `,result="forwarded"} 0`),
 		sample("requests_total", "shop/none", `,result="login_failed"} 1`)).body
 
-	page := s.read("../../../../docs/metrics.md")
+	page := s.read("../../../../docs/reference/metrics.md")
 	for _, name := range regexp.MustCompile(`# TYPE (\w+)`).FindAllStringSubmatch(metrics, -1) {
 		if !strings.Contains(page, "`"+name[1]+"`") {
-			s.Errorf("docs/metrics.md has no %s", name[1])
+			s.Errorf("docs/reference/metrics.md has no %s", name[1])
 		}
 	}
 }

@@ -2,7 +2,7 @@
 
 // Random runs that compare Jeton with its reference model, internal/testing/spec. Two drivers share the users'
 // steps. The calendar lets one node's logic live through 400 days. The estate has three nodes, guards and
-// proxies, and breaks them. docs/testing.md says how to run them, and how to add a step.
+// proxies, and breaks them. docs/internals/testing.md says how to run them, and how to add a step.
 package soak_test
 
 import (
