@@ -11,14 +11,14 @@ import (
 	"jeton/internal/testing/testkit"
 )
 
-// documentedRights returns the map of docs/protect/gateways.md, and its lines for the two locations.
+// documentedRights returns the map of docs/reference/gateways.md, and its lines for the two locations.
 func documentedRights(t *testing.T) (rights, location, require string) {
-	_, section, _ := strings.Cut(readFile(t, "../../docs/protect/gateways.md"), "#### Different rights")
+	_, section, _ := strings.Cut(readFile(t, "../../docs/reference/gateways.md"), "#### Different rights")
 	_, block, _ := strings.Cut(section, "```nginx\n")
 	block, _, _ = strings.Cut(block, "```")
 	parts := strings.Split(block, "\n\n")
 	if len(parts) != 3 {
-		t.Fatalf("docs/protect/gateways.md has no rights for nginx in three parts: %q", block)
+		t.Fatalf("docs/reference/gateways.md has no rights for nginx in three parts: %q", block)
 	}
 	return parts[0], parts[1], parts[2]
 }
