@@ -117,8 +117,7 @@ func followManual(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := regexp.MustCompile("(?s)```\\w+\n(.*?)```").FindAllStringSubmatch(string(page), -1)
-	setup, inJob, _ := strings.Cut(blocks[0][1], "# in the job")
+	prerequisites, actions, ci := blocksOf(page, "Prerequisites"), blocksOf(page, "GitHub Actions"), blocksOf(page, "GitLab CI")
 	var workflow struct {
 		Env  map[string]string
 		Jobs map[string]struct{ Steps []struct{ Run string } }
@@ -128,17 +127,17 @@ func followManual(t *testing.T, dir string) {
 		IDTokens  map[string]struct{ Aud string } `yaml:"id_tokens"`
 		Script    string
 	}
-	if err := errors.Join(yaml.Unmarshal([]byte(blocks[1][1]), &workflow), yaml.Unmarshal([]byte(blocks[3][1]), &pipeline)); err != nil {
+	if err := errors.Join(yaml.Unmarshal([]byte(actions[1]), &workflow), yaml.Unmarshal([]byte(ci[1]), &pipeline)); err != nil {
 		t.Fatal(err)
 	}
 
-	administer(setup)
-	job(inJob, "apps/deploy by main", onGitHub("main", audience)...)
+	administer(prerequisites[0])
+	administer(actions[0])
 	step, jetonURL := workflow.Jobs["deploy"].Steps[0].Run, workflow.Env["JETON_URL"]
 	job(step, "apps/deploy by main", onGitHub("main", jetonURL)...)
 	job(step, "[ref]", onGitHub("feature", jetonURL)...)
 
-	administer(blocks[2][1])
+	administer(ci[0])
 	deploy := pipeline["deploy"]
 	job(deploy.Script, "apps/deploy by pipeline",
 		"JETON_URL="+deploy.Variables["JETON_URL"], "JETON_JWT="+gitlab.Sign(gitlab.GitLab(deploy.IDTokens["JETON_JWT"].Aud)))
@@ -148,6 +147,20 @@ func followManual(t *testing.T, dir string) {
 	administer("jeton trust delete apps/deploy main")
 	job(call, "status 401")
 	job(step, "cannot log in", onGitHub("main", audience)...)
+}
+
+// blocksOf returns the code blocks of one section. It reduces a transcript to its commands.
+func blocksOf(page []byte, heading string) (blocks []string) {
+	_, section, _ := strings.Cut(string(page), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, block := range regexp.MustCompile("(?s)```(\\w+)\n(.*?)```").FindAllStringSubmatch(section, -1) {
+		text := block[2]
+		if block[1] == "console" {
+			text = regexp.MustCompile(`(?m)^(?:\$ (.*)|.*)$`).ReplaceAllString(text, "$1")
+		}
+		blocks = append(blocks, text)
+	}
+	return blocks
 }
 
 // serveHosts serves the issuers, a load balancer before the node and a protected service. It returns
