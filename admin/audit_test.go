@@ -46,7 +46,7 @@ func TestARefusedNodeIsAudited(t *testing.T) {
 }
 
 func TestEveryOperationOnTheClusterIsAuditedWithItsUser(t *testing.T) {
-	page, err := os.ReadFile("../docs/security/audit.md")
+	page, err := os.ReadFile("../docs/reference/audit.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func TestEveryOperationOnTheClusterIsAuditedWithItsUser(t *testing.T) {
 			t.Errorf("events %q, want %s", changes, c.want)
 		}
 		if name, _, _ := strings.Cut(c.want, " "); !strings.Contains(string(page), "`"+name+"`") {
-			t.Errorf("docs/security/audit.md does not have %s", name)
+			t.Errorf("docs/reference/audit.md does not have %s", name)
 		}
 	}
 }

@@ -173,7 +173,7 @@ func TestEveryUseCaseAuditsItsAuthorization(t *testing.T) {
 }
 
 func TestTheDocumentedTableHasEveryChange(t *testing.T) {
-	page, err := os.ReadFile("../docs/security/audit.md")
+	page, err := os.ReadFile("../docs/reference/audit.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -202,7 +202,7 @@ func TestTheDocumentedTableHasEveryChange(t *testing.T) {
 	}
 	for name := range changes {
 		if !strings.Contains(string(page), "`"+name+"`") {
-			t.Errorf("docs/security/audit.md does not have %s", name)
+			t.Errorf("docs/reference/audit.md does not have %s", name)
 		}
 	}
 }

@@ -83,7 +83,7 @@ func TestASentenceNamesTheWorkloadAndWhyItsJWTWasRefused(t *testing.T) {
 }
 
 func TestEveryDocumentedChangeHasASentence(t *testing.T) {
-	page, err := os.ReadFile("../../docs/security/audit.md")
+	page, err := os.ReadFile("../../docs/reference/audit.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -99,7 +99,7 @@ func TestEveryDocumentedChangeHasASentence(t *testing.T) {
 		}
 	}
 	if documented != len(deeds) {
-		t.Errorf("docs/security/audit.md has %d changes, and deeds has %d", documented, len(deeds))
+		t.Errorf("docs/reference/audit.md has %d changes, and deeds has %d", documented, len(deeds))
 	}
 }
 
