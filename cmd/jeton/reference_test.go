@@ -51,7 +51,7 @@ func reference(root *cobra.Command) string {
 			}
 		}
 	}
-	return referenceHead + table.String() + "\n## Connection flags\n\n```text\n" + shared.FlagUsages() + "```\n" + sections.String()
+	return referenceHead + table.String() + "\n## Connection flags\n\n```text\n" + cli.FlagUsages(shared) + "```\n" + sections.String()
 }
 
 // describeCommand writes the help of cmd and of the commands below it. It only names the shared flags.
@@ -65,7 +65,7 @@ func describeCommand(page *strings.Builder, cmd *cobra.Command, heading string, 
 			own.AddFlag(f)
 		}
 	})
-	parts := []string{cmd.Long, cmd.Example, own.FlagUsages()}
+	parts := []string{cmd.Long, cmd.Example, cli.FlagUsages(own)}
 	if !cmd.HasSubCommands() {
 		parts = append([]string{cmd.UseLine()}, parts...)
 	}

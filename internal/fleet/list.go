@@ -103,7 +103,7 @@ func (b *builder) lostGuard(id, service, host string, lastContact int64) *Instan
 	return b.gone[id]
 }
 
-// addRows adds whoever may admit revoked callers.
+// addRows adds the instances that may admit revoked callers.
 func (b *builder) addRows(exposures []outage.Exposure) {
 	until, bySession := outage.Pending{}, map[string]string{}
 	for _, e := range exposures {

@@ -55,7 +55,7 @@ func refuseForIngress(v values) error {
 	case v.TrustedProxies != nil:
 		return errors.New("--trusted-proxies is not available for ingress-nginx: set use-forwarded-headers and proxy-real-ip-cidr in the controller's ConfigMap")
 	case v.Upstreams[0].TLS:
-		return errors.New("--service must be http for ingress-nginx, which does not verify the service's certificate")
+		return errors.New("--upstream must be http for ingress-nginx, which does not verify the service's certificate")
 	case len(v.ID) > 63:
 		return errors.New("--host is too long for the name of a Kubernetes object")
 	}

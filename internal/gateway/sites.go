@@ -128,7 +128,7 @@ func (v *values) arrange(sites []site) {
 
 // requiredSites returns the sites of --require: one for each host.
 func (v *values) requiredSites(k kind, o Options) (sites []site, err error) {
-	service, err := parseUpstream("--service", o.Service)
+	service, err := parseUpstream("--upstream", o.Service)
 	if err != nil {
 		return nil, err
 	}

@@ -181,7 +181,7 @@ func (o Options) check(k kind) (v values, err error) {
 func (v values) conflict(k kind, o Options) error {
 	switch {
 	case o.Pattern != "" && (o.Require != nil || o.Service != "" || o.Hosts != nil):
-		return errors.New("--services excludes --require, --service and --host: each service has its own rules, upstream and url")
+		return errors.New("--services excludes --require, --upstream and --host: each service has its own rules, upstream and url")
 	case v.Services && v.Public != "":
 		return errors.New("--public is not for services: list the paths under public in the service's record")
 	case o.Timeout < 0 || o.Timeout%time.Second != 0 || o.Timeout > 24*24*time.Hour:

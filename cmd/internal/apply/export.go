@@ -16,6 +16,7 @@ import (
 	"jeton/client"
 	"jeton/internal/resource"
 	"jeton/internal/text/safetext"
+	"jeton/internal/text/yamltext"
 )
 
 // Export returns a file that applies to the cluster without a change. With namespaces, it has
@@ -84,6 +85,38 @@ func ExportRecord(row *resource.Kind, name string, body resource.Body, comment [
 	file := add(mapping(), row.Plural(), add(mapping(), name, objectNode(decode(data), keysOf(Kind(row.Name)))))
 	file.HeadComment = strings.Join(comment, "\n")
 	return encode(file)
+}
+
+// AsJSON returns an exported file as JSON.
+func AsJSON(file []byte) ([]byte, error) {
+	top, err := yamltext.Parse(string(file))
+	if err != nil {
+		return nil, err
+	}
+	var b bytes.Buffer
+	err = json.Indent(&b, []byte(nodeJSON(top)+"\n"), "", "  ")
+	return safetext.JSON(b.Bytes()), err
+}
+
+// nodeJSON keeps the order of keys and the spelling of numbers, which decoding would lose.
+func nodeJSON(n *yaml.Node) string {
+	var items []string
+	for _, below := range n.Content {
+		items = append(items, nodeJSON(below))
+	}
+	switch {
+	case n.Kind == yaml.MappingNode:
+		var members []string
+		for pair := range slices.Chunk(items, 2) {
+			members = append(members, pair[0]+":"+pair[1])
+		}
+		return "{" + strings.Join(members, ",") + "}"
+	case n.Kind == yaml.SequenceNode:
+		return "[" + strings.Join(items, ",") + "]"
+	case n.ShortTag() == "!!str":
+		return compact(n.Value)
+	}
+	return n.Value
 }
 
 func encode(file *yaml.Node) ([]byte, error) {

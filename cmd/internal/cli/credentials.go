@@ -44,20 +44,20 @@ type ClientFlags struct {
 }
 
 func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
-	flags.StringVar(&f.url, "url", "", "address of any node, or of several, separated by commas: if one does not answer, the next is asked (JETON_URL; default "+defaultURL+")")
+	flags.StringVar(&f.url, "url", "", "`URL` of any node, or of several, separated by commas: if one does not answer, the next is asked (JETON_URL; default "+defaultURL+")")
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
 }
 
 // RegisterNodeURL adds a second name for --url, for a command that has a --url of its own.
 func (f *ClientFlags) RegisterNodeURL(flags *pflag.FlagSet) {
-	flags.StringVar(&f.url, "node-url", "", "address of any node; 'service create' needs this name, because its --url is that of the service (JETON_URL)")
+	flags.StringVar(&f.url, "node-url", "", "`URL` of any node; in this command, --url means --service-url (JETON_URL)")
 }
 
 func (f *ClientFlags) Register(flags *pflag.FlagSet) {
 	f.RegisterAddress(flags)
-	flags.StringVar(&f.user, "user", "", "user name (JETON_USER; default elastic when there is a password)")
+	flags.StringVar(&f.user, "user", "", "`name` of the user (JETON_USER; default elastic when there is a password)")
 	flags.StringVar(&f.PasswordFile, "password-file", "", "`file` with the user's password, - for stdin (JETON_PASSWORD; a terminal is asked)")
-	flags.StringVar(&f.token, "token", "", "bearer token; others may see it in the list of processes (JETON_TOKEN)")
+	flags.StringVar(&f.token, "token", "", "bearer `token`; others may see it in the list of processes (JETON_TOKEN)")
 	flags.StringVar(&f.TokenFile, "token-file", "", "`file` with a bearer token, - for stdin")
 	for _, name := range []string{"token", "token-file", "user", "password-file"} {
 		f.credentials = append(f.credentials, flags.Lookup(name))

@@ -37,19 +37,13 @@ func WithExtra(args []string, n int, separator string) string {
 	return strings.Join(shown, separator)
 }
 
-// UnknownCommand is like unexpected, but shows a word that resembles a command of cmd.
-func UnknownCommand(cmd *cobra.Command, word string) string {
-	cmd.SuggestionsMinimumDistance = 3
-	if len(cmd.SuggestionsFor(word)) > 0 {
-		return word
-	}
-	return unexpected(word)
-}
-
 var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
 
 // ParseError words an error of cobra or pflag without the values that they would repeat.
 func ParseError(cmd *cobra.Command, err error) string {
+	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 { // its flags are unknown for that reason
+		return unknownCommand(cmd, words[0])
+	}
 	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		if e.GetSpecifiedShortnames() != "" {
 			return fmt.Sprintf("unknown flag: -%.1s; put -- before a name that begins with a dash", e.GetSpecifiedName())
@@ -70,11 +64,7 @@ func ParseError(cmd *cobra.Command, err error) string {
 	if !unknown || notQuoted != nil {
 		return err.Error()
 	}
-	message := "unknown command " + strconv.Quote(UnknownCommand(cmd, word)) + rest[len(quoted):]
-	if !cmd.HasSubCommands() {
-		message += ", which takes no arguments"
-	}
-	return message
+	return unknownCommand(cmd, word)
 }
 
 // errorText makes the message of a failed command safe for a terminal and for a log.

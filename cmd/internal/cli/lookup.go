@@ -10,22 +10,8 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	jetonclient "jeton/client"
 )
-
-// AccountArg checks the form of the first argument, NAMESPACE/SERVICE.
-func AccountArg(_ *cobra.Command, args []string) error {
-	if len(args) == 0 {
-		return nil
-	}
-	namespace, service, _ := strings.Cut(args[0], "/")
-	if namespace == "" || service == "" || strings.Contains(service, "/") {
-		return UsageErrorf("the account must have the form NAMESPACE/SERVICE, such as apps/ci")
-	}
-	return nil
-}
 
 // Account returns one account. The error is a *MissingError if it does not exist.
 func (c *Client) Account(ctx context.Context, name string) (jetonclient.Account, error) {
@@ -56,8 +42,11 @@ func (c *Client) Missing(kind, name string) error {
 	if kind == "account" && strings.HasPrefix(name, "elastic/") { // reserved for built-in accounts
 		return &MissingError{kind, name, "list those that do with: " + c.Command("jeton account list", "--all")}
 	}
-	return &MissingError{kind, name, "create it with: " + c.Command("jeton "+strings.ReplaceAll(kind, " ", "-")+" create", "", name)}
+	return &MissingError{kind, name, "create it with: " + c.Command(CommandOf(kind)+" create", "", name)}
 }
+
+// CommandOf returns the command that manages a kind of thing, such as "role mapping".
+func CommandOf(kind string) string { return "jeton " + strings.ReplaceAll(kind, " ", "-") }
 
 // MissingOr returns the *MissingError of the lookup if err, from a request about the same name,
 // may have that reason.

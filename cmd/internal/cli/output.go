@@ -22,6 +22,7 @@ import (
 type Choice struct {
 	Value   string
 	Choices []string
+	first   []string // other words for the first choice
 }
 
 func (c *Choice) String() string { return c.Value }
@@ -29,6 +30,9 @@ func (c *Choice) String() string { return c.Value }
 func (c *Choice) Type() string { return strings.Join(c.Choices, "|") }
 
 func (c *Choice) Set(text string) error {
+	if slices.Contains(c.first, text) {
+		text = c.Choices[0]
+	}
 	if !slices.Contains(c.Choices, text) {
 		return fmt.Errorf("must be one of %s", strings.Join(c.Choices, ", "))
 	}
@@ -41,7 +45,7 @@ type APITime string
 
 func (t *APITime) String() string { return string(*t) }
 
-func (t *APITime) Type() string { return "time" }
+func (t *APITime) Type() string { return "duration" }
 
 func (t *APITime) Set(text string) error {
 	if _, err := timevalue.Parse("", text); err != nil {
@@ -57,10 +61,17 @@ func (t APITime) Duration() time.Duration {
 	return d
 }
 
-// OutputFlag adds -o. The first choice is the default.
-func OutputFlag(flags *pflag.FlagSet, choices ...string) *Choice {
-	c := &Choice{choices[0], choices}
+// OutputFlag adds -o, which takes text and json in every command. The word table means text too, and so does
+// textIs, such as pem for a command that prints certificates.
+func OutputFlag(flags *pflag.FlagSet, textIs ...string) *Choice {
+	c := &Choice{"text", []string{"text", "json"}, append(textIs, "table")}
 	flags.VarP(c, "output", "o", "output format")
+	return c
+}
+
+// WithCSV lets -o take csv too.
+func (c *Choice) WithCSV() *Choice {
+	c.Choices = append(c.Choices, "csv")
 	return c
 }
 
@@ -106,6 +117,18 @@ func (t Table) Write(w io.Writer) error {
 		}
 	}
 	return tw.Flush()
+}
+
+// Details are the labels and values of one record. Those without a value are not written.
+type Details [][2]string
+
+func (d Details) Write(w io.Writer) error {
+	for _, line := range d {
+		if line[1] != "" {
+			fmt.Fprintf(w, "%-12s %s\n", line[0], Visible(line[1]))
+		}
+	}
+	return nil
 }
 
 func WriteJSON(w io.Writer, v any) error {

@@ -49,6 +49,7 @@ type Program struct {
 // Execute runs the command that args name, and returns the exit code. The end of ctx acts like SIGTERM.
 func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []string) int {
 	root.SilenceErrors, root.SilenceUsage = true, true
+	root.SetUsageTemplate(usageTemplate)
 	root.PersistentPreRun = func(*cobra.Command, []string) { p.parsed = true }
 	p.args = args
 	words := []string{}
@@ -113,13 +114,10 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 // Group makes a command that only holds other commands.
 func (p *Program) Group(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(commands...)
+	cmd.Use += " COMMAND"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			var names []string
-			for _, c := range cmd.Commands() {
-				names = append(names, c.Name())
-			}
-			return UsageErrorf("unknown command %q for %q, which has: %s", args[0], cmd.CommandPath(), strings.Join(names, ", "))
+			return UsageErrorf("unknown command") // ParseError says more
 		}
 		fmt.Fprint(p.Stderr, cmd.UsageString(), "\n")
 		return UsageErrorf("a command is missing")

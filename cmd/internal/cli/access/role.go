@@ -19,8 +19,6 @@ import (
 	"jeton/security/account"
 )
 
-const maxRoleFile = 16 << 20
-
 // roleInfo is a role in the output of -o json.
 type roleInfo struct {
 	Name       string          `json:"name"`
@@ -48,112 +46,15 @@ func (r roleInfo) row() []string {
 
 func RoleCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
-	cmd := p.Group(&cobra.Command{Use: "role", Short: "Create, list and delete the cluster's roles"},
-		roleCreateCommand(p, &f),
+	cmd := p.Group(&cobra.Command{Use: "role", Short: "Manage the roles (RBAC) of users and service accounts"},
+		roleWriteCommand(p, &f, record.Create),
 		roleListCommand(p, &f),
 		roleShowCommand(p, &f),
+		roleWriteCommand(p, &f, record.Update),
 		roleDeleteCommand(p, &f),
 	)
 	f.Register(cmd.PersistentFlags())
 	return cmd
-}
-
-func roleCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	var applications []string
-	var delegation account.Delegation
-	var file string
-	var replace bool
-	cmd := &cobra.Command{
-		Use:   "create NAME",
-		Short: "Create a role",
-		Long: `Create a role, by default one without privileges: a gateway can ask for the role itself.
-With --application, it also has privileges in applications of yours, which you name as you
-like:
-
-    jeton role create inventory-read --application inventory:read
-
-With --manage, its holders manage some service accounts and their credentials themselves:
-
-    jeton role create shop-admin --manage 'shop/*' --may-grant 'shop-*'
-
-For all other privileges, such as those in the cluster itself, write the role as JSON:
-
-    echo '{"cluster":["monitor"]}' > role.json
-    jeton role create watcher --file role.json`,
-		Args: cobra.ExactArgs(1),
-	}
-	cmd.Flags().StringArrayVar(&applications, "application", nil, "`APPLICATION:PRIVILEGE[,PRIVILEGE]` on all resources; repeat it for several applications")
-	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
-	cmd.Flags().StringSliceVar(&delegation.Roles, "may-grant", nil, "`pattern` of the roles that they may give to those accounts; may be repeated")
-	cmd.Flags().StringVar(&file, "file", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
-	cmd.Flags().BoolVar(&replace, "replace", false, "replace a role that exists")
-	cmd.PreRunE = func(*cobra.Command, []string) error {
-		if file != "" && len(applications) > 0 {
-			return cli.UsageErrorf("give --application or --file, not both")
-		}
-		if err := checkDelegationFlags(cmd, delegation); err != nil {
-			return err
-		}
-		if file == "" && cmd.Flags().Changed("file") { // such as an unset variable
-			return cli.UsageErrorf("the value of --file is empty; leave the flag out to create a role without privileges")
-		}
-		return nil
-	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		role, err := roleOfFlags(args[0], applications, delegation)
-		settings := role.Settings()
-		if err == nil && file != "" {
-			// It is sent as it was written, so that the node finds its mistakes.
-			if settings, err = p.ReadJSONObject(file, maxRoleFile, `{"cluster":["monitor"]}`); err != nil {
-				err = fmt.Errorf("--file: %w", err)
-			}
-		}
-		if err != nil {
-			return err
-		}
-		result, err := record.Create(ctx, p, c, jetonclient.RoleKind, args[0], replace, func(jetonclient.Fields) (json.Marshaler, error) { return settings, nil })
-		if err != nil {
-			return err
-		}
-		return p.Changed(output, args[0], result)
-	})
-	return cmd
-}
-
-func roleOfFlags(name string, applications []string, delegation account.Delegation) (jetonclient.Role, error) {
-	role := jetonclient.Role{Name: name}
-	for _, text := range applications {
-		application, privileges, _ := strings.Cut(text, ":")
-		if application == "" || privileges == "" {
-			return role, cli.UsageErrorf("--application must have the form APPLICATION:PRIVILEGE, such as inventory:read")
-		}
-		role.Applications = append(role.Applications, jetonclient.ApplicationPrivileges{Application: application, Privileges: strings.Split(privileges, ","), Resources: []string{"*"}})
-	}
-	if len(delegation.Names) == 0 {
-		return role, nil
-	}
-	global, err := json.Marshal(delegation.Global())
-	role.Other = map[string]json.RawMessage{"global": global}
-	return role, err
-}
-
-func checkDelegationFlags(cmd *cobra.Command, d account.Delegation) error {
-	given := cmd.Flags().Changed
-	switch {
-	case !given("manage") && !given("may-grant"):
-		return nil
-	case given("file"):
-		return cli.UsageErrorf("give --manage or --file, not both")
-	case len(d.Names) == 0:
-		return cli.UsageErrorf("name the accounts that the role manages, as in --manage 'shop/*'")
-	}
-	for _, pattern := range d.Names {
-		if !strings.ContainsAny(pattern, "/*?") {
-			return cli.UsageErrorf("--manage %s matches no account, because their names have the form NAMESPACE/SERVICE; for a whole namespace, add /*", cli.Visible(pattern))
-		}
-	}
-	return nil
 }
 
 func roleListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
@@ -165,7 +66,7 @@ func roleListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Args:  cobra.NoArgs,
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "include built-in roles")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		list := cli.NewListing(p.Stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
 		roles := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
@@ -199,7 +100,7 @@ func roleShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Short: "Print a role as JSON, as 'jeton role create --file' takes it",
 		Args:  cobra.ExactArgs(1),
 	}
-	cli.OutputFlag(cmd.Flags(), "json")
+	cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		descriptor, err := c.Role(ctx, args[0])
 		if err != nil {
@@ -216,7 +117,7 @@ func roleDeleteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Short: "Delete a role: accounts and users that have it are named, and lose its privileges at once",
 		Args:  cobra.ExactArgs(1),
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		err := c.Explained(c.API.DeleteRole(ctx, args[0]))
 		if errors.Is(err, jetonclient.ErrNotFound) {

@@ -19,14 +19,15 @@ func UserCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	cmd := p.Group(&cobra.Command{
 		Use:   "user",
-		Short: "Create, list, disable and delete the cluster's users",
+		Short: "Manage local users, and list or disable SSO users",
 		Long: `Create, list, disable and delete the cluster's users, whom every node accepts. These commands also
 manage the people who sign in through an identity provider. For machines and programs use
 service accounts: 'jeton account'.`,
 	},
-		userCreateCommand(p, &f),
+		userWriteCommand(p, &f, record.Create),
 		userListCommand(p, &f),
 		userShowCommand(p, &f),
+		userWriteCommand(p, &f, record.Update),
 		userPasswordCommand(p, &f),
 		userChangeCommand(p, &f, enableUser),
 		userChangeCommand(p, &f, disableUser),
@@ -73,29 +74,34 @@ func newPassword(p *cli.Program, user, file string) (password string, err error)
 	return password, err
 }
 
-func userCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+func userWriteCommand(p *cli.Program, f *cli.ClientFlags, verb record.Verb) *cobra.Command {
 	var file string
-	var replace bool
+	w := &record.Writing{Verb: verb}
 	cmd := &cobra.Command{
-		Use:   "create NAME",
+		Use:   string(verb) + " NAME",
 		Short: "Create a user",
 		Long:  "Create a user. " + newPasswordHelp,
 		Args:  cobra.ExactArgs(1),
 	}
 	roleValues := cli.RoleFlag(cmd.Flags(), "user")
-	cmd.Flags().StringVar(&file, "new-password-file", "", "`file` with the new password, - for stdin")
-	cmd.Flags().BoolVar(&replace, "replace", false, "change a user who exists: the roles, if you give them")
+	if verb == record.Create {
+		cmd.Flags().StringVar(&file, "new-password-file", "", "`file` with the new password, - for stdin")
+	} else {
+		cmd.Short, cmd.Long = "Change the roles of a local user", `Change the roles of a local user. --role replaces all of them, and --role '' removes them.
+SSO users get their roles from 'jeton role-mapping'.`
+	}
+	w.Register(cmd, "if the user exists already, change their roles as 'jeton user update' does")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
-		if replace && file != "" {
+		if w.Replace && file != "" {
 			return cli.UsageErrorf("--replace keeps the password; change it with: %s",
 				shell.CommandWithFlags("jeton user password", strings.TrimSpace("--new-password-file "+shell.Quote(file)+" "+f.Words()), args[0]))
 		}
 		return nil
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		u, err := getUser(ctx, c, args[0])
-		result, err := record.CreatedOrReplaced("user", args[0], replace, err)
+		result, err := w.Expected("user", args[0], err)
 		if err != nil {
 			return err
 		}
@@ -115,7 +121,7 @@ func userCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 			}
 			// Somebody may have created the user while this command waited for the password.
 			_, err = getUser(ctx, c, args[0])
-			if _, err := record.CreatedOrReplaced("user", args[0], false, err); err != nil {
+			if _, err := (&record.Writing{Verb: record.Create}).Expected("user", args[0], err); err != nil {
 				return err
 			}
 		}
@@ -166,7 +172,7 @@ func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Short: "List the users, and the people who have signed in",
 		Args:  cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
+	output := cli.OutputFlag(cmd.Flags()).WithCSV()
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES", "LAST SIGN-IN" + cli.OptionalColumn}, listedUser.row)
 		if output.Value == "csv" {
@@ -199,7 +205,7 @@ If you do not know any password, use 'jeton reset-password' on a node's machine.
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&file, "new-password-file", "", "`file` with the new password, - for stdin")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		password, err := newPassword(p, args[0], file)
 		if err != nil {
@@ -213,7 +219,7 @@ If you do not know any password, use 'jeton reset-password' on a node's machine.
 func userChangeCommand(p *cli.Program, f *cli.ClientFlags, change userChange) *cobra.Command {
 	cmd := &cobra.Command{Use: change.verb + " NAME", Short: change.short, Long: change.short + ".\n" + change.long + "\n\n" + nameHelp, Args: cobra.ExactArgs(1)}
 	local := localFlag(cmd)
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		principal := args[0]
 		person, err := findPerson(ctx, c, "jeton user "+change.verb, principal, *local)

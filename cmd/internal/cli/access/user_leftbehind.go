@@ -21,7 +21,7 @@ func userLeftBehindCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Long: `List the credentials that outlive the access of a user or a person, with the commands that
 replace them. 'jeton user disable' and 'jeton user delete' print the same list.
 
-It has the service tokens whose value they were given, the users whose password they set, and
+It has the service tokens whose secret they were given, the users whose password they set, and
 the trusts, issuers, role mappings, services, accounts and join tokens that they created or
 changed. It follows these to what was created with them, and ends with what it cannot know.
 
@@ -30,7 +30,7 @@ or --local for a user.`,
 		Args: cobra.ExactArgs(1),
 	}
 	local := localFlag(cmd)
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		if *local {
 			args[0] = person.LocalPrefix + args[0]
@@ -94,8 +94,8 @@ func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) str
 		b.WriteString("An entry with \"through\" may also be the work of others who use that account or user.\n")
 	}
 	if len(left.Credentials) > 0 && left.Credentials[0].Kind == "service_token" { // tokens come first
-		b.WriteString("Each rotation, as it is shown, ends the value that they know at once. With --grace 0, the token's callers fail until they have the new value.\n" +
-			"A rotation prints the new value, unless you add --output-file FILE.\n")
+		b.WriteString("Each rotation, as it is shown, ends the secret that they know at once. With --grace 0, the token's callers fail until they have the new secret.\n" +
+			"A rotation prints the new secret, unless you add --output-file FILE.\n")
 	}
 	if len(left.Unknown) == 0 {
 		return b.String() + "This node omits role mappings, issuers, changes to the records of others, and what was created with these credentials; upgrade the nodes.\n"

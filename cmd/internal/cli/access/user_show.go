@@ -17,7 +17,7 @@ func userShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Args:  cobra.ExactArgs(1),
 	}
 	local := localFlag(cmd)
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		person, err := findPerson(ctx, c, "jeton user show", args[0], *local)
 		if err != nil {

@@ -23,7 +23,7 @@ shows the groups of the last sign-in, and the role mappings that give each role.
 		Args: cobra.NoArgs,
 	}
 	f.Register(cmd.Flags())
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		me, err := c.API.WhoAmI(ctx)
 		if err != nil {

@@ -33,7 +33,7 @@ func ApplyCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	var o applyOptions
 	cmd := &cobra.Command{
-		Use:   "apply -f FILE|DIR",
+		Use:   "apply -f FILE|DIRECTORY",
 		Short: "Make roles, role mappings, issuers, accounts, trusts and services match YAML files",
 		Long: `Make roles, role mappings, issuers, accounts, trusts and services match YAML files, which
 hold no secret:
@@ -70,7 +70,7 @@ files have the section role_mappings.`,
 	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
 	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens; in those of the files' services, delete all other services; if the files have role_mappings, delete all other role mappings")
 	flags.BoolVarP(&o.yes, "yes", "y", false, "do not ask before pruning, or before cutting off a recent caller")
-	o.output = cli.OutputFlag(flags, "text", "json")
+	o.output = cli.OutputFlag(flags)
 	f.Register(flags)
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error { return runApply(ctx, p, c, o) })
 	return cmd
@@ -226,9 +226,10 @@ func ExportCommand(p *cli.Program) *cobra.Command {
 a file that 'jeton apply' applies without a change. With namespaces, print only their
 accounts, trusts and services.
 
-The file holds no token, password or user, so it is not a backup: see 'jeton backup save'.`,
+The file is YAML, unless you give -o json. It holds no token, password or user, so it is not a
+backup: see 'jeton backup save'.`,
 	}
-	cli.OutputFlag(cmd.Flags(), "yaml")
+	output := cli.OutputFlag(cmd.Flags(), "yaml")
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, namespaces []string) error {
 		defer limitMemory()()
@@ -240,6 +241,9 @@ The file holds no token, password or user, so it is not a backup: see 'jeton bac
 			namespaces[i] = strings.TrimSuffix(namespace, "/*") // as in a delegation
 		}
 		file, err := apply.Export(actual, namespaces)
+		if err == nil && output.Value == "json" {
+			file, err = apply.AsJSON(file)
+		}
 		if err != nil {
 			return err
 		}

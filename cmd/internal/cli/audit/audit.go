@@ -29,29 +29,35 @@ func AuditCommand(p *cli.Program) *cobra.Command {
 each node that may lack events, and says before which time.
 
     jeton audit --only changes --since 24h
-    jeton audit --account apps/ci --token-name build
+    jeton audit --token-name apps/ci/build
     jeton audit --service shop/orders --only refusals`,
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
 	f.Register(flags)
-	flags.StringVar(&account, "account", "", "events by or about this account or user; the `name` may have * and ?")
-	flags.StringVar(&tokenName, "token-name", "", "events by or about the service token with this `name`")
-	flags.StringVar(&service, "service", "", "calls and changes of this service; the `name` may have * and ?")
+	flags.StringVar(&account, "account", "", "events by or about this `account` or user; the name may have * and ?")
+	flags.StringVar(&tokenName, "token-name", "", "events by or about the service token with this `name`, such as host1 or shop/web/host1")
+	flags.StringVar(&service, "service", "", "calls and changes of this `service`; the name may have * and ?")
 	flags.StringVar(&requestID, "request", "", "events of the request whose response had this `id` in X-Request-Id")
 	flags.StringVar(&action, "action", "", "events whose action contains this `text`, such as delete_service_token")
 	flags.Var(only, "only", "only changes, refusals, or changes whose outcome is unknown")
 	flags.Var(&since, "since", "events from this time on: an age such as 2h, or '2026-05-04 13:00' in local time")
 	flags.Var(&until, "until", "events up to this time")
-	flags.IntVar(&limit, "limit", 100, "how many events to print at most")
-	output := cli.OutputFlag(flags, "table", "json")
+	flags.IntVar(&limit, "limit", 100, "highest `number` of events to print")
+	output := cli.OutputFlag(flags)
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		// --token is the caller's own credential in every command, and easily taken for a filter.
 		if own := flags.Lookup("token"); own != nil && own.Changed && len(own.Value.String()) < 20 {
 			return cli.UsageErrorf("--token is your own credential; to see the events of a token, give --token-name")
 		}
 		if slices.ContainsFunc([]string{account, tokenName, service, requestID, action}, token.HasSecret) {
-			return cli.UsageErrorf("a filter has the value of a token, and takes only names; find them with: jeton token inspect --value-file -")
+			return cli.UsageErrorf("a filter has the secret of a token, and takes only names; find them with: jeton token inspect --value-file -")
+		}
+		if name := cli.SplitName([]string{tokenName}); len(name) == 2 {
+			if account != "" && account != name[0] {
+				return cli.UsageErrorf("--token-name has a different account from --account: leave --account out")
+			}
+			account, tokenName = name[0], name[1]
 		}
 		if limit < 1 {
 			return cli.UsageErrorf("--limit must be at least 1")

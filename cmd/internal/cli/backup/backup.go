@@ -170,7 +170,7 @@ func backupInspectCommand(p *cli.Program) *cobra.Command {
 		Short: "Check a backup and show what it contains, without a node",
 		Args:  cobra.ExactArgs(1),
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(_ *cobra.Command, args []string) error {
 		f, err := openBackup(p, args[0])
 		if err != nil {

@@ -41,7 +41,7 @@ It names the renewable tokens that fell due since the backup, and says which nee
 	cmd.Flags().StringVar(&r.ID, "id", "", "name of the restore; use the same name to repeat it safely (default a random one)")
 	cmd.Flags().BoolVar(&r.BringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what the restore would do, and change nothing")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		if args[0] == "-" && (r.passphraseFile == "-" || f.PasswordFile == "-" || f.TokenFile == "-") {
 			return cli.UsageErrorf("the backup and a secret cannot both come from stdin: give one of them in a file")
@@ -151,7 +151,7 @@ func adviseAfterRestore(w io.Writer, r jetonclient.Restore) {
 	}
 	if l := r.DueTokens.Expired; l.Total > 0 {
 		fmt.Fprintf(w, "These renewable tokens have expired since the backup, so their holders are locked out. Within a week, run "+
-			"'jeton token rotate NAMESPACE/SERVICE NAME' for each, and deliver the new value: %s\n", tokenNames(l, len(l.Names)))
+			"'jeton token rotate ACCOUNT/NAME' for each, and deliver the new secret: %s\n", tokenNames(l, len(l.Names)))
 	}
 }
 

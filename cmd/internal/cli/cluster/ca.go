@@ -13,12 +13,14 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/fleet"
+	"jeton/internal/text/safetext"
 )
 
 func CACommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	cmd := p.Group(&cobra.Command{Use: "ca", Short: "Show and replace the cluster's own certificate authority"},
 		caStatusCommand(p, &f),
+		caCertCommand(p, &f),
 		caRotateCommand(p, &f),
 	)
 	f.Register(cmd.PersistentFlags())
@@ -30,13 +32,30 @@ func getCA(ctx context.Context, c *cli.Client) (jetonclient.CA, error) {
 	return ca, c.Explained(err)
 }
 
+func caCertCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "cert",
+		Short: "Print the CA's certificate for clients; during a rotation, print both CAs'",
+		Args:  cobra.NoArgs,
+	}
+	output := cli.OutputFlag(cmd.Flags(), "pem")
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+		ca, err := getCA(ctx, c)
+		if err != nil {
+			return err
+		}
+		return p.Print(output, ca, cli.Text(safetext.Lines(ca.Certificates)))
+	})
+	return cmd
+}
+
 func caStatusCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show the cluster's CA, the nodes' certificates, and what a rotation waits for",
 		Args:  cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		view, err := getCA(ctx, c)
 		if err != nil {
@@ -105,7 +124,7 @@ previous CA. The cluster does this by itself: the command only waits until it is
 done, and you may interrupt it.
 
 With --prepare, the cluster does only the first step. Give clients and gateways both
-certificates, from 'jeton node ca', and reload each gateway. Then continue with
+certificates, from 'jeton ca cert', and reload each gateway. Then continue with
 'jeton ca rotate'. A gateway that has not loaded the new CA fails every request.
 
 Before the switch, the command names the guards and proxies that lack the new CA. It
@@ -118,7 +137,7 @@ proxies of earlier releases.`,
 	cmd.Flags().BoolVar(&ifReady, "if-ready", false, "do not switch unless every guard and proxy is known to trust the new CA")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before a switch for which guards or proxies are not ready")
 	cmd.Flags().DurationVar(&timeout, "timeout", timeout, "how long to wait until the rotation is done")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		if prepare && ifReady {
 			return cli.UsageErrorf("--prepare does not switch, so leave out --if-ready until the second step")
@@ -149,7 +168,7 @@ func confirmSwitch(ctx context.Context, p *cli.Program, c *cli.Client, ifReady, 
 	if err := readiness.Write(p.Stderr); err != nil || readiness.Ready() {
 		return err
 	}
-	advice := "give them the certificates from `jeton node ca`"
+	advice := "give them the certificates from `jeton ca cert`"
 	if ca.Stage == "idle" {
 		advice = "run `jeton ca rotate --prepare`, and " + advice
 	}
@@ -221,9 +240,9 @@ func (w *caWaiter) poll(ctx context.Context) (done bool, err error) {
 	}
 	switch {
 	case w.prepare && view.Stage == "prepared" && !waits:
-		return true, w.Print(w.output, view, cli.Text("every node trusts the next CA; give clients and gateways the certificates from `jeton node ca`, reload the gateways, then continue with `jeton ca rotate`\n"))
+		return true, w.Print(w.output, view, cli.Text("every node trusts the next CA; give clients and gateways the certificates from `jeton ca cert`, reload the gateways, then continue with `jeton ca rotate`\n"))
 	case !w.prepare && w.replaced(view):
-		return true, w.Print(w.output, view, cli.Text("the cluster's CA is now "+shortFingerprint(currentCA(view))+"; give clients and gateways its certificate, from `jeton node ca`, and reload the gateways\n"))
+		return true, w.Print(w.output, view, cli.Text("the cluster's CA is now "+shortFingerprint(currentCA(view))+"; give clients and gateways its certificate, from `jeton ca cert`, and reload the gateways\n"))
 	}
 	w.progress(view)
 	return false, nil

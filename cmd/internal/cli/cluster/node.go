@@ -14,12 +14,13 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
-	"jeton/internal/text/safetext"
 	"jeton/node"
 )
 
 func NodeCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
+	ca := caCertCommand(p, &f)
+	ca.Use, ca.Hidden = "ca", true // its name in earlier releases
 	cmd := p.Group(&cobra.Command{Use: "node", Short: "Show and change the members of the cluster"},
 		nodeListCommand(p, &f),
 		nodeJoinTokenCommand(p, &f),
@@ -28,7 +29,7 @@ func NodeCommand(p *cli.Program) *cobra.Command {
 		nodeDemoteCommand(p, &f),
 		nodeLeaveCommand(p, &f),
 		nodeTransferLeadershipCommand(p, &f),
-		nodeCACommand(p, &f),
+		ca,
 	)
 	for _, client := range cmd.Commands() {
 		f.Register(client.Flags())
@@ -66,7 +67,7 @@ since its last answer to the leader. CERTIFICATE is the day on which its certifi
 expires.`,
 		Args: cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		list, err := c.API.Members(ctx)
 		if err != nil {
@@ -126,8 +127,9 @@ to stdout:
     jeton start --join-file token      # on the new node`,
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().Var(&ttl, "ttl", "how long the token is valid, such as 30m (default 24h)")
-	output := cli.OutputFlag(cmd.Flags(), "value", "json")
+	cmd.Flags().Var(&ttl, "expires", "`duration` until the token expires, such as 30m (default 24h)")
+	cli.KeepSpelling(cmd.Flags(), "ttl", "expires")
+	output := cli.OutputFlag(cmd.Flags(), "value")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		token, expires, err := c.API.CreateJoinToken(ctx, string(ttl))
 		if err != nil {
@@ -160,7 +162,7 @@ only with an empty data directory and a new token.
 ` + afterRemoval,
 		Args: cobra.ExactArgs(1),
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		if err := c.API.RemoveNode(ctx, args[0]); err != nil {
 			return c.Explained(err)
@@ -183,7 +185,7 @@ its keys and its copy of the cluster's state, but not its config directory. If y
 longer control the machine afterwards, replace cluster.join_secret on the other nodes.`,
 		Args: cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		if len(c.Nodes) > 1 {
 			return cli.UsageErrorf("give the address of one node, the one to remove, with --url")
@@ -217,7 +219,7 @@ voter. The command fails while too few of the other voters answer.`,
 
 func nodeVoteCommand(p *cli.Program, f *cli.ClientFlags, verb, role, done string, change func(*jetonclient.Client, context.Context, string) error, cmd *cobra.Command) *cobra.Command {
 	cmd.Args = cobra.ExactArgs(1)
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		result := verb + "d"
 		if member(ctx, c, args[0]).Role == role {
@@ -237,7 +239,7 @@ func nodeTransferLeadershipCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Co
 		Short: "Make a member the leader, by default the most up-to-date voter",
 		Args:  cobra.MaximumNArgs(1),
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		name, result, done := strings.Join(args, ""), "transferred", "leadership was transferred"
 		if name != "" && member(ctx, c, name).Leader {
@@ -247,23 +249,6 @@ func nodeTransferLeadershipCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Co
 			return c.Explained(err)
 		}
 		return p.ChangedTo(output, name, result, done)
-	})
-	return cmd
-}
-
-func nodeCACommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "ca",
-		Short: "Print the certificate of the cluster's own CA for clients, and during a rotation also the other CA's",
-		Args:  cobra.NoArgs,
-	}
-	output := cli.OutputFlag(cmd.Flags(), "pem", "json")
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		ca, err := getCA(ctx, c)
-		if err != nil {
-			return err
-		}
-		return p.Print(output, ca, cli.Text(safetext.Lines(ca.Certificates)))
 	})
 	return cmd
 }

@@ -40,7 +40,7 @@ Changes that the lost majority acknowledged after the last index of the chosen n
 are lost. For example, a token that was deleted then is valid again.`,
 		Args: cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.Flags().BoolVar(&confirm, "confirm", false, "make the new cluster; the previous log is kept beside the new one")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
@@ -131,7 +131,7 @@ func recoverNode(ctx context.Context, p *cli.Program, dir string, logger *slog.L
 The new cluster may have changes that were never acknowledged. It lacks those that the
 lost majority acknowledged after this disk's last index: a token that was deleted then,
 or a password that was changed, is valid again. List the tokens with
-'jeton token list NAMESPACE/SERVICE', and revoke or rotate those in doubt. For 24 hours,
+'jeton token list ACCOUNT', and revoke or rotate those in doubt. For 24 hours,
 revocations warn that a guard of the previous cluster may still admit the caller.
 
 Start the node now. Delete path.data of every other node of the previous cluster before

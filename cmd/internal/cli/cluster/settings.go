@@ -24,7 +24,7 @@ func SettingsCommand(p *cli.Program) *cobra.Command {
 
 func settingsListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{Use: "list", Short: "List the settings of the cluster", Args: cobra.NoArgs}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		all, err := c.API.Settings(ctx)
 		if err != nil {
@@ -67,7 +67,7 @@ the values of a list, and an empty value restores the default:
 The settings of one node are in its jeton.yml instead.`,
 		Args: cobra.MinimumNArgs(1),
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	values := map[string]string{}
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		for i, arg := range args {

@@ -29,14 +29,14 @@ type resetOptions struct {
 
 func ResetPasswordToolCommand(p *cli.Program) *cobra.Command {
 	cmd := ResetPasswordCommand(p)
-	cmd.Use = ResetPasswordTool + " -u USER"
+	cmd.Use = ResetPasswordTool + " -u NAME"
 	return cmd
 }
 
 func ResetPasswordCommand(p *cli.Program) *cobra.Command {
 	var o resetOptions
 	cmd := &cobra.Command{
-		Use:   "reset-password -u USER",
+		Use:   "reset-password -u NAME",
 		Short: "Reset the password of a user",
 		Long: `Set a new password for a user of the cluster, such as elastic. By default the command
 generates and prints it. With --interactive it asks for the password. Without a

@@ -48,8 +48,8 @@ func (t *serviceTokens) prepare(cmd *cobra.Command) (file string, s settings.Set
 
 func (t *serviceTokens) createCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "create NAMESPACE/SERVICE NAME",
-		Short: "Create a token in the file and print its bearer value",
+		Use:   "create ACCOUNT NAME",
+		Short: "Create a token in the file and print its secret",
 		Args:  cobra.ArbitraryArgs,
 		RunE:  t.create,
 	}
@@ -91,7 +91,7 @@ func (t *serviceTokens) create(cmd *cobra.Command, args []string) error {
 
 func (t *serviceTokens) listCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:   "list [NAMESPACE/SERVICE]",
+		Use:   "list [ACCOUNT]",
 		Short: "List the tokens in the file",
 		Args:  cobra.ArbitraryArgs,
 		RunE:  t.list,
@@ -134,7 +134,7 @@ func (t *serviceTokens) list(cmd *cobra.Command, args []string) error {
 
 func (t *serviceTokens) deleteCommand() *cobra.Command {
 	return &cobra.Command{
-		Use:        "delete NAMESPACE/SERVICE NAME",
+		Use:        "delete ACCOUNT NAME",
 		Short:      "Delete a token from the file",
 		SuggestFor: []string{"remove", "revoke"},
 		Args:       cobra.ArbitraryArgs,
@@ -161,7 +161,7 @@ func (t *serviceTokens) delete(cmd *cobra.Command, args []string) error {
 
 // parseAccountAndName parses the arguments of create and delete.
 func parseAccountAndName(cmd *cobra.Command, args []string) (*account.Account, string, error) {
-	switch {
+	switch args = cli.SplitName(args); {
 	case len(args) == 0:
 		return nil, "", toolUsageError(cmd, "Missing service-account-principal and token-name arguments")
 	case len(args) == 1:

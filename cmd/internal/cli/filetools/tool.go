@@ -48,7 +48,7 @@ type localTool struct {
 
 // complete adds the tool's flags and commands.
 func (t *localTool) complete(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
-	cmd.Args = cobra.ArbitraryArgs
+	cmd.Use, cmd.Args = cmd.Use+" COMMAND", cobra.ArbitraryArgs
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
 			return toolUsageError(cmd, "Missing command")

@@ -15,7 +15,6 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/text/wildcard"
 )
 
 // Command returns the command fleet.
@@ -31,25 +30,22 @@ func listCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "list [PATTERN]",
 		Short: "List the guards and proxies, with their hosts, versions and last contact",
 		Long: `List the guards and proxies of the accounts that you may see. A proxy has a line for
-each of its services. PATTERN, such as 'shop/*', selects by account or by service.
+each of its services. PATTERN selects by account or by service.
 
 An instance is connected, lost or forgotten. A lost one has vanished without
 shutting down. 'jeton status' says which of them need attention.`,
-		Args: cobra.MaximumNArgs(1),
+		Args: cli.SelectionArg,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		list, err := c.API.Fleet(ctx)
 		if err != nil {
 			return c.Explained(err)
 		}
-		if len(args) == 1 {
-			list.Instances = slices.DeleteFunc(list.Instances, func(i client.Instance) bool {
-				return !wildcard.Match(args[0], i.Account) && !wildcard.Match(args[0], i.Service)
-			})
-			if len(list.Instances) == 0 {
-				defer p.Notef("no account or service matches the pattern; write a whole name, or one with a star, such as 'shop/*'")
-			}
+		selected := cli.Select(args)
+		list.Instances = slices.DeleteFunc(list.Instances, func(i client.Instance) bool { return !selected.Has(i.Account) && !selected.Has(i.Service) })
+		if len(list.Instances) == 0 {
+			defer p.NoteNoMatch(selected)
 		}
 		defer p.WarnIncomplete(gaps(list))
 		return p.Print(output, list, func(w io.Writer) error { return writeList(w, list) })
@@ -126,7 +122,7 @@ removed node, also by its name, or previous-cluster after a recovery. That does 
 forget their guards.`,
 		Args: cobra.MinimumNArgs(1),
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, ids []string) error {
 		var result struct {
 			Instances []client.Instance `json:"instances"`

@@ -26,19 +26,19 @@ func GatewayCommand(p *cli.Program) *cobra.Command {
 		proxies           cli.TrustedProxies
 	)
 	cmd := &cobra.Command{
-		Use:   "gateway " + strings.Join(gateway.Names(), "|") + " (--services PATTERN | --require REQUIREMENT --service URL)",
-		Short: "Print the configuration of a gateway that asks this cluster about each request",
+		Use:   "gateway " + strings.Join(gateway.Names(), "|") + " (--services PATTERN | --require REQUIREMENT --upstream URL)",
+		Short: "Print a forward auth configuration for nginx, Envoy or another gateway",
 		Long: `Print the configuration of a gateway that lets only the callers that you name
 reach a service. The configuration goes to stdout, and the next steps to stderr:
 
     jeton gateway nginx --services '*/*'
-    jeton gateway nginx --require account=apps/ci --service http://127.0.0.1:8080
+    jeton gateway nginx --require account=apps/ci --upstream http://127.0.0.1:8080
 
 With --services, the configuration has every matching service at its url, and the
 services' rules decide. Run the command again only for a new service, url, upstream
 or token_header.
 
-A requirement is account=NAMESPACE/SERVICE, role=NAME or
+A requirement is account=ACCOUNT, role=NAME or
 privilege=APPLICATION:PRIVILEGE. Of values separated by commas, one is enough; of
 several requirements, all must hold. Add users=true to admit users too, and
 challenge=basic for clients that send the token as a password, such as git. Add
@@ -54,8 +54,9 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 	flags := cmd.Flags()
 	flags.StringSliceVar(&patterns, "services", nil, "`pattern` of the services to put behind the gateway, such as 'shop/*'; can be repeated")
 	flags.StringArrayVar(&o.Require, "require", nil, "the `requirement` that callers must meet, such as account=apps/ci; can be repeated")
-	flags.StringVar(&o.Service, "service", "", "`URL` of the service, such as http://127.0.0.1:8080")
-	flags.StringSliceVar(&o.Nodes, "node", nil, "`URLs` of the nodes as the gateway reaches them, separated by commas (default: ask the cluster)")
+	flags.StringVar(&o.Service, "upstream", "", "`URL` of the service, such as http://127.0.0.1:8080")
+	cli.KeepSpelling(flags, "service", "upstream")
+	flags.StringSliceVar(&o.Nodes, "node", nil, "`URL` of each node as the gateway reaches it, separated by commas (default: ask the cluster)")
 	flags.StringVar(&o.Listen, "listen", "", "`[ADDRESS:]PORT` of the gateway (default 80, or 443 with --certificate; for a service, the port of its url)")
 	flags.StringSliceVar(&o.Hosts, "host", nil, "`name` by which callers reach the gateway; can be repeated (default: any)")
 	flags.StringVar(&o.Certificate, "certificate", "", "PEM `file` on the gateway with its certificate and key, to serve callers with TLS")
@@ -65,13 +66,13 @@ read_security, it also warns about names in a requirement that do not exist. Wit
 	flags.BoolVar(&o.WebSocket, "websocket", false, "the service accepts WebSockets")
 	flags.DurationVar(&o.Timeout, "idle-timeout", 0, "how long a response, such as a stream of events, may pause (default: the gateway's, or 1h with --grpc or --websocket)")
 	flags.Uint16Var(&o.Idle, "idle-connections", 0, "`number` of idle connections that nginx keeps to each upstream; raise it for a busy service (default 8; with --services '*/*', its share of 320, at most 128)")
-	flags.StringSliceVar(&o.Public, "public", nil, "`paths` that need no token, with everything below them, such as /healthz")
+	flags.StringSliceVar(&o.Public, "public", nil, "a `path` that needs no token, with everything below it, such as /healthz; can be repeated")
 	flags.BoolVar(&o.Preflight, "cors-preflight", false, "let CORS preflight requests reach the service without a token")
 	flags.StringSliceVar(&headers, "token-header", nil, "`header` with the bare token, such as X-API-Key; write X-API-Key,Authorization to take bearer tokens too")
 	flags.StringVar(&o.Parent, "parent", "", "`NAMESPACE/NAME` of the Gateway that the routes of gateway-api attach to (default default/gateway)")
 	flags.BoolVar(&lua, "lua", false, "print the script that the configuration of haproxy or apache loads, instead of the configuration")
 	flags.StringVar(&o.LuaFile, "lua-file", "", "`file` on the gateway with that script (default: jeton.lua in the gateway's directory)")
-	flags.StringSliceVar(&resolvers, "resolver", nil, "`addresses` of the DNS servers that nginx asks for upstreams while it runs, or none to resolve them only when it loads (default: with --services, this machine's; otherwise none)")
+	flags.StringSliceVar(&resolvers, "resolver", nil, "`address` of each DNS server that nginx asks for upstreams while it runs, or none to resolve them only when it loads (default: with --services, this machine's; otherwise none)")
 	proxies.Register(flags)
 	f.Register(flags)
 
@@ -156,7 +157,7 @@ func printGateway(p *cli.Program, name string, o gateway.Options) error {
 	case o.NodeName != "":
 		fmt.Fprintf(p.Stderr, "Copy the CA of the nodes' certificates to %s on the gateway.\n", config.CAFile)
 	default:
-		fmt.Fprintf(p.Stderr, "The gateway needs the cluster's CA, ca.crt in any node's data directory: jeton node ca > %s\n", shell.Quote(config.CAFile))
+		fmt.Fprintf(p.Stderr, "The gateway needs the cluster's CA, ca.crt in any node's data directory: jeton ca cert > %s\n", shell.Quote(config.CAFile))
 	}
 	fmt.Fprintln(p.Stderr, config.Reload)
 	return nil

@@ -32,7 +32,7 @@ type options struct {
 func Command(p *cli.Program) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
-		Use:   "guard NAMESPACE/NAME --listen [ADDRESS:]PORT",
+		Use:   "guard SERVICE --listen [ADDRESS:]PORT",
 		Short: "Protect one service with a reverse proxy that ends a revoked caller's open requests",
 		Long: `Run a reverse proxy that passes on only the requests that the rules of a service
 admit. It asks a node about each credential once. A revocation still takes effect
@@ -45,12 +45,14 @@ can be reached, it answers 503 and keeps trying. It renews a renewable token in
 
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,
-		Example: `  jeton token create shop/orders guard --output-file guard.token
+		Example: `  jeton token create shop/orders/guard --output-file guard.token
   jeton guard shop/orders --token-file guard.token --listen 8000 --upstream http://127.0.0.1:8080`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.service = args[0]
 			switch {
+			case o.service == "list":
+				return cli.UsageErrorf("this command runs a guard; did you mean 'jeton fleet list'?")
 			case o.listen == "":
 				return cli.UsageErrorf("--listen is missing: give a port such as 8000, or 0.0.0.0:8000 for callers on other machines")
 			case strings.TrimSuffix(o.upstream, "/") == "http://"+string(o.listen):
@@ -63,7 +65,7 @@ the access log.`,
 	}
 	flags := cmd.Flags()
 	o.nodes.RegisterAddress(flags)
-	flags.StringVar(&o.token, "token", "", "a token of the service's account; others may see it in the list of processes (JETON_TOKEN)")
+	flags.StringVar(&o.token, "token", "", "a `token` of the service's account; others may see it in the list of processes (JETON_TOKEN)")
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
 	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -58,66 +59,65 @@ func Root(p *cli.Program) *cobra.Command {
 	root := p.Group(&cobra.Command{
 		Use:   "jeton",
 		Short: "Control which program may call which service, and revoke that at once",
-		Long: `Jeton controls which program may call which service. Each program has an account,
-and each service has rules. A guard or a gateway in front of the service enforces
-them, and 'jeton proxy' adds the tokens for a caller. When you revoke a token,
-it stops working on every machine before the command returns.
+		Long: `Jeton controls which program may call which service, and revokes that at once.
 
-People sign in with 'jeton login', through your company's identity provider or as
-local users. Role mappings turn their groups into roles.
+To try it, run 'jeton dev'. It starts a whole cluster on this machine, and prints an export line.
+Paste that into a second terminal, and continue there:
 
-To try it, run 'jeton dev': it starts a whole cluster on this machine.
+    jeton account create shop/web                                      # a program's identity
+    jeton service create shop/orders --rule 'web: accounts=shop/web'   # who may call a service
+    jeton token create shop/web/host1                                  # prints its secret
+    jeton token revoke shop/web/host1
 
-The exit code is 0 for success, 1 for a failure and 64 for a wrong command line.
-apply --check exits with 2 if it finds a difference.
-service-tokens and users have the exit codes of the Elasticsearch tools that
-they copy.`,
-	}, versionCommand(p), manCommand(p))
-	addGroup(root, "Run a cluster",
-		server.DevCommand(p),
-		server.InitCommand(p),
-		server.StartCommand(p),
-		server.JoinSecretCommand(p),
-		cluster.NodeCommand(p),
-		cluster.CACommand(p),
-		cluster.SettingsCommand(p),
-		backup.BackupCommand(p),
-	)
-	addGroup(root, "Watch a cluster",
-		status.StatusCommand(p),
-		fleet.Command(p),
-		status.HealthCommand(p),
-		status.ReadyCommand(p),
-		audit.AuditCommand(p),
-	)
-	addGroup(root, "Manage credentials", append(record.Commands(p), tokens.TokenCommand(p), tokens.LoginCommand(p), signin.LogoutCommand(p), record.BudgetCommand(p))...)
-	addGroup(root, "Manage access",
-		access.RoleCommand(p),
-		access.UserCommand(p),
-		access.WhoAmICommand(p),
-		apply.ApplyCommand(p),
-		apply.ExportCommand(p),
-	)
-	addGroup(root, "Protect and call services",
-		gateway.GatewayCommand(p),
-		guard.Command(p),
-		proxy.Command(p),
-	)
-	addGroup(root, "Edit a node's files",
-		filetools.ResetPasswordCommand(p),
-		filetools.ServiceTokensCommand(p, "service-tokens"),
-		filetools.UsersCommand(p, "users"),
-	)
+A guard or a gateway in front of the service enforces its rules. A revoked token stops working
+everywhere before the command returns, unless the command warns you about an outage.
+
+To use your company's cluster, set JETON_URL to the address of a node, and run 'jeton login'.`,
+		Version: p.Version,
+	})
+	root.Flags().Bool("version", false, "print the version") // cobra's own would also take -v, which elsewhere means verbose
+	root.SetVersionTemplate(versionLine(p))
+	arrange(root, append(record.Commands(p),
+		access.RoleCommand(p), access.UserCommand(p), access.WhoAmICommand(p), apply.ApplyCommand(p), apply.ExportCommand(p),
+		audit.AuditCommand(p), backup.BackupCommand(p), cluster.CACommand(p), cluster.NodeCommand(p), cluster.SettingsCommand(p),
+		filetools.ResetPasswordCommand(p), filetools.ServiceTokensCommand(p, "service-tokens"), filetools.UsersCommand(p, "users"),
+		fleet.Command(p), gateway.GatewayCommand(p), guard.Command(p), proxy.Command(p), record.BudgetCommand(p),
+		server.DevCommand(p), server.InitCommand(p), server.JoinSecretCommand(p), server.StartCommand(p), signin.LogoutCommand(p),
+		status.HealthCommand(p), status.ReadyCommand(p), status.StatusCommand(p), tokens.LoginCommand(p), tokens.TokenCommand(p),
+		versionCommand(p), manCommand(p),
+	))
 	return root
 }
 
-// addGroup adds commands that the help shows under one title.
-func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
-	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
-	for _, cmd := range commands {
-		cmd.GroupID = title
+// sections is the order of the help, which begins with what a new user needs.
+var sections = []struct{ title, commands string }{
+	{"Get started", "dev login whoami logout"},
+	{"Give programs an identity", "account token trust issuer"},
+	{"Protect and call services", "service guard gateway proxy apply export"},
+	{"Give people access", "user role role-mapping budget"},
+	{"Watch a cluster", "status fleet audit health ready"},
+	{"Run a cluster", "init start node backup ca settings join-secret"},
+	{"Edit a node's files", "reset-password service-tokens users"},
+}
+
+// arrange adds the commands to root. Those that no section names come last.
+func arrange(root *cobra.Command, commands []*cobra.Command) {
+	for _, section := range sections {
+		root.AddGroup(&cobra.Group{ID: section.title, Title: section.title + ":"})
+		for name := range strings.FieldsSeq(section.commands) {
+			i := slices.IndexFunc(commands, func(cmd *cobra.Command) bool { return cmd.Name() == name })
+			commands[i].GroupID = section.title
+			root.AddCommand(commands[i])
+			commands = slices.Delete(commands, i, i+1)
+		}
 	}
 	root.AddCommand(commands...)
+}
+
+var platform = runtime.GOOS + "/" + runtime.GOARCH
+
+func versionLine(p *cli.Program) string {
+	return fmt.Sprintf("jeton %s (feature level %d, %s, %s)\n", p.Version, node.FeatureLevel, runtime.Version(), platform)
 }
 
 func versionCommand(p *cli.Program) *cobra.Command {
@@ -126,15 +126,15 @@ func versionCommand(p *cli.Program) *cobra.Command {
 		Short: "Print the version",
 		Args:  cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(*cobra.Command, []string) error {
 		v := struct {
 			Version  string `json:"version"`
 			Level    int    `json:"level"` // the highest feature level
 			Go       string `json:"go"`
 			Platform string `json:"platform"`
-		}{p.Version, node.FeatureLevel, runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
-		return p.Print(output, v, cli.Text(fmt.Sprintf("jeton %s (feature level %d, %s, %s)\n", v.Version, v.Level, v.Go, v.Platform)))
+		}{p.Version, node.FeatureLevel, runtime.Version(), platform}
+		return p.Print(output, v, cli.Text(versionLine(p)))
 	}
 	return cmd
 }

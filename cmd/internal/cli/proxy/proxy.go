@@ -40,8 +40,8 @@ func Command(p *cli.Program) *cobra.Command {
 	var o options
 	var to []string
 	cmd := &cobra.Command{
-		Use:   "proxy SERVICE=[ADDRESS:]PORT... --account NAMESPACE/NAME [-- COMMAND...]",
-		Short: "Let a program call services through local ports, without a credential of its own",
+		Use:   "proxy SERVICE=[ADDRESS:]PORT... --account ACCOUNT [-- COMMAND...]",
+		Short: "Let a program call services through local ports, and add its tokens for it",
 		Long: `Listen on a port for each service, and pass requests on to the service's url with
 an access token that is useless anywhere else. Whoever reaches a port acts as the
 account. A port alone means 127.0.0.1, and SERVICE=unix:PATH is a Unix socket.
@@ -55,7 +55,7 @@ With a COMMAND, the proxy starts it once the ports work, or fails after 30 secon
 The command gets the proxy's signals, but not Jeton's credentials from the
 environment. The proxy ends with it, revokes its access tokens, and has its exit
 code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignored.`,
-		Example: `  jeton token create shop/web host1 --expires 30d --renewable --output-file web.token
+		Example: `  jeton token create shop/web/host1 --expires 30d --renewable --output-file web.token
   jeton proxy shop/orders=8001 --account shop/web --token-file web.token -- curl http://127.0.0.1:8001/orders`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if dash := cmd.ArgsLenAtDash(); dash == len(args) {
@@ -70,7 +70,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 				}
 			}
 			if !isName(o.account) {
-				return cli.UsageErrorf("give the caller's account with --account NAMESPACE/NAME, such as shop/web")
+				return cli.UsageErrorf("give the caller's account with --account, such as --account shop/web")
 			}
 			if o.ports, err = parsePorts(args, to); err != nil {
 				return err
@@ -80,7 +80,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 	}
 	flags := cmd.Flags()
 	o.nodes.RegisterAddress(flags)
-	flags.StringVar(&o.account, "account", "", "the account to log in as, `NAMESPACE/NAME`")
+	flags.StringVar(&o.account, "account", "", "the `account` to log in as")
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with a token of the account, which is renewed if it is renewable; - for stdin")
 	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with a workload's JWT, read for each login; - for stdin (JETON_JWT_FILE)")
 	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`")
@@ -158,5 +158,5 @@ func advice(l client.Login, err error) string {
 	case l.JWT != nil:
 		return "; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'"
 	}
-	return "; check --account; after a restore, a renewable token recovers within a minute; otherwise a value that has expired or was replaced needs 'jeton token rotate', and a revoked token 'jeton token create --renewable'"
+	return "; check --account; after a restore, a renewable token recovers within a minute; otherwise a secret that has expired or was replaced needs 'jeton token rotate', and a revoked token 'jeton token create --renewable'"
 }

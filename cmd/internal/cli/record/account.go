@@ -27,22 +27,26 @@ func accountCommand(g *group) *cobra.Command {
 program. It has roles, and proves who it is with its tokens:
 
     jeton account create apps/ci --role inventory-read
-    jeton token create apps/ci build --expires 90d`,
-		described(g.asking(accountCreateCommand(g)), "Create a service account", `Create a service account. It has the privileges of its roles, and a gateway can ask for
-a role. Names that begin with elastic/ are reserved.`),
-		described(accountListCommand(g), "List the service accounts", ""),
+    jeton token create apps/ci/build --expires 90d`,
+		g.asking(accountWriteCommand(g, Create)),
+		accountListCommand(g),
 		accountShowCommand(g),
+		g.asking(accountWriteCommand(g, Update)),
 		accountEnableCommand(g, "enable", "Enable a service account and its tokens", true),
 		accountEnableCommand(g, "disable", "Disable a service account: no node accepts its tokens until it is enabled", false),
 		described(g.asking(g.delete("also revoke and delete its tokens and trusts", g.deleteAccount)), "Delete a service account", ""),
 	)
 }
 
-func accountCreateCommand(g *group) *cobra.Command {
+func accountWriteCommand(g *group, verb Verb) *cobra.Command {
 	var had []string
-	return g.create(creation{
-		replaceUsage: "change an account that exists: its roles and its description, if you give them",
-		withoutFlag:  "enabled",
+	return g.write(verb, creation{
+		createHelp: `Create a service account, which is the identity of a program. It needs no role to call a service
+whose rules name it. Names that begin with elastic/ are reserved.
+
+    jeton account create shop/web --description 'The web shop'`,
+		updateHelp:  "--role replaces all of its roles, and --role '' removes them.",
+		withoutFlag: "enabled",
 		before: func(_ context.Context, _ *cli.Client, _ string, current resource.Body) error {
 			had = resource.Value[[]string](current, "roles")
 			return nil
@@ -80,6 +84,8 @@ func infoOf(s shown[accountInfo]) accountInfo {
 // builtIn reports whether the account has fixed privileges in place of settings.
 func (a accountInfo) builtIn() bool { return a.Type == "built_in" }
 
+func (a accountInfo) name() string { return a.Name }
+
 var accountHeader = []string{"NAME", "ENABLED", "ROLES", "DESCRIPTION"}
 
 func (a accountInfo) row() []string {
@@ -98,7 +104,7 @@ func (a accountInfo) Cells() cli.Cells {
 
 func accountListCommand(g *group) *cobra.Command {
 	var all bool
-	cmd := listCommand(g, accountHeader, accountInfo.row, func(ctx context.Context, c *cli.Client, _ []string, add func(accountInfo) error) error {
+	cmd := listCommand(g, accountHeader, accountInfo.row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(accountInfo) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[accountInfo]) error {
 			if s.value.builtIn() && !all {
 				return nil
@@ -128,7 +134,7 @@ func accountShowCommand(g *group) *cobra.Command {
 		a := accountWithTrusts{infoOf(s), trusts, calls, fieldDetails(g.kind, s.JSON, "enabled", "roles", "description")}
 		return g.p.Print(output, a, func(w io.Writer) error { return cmp.Or(a.write(w), calls.write(w)) })
 	})
-	output = cli.OutputFlag(cmd.Flags(), "table", "json")
+	output = cli.OutputFlag(cmd.Flags())
 	return cmd
 }
 
@@ -137,11 +143,11 @@ type accountWithTrusts struct {
 	accountInfo
 	Trusts   []shown[trust.Info] `json:"trusts,omitempty"`
 	Services *accountCalls       `json:"services,omitempty"`
-	others   details             // the fields without a column
+	others   cli.Details         // the fields without a column
 }
 
 func (a accountWithTrusts) write(w io.Writer) error {
-	err := cmp.Or(cli.Table{Header: accountHeader, Rows: [][]string{a.row()}}.Write(w), a.others.write(w))
+	err := cmp.Or(cli.Table{Header: accountHeader, Rows: [][]string{a.row()}}.Write(w), a.others.Write(w))
 	if err != nil || len(a.Trusts) == 0 {
 		return err
 	}

@@ -17,12 +17,12 @@ func BudgetCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	cmd := &cobra.Command{
 		Use:   "budget",
-		Short: "Show how much of its budget each namespace uses",
+		Short: "Show how much of its budget (quota) each namespace uses",
 		Long: `Show what each namespace has stored, and how much of the limit for access tokens it uses.
 A team sees its own namespaces. The cluster setting namespace.budget sets the budget.`,
 		Args: cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		budgets, err := c.API.Budgets(ctx)

@@ -1,7 +1,6 @@
 package record
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -16,10 +15,11 @@ import (
 	"jeton/internal/resource"
 )
 
-// creation has what is special about the command create of a kind. All of it is optional.
+// creation has what is special about the commands create and update of a kind. All of it is optional.
 type creation struct {
-	replaceUsage string
-	withoutFlag  string // the key of a field that other commands set
+	createHelp, updateHelp string // the latter follows a first sentence that all kinds share
+
+	withoutFlag string // the key of a field that other commands set
 	// complete may add to the fields of the flags, before the command has a client.
 	complete func(given resource.Body, replace bool) error
 	// before may change the current settings before the flags do. They are empty for a new record.
@@ -30,15 +30,15 @@ type creation struct {
 	after func(ctx context.Context, c *cli.Client, name string, given, stored resource.Body)
 }
 
-// create returns the command create, with a flag for each field. With --replace, it changes only
-// the fields whose flags are given.
-func (g *group) create(special creation) *cobra.Command {
-	var replace bool
+// write returns the command create or update, with a flag for each field. In a record that exists, it changes
+// only the fields whose flags are given.
+func (g *group) write(verb Verb, special creation) *cobra.Command {
+	w := &Writing{Verb: verb}
 	var flags fieldFlags
 	var given resource.Body
-	cmd := g.changing("create", "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
+	cmd := g.changing(string(verb), "Create "+g.kind.WithArticle(), func(ctx context.Context, c *cli.Client, name string) (string, error) {
 		var resolved, stored resource.Body
-		result, err := g.put(ctx, c, clientKind(g.kind), name, replace, func(current jetonclient.Fields) (_ json.Marshaler, err error) {
+		result, err := g.put(ctx, c, clientKind(g.kind), name, w, func(current jetonclient.Fields) (_ json.Marshaler, err error) {
 			stored = resource.Body{}
 			maps.Copy(stored, current)
 			if special.before != nil {
@@ -58,7 +58,7 @@ func (g *group) create(special creation) *cobra.Command {
 		if g.kind.Parent == resource.Accounts {
 			err = cli.MissingOr(ctx, err, c.Account, g.kind.Owner(g.kind.Split(name)))
 		}
-		if replace {
+		if w.MayChange() {
 			err = g.gone(ctx, c, name, err)
 		}
 		if err == nil && special.after != nil {
@@ -67,12 +67,16 @@ func (g *group) create(special creation) *cobra.Command {
 		return result, err
 	})
 	flags = addFieldFlags(cmd.Flags(), g.kind, special.withoutFlag)
-	cmd.Flags().BoolVar(&replace, "replace", false, cmp.Or(special.replaceUsage, "change "+g.kind.WithArticle()+" that exists, in what you give"))
+	if cmd.Long = special.createHelp; verb == Update {
+		cmd.Short = "Change " + g.kind.WithArticle()
+		cmd.Long = strings.TrimSpace(cmd.Short + ". The command changes only the settings whose flags you give.\n" + special.updateHelp)
+	}
+	w.Register(cmd, "if it exists already, change it as '"+cli.CommandOf(g.kind.Noun())+" update' does")
 	return preceded(cmd, func() (err error) {
 		if given, err = flags.read(g.p); err == nil && special.complete != nil {
-			err = special.complete(given, replace)
+			err = special.complete(given, w.MayChange())
 		}
-		if err != nil || replace {
+		if err != nil || w.MayChange() {
 			return err
 		}
 		return checkRequired(g.kind, given)
@@ -119,19 +123,19 @@ func changed(kind *resource.Kind, settings, given resource.Body) jetonclient.Fie
 	return jetonclient.Fields(settings)
 }
 
-// Create creates a record or a role, or replaces it if replace is set, and says which it did.
+// Put creates or changes a record or a role, as far as w allows, and says which it did.
 // settings is as for update.
-func Create(ctx context.Context, p *cli.Program, c *cli.Client, kind jetonclient.Kind, name string, replace bool, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
-	return (&group{p: p}).put(ctx, c, kind, name, replace, settings)
+func Put(ctx context.Context, p *cli.Program, c *cli.Client, kind jetonclient.Kind, name string, w *Writing, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
+	return (&group{p: p}).put(ctx, c, kind, name, w, settings)
 }
 
-func (g *group) put(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name string, replace bool, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
+func (g *group) put(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name string, w *Writing, settings func(current jetonclient.Fields) (json.Marshaler, error)) (result string, err error) {
 	put, err := update(ctx, c, kind, name, func(current jetonclient.Fields) (json.Marshaler, error) {
 		var lookup error
 		if current == nil {
 			lookup = c.Missing(noun(kind), name)
 		}
-		if result, err = CreatedOrReplaced(noun(kind), name, replace, lookup); err != nil {
+		if result, err = w.Expected(noun(kind), name, lookup); err != nil {
 			return nil, err
 		}
 		return settings(current)
@@ -160,28 +164,4 @@ func update(ctx context.Context, c *cli.Client, kind jetonclient.Kind, name stri
 		return result, fmt.Errorf("other clients keep changing %s %s, so this command changed nothing; run it again", noun(kind), cli.Visible(name))
 	}
 	return result, c.Explained(err)
-}
-
-// CreatedOrReplaced is the result of a create command, from the error of looking for what it
-// creates. The API would replace what exists without asking.
-func CreatedOrReplaced(kind, name string, replace bool, lookup error) (result string, err error) {
-	switch {
-	case cli.IsMissing(lookup):
-		return "created", nil
-	case lookup == nil && !replace:
-		return "", fmt.Errorf("%s %s already exists; add --replace to change it, or choose another name", kind, cli.Visible(name))
-	}
-	return "replaced", lookup
-}
-
-// PutResult says what a PUT really did. expected is the result of CreatedOrReplaced: another
-// client can get in between that lookup and the PUT.
-func PutResult(created bool, expected string) (result string, err error) {
-	switch {
-	case created:
-		return "created", nil
-	case expected == "created":
-		return "", errors.New("another request created the same name a moment ago, and this command has replaced its definition; check that the result is what both intended")
-	}
-	return "replaced", nil
 }

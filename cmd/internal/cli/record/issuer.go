@@ -23,10 +23,11 @@ func issuerCommand(g *group) *cobra.Command {
 a trust says which of its workloads may act as which account.
 
     jeton issuer create github --preset github
-    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push`,
-		issuerCreateCommand(g),
+    jeton trust create apps/deploy/main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push`,
+		issuerWriteCommand(g, Create),
 		issuerListCommand(g),
 		described(show, "Show an issuer, its keys, and why they cannot be fetched", ""),
+		issuerWriteCommand(g, Update),
 		issuerRefreshCommand(g),
 		g.delete("also delete its trusts, and revoke what was obtained through them", deleteIssuer),
 	)
@@ -38,11 +39,20 @@ func getIssuer(ctx context.Context, c *cli.Client, name string) (trust.IssuerInf
 	return s.value, err
 }
 
-func issuerCreateCommand(g *group) *cobra.Command {
+func issuerWriteCommand(g *group, verb Verb) *cobra.Command {
 	var cmd *cobra.Command
 	var known trust.IssuerInfo
-	cmd = g.create(creation{
-		replaceUsage: "change an issuer that exists, in what you give; a new URL or audience revokes what was obtained through it",
+	cmd = g.write(verb, creation{
+		createHelp: `Create an issuer. The leader finds its keys by OpenID Connect discovery, unless you give
+--jwks-url or --jwks-file. The issuer's address is --issuer-url; --url is that of Jeton.
+
+    jeton issuer create github --preset github
+    jeton issuer create gitlab --preset gitlab --issuer-url https://gitlab.example
+    jeton issuer create cluster --preset kubernetes      # the cluster in which Jeton runs
+    jeton issuer create openshift --preset kubernetes --issuer-url https://kubernetes.default.svc
+    jeton issuer create eks --preset kubernetes --issuer-url https://oidc.eks.REGION.amazonaws.com/id/ID
+    jeton issuer create spire --preset spiffe --issuer-url spiffe://example.org --jwks-url https://spire.example/keys`,
+		updateHelp: "A new URL or audience revokes the access tokens that were obtained through it.",
 		before: func(ctx context.Context, c *cli.Client, name string, current resource.Body) (err error) {
 			if known = (trust.IssuerInfo{}); len(current) > 0 {
 				known, err = issuerBeforeFetch(ctx, c, name)
@@ -70,15 +80,6 @@ func issuerCreateCommand(g *group) *cobra.Command {
 			}
 		},
 	})
-	cmd.Long = `Create an issuer. The leader finds its keys by OpenID Connect discovery, unless you give
---jwks-url or --jwks-file. The issuer's address is --issuer-url; --url is that of Jeton.
-
-    jeton issuer create github --preset github
-    jeton issuer create gitlab --preset gitlab --issuer-url https://gitlab.example
-    jeton issuer create cluster --preset kubernetes      # the cluster in which Jeton runs
-    jeton issuer create openshift --preset kubernetes --issuer-url https://kubernetes.default.svc
-    jeton issuer create eks --preset kubernetes --issuer-url https://oidc.eks.REGION.amazonaws.com/id/ID
-    jeton issuer create spire --preset spiffe --issuer-url spiffe://example.org --jwks-url https://spire.example/keys`
 	cmd.MarkFlagsMutuallyExclusive("jwks-url", "jwks-file")
 	return preceded(cmd, func() error {
 		flag := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
@@ -87,7 +88,7 @@ func issuerCreateCommand(g *group) *cobra.Command {
 		if mistaken := (trust.Issuer{URL: flag("url")}); given.URL == "" && mistaken.Platform() != "" {
 			return cli.UsageErrorf("--url is the address of Jeton; give the issuer's as --issuer-url")
 		}
-		if flag("replace") != "true" && given.WithDefaults().URL == "" {
+		if verb == Create && flag("replace") != "true" && given.WithDefaults().URL == "" {
 			return cli.UsageErrorf("give the issuer's address as --issuer-url, or a --preset that has one: github, gitlab, google, kubernetes")
 		}
 		return nil
@@ -100,15 +101,15 @@ func issuerListCommand(g *group) *cobra.Command {
 		i := s.value
 		return []string{i.Name, i.URL, string(i.Keys.State), strconv.Itoa(i.Trusts), cli.UsedHour(i.LastUsed)}
 	}
-	cmd := listCommand(g, []string{"NAME", "URL", "KEYS", "TRUSTS", "LAST USED"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(shown[trust.IssuerInfo]) error) error {
+	cmd := listCommand(g, []string{"NAME", "URL", "KEYS", "TRUSTS", "LAST USED"}, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(shown[trust.IssuerInfo]) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{Parameters: map[string]string{"unused_for": string(unused)}}, add)
 	})
-	cmd.Flags().Var(&unused, "unused", "list only issuers through which nothing was used or created within this `time`, such as 90d; at least 1h")
+	cmd.Flags().Var(&unused, "unused", "list only issuers through which nothing was used or created within this `duration`, such as 90d; at least 1h")
 	return cmd
 }
 
-func issuerDetails(i trust.IssuerInfo) details {
-	d := details{
+func issuerDetails(i trust.IssuerInfo) cli.Details {
+	d := cli.Details{
 		{"name", i.Name}, {"url", i.URL}, {"preset", i.Preset}, {"audience", cmp.Or(i.ExpectedAudience, "none: oauth.issuer is not set")},
 		{"keys", string(i.Keys.State)}, {"key ids", strings.Join(i.Keys.IDs, ", ")}, {"keys url", i.JWKSURL}, {"token file", i.BearerTokenFile},
 	}
@@ -124,7 +125,7 @@ func issuerDetails(i trust.IssuerInfo) details {
 	if i.Keys.Error != "" {
 		d = append(d, [2]string{"last error", cli.Minute(i.Keys.Failed) + ": " + i.Keys.Error})
 	}
-	return append(d, details{
+	return append(d, cli.Details{
 		{"trusts", strconv.Itoa(i.Trusts)}, {"created", cli.Minute(i.Created) + " by " + i.Creator.Principal}, {"last used", cmp.Or(cli.UsedHour(i.LastUsed), "not by its present trusts")},
 	}...)
 }

@@ -1,5 +1,5 @@
-// Package record has the commands of every kind of record in package resource. Their create, list,
-// show and delete follow from the kind's row. A kind's own file has only what is special about it.
+// Package record has the commands of every kind of record in package resource. Their create, update,
+// list, show and delete follow from the kind's row. A kind's own file has only what is special about it.
 package record
 
 import (
@@ -41,7 +41,7 @@ func Commands(p *cli.Program) (all []*cobra.Command) {
 
 func plainCommand(g *group) *cobra.Command {
 	short := "Create, list and delete " + g.kind.Nouns()
-	return g.command(short, short+". "+g.kind.Help, g.create(creation{}), g.plainList(), g.plainShow(), g.delete("", nil))
+	return g.command(short, short+". "+g.kind.Help, g.write(Create, creation{}), g.plainList(), g.plainShow(), g.write(Update, creation{}), g.delete("", nil))
 }
 
 // group builds the commands of one kind.
@@ -65,27 +65,30 @@ func described(cmd *cobra.Command, short, long string) *cobra.Command {
 
 // onRecord returns a command whose arguments name one record.
 func (g *group) onRecord(verb, short string, run func(ctx context.Context, c *cli.Client, name string) error) *cobra.Command {
-	first, count, last := g.kind, 1, ""
-	if g.kind.Parent != nil {
-		first, count, last = g.kind.Parent, 2, " NAME"
-	}
-	form := strings.ToUpper(strings.Join(first.Parameters(), "/"))
-	return &cobra.Command{
-		Use:   verb + " " + form + last,
+	cmd := &cobra.Command{
+		Use:   verb + " NAME",
 		Short: short,
-		Args: cobra.MatchAll(cobra.ExactArgs(count), func(cmd *cobra.Command, args []string) error {
-			switch err := cli.AccountArg(cmd, args); {
-			case first == resource.Accounts:
-				return err
-			case err != nil && form == "NAMESPACE/NAME":
-				return cli.UsageErrorf("the %s must have the form %s", first.Noun(), form)
-			}
-			return nil
-		}),
+		Args:  cobra.ExactArgs(1),
 		RunE: g.p.WithClient(&g.flags, func(ctx context.Context, c *cli.Client, args []string) error {
 			return run(ctx, c, strings.Join(args, "/"))
 		}),
 	}
+	switch {
+	case g.kind.Parent == resource.Accounts:
+		cmd.Use, cmd.Args = verb+" ACCOUNT/NAME", cli.AccountAndNameArgs
+		return cli.Named(cmd)
+	case g.kind == resource.Accounts:
+		cmd.Use, cmd.Args = verb+" ACCOUNT", cobra.MatchAll(cmd.Args, cli.AccountArg)
+	case g.kind.Owned():
+		cmd.Use = verb + " " + strings.ToUpper(g.kind.Name)
+		cmd.Args = cobra.MatchAll(cmd.Args, func(cmd *cobra.Command, args []string) error {
+			if cli.AccountArg(cmd, args) != nil {
+				return cli.UsageErrorf("the %s must have the form NAMESPACE/NAME, such as shop/orders", g.kind.Noun())
+			}
+			return nil
+		})
+	}
+	return cmd
 }
 
 // changing is onRecord for a command that prints the result of a change, such as "deleted".
@@ -98,7 +101,7 @@ func (g *group) changing(verb, short string, run func(ctx context.Context, c *cl
 		}
 		return g.p.Changed(output, name, result)
 	})
-	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	output = cli.OutputFlag(cmd.Flags())
 	return cmd
 }
 

@@ -18,9 +18,9 @@ import (
 )
 
 func roleMappingCommand(g *group) *cobra.Command {
-	return g.command("Give roles to the people who sign in through the identity provider",
+	return g.command("Give roles to SSO users, by their groups at the identity provider",
 		g.kind.Help+"\n\nA change applies at once at every node, also to people who are signed in.",
-		roleMappingCreateCommand(g), roleMappingListCommand(g), roleMappingShowCommand(g), roleMappingDeleteCommand(g))
+		roleMappingWriteCommand(g, Create), roleMappingListCommand(g), roleMappingShowCommand(g), roleMappingWriteCommand(g, Update), roleMappingDeleteCommand(g))
 }
 
 func roleMappingDeleteCommand(g *group) *cobra.Command {
@@ -36,10 +36,19 @@ func roleMappingDeleteCommand(g *group) *cobra.Command {
 	})
 }
 
-func roleMappingCreateCommand(g *group) *cobra.Command {
+func roleMappingWriteCommand(g *group, verb Verb) *cobra.Command {
 	var who audience
-	cmd := g.create(creation{
-		complete: who.addTo,
+	cmd := g.write(verb, creation{
+		createHelp: `Create a role mapping:
+
+  jeton role-mapping create platform --group platform-team --role superuser
+  jeton role-mapping create staff --claim hd=example.com --role viewer
+
+A person needs one of the groups or one of the names, and every claim. In a value, * stands for
+any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
+--claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.`,
+		updateHelp: "--group, --username and --claim together replace all of its rules.",
+		complete:   who.addTo,
 		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
 			g.p.WarnMissingRoles(ctx, c, resource.Value[[]string](given, "roles"))
 		},
@@ -50,15 +59,7 @@ func roleMappingCreateCommand(g *group) *cobra.Command {
 	for _, flag := range []string{"group", "username", "claim"} {
 		cmd.MarkFlagsMutuallyExclusive(flag, "rules-file")
 	}
-	return described(cmd, cmd.Short, `Create a role mapping:
-
-  jeton role-mapping create platform --group platform-team --role superuser
-  jeton role-mapping create staff --claim hd=example.com --role viewer
-
-A person needs one of the groups or one of the names, and every claim. In a value, * stands for
-any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
---claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.
-With --replace, these flags replace all rules of the mapping.`)
+	return cmd
 }
 
 // audience has the flags that say whom a mapping is for.
@@ -142,12 +143,17 @@ type namedMapping struct {
 	rolemapping.Mapping
 }
 
+func (m namedMapping) name() string { return m.Name }
+
 func roleMappingListCommand(g *group) *cobra.Command {
 	row := func(m namedMapping) []string {
 		return []string{m.Name, cli.YesNo(m.Enabled), cli.RoleList(m.Roles), resource.Readable(m.Rules, "")}
 	}
-	return listCommand(g, []string{"NAME", "ENABLED", "ROLES", "RULES"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(namedMapping) error) error {
+	return listCommand(g, []string{"NAME", "ENABLED", "ROLES", "RULES"}, row, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(namedMapping) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[rolemapping.Mapping]) error {
+			if !selected.Has(s.Name) {
+				return nil
+			}
 			for _, warning := range s.value.Warnings() {
 				g.p.Notef("warning: role mapping %s: %s", s.Name, warning)
 			}
@@ -164,9 +170,9 @@ func roleMappingShowCommand(g *group) *cobra.Command {
 			return err
 		}
 		g.warn(s.value.Warnings())
-		return g.p.Print(output, namedMapping{name, s.value}, append(details{{"name", name}}, fieldDetails(g.kind, s.JSON)...).write)
+		return g.p.Print(output, namedMapping{name, s.value}, append(cli.Details{{"name", name}}, fieldDetails(g.kind, s.JSON)...).Write)
 	})
-	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	output = cli.OutputFlag(cmd.Flags())
 	return cmd
 }
 

@@ -27,16 +27,17 @@ func serviceCommand(g *group) *cobra.Command {
 	cmd := g.command("Say who may call a service, and see who does", `Say who may call a service, and see who does. To put Jeton in front of a live service,
 observe it first:
 
-    jeton service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe
+    jeton service create shop/orders --service-url https://orders.example --upstream http://127.0.0.1:8080 --observe
     jeton gateway nginx --services '*/*' > /etc/nginx/conf.d/jeton.conf
     jeton service callers shop/orders
     jeton service suggest shop/orders > orders.yml
     jeton apply -f orders.yml
 
 If the service checks its callers' keys itself, add --forward-keys to the first command.`,
-		g.asking(serviceCreateCommand(g)),
+		g.asking(serviceWriteCommand(g, Create)),
 		serviceListCommand(g),
 		serviceShowCommand(g),
+		g.asking(serviceWriteCommand(g, Update)),
 		serviceCallersCommand(g),
 		serviceSuggestCommand(g),
 		serviceExplainCommand(g),
@@ -48,19 +49,30 @@ If the service checks its callers' keys itself, add --forward-keys to the first 
 		})),
 	)
 	g.flags.RegisterNodeURL(cmd.PersistentFlags())
+	cmd.PersistentFlags().Lookup("node-url").Hidden = true // only create and update need it, and they show it
 	return cmd
 }
 
 // adviceAboutURL matches the errors that tell the user to change the address of the node.
 var adviceAboutURL = regexp.MustCompile(`(with|in|from) --url`)
 
-// serviceCreateCommand has its own flag --url, which hides that of the node.
-func serviceCreateCommand(g *group) *cobra.Command {
+// serviceWriteCommand takes --url for the service's, as create always has. If update took it for a node's, the same
+// flags would send the user's credentials to the service.
+func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 	var cmd *cobra.Command
 	var observe bool
 	var removed []string
 	added := rulesFlag{}
-	cmd = g.create(creation{
+	cmd = g.write(verb, creation{
+		createHelp: `Create a service, with the rules that say who may call it. A guard or a gateway enforces them.
+
+    jeton service create shop/orders --service-url https://orders.example --rule 'web: accounts=shop/web'
+    jeton service create shop/orders --upstream http://127.0.0.1:8080 --observe`,
+		updateHelp: `--rule replaces only the rule with the same name.
+
+    jeton service update shop/orders --rule 'reports: accounts=billing/* methods=GET paths=/orders'
+    jeton service update shop/orders --remove-rule web
+    jeton service update shop/orders --mode enforce --outage 1h`,
 		withoutFlag: "allow",
 		before: func(_ context.Context, _ *cli.Client, _ string, current resource.Body) error {
 			if cmd.Flags().Changed("observe") {
@@ -70,20 +82,15 @@ func serviceCreateCommand(g *group) *cobra.Command {
 		},
 		rehearse: func(_, _ resource.Body) bool { return true },
 	})
-	cmd.Long = `Create a service. Here --url is the address of the service; that of Jeton is JETON_URL or
---node-url. With --replace, the command changes only what you give, and keeps the other rules.
-
-    jeton service create shop/orders --url https://orders.example --upstream http://127.0.0.1:8080 --observe
-    jeton service create shop/orders --replace --rule 'web: accounts=shop/web'
-    jeton service create shop/orders --replace --rule 'reports: accounts=billing/* methods=GET paths=/orders'
-    jeton service create shop/orders --replace --remove-rule web`
+	cli.KeepSpelling(cmd.Flags(), "url", "service-url")
+	g.flags.RegisterNodeURL(cmd.Flags())
 	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
 	cmd.Flags().Var(added, "rule", "add or replace a rule; the keys are accounts, roles, methods and paths; repeat it for each rule")
 	cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
 	cmd.MarkFlagsMutuallyExclusive("observe", "mode")
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		url := service.NormalURL(cmd.Flags().Lookup("url").Value.String())
+		url := service.NormalURL(cmd.Flags().Lookup("service-url").Value.String())
 		if url != "" && slices.ContainsFunc(g.p.Addresses(g.flags), func(node string) bool { return service.NormalURL(node) == url }) {
 			return cli.UsageErrorf("here --url is the address of the service, and cannot be that of Jeton; give Jeton's in JETON_URL or --node-url")
 		}
@@ -149,7 +156,7 @@ func serviceListCommand(g *group) *cobra.Command {
 		}
 		return []string{s.Name, mode, strconv.Itoa(len(s.value.Allow)), s.value.URL, s.value.Upstream, s.value.Description}
 	}
-	return listCommand(g, []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION"}, row, func(ctx context.Context, c *cli.Client, _ []string, add func(shown[service.Service]) error) error {
+	return listCommand(g, []string{"NAME", "MODE", "RULES", "URL", "UPSTREAM", "DESCRIPTION"}, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(shown[service.Service]) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{}, add)
 	})
 }
@@ -170,16 +177,16 @@ func serviceShowCommand(g *group) *cobra.Command {
 		}
 		guarded := guardedService{s, guards}
 		return g.p.Print(output, guarded, func(w io.Writer) error {
-			lines := details{{"name", name}, {"mode", s.value.Mode}}
+			lines := cli.Details{{"name", name}, {"mode", s.value.Mode}}
 			if s.value.Mode == service.Observe {
 				lines[1][1] += ": not protected, every request passes"
 			} else if path := servicelint.OpenPath(s.value); path != "" {
 				lines[1][1] += ": not protected, the public path " + path + " covers everything below it"
 			}
-			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).write(w), writeRules(w, s.value.Allow), guarded.writeGuards(w))
+			return cmp.Or(append(lines, fieldDetails(g.kind, s.JSON, "mode", "allow")...).Write(w), writeRules(w, s.value.Allow), guarded.writeGuards(w))
 		})
 	})
-	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	output = cli.OutputFlag(cmd.Flags())
 	return cmd
 }
 
@@ -224,11 +231,11 @@ func serviceExplainCommand(g *group) *cobra.Command {
     jeton service explain shop/orders --account billing/report --method GET --path /orders/7/invoice
 
 The exit code is 1 unless a rule admits the request or its path is public, also in mode observe.`
-	cmd.Flags().StringVar(&q.Account, "account", "", "the caller, as `NAMESPACE/SERVICE`; without it, a caller without a credential")
+	cmd.Flags().StringVar(&q.Account, "account", "", "the caller's `account`; without it, a caller without a credential")
 	cmd.Flags().StringArrayVar(&q.Roles, "role", nil, "a `role` to which the caller's token is narrowed; repeat it for several")
 	cmd.Flags().StringVar(&q.Method, "method", "GET", "the request's `method`")
 	cmd.Flags().StringVar(&q.Path, "path", "/", "the request's `path`, as the caller sends it")
-	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	output = cli.OutputFlag(cmd.Flags())
 	return cmd
 }
 

@@ -50,7 +50,7 @@ it lists the callers of all matching services that you may see.
 
     jeton service callers shop/orders
     jeton service callers '*/*' -o csv > review.csv`
-	output = cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
+	output = cli.OutputFlag(cmd.Flags()).WithCSV()
 	return cmd
 }
 

@@ -54,7 +54,7 @@ func serviceSuggestCommand(g *group) *cobra.Command {
 	cmd.Long = `Print the service as a file for 'jeton apply', in mode enforce, with rules for exactly the
 accounts that called. A rule that admits calls keeps its roles, methods and paths. An account
 with other calls gets a new rule for all methods and paths. Review the file before you apply it.`
-	output = cli.OutputFlag(cmd.Flags(), "yaml", "json")
+	output = cli.OutputFlag(cmd.Flags(), "yaml")
 	return cmd
 }
 

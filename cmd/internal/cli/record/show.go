@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"iter"
 	"slices"
 	"strings"
@@ -62,19 +61,38 @@ func each[T any](ctx context.Context, c *cli.Client, kind *resource.Kind, filter
 	})
 }
 
-// listCommand returns the command list. fill adds the records.
-func listCommand[T any](g *group, header []string, row func(T) []string, fill func(ctx context.Context, c *cli.Client, args []string, add func(T) error) error) *cobra.Command {
-	cmd := &cobra.Command{Use: "list", Short: "List the " + g.kind.Nouns(), Args: cobra.NoArgs}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+// listCommand returns the command list. fill adds the records. It may leave out those that are not selected.
+func listCommand[T named](g *group, header []string, row func(T) []string, fill func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(T) error) error) *cobra.Command {
+	short := "List the " + g.kind.Nouns()
+	cmd := &cobra.Command{Use: "list [PATTERN]", Short: short, Long: short + ". " + cli.SelectionUsage, Args: cli.SelectionArg}
+	output := cli.OutputFlag(cmd.Flags())
 	if _, offered := any(*new(T)).(cli.CSVRow); offered {
-		output.Choices = append(output.Choices, "csv")
+		output.WithCSV()
 	}
 	cmd.RunE = g.p.WithClient(&g.flags, func(ctx context.Context, c *cli.Client, args []string) error {
-		list := cli.NewListing(g.p.Stdout, output, g.kind.Plural(), header, row)
-		return list.Finish(fill(ctx, c, args, list.Add))
+		list, selected := cli.NewListing(g.p.Stdout, output, g.kind.Plural(), header, row), cli.Select(args)
+		err := fill(ctx, c, selected, func(record T) error {
+			if !selected.Has(record.name()) {
+				return nil
+			}
+			return list.Add(record)
+		})
+		switch {
+		case err != nil || list.Count > 0:
+		case g.kind.Parent == resource.Accounts:
+			err = g.p.NothingOf(ctx, c, selected)
+		default:
+			defer g.p.NoteNoMatch(selected)
+		}
+		return list.Finish(err)
 	})
 	return cmd
 }
+
+// named is a row of a list.
+type named interface{ name() string }
+
+func (s shown[T]) name() string { return s.Name }
 
 // plainList has a column for each field with a short value.
 func (g *group) plainList() *cobra.Command {
@@ -91,23 +109,23 @@ func (g *group) plainList() *cobra.Command {
 		}
 		return cells
 	}
-	return listCommand(g, header, row, func(ctx context.Context, c *cli.Client, _ []string, add func(shown[resource.Body]) error) error {
+	return listCommand(g, header, row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(shown[resource.Body]) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{}, add)
 	})
 }
 
 // showCommand returns the command show. lines returns the details of a record, and covered has
 // the keys of the fields among them. The other fields follow.
-func showCommand[T any](g *group, lines func(T) details, covered ...string) *cobra.Command {
+func showCommand[T any](g *group, lines func(T) cli.Details, covered ...string) *cobra.Command {
 	var output *cli.Choice
 	cmd := g.onRecord("show", "Show one "+g.kind.Noun(), func(ctx context.Context, c *cli.Client, name string) error {
 		s, err := describe[T](ctx, c, g.kind, name)
 		if err != nil {
 			return err
 		}
-		return g.p.Print(output, s, append(lines(s.value), fieldDetails(g.kind, s.JSON, covered...)...).write)
+		return g.p.Print(output, s, append(lines(s.value), fieldDetails(g.kind, s.JSON, covered...)...).Write)
 	})
-	output = cli.OutputFlag(cmd.Flags(), "text", "json")
+	output = cli.OutputFlag(cmd.Flags())
 	return cmd
 }
 
@@ -117,13 +135,13 @@ func (g *group) plainShow() *cobra.Command {
 		Creation int64
 		Creator  struct{ Principal string }
 	}
-	return showCommand(g, func(r plain) details {
-		return details{{"name", r.Name}, {"created", cli.Minute(r.Creation) + " by " + r.Creator.Principal}}
+	return showCommand(g, func(r plain) cli.Details {
+		return cli.Details{{"name", r.Name}, {"created", cli.Minute(r.Creation) + " by " + r.Creator.Principal}}
 	})
 }
 
 // fieldDetails has a line for each field of a record that is not covered otherwise.
-func fieldDetails(kind *resource.Kind, record json.RawMessage, covered ...string) (d details) {
+func fieldDetails(kind *resource.Kind, record json.RawMessage, covered ...string) (d cli.Details) {
 	var body resource.Body
 	_ = json.Unmarshal(record, &body) // it has been decoded as a struct
 	for _, f := range kind.Fields {
@@ -165,16 +183,4 @@ func limitText(names []string) string {
 		return "(all)"
 	}
 	return cmp.Or(cli.RoleList(names), "(none)")
-}
-
-// details are the labels and values of one record. Those without a value are not written.
-type details [][2]string
-
-func (d details) write(w io.Writer) error {
-	for _, line := range d {
-		if line[1] != "" {
-			fmt.Fprintf(w, "%-12s %s\n", line[0], cli.Visible(line[1]))
-		}
-	}
-	return nil
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -16,25 +15,29 @@ import (
 	"jeton/security/trust"
 )
 
-func trustCommand(g *group) *cobra.Command {
-	create := g.create(creation{
-		replaceUsage: "change a trust that exists, in what you give, and revoke what was obtained through it; --claim replaces all claims",
+func trustWriteCommand(g *group, verb Verb) *cobra.Command {
+	return g.write(verb, creation{
+		createHelp: `Create a trust. A JWT matches if it has all of the claims. A * in a value matches any
+text, and a name that begins with / is a JSON pointer to a nested claim.
+
+    jeton trust create apps/deploy/main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push
+    jeton trust create apps/shop/pods --issuer cluster --claim sub=system:serviceaccount:shop:web
+
+A trust that would admit other people's workloads is refused.`,
+		updateHelp: "--claim replaces all of its claims. The access tokens that were obtained through it are revoked.",
 		after: func(ctx context.Context, c *cli.Client, name string, given, _ resource.Body) {
 			warnForeignRoles(ctx, g.p, c, g.kind.Owner(g.kind.Split(name)), resource.Value[[]string](given, "roles"))
 		},
 	})
-	create.Long = `Create a trust. A JWT matches if it has all of the claims. A * in a value matches any
-text, and a name that begins with / is a JSON pointer to a nested claim.
+}
 
-    jeton trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push
-    jeton trust create apps/shop pods --issuer cluster --claim sub=system:serviceaccount:shop:web
-
-A trust that would admit strangers is refused.`
+func trustCommand(g *group) *cobra.Command {
 	return g.command("Let CI jobs and pods act as a service account, without a stored secret", `Let CI jobs and pods act as a service account, without a stored secret. A trust names an
 issuer, and the claims that a JWT of that issuer must have.`,
-		create,
+		trustWriteCommand(g, Create),
 		trustListCommand(g),
 		showCommand(g, trustDetails, "description", "issuer", "claims", "roles", "single_use"),
+		trustWriteCommand(g, Update),
 		described(g.delete("", nil), "Delete a trust: no node accepts its JWTs, or what was obtained with them", ""),
 		trustExplainCommand(g.p, &g.flags),
 	)
@@ -56,24 +59,13 @@ func warnForeignRoles(ctx context.Context, p *cli.Program, c *cli.Client, accoun
 func trustListCommand(g *group) *cobra.Command {
 	var issuer string
 	var unused cli.APITime
-	cmd := listCommand(g, trustHeader, trustRow, func(ctx context.Context, c *cli.Client, args []string, add func(shown[trust.Info]) error) error {
-		account, empty := strings.Join(args, ""), true
-		filter := jetonclient.Filter{Parent: account, Parameters: map[string]string{"issuer": issuer, "unused_for": string(unused)}}
-		err := each(ctx, c, g.kind, filter, func(t shown[trust.Info]) error {
-			empty = false
-			return add(t)
-		})
-		if err == nil && empty && account != "" {
-			return c.MissingAccount(ctx, account)
-		}
-		return err
+	cmd := listCommand(g, trustHeader, trustRow, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(shown[trust.Info]) error) error {
+		return each(ctx, c, g.kind, jetonclient.Filter{Parent: selected.Account(), Parameters: map[string]string{"issuer": issuer, "unused_for": string(unused)}}, add)
 	})
-	cmd.Use, cmd.Args = "list [NAMESPACE/SERVICE]", cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg)
 	cmd.Flags().StringVar(&issuer, "issuer", "", "list only the trusts of the issuer with this `name`")
-	cmd.Flags().Var(&unused, "unused", "list only trusts that were neither used nor created within this `time`, such as 90d; at least 1h")
-	return described(cmd, "List the trusts of a service account, or of all accounts", `List the trusts of a service account, or of all accounts.
-
-Uses are recorded by the hour, and shown after about a minute.`)
+	cmd.Flags().Var(&unused, "unused", "list only trusts that were neither used nor created within this `duration`, such as 90d; at least 1h")
+	cmd.Long += "\n\nUses are recorded by the hour, and shown after about a minute."
+	return cmd
 }
 
 var trustHeader = []string{"TRUST", "ISSUER", "ROLES", "LAST USED", "CLAIMS"}
@@ -83,12 +75,12 @@ func trustRow(s shown[trust.Info]) []string {
 	return []string{s.Name, t.Issuer, limitText(t.Roles), cli.UsedHour(t.LastUsed), claimsFlag(t.Claims).String()}
 }
 
-func trustDetails(t trust.Info) details {
-	d := details{{"account", t.Account}, {"name", t.Name}, {"description", t.Description}, {"issuer", t.Issuer}}
+func trustDetails(t trust.Info) cli.Details {
+	d := cli.Details{{"account", t.Account}, {"name", t.Name}, {"description", t.Description}, {"issuer", t.Issuer}}
 	for _, claim := range claimsFlag(t.Claims).list() {
 		d = append(d, [2]string{"claim", claim})
 	}
-	d = append(d, details{
+	d = append(d, cli.Details{
 		{"roles", limitText(t.Roles)}, {"single use", cli.YesNo(t.SingleUse)},
 		{"created", cli.Minute(t.Created) + " by " + t.Creator.Principal}, {"last used", cmp.Or(cli.UsedHour(t.LastUsed), "not since it was created or changed")},
 	}...)

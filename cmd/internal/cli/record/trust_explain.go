@@ -20,7 +20,7 @@ import (
 
 func trustExplainCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "explain [NAMESPACE/SERVICE]",
+		Use:   "explain [ACCOUNT]",
 		Short: "Show why a JWT is accepted or refused",
 		Long: `Compare a JWT with each trust of its issuer, or with those of one account, and show
 whether it is accepted as a bearer token and in an exchange. The claims of an expired JWT
@@ -40,7 +40,7 @@ The exit code is 1 if the JWT is refused both ways, or passes only as another ac
 		}),
 	}
 	file := cmd.Flags().String("jwt-file", "-", "`file` with the JWT, - for stdin")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		jwt, err := p.ReadToken(*file)
 		if err != nil {

@@ -99,7 +99,7 @@ func renewLocked(ctx context.Context, c *client.Client, f *file) (Result, error)
 
 func finish(f *file, next token.Bearer, result Result) (Result, error) {
 	if err := f.replace(next); err != nil {
-		return Result{}, fmt.Errorf("the token was renewed, and its new value is in %s until the next attempt succeeds: %w", f.nextPath, err)
+		return Result{}, fmt.Errorf("the token was renewed, and its new secret is in %s until the next attempt succeeds: %w", f.nextPath, err)
 	}
 	result.Renewed = true
 	return result, nil

@@ -29,7 +29,7 @@ The first password of the user elastic is in ELASTIC_PASSWORD, or in the file th
 ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 		Args: cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	o.config.Register(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		options, err := nodeOptions(p, o)

@@ -87,7 +87,7 @@ func (s *signIn) byPasting(ctx context.Context) (jetonclient.Session, error) {
 	fmt.Fprintf(s.p.Stderr, "Open this address in a browser, on any machine, and sign in:\n\n%s\n\n", s.address(url.Values{}))
 	code, err := s.p.AskSecret("Paste the code that the page shows: ")
 	if code = strings.TrimSpace(code); err == nil && code == "" {
-		err = cli.UsageErrorf("no code was pasted; a program must name its account: jeton login NAMESPACE/SERVICE")
+		err = cli.UsageErrorf("no code was pasted; a program must name its account: jeton login ACCOUNT")
 	}
 	if err != nil {
 		return jetonclient.Session{}, err

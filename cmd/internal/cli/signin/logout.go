@@ -22,7 +22,7 @@ remove it from this machine. You stay signed in to the console and to the provid
 		Args: cobra.NoArgs,
 	}
 	f.RegisterAddress(cmd.Flags())
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		c, err := p.AnonymousClient(f)
 		if err != nil {

@@ -100,7 +100,7 @@ three:
 	cmd.Flags().Var(status, "wait-for-status", "wait until the cluster has this status or a better one")
 	cmd.Flags().StringVar(&nodes, "wait-for-nodes", "", "wait until this many nodes answer, such as 3 or '>=3'")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithWaitingClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		h, err := waitHealth(ctx, p, c, waitFor{status.Value, nodes}, timeout)

@@ -57,7 +57,7 @@ within 30 days.
 The exit code is 0 whatever the status is. Use 'jeton health' in scripts.`,
 		Args: cobra.NoArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())
 	cmd.RunE = p.WithClient(&f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		limit := maxExpiringRows

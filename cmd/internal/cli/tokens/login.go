@@ -30,8 +30,8 @@ type loginOptions struct {
 func LoginCommand(p *cli.Program) *cobra.Command {
 	var o loginOptions
 	cmd := &cobra.Command{
-		Use:   "login [NAMESPACE/SERVICE]",
-		Short: "Sign in with your browser, or exchange the JWT of a job for an access token",
+		Use:   "login [ACCOUNT]",
+		Short: "Sign in with your browser (SSO), or exchange a job's JWT for an access token",
 		Long: `Without an account, sign in with your browser: through the cluster's identity provider,
 or as a local user. Later commands use that session unless flags or the environment give
 them credentials. It is stored for this cluster only, in jeton/logins below your
@@ -68,9 +68,9 @@ names another.`,
 	flags.StringSliceVar(&o.roles, "role", nil, "limit the access token to this `role`; repeat it, or separate several by commas")
 	flags.StringVar(&o.scope, "scope", "", "like --role, with the `roles` separated by spaces")
 	flags.StringVar(&o.audience, "audience", "", "bind the access token to this `service` of the setting oauth.audiences")
-	flags.StringVar(&o.service, "service", "", "confine the access token to this service, `NAMESPACE/NAME`; nothing else accepts it")
+	flags.StringVar(&o.service, "service", "", "confine the access token to this `service`; nothing else accepts it")
 	flags.BoolVar(&o.noBrowser, "no-browser", false, "without an account: print the address to open on any machine, and ask for the code that its page shows")
-	output := cli.OutputFlag(flags, "value", "json")
+	output := cli.OutputFlag(flags, "value")
 	cmd.PreRunE = func(_ *cobra.Command, args []string) error {
 		// An unset variable must not result in a wider token, or in another identity.
 		for _, name := range []string{"jwt-file", "jwt-audience", "token-file", "role", "scope", "audience", "service"} {
@@ -78,7 +78,7 @@ names another.`,
 				return cli.UsageErrorf("the value of --%s is empty", name)
 			}
 			if flags.Changed(name) && len(args) == 0 {
-				return cli.UsageErrorf("--%s needs an account: jeton login NAMESPACE/SERVICE", name)
+				return cli.UsageErrorf("--%s needs an account: jeton login ACCOUNT", name)
 			}
 		}
 		if o.noBrowser && len(args) > 0 {

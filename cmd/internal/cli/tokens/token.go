@@ -19,11 +19,12 @@ import (
 func TokenCommand(p *cli.Program) *cobra.Command {
 	var f cli.ClientFlags
 	cmd := p.Group(&cobra.Command{Use: "token", Short: "Create, list, rotate and revoke the tokens of service accounts"},
-		tokenCreateCommand(p, &f),
+		cli.Named(tokenCreateCommand(p, &f)),
 		tokenListCommand(p, &f),
-		tokenRotateCommand(p, &f),
+		cli.Named(tokenShowCommand(p, &f)),
+		cli.Named(tokenRotateCommand(p, &f)),
 		tokenRenewCommand(p, &f),
-		orByValue(p, &f, tokenRevokeCommand(p, &f)),
+		orByValue(p, &f, cli.Named(tokenRevokeCommand(p, &f))),
 		orByValue(p, &f, tokenInspectCommand(p, &f)),
 		tokenImportCommand(p, &f),
 	)
@@ -34,16 +35,18 @@ func TokenCommand(p *cli.Program) *cobra.Command {
 func tokenCreateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	var expires cli.APITime
 	cmd := &cobra.Command{
-		Use:   "create NAMESPACE/SERVICE [NAME]",
-		Short: "Create a token and print its bearer value",
-		Long: `Create a token, with a random name if you give none. Only its bearer value is printed to
-stdout, or written to --output-file. It is not shown again.
+		Use:   "create ACCOUNT[/NAME]",
+		Short: "Create a token and print its secret",
+		Long: `Create a token, with a random name if you give none. Only its secret is printed to stdout, or
+written to --output-file. It is not shown again. A caller sends it as a bearer token.
+
+    jeton token create shop/web/host1 --expires 90d
 
 The token has all roles of its account. With --role it has only those that you name, and
 only while the account has them; --role '' gives it none.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), cli.AccountArg),
 	}
-	cmd.Flags().Var(&expires, "expires", "`time` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
+	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
 	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
 	output := tokenOutputFlags(cmd.Flags())
@@ -59,7 +62,7 @@ only while the account has them; --role '' gives it none.`,
 		}
 		token, err := c.API.CreateToken(ctx, args[0], strings.Join(args[1:], ""), o)
 		if err = c.Explained(err); errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
-			err = fmt.Errorf("token %s/%s already exists; give it a new value with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c))
+			err = fmt.Errorf("token %s/%s already exists; give it a new secret with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c))
 		}
 		if err != nil {
 			return cli.MissingOr(ctx, err, c.Account, args[0])
@@ -93,25 +96,27 @@ func tokenRotateCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	var grace, expires cli.APITime
 	var yes bool
 	cmd := &cobra.Command{
-		Use:   "rotate NAMESPACE/SERVICE NAME",
-		Short: "Give a token a new value and print it; with --expires, also renew it",
-		Long: `Give a token a new value. Only that is printed to stdout, or written to --output-file. It
+		Use:   "rotate ACCOUNT/NAME",
+		Short: "Give a token a new secret and print it; with --expires, also extend its life",
+		Long: `Give a token a new secret. Only that is printed to stdout, or written to --output-file. It
 is not shown again.
 
-The old value works until the end of --grace: replace it everywhere before. If the output
-is lost, rotate again. That revokes the oldest value at once; on a terminal, the command
-asks first if that value is in use. The token keeps its roles. Without --expires it also
-keeps the time at which it expires.
+    jeton token rotate shop/web/host1 --grace 1h
 
-A renewable token stays renewable, and gets its whole lifetime again. Its old value never
-renews, and works for at most half of that lifetime. Give --expires with --renewable,
-or the time that the token has left becomes the lifetime of all its values.`,
-		Args: cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg),
+The previous secret works until the end of --grace: replace it everywhere before then. If the
+output is lost, rotate again. That revokes the oldest secret at once; on a terminal, the command
+asks first if that secret is in use. The token keeps its roles. Without --expires it also keeps
+the time at which it expires.
+
+A renewable token stays renewable, and gets its whole lifetime again. Its previous secret never
+renews, and works for at most half of that lifetime. Give --expires with --renewable, or the
+time that the token has left becomes the lifetime of all its secrets.`,
+		Args: cli.AccountAndNameArgs,
 	}
-	cmd.Flags().Var(&grace, "grace", "`time` for which the old value still works, such as 1h; 0 revokes it at once (default 24h)")
-	cmd.Flags().Var(&expires, "expires", "renew the token: `time` from now until the new value expires, such as 90d")
-	renewable := cmd.Flags().Bool("renewable", false, "let the new value replace itself with 'jeton token renew'; --renewable=false ends that")
-	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking an old value that is in use")
+	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
+	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d")
+	renewable := cmd.Flags().Bool("renewable", false, "let the new secret replace itself with 'jeton token renew'; --renewable=false ends that")
+	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use")
 	output := tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.Duration()}
@@ -120,7 +125,7 @@ or the time that the token has left becomes the lifetime of all its values.`,
 		}
 		switch {
 		case o.Grace < 0:
-			return errors.New("--grace must not be negative: 0 revokes the old value at once")
+			return errors.New("--grace must not be negative: 0 revokes the previous secret at once")
 		case o.Grace == 0 && grace != "":
 			o.Grace = jetonclient.NoGrace
 		}
@@ -136,7 +141,7 @@ or the time that the token has left becomes the lifetime of all its values.`,
 		err = cli.MissingOr(ctx, c.Explained(err), c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args...)))
+			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args[0]+"/"+args[1])))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:
@@ -146,7 +151,7 @@ or the time that the token has left becomes the lifetime of all its values.`,
 			return err
 		}
 		if expires == "" && !token.Renewable && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
-			p.Notef("warning: the new value expires %s; to renew the token, rotate it with --expires once its callers have this value, because that revokes the old one", cli.Minute(cli.UnixMilli(token.Expires)))
+			p.Notef("warning: the new secret expires %s; to extend the token, rotate it with --expires once its callers have this secret, because that revokes the previous one", cli.Minute(cli.UnixMilli(token.Expires)))
 		}
 		return nil
 	}))
@@ -155,15 +160,18 @@ or the time that the token has left becomes the lifetime of all its values.`,
 
 func tokenRevokeCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "revoke NAMESPACE/SERVICE NAME",
-		Short: "Revoke a token permanently, on all nodes",
-		Long: `Revoke a token permanently, on all nodes: by its name, or with --value-file by its value.
+		Use:     "revoke ACCOUNT/NAME",
+		Aliases: []string{"delete"},
+		Short:   "Revoke (delete) a token permanently, on all nodes",
+		Long: `Revoke a token permanently, on all nodes: by its name, or with --value-file by its secret.
 
-If the value is the old one of a rotation, only that is revoked. So to keep a leaked token's
-callers running, rotate it, give them the new value, and then revoke the leaked one.`,
-		Args: cobra.MatchAll(cobra.ExactArgs(2), cli.AccountArg),
+    jeton token revoke shop/web/host1
+
+If the file has the previous secret of a rotation, only that is revoked. So to keep a leaked token's
+callers running, rotate it, give them the new secret, and then revoke the leaked one.`,
+		Args: cli.AccountAndNameArgs,
 	}
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		name := args[0] + "/" + args[1]
 		err := cli.MissingOr(ctx, c.Explained(c.API.RevokeToken(ctx, args[0], args[1])), c.Account, args[0])

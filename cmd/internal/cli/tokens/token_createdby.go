@@ -12,7 +12,7 @@ import (
 // creatorFilter is --created-by with the other filters of the list.
 type creatorFilter struct {
 	name             string
-	account          string // "" is all accounts
+	selected         cli.Selection
 	unused, expiring cli.APITime
 }
 
@@ -29,18 +29,15 @@ func listCreatedBy(ctx context.Context, p *cli.Program, c *cli.Client, output *c
 	created := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
 		return c.API.TokensCreatedBy(ctx, f.name, f.unused.Duration(), &report)
 	}
-	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
+	list := newTokenListing(p, c, output, f.selected, TokenHeader, TokenInfo.QualifiedRow)
 	err := cli.Each(ctx, c, created, func(t jetonclient.Token) error {
 		token := indexToken(t)
-		if f.account != "" && t.Account != f.account || f.expiring != "" && !token.ExpiresWithin(f.expiring.Duration()) {
+		if f.expiring != "" && !token.ExpiresWithin(f.expiring.Duration()) {
 			return nil
 		}
 		return list.add(token)
 	})
-	if err == nil && list.Count == 0 && f.account != "" {
-		err = c.MissingAccount(ctx, f.account)
-	}
-	if err == nil && list.JSON != nil {
+	if err = list.explained(ctx, err); err == nil && list.JSON != nil {
 		list.JSON.Close()
 		err = list.JSON.Value("incomplete", report.Incomplete)
 	}
@@ -55,7 +52,7 @@ func (t TokenInfo) givenTo() string {
 		who = t.CreatedBy + "?"
 	}
 	if t.PreviousGivenTo != "" && t.PreviousGivenTo != t.GivenTo {
-		who += " (old value: " + t.PreviousGivenTo + ")"
+		who += " (previous secret: " + t.PreviousGivenTo + ")"
 	}
 	return who
 }

@@ -42,7 +42,7 @@ the keys that were imported before, even if they have been revoked or rotated si
 	cmd.Flags().BoolVar(&how.DryRun, "dry-run", false, "check the file against the cluster, and import nothing")
 	cmd.Flags().BoolVar(&how.Revive, "revive", false, "also import keys that were imported before and then revoked")
 	ignorable := cmd.Flags().StringSlice("ignore-column", nil, "`name` or number of a column that may be ignored; repeat it, or separate several by commas")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		content, err := p.ReadWith(localfile.DecodeLeniently, args[0], maxKeyFile)
 		if err != nil {

@@ -21,16 +21,21 @@ import (
 func tokenInspectCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	var allNodes bool
 	cmd := &cobra.Command{
-		Use:   "inspect NAMESPACE/SERVICE",
-		Short: "Find whose a leaked value is, or compare an account's tokens on the nodes",
-		Long: `With --value-file, show whose a value is, whether it is valid, and when it was last used.
+		Use:   "inspect ACCOUNT",
+		Short: "Identify a leaked secret, or compare an account's tokens on the nodes",
+		Long: `With --value-file, show which token a secret belongs to, whether it is valid, and when it was last used.
 
 With an account, show its tokens as each node reports them, side by side. With --all-nodes,
 a file token whose entries differ shows "differs #N". Nodes with the same number have equal entries.`,
-		Args: cobra.MatchAll(cobra.ExactArgs(1), cli.AccountArg),
+		Args: cobra.MatchAll(cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
+			if len(cli.SplitName(args)) == 2 {
+				return cli.UsageErrorf("this is the name of one token; did you mean 'jeton token show'?")
+			}
+			return cli.AccountArg(cmd, args)
+		}),
 	}
 	cmd.Flags().BoolVar(&allNodes, "all-nodes", false, "ask every node at its publish address, not only the one at --url")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		view := viewOne
 		if allNodes {

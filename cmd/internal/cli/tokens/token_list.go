@@ -74,68 +74,61 @@ func tokenListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	var imported bool
 	var createdBy string
 	cmd := &cobra.Command{
-		Use:   "list [NAMESPACE/SERVICE]",
+		Use:   "list [ACCOUNT|PATTERN]",
 		Short: "List the tokens of a service account, or of all accounts",
-		Long: `List the tokens of a service account, or of all accounts.
+		Long: `List the tokens. ` + cli.SelectionUsage + `
 
 File tokens are listed only if you name their account, and without a filter. NODES says
 which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
 
 Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
-not recorded. An expired token stays in the list for a week. A warning names each old
-value of a rotation that is still in use.
+not recorded. An expired token stays in the list for a week. A warning names each previous
+secret of a rotation that is still in use.
 
-GIVEN TO is who has seen the token's value, by creating or last rotating it. A question
+GIVEN TO is who has seen the token's secret, by creating or last rotating it. A question
 mark follows the creator of a token whose rotations Jeton did not record yet.`,
-		Args: cobra.MatchAll(cobra.MaximumNArgs(1), cli.AccountArg),
+		Args: cli.SelectionArg,
 	}
-	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `time`, such as 90d; at least 1h")
-	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the old value of a rotation")
-	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `time`, such as 30d; renewable ones only if they are overdue")
-	cmd.Flags().StringVar(&createdBy, "created-by", "", "list only tokens whose value, or old value, was given to the user or person with this `name`")
-	output := cli.OutputFlag(cmd.Flags(), "table", "json", "csv")
+	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `duration`, such as 90d; at least 1h")
+	cmd.Flags().BoolVar(&imported, "imported", false, "list only tokens with an imported key, also as the previous secret of a rotation")
+	cmd.Flags().Var(&expiring, "expiring", "list only tokens that are still valid and expire within this `duration`, such as 30d; renewable ones only if they are overdue")
+	cmd.Flags().StringVar(&createdBy, "created-by", "", "list only tokens whose secret, or previous secret, was given to the user or person with this `name`")
+	output := cli.OutputFlag(cmd.Flags()).WithCSV()
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		selected := cli.Select(args)
 		switch {
 		case imported && expiring != "":
 			return cli.UsageErrorf("give either --imported or --expiring")
 		case imported && cmd.Flags().Changed("created-by"):
 			return cli.UsageErrorf("give either --imported or --created-by")
 		case cmd.Flags().Changed("created-by"):
-			return listCreatedBy(ctx, p, c, output, creatorFilter{createdBy, strings.Join(args, ""), unused, expiring})
+			return listCreatedBy(ctx, p, c, output, creatorFilter{createdBy, selected, unused, expiring})
 		case imported:
-			return listImported(ctx, p, c, output, strings.Join(args, ""), string(unused))
+			return listImported(ctx, p, c, output, selected, string(unused))
 		case expiring != "":
-			return listExpiring(ctx, p, c, output, strings.Join(args, ""), string(unused), expiring.Duration())
+			return listExpiring(ctx, p, c, output, selected, string(unused), expiring.Duration())
+		case selected.Account() != "":
+			return listTokensOf(ctx, p, c, output, selected, string(unused))
 		}
-		if len(args) == 0 {
-			if output.Value == "csv" {
-				p.Notef("file tokens are not in this list; name an account to see its file tokens")
-			}
-			list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
-			return list.finish(IndexTokens(ctx, c, string(unused), list.add))
+		if output.Value == "csv" {
+			p.Notef("file tokens are not in this list; name an account to see its file tokens")
 		}
-		return listTokensOf(ctx, p, c, output, args[0], string(unused))
+		list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
+		return list.finish(list.explained(ctx, IndexTokens(ctx, c, string(unused), list.add)))
 	})
 	return cmd
 }
 
-func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) (err error) {
-	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.row, [2]string{"service_account", account})
+func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, unused string) (err error) {
+	account := selected.Account()
+	list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.row, [2]string{"service_account", account})
 	var asked nodesAsked
 	if unused == "" {
 		asked, err = tokensOf(ctx, c, account, list.add)
 	} else {
-		err = IndexTokens(ctx, c, unused, func(t TokenInfo) error {
-			if t.ServiceAccount != account {
-				return nil
-			}
-			return list.add(t)
-		})
+		err = IndexTokens(ctx, c, unused, list.add)
 	}
-	if err == nil && list.Count == 0 {
-		err = c.MissingAccount(ctx, account)
-	}
-	if err == nil && asked.Failed > 0 {
+	if err = list.explained(ctx, err); err == nil && asked.Failed > 0 {
 		p.Notef("jeton: %d of %d nodes did not answer; their file tokens are missing from this list", asked.Failed, asked.Total)
 		if list.JSON != nil {
 			list.JSON.Close()
@@ -145,15 +138,15 @@ func listTokensOf(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 	return list.finish(err)
 }
 
-// listExpiring lists the tokens that expire within a time: those of the account, or all for "".
-func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string, within time.Duration) error {
+// listExpiring lists the selected tokens that expire within a time.
+func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, unused string, within time.Duration) error {
 	if within <= 0 {
 		return errExpiringTooShort
 	}
-	list := newTokenListing(p, c, output, TokenHeader, TokenInfo.QualifiedRow)
+	list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
 	err := IndexTokens(ctx, c, unused, func(t TokenInfo) error {
 		switch {
-		case account != "" && t.ServiceAccount != account:
+		case !selected.Has(t.qualifiedName()):
 		case t.ExpiresWithin(within):
 			return list.add(t)
 		case time.Until(time.UnixMilli(t.PreviousUntil)) < within:
@@ -161,10 +154,7 @@ func listExpiring(ctx context.Context, p *cli.Program, c *cli.Client, output *cl
 		}
 		return nil
 	})
-	if err == nil && list.Count == 0 && account != "" {
-		err = c.MissingAccount(ctx, account)
-	}
-	return list.finish(err)
+	return list.finish(list.explained(ctx, err))
 }
 
 // ExpiresWithin is false for a renewable token unless its renewal is overdue.
@@ -172,24 +162,16 @@ func (t TokenInfo) ExpiresWithin(d time.Duration) bool {
 	return (!t.Renewable || t.RenewalOverdue) && t.Expires != 0 && !t.Expired && time.Until(time.UnixMilli(t.Expires)) < d
 }
 
-// listImported lists the tokens with an imported key: those of the account, or all for "".
-func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, account, unused string) error {
+// listImported lists the selected tokens with an imported key.
+func listImported(ctx context.Context, p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, unused string) error {
 	var report jetonclient.TokenReport
 	imported := func(ctx context.Context) iter.Seq2[jetonclient.Token, error] {
 		return c.API.ImportedTokens(ctx, unused, &report)
 	}
-	list := newTokenListing(p, c, output, importedHeader, TokenInfo.importedRow)
-	err := cli.Each(ctx, c, imported, func(t jetonclient.Token) error {
-		if account != "" && t.Account != account {
-			return nil
-		}
-		return list.add(indexToken(t))
-	})
-	if err == nil && list.Count == 0 && account != "" {
-		err = c.MissingAccount(ctx, account)
-	}
+	list := newTokenListing(p, c, output, selected, importedHeader, TokenInfo.importedRow)
+	err := cli.Each(ctx, c, imported, func(t jetonclient.Token) error { return list.add(indexToken(t)) })
 	noteMissingUses(p, report.UsesMissingFrom)
-	return list.finish(err)
+	return list.finish(list.explained(ctx, err))
 }
 
 func noteMissingUses(p *cli.Program, nodes []string) {
@@ -229,7 +211,7 @@ func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(T
 	return cli.Each(ctx, c, list, func(t jetonclient.Token) error { return yield(indexToken(t)) })
 }
 
-var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "OLD VALUE UNTIL", "GIVEN TO", "ONLY ROLES" + cli.OptionalColumn}
+var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "PREVIOUS SECRET UNTIL", "GIVEN TO", "ONLY ROLES" + cli.OptionalColumn}
 
 func (t TokenInfo) row() []string {
 	nodes, expires, used, old := "all", "", cli.UsedHour(t.LastUsed), ""
@@ -291,12 +273,14 @@ func (t TokenInfo) importedRow() []string {
 	if end := cmp.Or(t.PreviousUntil, t.Expires); end != 0 {
 		until = cli.Minute(end)
 	}
-	return []string{t.ServiceAccount + "/" + t.Name, cli.UsedHour(t.KeyLastUsed), cli.YesNo(t.PreviousUntil != 0), until}
+	return []string{t.qualifiedName(), cli.UsedHour(t.KeyLastUsed), cli.YesNo(t.PreviousUntil != 0), until}
 }
+
+func (t TokenInfo) qualifiedName() string { return t.ServiceAccount + "/" + t.Name }
 
 // QualifiedRow is the row in a table with the tokens of several accounts.
 func (t TokenInfo) QualifiedRow() []string {
-	t.Name = t.ServiceAccount + "/" + t.Name
+	t.Name = t.qualifiedName()
 	return t.row()
 }
 

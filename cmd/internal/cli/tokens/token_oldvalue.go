@@ -32,7 +32,7 @@ func (o *OldValues) Add(t TokenInfo) {
 		return
 	}
 	if o.count++; o.count <= maxOldValues {
-		o.named = append(o.named, fmt.Sprintf("the old value of %s/%s is still in use (last used %s) and expires %s: give its callers the new value",
+		o.named = append(o.named, fmt.Sprintf("the previous secret of %s/%s is still in use (last used %s) and expires %s: give its callers the new secret",
 			t.ServiceAccount, t.Name, cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil)))
 	}
 }
@@ -45,31 +45,46 @@ func (o *OldValues) Warnings(c *cli.Client) []string {
 	if o.count <= maxOldValues {
 		return all
 	}
-	return append(all, fmt.Sprintf("more old values that are still in use: %d; they are marked in: %s", o.count-maxOldValues, c.Command("jeton token list", "")))
+	return append(all, fmt.Sprintf("more previous secrets that are still in use: %d; they are marked in: %s", o.count-maxOldValues, c.Command("jeton token list", "")))
 }
 
-// tokenListing is a list of tokens that ends with warnings about their old values.
+func (o *OldValues) warn(p *cli.Program, c *cli.Client) {
+	for _, warning := range o.Warnings(c) {
+		p.Notef("warning: %s", warning)
+	}
+}
+
+// tokenListing is a list of the selected tokens. It ends with warnings about their previous secrets.
 type tokenListing struct {
 	*cli.Listing[TokenInfo]
-	old  OldValues
-	warn func(*OldValues)
+	p        *cli.Program
+	c        *cli.Client
+	selected cli.Selection
+	old      OldValues
 }
 
-func newTokenListing(p *cli.Program, c *cli.Client, output *cli.Choice, header []string, row func(TokenInfo) []string, head ...[2]string) *tokenListing {
-	return &tokenListing{Listing: cli.NewListing(p.Stdout, output, "tokens", header, row, head...), warn: func(old *OldValues) {
-		for _, warning := range old.Warnings(c) {
-			p.Notef("warning: %s", cli.Visible(warning))
-		}
-	}}
+func newTokenListing(p *cli.Program, c *cli.Client, output *cli.Choice, selected cli.Selection, header []string, row func(TokenInfo) []string, head ...[2]string) *tokenListing {
+	return &tokenListing{Listing: cli.NewListing(p.Stdout, output, "tokens", header, row, head...), p: p, c: c, selected: selected}
 }
 
 func (l *tokenListing) add(t TokenInfo) error {
+	if !l.selected.Has(t.qualifiedName()) {
+		return nil
+	}
 	l.old.Add(t)
 	return l.Add(t)
 }
 
+// explained returns the error of filling the list. Without one, it says why the list is empty.
+func (l *tokenListing) explained(ctx context.Context, err error) error {
+	if err == nil && l.Count == 0 {
+		return l.p.NothingOf(ctx, l.c, l.selected)
+	}
+	return err
+}
+
 func (l *tokenListing) finish(err error) error {
-	defer l.warn(&l.old)
+	defer l.old.warn(l.p, l.c)
 	return l.Finish(err)
 }
 
@@ -83,6 +98,6 @@ func confirmRotation(ctx context.Context, p *cli.Program, c *cli.Client, account
 	if !token.PreviousInUse {
 		return nil // after an error, the rotation reports the cause or what it has revoked
 	}
-	question := fmt.Sprintf("The old value of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue?", cli.UsedHour(token.PreviousLastUsed))
+	question := fmt.Sprintf("The previous secret of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue?", cli.UsedHour(token.PreviousLastUsed))
 	return p.Confirm(question, "skip the question with --yes")
 }

@@ -22,7 +22,7 @@ type tokenOutput struct {
 }
 
 func tokenOutputFlags(flags *pflag.FlagSet) *tokenOutput {
-	o := &tokenOutput{format: cli.OutputFlag(flags, "value", "json"), flags: flags}
+	o := &tokenOutput{format: cli.OutputFlag(flags, "value"), flags: flags}
 	flags.StringVar(&o.path, "output-file", "", "write to this `file` instead of stdout, in one step and with mode 0600; after a failure the file is unchanged")
 	return o
 }
@@ -77,10 +77,10 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	if response.Token.Renewable = token.Renewable; token.Renewable {
 		done += " unless it is renewed"
 	}
-	replaced := "the old value"
+	replaced := "the previous secret"
 	if token.RevokedOldest {
-		response.Revoked, replaced = &revokedSecret{cli.UnixMilli(token.OldestLastUsed)}, "the value from the last rotation"
-		done += "; the value from before the last rotation is now revoked"
+		response.Revoked, replaced = &revokedSecret{cli.UnixMilli(token.OldestLastUsed)}, "the secret from the last rotation"
+		done += "; the secret from before the last rotation is now revoked"
 	}
 	if at := response.PreviousUntil; at != 0 {
 		done += "; " + replaced + " works until " + cli.Minute(at)
@@ -88,7 +88,7 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 		done += ", and so is " + replaced
 	}
 	if used := cli.UsedHour(cli.UnixMilli(token.OldestLastUsed)); used != "" {
-		defer p.Notef("warning: the value that is now revoked was last used %s: callers that still send it are refused until they get the new value", used)
+		defer p.Notef("warning: the secret that is now revoked was last used %s: callers that still send it are refused until they get the new secret", used)
 	}
 	var text bytes.Buffer
 	if o.format.Value == "json" {
@@ -107,17 +107,17 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 		case err == nil:
 			return nil
 		case savedIn != "":
-			return fmt.Errorf("token %s was %s, but writing %s failed: %w; the value is in %s", name, verb, o.path, err, savedIn)
+			return fmt.Errorf("token %s was %s, but writing %s failed: %w; the secret is in %s", name, verb, o.path, err, savedIn)
 		case response.Created: // stdout may be a log, and nothing depends on this token yet
-			return fmt.Errorf("token %s was created, but writing %s failed: %w; get a new value with: %s",
-				name, o.path, err, c.Command("jeton token rotate", "--grace 0", account, response.Token.Name))
+			return fmt.Errorf("token %s was created, but writing %s failed: %w; get a new secret with: %s",
+				name, o.path, err, c.Command("jeton token rotate", "--grace 0", name))
 		}
 		// Rotating again would revoke the value that is in use, so this one must not be lost.
-		notSaved = fmt.Errorf("token %s was %s, but writing %s failed: %w; the value was printed to stdout instead", name, verb, o.path, err)
+		notSaved = fmt.Errorf("token %s was %s, but writing %s failed: %w; the secret was printed to stdout instead", name, verb, o.path, err)
 	}
 	if _, err := io.Copy(p.Stdout, &text); err != nil {
-		return fmt.Errorf("token %s was %s, but its value could not be printed: %w; revoke every earlier value and get a new one with: %s",
-			name, verb, err, c.Command("jeton token rotate", "--grace 0", account, response.Token.Name))
+		return fmt.Errorf("token %s was %s, but its secret could not be printed: %w; revoke every earlier secret and get a new one with: %s",
+			name, verb, err, c.Command("jeton token rotate", "--grace 0", name))
 	}
 	return notSaved
 }

@@ -14,25 +14,26 @@ import (
 
 func tokenRenewCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "renew --file FILE",
+		Use:   "renew --token-file FILE",
 		Short: "Let the renewable token in a file replace itself, if it is due",
 		Long: `Log in with the token in a file, and replace it if half of its life has passed. The token
 must have been created or rotated with --renewable. The command sends only that token.
 
 The exit code is 0 whether or not the token was due. The command is safe to run from a timer,
 and to repeat after a crash. The file keeps its owner and mode, and on Linux its ACL. Its
-directory must be writable. The old value works until its own expiry. On a file system without
+directory must be writable. The previous secret works until its own expiry. On a file system without
 locks, such as NFS, only one process may renew a file.
 
-The old value stays beside the file, in .NAME.previous, until it expires. If a restore has made
-the cluster forget the last renewal, the command repeats it, and the file's value works again.`,
+The previous secret stays beside the file, in .NAME.previous, until it expires. If a restore has made
+the cluster forget the last renewal, the command repeats it, and the file's secret works again.`,
 		Args: cobra.NoArgs,
 	}
-	path := cmd.Flags().String("file", "", "`file` with the token")
-	output := cli.OutputFlag(cmd.Flags(), "text", "json")
+	path := cmd.Flags().String("token-file", "", "`file` with the token")
+	cli.KeepSpelling(cmd.Flags(), "file", "token-file")
+	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		if *path == "" || *path == "-" {
-			return cli.UsageErrorf("--file must name the file with the token")
+			return cli.UsageErrorf("--token-file must name the file with the token")
 		}
 		c, err := p.AnonymousClient(*f)
 		if err != nil {
@@ -41,7 +42,7 @@ the cluster forget the last renewal, the command repeats it, and the file's valu
 		result, err := renewal.Renew(cmd.Context(), c.API, *path)
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated):
-			return fmt.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new value with 'jeton token rotate --output-file'", *path)
+			return fmt.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new secret with 'jeton token rotate --output-file'", *path)
 		case err != nil:
 			return c.Explained(err)
 		case !result.Renewable:

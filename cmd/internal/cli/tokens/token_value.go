@@ -20,7 +20,7 @@ import (
 // orByValue gives the command inspect or revoke a second form, which takes a token's value instead
 // of the command's arguments.
 func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Command {
-	path := cmd.Flags().String("value-file", "", "`file` with the value of a token of any kind, or - for stdin, instead of the arguments")
+	path := cmd.Flags().String("value-file", "", "`file` with the secret of a token of any kind, or - for stdin, instead of the arguments")
 	checkNames, byName := cmd.Args, cmd.RunE
 	cmd.Example = "  jeton token " + cmd.Name() + " --value-file leaked.txt"
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
@@ -30,7 +30,7 @@ func orByValue(p *cli.Program, f *cli.ClientFlags, cmd *cobra.Command) *cobra.Co
 		case *path != "":
 			return nil
 		case len(args) == 1 && looksLikeValue(args[0]):
-			return errors.New("give a token's value with --value-file FILE, or on stdin with --value-file -")
+			return errors.New("give a token's secret with --value-file FILE, or on stdin with --value-file -")
 		}
 		return checkNames(cmd, args)
 	}
@@ -75,16 +75,16 @@ func byValue(ctx context.Context, p *cli.Program, c *cli.Client, verb, path stri
 	}
 	noteMissingUses(p, f.UsesMissingFrom)
 	if len(f.DifferentNodes) > 0 {
-		p.Notef("warning: the file token of this name has a different value on %s; if they should accept this one, copy its line in service_tokens to them", cli.Visible(strings.Join(f.DifferentNodes, ", ")))
+		p.Notef("warning: the file token of this name has a different secret on %s; if they should accept this one, copy its line in service_tokens to them", cli.Visible(strings.Join(f.DifferentNodes, ", ")))
 	}
 	if f.RenewedFrom != "" {
-		p.Notef("warning: this value was renewed from %s, which has the token's current value; unless that is its owner, rotate the token with --grace 0", cli.Visible(f.RenewedFrom))
+		p.Notef("warning: this secret was renewed from %s, which has the token's current secret; unless that is its owner, rotate the token with --grace 0", cli.Visible(f.RenewedFrom))
 	}
 	switch {
 	case !f.Found && f.Advice != "":
 		return fmt.Errorf("some nodes did not answer, and may have this token; %s", cli.Visible(f.Advice))
 	case !f.Found:
-		return errors.New("no token that you may see has this value: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
+		return errors.New("no token that you may see has this secret: it is already revoked, has expired, is incomplete, or belongs to another team or cluster")
 	case f.Advice != "" && verb == "revoke":
 		return errors.New(cli.Visible(f.Advice))
 	case f.Advice != "":
@@ -113,7 +113,7 @@ func findingText(f jetonclient.Finding, gathered bool) string {
 	}
 	kind, used, state := strings.ReplaceAll(string(f.Kind), "_", " "), cmp.Or(at(f.LastUsed), "not recorded"), "not accepted"
 	if f.Previous {
-		kind += ", the value before the last rotation"
+		kind += ", the secret before the last rotation"
 	}
 	if k := token.Kind(f.Kind); k == token.KindService || k == token.KindImported || k == token.KindJWT {
 		unused := "never"

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"context"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/internal/text/wildcard"
+)
+
+// AccountArg checks that the first argument has the form of an account's name.
+func AccountArg(_ *cobra.Command, args []string) error {
+	if len(args) > 0 && !isAccount(args[0]) {
+		return UsageErrorf("the account must have the form NAMESPACE/NAME, such as shop/web")
+	}
+	return nil
+}
+
+func isAccount(name string) bool {
+	namespace, service, _ := strings.Cut(name, "/")
+	return namespace != "" && service != "" && !strings.Contains(service, "/")
+}
+
+// SplitName makes two arguments of the name of a token or a trust, such as shop/web/host1. It returns all other
+// arguments unchanged.
+func SplitName(args []string) []string {
+	if len(args) == 1 {
+		if i := strings.LastIndex(args[0], "/"); i > 0 && isAccount(args[0][:i]) && args[0][i+1:] != "" {
+			return []string{args[0][:i], args[0][i+1:]}
+		}
+	}
+	return args
+}
+
+// Named lets a command that works with an account and a name take both as one argument, as Jeton prints them.
+func Named(cmd *cobra.Command) *cobra.Command {
+	check, run := cmd.Args, cmd.RunE
+	cmd.Args = func(cmd *cobra.Command, args []string) error { return check(cmd, SplitName(args)) }
+	cmd.RunE = func(cmd *cobra.Command, args []string) error { return run(cmd, SplitName(args)) }
+	return cmd
+}
+
+// AccountAndNameArgs checks the arguments of a command that is Named.
+func AccountAndNameArgs(cmd *cobra.Command, args []string) error {
+	if len(args) != 2 {
+		return UsageErrorf("give one name of the form ACCOUNT/NAME, such as shop/web/host1; 'jeton %s list' shows the names", cmd.Parent().Name())
+	}
+	return AccountArg(cmd, args)
+}
+
+// Selection is the optional argument of a list: a name, a pattern or a namespace. The empty one selects all.
+type Selection string
+
+// SelectionUsage is the part of a list's help that describes its Selection.
+const SelectionUsage = "With a name, a pattern or a namespace, list only those that match."
+
+// Select returns the selection in a command's arguments.
+func Select(args []string) Selection { return Selection(strings.Join(args, "")) }
+
+// SelectionArg refuses an empty selection, such as an unset variable.
+func SelectionArg(cmd *cobra.Command, args []string) error {
+	switch {
+	case len(args) > 1:
+		return UsageErrorf("give one name or pattern; put a pattern in quotes, as in 'shop/*'")
+	case len(args) == 1 && args[0] == "":
+		return UsageErrorf("the name is empty: leave it out to list all")
+	}
+	return nil
+}
+
+// Has reports whether the selection matches a name, or its namespace or account.
+func (s Selection) Has(name string) bool {
+	pattern := strings.TrimSuffix(string(s), "/")
+	return s == "" || wildcard.Match(pattern, name) || wildcard.Match(pattern+"/*", name)
+}
+
+// Account returns the one account in which the selection can match, or "".
+func (s Selection) Account() string {
+	if account := SplitName([]string{string(s)})[0]; isAccount(account) && !strings.ContainsAny(account, "*?") {
+		return account
+	}
+	return ""
+}
+
+// NoteNoMatch explains a list that its selection has left empty. It does not repeat the selection, which may be a
+// misplaced secret.
+func (p *Program) NoteNoMatch(s Selection) {
+	if s != "" {
+		p.Notef("nothing that you may see matches; give a whole name, a namespace, or a pattern such as 'shop/*'")
+	}
+}
+
+// NothingOf explains an empty list of what accounts have. It returns an error if the one selected account does
+// not exist.
+func (p *Program) NothingOf(ctx context.Context, c *Client, s Selection) error {
+	if s != "" && s.Account() == string(s) {
+		return c.MissingAccount(ctx, s.Account())
+	}
+	p.NoteNoMatch(s)
+	return nil
+}

@@ -1,0 +1,74 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"jeton/cmd/internal/cli"
+)
+
+// Verb is the name of a command that writes a record, a role or a user.
+type Verb string
+
+// Both commands are built by the same function, so that they have the same flags.
+const (
+	Create Verb = "create"
+	Update Verb = "update"
+)
+
+// Writing is what one such command may do.
+type Writing struct {
+	Verb    Verb
+	Replace bool // of create: it may change what exists
+}
+
+// Register gives create the flag --replace. It makes update refuse a command line that changes nothing.
+func (w *Writing) Register(cmd *cobra.Command, replaceUsage string) {
+	if w.Verb == Create {
+		cmd.Flags().BoolVar(&w.Replace, "replace", false, replaceUsage)
+		return
+	}
+	cmd.Args = cobra.MatchAll(cmd.Args, func(cmd *cobra.Command, _ []string) error {
+		given := false
+		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			given = given || f.Changed && !slices.Contains([]string{"output", "yes", "node-url"}, f.Name)
+		})
+		if !given {
+			return cli.UsageErrorf("give a flag for each thing that you want to change")
+		}
+		return nil
+	})
+}
+
+// MayChange reports whether the command may change what exists.
+func (w *Writing) MayChange() bool { return w.Replace || w.Verb == Update }
+
+// Expected returns the result that the command should have, from the error of looking for what it writes. The API
+// would create or replace it without asking.
+func (w *Writing) Expected(kind, name string, lookup error) (result string, err error) {
+	switch {
+	case w.Verb == Update:
+		return "updated", lookup
+	case cli.IsMissing(lookup):
+		return "created", nil
+	case lookup == nil && !w.Replace:
+		return "", fmt.Errorf("%s %s already exists; change it with '%s update', or choose another name", kind, cli.Visible(name), cli.CommandOf(kind))
+	}
+	return "replaced", lookup
+}
+
+// PutResult says what a PUT really did. expected is the result of Expected: another
+// client can get in between that lookup and the PUT.
+func PutResult(created bool, expected string) (result string, err error) {
+	switch {
+	case created:
+		return "created", nil
+	case expected == "created":
+		return "", errors.New("another request created the same name a moment ago, and this command has replaced its definition; check that the result is what both intended")
+	}
+	return expected, nil
+}

@@ -1,0 +1,60 @@
+package tokens
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"jeton/cmd/internal/cli"
+)
+
+func tokenShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "show ACCOUNT/NAME",
+		Short: "Show when a token expires, when it was last used, and who was given its secret",
+		Long: `Show when a token expires, when it was last used, and who was given its secret. Jeton stores only
+a hash of the secret, so it cannot show that. To get a new one, use 'jeton token rotate'.`,
+		Args: cli.AccountAndNameArgs,
+	}
+	output := cli.OutputFlag(cmd.Flags())
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		var found *TokenInfo
+		asked, err := tokensOf(ctx, c, args[0], func(t TokenInfo) error {
+			if t.Name == args[1] && found == nil { // the cluster's token comes before a file token of the same name
+				found = &t
+			}
+			return nil
+		})
+		switch {
+		case err != nil:
+			return err
+		case found == nil && asked.Failed > 0:
+			return fmt.Errorf("the cluster has no token %s/%s, but %d of %d nodes did not answer, and may have it in their files", args[0], args[1], asked.Failed, asked.Total)
+		case found == nil:
+			return cmp.Or[error](c.MissingAccount(ctx, args[0]), &cli.MissingError{Kind: "token", Name: args[0] + "/" + args[1], Advice: "list those that do with: " + c.Command("jeton token list", "", args[0])})
+		}
+		var previous OldValues
+		previous.Add(*found)
+		defer previous.warn(p, c)
+		return p.Print(output, found, found.details().Write)
+	})
+	return cmd
+}
+
+// details has the columns of the token's row, one in each line.
+func (t TokenInfo) details() cli.Details {
+	row := append(t.QualifiedRow(), "(all)")
+	d := cli.Details{{"name", row[0]}, {"nodes", row[1]}}
+	if t.Type == "file" {
+		return d
+	}
+	if row[4] != "" {
+		row[4] = "secret works until " + row[4]
+	}
+	return append(d, cli.Details{
+		{"roles", row[6]}, {"created", cli.Minute(t.Created)}, {"expires", cmp.Or(row[2], "never")},
+		{"last used", cmp.Or(row[3], "no use is recorded")}, {"previous", row[4]}, {"given to", row[5]},
+	}...)
+}
