@@ -103,7 +103,8 @@ func newReader(t *testing.T) reader {
 	path := installed(t)
 	dev := startDev(t, t.TempDir(), path)
 	_, guard, _ := net.SplitHostPort(testkit.FreeAddress(t))
-	ports := []string{"127.0.0.1:8080", testkit.FreeAddress(t), "8000", guard}
+	_, proxy, _ := net.SplitHostPort(testkit.FreeAddress(t))
+	ports := []string{"127.0.0.1:8080", testkit.FreeAddress(t), "8000", guard, "8001", proxy}
 	for i := range 4 {
 		s, _, err := settings.Read(dev.config(i), nil, nil)
 		if err != nil {
@@ -147,7 +148,7 @@ func (r reader) typeIn(transcript string) {
 		r.paste(lines[0])
 		for _, want := range lines[1:] {
 			testkit.Eventually(r.t, fmt.Sprintf("%q from %s", want, lines[0]), func() bool {
-				return strings.Contains(r.screen.String()[before:], want)
+				return regexp.MustCompile(pattern(want)).MatchString(r.screen.String()[before:])
 			})
 		}
 	}
@@ -157,7 +158,10 @@ func (r reader) typeIn(transcript string) {
 // leaves out with "…".
 var unstable = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:]+Z|…`)
 
-// shown returns a pattern for the output that a document shows.
-func shown(output string) *regexp.Regexp {
-	return regexp.MustCompile("^" + unstable.ReplaceAllLiteralString(regexp.QuoteMeta(output), ".+") + "$")
+// pattern returns a regular expression for output that a document shows.
+func pattern(output string) string {
+	return unstable.ReplaceAllLiteralString(regexp.QuoteMeta(output), ".+")
 }
+
+// shown matches the whole output of a command.
+func shown(output string) *regexp.Regexp { return regexp.MustCompile("^" + pattern(output) + "$") }

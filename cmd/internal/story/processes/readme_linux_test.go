@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -75,8 +76,34 @@ func TestTheTutorialContinuesTheREADME(t *testing.T) {
 		t.Errorf("the tutorial lacks the command that jeton dev prints: %s", join)
 	}
 	reader.follow(documented(t, "README.md", "See a token replicate"))
+	reader.follow(documented(t, "README.md", "Protect a service in five minutes"))
+	browser := filepath.Join(t.TempDir(), "browser")
+	testkit.WriteFile(t, browser, curlAsBrowser)
+	reader.paste(fmt.Sprintf("chmod +x '%s'; export BROWSER='%[1]s'; unset JETON_TOKEN", browser))
+
+	// The reader freezes and resumes `jeton dev` in its own terminal.
+	defer func() { _ = reader.dev.cmd.Process.Signal(syscall.SIGCONT) }() // a frozen process cannot be stopped
+	for _, step := range []struct {
+		sentence string
+		signal   syscall.Signal
+	}{{"\nPress Ctrl-Z ", syscall.SIGSTOP}, {"\nEnter `fg` ", syscall.SIGCONT}} {
+		before, after, ok := strings.Cut(tutorial, step.sentence)
+		if !ok {
+			t.Fatalf("the tutorial lacks %q", step.sentence)
+		}
+		reader.follow(before)
+		if err := reader.dev.cmd.Process.Signal(step.signal); err != nil {
+			t.Fatal(err)
+		}
+		tutorial = after
+	}
 	reader.follow(tutorial)
 }
+
+// curlAsBrowser signs the tutorial's user in, and follows the page's link back to `jeton login`.
+const curlAsBrowser = `#!/bin/sh
+curl "$(curl -d username=jane -d password=tutorial-password "$1" | sed -n 's/&amp;/\&/g; s/.*id="continue".* href="\([^"]*\)".*/\1/p')"
+`
 
 // typed runs the command in a shell on machine i, in the process's directory.
 func (m *machines) typed(i int, p *programtest.Process, command string) *exec.Cmd {
