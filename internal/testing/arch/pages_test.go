@@ -32,16 +32,21 @@ func TestLinksAndAnchorsExist(t *testing.T) {
 	}
 }
 
-// A directory's README.md is the index of its pages, so the table need only list that.
+// The README links to docs/README.md, whose tables list the pages of every folder. A folder with its
+// own README.md is listed there instead.
 func TestTheTableOfPagesReachesEveryPage(t *testing.T) {
+	const index = "docs/README.md"
+	if !slices.Contains(links("README.md", read(t, repository, "README.md")), link{file: index}) {
+		t.Errorf("README.md does not link to %s", index)
+	}
 	var table strings.Builder
-	for line := range strings.Lines(read(t, repository, "README.md")) {
+	for line := range strings.Lines(read(t, repository, index)) {
 		if strings.HasPrefix(line, "|") {
 			table.WriteString(line)
 		}
 	}
-	reached := map[string]bool{}
-	for _, link := range links("README.md", table.String()) {
+	reached := map[string]bool{index: true}
+	for _, link := range links(index, table.String()) {
 		reached[link.file] = true
 		if path.Base(link.file) == "README.md" {
 			for _, listed := range links(link.file, read(t, repository, link.file)) {
@@ -53,7 +58,7 @@ func TestTheTableOfPagesReachesEveryPage(t *testing.T) {
 	}
 	for _, page := range pages(t, repository) {
 		if strings.HasPrefix(page, "docs/") && !reached[page] {
-			t.Errorf("%s is missing in the table of pages in README.md, or in its directory's README.md", page)
+			t.Errorf("%s is missing in the tables of %s, or in its directory's README.md", page, index)
 		}
 	}
 }
