@@ -219,18 +219,36 @@ func TestEveryAlertSaysWhatItIsHowBadAndWhatToDo(t *testing.T) {
 	}
 }
 
-func TestEveryAlertIsOnTheOperatorsPageWithItsSeverity(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/monitoring.md")
+// runbooks is the page that the alerts link to, from the root of the repository.
+const runbooks = "docs/operate/runbooks.md"
+
+// runbookStart matches the heading of an alert's section, and the severity with which its text begins.
+var runbookStart = regexp.MustCompile(`(?m)^#+ (Jeton\w*)\n+(?:\*\*(\w+)\.\*\*)?`)
+
+func TestAlertsAndRunbooksMatch(t *testing.T) {
+	page, err := os.ReadFile("../../" + runbooks)
 	if err != nil {
 		t.Fatal(err)
 	}
-	rules := theRules(t)
-	for _, r := range rules {
-		if !strings.Contains(string(page), "| `"+r.Alert+"` | "+r.Labels["severity"]+" |") {
-			t.Errorf("docs/operate/monitoring.md has no %s with the severity %s", r.Alert, r.Labels["severity"])
+	severities := map[string]string{}
+	for _, match := range runbookStart.FindAllStringSubmatch(string(page), -1) {
+		if _, seen := severities[match[1]]; seen {
+			t.Errorf("%s has two sections %s", runbooks, match[1])
 		}
+		severities[match[1]] = strings.ToLower(match[2])
 	}
-	if listed := strings.Count(string(page), "| `Jeton"); listed != len(rules) {
-		t.Errorf("docs/operate/monitoring.md lists %d alerts, there are %d", listed, len(rules))
+	for _, r := range theRules(t) {
+		if got, want := r.Annotations["runbook_url"], runbooks+"#"+strings.ToLower(r.Alert); got != want {
+			t.Errorf("%s has the runbook_url %q, want %q", r.Alert, got, want)
+		}
+		if got, found := severities[r.Alert]; !found {
+			t.Errorf("%s has no section %s", runbooks, r.Alert)
+		} else if want := r.Labels["severity"]; got != want {
+			t.Errorf("%s gives %s the severity %q, want %q", runbooks, r.Alert, got, want)
+		}
+		delete(severities, r.Alert)
+	}
+	for name := range severities {
+		t.Errorf("%s has a section %s, but there is no such alert", runbooks, name)
 	}
 }
