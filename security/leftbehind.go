@@ -88,7 +88,7 @@ func (q *creatorSearch) leftTokens(trail trail) []remedy.LeftCredential {
 		if _, knowsCurrent := trail.through[r.current]; knowsCurrent {
 			rotate.Flags = "--grace 0"
 		} else { // any rotation revokes the old value, so the current one can have its grace period
-			notes = append(notes, "only its old value, which works until "+time.UnixMilli(t.Previous.Until).UTC().Format(time.RFC3339)+
+			notes = append(notes, "only its previous secret, which works until "+time.UnixMilli(t.Previous.Until).UTC().Format(time.RFC3339)+
 				", but any rotation ends it at once")
 		}
 		if a, exists := q.state.ServiceAccount(t.Account); exists && a.Disabled {

@@ -28,7 +28,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		fails("account apps/ci does not exist", "account", "show", "apps/ci")
 		run("account", "create", "apps/ci", "--role", "inventory-read").expect(t, exitOK, "apps/ci was created\n", "warning: role inventory-read does not exist; create it with: jeton role create inventory-read")
 		done("inventory-read was created\n", "role", "create", "inventory-read", "--application", "inventory:read")
-		fails("account apps/ci already exists; add --replace", "account", "create", "apps/ci")
+		fails("account apps/ci already exists; change it with 'jeton account update'", "account", "create", "apps/ci")
 		done("apps/ci was replaced\n", "account", "create", "apps/ci", "--replace", "--description", "builds the inventory")
 		const table = "" +
 			"NAME     ENABLED  ROLES           DESCRIPTION\n" +
@@ -47,7 +47,7 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 			t.Helper()
 			story.WantStatus(t, want, admin.node.Do(http.MethodGet, authenticate, "", nodetest.Bearer(bearer)), "the token")
 		}
-		fails("token apps/ci/build already exists; give it a new value with: jeton token rotate apps/ci build", "token", "create", "apps/ci", "build")
+		fails("token apps/ci/build already exists; give it a new secret with: jeton token rotate apps/ci/build", "token", "create", "apps/ci", "build")
 		expectStatus(http.StatusOK, bearer)
 		if o := run("status"); o.code != exitOK || !strings.Contains(o.stdout, "and its leader is node0\n") || !strings.Contains(o.stdout, "tokens that expire within 30 days:\n") || !strings.Contains(o.stdout, "\napps/ci/build ") {
 			t.Errorf("status: %+v", o)
@@ -67,8 +67,8 @@ func TestAccountsTokensRolesAndUsersAreManagedWithCommands(t *testing.T) {
 		expectStatus(http.StatusOK, strings.TrimSpace(rotated.stdout))
 		admin.must("token", "rotate", "apps/ci", "build", "--grace", "0")
 		expectStatus(http.StatusUnauthorized, bearer)
-		fails("token apps/ci/gone does not exist; create it with: jeton token create apps/ci gone", "token", "rotate", "apps/ci", "gone")
-		done("NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
+		fails("token apps/ci/gone does not exist; create it with: jeton token create apps/ci/gone", "token", "rotate", "apps/ci", "gone")
+		done("NAME  NODES  EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO\n", "token", "list", "--unused", "90d")
 
 		fails("account apps/ci has the tokens build; to delete it with them: jeton account delete apps/ci --force", "account", "delete", "apps/ci")
 		done("apps/ci was deleted\n", "account", "delete", "apps/ci", "--force")

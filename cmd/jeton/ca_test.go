@@ -59,7 +59,7 @@ func TestCARotateWaitsAndPrintsItsProgress(t *testing.T) {
 			caAt("trusting", "old", "does not answer: start it"), caAt("trusting", "old", "does not answer: start it"),
 			caAt("renewing", "new"), caAt("idle", "new"),
 		})
-		o.expect(t, exitOK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton node ca`, and reload the gateways\n", ""+
+		o.expect(t, exitOK, "the cluster's CA is now new; give clients and gateways its certificate, from `jeton ca cert`, and reload the gateways\n", ""+
 			"waiting until every node trusts the next CA\n  node1 does not answer: start it\nwaiting until every node has a certificate from the new CA\n")
 		if len(asked) != 1 || asked[0] != "" {
 			t.Errorf("asked %q", asked)
@@ -71,7 +71,7 @@ func TestCARotateCanOnlyPrepare(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o, asked := rotating(t, []string{caAt("idle", "old"), caAt("prepared", "old", "does not trust it yet"), caAt("prepared", "old")}, "--prepare")
-		o.expect(t, exitOK, "every node trusts the next CA; give clients and gateways the certificates from `jeton node ca`, reload the gateways, then continue with `jeton ca rotate`\n", "node1 does not trust it yet")
+		o.expect(t, exitOK, "every node trusts the next CA; give clients and gateways the certificates from `jeton ca cert`, reload the gateways, then continue with `jeton ca rotate`\n", "node1 does not trust it yet")
 		if len(asked) != 1 || strings.TrimSpace(asked[0]) != `{"prepare":true}` {
 			t.Errorf("asked %q", asked)
 		}

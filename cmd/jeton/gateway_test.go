@@ -28,7 +28,7 @@ func TestGatewayUsesTheMembersThatStay(t *testing.T) {
 
 func TestGatewayNeedsNoClusterIfTheNodesAreNamed(t *testing.T) {
 	o := jeton(t, []string{"JETON_URL=http://127.0.0.1:1"}, "", gatewayArgs("--node", "https://a.example:9200,https://b.example:9200")...)
-	if o.code != exitOK || !strings.Contains(o.stdout, "server b.example:9200;") || !strings.Contains(o.stderr, "jeton node ca > /etc/nginx/jeton-ca.crt") {
+	if o.code != exitOK || !strings.Contains(o.stdout, "server b.example:9200;") || !strings.Contains(o.stderr, "jeton ca cert > /etc/nginx/jeton-ca.crt") {
 		t.Errorf("%+v", o)
 	}
 }

@@ -37,7 +37,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 
 		const create = "trust create apps/deploy main --issuer github --claim repository_id=42 --claim ref=refs/heads/main --claim event_name=push"
 		done("issuer create github --preset github --jwks-file "+keys, "github was created\n", "")
-		fails("issuer create github --preset github --jwks-file "+keys, "issuer github already exists; add --replace")
+		fails("issuer create github --preset github --jwks-file "+keys, "issuer github already exists; change it with")
 		fails("issuer create other --preset github --jwks-file "+ca, "a key set must be a JSON object")
 		fails("issuer refresh github", "are pasted")
 		fails(create, "account apps/deploy does not exist; create it with: jeton account create apps/deploy")
@@ -45,7 +45,7 @@ func TestIssuersAndTrustsAreManagedWithCommands(t *testing.T) {
 		fails(create, "jeton settings set oauth.issuer=")
 		admin.must("settings", "set", "oauth.issuer=https://jeton.example")
 		done(create, "apps/deploy/main was created\n", "")
-		fails(create, "already exists; add --replace")
+		fails(create, "already exists; change it with")
 		fails("trust create apps/deploy all --issuer github --claim sub=repo:acme*", "would admit strangers")
 		done("trust create apps/deploy tags --issuer github --claim repository=acme/shop --claim ref=refs/tags/*", "apps/deploy/tags was created\n", "match [repository_id] too")
 		done("trust create apps/deploy main --replace --role deploy --single-use", "apps/deploy/main was replaced\n", "does not have the role deploy")

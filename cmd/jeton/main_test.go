@@ -71,15 +71,15 @@ func TestWrongUseIsExitCode64(t *testing.T) {
 	}{
 		"no command":            {nil, "jeton: a command is missing"},
 		"unknown command":       {[]string{"stort"}, `jeton: unknown command "stort" for "jeton"`},
-		"unknown sub-command":   {[]string{"node", "elect"}, `jeton: unknown command "elect" for "jeton node", which has: ca, demote, join-token, `},
+		"unknown sub-command":   {[]string{"node", "elect"}, `jeton: unknown command "elect" for "jeton node", which has: list, join-token, remove, `},
 		"unknown shell":         {[]string{"completion", "bsah"}, `unknown command "bsah"`},
 		"unknown help topic":    {[]string{"help", "stort"}, `there is no help for "stort"`},
 		"no sub-command":        {[]string{"token"}, "jeton: a command is missing"},
 		"unknown flag":          {[]string{"node", "list", "--foo"}, "jeton: unknown flag: --foo\nusage: jeton node list [flags]\nRun 'jeton node list --help' for more.\n"},
 		"missing argument":      {[]string{"node", "remove"}, "jeton: accepts 1 arg(s), received 0"},
 		"extra argument":        {[]string{"start", "now"}, "jeton: "},
-		"unknown output format": {[]string{"node", "list", "-o", "xml"}, "must be one of table, json"},
-		"account without slash": {[]string{"token", "list", "fleet-server"}, "must have the form NAMESPACE/SERVICE"},
+		"unknown output format": {[]string{"node", "list", "-o", "xml"}, "must be one of text, json"},
+		"account without slash": {[]string{"token", "create", "fleet-server"}, "must have the form NAMESPACE/NAME"},
 		"two ways to join":      {[]string{"start", "--join", "a", "--join-file", "b"}, "use only one of"},
 		"bootstrap and join":    {[]string{"start", "--bootstrap", "--join-file", "b"}, "use only one of"},
 		"two kinds of a role":   {[]string{"role", "create", "a", "--application", "a:b", "--file", "a.json"}, "give --application or --file, not both"},
@@ -124,7 +124,7 @@ func TestHelpSucceeds(t *testing.T) {
 
 func TestHelpShowsTheCommandsInGroups(t *testing.T) {
 	help := jeton(t, nil, "", "--help").stdout
-	if !strings.Contains(help, "\nManage credentials:\n  account ") {
+	if firstScreen := strings.Join(strings.Split(help, "\n")[:24], "\n"); !strings.Contains(firstScreen, "\nGet started:\n  dev ") {
 		t.Error(help)
 	}
 	for _, cmd := range program.Root(&cli.Program{}).Commands() {

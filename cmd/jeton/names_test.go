@@ -197,7 +197,7 @@ func TestErrorsDoNotRepeatAMisplacedSecret(t *testing.T) {
 			check(secret, "@@", "token @@", "status @@", "status -p@@", "status --password=@@", "status --password:@@", "status ---@@",
 				"status -o @@", "health --timeout @@", "status --token-file @@", "status --password-file @@", "status --user kim:@@",
 				"status --url http://kim:@@@127.0.0.1:1", "status --url http://127.0.0.1:1/@@@127.0.0.1:1", "status --url @@",
-				"token list @@", "user create kim @@", "user create kim --new-password-file @@", "user create kim --replace --new-password-file @@",
+				"token show @@", "user create kim @@", "user create kim --new-password-file @@", "user create kim --replace --new-password-file @@",
 				"role create r --application @@", "users @@", "users useradd kim @@", "users useradd kim -x@@", "service-tokens delete elastic/kibana a @@")
 		}
 		check(bearer, "token revoke apps/ci @@", "token rotate apps/ci @@", "user delete @@", "status --user @@", "status --cacert @@",

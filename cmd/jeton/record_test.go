@@ -50,12 +50,12 @@ func TestANewKindGetsItsCommandsFromItsRow(t *testing.T) {
 		shows := func(line string, parts ...string) { t.Helper(); applying{T: t}.has(run(line), exitOK, parts...) }
 
 		shows("--help", "Create, list and delete doors")
-		shows("door create --help", "create NAMESPACE/NAME", "--guest value", "who may enter; repeat it")
+		shows("door create --help", "create DOOR", "--guest VALUE", "who may enter; repeat it")
 		run("door create shop/front").expect(t, exitUsage, "", "a door needs --colour")
 		run("door create front --colour red").expect(t, exitUsage, "", "must have the form NAMESPACE/NAME")
 		run("door show shop/front").expect(t, exitFailed, "", "door shop/front does not exist; create it with: jeton door create shop/front")
 		shows("door create shop/front --colour red --guest kim --guest lee --label floor=1", "shop/front was created")
-		run("door create shop/front --colour blue").expect(t, exitFailed, "", "door shop/front already exists; add --replace")
+		run("door create shop/front --colour blue").expect(t, exitFailed, "", "door shop/front already exists; change it with 'jeton door update'")
 		shows("door show shop/front", "open         yes\n", `labels       {"floor":"1"}`, " by elastic\n")
 
 		shows("door create shop/front --replace --open=false", "shop/front was replaced")

@@ -149,7 +149,7 @@ func TestTheNameOfElasticsearchsToolSelectsServiceTokens(t *testing.T) {
 	}
 	called(t, name, nil, "", "--config", dir, "list").expect(t, exitOK, "elastic/fleet-server/t\n", "")
 	called(t, name, nil, "", "node").expect(t, exitUsage, "", "ERROR: Unknown command [node]")
-	if o := called(t, name, nil, "", "--help"); o.code != exitOK || !strings.Contains(o.stdout, "elasticsearch-service-tokens [command]") {
+	if o := called(t, name, nil, "", "--help"); o.code != exitOK || !strings.Contains(o.stdout, "elasticsearch-service-tokens COMMAND") {
 		t.Errorf("%+v", o)
 	}
 }

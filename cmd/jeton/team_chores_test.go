@@ -29,7 +29,7 @@ func TestATeamFindsAndRenewsItsExpiringTokens(t *testing.T) {
 		expect(1)
 		expect(1, "shop/api")
 		expect(0, "shop/web")
-		if got := o.run("token", "rotate", "shop/api", "soon"); !strings.Contains(got.stderr, "to renew the token") {
+		if got := o.run("token", "rotate", "shop/api", "soon"); !strings.Contains(got.stderr, "to extend the token") {
 			t.Errorf("a rotation that does not renew: %s", got.stderr)
 		}
 		if got := o.run("token", "rotate", "shop/api", "soon", "--expires", "90d"); strings.Contains(got.stderr, "warning") {
@@ -58,7 +58,7 @@ func TestTheAuditLogTellsAnOldKeyFromItsReplacement(t *testing.T) {
 		}
 		testkit.Eventually(t, "one event for each value", func() bool {
 			log := o.must("audit", "--token-name", "a")
-			return strings.Count(log, "(token a, old value) was allowed") == 1 && strings.Count(log, "(token a) was allowed") == 1
+			return strings.Count(log, "(token a, previous secret) was allowed") == 1 && strings.Count(log, "(token a) was allowed") == 1
 		})
 	})
 }

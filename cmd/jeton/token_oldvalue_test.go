@@ -31,7 +31,7 @@ func TestAnOldValueInUseIsWarnedAbout(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o, _ := withOldValuesInUse(t, 1)
-		const warning = "the old value of shop/api/t0 is still in use"
+		const warning = "the previous secret of shop/api/t0 is still in use"
 		if status := o.must("status"); !strings.Contains(status, warning) {
 			t.Errorf("status:\n%s", status)
 		}
@@ -42,13 +42,13 @@ func TestAnOldValueInUseIsWarnedAbout(t *testing.T) {
 		}
 
 		got := o.run("token", "rotate", "shop/api", "t0")
-		if got.code != exitOK || strings.Contains(got.stderr, "the old value works") || !strings.Contains(got.stderr, "warning: the value that is now revoked was last used") {
+		if got.code != exitOK || strings.Contains(got.stderr, "the previous secret works") || !strings.Contains(got.stderr, "warning: the secret that is now revoked was last used") {
 			t.Errorf("a second rotation in a script: %+v", got)
 		}
 		if got = o.run("token", "rotate", "shop/api", "t0"); strings.Contains(got.stderr, "warning") || !strings.Contains(got.stderr, "is now revoked") {
 			t.Errorf("a rotation that revokes an unused value: %+v", got)
 		}
-		if got = o.run("token", "rotate", "shop/api", "t0", "--grace", "0"); !strings.Contains(got.stderr, "and so is the value from the last rotation") {
+		if got = o.run("token", "rotate", "shop/api", "t0", "--grace", "0"); !strings.Contains(got.stderr, "and so is the secret from the last rotation") {
 			t.Errorf("a rotation that revokes both values: %+v", got)
 		}
 		if status := o.must("status"); strings.Contains(status, "in use") {
@@ -61,7 +61,7 @@ func TestStatusCountsTheOldValuesThatItDoesNotName(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		o, _ := withOldValuesInUse(t, maxOldValues+2)
-		if status := o.must("status"); !strings.Contains(status, "more old values that are still in use: 2") {
+		if status := o.must("status"); !strings.Contains(status, "more previous secrets that are still in use: 2") {
 			t.Errorf("status:\n%s", status)
 		}
 	})

@@ -60,7 +60,7 @@ func TestAValueIsNotLostIfItsFileCannotBeReplacedAfterAll(t *testing.T) {
 		_, _ = w.Write([]byte(newValue))
 	})
 	o := a.run(t, "token", "create", "apps/ci", "--output-file", file)
-	_, savedIn, _ := strings.Cut(strings.TrimSpace(o.stderr), "; the value is in ")
+	_, savedIn, _ := strings.Cut(strings.TrimSpace(o.stderr), "; the secret is in ")
 	if saved, err := os.ReadFile(savedIn); o.code != exitFailed || o.stdout != "" || string(saved) != "AAEAAWVs+/x\n" {
 		t.Errorf("%+v: %q, %v", o, saved, err)
 	}
@@ -87,10 +87,10 @@ func TestRolesNarrowANewToken(t *testing.T) {
 func TestTokenListShowsTheRolesOfNarrowTokens(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET " + credentialURL: `{"tokens":{"a":{},"b":{"roles":["read","x,y"]},"c":{"roles":[]}}}`})
 	a.run(t, "token", "list", "elastic/fleet-server").expect(t, exitOK, ""+
-		"NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO  ONLY ROLES\n"+
-		"a     all    -        -          -                -\n"+
-		"b     all    -        -          -                -         read,\"x,y\"\n"+
-		"c     all    -        -          -                -         (none)\n", "")
+		"NAME  NODES  EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO  ONLY ROLES\n"+
+		"a     all    -        -          -                      -\n"+
+		"b     all    -        -          -                      -         read,\"x,y\"\n"+
+		"c     all    -        -          -                      -         (none)\n", "")
 	o := a.run(t, "token", "list", "elastic/fleet-server", "-o", "json")
 	if got := strings.Join(strings.Fields(o.stdout), ""); strings.Count(got, `"roles"`) != 2 || !strings.Contains(got, `"roles":[]`) {
 		t.Errorf("JSON %s", got)

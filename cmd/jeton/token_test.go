@@ -62,10 +62,10 @@ const gatheredAnswer = `{"service_account":"elastic/fleet-server","count":3,"tok
 func TestTokenListShowsTheNodesOfFileTokens(t *testing.T) {
 	a := newAPI(t, map[string]string{"GET " + credentialURL: gatheredAnswer})
 	a.run(t, "token", "list", "elastic/fleet-server").expect(t, exitOK, ""+
-		"NAME      NODES        EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n"+
-		"token1    all          -        -          -                -\n"+
-		"token42   all          -        -          -                -\n"+
-		"my-token  node0,node1  -        unknown    -                -\n", "")
+		"NAME      NODES        EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO\n"+
+		"token1    all          -        -          -                      -\n"+
+		"token42   all          -        -          -                      -\n"+
+		"my-token  node0,node1  -        unknown    -                      -\n", "")
 	if got := a.header.Get("Accept"); got != "application/vnd.elasticsearch+json;compatible-with=9" {
 		t.Errorf("Accept %q", got)
 	}
@@ -92,13 +92,13 @@ func TestTokenListShowsTimes(t *testing.T) {
 		"GET /_security/service/_credentials": `{"credentials":[{"service_account":"apps/ci","name":"a","creation":1},{"service_account":"apps/cron","name":"b","creation":1}]}`,
 	})
 	a.run(t, "token", "list", "elastic/fleet-server").expect(t, exitOK, ""+
-		"NAME   NODES  EXPIRES                   LAST USED               OLD VALUE UNTIL   GIVEN TO\n"+
-		"old    all    expired 2020-01-02 03:04  2020-01-01 10:00-11:00  -                 -\n"+
-		"young  all    2120-01-02 03:04          -                       2119-05-06 07:08  -\n", "")
+		"NAME   NODES  EXPIRES                   LAST USED               PREVIOUS SECRET UNTIL  GIVEN TO\n"+
+		"old    all    expired 2020-01-02 03:04  2020-01-01 10:00-11:00  -                      -\n"+
+		"young  all    2120-01-02 03:04          -                       2119-05-06 07:08       -\n", "")
 	const all = "" +
-		"NAME         NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n" +
-		"apps/ci/a    all    -        -          -                -\n" +
-		"apps/cron/b  all    -        -          -                -\n"
+		"NAME         NODES  EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO\n" +
+		"apps/ci/a    all    -        -          -                      -\n" +
+		"apps/cron/b  all    -        -          -                      -\n"
 	a.run(t, "token", "list").expect(t, exitOK, all, "")
 	if got := a.lastRequest(); got != "GET /_security/service/_credentials" {
 		t.Errorf("asked %s", got)
@@ -108,8 +108,8 @@ func TestTokenListShowsTimes(t *testing.T) {
 		t.Errorf("asked %s", got)
 	}
 	a.run(t, "token", "list", "apps/cron", "--unused", "90d").expect(t, exitOK, ""+
-		"NAME  NODES  EXPIRES  LAST USED  OLD VALUE UNTIL  GIVEN TO\n"+
-		"b     all    -        -          -                -\n", "")
+		"NAME  NODES  EXPIRES  LAST USED  PREVIOUS SECRET UNTIL  GIVEN TO\n"+
+		"b     all    -        -          -                      -\n", "")
 }
 
 func TestTokenListSaysWhatIsMissing(t *testing.T) {

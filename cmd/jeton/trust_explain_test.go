@@ -40,7 +40,7 @@ func TestAnAdministratorFindsOutWhyAJobCannotLogIn(t *testing.T) {
 			}
 		}
 		job := issuer.GitHub("https://jeton.example")
-		explains(job, exitOK, "Trust apps/deploy main (issuer ci): matches\n", "As a bearer token: accepted as apps/deploy, by the trust main\n",
+		explains(job, exitOK, "Trust apps/deploy/main (issuer ci): matches\n", "As a bearer token: accepted as apps/deploy, by the trust main\n",
 			// Without TLS, the token service is off.
 			"In an exchange: refused: this node creates no access tokens: set xpack.security.authc.token.enabled")
 		explains(job.With("ref", "refs/heads/dev").With("workflow", "\x1b[2J"), exitFailed,

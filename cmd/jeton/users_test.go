@@ -239,7 +239,7 @@ func TestTheNameOfElasticsearchsToolSelectsUsers(t *testing.T) {
 	called(t, name, nil, "", "useradd", "jane", "-p", "password", "-r", "superuser", "--config", dir).expect(t, exitOK, "", "")
 	called(t, name, nil, "", "--config", dir, "list").expect(t, exitOK, "jane           : superuser\n", "")
 	called(t, name, nil, "", "node").expect(t, exitUsage, "", "ERROR: Unknown command [node]")
-	if o := called(t, name, nil, "", "--help"); o.code != exitOK || !strings.Contains(o.stdout, "elasticsearch-users [command]") {
+	if o := called(t, name, nil, "", "--help"); o.code != exitOK || !strings.Contains(o.stdout, "elasticsearch-users COMMAND") {
 		t.Errorf("%+v", o)
 	}
 }

@@ -39,7 +39,7 @@ var phrases = map[string]string{
 	MalformedCredential: "the credential's header cannot be read",
 	UnknownCredential:   "the credential is wrong, or was deleted",
 	Expired:             "the credential has expired",
-	Rotated:             "the token was rotated, and this is its old value",
+	Rotated:             "the token was rotated, and this is its previous secret",
 	Revoked:             "the credential was revoked",
 	AccountDisabled:     "the account is disabled",
 	UntrustedJWT:        "no trust admits the JWT",

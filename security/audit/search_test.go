@@ -50,7 +50,7 @@ func TestEventsReadAsSentences(t *testing.T) {
 		"ann revoked the token build of apps/ci, or tried to: the outcome is unknown":     doubtful,
 		"apps/ci (token build) was allowed GET shop.example/cart at a gateway":            passage,
 		`"zoë <b>" was refused DELETE /_security/service/apps/ci`:                         intrusion,
-		"apps/ci (token build, old value) was allowed GET shop.example/cart at a gateway": late,
+		"apps/ci (token build, previous secret) was allowed GET shop.example/cart at a gateway": late,
 		"ann rotated the token c of a/b and set its expiry":                               renewal,
 		"ann signed in to the console":                                                    session.at("POST", "/_console/sign-in"),
 		"ann obtained an access token":                                                    session.at("POST", "/oauth2/token"),

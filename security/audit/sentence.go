@@ -96,7 +96,7 @@ func (r Record) credential() string {
 	case f.TokenType == trustType:
 		return " (trust " + word(f.Token) + ")"
 	case f.Previous:
-		return " (token " + word(f.Token) + ", old value)"
+		return " (token " + word(f.Token) + ", previous secret)"
 	}
 	return " (token " + word(f.Token) + ")"
 }

@@ -95,7 +95,7 @@ func isToldWhatIsMissing(p *person, texts ...string) {
 // isDisabledAndEnabled follows signsInAndWorks, and leaves the person signed in everywhere.
 func isDisabledAndEnabled(p *person) {
 	t, c := p.t, p.cluster
-	says(t, c.admin.run("user", "disable", p.name), p.name+" was disabled, and signed out everywhere", "jeton token rotate apps/ci build")
+	says(t, c.admin.run("user", "disable", p.name), p.name+" was disabled, and signed out everywhere", "jeton token rotate apps/ci/build")
 	signedOut := func() {
 		p.everywhere(func(term *terminal) { says(t, term.fail("whoami"), "jeton login") })
 		p.browser.open(c.url + "/_console/whoami")

@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"jeton/internal/text/safetext"
 	"jeton/internal/text/wildcard"
 )
 
@@ -58,13 +59,15 @@ const SelectionUsage = "With a name, a pattern or a namespace, list only those t
 // Select returns the selection in a command's arguments.
 func Select(args []string) Selection { return Selection(strings.Join(args, "")) }
 
-// SelectionArg refuses an empty selection, such as an unset variable.
-func SelectionArg(cmd *cobra.Command, args []string) error {
+// SelectionArg checks the arguments of a list.
+func SelectionArg(_ *cobra.Command, args []string) error {
 	switch {
 	case len(args) > 1:
 		return UsageErrorf("give one name or pattern; put a pattern in quotes, as in 'shop/*'")
 	case len(args) == 1 && args[0] == "":
 		return UsageErrorf("the name is empty: leave it out to list all")
+	case len(args) == 1 && safetext.Redact(args[0]) != args[0]:
+		return UsageErrorf("this is a secret, not a name; identify it with: jeton token inspect --value-file -")
 	}
 	return nil
 }

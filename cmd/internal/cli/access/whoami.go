@@ -69,7 +69,7 @@ func (f *facts) addPerson(p *jetonclient.Person, roles, missing []string) {
 	f.add("provider", p.Issuer)
 	f.add("subject", p.Subject)
 	if p.Groups == nil {
-		f.add("groups", "unknown: the provider sent no claim of groups")
+		f.add("groups", "unknown: the provider sent no groups claim")
 	} else {
 		f.add("groups", cmp.Or(strings.Join(p.Groups, ", "), "none"))
 	}

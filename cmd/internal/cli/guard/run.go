@@ -190,7 +190,7 @@ func (g *process) unready() error {
 // drain waits for the open requests. The Guard keeps its lease meanwhile, so revocations still end them.
 func (g *process) drain(server *http.Server) {
 	g.stopping.Store(true)
-	g.guard.BeginShutdown() // first, because whoever sent the signal may kill the process before the drain ends
+	g.guard.BeginShutdown() // first, because the signal's sender may kill the process before the drain ends
 	g.log.Info("stopping", "open_requests", g.guard.Status().Open)
 	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
 	defer cancel()

@@ -42,7 +42,7 @@ func roleMappingWriteCommand(g *group, verb Verb) *cobra.Command {
 		createHelp: `Create a role mapping:
 
   jeton role-mapping create platform --group platform-team --role superuser
-  jeton role-mapping create staff --claim hd=example.com --role viewer
+  jeton role-mapping create staff --claim hd=example.com --role shop-read
 
 A person needs one of the groups or one of the names, and every claim. In a value, * stands for
 any text, and /.../ is a regular expression. A nested claim begins with a dot, as in

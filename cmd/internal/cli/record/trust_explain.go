@@ -89,7 +89,7 @@ func explanationText(e trust.Explanation) string {
 		if t.Matches {
 			result = "matches"
 		}
-		line("Trust %s %s (issuer %s): %s", t.Account, t.Name, t.Issuer, result)
+		line("Trust %s/%s (issuer %s): %s", t.Account, t.Name, t.Issuer, result)
 		for _, c := range t.Claims {
 			switch {
 			case c.Matches:

@@ -197,11 +197,11 @@ see who called, and revoke the token everywhere:
 
   jeton account create apps/ci
   jeton service create apps/api --rule 'ci: accounts=apps/ci'
-  TOKEN=$(jeton token create apps/ci build)
+  TOKEN=$(jeton token create apps/ci/build)
   curl -H "Authorization: Bearer $TOKEN" 'http://127.0.0.1:9201/_security/_authenticate?pretty'
   curl -H "Authorization: Bearer $TOKEN" -i 'http://127.0.0.1:9201/_jeton/check/apps/api'
   jeton service callers apps/api
-  jeton token revoke apps/ci build
+  jeton token revoke apps/ci/build
 
 To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
 To let people sign in with your identity provider, see 'jeton dev --help'.

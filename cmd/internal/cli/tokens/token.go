@@ -141,7 +141,7 @@ time that the token has left becomes the lifetime of all its secrets.`,
 		err = cli.MissingOr(ctx, c.Explained(err), c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args[0]+"/"+args[1])))
+			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args...)))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:

@@ -43,7 +43,7 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 		ann.run(t, "jeton node join-token")
 		bob.run(t, "jeton user create backdoor --replace --role superuser") // a change does not make the user Bob's
 
-		wantIn(t, admin.run(t, "jeton token list shop/web").stdout, "GIVEN TO", "bob (old value: ann)", "ann (old value: bob)")
+		wantIn(t, admin.run(t, "jeton token list shop/web").stdout, "GIVEN TO", "bob (previous secret: ann)", "ann (previous secret: bob)")
 		wantIn(t, admin.run(t, "jeton token list -o csv").stdout, "imported_key_last_used,created_by,given_to,previous_secret_given_to\n", ",bob,ann,bob\n")
 		wantNotIn(t, admin.run(t, "jeton token list --created-by bob").stdout, "as-bob", "created")
 		wantNotIn(t, admin.run(t, "jeton token list shop/web --created-by ann").stdout, "bank/api", "replaced")
@@ -53,7 +53,7 @@ func TestTheSuggestedCommandsEndAnnsAccess(t *testing.T) {
 		if disabled.stdout != "ann was disabled\n" {
 			t.Errorf("scripts read %q", disabled.stdout)
 		}
-		wantIn(t, disabled.stderr, "only its old value", "join token", "This list cannot know", "jeton audit")
+		wantIn(t, disabled.stderr, "only its previous secret", "join token", "This list cannot know", "jeton audit")
 		wantIn(t, disabled.stderr, "any rotation ends it at once", "--output-file FILE")
 		wantNotIn(t, disabled.stderr, "shop/web/replaced", "incomplete")
 		if deleted := admin.run(t, "jeton user delete ann -o json"); deleted.stderr != disabled.stderr {

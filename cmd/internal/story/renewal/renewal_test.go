@@ -105,7 +105,7 @@ func replacesItself(t *testing.T, w world) {
 	}
 	wantAlone(t, path, previousOf(path))
 	testkit.Eventually(t, "the warning about the old value", func() bool {
-		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/plain is still in use")
+		return w.works(old) && strings.Contains(w.jeton(t, 0, "token", "list", "shop/web"), "the previous secret of shop/web/plain is still in use")
 	})
 	if list := w.jeton(t, 0, "token", "list", "shop/web"); strings.Contains(list, "plain has two holders") {
 		t.Error(list)
@@ -148,7 +148,7 @@ func twoHolders(t *testing.T, w world) {
 	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", copied), "this value was renewed from 127.0.0.1:")
 	status := w.jeton(t, 0, "status")
 	wantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
-	if strings.Contains(status+w.jeton(t, 0, "token", "list", "shop/web"), "the old value of shop/web/copied") {
+	if strings.Contains(status+w.jeton(t, 0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
 		t.Error("the second holder is to be given the new value")
 	}
 	story.InAudit(w.Cluster, t, w.node, "report_second_holder", `"renewed_from":"127.0.0.1:`, `"refused_from":"127.0.0.1:`)
