@@ -45,7 +45,7 @@ type clusterHealth struct {
 }
 
 // jetonHealth is why the cluster is not well, and what weakens or slows what
-// docs/internals/consistency.md promises.
+// docs/security/guarantees.md promises.
 type jetonHealth struct {
 	Consistency string `json:"consistency,omitempty"`
 	Reason      string `json:"reason,omitempty"` // why the status is not green

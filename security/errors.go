@@ -13,7 +13,7 @@ import (
 )
 
 // Errors of the log. Clients can always distinguish "refused" (nothing happened) from
-// "unknown" (it may have happened): see docs/internals/consistency.md.
+// "unknown" (it may have happened): see docs/security/guarantees.md.
 var (
 	ErrNoLeader       = peer.ErrNoLeader
 	ErrOutcomeUnknown = peer.ErrOutcomeUnknown

@@ -118,7 +118,7 @@ func TestALikelyGuessNamesTheRightCommand(t *testing.T) {
 }
 
 // commandInPage matches a command in a block or a code span, up to the end of its arguments.
-var commandInPage = regexp.MustCompile("(?m)(?:^|[`(]|^\\$ |sudo |[|;&] )jeton ((?:\\\\\n|[^\n`|;&#)])+)")
+var commandInPage = regexp.MustCompile("(?m)(?:^|[`(]|^\\$ |sudo |[|;&] )jeton ([^ ](?:\\\\\n|[^\n`|;&#)])+)")
 
 // The changelog and the page on the command line also name earlier spellings.
 func TestTheManualUsesCommandsAndFlagsThatTheHelpShows(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"jeton/fsm"
 )
 
-// The values of auth.consistency; see docs/internals/consistency.md.
+// The values of auth.consistency; see docs/security/guarantees.md.
 const (
 	Lease     = "lease"
 	Quorum    = "quorum"

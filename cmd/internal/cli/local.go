@@ -26,7 +26,7 @@ type LocalFlags struct {
 }
 
 func (f *LocalFlags) Register(flags *pflag.FlagSet) {
-	flags.StringVar(&f.url, "url", "", "address of the node (JETON_URL)")
+	flags.StringVar(&f.url, "url", "", "`URL` of the node (JETON_URL)")
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust (JETON_CACERT; default path.data/ca.crt, unless the node has a certificate of its own)")
 	f.Config.Register(flags)
 }

@@ -48,7 +48,7 @@ For all other privileges, such as those in the cluster itself, write the role as
 	cmd.Flags().StringArrayVar(&applications, "application", nil, "grant `APPLICATION:PRIVILEGE` on all resources; separate several privileges by commas, and repeat it for several applications")
 	cmd.Flags().StringSliceVar(&delegation.Names, "manage", nil, "`pattern` of the service accounts that holders of the role manage; may be repeated")
 	cmd.Flags().StringSliceVar(&delegation.Roles, "may-grant", nil, "`pattern` of the roles that they may give to those accounts; may be repeated")
-	cmd.Flags().StringVar(&file, "file", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "`file` with the role as the API takes and 'jeton role show' prints it, - for stdin")
 	w.Register(cmd, "if it exists already, replace the whole role")
 	cmd.PreRunE = func(*cobra.Command, []string) error {
 		if file != "" && len(applications) > 0 {

@@ -65,7 +65,7 @@ files have the section role_mappings.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringArrayVarP(&o.paths, "file", "f", nil, "`path` of a file, of a directory with .yml, .yaml and .json files, or - for stdin; repeat it for several")
+	flags.StringArrayVarP(&o.paths, "file", "f", nil, "a `file`, a directory with .yml, .yaml and .json files, or - for stdin; repeat it for several")
 	flags.BoolVar(&o.dryRun, "dry-run", false, "print the plan, and change nothing")
 	flags.BoolVar(&o.check, "check", false, "print the plan, change nothing, and exit with 2 if there is a difference; needs only the privilege to read")
 	flags.BoolVar(&o.prune, "prune", false, "in the namespaces of the files' accounts, delete all other accounts and trusts, and revoke their tokens; in those of the files' services, delete all other services; if the files have role_mappings, delete all other role mappings")

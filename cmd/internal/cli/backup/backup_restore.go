@@ -38,7 +38,7 @@ It names the renewable tokens that fell due since the backup, and says which nee
 		Args: cobra.ExactArgs(1),
 	}
 	cmd.Flags().StringVar(&r.passphraseFile, "passphrase-file", "", passphraseUsage)
-	cmd.Flags().StringVar(&r.ID, "id", "", "name of the restore; use the same name to repeat it safely (default a random one)")
+	cmd.Flags().StringVar(&r.ID, "id", "", "`id` of the restore; use the same one to retry it safely (default a random one)")
 	cmd.Flags().BoolVar(&r.BringBack, "bring-back", false, "also restore what was revoked, rotated or disabled since the backup")
 	cmd.Flags().BoolVar(&r.DryRun, "dry-run", false, "show what the restore would do, and change nothing")
 	output := cli.OutputFlag(cmd.Flags())

@@ -58,7 +58,7 @@ Without --config and JETON_PATH_CONF, ES_PATH_CONF names the config directory.`,
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVarP(&o.user, "username", "u", "", "name of the user")
+	flags.StringVarP(&o.user, "username", "u", "", "`name` of the user")
 	flags.BoolVarP(&o.auto, "auto", "a", false, "generate the password (default)")
 	flags.BoolVarP(&o.interactive, "interactive", "i", false, "ask for the password")
 	flags.BoolVarP(&o.batch, "batch", "b", false, "do not ask for confirmation")

@@ -57,7 +57,7 @@ func (t *users) addCommand() *cobra.Command {
 		},
 	}
 	password.register(cmd)
-	cmd.Flags().StringVarP(&roles, "roles", "r", "", "the user's `roles`, separated by commas")
+	cmd.Flags().StringVarP(&roles, "roles", "r", "", "`role` of the user; separate several by commas")
 	return cmd
 }
 
@@ -128,8 +128,8 @@ func (t *users) rolesCommand() *cobra.Command {
 			return t.roles(cmd, args, add, remove)
 		},
 	}
-	cmd.Flags().StringVarP(&add, "add", "a", "", "`roles` to add, separated by commas")
-	cmd.Flags().StringVarP(&remove, "remove", "r", "", "`roles` to remove, separated by commas")
+	cmd.Flags().StringVarP(&add, "add", "a", "", "`role` to add; separate several by commas")
+	cmd.Flags().StringVarP(&remove, "remove", "r", "", "`role` to remove; separate several by commas")
 	return cmd
 }
 

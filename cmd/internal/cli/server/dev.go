@@ -85,9 +85,9 @@ Then, in another terminal with the export line that it prints:
 		Args: cobra.NoArgs,
 	}
 	flags := cmd.Flags()
-	flags.IntVar(&o.nodes, "nodes", 0, "number of nodes (default 3, or all nodes in --data)")
-	flags.Uint16Var(&o.http.first, o.http.flag, 9200, "client port of node0; the other nodes use the next ones; 0 for any free ports")
-	flags.Uint16Var(&o.transport.first, o.transport.flag, 9300, "cluster port of node0; the other nodes use the next ones; 0 for any free ports")
+	flags.IntVar(&o.nodes, "nodes", 0, "`number` of nodes (default 3, or all nodes in --data)")
+	flags.Uint16Var(&o.http.first, o.http.flag, 9200, "client `port` of node0; the other nodes use the next ones; 0 for any free ports")
+	flags.Uint16Var(&o.transport.first, o.transport.flag, 9300, "cluster `port` of node0; the other nodes use the next ones; 0 for any free ports")
 	flags.StringVar(&o.data, "data", "", "`directory` of the cluster (default a temporary one, which is deleted at the end)")
 	flags.StringArrayVarP(&o.settings, "setting", "E", nil, "a setting of every node, as `name=value`; may be repeated")
 	flags.TextVar(&o.logLevel, "log-level", slog.LevelWarn, "lowest `level` to log to stderr: error, warn, info, debug")

@@ -98,7 +98,7 @@ three:
 		Args: cobra.NoArgs,
 	}
 	cmd.Flags().Var(status, "wait-for-status", "wait until the cluster has this status or a better one")
-	cmd.Flags().StringVar(&nodes, "wait-for-nodes", "", "wait until this many nodes answer, such as 3 or '>=3'")
+	cmd.Flags().StringVar(&nodes, "wait-for-nodes", "", "wait until this `number` of nodes answer, such as 3 or '>=3'")
 	cmd.Flags().DurationVar(&timeout, "timeout", time.Minute, "how long to wait")
 	output := cli.OutputFlag(cmd.Flags())
 	f.Register(cmd.Flags())

@@ -145,7 +145,7 @@ func twoHolders(t *testing.T, w world) {
 	if !w.works(old) || !w.works(valueIn(t, path)) || valueIn(t, copied) != old {
 		t.Error("a second holder must change nothing")
 	}
-	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", copied), "this value was renewed from 127.0.0.1:")
+	wantIn(t, w.jeton(t, 0, "token", "inspect", "--value-file", copied), "this secret was renewed from 127.0.0.1:")
 	status := w.jeton(t, 0, "status")
 	wantIn(t, status, "shop/web/copied has two holders: it was renewed from 127.0.0.1:", "second renewal from 127.0.0.1:")
 	if strings.Contains(status+w.jeton(t, 0, "token", "list", "shop/web"), "the previous secret of shop/web/copied") {
