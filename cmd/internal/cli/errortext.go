@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -42,14 +43,15 @@ var flagName = regexp.MustCompile(`^[a-zA-Z_.-]*`)
 // ParseError words an error of cobra or pflag without the values that they would repeat.
 func ParseError(cmd *cobra.Command, err error) string {
 	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 { // its flags are unknown for that reason
-		return unknownCommand(cmd, words[0])
+		return unknownCommand(cmd, words...)
 	}
 	if e, ok := errors.AsType[*pflag.NotExistError](err); ok {
 		if e.GetSpecifiedShortnames() != "" {
-			return fmt.Sprintf("unknown flag: -%.1s; put -- before a name that begins with a dash", e.GetSpecifiedName())
+			name := fmt.Sprintf("-%.1s", e.GetSpecifiedName())
+			return "unknown flag: " + name + cmp.Or(flagAdvice(cmd, name), "; if this is a name that begins with a dash, put -- before it")
 		}
 		name := flagName.FindString(safetext.Redact(e.GetSpecifiedName()))
-		return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name))
+		return "unknown flag: --" + name + unexpected(strings.TrimPrefix(e.GetSpecifiedName(), name)) + flagAdvice(cmd, "--"+name)
 	}
 	if e, ok := errors.AsType[*pflag.InvalidValueError](err); ok {
 		return strings.ReplaceAll(e.Error(), strconv.Quote(e.GetValue()), strconv.Quote(unexpected(e.GetValue())))

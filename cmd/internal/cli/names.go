@@ -54,7 +54,7 @@ func AccountAndNameArgs(cmd *cobra.Command, args []string) error {
 type Selection string
 
 // SelectionUsage is the part of a list's help that describes its Selection.
-const SelectionUsage = "With a name, a pattern or a namespace, list only those that match."
+const SelectionUsage = "With a name, a pattern or a namespace such as shop, list only those that match."
 
 // Select returns the selection in a command's arguments.
 func Select(args []string) Selection { return Selection(strings.Join(args, "")) }

@@ -102,7 +102,7 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		case "help":
 			cmd.Args = func(_ *cobra.Command, args []string) error {
-				if _, _, err := root.Find(args); err != nil {
+				if found, _, _ := root.Find(args); found == root && len(args) > 0 {
 					return UsageErrorf("there is no help for %q", UnknownCommand(root, args[0]))
 				}
 				return nil
@@ -114,7 +114,7 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 // Group makes a command that only holds other commands.
 func (p *Program) Group(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(commands...)
-	cmd.Use += " COMMAND"
+	cmd.Use, cmd.Args = cmd.Use+" COMMAND", cobra.ArbitraryArgs
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			return UsageErrorf("unknown command") // ParseError says more

@@ -38,14 +38,15 @@ func Command(p *cli.Program) *cobra.Command {
 admit. It asks a node about each credential once. A revocation still takes effect
 before it is acknowledged, and also ends the caller's open requests.
 
-The guard logs in as the account with the service's name, and ignores JETON_USER
-and JETON_PASSWORD. It exits if the cluster refuses its first login. If no node
-can be reached, it answers 503 and keeps trying. It renews a renewable token in
---token-file by itself.
+The guard needs an account with the same name as the service. It logs in with that
+account's token, and ignores JETON_USER and JETON_PASSWORD. It exits if the cluster
+refuses its first login. If no node can be reached, it answers 503 and keeps trying.
+It renews a renewable token in --token-file by itself.
 
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,
-		Example: `  jeton token create shop/orders/guard --output-file guard.token
+		Example: `  jeton account create shop/orders
+  jeton token create shop/orders/guard --output-file guard.token
   jeton guard shop/orders --token-file guard.token --listen 8000 --upstream http://127.0.0.1:8080`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

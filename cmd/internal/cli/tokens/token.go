@@ -109,8 +109,8 @@ asks first if that secret is in use. The token keeps its roles. Without --expire
 the time at which it expires.
 
 A renewable token stays renewable, and gets its whole lifetime again. Its previous secret never
-renews, and works for at most half of that lifetime. Give --expires with --renewable, or the
-time that the token has left becomes the lifetime of all its secrets.`,
+renews, and works for at most half of that lifetime. When you make a token renewable, also
+give --expires. Otherwise each of its secrets lives only as long as the token has left now.`,
 		Args: cli.AccountAndNameArgs,
 	}
 	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
@@ -151,7 +151,7 @@ time that the token has left becomes the lifetime of all its secrets.`,
 			return err
 		}
 		if expires == "" && !token.Renewable && !token.Expires.IsZero() && time.Until(token.Expires) < ExpiresSoon {
-			p.Notef("warning: the new secret expires %s; to extend the token, rotate it with --expires once its callers have this secret, because that revokes the previous one", cli.Minute(cli.UnixMilli(token.Expires)))
+			p.Notef("warning: the new secret expires %s; to extend the token, first deliver this secret, then rotate it again with --expires", cli.Minute(cli.UnixMilli(token.Expires)))
 		}
 		return nil
 	}))

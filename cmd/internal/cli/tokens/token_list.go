@@ -78,15 +78,15 @@ func tokenListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Short: "List the tokens of a service account, or of all accounts",
 		Long: `List the tokens. ` + cli.SelectionUsage + `
 
-File tokens are listed only if you name their account, and without a filter. NODES says
-which nodes have them in their file. ONLY ROLES appears if a token was created with --role.
+File tokens ('jeton service-tokens') are listed only if you name their account, and give no
+filter. NODES says which nodes have them. ONLY ROLES appears if a token was created with --role.
 
 Uses are recorded by the hour, and shown after about a minute. Those of file tokens are
 not recorded. An expired token stays in the list for a week. A warning names each previous
 secret of a rotation that is still in use.
 
 GIVEN TO is who has seen the token's secret, by creating or last rotating it. A question
-mark follows the creator of a token whose rotations Jeton did not record yet.`,
+mark follows the creator of a token from an earlier release, which did not record rotations.`,
 		Args: cli.SelectionArg,
 	}
 	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `duration`, such as 90d; at least 1h")

@@ -15,7 +15,9 @@ func tokenShowCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		Use:   "show ACCOUNT/NAME",
 		Short: "Show when a token expires, when it was last used, and who was given its secret",
 		Long: `Show when a token expires, when it was last used, and who was given its secret. Jeton stores only
-a hash of the secret, so it cannot show that. To get a new one, use 'jeton token rotate'.`,
+a hash of the secret, so it cannot show that. To get a new one, use 'jeton token rotate'.
+
+Uses are recorded by the hour, and shown after about a minute.`,
 		Args: cli.AccountAndNameArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
@@ -55,6 +57,6 @@ func (t TokenInfo) details() cli.Details {
 	}
 	return append(d, cli.Details{
 		{"roles", row[6]}, {"created", cli.Minute(t.Created)}, {"expires", cmp.Or(row[2], "never")},
-		{"last used", cmp.Or(row[3], "no use is recorded")}, {"previous", row[4]}, {"given to", row[5]},
+		{"last used", cmp.Or(row[3], "never (not counting the last minute)")}, {"previous", row[4]}, {"given to", row[5]},
 	}...)
 }
