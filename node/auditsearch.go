@@ -15,7 +15,8 @@ import (
 // does not use up the time of the others.
 func (l auditLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
 	found, errs := make([]audit.Found, len(l)), make([]error, len(l))
-	wantsOAuth := slices.ContainsFunc(oauthChanges, func(name string) bool { return strings.Contains(name, q.Action) })
+	// The OAuth file has only logins and logouts of callers without manage_security, and may be too long to read in time.
+	wantsOAuth := !q.SkipRoutine && slices.ContainsFunc(oauthChanges, func(name string) bool { return strings.Contains(name, q.Action) })
 	var searching sync.WaitGroup
 	for i, f := range l {
 		if f.kinds&q.Kinds() == 0 || i == oauthFile && !wantsOAuth {

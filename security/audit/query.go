@@ -27,6 +27,8 @@ type Query struct {
 	Only   Class     `json:"only,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
 	Until  time.Time `json:"until,omitzero"` // inclusive
+	// SkipRoutine leaves out successful logins, logouts and renewals. A node of an earlier release ignores it.
+	SkipRoutine bool `json:"skip_routine,omitempty"`
 	// Limit is how many of the newest events to return.
 	Limit int `json:"limit"`
 }
@@ -66,6 +68,7 @@ func (q Query) Kinds() Kinds {
 func (q Query) Selects(r Record) bool {
 	switch {
 	case q.OnlyChanges() && !r.IsChange(),
+		q.SkipRoutine && r.isRoutine(),
 		q.Only == Refusals && r.Outcome != Refused,
 		q.Only == UnknownOutcomes && r.Outcome != Unknown,
 		q.RequestID != "" && q.RequestID != r.fields.RequestID,
@@ -75,6 +78,13 @@ func (q Query) Selects(r Record) bool {
 	}
 	callers := []subject{{r.User, r.fields.Token}, {account: r.RunBy}, {account: r.fields.RunAs}}
 	return slices.ContainsFunc(append(callers, r.subjects()...), q.isAbout)
+}
+
+// routineChanges happen whenever a credential is used as intended.
+var routineChanges = []string{"create_token", "refresh_token", "sign_in_person", "redeem_login_code", "renew_service_token"}
+
+func (r Record) isRoutine() bool {
+	return r.Outcome != Unknown && (slices.Contains(routineChanges, r.Action) || r.Action == "invalidate_token" && r.fields.Path == signOutPath)
 }
 
 func (q Query) hasService(name string) bool {
