@@ -94,7 +94,7 @@ func (c *console) askDeleteRule(r *request) (question, error) {
 	}
 	losses, err := c.cutOff(r, rec.Kind, rec.Name, settings)
 	return question{
-		Text: "Delete rule " + name + " of " + rec.Name + "?", Detail: "It stops admitting requests at once, at every gateway.", Losses: losses,
+		Text: "Delete rule " + name + " of " + rec.Name + "?", Detail: "It stops admitting requests at once, at every gateway. If the service is kept in files, the next jeton apply restores the rule.", Losses: losses,
 		Button: "Delete rule", Cancel: rec.Link(), Form: url.Values{"service": {rec.Name}, "rule": {name}, "shown": {rec.ETag}},
 	}, err
 }

@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -18,6 +19,7 @@ type auditClass struct {
 
 var auditClasses = []auditClass{
 	{"", "Changes", audit.Changes},
+	{"logins", "Changes and logins", audit.Changes},
 	{"refusals", "Refusals", audit.Refusals},
 	{"unknown", "Unknown outcome", audit.UnknownOutcomes},
 	{"all", "Everything", ""},
@@ -33,6 +35,7 @@ type auditData struct {
 	Searched []string // the nodes that have contributed
 	Problems []string // about the others
 	Notes    []string
+	Routine  bool // routine events are left out
 	Off      bool // no node has an audit log
 	CutOff   bool // older events match, but no further page has them
 	pager
@@ -48,8 +51,17 @@ func (c *console) audit(r *request) (view, error) {
 	if err != nil {
 		return view{}, err
 	}
-	q.Limit = min(data.from()+pageSize, maxAuditEvents)
-	found, err := c.Security.SearchAudit(r.Context(), r.who, q)
+	// A batch takes one row, so a full page may need far more events than it has rows.
+	var found security.AuditResult
+	var batches [][]audit.Record
+	wanted := data.from() + pageSize + minBatch // the oldest events found may be only the end of a batch
+	for q.Limit = min(wanted, maxAuditEvents); ; q.Limit = min(4*q.Limit, maxAuditEvents) {
+		found, err = c.Security.SearchAudit(r.Context(), r.who, q)
+		batches = inBatches(found.Records, q.SkipRoutine && q.Since.IsZero())
+		if len(batches) >= wanted || !found.More || q.Limit == maxAuditEvents {
+			break
+		}
+	}
 	for _, n := range found.Nodes {
 		if n.Status == security.AuditSearched || n.Status == security.AuditPartial {
 			name := n.Name
@@ -63,14 +75,56 @@ func (c *console) audit(r *request) (view, error) {
 		}
 	}
 	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool { return n.Status != security.AuditOff })
-	data.Total, data.Notes = len(found.Records), found.Notes
-	for _, record := range found.Records[min(data.from(), data.Total):] {
-		data.Rows = append(data.Rows, c.auditRow(r, record))
+	data.Total, data.Notes, data.Routine = len(batches), found.Notes, q.SkipRoutine
+	for _, batch := range batches[min(data.from(), data.Total):data.Last()] {
+		row := c.auditRow(r, batch[0])
+		if len(batch) > 1 {
+			row.Batch = data.summaryOf(batch)
+		}
+		data.Rows = append(data.Rows, row)
 	}
-	if data.CutOff = found.More && q.Limit == maxAuditEvents; found.More && !data.CutOff {
-		data.Total++ // enough for a link to the next page
-	}
+	data.CutOff = found.More && data.Last() == data.Total
 	return view{"audit", "Audit", data}, err
+}
+
+// A batch is at least minBatch changes by one caller with no longer pause than batchPause, as from `jeton apply`.
+const minBatch, batchPause = 10, 5 * time.Second
+
+// inBatches returns the events of each row. Unless fold is set, each event has a row.
+func inBatches(events []audit.Record, fold bool) (rows [][]audit.Record) {
+	for len(events) > 0 {
+		n := 1
+		for fold && n < len(events) && sameBatch(events[n-1], events[n]) {
+			n++
+		}
+		if n < minBatch {
+			n = 1
+		}
+		rows, events = append(rows, events[:n]), events[n:]
+	}
+	return rows
+}
+
+func sameBatch(newer, older audit.Record) bool {
+	return newer.User != "" && newer.User == older.User && newer.RunBy == older.RunBy &&
+		newer.Outcome != audit.Unknown && older.Outcome != audit.Unknown && newer.Time.Sub(older.Time) <= batchPause
+}
+
+// batchSummary names every action in a batch, so that a single change cannot hide among many others.
+type batchSummary struct {
+	Size    int
+	Actions map[string]int
+	Link    string // to its events
+}
+
+func (d auditData) summaryOf(batch []audit.Record) *batchSummary {
+	actions := map[string]int{}
+	for _, event := range batch {
+		actions[event.Action]++
+	}
+	d.query = maps.Clone(d.query)
+	d.query.Set("since", batch[len(batch)-1].Time.UTC().Format(minuteLayout))
+	return &batchSummary{len(batch), actions, d.With("until", batch[0].Time.UTC().Format(minuteLayout))}
 }
 
 func auditQuery(r *request) (q audit.Query, err error) {
@@ -81,6 +135,7 @@ func auditQuery(r *request) (q audit.Query, err error) {
 			q.Only = class.only
 		}
 	}
+	q.SkipRoutine = text("show") == "" && q.Action == "" // a search for create_token must find it
 	since, sinceErr := minuteOf(text("since"))
 	until, untilErr := minuteOf(text("until"))
 	if q.Since = since; !until.IsZero() {
@@ -89,12 +144,14 @@ func auditQuery(r *request) (q audit.Query, err error) {
 	return q, cmp.Or(sinceErr, untilErr)
 }
 
+const minuteLayout = "2006-01-02T15:04"
+
 // minuteOf reads a field of the type datetime-local as UTC.
 func minuteOf(text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	t, err := time.Parse("2006-01-02T15:04", text)
+	t, err := time.Parse(minuteLayout, text)
 	if err != nil {
 		return t, invalid("a time must have the form 2026-01-31T14:05, in UTC")
 	}

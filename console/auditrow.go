@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/person"
 	"jeton/security/audit"
 )
 
@@ -16,10 +17,15 @@ type auditRow struct {
 	audit.Record
 	Words  []linkedText      // of its sentence
 	Fields map[string]string // of its line, by names such as put.service.name
+	// Batch is set if the row stands for many changes. Record is then the newest.
+	Batch *batchSummary
 }
 
 // linkedText is a part of a sentence. Link may be empty.
-type linkedText struct{ Text, Link string }
+type linkedText struct {
+	Text, Link string
+	Person     bool // Text is the name of an SSO user
+}
 
 // mention is a name in a sentence, and the page that shows it. An account and a service may have the same
 // name, so before has the word that tells them apart.
@@ -36,12 +42,13 @@ func (c *console) auditRow(r *request, record audit.Record) auditRow {
 	rest := record.Sentence()
 	for _, m := range row.mentions() {
 		at := indexWord(rest, m.before+m.name)
-		if at < 0 || m.name == "" || !r.may(routeNamed(c.routes, m.page).action) {
+		_, _, isPerson := person.Parse(m.name) // layout.Named links those
+		if at < 0 || m.name == "" || isPerson || !r.may(routeNamed(c.routes, m.page).action) {
 			continue
 		}
 		at += len(m.before)
 		link := root + m.page + "?" + url.Values{m.page: {m.name}}.Encode()
-		row.Words, rest = append(row.Words, linkedText{Text: rest[:at]}, linkedText{m.name, link}), rest[at+len(m.name):]
+		row.Words, rest = append(row.Words, linkedText{Text: rest[:at]}, linkedText{Text: m.name, Link: link}), rest[at+len(m.name):]
 	}
 	row.Words = append(row.Words, linkedText{Text: rest})
 	return row
@@ -84,6 +91,11 @@ func (row auditRow) mentions() (all []mention) {
 		mention{"user", "user ", f["put.user.name"] + f["change.enable.user.name"] + f["change.disable.user.name"]},
 		mention{"user", "of ", f["change.password.user.name"]},
 	)
+}
+
+// Verified reports whether the names in the sentence are more than a caller's claim.
+func (row auditRow) Verified() bool {
+	return row.IsChange() || row.Fields["user.realm"] == person.Realm || row.Fields["realm"] == person.Realm
 }
 
 // indexWord returns where words begin in a sentence, or -1. They must not be the end of a longer word.

@@ -15,6 +15,7 @@ type chart struct {
 	Period, Unit, End string // such as "30 days", "day" and "today"
 	Total, Peak       int64
 	Bars              []bar
+	Gap               string // why calls may be missing
 }
 
 type bar struct {

@@ -217,6 +217,8 @@ type request struct {
 	session token.Secret
 	roles   []string // that the caller can choose from, sorted; see loadRoles
 	pending string   // the warning about its revocations, if any
+
+	namesakes namesakes
 }
 
 // serve answers a request: it authenticates the session before it reads the form.
@@ -291,7 +293,12 @@ func (c *console) write(w http.ResponseWriter, r *request, rt *route, v view, er
 
 func (c *console) render(w http.ResponseWriter, status int, name string, l layout) {
 	var page bytes.Buffer
-	if err := c.pages[name]().Execute(&page, l); err != nil {
+	err := c.pages[name]().Execute(&page, l)
+	if err == nil && l.r != nil && l.r.namesakes.late {
+		page.Reset()
+		err = c.pages[name]().Execute(&page, l)
+	}
+	if err != nil {
 		panic(err) // httpapi logs it, and answers
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -278,6 +278,19 @@ func TestAnotherPageCannotSendAForm(t *testing.T) {
 	})
 }
 
+type link struct{ page, title string }
+
+// links returns those in the page's navigation with that label.
+func (p *person) links(page, label string) (all []link) {
+	_, nav := p.open(page)
+	_, nav, _ = strings.Cut(nav, `aria-label="`+label+`">`)
+	nav, _, _ = strings.Cut(nav, "</nav>")
+	for _, m := range regexp.MustCompile(`<a href="/_console/([^"]*)"[^>]*>([^<]+)`).FindAllStringSubmatch(nav, -1) {
+		all = append(all, link{m[1], m[2]})
+	}
+	return all
+}
+
 // The pages offer a form exactly if the caller has the privilege, and the service decides again.
 func TestOnlyWhatTheCallerMayDoIsOffered(t *testing.T) {
 	t.Parallel()
@@ -290,26 +303,30 @@ func TestOnlyWhatTheCallerMayDoIsOffered(t *testing.T) {
 		put(t, n, "/_security/service/apps/ci/credential/token/build", "")
 
 		for _, c := range []struct{ username, pages string }{
-			{"elastic", "Overview Services Fleet Accounts Tokens Trusts Issuers Role mappings Users Roles Audit"},
-			{"ann", "Overview Services Fleet Accounts Tokens Trusts Issuers Role mappings Users Roles"},
-			{"bob", "Overview"},
+			{"elastic", "Overview | Services Fleet | Accounts Tokens Trusts Issuers | Users Roles Role mappings | Audit |"},
+			{"ann", "Overview | Services Fleet | Accounts Tokens Trusts Issuers | Users Roles Role mappings |"},
+			{"bob", "Overview |"},
 		} {
 			password := "s3krit-password"
 			if c.username == "elastic" {
 				password = nodetest.Password
 			}
 			p := signedIn(t, n, c.username, password)
-			_, page := p.open("")
-			_, nav, _ := strings.Cut(page, "<nav")
-			nav, _, _ = strings.Cut(nav, "</nav>")
 			var titles []string
-			for _, link := range regexp.MustCompile(`<a [^>]*>([^<]+)`).FindAllStringSubmatch(nav, -1) {
-				titles = append(titles, link[1])
+			for _, tab := range p.links("", "Pages") {
+				if pages := p.links(tab.page, "Pages of this tab"); pages == nil {
+					titles = append(titles, tab.title)
+				} else {
+					for _, page := range pages {
+						titles = append(titles, page.title)
+					}
+				}
+				titles = append(titles, "|")
 			}
 			if got := strings.Join(titles, " "); got != c.pages {
 				t.Errorf("%s sees the pages %s, want %s", c.username, got, c.pages)
 			}
-			_, page = p.open("account?account=apps/ci")
+			_, page := p.open("account?account=apps/ci")
 			for _, control := range []string{"create-token", "rotate-token", "type=\"checkbox\"", "change-account"} {
 				if offered := strings.Contains(page, control); offered != (c.username == "elastic") {
 					t.Errorf("%s is offered %s: %v", c.username, control, offered)

@@ -108,7 +108,7 @@ func TestAPastedSecretIsRecognisedAndRevokedWithoutGettingIntoAURL(t *testing.T)
 			if sealed == nil || strings.Contains(page, value) || !strings.Contains(page, "is accepted now") {
 				t.Fatalf("the page about a %s is %s", kind, page)
 			}
-			ann.expect(200, "This value is revoked.")(ann.send("revoke-leaked-token", "sealed="+sealed[1]))
+			ann.expect(200, "This secret is revoked.")(ann.send("revoke-leaked-token", "sealed="+sealed[1]))
 			if accepts(n, value) {
 				t.Errorf("the %s is still accepted", kind)
 			}
@@ -137,7 +137,7 @@ func TestTheAuditPageReadsAllNodes(t *testing.T) {
 				return nil
 			})
 		}
-		says("audit", "elastic signed in to the console")
+		says("audit?show=logins", "elastic signed in to the console")
 		says("audit", "From the logs of node0 (since 20")
 		says("audit?show=all&action=authentication_success", "The result is incomplete: node0 may lack authentication_success")
 		says("audit?about=apps/*&name=build&action=create&since=2020-01-01T00:00", "elastic created the token build of apps/ci")

@@ -21,6 +21,12 @@ type editor struct {
 	placed []string
 	// apart has the fields that only the kind's own forms change.
 	apart []string
+	// usual, if set, has the fields with which a form begins. The others are folded away.
+	usual []string
+	// extra has fields that only forms have. show derives them from a record, and read applies them.
+	extra []resource.Field
+	show  func(stored resource.Body, values url.Values)
+	read  func(r *request, body resource.Body) error
 	// form is the name of the form that changes a record, if that is not change-KIND.
 	form string
 	// deleting warns before a deletion, and deleted follows its notice.
@@ -89,6 +95,11 @@ func (e *editor) entered(r *request, body resource.Body) (resource.Settings, err
 			continue
 		}
 		if err := (field{Field: f}).read(r, body); err != nil {
+			return nil, err
+		}
+	}
+	if e.read != nil {
+		if err := e.read(r, body); err != nil {
 			return nil, err
 		}
 	}

@@ -37,15 +37,18 @@ func (c *console) fleet(r *request) (view, error) {
 
 func attentionOf(list fleet.List, withNotes bool) (all []attention) {
 	for _, f := range list.Findings {
-		a := attention{Text: capital(f.Text) + "."}
+		a := attention{Severity: severityCritical, Text: capital(f.Text) + "."}
 		if f.Remedy.Command != "" {
-			a = attention{Text: capital(f.Text) + ":", Command: f.Remedy.String()}
+			a.Text, a.Command = capital(f.Text)+":", spelled(f.Remedy)
+		}
+		if f.Note {
+			a.Severity = severityNotice
 		}
 		if withNotes || !f.Note {
 			all = append(all, a)
 		}
 	}
-	return all
+	return bySeverity(all)
 }
 
 func (c *console) aboutFleet(r *request, data *overviewData) error {

@@ -24,8 +24,8 @@ func TestATeamSeesOnlyTheGuardsOfItsServices(t *testing.T) {
 		mustPut(t, s.Node, "/_security/service/shop/orders", `{"roles":[]}`)
 		own := newToken(t, s.Node, "shop/orders", "t", "")
 		for _, page := range []string{"", ordersPage} {
-			if _, text := s.ann.open(page); strings.Contains(text, "Guards") {
-				t.Errorf("the page %q mentions guards before there are any", page)
+			if _, text := s.ann.open(page); strings.Contains(text, "Guards <strong>") || strings.Contains(text, `id="guards"`) {
+				t.Errorf("the page %q lists guards before there are any", page)
 			}
 		}
 		s.openGuard("shop/orders", own, `<b>web\u202e`)

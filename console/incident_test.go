@@ -13,7 +13,7 @@ func TestAServiceIsNotShownAsEnforcedUntilSomethingAsksAboutIt(t *testing.T) {
 		s := newShop(t, `{"allow":{"web":{"accounts":["shop/web"]}}}`)
 		shows := func(badge string) {
 			t.Helper()
-			for _, page := range []string{"", "services", ordersPage} {
+			for _, page := range []string{"services", ordersPage} {
 				s.kim.expect(200, badge+"</span>")(s.kim.open(page))
 			}
 		}
@@ -25,7 +25,7 @@ func TestAServiceIsNotShownAsEnforcedUntilSomethingAsksAboutIt(t *testing.T) {
 		s.call(s.report, "GET", "/orders", 403)
 		s.call("unknown", "GET", "/orders", 401)
 		status, page := s.kim.open(ordersPage + "&show=no_rule")
-		for _, text := range []string{"Allowed in the last hour <strong>1<", "Refused in the last hour <strong>2<", `bad">unknown_credential<`, "1–1 of 1"} {
+		for _, text := range []string{"Allowed in the last hour <strong>1<", "Refused in the last hour <strong>2<", `bad">unknown_credential<`, `aria-current="true">no_rule<`} {
 			s.kim.expect(200, text)(status, page)
 		}
 		if strings.Contains(page, "/_console/audit") {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"slices"
 	"strings"
 
 	"jeton/internal/person"
@@ -29,15 +30,36 @@ type layout struct {
 	route *route
 }
 
+// tabs groups the pages. The second group also gets those that are not listed, such as a new kind of record.
+var tabs = [][]string{{"{$}"}, {"services", "fleet"}, {"accounts", "tokens", "trusts", "issuers"}, {"users", "roles", "role-mappings"}, {"audit"}}
+
+// menu has a tab for each group, which leads to its first page, and the pages of the current group.
+type menu struct{ Tabs, Pages []navigation }
+
 // Nav returns the pages that the caller may see.
-func (l layout) Nav() []navigation {
-	var nav []navigation
+func (l layout) Nav() (m menu) {
+	groups := slices.Clone(tabs)
 	for _, rt := range l.c.routes {
-		if rt.title != "" && l.r.may(rt.action) {
-			nav = append(nav, navigation{rt.title, rt.path(), l.route.belongsTo(rt.name)})
+		if rt.title != "" && !slices.Contains(slices.Concat(tabs...), rt.name) {
+			groups[1] = append(slices.Clip(groups[1]), rt.name)
 		}
 	}
-	return nav
+	for _, group := range groups {
+		var pages []navigation
+		for _, name := range group {
+			if rt := routeNamed(l.c.routes, name); l.r.may(rt.action) {
+				pages = append(pages, navigation{rt.title, rt.path(), l.route.belongsTo(name)})
+			}
+		}
+		current := slices.ContainsFunc(pages, func(p navigation) bool { return p.Current })
+		if pages != nil {
+			m.Tabs = append(m.Tabs, navigation{pages[0].Title, pages[0].Path, current})
+		}
+		if current && len(pages) > 1 {
+			m.Pages = pages
+		}
+	}
+	return m
 }
 
 // Caller returns the name of the signed-in caller, without a person's ID.
@@ -52,7 +74,7 @@ func (l layout) Caller() string {
 // delete-user do to users.
 func (rt *route) belongsTo(list string) bool {
 	about := func(noun string) bool { return strings.HasSuffix("-"+rt.name, "-"+noun) }
-	return about(list) || about(strings.TrimSuffix(list, "s")) || list == "users" && (about("people") || about("person"))
+	return about(list) || about(strings.TrimSuffix(list, "s")) || list == "users" && (about("people") || about("person") || about("left-behind"))
 }
 
 // routeNamed returns the first route with the name, or nil.

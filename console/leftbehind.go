@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/url"
+	"strings"
 
 	"jeton/internal/person"
 	"jeton/internal/remedy"
@@ -11,9 +12,9 @@ func (c *console) leftBehind(r *request) (view, error) {
 	name := r.FormValue("user")
 	left, err := c.Security.LeftBehind(r.Context(), r.who, name)
 	data := struct {
-		Name string
+		Name, Who string // Who is a principal, if the request has one
 		remedy.LeftBehind
-	}{person.Plain(name), left}
+	}{person.Plain(name), strings.TrimPrefix(name, person.LocalPrefix), left}
 	return view{"left-behind", "Left behind by " + data.Name, data}, err
 }
 

@@ -18,7 +18,7 @@ func TestDisablingOrDeletingAUserShowsWhatTheyLeaveBehind(t *testing.T) {
 		story.Must(t, n, "POST", "/_security/service/shop/api/credential/token/web/_rotate", "", story.As("ann", "s3krit-password"))
 		story.Must(t, n, "PUT", "/_security/role_mapping/hers", `{"enabled":true,"roles":["viewer"],"rules":{"field":{"groups":"a"}}}`, story.As("ann", "s3krit-password"))
 
-		const command = "jeton token rotate shop/api web --grace 0"
+		const command = "jeton token rotate shop/api/web --grace 0"
 		admin := signedIn(t, n, "elastic", nodetest.Password)
 		admin.expect(200, "secret given to ann")(admin.open("tokens"))
 		admin.expect(200, "previous secret given to elastic")(admin.open("tokens"))

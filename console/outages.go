@@ -64,9 +64,10 @@ func aboutOutages(outages []service.Outage, explained []string, now time.Time) (
 		case len(list) == pageSize:
 			return append(list, attention{Text: "The outage times of further services need attention too."})
 		case until != 0 && o.Service == "*":
-			a = attention{Text: "Revocations warn, because a guard or a node that this cluster does not know may run on an outage time, as after a recovery " +
+			a = attention{Severity: severityCritical, Text: "Revocations warn, because a guard or a node that this cluster does not know may run on an outage time, as after a recovery " +
 				"or a restore into a new cluster. That ends " + distance(now, time.UnixMilli(until)) + "."}
 		case until != 0:
+			a.Severity = severityCritical
 			a.Text = o.Service + " may run on its outage time, because a node or one of its guards is unreachable. That time ends " + distance(now, time.UnixMilli(until)) + "."
 		case o.NoEffect:
 			a.Text = "The outage time of " + o.Service + " has no effect, because auth.consistency is quorum."

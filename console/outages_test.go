@@ -44,6 +44,7 @@ func TestARevocationWarnsAboutAGuardThatHasVanished(t *testing.T) {
 		}
 		s.kim.expect(200, "shop/orders may run on its outage time")(s.kim.open(ordersPage))
 		s.kim.expect(200, "about the guard of shop/orders")(s.kim.open(""))
+		s.kim.reads("", "Needs attention Critical", "about the guard of shop/orders")
 
 		_, page := s.kim.open("fleet?show=lost")
 		button := regexp.MustCompile(`name="id" value="(\w+)"`).FindStringSubmatch(page)

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -40,10 +39,29 @@ type total struct {
 
 // attention is something to look at, with the command or the page that helps.
 type attention struct {
-	Text    string
-	Command string
-	Link    string // below /_console/
-	Button  string
+	Severity severity
+	Text     string
+	Command  string
+	Link     string // below /_console/
+	Button   string
+}
+
+// severity orders what needs attention. Its zero value is a warning.
+type severity int
+
+const (
+	severityCritical severity = iota - 1 // something fails or is exposed now, or a countdown to that is running
+	severityWarning                      // it needs a decision soon
+	severityNotice                       // housekeeping
+)
+
+func (s severity) String() string {
+	return map[severity]string{severityCritical: "critical", severityWarning: "warning", severityNotice: "notice"}[s]
+}
+
+func bySeverity(list []attention) []attention {
+	slices.SortStableFunc(list, by(func(a attention) severity { return a.Severity }))
+	return list
 }
 
 func (c *console) overview(r *request) (view, error) {
@@ -87,6 +105,7 @@ func (c *console) overview(r *request) (view, error) {
 			break
 		}
 	}
+	data.Attention = bySeverity(data.Attention)
 	return view{"overview", "Overview", data}, nil
 }
 
@@ -102,16 +121,21 @@ func aboutNodes(health admin.Health, info admin.NodesInfo, now time.Time) (list 
 		case admin.StateUnwell:
 			a.Text = n.Name + " answers, but the leader reports that it is unhealthy. Look at its log."
 		}
+		if slices.Contains([]admin.NodeState{admin.StateSilent, admin.StateUncallable, admin.StateUnwell}, n.State) {
+			a.Severity = severityCritical
+		}
 		if a.Text != "" {
 			list = append(list, a)
 		}
 		if expires := time.UnixMilli(n.CertificateExpires); n.CertificateExpires != 0 && expires.Sub(now) < soon {
-			list = append(list, attention{Text: "The certificate of " + n.Name + " expires " + distance(now, expires) + ". Nodes renew their certificates themselves: its log says why it could not."})
+			list = append(list, attention{Severity: severityCritical, Text: "The certificate of " + n.Name + " expires " + distance(now, expires) + ". Nodes renew their certificates themselves: its log says why it could not."})
 		}
 	}
 	switch {
+	case health.Status == "red" && len(list) == 0:
+		list = append(list, attention{Severity: severityCritical, Text: sentence(errors.New(health.Reason))})
 	case health.Status != "green" && len(list) == 0:
-		list = append(list, attention{Text: sentence(fmt.Errorf("%s", health.Reason))})
+		list = append(list, attention{Text: sentence(errors.New(health.Reason))})
 	case len(nodes) == 1:
 		list = append(list, attention{Text: "The cluster has one node only, and stops with it. Two more make it survive the loss of one. This makes a token with which a node can join:", Command: "jeton node join-token"})
 	}
@@ -141,17 +165,18 @@ func (c *console) aboutServices(r *request, data *overviewData) error {
 			refusing++
 		}
 	}
-	data.review(observed, "service", "is only observed, so it is not protected", "are only observed, so they are not protected", "services?show=observed")
-	data.review(open, "service", "has only public paths, so it is not protected", "have only public paths, so they are not protected", "services?show=observed")
+	data.review(severityWarning, observed, "service", "is only observed, so it is not protected", "are only observed, so they are not protected", "services?show=observed")
+	data.review(severityWarning, open, "service", "has only public paths, so it is not protected", "have only public paths, so they are not protected", "services?show=observed")
 	const unseen = " no guard and no known call, so perhaps nothing enforces "
-	data.review(unasked, "service", "has"+unseen+"its rules", "have"+unseen+"their rules", "services?show=unasked")
+	data.review(severityWarning, unasked, "service", "has"+unseen+"its rules", "have"+unseen+"their rules", "services?show=unasked")
 	const refused = "called this week by an account without a rule for the call"
-	data.review(refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
+	data.review(severityWarning, refusing, "service", "was "+refused, "were "+refused, "services?show=refusing")
 	data.Attention = append(data.Attention, aboutOutages(guards.Outages, data.explained, c.Now())...)
 	data.Totals = append(data.Totals, total{"Services", "services", len(rows)})
 	if len(guards.Guards) > 0 {
 		data.Totals = append(data.Totals, total{"Guards", "fleet", len(guards.Guards)})
 	}
+	rows = slices.DeleteFunc(rows, func(s serviceRow) bool { return s.Allowed+s.Refused == 0 })
 	slices.SortStableFunc(rows, func(a, b serviceRow) int { return cmp.Compare(b.Allowed+b.Refused, a.Allowed+a.Refused) })
 	data.Services = serviceTable{Rows: rows[:min(len(rows), 5)], Coverage: coverage}
 	return nil
@@ -176,19 +201,20 @@ func (c *console) aboutTokens(r *request, data *overviewData) error {
 	for _, kind := range []struct {
 		security.TokenSearch
 		one, many, show string
+		severity        severity
 	}{
-		{security.TokenSearch{ExpiredInUse: true}, "has expired while it was in use", "have expired while they were in use", "expired"},
-		{security.TokenSearch{SecondHolder: true}, "has two holders, so it was copied or stolen", "have two holders, so they were copied or stolen", "holders"},
-		{security.TokenSearch{OldValueInUse: true}, "is still used with its previous secret, which will expire", "are still used with their previous secrets, which will expire", "previous"},
-		{security.TokenSearch{ExpiresWithin: soon}, "expires within 7 days", "expire within 7 days", "expiring-7"},
-		{security.TokenSearch{UnusedFor: 90 * day}, "was not used for 90 days", "were not used for 90 days", "unused-90"},
-		{security.TokenSearch{Imported: true}, "still has an imported key", "still have imported keys", "imported"},
+		{security.TokenSearch{ExpiredInUse: true}, "has expired while it was in use", "have expired while they were in use", "expired", severityCritical},
+		{security.TokenSearch{SecondHolder: true}, "has two holders, so it was copied or stolen", "have two holders, so they were copied or stolen", "holders", severityCritical},
+		{security.TokenSearch{OldValueInUse: true}, "is still used with its previous secret, which will expire", "are still used with their previous secrets, which will expire", "previous", severityWarning},
+		{security.TokenSearch{ExpiresWithin: soon}, "expires within 7 days", "expire within 7 days", "expiring-7", severityWarning},
+		{security.TokenSearch{UnusedFor: 90 * day}, "was not used for 90 days", "were not used for 90 days", "unused-90", severityNotice},
+		{security.TokenSearch{Imported: true}, "still has an imported key", "still have imported keys", "imported", severityNotice},
 	} {
 		found, err := c.Security.SearchTokens(r.Context(), r.who, kind.TokenSearch)
 		if err != nil {
 			return err
 		}
-		data.review(found.Total, "token", kind.one, kind.many, "tokens?show="+kind.show)
+		data.review(kind.severity, found.Total, "token", kind.one, kind.many, "tokens?show="+kind.show)
 	}
 	return nil
 }
@@ -201,7 +227,11 @@ func (c *console) aboutIssuers(r *request, data *overviewData) error {
 	trusts := 0
 	for _, i := range issuers {
 		if trusts += i.Trusts; i.Health() != "on" && i.Keys.State != trust.Pending {
-			data.Attention = append(data.Attention, attention{Text: "Issuer " + i.Name + ": " + i.Meaning(), Link: "issuer?issuer=" + i.Name, Button: "Review"})
+			a := attention{Text: "Issuer " + i.Name + ": " + i.Meaning(), Link: "issuer?issuer=" + i.Name, Button: "Review"}
+			if i.Health() == "bad" {
+				a.Severity = severityCritical
+			}
+			data.Attention = append(data.Attention, a)
 		}
 	}
 	if r.may(account.ActionGetTrusts) {
@@ -213,16 +243,16 @@ func (c *console) aboutIssuers(r *request, data *overviewData) error {
 
 func (c *console) aboutTrusts(r *request, data *overviewData) error {
 	unused, err := c.Security.Trusts(r.Context(), r.who, security.TrustFilter{UnusedFor: 90 * day})
-	data.review(len(unused), "trust", "was not used for 90 days", "were not used for 90 days", "trusts?show=unused-90")
+	data.review(severityNotice, len(unused), "trust", "was not used for 90 days", "were not used for 90 days", "trusts?show=unused-90")
 	return err
 }
 
 // review calls attention to n things, if there are any. one and many are the rest of the sentence.
-func (d *overviewData) review(n int, thing, one, many, link string) {
+func (d *overviewData) review(s severity, n int, thing, one, many, link string) {
 	if n == 1 {
 		many = one
 	}
 	if n > 0 {
-		d.Attention = append(d.Attention, attention{Text: count(n, thing) + " " + many + ".", Link: link, Button: "Review"})
+		d.Attention = append(d.Attention, attention{Severity: s, Text: count(n, thing) + " " + many + ".", Link: link, Button: "Review"})
 	}
 }

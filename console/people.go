@@ -3,11 +3,13 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"jeton/internal/person"
+	"jeton/security/account"
 )
 
 // people is the list of those who have signed in through the provider.
@@ -16,21 +18,26 @@ func (c *console) people(r *request) (view, error) {
 		Rows []person.Profile
 		pager
 	}{pager: pagerOf(r, "people")}
-	found, err := c.Security.People(r.Context(), r.who, "")
-	if err == nil && data.Text != "" { // a whole name also finds deleted people, so that they can be disabled
-		var named []person.Profile
-		named, err = c.Security.People(r.Context(), r.who, data.Text)
-		found = append(found, slices.DeleteFunc(named, func(p person.Profile) bool { return !p.Deleted })...)
-	}
-	found = slices.DeleteFunc(found, func(p person.Profile) bool {
-		names := p.Name + " " + p.Username + " " + strings.Join(p.EarlierNames, " ")
-		return !p.Deleted && !strings.Contains(strings.ToLower(names), strings.ToLower(data.Text))
-	})
+	found, err := c.findPeople(r, data.Text)
 	data.Rows = pageOf(&data.pager, found, orders[person.Profile]{
 		"roles":     by(func(p person.Profile) string { return formatNames(p.Roles) }),
 		"signed-in": by(func(p person.Profile) int64 { return p.LastSignIn }),
 	})
-	return view{"people", "People", data}, cmp.Or(err, c.loadRoles(r))
+	return view{"people", "SSO users", data}, cmp.Or(err, c.loadRoles(r))
+}
+
+// findPeople returns the SSO users with the text in one of their names.
+func (c *console) findPeople(r *request, text string) ([]person.Profile, error) {
+	found, err := c.Security.People(r.Context(), r.who, "")
+	if err == nil && text != "" { // a whole name also finds deleted people, so that they can be disabled
+		var named []person.Profile
+		named, err = c.Security.People(r.Context(), r.who, text)
+		found = append(found, slices.DeleteFunc(named, func(p person.Profile) bool { return !p.Deleted })...)
+	}
+	return slices.DeleteFunc(found, func(p person.Profile) bool {
+		names := p.Name + " " + p.Username + " " + strings.Join(p.EarlierNames, " ")
+		return !p.Deleted && !strings.Contains(strings.ToLower(names), strings.ToLower(text))
+	}), err
 }
 
 // personOf returns the person that a request names.
@@ -84,7 +91,7 @@ func (c *console) enablePerson(r *request) (done, error) {
 	case !found:
 		return done{}, absent("person", p.Name)
 	case enabled:
-		return done{next: root + "people", notice: p.Name + " was enabled, and can sign in again."}, nil
+		return done{next: root + "users", notice: p.Name + " was enabled, and can sign in again."}, nil
 	}
 	return c.afterLeaving(r, p.Username, done{next: personLink(p.Username), notice: p.Name + " was disabled, and signed out everywhere."}), nil
 }
@@ -113,5 +120,60 @@ func (c *console) deletePerson(r *request) (done, error) {
 	case !found:
 		return done{}, absent("person", p.Name)
 	}
-	return c.afterLeaving(r, p.Username, done{next: root + "people", notice: p.Name + " was deleted."}), nil
+	return c.afterLeaving(r, p.Username, done{next: root + "users", notice: p.Name + " was deleted."}), nil
+}
+
+// principals matches oidc:NAME#ID in a sentence.
+var principals = regexp.MustCompile(`\boidc:[^#\s]*#[0-9a-f]+`)
+
+// namesakes has the IDs of the SSO users with each name, as far as a page knows them.
+type namesakes struct {
+	ids map[string]map[string]bool
+	// late is set if a name has turned out to be ambiguous, so the page may already show it without its ID.
+	late bool
+}
+
+func (n *namesakes) add(name, id string) {
+	if n.ids[name] == nil {
+		n.ids[name] = map[string]bool{}
+	}
+	n.late = n.late || len(n.ids[name]) == 1 && !n.ids[name][id]
+	n.ids[name][id] = true
+}
+
+// Named splits a text at the SSO users in it, and gives them their names. A name keeps its ID if somebody else has
+// it too: on this page, or among all SSO users if the caller may list them.
+func (l layout) Named(text string) (parts []linkedText) {
+	known, from := &l.r.namesakes, 0
+	for _, at := range principals.FindAllStringIndex(text, -1) {
+		principal := text[at[0]:at[1]]
+		name, id, isPerson := person.Parse(principal)
+		if !isPerson {
+			continue
+		}
+		if known.ids == nil {
+			l.c.loadNamesakes(l.r)
+		}
+		part := linkedText{Text: name, Person: true}
+		if known.add(name, id); len(known.ids[name]) > 1 {
+			part.Text += " #" + id
+		}
+		if l.Offers("person") {
+			part.Link = personLink(principal)
+		}
+		parts, from = append(parts, linkedText{Text: text[from:at[0]]}, part), at[1]
+	}
+	return append(parts, linkedText{Text: text[from:]})
+}
+
+func (c *console) loadNamesakes(r *request) {
+	r.namesakes.ids = map[string]map[string]bool{}
+	if r.may(account.ActionGetUser) {
+		people, _ := c.Security.People(r.Context(), r.who, "") // without them, the page still tells its own names apart
+		for _, p := range people {
+			_, id, _ := person.Parse(p.Username)
+			r.namesakes.add(p.Name, id)
+		}
+	}
+	r.namesakes.late = false
 }

@@ -17,8 +17,7 @@ func withPlainRoutes(table []route) []route {
 		if own := routeNamed(table, rt.name); own != nil {
 			return own.page
 		}
-		// In the navigation, records come before users.
-		table = slices.Insert(table, slices.IndexFunc(table, func(rt route) bool { return rt.name == "users" }), rt)
+		table = append(table, rt)
 		return rt.page
 	}
 	for _, kind := range resource.Kinds {
@@ -45,6 +44,9 @@ func (e *editor) record(stored security.Record) record {
 	rec, body := record{stored, e.Kind, e, url.Values{}}, resource.BodyOf(stored.Settings)
 	for _, f := range e.Fields {
 		field{Field: f}.show(body, rec.values)
+	}
+	if e.show != nil {
+		e.show(body, rec.values)
 	}
 	return rec
 }
@@ -95,7 +97,7 @@ func (rec record) Fields(in form, keys ...string) (fields []field) {
 
 // Others returns the fields that the kind's own templates do not place. Every form ends with them.
 func (rec record) Others(in form) (fields []field) {
-	for _, f := range rec.Kind.Fields {
+	for _, f := range slices.Concat(rec.editor.extra, rec.Kind.Fields) {
 		shown := field{f, in}
 		if shown.Locked() { // a form that was refused lacks its value
 			shown.Form.values = rec.values
@@ -107,8 +109,35 @@ func (rec record) Others(in form) (fields []field) {
 	return fields
 }
 
-// Facts is Others with the stored values, for a page.
-func (rec record) Facts() []field { return rec.Others(form{values: rec.values}) }
+// folding divides the fields of a form.
+type folding struct {
+	Usual, Rare []field
+	Open        bool // the rare ones must be seen
+}
+
+// Folded is Others, with the rare fields apart.
+func (rec record) Folded(in form) folding {
+	all, usual := rec.Others(in), rec.editor.usual
+	if usual == nil {
+		return folding{Usual: all}
+	}
+	fold := folding{Usual: make([]field, len(usual)), Open: in.Again}
+	for _, f := range all {
+		if i := slices.Index(usual, f.Key); i >= 0 {
+			fold.Usual[i] = f
+			continue
+		}
+		// A browser cannot ask for a required field that is folded away.
+		fold.Open, f.Required = fold.Open || f.Required && in.Text(f.Name()) != "", false
+		fold.Rare = append(fold.Rare, f)
+	}
+	return fold
+}
+
+// Facts is Others with the stored values, for a page. It leaves out the fields with these keys.
+func (rec record) Facts(except ...string) []field {
+	return slices.DeleteFunc(rec.Others(form{values: rec.values}), func(f field) bool { return slices.Contains(except, f.Key) })
+}
 
 // RecordForm returns the form that saves the record.
 func (l layout) RecordForm(rec record) form {

@@ -53,7 +53,7 @@ func TestANewKindGetsPagesAndFormsFromItsRow(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		ann := signedIn(t, withQueues(t, "/_jeton/queue/:name"), "elastic", nodetest.Password)
 		const page = "queue?queue=orders"
-		ann.expect(200, `<a href="/_console/queues">Queues</a>`)(ann.open(""))
+		ann.expect(200, `<a href="/_console/queues">Queues</a>`)(ann.open("services"))
 		ann.expect(200, "There are no queues yet. A queue holds messages.")(ann.open("queues"))
 
 		filled := with(ann.form("queues", "create-queue"), "queue=orders", "description=two\nlines", "readers=web", "readers=a,b", "limit_regions=true", "labels=tier=1")

@@ -1,11 +1,59 @@
 package console
 
 import (
+	"net/url"
+	"strings"
+
 	"jeton/internal/resource"
 	"jeton/internal/rolemapping"
+	"jeton/security/account"
 )
 
-var roleMappingEditor = &editor{Kind: resource.RoleMappings, deleting: "People who are signed in lose the roles that only this mapping gives, at once."}
+var roleMappingEditor = &editor{
+	Kind: resource.RoleMappings, usual: []string{"groups", "usernames", "claims", "roles", "enabled"}, apart: []string{"rules"},
+	extra: []resource.Field{ // the type Claims gives them a text area
+		{Key: "groups", Type: resource.Claims, Label: "Groups", Hint: "One on each line. A user needs one of the groups, or one of the usernames"},
+		{Key: "usernames", Type: resource.Claims, Label: "Usernames", Hint: "One on each line, such as *@example.com"},
+		{Key: "claims", Type: resource.Claims, Label: "Claims", Hint: "NAME=VALUE on each line. A user also needs every claim. Other rules need JSON, under More settings"},
+	},
+	show: showAudience, read: readAudience,
+	deleting: "People who are signed in lose the roles that only this mapping gives, at once.",
+}
+
+// showAudience shows the rules as lists instead of JSON, if that loses nothing.
+func showAudience(stored resource.Body, values url.Values) {
+	if a, ok := rolemapping.AudienceOf(stored["rules"]); ok {
+		values.Del("rules")
+		for name, list := range map[string][]string{"groups": a.Groups, "usernames": a.Usernames, "claims": a.Claims} {
+			values.Set(name, strings.Join(list, "\n"))
+		}
+	}
+}
+
+func readAudience(r *request, body resource.Body) error {
+	lines := func(name string) (list []string) {
+		for line := range strings.Lines(r.text(name)) {
+			if line = strings.TrimSpace(line); line != "" {
+				list = append(list, line)
+			}
+		}
+		return list
+	}
+	rules, err := rolemapping.Audience{Groups: lines("groups"), Usernames: lines("usernames"), Claims: lines("claims")}.Rules()
+	switch {
+	case err != nil:
+		return invalid(err.Error() + ". Nothing was changed")
+	case rules == nil && r.text("rules") == "" && r.may(account.ActionPutRoleMapping): // Put refuses other callers
+		return invalid("a role mapping needs a group, a username, a claim or rules in JSON. Nothing was changed")
+	case rules == nil:
+		return field{Field: resource.Field{Key: "rules", Type: resource.Object}}.read(r, body)
+	case r.text("rules") != "":
+		return invalid("rules in JSON cannot be combined with groups, usernames or claims. Nothing was changed. Clear one or the other")
+	case !rolemapping.SameRules(body["rules"], rules): // a different spelling would be a change for jeton apply
+		body["rules"] = rules
+	}
+	return r.refuseTokens("groups", "usernames", "claims")
+}
 
 func (c *console) aboutRoleMappings(r *request, data *overviewData) error {
 	mappings, err := c.Security.Records(r.Context(), r.who, resource.RoleMappings, nil)
@@ -18,7 +66,7 @@ func (c *console) aboutRoleMappings(r *request, data *overviewData) error {
 		}
 	}
 	const everybody = " everybody who can sign in at the provider"
-	data.review(open, "role mapping", "matches"+everybody, "match"+everybody, "role-mappings")
-	data.review(doubtful, "role mapping", "has a warning", "have warnings", "role-mappings")
+	data.review(severityCritical, open, "role mapping", "matches"+everybody, "match"+everybody, "role-mappings")
+	data.review(severityWarning, doubtful, "role mapping", "has a warning", "have warnings", "role-mappings")
 	return err
 }

@@ -2,16 +2,21 @@ package console
 
 import (
 	"cmp"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
 	"jeton/security/service"
 )
 
-var serviceEditor = &editor{Kind: resource.Services, deleting: "Every gateway refuses its requests at once."}
+var serviceEditor = &editor{
+	Kind: resource.Services, usual: []string{"url", "allow", "description", "mode"},
+	deleting: "Every gateway refuses its requests at once.",
+}
 
 // serviceRow is a service in a list.
 type serviceRow struct {
@@ -85,6 +90,7 @@ type servicePage struct {
 	Coverage service.Coverage
 	Unused   map[string]bool // rules
 	Guards   service.Guards
+	NodeURL  string
 
 	Hour        lastHour
 	Called      bool // in the time of Coverage
@@ -124,7 +130,7 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 	guards.Guards = slices.DeleteFunc(guards.Guards, func(g service.Guard) bool { return g.Service != rec.Name })
 	data := servicePage{
 		Record: rec, Settings: rec.Settings.(*service.Service), Coverage: found.Coverage, Unused: map[string]bool{},
-		Guards: guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
+		NodeURL: c.URL, Guards: guards, Hour: lastHourOf(hour, rec.Created), Callers: callersPage(pagerOf(r, "service", "service"), calls),
 	}
 	data.Warnings, data.Open = servicelint.Warnings(*data.Settings), servicelint.OpenPath(*data.Settings) != ""
 	for _, a := range aboutOutages(slices.DeleteFunc(slices.Clone(guards.Outages), func(o service.Outage) bool { return o.Service != rec.Name }), nil, c.Now()) {
@@ -134,8 +140,34 @@ func (c *console) servicePage(r *request) (servicePage, error) {
 		data.Unused[rule] = true
 	}
 	data.Charts, data.Called = chartsOf(calls, c.Now())
+	data.markGaps(calls)
 	data.Refused, data.MoreRefused = refusedAccounts(service.Compile(*data.Settings), calls)
 	return data, nil
+}
+
+// markGaps makes each chart that may lack calls say so, because the list of callers may still have them.
+func (p *servicePage) markGaps(calls iter.Seq[service.Calls]) {
+	recent := map[string]int64{} // each row stands for at least one call
+	for c := range calls {
+		if p.Hour.Until-c.LastSeen < (service.HourMinutes-1)*time.Minute.Milliseconds() {
+			recent[c.Outcome]++
+		}
+	}
+	for i := range p.Charts {
+		switch hour := &p.Hour.Charts[i]; {
+		case p.Hour.MissingNodes != nil:
+			hour.Gap = "the calls at " + formatNames(p.Hour.MissingNodes) + " are missing"
+		case p.Hour.Crowded:
+			hour.Gap = "the namespace has more busy services than a node follows by the minute"
+		case p.Hour.Restarted:
+			hour.Gap = "a node started at " + time.UnixMilli(p.Hour.Since).UTC().Format("15:04 UTC") + ", so any earlier calls there are missing"
+		case hour.Total < recent[hour.Outcome]:
+			hour.Gap = "the list of callers has calls that no node has counted by the minute"
+		}
+		if p.Coverage.MissingNodes != nil {
+			p.Charts[i].Gap = "the latest calls at " + formatNames(p.Coverage.MissingNodes) + " are missing"
+		}
+	}
 }
 
 // inBackground starts a request to all nodes, so that a page waits only once for a node that is down.

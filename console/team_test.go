@@ -66,7 +66,7 @@ func TestATeamDoesItsOwnWorkAndSeesNothingElse(t *testing.T) {
 		kim.expect(200, `only</span> <span class="tag">shop-read`)(kim.open("tokens"))
 		kim.expect(200, ">in 90 days<")(kim.send("rotate-token", "account=shop/web", "token=t", "hours=1", "days=90"))
 		kim.expect(200, "was created.")(kim.send("create-trust", "account=shop/web", "trust=ci", "issuer=github", "claims=repository_id=42"))
-		kim.expect(200, "This value is not known")(kim.send("tokens", "q="+foreign))
+		kim.expect(200, "This secret is not known")(kim.send("tokens", "q="+foreign))
 
 		pages := kim.crawl()
 		for _, hidden := range []string{"billing", "elastic/", `value="viewer"`, `value="team"`, "create-issuer"} {

@@ -3,9 +3,11 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
+	"jeton/internal/person"
 	"jeton/security"
 	"jeton/security/account"
 	"jeton/security/token"
@@ -16,16 +18,27 @@ type userRow struct {
 	Reserved bool
 }
 
+// maxLatestPeople is how many SSO users stand above the local ones. The page people lists all.
+const maxLatestPeople = 20
+
 func (c *console) users(r *request) (view, error) {
 	data := struct {
 		Rows, BuiltIn []security.User
+		People        []person.Profile
+		AllPeople     int
+		SSO           bool
 		pager
-	}{pager: pagerOf(r, "users")}
+	}{pager: pagerOf(r, "users"), SSO: c.Provider != nil}
 	found, err := c.Security.SearchUsers(r.Context(), r.who, data.search())
 	data.BuiltIn = found.BuiltIn
 	data.Rows = pageOfSearch(&data.pager, found.Items, found.Total, orders[security.User]{
 		"roles": by(func(u security.User) string { return formatNames(u.Roles) }),
 	})
+	if err == nil && data.Page == 1 {
+		data.People, err = c.findPeople(r, data.Text)
+		slices.SortStableFunc(data.People, func(a, b person.Profile) int { return cmp.Compare(b.LastSignIn, a.LastSignIn) })
+		data.AllPeople, data.People = len(data.People), data.People[:min(len(data.People), maxLatestPeople)]
+	}
 	return view{"users", "Users", data}, cmp.Or(err, c.loadRoles(r))
 }
 

@@ -18,9 +18,9 @@ type company struct {
 
 const teamPassword = "s3krit-password"
 
-func newCompany(t *testing.T) company {
+func newCompany(t *testing.T, settings ...string) company {
 	t.Helper()
-	cluster := nodetest.StartWith(t, 3, nodetest.Options{Settings: []string{"xpack.security.audit.enabled=true"}})
+	cluster := nodetest.StartWith(t, 3, nodetest.Options{Settings: append(settings, "xpack.security.audit.enabled=true")})
 	c, sent := company{node: cluster.Nodes[0]}, 0
 	send := func(method, path, body string) nodetest.Answer {
 		t.Helper()
