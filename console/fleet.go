@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"jeton/internal/fleet"
+	"jeton/internal/remedy"
 )
 
 // fleetTable is the data of the page fleet.
@@ -39,7 +40,7 @@ func attentionOf(list fleet.List, withNotes bool) (all []attention) {
 	for _, f := range list.Findings {
 		a := attention{Severity: severityCritical, Text: capital(f.Text) + "."}
 		if f.Remedy.Command != "" {
-			a.Text, a.Command = capital(f.Text)+":", spelled(f.Remedy)
+			a.Text, a.Command = capital(f.Text)+":", remedy.Spelled(f.Remedy).String()
 		}
 		if f.Note {
 			a.Severity = severityNotice

@@ -91,7 +91,7 @@ func parseLayout(now func() time.Time) *template.Template {
 		"sentence":     func(text string) string { return sentence(errors.New(text)) },
 		"command":      shell.Command,
 		"repair":       remedy.Repair,
-		"spelled":      spelled,
+		"spelled":      remedy.Spelled,
 		"commandWith":  shell.CommandWithFlags,
 		"quote":        shell.Quote,
 		// Long lists are folded.
@@ -106,18 +106,6 @@ func parseLayout(now func() time.Time) *template.Template {
 		"times": func(a, b int) int { return a * b },
 		"sub":   func(a, b float64) float64 { return a - b },
 	}).ParseFS(files, "pages/layout.html", "pages/parts/*.html"))
-}
-
-// spelled writes a command as the manual does. The API keeps the earlier spellings, which older programs know.
-func spelled(c remedy.Command) string {
-	if strings.HasPrefix(c.Command, "jeton token ") || strings.HasPrefix(c.Command, "jeton trust ") {
-		c.Operands = []string{strings.Join(c.Operands, "/")}
-	}
-	if flags, replaces := strings.CutPrefix(c.Flags, "--replace "); replaces {
-		c.Command, c.Flags = strings.TrimSuffix(c.Command, "create")+"update", flags
-	}
-	c.Command = strings.Replace(c.Command, "jeton node ca", "jeton ca cert", 1)
-	return c.String()
 }
 
 // entered returns what somebody has typed as the value of a field, without credentials.

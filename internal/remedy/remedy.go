@@ -1,10 +1,29 @@
 // Package remedy builds the commands that nodes, the console and the jeton command suggest for a credential.
 package remedy
 
-import "jeton/internal/text/shell"
+import (
+	"strings"
+
+	"jeton/internal/text/shell"
+)
 
 // String returns the command for copying into a shell.
 func (c Command) String() string { return shell.CommandWithFlags(c.Command, c.Flags, c.Operands...) }
+
+// Spelled returns the command as the manual writes it. Nodes send the earlier spellings, because the jeton
+// command of an earlier release prints them for its user.
+func Spelled(c Command) Command {
+	if len(c.Operands) == 2 && (strings.HasPrefix(c.Command, "jeton token ") || strings.HasPrefix(c.Command, "jeton trust ")) {
+		c.Operands = []string{c.Operands[0] + "/" + c.Operands[1]}
+	}
+	if flags, replaces := strings.CutPrefix(c.Flags, "--replace "); replaces {
+		c.Command, c.Flags = strings.TrimSuffix(c.Command, "create")+"update", flags
+	}
+	if c.Command == "jeton node ca" {
+		c.Command = "jeton ca cert"
+	}
+	return c
+}
 
 // Rotate returns the command that gives a valid token a new value.
 func Rotate(account, name string) Command {

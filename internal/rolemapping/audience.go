@@ -36,7 +36,7 @@ func (l *valueList) UnmarshalJSON(text []byte) error {
 
 // Rules returns the audience's rules, or nil if it is empty.
 func (a Audience) Rules() (json.RawMessage, error) {
-	claims := map[string]valueList{}
+	claims, literals := map[string]valueList{}, map[string]valueList{}
 	for _, claim := range a.Claims {
 		name, value, _ := strings.Cut(claim, "=")
 		if name, value = strings.TrimSpace(name), strings.TrimSpace(value); name == "" || value == "" {
@@ -49,8 +49,11 @@ func (a Audience) Rules() (json.RawMessage, error) {
 		claims[field] = append(claims[field], quoted(value)...)
 		// Text cannot say whether 42 or true is a string, so it matches both.
 		if value == "true" || value == "false" || json.Valid([]byte(value)) && strings.ContainsAny(value[:1], "-0123456789") {
-			claims[field] = append(claims[field], json.RawMessage(value))
+			literals[field] = append(literals[field], json.RawMessage(value))
 		}
+	}
+	for field := range literals {
+		claims[field] = append(claims[field], literals[field]...)
 	}
 	all := fieldRules(claims)
 	switch either := fieldRules(map[string]valueList{Groups: quoted(a.Groups...), Username: quoted(a.Usernames...)}); len(either) {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	jetonclient "jeton/client"
-	"jeton/internal/text/shell"
+	"jeton/internal/remedy"
 )
 
 const (
@@ -87,14 +87,11 @@ func (c *Client) RoundTrip(req *http.Request) (*http.Response, error) {
 
 // Command returns a command for copying that reaches the same cluster as this client.
 func (c *Client) Command(command, flags string, operands ...string) string {
-	if len(operands) == 2 && (strings.HasPrefix(command, "jeton token ") || strings.HasPrefix(command, "jeton trust ")) {
-		operands = []string{operands[0] + "/" + operands[1]} // nodes name the two apart, for earlier releases
-	}
 	own := c.flags
 	if rest, ok := strings.CutPrefix(own, "--url "); ok && command == "jeton service create" {
 		own = "--node-url " + rest
 	}
-	return shell.CommandWithFlags(command, strings.TrimSpace(flags+" "+own), operands...)
+	return remedy.Spelled(remedy.Command{Command: command, Flags: strings.TrimSpace(flags + " " + own), Operands: operands}).String()
 }
 
 // Each passes the elements of a list of c.API to yield, as they arrive.

@@ -34,7 +34,7 @@ var rules = []rule{
 	commands("program", "cmd/internal/cli/...", "node"),
 	{
 		pkg:     "cmd/internal/cli",
-		ours:    []string{"client", "httpapi/response", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings"},
+		ours:    []string{"client", "httpapi/response", "internal/remedy", "internal/text/levenshtein", "internal/system/localfile", "internal/text/shell", "internal/text/timevalue", "internal/text/wildcard", "node/settings"},
 		foreign: []string{"github.com/spf13", "golang.org/x/term"},
 	},
 	commands("access", "cmd/internal/cli/record", "internal/person", "security/account"),

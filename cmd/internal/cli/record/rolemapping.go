@@ -3,10 +3,7 @@ package record
 import (
 	"cmp"
 	"context"
-	"encoding/json"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -37,7 +34,7 @@ func roleMappingDeleteCommand(g *group) *cobra.Command {
 }
 
 func roleMappingWriteCommand(g *group, verb Verb) *cobra.Command {
-	var who audience
+	var who rolemapping.Audience
 	cmd := g.write(verb, creation{
 		createHelp: `Create a role mapping:
 
@@ -48,93 +45,36 @@ A person needs one of the groups or one of the names, and every claim. In a valu
 any text, and /.../ is a regular expression. A nested claim begins with a dot, as in
 --claim .realm_access.roles=admin. Anything else, such as an exception, needs --rules-file.`,
 		updateHelp: "--group, --username and --claim together replace all of its rules.",
-		complete:   who.addTo,
+		complete:   func(given resource.Body, replace bool) error { return addRules(who, given, replace) },
 		after: func(ctx context.Context, c *cli.Client, _ string, given, _ resource.Body) {
 			g.p.WarnMissingRoles(ctx, c, resource.Value[[]string](given, "roles"))
 		},
 	})
-	cmd.Flags().StringArrayVar(&who.groups, "group", nil, "give the roles to the members of this `group`; repeat it")
-	cmd.Flags().StringArrayVar(&who.usernames, "username", nil, "give the roles to the person with this `name` at the provider; repeat it")
-	cmd.Flags().StringArrayVar(&who.claims, "claim", nil, "require a claim, as `NAME=VALUE`; repeat it for other claims, or for other values of one")
+	cmd.Flags().StringArrayVar(&who.Groups, "group", nil, "give the roles to the members of this `group`; repeat it")
+	cmd.Flags().StringArrayVar(&who.Usernames, "username", nil, "give the roles to the person with this `name` at the provider; repeat it")
+	cmd.Flags().StringArrayVar(&who.Claims, "claim", nil, "require a claim, as `NAME=VALUE`; repeat it for other claims, or for other values of one")
 	for _, flag := range []string{"group", "username", "claim"} {
 		cmd.MarkFlagsMutuallyExclusive(flag, "rules-file")
 	}
 	return cmd
 }
 
-// audience has the flags that say whom a mapping is for.
-type audience struct{ groups, usernames, claims []string }
-
-// rule is the JSON of one rule.
-type rule struct {
-	Any   []rule                       `json:"any,omitempty"`
-	All   []rule                       `json:"all,omitempty"`
-	Field map[string][]json.RawMessage `json:"field,omitempty"`
-}
-
-// addTo adds the rules that the flags describe to the given fields.
-func (a *audience) addTo(given resource.Body, replace bool) error {
-	if slices.Contains(slices.Concat(a.groups, a.usernames), "") {
+// addRules adds the rules that the flags describe to the given fields.
+func addRules(a rolemapping.Audience, given resource.Body, replace bool) error {
+	if slices.Contains(slices.Concat(a.Groups, a.Usernames), "") {
 		return cli.UsageErrorf("--group and --username need a value")
 	}
-	required, err := a.claimRules()
+	rules, err := a.Rules()
 	if err != nil {
-		return err
+		return cli.UsageErrorf("--claim: %v", err)
 	}
-	groups, names := fieldRule(rolemapping.Groups, a.groups), fieldRule(rolemapping.Username, a.usernames)
-	switch {
-	case a.groups != nil && a.usernames != nil:
-		required = append(required, rule{Any: []rule{groups, names}})
-	case a.groups != nil:
-		required = append(required, groups)
-	case a.usernames != nil:
-		required = append(required, names)
-	}
-	if len(required) > 1 {
-		required = []rule{{All: required}}
-	}
-	if required != nil {
-		given["rules"], _ = json.Marshal(required[0]) // its values are JSON
+	if rules != nil {
+		given["rules"] = rules
 	}
 	if !replace && (given["rules"] == nil || given["roles"] == nil) {
 		return cli.UsageErrorf("a role mapping needs --role, and one of --group, --username, --claim and --rules-file")
 	}
 	return nil
-}
-
-// claimRules returns a rule for each claim. A flag cannot say whether 42 or true is a string, so it matches both.
-func (a *audience) claimRules() (rules []rule, _ error) {
-	values := map[string][]string{}
-	for _, claim := range a.claims {
-		name, value, _ := strings.Cut(claim, "=")
-		if name == "" || value == "" {
-			return nil, cli.UsageErrorf("--claim must have the form NAME=VALUE, such as hd=example.com")
-		}
-		values[name] = append(values[name], value)
-	}
-	for _, name := range slices.Sorted(maps.Keys(values)) {
-		field := rolemapping.ClaimField(name)
-		if path, nested := strings.CutPrefix(name, "."); nested {
-			field = rolemapping.NestedField(path)
-		}
-		r := fieldRule(field, values[name])
-		for _, value := range values[name] {
-			if value == "true" || value == "false" || json.Valid([]byte(value)) && strings.ContainsAny(value[:1], "-0123456789") {
-				r.Field[field] = append(r.Field[field], json.RawMessage(value))
-			}
-		}
-		rules = append(rules, r)
-	}
-	return rules, nil
-}
-
-func fieldRule(field string, values []string) rule {
-	r := rule{Field: map[string][]json.RawMessage{}}
-	for _, value := range values {
-		text, _ := json.Marshal(value) // a string cannot fail
-		r.Field[field] = append(r.Field[field], text)
-	}
-	return r
 }
 
 // namedMapping is a mapping with its name, which Elasticsearch's JSON has only as a key.
