@@ -46,17 +46,17 @@ func TestEventsReadAsSentences(t *testing.T) {
 	renewal := changeEvent("ann", "rotate_service_token", "change.service_token", Field{"namespace", "a"}, Field{"service", "b"}, Field{"name", "c"}, Field{"expiration", 1})
 	doubtful.Change.Outcome = Unknown
 	for want, e := range map[string]Event{
-		"ann revoked the token build of apps/ci":                                          revocation,
-		"ann revoked the token build of apps/ci, or tried to: the outcome is unknown":     doubtful,
-		"apps/ci (token build) was allowed GET shop.example/cart at a gateway":            passage,
-		`"zoë <b>" was refused DELETE /_security/service/apps/ci`:                         intrusion,
+		"ann revoked the token build of apps/ci":                                                revocation,
+		"ann revoked the token build of apps/ci, or tried to: the outcome is unknown":           doubtful,
+		"apps/ci (token build) was allowed GET shop.example/cart at a gateway":                  passage,
+		`"zoë <b>" was refused DELETE /_security/service/apps/ci`:                               intrusion,
 		"apps/ci (token build, previous secret) was allowed GET shop.example/cart at a gateway": late,
-		"ann rotated the token c of a/b and set its expiry":                               renewal,
-		"ann signed in to the console":                                                    session.at("POST", "/_console/sign-in"),
-		"ann obtained an access token":                                                    session.at("POST", "/oauth2/token"),
-		"ann saved the user {roles} without roles, disabled":                              changeEvent("ann", "put_user", "put.user", Field{"name", "{roles}"}, Field{"enabled", false}, Field{"roles", []string{}}),
-		"The cluster raised the feature level to 3":                                       changeEvent("", "raise_level", "change.feature_level", Field{"level", 3}),
-		"ann made the change paint_shed: red":                                             changeEvent("ann", "paint_shed", "change.shed", Field{"name", "red"}),
+		"ann rotated the token c of a/b and set its expiry":                                     renewal,
+		"ann signed in to the console":                                                          session.at("POST", "/_console/sign-in"),
+		"ann obtained an access token":                                                          session.at("POST", "/oauth2/token"),
+		"ann saved the user {roles} without roles, disabled":                                    changeEvent("ann", "put_user", "put.user", Field{"name", "{roles}"}, Field{"enabled", false}, Field{"roles", []string{}}),
+		"The cluster raised the feature level to 3":                                             changeEvent("", "raise_level", "change.feature_level", Field{"level", 3}),
+		"ann made the change paint_shed: red":                                                   changeEvent("ann", "paint_shed", "change.shed", Field{"name", "red"}),
 	} {
 		if got := recordOf(t, "node0", e).Sentence(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
