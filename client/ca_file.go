@@ -78,7 +78,7 @@ func (f *caFile) rootsWithin(maxAge time.Duration) *x509.CertPool {
 	if time.Since(f.checked) >= maxAge {
 		err := f.reload()
 		if err != nil && !f.unusable {
-			f.log.Warn("cannot use the CA file, so its previous certificates stay in use; replace it with the output of 'jeton node ca'", "file", f.path, "error", err)
+			f.log.Warn("cannot use the CA file, so its previous certificates stay in use; replace it with the output of 'jeton ca cert'", "file", f.path, "error", err)
 		}
 		f.checked, f.unusable = time.Now(), err != nil
 	}

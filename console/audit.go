@@ -55,7 +55,7 @@ func (c *console) audit(r *request) (view, error) {
 	var found security.AuditResult
 	var batches [][]audit.Record
 	wanted := data.from() + pageSize + minBatch // the oldest events found may be only the end of a batch
-	for q.Limit = min(wanted, maxAuditEvents); ; q.Limit = min(4*q.Limit, maxAuditEvents) {
+	for _, q.Limit = range []int{min(wanted, maxAuditEvents), maxAuditEvents} {
 		found, err = c.Security.SearchAudit(r.Context(), r.who, q)
 		batches = inBatches(found.Records, q.SkipRoutine && q.Since.IsZero())
 		if len(batches) >= wanted || !found.More || q.Limit == maxAuditEvents {
@@ -76,6 +76,7 @@ func (c *console) audit(r *request) (view, error) {
 	}
 	data.Off = !slices.ContainsFunc(found.Nodes, func(n security.AuditNode) bool { return n.Status != security.AuditOff })
 	data.Total, data.Notes, data.Routine = len(batches), found.Notes, q.SkipRoutine
+	data.CutOff = found.More && data.Last() == data.Total
 	for _, batch := range batches[min(data.from(), data.Total):data.Last()] {
 		row := c.auditRow(r, batch[0])
 		if len(batch) > 1 {
@@ -83,11 +84,14 @@ func (c *console) audit(r *request) (view, error) {
 		}
 		data.Rows = append(data.Rows, row)
 	}
-	data.CutOff = found.More && data.Last() == data.Total
+	if data.CutOff && data.Rows != nil && data.Rows[len(data.Rows)-1].Batch != nil {
+		data.Rows[len(data.Rows)-1].Batch.Partial = true
+	}
 	return view{"audit", "Audit", data}, err
 }
 
-// A batch is at least minBatch changes by one caller with no longer pause than batchPause, as from `jeton apply`.
+// A batch is at least minBatch changes by one caller from one address, as from `jeton apply`. No pause between
+// them is longer than batchPause.
 const minBatch, batchPause = 10, 5 * time.Second
 
 // inBatches returns the events of each row. Unless fold is set, each event has a row.
@@ -106,15 +110,18 @@ func inBatches(events []audit.Record, fold bool) (rows [][]audit.Record) {
 }
 
 func sameBatch(newer, older audit.Record) bool {
-	return newer.User != "" && newer.User == older.User && newer.RunBy == older.RunBy &&
+	return newer.User != "" && newer.User == older.User && newer.RunBy == older.RunBy && newer.Node == older.Node &&
+		newer.Address == older.Address && newer.ClaimedAddress() == older.ClaimedAddress() &&
 		newer.Outcome != audit.Unknown && older.Outcome != audit.Unknown && newer.Time.Sub(older.Time) <= batchPause
 }
 
-// batchSummary names every action in a batch, so that a single change cannot hide among many others.
+// batchSummary names every action in a batch, so that a rare one stands out.
 type batchSummary struct {
 	Size    int
 	Actions map[string]int
 	Link    string // to its events
+	Since   time.Time
+	Partial bool // the search ended within it
 }
 
 func (d auditData) summaryOf(batch []audit.Record) *batchSummary {
@@ -123,8 +130,9 @@ func (d auditData) summaryOf(batch []audit.Record) *batchSummary {
 		actions[event.Action]++
 	}
 	d.query = maps.Clone(d.query)
-	d.query.Set("since", batch[len(batch)-1].Time.UTC().Format(minuteLayout))
-	return &batchSummary{len(batch), actions, d.With("until", batch[0].Time.UTC().Format(minuteLayout))}
+	since := batch[len(batch)-1].Time
+	d.query.Set("since", since.UTC().Format(minuteLayout))
+	return &batchSummary{Size: len(batch), Actions: actions, Since: since, Link: d.With("until", batch[0].Time.UTC().Format(minuteLayout))}
 }
 
 func auditQuery(r *request) (q audit.Query, err error) {
@@ -134,6 +142,9 @@ func auditQuery(r *request) (q audit.Query, err error) {
 		if class.Name == text("show") {
 			q.Only = class.only
 		}
+	}
+	if i := strings.LastIndex(q.Token, "/"); i > 0 && q.Account == "" { // as the list of tokens prints it
+		q.Account, q.Token = q.Token[:i], q.Token[i+1:]
 	}
 	q.SkipRoutine = text("show") == "" && q.Action == "" // a search for create_token must find it
 	since, sinceErr := minuteOf(text("since"))

@@ -93,9 +93,17 @@ func (row auditRow) mentions() (all []mention) {
 	)
 }
 
-// Verified reports whether the names in the sentence are more than a caller's claim.
-func (row auditRow) Verified() bool {
-	return row.IsChange() || row.Fields["user.realm"] == person.Realm || row.Fields["realm"] == person.Realm
+// Usernames returns the users whom the event is by or about, unless their names are only a caller's claim.
+func (row auditRow) Usernames() (names []string) {
+	if !row.IsChange() && row.Fields["user.realm"] != person.Realm && row.Fields["realm"] != person.Realm {
+		return nil
+	}
+	for key, value := range row.Fields {
+		if strings.Contains(key, "user.") || strings.Contains(key, "person.") {
+			names = append(names, value)
+		}
+	}
+	return names
 }
 
 // indexWord returns where words begin in a sentence, or -1. They must not be the end of a longer word.

@@ -3,6 +3,7 @@ package console_test
 import (
 	"fmt"
 	"html"
+	"net/url"
 	"regexp"
 	"strings"
 	"testing"
@@ -103,6 +104,17 @@ func TestPeopleAppearByNameUnlessTwoShareIt(t *testing.T) {
 		stranger(t, n).send("sign-in", "username=oidc:boss#0123456789abcdef0123", "password=guess")
 		time.Sleep(time.Second)
 		ann.misses("audit?show=refusals", "SSO")
+
+		// Neither a role nor a local user passes for an SSO user by a name that contains a principal.
+		const boss = "oidc:boss#0123456789abcdef0123"
+		mustPut(t, n, "/_security/role/"+url.PathEscape(boss), `{}`)
+		mustPut(t, n, "/_security/user/"+url.PathEscape(boss+"."), `{"password":"s3krit-password","roles":["team"]}`)
+		signedIn(t, n, boss+".", "s3krit-password").send("create-token", "account=shop/web", "token=e")
+		time.Sleep(time.Second)
+		ann.reads("tokens", "by "+boss+".")
+		ann.reads("audit", boss+". created the token e", "role "+boss)
+		ann.misses("audit", "boss SSO")
+		ann.reads("audit?name=shop/web/e", "created the token e")
 	})
 }
 
@@ -123,7 +135,7 @@ func TestAnApplyAndRoutineLoginsLeaveRoomOnTheAuditPage(t *testing.T) {
 		n.Do("DELETE", "/_security/role/r00", "", pat)
 		time.Sleep(time.Second)
 
-		ann.reads("audit", "Routine logins", "pat SSO made 121 changes 1 × delete_role 120 × put_service", "role r54", "role r06", "Older")
+		ann.reads("audit", "Routine logins", "pat SSO made 121 changes since", "1 × delete_role 120 × put_service", "role r54", "role r06", "Older")
 		ann.misses("audit", "role r05")
 		ann.misses("audit", "obtained an access token")
 		ann.reads("audit?page=2", "role r05", "role r00")

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -123,9 +122,6 @@ func (c *console) deletePerson(r *request) (done, error) {
 	return c.afterLeaving(r, p.Username, done{next: root + "users", notice: p.Name + " was deleted."}), nil
 }
 
-// principals matches oidc:NAME#ID in a sentence.
-var principals = regexp.MustCompile(`\boidc:[^#\s]*#[0-9a-f]+`)
-
 // namesakes has the IDs of the SSO users with each name, as far as a page knows them.
 type namesakes struct {
 	ids map[string]map[string]bool
@@ -141,29 +137,41 @@ func (n *namesakes) add(name, id string) {
 	n.ids[name][id] = true
 }
 
-// Named splits a text at the SSO users in it, and gives them their names. A name keeps its ID if somebody else has
-// it too: on this page, or among all SSO users if the caller may list them.
-func (l layout) Named(text string) (parts []linkedText) {
-	known, from := &l.r.namesakes, 0
-	for _, at := range principals.FindAllStringIndex(text, -1) {
-		principal := text[at[0]:at[1]]
-		name, id, isPerson := person.Parse(principal)
-		if !isPerson {
-			continue
+// Named returns the name of a user of any kind. Only the whole principal of an SSO user gets the badge.
+func (l layout) Named(username string) []linkedText {
+	return l.NamedIn(username, []string{username})
+}
+
+// NamedIn gives the SSO users among usernames their names, where they are whole words of a sentence.
+func (l layout) NamedIn(sentence string, usernames []string) (parts []linkedText) {
+	for i, word := range strings.Split(sentence, " ") {
+		if i > 0 {
+			parts = append(parts, linkedText{Text: " "})
 		}
-		if known.ids == nil {
-			l.c.loadNamesakes(l.r)
+		if name, id, isPerson := person.Parse(word); isPerson && slices.Contains(usernames, word) {
+			parts = append(parts, l.personNamed(word, name, id))
+		} else {
+			parts = append(parts, linkedText{Text: word})
 		}
-		part := linkedText{Text: name, Person: true}
-		if known.add(name, id); len(known.ids[name]) > 1 {
-			part.Text += " #" + id
-		}
-		if l.Offers("person") {
-			part.Link = personLink(principal)
-		}
-		parts, from = append(parts, linkedText{Text: text[from:at[0]]}, part), at[1]
 	}
-	return append(parts, linkedText{Text: text[from:]})
+	return parts
+}
+
+// personNamed keeps the ID if somebody else has the name too: on this page, or among all SSO users if the caller
+// may list them.
+func (l layout) personNamed(principal, name, id string) linkedText {
+	known := &l.r.namesakes
+	if known.ids == nil {
+		l.c.loadNamesakes(l.r)
+	}
+	part := linkedText{Text: name, Person: true}
+	if known.add(name, id); len(known.ids[name]) > 1 {
+		part.Text += " #" + id
+	}
+	if l.Offers("person") {
+		part.Link = personLink(principal)
+	}
+	return part
 }
 
 func (c *console) loadNamesakes(r *request) {

@@ -15,7 +15,7 @@ import (
 // does not use up the time of the others.
 func (l auditLog) Search(ctx context.Context, q audit.Query) (audit.Found, error) {
 	found, errs := make([]audit.Found, len(l)), make([]error, len(l))
-	// The OAuth file has only logins and logouts of callers without manage_security, and may be too long to read in time.
+	// Nearly all of the OAuth file is routine, so a search for the rest would read it whole, and might not end in time.
 	wantsOAuth := !q.SkipRoutine && slices.ContainsFunc(oauthChanges, func(name string) bool { return strings.Contains(name, q.Action) })
 	var searching sync.WaitGroup
 	for i, f := range l {

@@ -27,6 +27,15 @@ func allCommands(cmd *cobra.Command) []*cobra.Command {
 	return all
 }
 
+// placeholders has every word that may stand for a value in the help, so that one idea has one word.
+var placeholders = strings.Fields(`ACCOUNT ADDRESS APPLICATION AUDIENCE CIDR COMMAND DIRECTORY DURATION FILE GROUP HEADER ID
+	KEY LEVEL METHOD MODE NAME NAMESPACE NUMBER PASSWORD PATH PATTERN PLATFORM PORT PRIVILEGE REQUIREMENT ROLE SCHEME SERVICE
+	TEXT TIME TOKEN URL VALUE`)
+
+func placeholdersIn(usage string) []string {
+	return regexp.MustCompile(`[A-Z]+`).FindAllString(usage, -1)
+}
+
 // oneFlag has the flag of each idea that had several, by the names that must not come back.
 var oneFlag = map[string]string{"ttl": "expires", "lifetime": "expires", "format": "output", "roles": "role", "assume-yes": "yes"}
 
@@ -38,13 +47,13 @@ func TestTheCommandsAgree(t *testing.T) {
 	first := map[string]use{}
 	for _, cmd := range allCommands(program.Root(&cli.Program{})) {
 		name := cmd.CommandPath()
-		words := cli.PlaceholdersIn(cmd.Use)
+		words := placeholdersIn(cmd.Use)
 		cmd.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			if f.Hidden {
 				return
 			}
 			this := use{name, cli.Placeholder(f), f.Shorthand}
-			words = append(words, cli.PlaceholdersIn(this.placeholder)...)
+			words = append(words, placeholdersIn(this.placeholder)...)
 			if copied.MatchString(name) {
 				return
 			}
@@ -65,8 +74,8 @@ func TestTheCommandsAgree(t *testing.T) {
 			}
 		})
 		for _, word := range words {
-			if _, known := cli.Placeholders[word]; !known {
-				t.Errorf("%s has the placeholder %s: use one of cli.Placeholders, and put a flag's in backquotes in its usage", name, word)
+			if !slices.Contains(placeholders, word) {
+				t.Errorf("%s has the placeholder %s: use a known one, and put a flag's in backquotes in its usage", name, word)
 			}
 		}
 		if help := jeton(t, nil, "", append(strings.Fields(name)[1:], "--help")...).stdout; strings.Contains(help, "[=") || !strings.Contains(help, "--help") {
@@ -96,6 +105,7 @@ func TestALikelyGuessNamesTheRightCommand(t *testing.T) {
 		"token describe shop/web/host1":   "jeton token show",
 		"token inspect shop/web/host1":    "jeton token show",
 		"revoke shop/web/host1":           "jeton token revoke",
+		"tokn list --help":                "jeton token",
 		"tokens list":                     "jeton token",
 		"services list":                   "jeton service",
 		"service edit shop/web --rule a":  "jeton service update",

@@ -79,7 +79,10 @@ func describeCommand(page *strings.Builder, cmd *cobra.Command, heading string, 
 		}
 	}
 
-	fmt.Fprintf(page, "\n%s %s\n\n%s.\n", heading, cmd.CommandPath(), cmd.Short)
+	fmt.Fprintf(page, "\n%s %s\n", heading, cmd.CommandPath())
+	if !strings.HasPrefix(strings.Join(strings.Fields(cmd.Long), " "), cmd.Short) {
+		fmt.Fprintf(page, "\n%s.\n", cmd.Short)
+	}
 	if len(help) > 0 {
 		fmt.Fprintf(page, "\n```text\n%s\n```\n", strings.Join(help, "\n\n"))
 	}

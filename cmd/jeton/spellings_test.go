@@ -65,6 +65,9 @@ func TestAListTakesAPatternOrANamespace(t *testing.T) {
 			"token list shopping --expiring 2d":      "",
 			"token list shopp* --created-by elastic": "shopping/list/t",
 			"account list shop/":                     "shop/api shop/web",
+			"account list elastic/fleet-server":      "elastic/fleet-server",
+			"role list super* --all":                 "superuser",
+			"user list ela*":                         "elastic",
 			"service list shop":                      "shop/orders",
 			"service list */carts":                   "shopping/carts",
 		} {

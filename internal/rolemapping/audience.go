@@ -39,7 +39,7 @@ func (a Audience) Rules() (json.RawMessage, error) {
 	claims, literals := map[string]valueList{}, map[string]valueList{}
 	for _, claim := range a.Claims {
 		name, value, _ := strings.Cut(claim, "=")
-		if name, value = strings.TrimSpace(name), strings.TrimSpace(value); name == "" || value == "" {
+		if name == "" || value == "" {
 			return nil, errors.New("a claim must have the form NAME=VALUE, such as hd=example.com")
 		}
 		field := ClaimField(name)
@@ -113,6 +113,7 @@ func (a *Audience) collect(r ruleJSON) {
 				a.Groups = append(a.Groups, text)
 			case name == Username:
 				a.Usernames = append(a.Usernames, text)
+			case f.claim != strings.TrimSpace(f.claim) || strings.ContainsFunc(f.claim, unicode.IsControl):
 			case f.nested:
 				a.Claims = append(a.Claims, "."+f.claim+"="+text)
 			default:

@@ -27,7 +27,8 @@ type Query struct {
 	Only   Class     `json:"only,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
 	Until  time.Time `json:"until,omitzero"` // inclusive
-	// SkipRoutine leaves out successful logins, logouts and renewals. A node of an earlier release ignores it.
+	// SkipRoutine leaves out successful logins, logouts and renewals. A node also skips its file of OAuth events,
+	// with the revocations in it. A node of an earlier release ignores the field.
 	SkipRoutine bool `json:"skip_routine,omitempty"`
 	// Limit is how many of the newest events to return.
 	Limit int `json:"limit"`

@@ -38,6 +38,9 @@ func below(cmd *cobra.Command, match func(name string) bool) (found []*cobra.Com
 // guesses returns the commands that the words after cmd may mean. The first word is no command of cmd.
 func guesses(cmd *cobra.Command, words ...string) []*cobra.Command {
 	word := words[0]
+	if word == "" {
+		return nil
+	}
 	isWord := func(name string) bool { return name == word }
 	meansWord := func(name string) bool { return means(word, name) }
 	if len(words) > 1 { // the verb comes first, as in 'jeton get accounts'

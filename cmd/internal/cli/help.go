@@ -2,33 +2,18 @@ package cli
 
 import (
 	"errors"
-	"fmt"
-	"maps"
-	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// Placeholders has every word that stands for a value in the help, so that one idea has one word. The help of
-// a command explains those that have a meaning here.
-var Placeholders = map[string]string{
-	"ACCOUNT": "a service account, such as shop/web",
-	"SERVICE": "a service, such as shop/orders",
-	"PATTERN": "a name in which * stands for any text, such as 'shop/*'",
-
-	"ADDRESS": "", "APPLICATION": "", "AUDIENCE": "", "CIDR": "", "COMMAND": "", "DIRECTORY": "", "DURATION": "",
-	"FILE": "", "GROUP": "", "HEADER": "", "ID": "", "KEY": "", "LEVEL": "", "METHOD": "", "MODE": "", "NAME": "", "NAMESPACE": "",
-	"NUMBER": "", "PASSWORD": "", "PATH": "", "PLATFORM": "", "PORT": "", "PRIVILEGE": "", "REQUIREMENT": "",
-	"ROLE": "", "SCHEME": "", "TEXT": "", "TIME": "", "TOKEN": "", "URL": "", "VALUE": "",
+// meanings explains the placeholders whose form a new user cannot guess.
+var meanings = [][2]string{
+	{"ACCOUNT", "a service account, such as shop/web"},
+	{"SERVICE", "a service, such as shop/orders"},
+	{"PATTERN", "a name in which * stands for any text, such as 'shop/*'"},
 }
-
-// PlaceholdersIn returns the upper-case words of a usage line, or of a flag's placeholder.
-func PlaceholdersIn(usage string) []string { return upperCaseWord.FindAllString(usage, -1) }
-
-var upperCaseWord = regexp.MustCompile(`[A-Z]+`)
 
 // Placeholder returns what the help shows after a flag's name: its choices, or the word that its usage has in
 // backquotes, or else its type. A boolean flag has none.
@@ -66,9 +51,9 @@ func (label) Set(string) error { return nil }
 
 // legend explains the placeholders of a command's usage line.
 func legend(cmd *cobra.Command) (lines string) {
-	for _, word := range slices.Sorted(maps.Keys(Placeholders)) {
-		if Placeholders[word] != "" && slices.Contains(PlaceholdersIn(cmd.Use), word) {
-			lines += fmt.Sprintf("\n%s is %s.", word, Placeholders[word])
+	for _, m := range meanings {
+		if strings.Contains(cmd.Use, m[0]) {
+			lines += "\n" + m[0] + " is " + m[1] + "."
 		}
 	}
 	return lines

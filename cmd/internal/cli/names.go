@@ -86,6 +86,12 @@ func (s Selection) Account() string {
 	return ""
 }
 
+// NamesBuiltIn reports whether the selection asks for built-in accounts, which alone can have file tokens.
+func (s Selection) NamesBuiltIn() bool {
+	namespace, _, _ := strings.Cut(string(s), "/")
+	return namespace == "elastic"
+}
+
 // NoteNoMatch explains a list that its selection has left empty. It does not repeat the selection, which may be a
 // misplaced secret.
 func (p *Program) NoteNoMatch(s Selection) {

@@ -64,6 +64,9 @@ func (p *Program) Execute(ctx context.Context, root *cobra.Command, args []strin
 	checkBuiltInArgs(root, words)
 	p.pending = new(pendingServices)
 	cmd, err := root.ExecuteContextC(jetonclient.WithPending(ctx, p.pending.add))
+	if cmd == root && !root.Flags().Parsed() {
+		_ = root.ParseFlags(words) // cobra has refused the first word, and the advice needs the next one too
+	}
 	if asked, _ := cmd.Flags().GetBool("help"); asked && err == nil && cmd.Flags().NArg() > 0 {
 		p.Notef("jeton: this is only the help, and nothing was done; put -- before a name that begins with a dash")
 	}
@@ -102,7 +105,7 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 			cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 		case "help":
 			cmd.Args = func(_ *cobra.Command, args []string) error {
-				if found, _, _ := root.Find(args); found == root && len(args) > 0 {
+				if _, _, err := root.Find(args); err != nil {
 					return UsageErrorf("there is no help for %q", UnknownCommand(root, args[0]))
 				}
 				return nil
@@ -114,7 +117,7 @@ func checkBuiltInArgs(root *cobra.Command, words []string) {
 // Group makes a command that only holds other commands.
 func (p *Program) Group(cmd *cobra.Command, commands ...*cobra.Command) *cobra.Command {
 	cmd.AddCommand(commands...)
-	cmd.Use, cmd.Args = cmd.Use+" COMMAND", cobra.ArbitraryArgs
+	cmd.Use += " COMMAND"
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
 			return UsageErrorf("unknown command") // ParseError says more

@@ -60,21 +60,21 @@ func RoleCommand(p *cli.Program) *cobra.Command {
 func roleListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
-		Use:   "list",
+		Use:   "list [PATTERN]",
 		Short: "List the roles",
 		Long:  "List the roles that were created in the cluster, with --all also the built-in ones.",
-		Args:  cobra.NoArgs,
+		Args:  cli.SelectionArg,
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "include built-in roles")
 	output := cli.OutputFlag(cmd.Flags())
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		list := cli.NewListing(p.Stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
 		roles := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
 			return c.API.DescribeRecords(ctx, jetonclient.RoleKind, jetonclient.Filter{})
 		}
 		err := list.Finish(cli.EachSorted(ctx, c, roles, func(d jetonclient.Description) string { return d.Name }, func(d jetonclient.Description) error {
 			role := roleInfo{Name: d.Name, Descriptor: d.JSON}
-			if err := json.Unmarshal(d.JSON, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
+			if err := json.Unmarshal(d.JSON, &role.summary); err != nil || role.summary.Metadata.Reserved && !all || !cli.Select(args).Has(d.Name) {
 				return err
 			}
 			return list.Add(role)

@@ -58,7 +58,7 @@ For all other privileges, such as those in the cluster itself, write the role as
 			return err
 		}
 		if file == "" && cmd.Flags().Changed("file") { // such as an unset variable
-			return cli.UsageErrorf("the value of --file is empty; leave the flag out to create a role without privileges")
+			return cli.UsageErrorf("the value of --file is empty; name a file, or leave the flag out")
 		}
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/record"
+	"jeton/internal/person"
 	"jeton/internal/text/shell"
 )
 
@@ -168,21 +169,27 @@ func (u listedUser) Cells() cli.Cells {
 
 func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "list",
-		Short: "List the users, and the people who have signed in",
-		Args:  cobra.NoArgs,
+		Use:   "list [PATTERN]",
+		Short: "List the local users, and the SSO users who have signed in",
+		Args:  cli.SelectionArg,
 	}
 	output := cli.OutputFlag(cmd.Flags()).WithCSV()
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
+	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
 		list := cli.NewListing(p.Stdout, output, "users", []string{"NAME", "ENABLED", "ROLES", "LAST SIGN-IN" + cli.OptionalColumn}, listedUser.row)
 		if output.Value == "csv" {
 			p.Notef("the users in the nodes' files are not in this list; 'jeton users list' shows them on each node")
 		}
-		add := func(u jetonclient.User) error { return list.Add(listedUser{User: u}) }
-		if err := cli.EachSorted(ctx, c, c.API.Users, func(u jetonclient.User) string { return u.Username }, add); err != nil {
+		add := func(u listedUser) error {
+			if selected := cli.Select(args); !selected.Has(u.Username) && !selected.Has(person.Plain(u.Username)) {
+				return nil
+			}
+			return list.Add(u)
+		}
+		addLocal := func(u jetonclient.User) error { return add(listedUser{User: u}) }
+		if err := cli.EachSorted(ctx, c, c.API.Users, func(u jetonclient.User) string { return u.Username }, addLocal); err != nil {
 			return err
 		}
-		err := cli.Each(ctx, c, c.API.People, func(p jetonclient.Person) error { return list.Add(listedPerson(p)) })
+		err := cli.Each(ctx, c, c.API.People, func(p jetonclient.Person) error { return add(listedPerson(p)) })
 		if peopleHidden(err) {
 			p.Notef("warning: people are not in this list: %v", err)
 		}

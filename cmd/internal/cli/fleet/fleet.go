@@ -34,7 +34,7 @@ each of its services. PATTERN selects by account or by service.
 
 An instance is connected, lost or forgotten. A lost one has vanished without
 shutting down. 'jeton status' says which of them need attention.`,
-		Args: cli.SelectionArg,
+		Args: cobra.MaximumNArgs(1),
 	}
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {

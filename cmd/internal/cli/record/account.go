@@ -104,9 +104,9 @@ func (a accountInfo) Cells() cli.Cells {
 
 func accountListCommand(g *group) *cobra.Command {
 	var all bool
-	cmd := listCommand(g, accountHeader, accountInfo.row, func(ctx context.Context, c *cli.Client, _ cli.Selection, add func(accountInfo) error) error {
+	cmd := listCommand(g, accountHeader, accountInfo.row, func(ctx context.Context, c *cli.Client, selected cli.Selection, add func(accountInfo) error) error {
 		return each(ctx, c, g.kind, jetonclient.Filter{}, func(s shown[accountInfo]) error {
-			if s.value.builtIn() && !all {
+			if s.value.builtIn() && !all && !selected.NamesBuiltIn() {
 				return nil
 			}
 			return add(infoOf(s))

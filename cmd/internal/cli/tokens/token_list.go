@@ -110,7 +110,7 @@ mark follows the creator of a token from an earlier release, which did not recor
 		case selected.Account() != "":
 			return listTokensOf(ctx, p, c, output, selected, string(unused))
 		}
-		if output.Value == "csv" {
+		if output.Value == "csv" || selected.NamesBuiltIn() {
 			p.Notef("file tokens are not in this list; name an account to see its file tokens")
 		}
 		list := newTokenListing(p, c, output, selected, TokenHeader, TokenInfo.QualifiedRow)
@@ -214,10 +214,26 @@ func IndexTokens(ctx context.Context, c *cli.Client, unused string, yield func(T
 var TokenHeader = []string{"NAME", "NODES", "EXPIRES", "LAST USED", "PREVIOUS SECRET UNTIL", "GIVEN TO", "ONLY ROLES" + cli.OptionalColumn}
 
 func (t TokenInfo) row() []string {
-	nodes, expires, used, old := "all", "", cli.UsedHour(t.LastUsed), ""
+	nodes, used := "all", cli.UsedHour(t.LastUsed)
 	if t.Type == "file" {
 		nodes, used = strings.Join(t.Nodes, ","), "unknown"
 	}
+	row := []string{t.Name, nodes, t.expiry(), used, t.previousUntil(), t.givenTo()}
+	if t.Roles != nil {
+		row = append(row, t.onlyRoles())
+	}
+	return row
+}
+
+// onlyRoles returns "" if the token has all roles of its account.
+func (t TokenInfo) onlyRoles() string {
+	if t.Roles == nil {
+		return ""
+	}
+	return cmp.Or(cli.RoleList(t.Roles), "(none)")
+}
+
+func (t TokenInfo) expiry() (expires string) {
 	if t.Expires != 0 {
 		expires = cli.Minute(t.Expires)
 	}
@@ -233,6 +249,10 @@ func (t TokenInfo) row() []string {
 	case t.Renewable:
 		expires += " (renewable)"
 	}
+	return expires
+}
+
+func (t TokenInfo) previousUntil() (old string) {
 	if t.PreviousUntil != 0 {
 		old = cli.Minute(t.PreviousUntil)
 	}
@@ -242,21 +262,13 @@ func (t TokenInfo) row() []string {
 	case t.PreviousLastUsed != 0:
 		old += " (last used " + cli.UsedHour(t.PreviousLastUsed) + ")"
 	}
-	row := []string{t.Name, nodes, expires, used, old, t.givenTo()}
-	if t.Roles != nil {
-		row = append(row, cmp.Or(cli.RoleList(t.Roles), "(none)"))
-	}
-	return row
+	return old
 }
 
 // Cells implements cli.CSVRow.
 func (t TokenInfo) Cells() cli.Cells {
-	roles := ""
-	if t.Roles != nil {
-		roles = cmp.Or(cli.RoleList(t.Roles), "(none)")
-	}
 	return cli.Cells{
-		{"service_account", t.ServiceAccount}, {"name", t.Name}, {"type", t.Type}, {"nodes", strings.Join(t.Nodes, ",")}, {"only_roles", roles},
+		{"service_account", t.ServiceAccount}, {"name", t.Name}, {"type", t.Type}, {"nodes", strings.Join(t.Nodes, ",")}, {"only_roles", t.onlyRoles()},
 		{"creation", cli.CSVTime(t.Created)}, {"expiration", cli.CSVTime(t.Expires)}, {"expired", strconv.FormatBool(t.Expired)},
 		{"expired_in_use", strconv.FormatBool(t.ExpiredInUse)}, {"renewable", strconv.FormatBool(t.Renewable)}, {"last_used", cli.CSVTime(t.LastUsed)},
 		{"previous_secret_valid_until", cli.CSVTime(t.PreviousUntil)}, {"previous_secret_last_used", cli.CSVTime(t.PreviousLastUsed)},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -45,18 +46,18 @@ Uses are recorded by the hour, and shown after about a minute.`,
 	return cmd
 }
 
-// details has the columns of the token's row, one in each line.
 func (t TokenInfo) details() cli.Details {
-	row := append(t.QualifiedRow(), "(all)")
-	d := cli.Details{{"name", row[0]}, {"nodes", row[1]}}
 	if t.Type == "file" {
-		return d
+		return cli.Details{{"name", t.qualifiedName()}, {"nodes", strings.Join(t.Nodes, ",")}}
 	}
-	if row[4] != "" {
-		row[4] = "secret works until " + row[4]
+	previous := t.previousUntil()
+	if previous != "" {
+		previous = "secret works until " + previous
 	}
-	return append(d, cli.Details{
-		{"roles", row[6]}, {"created", cli.Minute(t.Created)}, {"expires", cmp.Or(row[2], "never")},
-		{"last used", cmp.Or(row[3], "never (not counting the last minute)")}, {"previous", row[4]}, {"given to", row[5]},
-	}...)
+	return cli.Details{
+		{"name", t.qualifiedName()}, {"nodes", "all"}, {"roles", cmp.Or(t.onlyRoles(), "(all)")},
+		{"created", cli.Minute(t.Created)}, {"expires", cmp.Or(t.expiry(), "never")},
+		{"last used", cmp.Or(cli.UsedHour(t.LastUsed), "never (not counting the last minute)")},
+		{"previous", previous}, {"given to", t.givenTo()},
+	}
 }
