@@ -16,9 +16,7 @@ import (
 	"jeton/internal/person"
 )
 
-const nameHelp = `NAME is a local user, or a person who has signed in through the provider. A person's earlier
-names work too. If several have or had that name, or the provider has not verified it although it
-verifies others, give a person as oidc:NAME#ID, as 'jeton user list' shows it, and the user with --local.`
+const nameHelp = "NAME is a local user or an SSO user. If it is ambiguous, see 'jeton user --help'."
 
 // localFlag adds --local to a command that takes the NAME of nameHelp.
 func localFlag(cmd *cobra.Command) *bool {

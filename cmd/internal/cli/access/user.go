@@ -22,8 +22,12 @@ func UserCommand(p *cli.Program) *cobra.Command {
 		Use:   "user",
 		Short: "Manage local users, and list or disable SSO users",
 		Long: `Create, list, disable and delete the cluster's users, whom every node accepts. These commands also
-manage the people who sign in through an identity provider. For machines and programs use
-service accounts: 'jeton account'.`,
+manage SSO users, who sign in through an identity provider. For machines and programs use
+service accounts: 'jeton account'.
+
+An SSO user's earlier names work too. A name is ambiguous if several users have or had it, or if
+the provider verifies names but has not verified this one. In that case, name an SSO user as
+oidc:NAME#ID, which 'jeton user list' shows, and a local user with --local.`,
 	},
 		userWriteCommand(p, &f, record.Create),
 		userListCommand(p, &f),

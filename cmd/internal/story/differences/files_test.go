@@ -53,7 +53,7 @@ func TestFileTokensOfTheSameNameAreNotShownAsEqual(t *testing.T) {
 		w.prints(nodes[0], inspect+" -o json", `"differing": 1`)
 		w.prints(nodes[1], "status", "is green", "needs attention:", "service_tokens: the entries for [elastic/fleet-server/same] differ between node0 | node1 | node2")
 		w.says("the value", func() string { return w.command(nodes[0], value, "token", "inspect", "--value-file", "-") },
-			"Nodes: node2", "a different value on node0, node1")
+			"Nodes: node2", "a different secret on node0, node1")
 
 		line, err := os.ReadFile(nodes[2].ServiceTokens())
 		if err != nil {
