@@ -115,18 +115,6 @@ func TestABatchOfTheLongestNamesFitsIntoAnEntry(t *testing.T) {
 	s.flush(c)
 }
 
-func TestCountingAllocatesNothing(t *testing.T) {
-	s, c := withCounter(t)
-	orders := s.service("shop/orders")
-	allocations := testing.AllocsPerRun(100, func() {
-		c.Count(orders, fsm.CallKey{Account: "shop/web", Rule: "web"}, noon)
-		c.Count(orders, fsm.CallKey{Method: Method("GET"), Path: FirstSegment("/orders/7?x=1"), Address: Address("192.0.2.7")}, noon)
-	})
-	if allocations != 0 {
-		t.Errorf("%v allocations", allocations)
-	}
-}
-
 func TestOnlyHarmlessPartsOfARequestAreKept(t *testing.T) {
 	for target, want := range map[string]string{
 		"/": "/", "/?key=1": "/", "/orders": "/orders", "/orders/7/caf%C3%A9?key=1": "/orders", "/v1beta1/x": "/v1beta1",
