@@ -68,13 +68,17 @@ func roleListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd.Flags().BoolVar(&all, "all", false, "include built-in roles")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
+		selected := cli.Select(args)
 		list := cli.NewListing(p.Stdout, output, "roles", []string{"NAME", "CLUSTER", "APPLICATIONS"}, roleInfo.row)
 		roles := func(ctx context.Context) iter.Seq2[jetonclient.Description, error] {
 			return c.API.DescribeRecords(ctx, jetonclient.RoleKind, jetonclient.Filter{})
 		}
 		err := list.Finish(cli.EachSorted(ctx, c, roles, func(d jetonclient.Description) string { return d.Name }, func(d jetonclient.Description) error {
+			if !selected.Has(d.Name) {
+				return nil
+			}
 			role := roleInfo{Name: d.Name, Descriptor: d.JSON}
-			if err := json.Unmarshal(d.JSON, &role.summary); err != nil || role.summary.Metadata.Reserved && !all || !cli.Select(args).Has(d.Name) {
+			if err := json.Unmarshal(d.JSON, &role.summary); err != nil || role.summary.Metadata.Reserved && !all {
 				return err
 			}
 			return list.Add(role)

@@ -183,8 +183,9 @@ func userListCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 		if output.Value == "csv" {
 			p.Notef("the users in the nodes' files are not in this list; 'jeton users list' shows them on each node")
 		}
+		selected := cli.Select(args)
 		add := func(u listedUser) error {
-			if selected := cli.Select(args); !selected.Has(u.Username) && !selected.Has(person.Plain(u.Username)) {
+			if !selected.Has(u.Username) && !selected.Has(person.Plain(u.Username)) {
 				return nil
 			}
 			return list.Add(u)

@@ -71,7 +71,7 @@ func (g *group) write(verb Verb, special creation) *cobra.Command {
 		cmd.Short = "Change " + g.kind.WithArticle()
 		cmd.Long = strings.TrimSpace(cmd.Short + ". The command changes only the settings whose flags you give.\n" + special.updateHelp)
 	}
-	w.Register(cmd, "if it exists already, change it as '"+cli.CommandOf(g.kind.Noun())+" update' does")
+	w.Register(cmd, "if it exists already, change it as 'jeton "+g.kind.Command()+" update' does")
 	return preceded(cmd, func() (err error) {
 		if given, err = flags.read(g.p); err == nil && special.complete != nil {
 			err = special.complete(given, w.MayChange())

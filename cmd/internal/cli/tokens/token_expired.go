@@ -14,7 +14,7 @@ func (t TokenInfo) ExpiredWarning(c *cli.Client) string {
 	if t.Renewable { // its holder may have given up
 		use = "while it was in use, because nothing renewed it; revoke it if nothing needs it, or"
 	}
-	return fmt.Sprintf("the token %s/%s expired %s %s give its callers a new secret from: %s", t.ServiceAccount, t.Name, cli.Minute(t.Expires), use, t.rotateCommand(c))
+	return fmt.Sprintf("the token %s expired %s %s give its callers a new secret from: %s", t.qualifiedName(), cli.Minute(t.Expires), use, t.rotateCommand(c))
 }
 
 // rotateCommand returns the command that gives the token a new value that works.

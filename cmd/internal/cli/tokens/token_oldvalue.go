@@ -32,8 +32,8 @@ func (o *OldValues) Add(t TokenInfo) {
 		return
 	}
 	if o.count++; o.count <= maxOldValues {
-		o.named = append(o.named, fmt.Sprintf("the previous secret of %s/%s is still in use (last used %s) and expires %s: give its callers the new secret",
-			t.ServiceAccount, t.Name, cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil)))
+		o.named = append(o.named, fmt.Sprintf("the previous secret of %s is still in use (last used %s) and expires %s: give its callers the new secret",
+			t.qualifiedName(), cli.UsedHour(t.PreviousLastUsed), cli.Minute(t.PreviousUntil)))
 	}
 }
 

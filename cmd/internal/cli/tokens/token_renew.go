@@ -71,6 +71,6 @@ type secondHolder struct {
 }
 
 func (s secondHolder) warning(t TokenInfo) string {
-	return fmt.Sprintf("the token %s/%s has two holders: it was renewed from %s, and a second renewal from %s was refused %s; rotate it with --grace 0, and give each machine its own token",
-		t.ServiceAccount, t.Name, s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
+	return fmt.Sprintf("the token %s has two holders: it was renewed from %s, and a second renewal from %s was refused %s; rotate it with --grace 0, and give each machine its own token",
+		t.qualifiedName(), s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
 }
