@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -41,12 +42,17 @@ func TestANewKeyUnderTheSameKidIsFetched(t *testing.T) {
 	job, kid := next.GitHub(clusterURL).At(n.world.Now), previous.KeyID()
 	n.putIssuer("ci", trust.Issuer{URL: url})
 	var rotated atomic.Bool
+	// A node checks twice before it refuses, so a quick fetch would let the first request pass.
+	refused := make(chan struct{})
+	release := sync.OnceFunc(func() { close(refused) })
 	defer n.keepKeys(func() ([]byte, error) {
 		if rotated.Load() {
+			<-refused
 			return bytes.ReplaceAll(next.JWKS(), []byte(next.KeyID()), []byte(kid)), nil
 		}
 		return previous.JWKS(), nil
 	})()
+	defer release()
 	isGenuine := func(jwt string) bool {
 		_, err := n.asBearer(jwt)
 		return strings.Contains(fmt.Sprint(err), "no audience is configured")
@@ -54,6 +60,7 @@ func TestANewKeyUnderTheSameKidIsFetched(t *testing.T) {
 	n.eventually(func() bool { return n.shownIssuer("ci").Keys.State == trust.Fresh })
 	rotated.Store(true)
 	n.turnsAway(next.SignAs(kid, job), "retry in a few seconds")
+	release()
 	n.eventually(func() bool { return isGenuine(next.SignAs(kid, job)) })
 	n.turnsAway(previous.Sign(job), "signature is not valid")
 }
