@@ -228,12 +228,11 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 load: build ## three nodes behind real gateways, beside their limits and peers: rates, memory, restarts, failover
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	CGO_ENABLED=0 $(GO) build -trimpath -tags norawconn -o bin/jeton-norawconn ./cmd/jeton
-	cd test && $(GO) build -o ../bin/load ./load
-	@[ -x bin/jeton-$(LOADBASE) ] || { mkdir -p bin/release-src && git archive $(LOADBASE) | tar -x -C bin/release-src && \
-		CGO_ENABLED=0 $(GO) -C bin/release-src build -trimpath -buildvcs=false -o ../jeton-$(LOADBASE) ./cmd/jeton && rm -r bin/release-src; }
+	cd test && $(GO) build -o ../bin/ ./load ./load/herd
+	GO="$(GO)" sh test/load/release.sh $(LOADBASE) $(RELEASE)
 	@[ -z "$(ETCD)" ] || { mkdir -p bin/etcd-src && cd bin/etcd-src && { [ -f go.mod ] || $(GO) mod init etcd; } && \
 		$(GO) get go.etcd.io/etcd/server/v3@$(ETCD) && $(GO) build -o ../etcd go.etcd.io/etcd/server/v3; }
-	bin/load -program bin/jeton -release bin/jeton-$(LOADBASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
+	bin/load -program bin/jeton -baseline bin/releases/$(LOADBASE) -latest bin/releases/$(RELEASE) -without-rawconn bin/jeton-norawconn -oauth2-proxy bin/oauth2-proxy $(if $(ETCD),-etcd bin/etcd) $(LOAD)
 
 fuzz: ## every fuzz test for FUZZTIME each
 	@set -e; packages=$$($(GO) list ./...); for package in $$packages; do \

@@ -11,7 +11,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 )
 
 const (
@@ -21,20 +20,12 @@ const (
 
 // measureCallersProxy compares `jeton proxy` with `jeton guard` before the same upstream.
 func measureCallersProxy(dir string) error {
-	e, err := startEmptyEstate(*program, dir)
-	defer e.stop(syscall.SIGKILL)
+	s, err := openShop(current(), dir)
+	defer s.close()
 	if err == nil {
-		err = e.addTokens(min(*fill, credentialsInUse))
+		err = s.addOrders()
 	}
 	if err != nil {
-		return err
-	}
-	s := &shop{estate: e, bench: &bench{dir: dir}, caFile: e.authorizer().caFile, clients: (*connections)[0], callers: e.bearers}
-	defer s.running.stop()
-	if s.bench.service, _, err = s.serve(bareHandler); err != nil {
-		return err
-	}
-	if s.tokenFile, err = s.addService(orders); err != nil {
 		return err
 	}
 	bare, err := s.handler("limit: a bare ReverseProxy", nil, s.callers, bareProxy, s.bench.service)
@@ -78,7 +69,7 @@ func (s *shop) startCallersProxy(upstream string) (address string, pid int, err 
 	if err := os.WriteFile(file, []byte(strings.TrimPrefix(s.callers[0], "Bearer ")), 0o600); err != nil {
 		return "", 0, err
 	}
-	pid, err = s.start(address, *program, "proxy", orders+"="+address, "--to", orders+"="+upstream, "--allow-host", ordersHost,
+	pid, err = s.start(address, s.build.jeton, "proxy", orders+"="+address, "--to", orders+"="+upstream, "--allow-host", ordersHost,
 		"--account", "apps/service-0", "--token-file", file, "--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile)
 	return address, pid, err
 }

@@ -25,6 +25,7 @@ const (
 // shop is a cluster with the service orders, and the servers that are compared in front of it.
 type shop struct {
 	*estate
+	build     build
 	bench     *bench // its service is the bare handler
 	running   processes
 	caFile    string
@@ -47,7 +48,7 @@ func measureGuards(dir string) error {
 	if err != nil {
 		return err
 	}
-	s := &shop{estate: e, bench: &bench{dir: dir}, caFile: e.authorizer().caFile, clients: (*connections)[0]}
+	s := &shop{estate: e, build: current(), bench: &bench{dir: dir}, caFile: e.authorizer().caFile, clients: (*connections)[0]}
 	defer s.running.stop()
 	s.callers = e.bearers[:min(len(e.bearers), credentialsInUse)]
 	s.jwts = shortJWTs(len(s.callers))
@@ -132,13 +133,24 @@ func introduce(url string, callers []string) error {
 
 // serve starts one of the servers of newHandler.
 func (s *shop) serve(kind string, args ...string) (url string, pid int, err error) {
+	address, pid, err := s.startSelf(serveHandler, append([]string{kind}, args...))
+	return "http://" + address, pid, err
+}
+
+// serveTLS is serve with a certificate and its key.
+func (s *shop) serveTLS(pair, kind string, args ...string) (url string, pid int, err error) {
+	address, pid, err := s.startSelf(serveHandlerTLS, append([]string{pair, kind}, args...))
+	return "https://" + address, pid, err
+}
+
+func (s *shop) startSelf(command string, args []string) (address string, pid int, err error) {
 	self, err := os.Executable()
 	if err != nil {
 		return "", 0, err
 	}
-	address := freeAddress()
-	pid, err = s.start(address, self, append([]string{serveHandler, address, kind}, args...)...)
-	return "http://" + address, pid, err
+	address = freeAddress()
+	pid, err = s.start(address, self, append([]string{command, address}, args...)...)
+	return address, pid, err
 }
 
 // start starts a program, and waits until it listens at the address.

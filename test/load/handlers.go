@@ -24,18 +24,19 @@ import (
 )
 
 // The Go servers of the part guards. This program starts itself again with serveHandler, an address,
-// and one of the other words.
+// and one of the other words. After serveHandlerTLS, a file with a certificate and its key follows the address.
 const (
-	serveHandler = "serve-handler"
+	serveHandler    = "serve-handler"
+	serveHandlerTLS = "serve-handler-tls"
 
 	bareHandler      = "bare"
 	countingHandler  = "count"
+	transferHandler  = "transfer"
 	verifyingHandler = "go-oidc" // ISSUER PUBLIC-KEY-FILE
 	bareProxy        = "proxy"   // UPSTREAM
 	protectedHandler = "protect" // NODES CA-FILE
 	guardedHandler   = "guard"   // NODES CA-FILE TOKEN-FILE ADMIN-ADDRESS
 	crowdOfGuards    = "crowd"   // NODES CA-FILE TOKEN-FILE NUMBER
-	herdOfGuards     = "herd"    // NODES CA-FILE TOKEN-FILE SERVICE NUMBER
 )
 
 var sayOK = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
@@ -47,6 +48,8 @@ func newHandler(kind string, args []string) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, must(io.Copy(io.Discard, r.Body))) })
 	case verifyingHandler:
 		return verifyJWTs(args[0], args[1])
+	case transferHandler:
+		return http.HandlerFunc(answerTransfer)
 	case bareProxy:
 		proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(args[0])))
 		proxy.Transport, proxy.BufferPool = &http.Transport{MaxIdleConnsPerHost: 256, DisableCompression: true}, new(bufferPool)
@@ -59,8 +62,6 @@ func newHandler(kind string, args []string) http.Handler {
 		return guard
 	case crowdOfGuards:
 		return newCrowd(args[0], args[1], args[2], args[3])
-	case herdOfGuards:
-		return newHerd(args[0], args[1], args[2], args[3], args[4])
 	}
 	return sayOK
 }

@@ -36,20 +36,20 @@ listen orders
 `
 
 // startHAProxy starts the fastest peer of `jeton guard`. It returns nil if HAProxy is not installed.
-func (s *shop) startHAProxy(limit *subject) (*subject, error) {
+func (s *shop) startHAProxy(limit *subject) (peer *subject, address string, err error) {
 	if _, err := exec.LookPath("haproxy"); err != nil {
 		fmt.Println("\nHAProxy is not installed, so it is left out")
-		return nil, nil
+		return nil, "", nil
 	}
 	address, keyFile := freeAddress(), filepath.Join(s.bench.dir, "haproxy.pem")
 	if err := os.WriteFile(keyFile, platform().PublicKey(), 0o600); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	config := fmt.Sprintf(verifyingHAProxy, address, keyFile, platform().URL, audience, strings.TrimPrefix(s.bench.service, "http://"))
 	if err := s.bench.startProgram(&s.running, "haproxy", address, config); err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	return s.subject("HAProxy, the shortest JWTs", limit, address, s.jwts, s.running.pids[len(s.running.pids)-1]), refusesForgery(address)
+	return s.subject("HAProxy, the shortest JWTs", limit, address, s.jwts, s.running.pids[len(s.running.pids)-1]), address, refusesForgery(address)
 }
 
 // refusesForgery makes sure that a peer is not fast because it skips the signature.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -14,8 +13,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	jeton "jeton/client"
 )
 
 const (
@@ -25,36 +22,22 @@ const (
 	nodesApart = 2 * time.Second
 	// comparedHerd is a number of guards that the nodes of the release can serve on two cores.
 	comparedHerd = 600
+	// guardsApart is the time between the starts of two guards that do not start together.
+	guardsApart = 5 * time.Millisecond
 )
 
 // herdServices are in two namespaces, because a node takes only 2,000 guards of one.
 var herdServices = [2]string{"east/depot", "west/store"}
 
-// newHerd starts idle guards that all have the same list of nodes. It responds with the node of each guard
-// that has a lease, and "" for the others.
-func newHerd(nodes, caFile, tokenFile, service, number string) http.Handler {
-	guards := make([]*jeton.Guard, must(strconv.Atoi(number)))
-	for i := range guards {
-		c := must(jeton.New(jeton.Config{URL: nodes, CAFile: caFile, Token: jeton.File(tokenFile)}))
-		guards[i] = must(c.Guard(service, sayOK, jeton.GuardOptions{Logger: slog.New(slog.DiscardHandler)}))
-		time.Sleep(5 * time.Millisecond)
-	}
-	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		lenders := make([]string, len(guards))
-		for i, g := range guards {
-			if status := g.Status(); status.Lease {
-				lenders[i] = status.Node
-			}
-		}
-		_ = json.NewEncoder(w).Encode(lenders)
-	})
-}
+var errNoLease = errors.New("some guards get no lease")
 
 // herd is a cluster with idle guards.
 type herd struct {
 	*shop
 	size int
-	urls []string // of the processes with the guards
+	// The addresses and the ids of the processes with the guards.
+	urls      []string
+	processes []int
 }
 
 // idleCost is what one guard costs its node.
@@ -67,18 +50,20 @@ type idleCost struct {
 // the same. It then measures a whole herd at the nodes of this program.
 func measureHerds(dir string) error {
 	fmt.Printf("\n%-34s %12s %8s   %s\n", "one idle guard", "CPU ms/s", "KiB", "% at the busiest node")
-	if *release != "" {
-		released, err1 := costOfGuards(*release, filepath.Join(dir, "released"), "the baseline release", "")
-		now, err2 := costOfGuards(*program, filepath.Join(dir, "compared"), "these nodes", "1h")
+	if *baseline != "" {
+		oldNodes := current()
+		oldNodes.jeton = released(*baseline).jeton
+		old, err1 := costOfGuards(oldNodes, filepath.Join(dir, "released"), "the baseline release", "")
+		now, err2 := costOfGuards(current(), filepath.Join(dir, "compared"), "these nodes", "1h")
 		if err := errors.Join(err1, err2); err != nil {
 			return err
 		}
-		atMost(0.5, now.processor/released.processor, "an idle guard's CPU time at its node / at one of the baseline release")
-		atMost(0.5, now.memory/released.memory, "  its memory")
+		atMost(0.5, now.processor/old.processor, "an idle guard's CPU time at its node / at one of the baseline release")
+		atMost(0.5, now.memory/old.memory, "  its memory")
 	}
-	return inShop(*program, filepath.Join(dir, "herd"), func(s *shop) error {
-		h := &herd{shop: s, size: *herdSize}
-		_, share, err := h.start("these nodes", "1h")
+	return inShop(current(), filepath.Join(dir, "herd"), func(s *shop) error {
+		h := &herd{shop: s}
+		_, share, err := h.settle(*herdSize, "these nodes", "1h")
 		if err != nil {
 			return err
 		}
@@ -87,16 +72,25 @@ func measureHerds(dir string) error {
 	})
 }
 
-func costOfGuards(program, dir, name, outage string) (cost idleCost, err error) {
-	err = inShop(program, dir, func(s *shop) error {
-		cost, _, err = (&herd{shop: s, size: min(*herdSize, comparedHerd)}).start(name, outage)
+func costOfGuards(b build, dir, name, outage string) (cost idleCost, err error) {
+	err = inShop(b, dir, func(s *shop) error {
+		cost, _, err = (&herd{shop: s}).settle(min(*herdSize, comparedHerd), name, outage)
 		return err
 	})
 	return cost, err
 }
 
-// start starts the guards, half of them with the outage time, and measures them once they have settled.
-func (h *herd) start(name, outage string) (cost idleCost, share float64, err error) {
+// add starts one more process with guards of a service.
+func (h *herd) add(service, tokenFile string, guards int, pause time.Duration) error {
+	address := freeAddress()
+	pid, err := h.start(address, h.build.herd, "-listen", address, "-nodes", strings.Join(h.authorizer().urls, ","), "-cacert", h.caFile,
+		"-service", service, "-token-file", tokenFile, "-guards", strconv.Itoa(guards), "-pause", pause.String())
+	h.urls, h.processes, h.size = append(h.urls, "http://"+address), append(h.processes, pid), h.size+guards
+	return err
+}
+
+// settle starts the guards, half of them with the outage time, and measures them once they have settled.
+func (h *herd) settle(size int, name, outage string) (cost idleCost, share float64, err error) {
 	strictToken, err1 := h.addService(herdServices[0])
 	lastingToken, err2 := h.addServiceWith(herdServices[1], outage)
 	if err := errors.Join(err1, err2); err != nil {
@@ -104,11 +98,9 @@ func (h *herd) start(name, outage string) (cost idleCost, share float64, err err
 	}
 	processorWithout, memoryWithout := h.idleUse(*idle / 4)
 	for i, tokenFile := range []string{strictToken, lastingToken} {
-		url, _, err := h.serve(herdOfGuards, strings.Join(h.authorizer().urls, ","), h.caFile, tokenFile, herdServices[i], strconv.Itoa((h.size+i)/2))
-		if err != nil {
+		if err := h.add(herdServices[i], tokenFile, (size+i)/2, guardsApart); err != nil {
 			return cost, 0, err
 		}
-		h.urls = append(h.urls, url)
 	}
 	if err := h.waitForLeases(); err != nil {
 		return cost, 0, err
@@ -177,7 +169,7 @@ func (h *herd) measureReturn() error {
 func (h *herd) lenders() (all []string, err error) {
 	for _, url := range h.urls {
 		var some []string
-		body, err := h.do(http.MethodGet, url, "")
+		body, err := h.do(http.MethodGet, url+"/lenders", "")
 		if err == nil {
 			err = json.Unmarshal(body, &some)
 		}
@@ -198,7 +190,7 @@ func (h *herd) waitForLeases() error {
 			seen[i] = seen[i] || node != ""
 		}
 		if err == nil && slices.Contains(seen, false) {
-			err = errors.New("some guards get no lease")
+			err = errNoLease
 		}
 		return err
 	})

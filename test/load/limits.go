@@ -47,7 +47,12 @@ func serveLimit(args []string) {
 	case len(args) > 3 && args[0] == bareRaft:
 		err = serveRaft(args[1], args[2], args[3:])
 	case len(args) > 2 && args[0] == serveHandler:
-		err = http.ListenAndServe(args[1], newHandler(args[2], args[3:]))
+		server := &http.Server{Addr: args[1], Handler: newHandler(args[2], args[3:]), Protocols: new(http.Protocols)}
+		server.Protocols.SetHTTP1(true)
+		server.Protocols.SetUnencryptedHTTP2(args[2] == transferHandler) // for gRPC
+		err = server.ListenAndServe()
+	case len(args) > 3 && args[0] == serveHandlerTLS:
+		err = http.ListenAndServeTLS(args[1], args[2], args[2], newHandler(args[3], args[4:]))
 	default:
 		return
 	}

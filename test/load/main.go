@@ -21,7 +21,7 @@ import (
 
 // parts are measured in this order, those from state to failover on one cluster.
 // peers is one table of guards.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "proxy", "greedy", "outages", "herd", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "greedy", "outages", "herd", "stampede", "fleet", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -47,8 +47,13 @@ var (
 	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
 	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
 
-	herdSize = flag.Int("herd", 3000, "how many idle guards the part herd has")
-	release  = flag.String("release", "", "compare guards and their nodes with this `program` of the baseline release")
+	herdSize    = flag.Int("herd", 3000, "how many idle guards the part herd has")
+	herdProgram = flag.String("herd-program", "bin/herd", "run idle guards with this `program`")
+	fleetSize   = flag.Int("fleet", 30_000, "the most guards that the part fleet tries")
+	proxies     = flag.Int("proxies", 500, "how many idle proxies the part fleet has")
+
+	baseline = flag.String("baseline", "", "the `directory` with the programs of the release to which aims are relative")
+	latest   = flag.String("latest", "", "the `directory` with the programs of the latest release")
 
 	withoutRawConn = flag.String("without-rawconn", "", "compare with this `program`, built with the tag norawconn")
 )
@@ -97,24 +102,18 @@ func measure(dir string) error {
 			return fmt.Errorf("guards: %w", err)
 		}
 	}
-	if wanted("proxy") {
-		if err := measureCallersProxy(filepath.Join(dir, "proxy")); err != nil {
-			return fmt.Errorf("proxy: %w", err)
+	for _, part := range []struct {
+		name    string
+		measure func(dir string) error
+	}{
+		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"release", measureHeadlines},
+		{"greedy", measureGreed}, {"outages", measureOutages}, {"herd", measureHerds}, {"stampede", measureStampedes}, {"fleet", measureFleet},
+	} {
+		if !wanted(part.name) {
+			continue
 		}
-	}
-	if wanted("greedy") {
-		if err := measureGreed(filepath.Join(dir, "greedy")); err != nil {
-			return fmt.Errorf("greedy: %w", err)
-		}
-	}
-	if wanted("outages") {
-		if err := measureOutages(filepath.Join(dir, "outages")); err != nil {
-			return fmt.Errorf("outages: %w", err)
-		}
-	}
-	if wanted("herd") {
-		if err := measureHerds(filepath.Join(dir, "herd")); err != nil {
-			return fmt.Errorf("herd: %w", err)
+		if err := part.measure(filepath.Join(dir, part.name)); err != nil {
+			return fmt.Errorf("%s: %w", part.name, err)
 		}
 	}
 	if slices.ContainsFunc(parts[slices.Index(parts, "state"):len(parts)-1], wanted) {
@@ -183,7 +182,7 @@ func checkFlags() error {
 			return fmt.Errorf("-only: there is no part %q; choose from %s", part, strings.Join(parts, ","))
 		}
 	}
-	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd, *herdSize) < 1 || min(*idle, *lasts) <= 0 {
+	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd, *herdSize, *fleetSize, *proxies) < 1 || min(*idle, *lasts) <= 0 {
 		return errors.New("numbers and times must be positive; use -only to leave parts out")
 	}
 	return nil

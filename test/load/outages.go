@@ -20,25 +20,10 @@ const (
 
 // measureOutages measures what outage times cost, and what happens when all nodes fail.
 func measureOutages(dir string) error {
-	if *release == "" {
-		fmt.Println("\nwithout -release, the baseline release is left out")
+	if *baseline == "" {
+		fmt.Println("\nwithout -baseline, the baseline release is left out")
 	}
-	return inShop(*program, dir, (*shop).measureOutageRates)
-}
-
-// inShop runs f with a cluster of a program that has accounts, but no tokens or services yet.
-func inShop(program, dir string, f func(*shop) error) error {
-	e, err := startEmptyEstate(program, dir)
-	defer e.stop(syscall.SIGKILL)
-	if err != nil {
-		return err
-	}
-	s := &shop{estate: e, bench: &bench{dir: dir}, caFile: e.authorizer().caFile, clients: (*connections)[0]}
-	defer s.running.stop()
-	if s.bench.service, _, err = s.serve(bareHandler); err != nil {
-		return err
-	}
-	return f(s)
+	return inShop(current(), dir, (*shop).measureOutageRates)
 }
 
 // measureOutageRates compares `jeton guard` with and without an outage time, first while all is well.
@@ -55,12 +40,12 @@ func (s *shop) measureOutageRates() error {
 		return err
 	}
 	guards := []*guard{strict, lasting}
-	if *release != "" {
-		released, _, err := s.startSidecarOf("jeton guard, baseline release", *release, orders, strictToken)
+	if *baseline != "" {
+		old, _, err := s.startSidecarOf("jeton guard, baseline release", released(*baseline).jeton, orders, strictToken)
 		if err != nil {
 			return err
 		}
-		guards = slices.Insert(guards, 0, released)
+		guards = slices.Insert(guards, 0, old)
 	}
 	subjects := []*subject{guards[0].subject}
 	for _, g := range guards[1:] {

@@ -4,10 +4,16 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"net"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 )
+
+// tcpWindow is the most that Linux has in flight on a connection by default (net.ipv4.tcp_wmem).
+const tcpWindow = 4 << 20
 
 // link is the network between two places.
 type link struct {
@@ -60,6 +66,7 @@ func forward(from, to net.Conn, via func() *link) {
 		data []byte
 		due  time.Time
 	}
+	unacknowledged := semaphore.NewWeighted(tcpWindow)
 	inFlight := make(chan packet, 1024)
 	defer close(inFlight)
 	go func() {
@@ -70,6 +77,7 @@ func forward(from, to net.Conn, via func() *link) {
 				time.Sleep(10 * time.Millisecond)
 			}
 			_, _ = to.Write(next.data) // the other direction notices a broken connection
+			time.AfterFunc(time.Duration(via().rtt.Load()/2), func() { unacknowledged.Release(int64(len(next.data))) })
 		}
 	}()
 	for buffer := make([]byte, 32<<10); ; {
@@ -77,6 +85,7 @@ func forward(from, to net.Conn, via func() *link) {
 		if err != nil {
 			return
 		}
+		_ = unacknowledged.Acquire(context.Background(), int64(n)) // cannot fail
 		inFlight <- packet{bytes.Clone(buffer[:n]), time.Now().Add(time.Duration(via().rtt.Load() / 2))}
 	}
 }

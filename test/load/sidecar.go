@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,37 +34,53 @@ func (s *shop) measureProxies() error {
 	if err != nil {
 		return err
 	}
+	logging, _, err := s.startSidecarOf("jeton guard --access-log", s.build.jeton, orders, s.tokenFile, "--access-log", filepath.Join(s.bench.dir, "access.log"))
+	if err != nil {
+		return err
+	}
+	logging.limit = bare
 	nginx, err1 := s.startNginx(bare)
 	peer, err2 := s.startPeer(bare)
-	haproxy, err3 := s.startHAProxy(bare)
-	if err := errors.Join(err1, err2, err3, s.introduceTo(sidecar)); err != nil {
+	haproxy, haproxyAddress, err3 := s.startHAProxy(bare)
+	if err := errors.Join(err1, err2, err3, s.introduceTo(sidecar, logging)); err != nil {
 		return err
 	}
-	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
-	if err := s.compare("a proxy before the bare handler", []*guard{sidecar}, installed...); err != nil {
+	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, logging.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
+	if err := s.compare("a proxy before the bare handler", []*guard{sidecar, logging}, installed...); err != nil {
 		return err
 	}
-	atLeast(0.85, sidecar.ratio(bare, s.clients), "jeton guard / a bare ReverseProxy")
+	atLeast(0.9, logging.ratio(bare, s.clients), "jeton guard --access-log / a bare ReverseProxy")
+	atLeast(0.95, sidecar.ratio(bare, s.clients), "jeton guard / a bare ReverseProxy")
 	if nginx != nil {
 		atLeast(1, sidecar.ratio(nginx, s.clients), "  / nginx asking a node")
 	}
 	if peer != nil {
 		atLeast(2, sidecar.ratio(peer, s.clients), "  / oauth2-proxy")
 	}
-	return nil
+	if _, err := exec.LookPath("wrk"); err != nil || haproxy == nil {
+		fmt.Println("\nwrk or HAProxy is not installed, so their comparison is left out")
+		return nil
+	}
+	ratio, err := s.compareByWrk([2]wrkTarget{{haproxy.name, haproxyAddress, s.jwts}, {sidecar.name, sidecar.url, s.callers}})
+	if err == nil {
+		atLeast(0.7, ratio, "  / HAProxy, by wrk")
+	}
+	return err
 }
 
 func (s *shop) startSidecar(limit *subject) (g *guard, pid int, err error) {
-	if g, pid, err = s.startSidecarOf("jeton guard", *program, orders, s.tokenFile); err == nil {
+	if g, pid, err = s.startSidecarOf("jeton guard", s.build.jeton, orders, s.tokenFile); err == nil {
 		g.limit = limit
 	}
 	return g, pid, err
 }
 
-func (s *shop) startSidecarOf(name, program, service, tokenFile string) (g *guard, pid int, err error) {
+func (s *shop) startSidecarOf(name, program, service, tokenFile string, flags ...string) (g *guard, pid int, err error) {
 	address, admin := freeAddress(), freeAddress()
-	pid, err = s.start(address, program, "guard", service, "--listen", address, "--admin-listen", admin,
-		"--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile, "--token-file", tokenFile)
+	pid, err = s.start(address, program, append([]string{
+		"guard", service, "--listen", address, "--admin-listen", admin,
+		"--url", strings.Join(s.authorizer().urls, ","), "--cacert", s.caFile, "--token-file", tokenFile,
+	}, flags...)...)
 	if err != nil {
 		return nil, 0, err
 	}

@@ -19,15 +19,16 @@ import (
 )
 
 const (
-	tokenPath  = "/_security/service/elastic/fleet-server/credential/token/"
-	userPath   = "/_security/user/load"
-	untilGreen = "/_cluster/health?wait_for_status=green&timeout=60s"
+	tokenPath        = "/_security/service/elastic/fleet-server/credential/token/"
+	authenticatePath = "/_security/_authenticate"
+	userPath         = "/_security/user/load"
+	untilGreen       = "/_cluster/health?wait_for_status=green&timeout=60s"
 )
 
 // authentications prepares clients that authenticate with each token in turn.
 func authentications(url string, tokens []string) func() (client, error) {
 	return requests(url, func(i int64) []byte {
-		return request(http.MethodGet, "/_security/_authenticate", "Bearer "+tokens[i%int64(len(tokens))])
+		return request(http.MethodGet, authenticatePath, "Bearer "+tokens[i%int64(len(tokens))])
 	})
 }
 

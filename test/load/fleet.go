@@ -1,0 +1,122 @@
+//go:build linux
+
+package main
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"jeton/internal/lending"
+)
+
+const (
+	// fleetStep is how many guards one namespace adds to a fleet.
+	fleetStep = 2000
+	// plannedFleet is the size at which a node is killed.
+	plannedFleet = 10_000
+	// reportCycle is the longest time between two reports of a proxy.
+	reportCycle = 2 * time.Minute
+)
+
+// measureFleet finds out how many idle guards this machine holds, and what idle proxies cost the nodes.
+func measureFleet(dir string) error {
+	if err := inShop(current(), filepath.Join(dir, "guards"), func(s *shop) error { return (&herd{shop: s}).grow() }); err != nil {
+		return err
+	}
+	return inShop(current(), filepath.Join(dir, "proxies"), (*shop).measureIdleProxies)
+}
+
+// grow adds guards until some cannot keep their leases.
+func (h *herd) grow() error {
+	fmt.Printf("\n%-24s %9s %9s %17s %17s %17s\n", "idle guards", "seconds", "% leased", "nodes' CPU ms/s", "guards' CPU ms/s", "largest node MiB")
+	for holds := true; holds && h.size < *fleetSize; {
+		service := fmt.Sprintf("site-%d/depot-%[1]d", len(h.urls))
+		tokenFile, err := h.addService(service)
+		if err != nil {
+			return err
+		}
+		if err := h.add(service, tokenFile, fleetStep, 0); err != nil {
+			return err
+		}
+		if holds, err = h.report(fmt.Sprint(h.size)); err == nil && holds && h.size == plannedFleet {
+			holds, err = h.loseNode()
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// loseNode kills the leader, and starts it again once the fleet has been measured without it.
+func (h *herd) loseNode() (holds bool, err error) {
+	leader, _, err := h.roles()
+	if err != nil {
+		return false, err
+	}
+	(&cluster{nodes: []*process{leader}}).stop(syscall.SIGKILL)
+	if _, err := h.report("  without the leader"); err != nil {
+		return false, err
+	}
+	if err := h.cluster.start(); err != nil {
+		return false, err
+	}
+	return h.report("  after its return")
+}
+
+// report waits until each guard has had a lease, watches the fleet, and reports whether it keeps its leases.
+func (h *herd) report(name string) (holds bool, err error) {
+	const samples = 5
+	began := time.Now()
+	time.Sleep(lending.DefaultLength) // a lease of a killed node has ended by then
+	if err := h.waitForLeases(); err != nil && !errors.Is(err, errNoLease) {
+		return false, err
+	}
+	settled, unleased := time.Now(), 0
+	nodes, guards := processorTime(h.pids()), processorTime(h.processes)
+	for range samples {
+		time.Sleep(calmTime / samples)
+		lenders, err := h.lenders()
+		if err != nil {
+			return false, err
+		}
+		unleased += h.size - len(slices.DeleteFunc(lenders, func(node string) bool { return node == "" }))
+	}
+	leased, perSecond := 100-100*float64(unleased)/float64(samples*h.size), 1000/time.Since(settled).Seconds()
+	fmt.Printf("%-24s %9.1f %9.1f %17.0f %17.0f %17d\n", name, settled.Sub(began).Seconds(), leased,
+		(processorTime(h.pids())-nodes).Seconds()*perSecond, (processorTime(h.processes)-guards).Seconds()*perSecond, h.largestMemory())
+	return leased >= 99, nil
+}
+
+// largestMemory returns the MiB of the running node that has the most.
+func (c *cluster) largestMemory() (mib int) {
+	for _, p := range c.nodes {
+		if p.cmd != nil {
+			mib = max(mib, p.memory())
+		}
+	}
+	return mib
+}
+
+// measureIdleProxies starts a process for each proxy, and watches the nodes until all have reported again.
+func (s *shop) measureIdleProxies() error {
+	if err := s.addOrders(); err != nil {
+		return err
+	}
+	h := &herd{shop: s}
+	time.Sleep(calmTime)
+	processorWithout, memoryWithout := h.idleUse(*idle)
+	for range *proxies {
+		if _, _, err := s.startCallersProxy(s.bench.service); err != nil {
+			return err
+		}
+	}
+	processor, memory := h.idleUse(reportCycle)
+	fmt.Printf("\n%-34s %12s %8s\n", "one idle proxy", "CPU ms/s", "KiB")
+	fmt.Printf("%-34s %12.3f %8.0f\n", fmt.Sprint(*proxies, " at these nodes"), (processor-processorWithout)/float64(*proxies), (memory-memoryWithout)/float64(*proxies))
+	return nil
+}
