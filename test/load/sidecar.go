@@ -34,7 +34,11 @@ func (s *shop) measureProxies() error {
 	if err != nil {
 		return err
 	}
-	logging, _, err := s.startSidecarOf("jeton guard --access-log", s.build.jeton, orders, s.tokenFile, "--access-log", filepath.Join(s.bench.dir, "access.log"))
+	logs, err := os.MkdirTemp(s.bench.dir, "logs") // a write in the nodes' config directory would wake them
+	if err != nil {
+		return err
+	}
+	logging, _, err := s.startSidecarOf("jeton guard --access-log", s.build.jeton, orders, s.tokenFile, "--access-log", filepath.Join(logs, "access.log"))
 	if err != nil {
 		return err
 	}

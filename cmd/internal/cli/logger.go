@@ -38,6 +38,8 @@ func (p *Program) ServerLogger(level slog.Level, format string) *slog.Logger {
 const (
 	// maxLogBuffer bounds the lines that wait to be written, in bytes.
 	maxLogBuffer = 1 << 20
+	// logPause lets lines gather after a write. A system call for each would take a fifth of a busy guard's time.
+	logPause = 2 * time.Millisecond
 	// logCloseTimeout is how long the program waits at its end for lines to be written.
 	logCloseTimeout = 2 * time.Second
 )
@@ -90,10 +92,11 @@ func (o *logOutput) run() {
 			missing = 0
 		}
 	}
+	var spare []byte
 	for range o.wake {
 		o.mu.Lock()
 		lines, dropped := o.lines, o.dropped
-		o.lines, o.dropped = nil, 0
+		o.lines, o.dropped = spare, 0
 		o.mu.Unlock()
 		report()
 		if !o.write(lines) {
@@ -101,6 +104,8 @@ func (o *logOutput) run() {
 		}
 		missing += dropped
 		report()
+		spare = lines[:0]
+		time.Sleep(logPause)
 	}
 }
 

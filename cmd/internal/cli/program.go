@@ -39,6 +39,8 @@ type Program struct {
 	Environ []string // as os.Environ returns it
 	Version string
 	Machine machine.Machine
+	// OwnsProcess allows settings for the whole process. Tests run many programs in one.
+	OwnsProcess bool
 
 	args    []string         // as they were given
 	parsed  bool             // the command line was parsed without an error

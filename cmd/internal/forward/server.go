@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"sync/atomic"
 	"time"
+
+	"jeton/internal/system/rawconn"
 )
 
 const (
@@ -17,6 +19,10 @@ const (
 	callerIdleTimeout = time.Hour
 	// lingerTime bounds how long the rest of an upload is discarded.
 	lingerTime = 30 * time.Second
+	// WideWindow is the window of an HTTP/2 stream between a proxy and a guard, which may be far apart. A stream
+	// carries one window in each round trip, and this is as much as Linux lets TCP carry by default. A stream
+	// whose reader is slow keeps that many bytes in memory.
+	WideWindow = 4 << 20
 )
 
 // NewServer returns a server for HTTP/1 and HTTP/2, with and without TLS.
@@ -36,6 +42,12 @@ func NewServer(handler http.Handler, log *slog.Logger) *http.Server {
 	}
 }
 
+// Widen lets a server receive WideWindow on each stream. As by default, it takes 16 streams that nobody reads to
+// stop the others of their connection.
+func Widen(server *http.Server) {
+	server.HTTP2.MaxReceiveBufferPerStream, server.HTTP2.MaxReceiveBufferPerConnection = WideWindow, 16*WideWindow
+}
+
 // Conn is a caller's connection. It lets a response arrive that was sent during an upload.
 type Conn struct {
 	halfCloser
@@ -45,7 +57,7 @@ type Conn struct {
 
 // NewConn wraps a TCP or Unix connection. It calls closed when it closes that.
 func NewConn(c net.Conn, closed func()) *Conn {
-	return &Conn{halfCloser: c.(halfCloser), closed: closed}
+	return &Conn{halfCloser: rawconn.Wrap(c).(halfCloser), closed: closed}
 }
 
 // Received must be called for each request that arrives on the connection.

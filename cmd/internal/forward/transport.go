@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"jeton/internal/system/machine"
+	"jeton/internal/system/rawconn"
 )
 
 const (
@@ -30,12 +31,9 @@ var ErrOwnAddress = errors.New("the request would go round in a circle")
 // Transport sends requests to an upstream. It ignores the environment's proxy, which would see credentials
 // and could forge a caller's identity.
 type Transport struct {
-	dialer      machine.Dialer
-	own         Address
-	socket      string
-	idleTimeout time.Duration
-	cas         *CAs
-	pools       atomic.Pointer[pools]
+	TransportOptions
+	dialer machine.Dialer
+	pools  atomic.Pointer[pools]
 }
 
 // pools hold the connections that one set of CAs has verified.
@@ -44,28 +42,37 @@ type pools struct {
 	plain, grpc *http.Transport
 }
 
-// NewTransport returns a Transport that refuses to connect to own. If socket is not empty, it connects to
-// that Unix socket instead of a URL's host.
-//
-// idleTimeout must be shorter than the upstream's keep-alive. A POST cannot be repeated if the server closes
-// its connection just as it is sent.
-func NewTransport(on machine.Machine, own Address, socket string, idleTimeout time.Duration, cas *CAs) *Transport {
-	t := &Transport{dialer: on.Dialer(10 * time.Second), own: own, socket: socket, idleTimeout: idleTimeout, cas: cas}
-	t.pools.Store(t.newPools(cas.roots.Load()))
+// TransportOptions say how a Transport connects.
+type TransportOptions struct {
+	Own Address // it refuses to connect to this
+	// Socket, if set, is a Unix socket to which it connects instead of a URL's host.
+	Socket string
+	// IdleTimeout must be shorter than the upstream's keep-alive. A POST cannot be repeated if the server closes
+	// its connection just as it is sent.
+	IdleTimeout time.Duration
+	// Window is how much of an HTTP/2 response it buffers for a client that reads slowly, in bytes.
+	Window int
+	CAs    *CAs
+}
+
+// NewTransport returns a Transport.
+func NewTransport(on machine.Machine, o TransportOptions) *Transport {
+	t := &Transport{TransportOptions: o, dialer: on.Dialer(10 * time.Second)}
+	t.pools.Store(t.newPools(o.CAs.roots.Load()))
 	return t
 }
 
 // currentPools replaces the pools after a change of the CAs. Open requests keep their connections, which get no
 // further request and end by their idle timeout.
 func (t *Transport) currentPools() *pools {
-	if p, roots := t.pools.Load(), t.cas.roots.Load(); p.roots != roots {
+	if p, roots := t.pools.Load(), t.CAs.roots.Load(); p.roots != roots {
 		t.pools.CompareAndSwap(p, t.newPools(roots))
 	}
 	return t.pools.Load()
 }
 
 func (t *Transport) newPools(roots *x509.CertPool) *pools {
-	p := &pools{roots, t.newPool(roots, t.idleTimeout), t.newPool(roots, grpcIdleTimeout)}
+	p := &pools{roots, t.newPool(roots, t.IdleTimeout), t.newPool(roots, grpcIdleTimeout)}
 	p.plain.Protocols.SetHTTP1(true)
 	// gRPC gets no pings: its servers close a connection, with all streams, after three within five minutes.
 	p.plain.HTTP2.SendPingTimeout, p.plain.HTTP2.PingTimeout = pingAfter, pingTimeout
@@ -85,7 +92,7 @@ func (t *Transport) newPool(roots *x509.CertPool, idleTimeout time.Duration) *ht
 		MaxIdleConnsPerHost:   256,
 		IdleConnTimeout:       idleTimeout,
 		DisableCompression:    true,
-		HTTP2:                 &http.HTTP2Config{MaxReceiveBufferPerStream: 256 << 10}, // for a client that reads slowly
+		HTTP2:                 &http.HTTP2Config{MaxReceiveBufferPerStream: t.Window},
 	}
 }
 
@@ -110,20 +117,20 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func (t *Transport) dial(ctx context.Context, network, address string) (net.Conn, error) {
-	if t.socket != "" {
-		network, address = "unix", t.socket
+	if t.Socket != "" {
+		network, address = "unix", t.Socket
 	}
 	c, err := t.dialer.DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
-	if network != "unix" && t.own.accepts(c) {
+	if network != "unix" && t.Own.accepts(c) {
 		_ = c.Close()
 		return nil, ErrOwnAddress
 	}
 	open, closed := context.WithCancel(context.Background())
 	context.AfterFunc(open, failIfVanished(c))
-	return &upstreamConn{c.(halfCloser), open, closed}, nil
+	return &upstreamConn{rawconn.Wrap(c).(halfCloser), open, closed}, nil
 }
 
 // halfCloser is a TCP or Unix connection. A Handler passes on a WebSocket's half-close.

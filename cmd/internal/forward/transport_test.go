@@ -41,7 +41,7 @@ func newService(t *testing.T, http2 bool, handler http.HandlerFunc) *service {
 	cas, roots := new(CAs), x509.NewCertPool()
 	roots.AddCert(server.Certificate())
 	cas.roots.Store(roots)
-	s.url, s.transport = server.URL, NewTransport(testkit.Machine(t), "", "", time.Minute, cas)
+	s.url, s.transport = server.URL, NewTransport(testkit.Machine(t), TransportOptions{IdleTimeout: time.Minute, CAs: cas})
 	return s
 }
 

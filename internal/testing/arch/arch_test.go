@@ -346,15 +346,15 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cmd/internal/forward",
-		ours:    []string{"internal/system/localfile"},
+		ours:    []string{"internal/system/localfile", "internal/system/rawconn"},
 		foreign: []string{"golang.org/x/sys"},
 	},
 	{
 		pkg:  "node/internal/clientport",
-		ours: []string{"httpapi", "internal/system/connlimit", "internal/system/localfile", "node/internal/rawconn", "node/settings"},
+		ours: []string{"httpapi", "internal/system/connlimit", "internal/system/localfile", "internal/system/rawconn", "node/settings"},
 	},
 	{
-		pkg: "node/internal/rawconn",
+		pkg: "internal/system/rawconn",
 	},
 	{
 		pkg:     "internal/system/localfile",

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"jeton/internal/system/connlimit"
-	"jeton/node/internal/rawconn"
+	"jeton/internal/system/rawconn"
 )
 
 // Limits of the client port that no setting changes.

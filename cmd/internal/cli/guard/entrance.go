@@ -47,6 +47,10 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer x.cancel()
 		x.countIn(e.undecided)
 		defer func() { x.place.Leave() }()
+		if r.ContentLength != 0 {
+			x.upload = x.conn.backlog.begin(r.ContentLength)
+			defer x.endUpload()
+		}
 	}
 	x.conn.Received(r)
 	inner := r.WithContext(ctx)
@@ -87,7 +91,10 @@ func (e *entrance) log(x *exchange, start time.Time) {
 			attrs = append(attrs, slog.String(field[0], field[1]))
 		}
 	}
-	e.accessLog.LogAttrs(context.Background(), slog.LevelInfo, "request", attrs...)
+	// A Logger would look up the calling function, which the log does not show.
+	line := slog.NewRecord(time.Now(), slog.LevelInfo, "request", 0)
+	line.AddAttrs(attrs...)
+	_ = e.accessLog.Handler().Handle(context.Background(), line)
 }
 
 type exchangeKey struct{}
@@ -104,6 +111,7 @@ type exchange struct {
 
 	place  *connlimit.Place   // nil with HTTP/1
 	cancel context.CancelFunc // likewise
+	upload *upload            // likewise, and nil without a body or once there is a caller
 
 	caller     string
 	decision   *client.Decision // only for the access log
@@ -126,8 +134,9 @@ func (x *exchange) countIn(limiter *connlimit.Limiter) {
 	})
 }
 
-// admitted exempts a request with a caller, and its connection, from the limits on strangers.
-func (x *exchange) admitted(caller string) {
+// admitted exempts a request with a caller, and its connection, from the limits on strangers. It may replace
+// the body of r.
+func (x *exchange) admitted(caller string, r *http.Request) {
 	x.caller = caller
 	if x.place != nil {
 		if x.place.Leave(); caller == "" {
@@ -136,6 +145,22 @@ func (x *exchange) admitted(caller string) {
 	}
 	if caller != "" && !x.conn.hasCaller.Swap(true) {
 		x.conn.place.Leave()
+	}
+	switch {
+	case x.upload == nil:
+	case caller == "":
+		r.Body = x.upload.pass(r.Body, x.cancel)
+	default:
+		x.upload.end()
+		x.upload = nil
+	}
+}
+
+// endUpload discards the rest of a stranger's upload. The stream can outlast its handler, if the client does not read.
+func (x *exchange) endUpload() {
+	if x.upload != nil {
+		_ = x.request.Body.Close()
+		x.upload.end()
 	}
 }
 

@@ -17,6 +17,9 @@ import (
 // Node's five.
 const upstreamIdleTimeout = 900 * time.Millisecond
 
+// upstreamWindow is narrow, because the service is near, and strangers may be slow to read its public responses.
+const upstreamWindow = 256 << 10
+
 // proxy is the handler behind the Guard. It passes requests on to the upstream.
 type proxy struct {
 	upstream  atomic.Pointer[upstream] // nil until it is known
@@ -36,7 +39,7 @@ func newProxy(ctx context.Context, on machine.Machine, o options, given *upstrea
 	if p.upstream.Store(given); given != nil {
 		socket = given.socket
 	}
-	p.transport = forward.NewTransport(on, o.listen, socket, upstreamIdleTimeout, cas)
+	p.transport = forward.NewTransport(on, forward.TransportOptions{Own: o.listen, Socket: socket, IdleTimeout: upstreamIdleTimeout, Window: upstreamWindow, CAs: cas})
 	p.forward = forward.NewHandler(forward.Options{Transport: p, Fail: p.fail, Log: log})
 	return p, nil
 }
@@ -45,7 +48,7 @@ func newProxy(ctx context.Context, on machine.Machine, o options, given *upstrea
 func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	x := exchangeOf(r)
 	caller, _ := client.CallerFrom(r.Context())
-	x.admitted(caller.Name)
+	x.admitted(caller.Name, r)
 	if p.upstream.Load() == nil {
 		http.Error(w, "the guard is starting", http.StatusServiceUnavailable)
 		return

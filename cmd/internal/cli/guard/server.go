@@ -45,7 +45,7 @@ func serve(on machine.Machine, server *http.Server, at forward.Address) (string,
 	if err != nil {
 		return "", err
 	}
-	limited := listener{tcp, connlimit.New(maxStrangers)}
+	limited := listener{tcp, connlimit.New(maxStrangers), new(atomic.Int64)}
 	if server.TLSConfig != nil {
 		go func() { _ = server.ServeTLS(limited, "", "") }()
 	} else {
@@ -57,6 +57,7 @@ func serve(on machine.Machine, server *http.Server, at forward.Address) (string,
 type listener struct {
 	net.Listener
 	strangers *connlimit.Limiter
+	backlogs  *atomic.Int64
 }
 
 // Accept implements net.Listener.
@@ -65,15 +66,25 @@ func (l listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	place := l.strangers.Accept(c).Place
-	return &conn{Conn: forward.NewConn(c, place.Leave), place: place}, nil
+	backlog := newBacklog(l.backlogs)
+	place := l.strangers.Enter(connlimit.Source(c.RemoteAddr().String()), func() { _ = c.Close(); backlog.close() })
+	return &conn{Conn: forward.NewConn(c, func() { place.Leave(); backlog.close() }), place: place, backlog: backlog}, nil
 }
 
 // conn counts as a stranger's connection until a caller has been admitted on it.
 type conn struct {
 	*forward.Conn
 	place     *connlimit.Place
+	backlog   *backlog
 	hasCaller atomic.Bool
+}
+
+// Read implements net.Conn.
+func (c *conn) Read(p []byte) (int, error) {
+	c.backlog.awaitRoom(&c.hasCaller)
+	n, err := c.Conn.Read(p)
+	c.backlog.add(n)
+	return n, err
 }
 
 // followCertificate loads a certificate, and loads it again whenever one of its files changes.

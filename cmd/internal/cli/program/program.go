@@ -35,7 +35,7 @@ import (
 
 // Main runs the command line of this process, and exits.
 func Main(version string) {
-	p := &cli.Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(), Version: version}
+	p := &cli.Program{Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr, Environ: os.Environ(), Version: version, OwnsProcess: true}
 	p.Exit(Run(context.Background(), p, os.Args))
 }
 

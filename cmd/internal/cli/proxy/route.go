@@ -72,7 +72,7 @@ func (x *process) newRoute(p port) (*route, error) {
 	}
 	r.failure.Store(new(error))
 	r.session = x.newSession(p)
-	r.transport = forward.NewTransport(x.machine, r.address, "", idleTimeout, x.cas)
+	r.transport = forward.NewTransport(x.machine, forward.TransportOptions{Own: r.address, IdleTimeout: idleTimeout, Window: forward.WideWindow, CAs: x.cas})
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
 	r.server = forward.NewServer(r, x.log)
 	r.server.ConnContext = func(ctx context.Context, c net.Conn) context.Context { return context.WithValue(ctx, connKey{}, c) }

@@ -9,8 +9,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"runtime"
-	"runtime/debug"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -62,9 +60,7 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 			if err != nil {
 				return err
 			}
-			if p.Getenv("GOGC") == "" {
-				defer runtime.KeepAlive(tuneGC())
-			}
+			p.TuneCollector()
 			return runNode(cmd.Context(), options)
 		},
 	}
@@ -73,19 +69,6 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 	cmd.Flags().StringVar(&o.join, "join", "", "join a cluster with this `token`; other users may see it in the list of processes")
 	cmd.Flags().StringVar(&o.joinFile, "join-file", "", "join a cluster with the token in this `file`, - for stdin")
 	return cmd
-}
-
-// tuneGC lets the heap grow by a third of its size and of untouched before it is collected. By
-// default it may double. Then a node with a million tokens needs far more memory, and one with
-// few tokens collects its heap after every few hundred requests.
-//
-// The caller must keep untouched. It counts as heap, but nobody writes to it, so the system
-// never provides it.
-func tuneGC() (untouched []byte) {
-	debug.SetGCPercent(33)
-	untouched = make([]byte, 48<<20)
-	release(untouched)
-	return untouched
 }
 
 func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {

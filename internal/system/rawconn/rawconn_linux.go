@@ -26,6 +26,12 @@ type conn struct {
 	raw syscall.RawConn
 }
 
+// CloseWrite is that of net.TCPConn.
+func (c *conn) CloseWrite() error { return c.Conn.(*net.TCPConn).CloseWrite() }
+
+// SetLinger is that of net.TCPConn.
+func (c *conn) SetLinger(seconds int) error { return c.Conn.(*net.TCPConn).SetLinger(seconds) }
+
 // Read implements net.Conn.
 func (c *conn) Read(p []byte) (n int, err error) {
 	if len(p) == 0 {

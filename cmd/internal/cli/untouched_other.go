@@ -1,6 +1,6 @@
 //go:build !linux
 
-package server
+package cli
 
 // release does nothing: only Linux has a call that makes the pages zero and free at once.
 func release([]byte) {}
