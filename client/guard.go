@@ -188,7 +188,7 @@ func (g *Guard) Status() GuardStatus {
 		status.URL = t.URL
 	}
 	if s := g.session; s != nil {
-		status.Node, status.Lease, status.Cached = g.checker.client.nodes[s.node].String(), s.hasLease(g.now()), len(s.byCredential)
+		status.Node, status.Lease, status.Cached = s.address, s.hasLease(g.now()), len(s.byCredential)
 	}
 	if f := g.fallback; !status.Lease && f.outageLeft(g.now()) > 0 {
 		status.Err, status.Outage, status.Cached = nil, f.outageLeft(g.now()), len(f.byCredential)
@@ -253,9 +253,8 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	o.writer.decision.noteCaller(&y.identity)
 	o.writer.hasCaller = y.identity[0] != ""
-	identity := y.identity // a copy, because the handler may change its headers
 	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
-	r.Header = y.headers(o, r.Header, &identity)
+	r.Header = y.headers(o, r.Header)
 	o.writer.serve(g.checker.next, r, func() { g.forget(o) })
 }
 
@@ -407,8 +406,9 @@ func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 
 // headers returns the headers for the service: those of the request, with Jeton's statements about the
 // caller in place of its credential and of what it claims about itself.
-func (y *yes) headers(o *openRequest, request http.Header, identity *identityValues) http.Header {
-	header := withIdentity(request, nil)
+func (y *yes) headers(o *openRequest, request http.Header) http.Header {
+	o.identity = y.identity // a copy, because the handler may change its headers
+	header, identity := withIdentity(request, nil), &o.identity
 	for i, name := range identityHeaders {
 		if identity[i] != "" {
 			header[name] = slices.Clip(identity[i : i+1])

@@ -19,9 +19,10 @@ const (
 
 // session is what a Guard has borrowed from one node. Guard.mu guards it.
 type session struct {
-	id    string
-	node  int
-	terms *terms
+	id      string
+	node    int
+	address string // of the node
+	terms   *terms
 
 	// The lease lasts until both clocks have reached its end. A machine that was frozen together with its
 	// boot clock notices that by the wall clock.

@@ -13,11 +13,15 @@ import (
 const (
 	// nearby is a round trip that is too short to matter. It covers the zones of one region.
 	nearby = 5 * time.Millisecond
-	// unmeasured is the distance of a node that has never been ready.
-	unmeasured = time.Hour
-	// A survey sends each node at most maxSamples requests, and ends after surveyTimeout.
-	maxSamples    = 8
-	surveyTimeout = time.Second
+	// farthest is more than distance explains, even with a handshake. Further requests would only add to the load.
+	farthest = time.Second
+	// unmeasured is the distance of a node that counts as nearby until the guard knows better, and unready that of
+	// one that was not ready to be measured.
+	unmeasured, unready = -1, time.Hour
+	// A node gets at most firstSamples requests before a session, and maxSamples in a survey.
+	firstSamples, maxSamples = 3, 8
+	// busySurvey is the least time until a guard measures its node again, if that was too busy to be measured.
+	busySurvey = 20 * time.Second
 	// The time between two surveys doubles from firstSurvey to lastSurvey.
 	firstSurvey = 2 * time.Second
 	lastSurvey  = 5 * time.Minute
@@ -26,6 +30,9 @@ const (
 // compass says at which node a Guard should have its session. Each Guard draws its own order of the nodes, and
 // follows it among those that are equally near. So guards spread without knowing of each other, and a node that
 // returns gets its own guards back. Only one goroutine uses a compass at a time.
+//
+// A handshake costs a node as much as ten seconds of renewals, and many guards may start together. So a guard
+// whose first node is nearby connects to no other.
 type compass struct {
 	lender   *Client // its connection to the chosen node will serve the session
 	surveyor *Client // its connections are closed after each survey
@@ -51,9 +58,9 @@ func newCompass(lender *Client) *compass {
 // ranking returns the nodes, the best first.
 func (c *compass) ranking() (nodes []int) {
 	for rest := slices.Clone(c.lots); len(rest) > 0; {
-		nearest := unmeasured
+		nearest := unready
 		for _, node := range rest {
-			nearest = min(nearest, c.distances[node])
+			nearest = min(nearest, max(0, c.distances[node]))
 		}
 		i := slices.IndexFunc(rest, func(node int) bool { return c.distances[node] <= nearest+nearest/4+nearby })
 		nodes = append(nodes, rest[i])
@@ -64,18 +71,28 @@ func (c *compass) ranking() (nodes []int) {
 
 // choose returns the best node that has not failed yet. There must be one.
 func (c *compass) choose(ctx context.Context, failed []int) int {
-	if len(c.lots) == 1 {
-		return 0
+	passed, measured := slices.Clone(failed), make([]bool, len(c.lots))
+	for {
+		nodes := slices.DeleteFunc(c.ranking(), func(node int) bool { return slices.Contains(passed, node) })
+		switch best := nodes[0]; {
+		case len(nodes) == 1 || measured[best]:
+			return best
+		case !c.knows(best):
+			if measured[best] = true; !c.measure(ctx, c.lender, best, firstSamples) {
+				passed = append(passed, best)
+			}
+		// Nodes that return from an outage are slow, and a guard that passed them over would add to their work.
+		case c.lost || c.responds(ctx, best):
+			return best
+		default:
+			passed = append(passed, best)
+		}
 	}
-	if len(failed) == 0 && slices.Min(c.distances) == unmeasured {
-		c.survey(ctx, c.lots)
-	}
-	nodes := slices.DeleteFunc(c.ranking(), func(node int) bool { return slices.Contains(failed, node) })
-	// Nodes that return from an outage are slow, and a guard that passed them over would add to their work.
-	for !c.lost && len(nodes) > 1 && !c.responds(ctx, nodes[0]) {
-		nodes = nodes[1:]
-	}
-	return nodes[0]
+}
+
+// knows reports whether a node's distance has been measured.
+func (c *compass) knows(node int) bool {
+	return c.distances[node] != unmeasured && c.distances[node] != unready
 }
 
 // responds finds out that a node hangs much sooner than a request for a session, which may take a commit.
@@ -90,16 +107,22 @@ func (c *compass) responds(ctx context.Context, node int) bool {
 // or no node can be better.
 func (c *compass) awaitBetter(ctx context.Context, current int) bool {
 	for {
-		rivals := c.lots
-		if c.distances[current] <= nearby {
-			rivals = c.lots[:slices.Index(c.lots, current)]
+		rivals, position := c.lots, slices.Index(c.lots, current)
+		switch {
+		case !c.knows(current):
+			rivals = c.lots[:position+1]
+		case c.distances[current] <= nearby:
+			rivals = c.lots[:position]
+		}
+		if c.distances[current] == unmeasured {
+			c.interval = max(c.interval, busySurvey)
 		}
 		if len(c.lots) == 1 || len(rivals) == 0 || !sleep(ctx, c.backoff.extend(c.interval/2)+rand.N(c.backoff.extend(c.interval))) {
 			return false
 		}
 		c.interval = min(2*c.interval, lastSurvey)
 		ready, ranking := c.survey(ctx, rivals), c.ranking()
-		if slices.ContainsFunc(ranking[:slices.Index(ranking, current)], func(node int) bool { return ready[node] }) {
+		if slices.ContainsFunc(ranking[:slices.Index(ranking, current)], func(node int) bool { return ready[node] && c.knows(node) }) {
 			return true
 		}
 	}
@@ -107,8 +130,6 @@ func (c *compass) awaitBetter(ctx context.Context, current int) bool {
 
 // survey measures the distances of some nodes, and reports for each node whether it was found ready.
 func (c *compass) survey(ctx context.Context, nodes []int) (ready []bool) {
-	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
-	defer cancel()
 	defer c.surveyor.hangUp()
 	ready = make([]bool, len(c.lots))
 	var measuring sync.WaitGroup
@@ -116,25 +137,48 @@ func (c *compass) survey(ctx context.Context, nodes []int) (ready []bool) {
 		measuring.Add(1)
 		go func() {
 			defer measuring.Done()
-			ready[node] = c.measure(ctx, node)
+			ready[node] = c.measure(ctx, c.surveyor, node, maxSamples)
 		}()
 	}
 	measuring.Wait()
 	return ready
 }
 
-func (c *compass) measure(ctx context.Context, node int) (ready bool) {
-	for range maxSamples {
-		sent := time.Now()
-		if !c.surveyor.answers(ctx, node, "/readyz") {
+// measure reports whether a node is ready. A long round trip counts as its distance only if another one agrees
+// with it. Those of a busy node vary, and guards that left it would make the next node busy.
+func (c *compass) measure(ctx context.Context, via *Client, node, samples int) (ready bool) {
+	var trips []time.Duration
+	for range samples {
+		trip, ok := c.roundTrip(ctx, via, node)
+		if !ok {
 			break
 		}
-		ready, c.distances[node] = true, min(c.distances[node], time.Since(sent))
-		if c.distances[node] <= nearby {
+		trips = append(trips, trip)
+		slices.Sort(trips)
+		if c.knows(node) {
+			c.distances[node] = min(c.distances[node], trip)
+		} else if trip <= nearby || len(trips) > 1 && trips[1]-trips[0] <= trips[0]/20 {
+			c.distances[node] = trips[0]
+		} else {
+			c.distances[node] = unmeasured
+		}
+		if c.knows(node) && c.distances[node] <= nearby || trip > farthest {
 			break
 		}
 	}
-	return ready
+	if trips == nil && !c.knows(node) && ctx.Err() == nil {
+		c.distances[node] = unready
+	}
+	return trips != nil
+}
+
+// roundTrip waits as long as for a session, because giving up would waste the handshake.
+func (c *compass) roundTrip(ctx context.Context, via *Client, node int) (took time.Duration, ready bool) {
+	ctx, cancel := context.WithTimeout(ctx, c.backoff.extend(exchangeTimeout))
+	defer cancel()
+	sent := time.Now()
+	ready = via.answers(ctx, node, "/readyz")
+	return time.Since(sent), ready
 }
 
 // answers reports whether a node responds with anything but that it is unavailable. A proxy may hide the path.

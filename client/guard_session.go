@@ -146,6 +146,7 @@ func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session,
 		return nil, errNoMajority
 	}
 	g.session, g.failure = newSession(r.Session, node, r.Terms), ""
+	g.session.address = g.lender.nodes[node].String()
 	g.adopt(g.session)
 	g.checker.client.current.Store(int32(node))
 	return g.session, nil

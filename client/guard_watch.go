@@ -32,6 +32,7 @@ type openRequest struct {
 	key          credentialKey
 	basis        string
 	unverifiable bool
+	identity     identityValues // for the handler
 	writer       abortableWriter
 
 	yes       *yes

@@ -105,5 +105,8 @@ func readText(path string) (string, error) {
 			text = string(utf16.Decode(units))
 		}
 	}
-	return strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n").Replace(text), nil
+	return plainText.Replace(text), nil
 }
+
+// plainText removes byte order marks, and unifies line endings. Building it costs more than reading a token.
+var plainText = strings.NewReplacer("\ufeff", "", "\r\n", "\n", "\r", "\n")

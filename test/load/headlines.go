@@ -65,8 +65,10 @@ func compareRunning(builds [2]build, dir string) error {
 	n := (*connections)[0]
 	for i, before := range rates[0] {
 		now := rates[1][i]
-		for range *turns {
-			if err := errors.Join(before.turn(n, *lasts/2), now.turn(n, *lasts/2)); err != nil {
+		// A shared machine is noisy, so a figure that seems worse gets more turns before it is marked.
+		for turn := 0; turn < 2**turns || turn < 6**turns && now.ratio(before, n) < tolerated; turn++ {
+			order := [2]*subject{before, now}
+			if err := errors.Join(order[turn%2].turn(n, *lasts/4), order[1-turn%2].turn(n, *lasts/4)); err != nil {
 				return err
 			}
 		}

@@ -43,13 +43,14 @@ func (s *shop) measureProxies() error {
 		return err
 	}
 	logging.limit = bare
+	naming, err0 := s.handler("the same, with a guard's headers", bare, s.callers, namingProxy, s.bench.service)
 	nginx, err1 := s.startNginx(bare)
 	peer, err2 := s.startPeer(bare)
 	haproxy, haproxyAddress, err3 := s.startHAProxy(bare)
-	if err := errors.Join(err1, err2, err3, s.introduceTo(sidecar, logging)); err != nil {
+	if err := errors.Join(err0, err1, err2, err3, s.introduceTo(sidecar, logging)); err != nil {
 		return err
 	}
-	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, logging.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
+	installed := slices.DeleteFunc([]*subject{bare, naming, sidecar.subject, logging.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
 	if err := s.compare("a proxy before the bare handler", []*guard{sidecar, logging}, installed...); err != nil {
 		return err
 	}

@@ -26,7 +26,17 @@ func (p *Program) ServerLogger(level slog.Level, format string) *slog.Logger {
 	if format == "" && IsTerminal(p.Stderr) {
 		format = "text"
 	}
-	output := newLogOutput(p.Stderr, func(dropped int) []byte {
+	return p.unblockedLogger(level, format, 0)
+}
+
+// RequestLogger is ServerLogger for a line of JSON about each request. It lets lines gather for a moment, because
+// a system call for each would take a sixth of a busy server's time.
+func (p *Program) RequestLogger() *slog.Logger {
+	return p.unblockedLogger(slog.LevelInfo, "json", 10*time.Millisecond)
+}
+
+func (p *Program) unblockedLogger(level slog.Level, format string, pause time.Duration) *slog.Logger {
+	output := newLogOutput(p.Stderr, pause, func(dropped int) []byte {
 		var line bytes.Buffer
 		NewLogger(&line, level, format).Error("log lines are missing here: the output was blocked", "dropped", dropped)
 		return line.Bytes()
@@ -38,8 +48,6 @@ func (p *Program) ServerLogger(level slog.Level, format string) *slog.Logger {
 const (
 	// maxLogBuffer bounds the lines that wait to be written, in bytes.
 	maxLogBuffer = 1 << 20
-	// logPause lets lines gather after a write. A system call for each would take a fifth of a busy guard's time.
-	logPause = 2 * time.Millisecond
 	// logCloseTimeout is how long the program waits at its end for lines to be written.
 	logCloseTimeout = 2 * time.Second
 )
@@ -49,6 +57,7 @@ const (
 // drops further ones, and writes a line in their place that says how many.
 type logOutput struct {
 	w      io.Writer
+	pause  time.Duration // after each write
 	notice func(dropped int) []byte
 	wake   chan struct{} // has a value when there is something to write
 	done   chan struct{} // closed after close, when everything is written
@@ -59,8 +68,8 @@ type logOutput struct {
 	closed  bool
 }
 
-func newLogOutput(w io.Writer, notice func(dropped int) []byte) *logOutput {
-	o := &logOutput{w: w, notice: notice, wake: make(chan struct{}, 1), done: make(chan struct{})}
+func newLogOutput(w io.Writer, pause time.Duration, notice func(dropped int) []byte) *logOutput {
+	o := &logOutput{w: w, pause: pause, notice: notice, wake: make(chan struct{}, 1), done: make(chan struct{})}
 	go o.run()
 	return o
 }
@@ -105,7 +114,7 @@ func (o *logOutput) run() {
 		missing += dropped
 		report()
 		spare = lines[:0]
-		time.Sleep(logPause)
+		time.Sleep(o.pause)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"syscall"
 	"unsafe"
 )
@@ -15,7 +16,9 @@ import (
 func Wrap(c net.Conn) net.Conn {
 	if socket, ok := c.(*net.TCPConn); ok {
 		if raw, err := socket.SyscallConn(); err == nil {
-			return &conn{c, raw}
+			wrapped := &conn{Conn: c, socket: socket, raw: raw}
+			wrapped.in.attempt, wrapped.out.attempt = wrapped.in.read, wrapped.out.write
+			return wrapped
 		}
 	}
 	return c
@@ -23,25 +26,52 @@ func Wrap(c net.Conn) net.Conn {
 
 type conn struct {
 	net.Conn
-	raw syscall.RawConn
+	socket  *net.TCPConn
+	raw     syscall.RawConn
+	in, out direction
 }
 
-// CloseWrite is that of net.TCPConn.
-func (c *conn) CloseWrite() error { return c.Conn.(*net.TCPConn).CloseWrite() }
+// direction has the state of a Read or a Write, which a closure would allocate for each call.
+type direction struct {
+	attempt func(fd uintptr) (finished bool)
 
-// SetLinger is that of net.TCPConn.
-func (c *conn) SetLinger(seconds int) error { return c.Conn.(*net.TCPConn).SetLinger(seconds) }
+	mu    sync.Mutex // held during the call; guards the rest
+	bytes []byte
+	done  int
+	errno syscall.Errno
+}
+
+// run calls attempt whenever wait finds the socket ready. It returns the error of wait, and that of the last
+// system call.
+func (d *direction) run(p []byte, wait func(func(uintptr) bool) error) (n int, errno syscall.Errno, err error) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.bytes, d.done, d.errno = p, 0, 0
+	err = wait(d.attempt)
+	d.bytes = nil
+	return d.done, d.errno, err
+}
+
+func (d *direction) read(fd uintptr) bool {
+	d.done, d.errno = transfer(syscall.SYS_READ, fd, d.bytes)
+	return d.errno != syscall.EAGAIN
+}
+
+func (d *direction) write(fd uintptr) bool {
+	for d.errno = 0; d.errno == 0 && d.done < len(d.bytes); {
+		var n int
+		n, d.errno = transfer(syscall.SYS_WRITE, fd, d.bytes[d.done:])
+		d.done += n
+	}
+	return d.errno != syscall.EAGAIN
+}
 
 // Read implements net.Conn.
-func (c *conn) Read(p []byte) (n int, err error) {
+func (c *conn) Read(p []byte) (int, error) {
 	if len(p) == 0 {
 		return 0, nil
 	}
-	var errno syscall.Errno
-	err = c.raw.Read(func(fd uintptr) bool {
-		n, errno = transfer(syscall.SYS_READ, fd, p)
-		return errno != syscall.EAGAIN
-	})
+	n, errno, err := c.in.run(p, c.raw.Read)
 	if err = c.failure("read", err, errno); err == nil && n == 0 {
 		return 0, io.EOF
 	}
@@ -49,18 +79,16 @@ func (c *conn) Read(p []byte) (n int, err error) {
 }
 
 // Write implements net.Conn.
-func (c *conn) Write(p []byte) (written int, err error) {
-	var errno syscall.Errno
-	err = c.raw.Write(func(fd uintptr) bool {
-		for errno = 0; errno == 0 && written < len(p); {
-			var n int
-			n, errno = transfer(syscall.SYS_WRITE, fd, p[written:])
-			written += n
-		}
-		return errno != syscall.EAGAIN
-	})
-	return written, c.failure("write", err, errno)
+func (c *conn) Write(p []byte) (int, error) {
+	n, errno, err := c.out.run(p, c.raw.Write)
+	return n, c.failure("write", err, errno)
 }
+
+// CloseWrite is that of net.TCPConn.
+func (c *conn) CloseWrite() error { return c.socket.CloseWrite() }
+
+// SetLinger is that of net.TCPConn.
+func (c *conn) SetLinger(seconds int) error { return c.socket.SetLinger(seconds) }
 
 // transfer makes the system call read or write. p must not be empty.
 func transfer(call, fd uintptr, p []byte) (int, syscall.Errno) {

@@ -29,7 +29,7 @@ func openAccessLog(p *cli.Program, path string) (*accessLog, error) {
 		}
 		output.Stderr = log.file
 	}
-	log.Logger, log.close = output.ServerLogger(slog.LevelInfo, "json"), output.CloseLog
+	log.Logger, log.close = output.RequestLogger(), output.CloseLog
 	return log, nil
 }
 
