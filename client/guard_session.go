@@ -12,7 +12,8 @@ import (
 )
 
 const (
-	// exchangeTimeout bounds a request while the Guard has no lease to lose.
+	// exchangeTimeout bounds a request for a session or a lease. It outlasts a lease: if guards left a node as
+	// soon as a renewal was late, the handshakes of one node's guards would make those of all others move too.
 	exchangeTimeout = 3 * time.Second
 	// retryPause follows when every node has failed.
 	retryPause = 500 * time.Millisecond
@@ -179,9 +180,6 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		g.mu.Lock()
 		asked, wallAsked := g.now(), time.Now()
 		message, timeout := s.report(asked, false), exchangeTimeout
-		if asked < s.until {
-			timeout = s.until - asked // then another node is of more use than this one
-		}
 		if asked < calm {
 			timeout = b.extend(timeout)
 		}

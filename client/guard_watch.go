@@ -79,6 +79,9 @@ func (g *Guard) watch(ctx context.Context) {
 			return
 		}
 		due, s, timeout := g.review()
+		if len(due) == 0 {
+			continue
+		}
 		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, watchEvery), timeout)
 		var rechecks sync.WaitGroup
 		for _, questions := range inMessages(due) {
@@ -98,6 +101,9 @@ func (g *Guard) watch(ctx context.Context) {
 func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if len(g.open) == 0 { // most of the time, and reading the clock is a system call
+		return nil, nil, 0
+	}
 	now, grace := g.now(), defaultGrace
 	if g.terms != nil {
 		grace = time.Duration(g.terms.Grace) * time.Millisecond

@@ -170,9 +170,12 @@ func (e *estate) authorizer() authorizer {
 	return a
 }
 
-// sum adds up a metric without labels over all nodes.
+// sum adds up a metric without labels over all running nodes.
 func (e *estate) sum(metric string) (sum float64, err error) {
 	for _, p := range e.nodes {
+		if p.cmd == nil {
+			continue
+		}
 		text, err := e.do(http.MethodGet, p.url+"/metrics", "")
 		if err != nil {
 			return 0, err

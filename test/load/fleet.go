@@ -15,9 +15,8 @@ import (
 
 const (
 	// fleetStep is how many guards one namespace adds to a fleet.
-	fleetStep = 2000
-	// plannedFleet is the size at which a node is killed.
-	plannedFleet = 10_000
+	fleetStep         = 1000
+	connectionsMetric = "jeton_http_connections"
 	// reportCycle is the longest time between two reports of a proxy.
 	reportCycle = 2 * time.Minute
 )
@@ -30,19 +29,19 @@ func measureFleet(dir string) error {
 	return inShop(current(), filepath.Join(dir, "proxies"), (*shop).measureIdleProxies)
 }
 
-// grow adds guards until some cannot keep their leases.
+// grow adds guards until some cannot keep their leases. At the size of -herd, it also takes a node away.
 func (h *herd) grow() error {
-	fmt.Printf("\n%-24s %9s %9s %17s %17s %17s\n", "idle guards", "seconds", "% leased", "nodes' CPU ms/s", "guards' CPU ms/s", "largest node MiB")
+	fmt.Printf("\n%-24s %9s %9s %17s %17s %17s %12s\n", "idle guards", "seconds", "% leased", "nodes' CPU ms/s", "guards' CPU ms/s", "largest node MiB", "connections")
 	for holds := true; holds && h.size < *fleetSize; {
 		service := fmt.Sprintf("site-%d/depot-%[1]d", len(h.urls))
 		tokenFile, err := h.addService(service)
 		if err != nil {
 			return err
 		}
-		if err := h.add(service, tokenFile, fleetStep, 0); err != nil {
+		if err := h.add(service, tokenFile, fleetStep, guardsApart); err != nil {
 			return err
 		}
-		if holds, err = h.report(fmt.Sprint(h.size)); err == nil && holds && h.size == plannedFleet {
+		if holds, err = h.report(fmt.Sprint(h.size)); err == nil && holds && h.size == *herdSize {
 			holds, err = h.loseNode()
 		}
 		if err != nil {
@@ -86,10 +85,11 @@ func (h *herd) report(name string) (holds bool, err error) {
 		}
 		unleased += h.size - len(slices.DeleteFunc(lenders, func(node string) bool { return node == "" }))
 	}
+	connections, err := h.sum(connectionsMetric)
 	leased, perSecond := 100-100*float64(unleased)/float64(samples*h.size), 1000/time.Since(settled).Seconds()
-	fmt.Printf("%-24s %9.1f %9.1f %17.0f %17.0f %17d\n", name, settled.Sub(began).Seconds(), leased,
-		(processorTime(h.pids())-nodes).Seconds()*perSecond, (processorTime(h.processes)-guards).Seconds()*perSecond, h.largestMemory())
-	return leased >= 99, nil
+	fmt.Printf("%-24s %9.1f %9.1f %17.0f %17.0f %17d %12.0f\n", name, settled.Sub(began).Seconds(), leased,
+		(processorTime(h.pids())-nodes).Seconds()*perSecond, (processorTime(h.processes)-guards).Seconds()*perSecond, h.largestMemory(), connections)
+	return leased >= 99, err
 }
 
 // largestMemory returns the MiB of the running node that has the most.
@@ -116,7 +116,9 @@ func (s *shop) measureIdleProxies() error {
 		}
 	}
 	processor, memory := h.idleUse(reportCycle)
-	fmt.Printf("\n%-34s %12s %8s\n", "one idle proxy", "CPU ms/s", "KiB")
-	fmt.Printf("%-34s %12.3f %8.0f\n", fmt.Sprint(*proxies, " at these nodes"), (processor-processorWithout)/float64(*proxies), (memory-memoryWithout)/float64(*proxies))
-	return nil
+	connections, err := s.sum(connectionsMetric)
+	n := float64(*proxies)
+	fmt.Printf("\n%-34s %12s %8s %12s\n", "one idle proxy", "CPU ms/s", "KiB", "connections")
+	fmt.Printf("%-34s %12.3f %8.0f %12.2f\n", fmt.Sprint(*proxies, " at these nodes"), (processor-processorWithout)/n, (memory-memoryWithout)/n, connections/n)
+	return err
 }

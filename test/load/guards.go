@@ -19,6 +19,7 @@ import (
 const (
 	orders           = "shop/orders"
 	ordersHost       = "orders.example"
+	publicPath       = "/healthz"
 	credentialsInUse = 10_000
 )
 
@@ -89,7 +90,7 @@ func (s *shop) addServiceWith(name, outage string) (tokenFile string, err error)
 		}
 	}
 	body, _ := json.Marshal(service.Service{
-		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{"/healthz"}, Allow: rules, Outage: outage,
+		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{publicPath}, Allow: rules, Outage: outage,
 	})
 	if _, err := s.do(http.MethodPut, s.nodes[0].url+"/_jeton/service/"+name, string(body)); err != nil {
 		return "", err

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"io"
 	"log"
-	"maps"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
@@ -32,13 +31,13 @@ const (
 
 	bareHandler      = "bare"
 	countingHandler  = "count"
+	stallingHandler  = "stall"
 	transferHandler  = "transfer"
-	verifyingHandler = "go-oidc"      // ISSUER PUBLIC-KEY-FILE
-	bareProxy        = "proxy"        // UPSTREAM
-	namingProxy      = "naming-proxy" // UPSTREAM
-	protectedHandler = "protect"      // NODES CA-FILE
-	guardedHandler   = "guard"        // NODES CA-FILE TOKEN-FILE ADMIN-ADDRESS
-	crowdOfGuards    = "crowd"        // NODES CA-FILE TOKEN-FILE NUMBER
+	verifyingHandler = "go-oidc" // ISSUER PUBLIC-KEY-FILE
+	bareProxy        = "proxy"   // UPSTREAM
+	protectedHandler = "protect" // NODES CA-FILE
+	guardedHandler   = "guard"   // NODES CA-FILE TOKEN-FILE ADMIN-ADDRESS
+	crowdOfGuards    = "crowd"   // NODES CA-FILE TOKEN-FILE NUMBER
 )
 
 var sayOK = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, "ok") })
@@ -50,14 +49,18 @@ func newHandler(kind string, args []string) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, must(io.Copy(io.Discard, r.Body))) })
 	case verifyingHandler:
 		return verifyJWTs(args[0], args[1])
+	case stallingHandler:
+		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == publicPath {
+				<-r.Context().Done()
+			}
+			sayOK(w, r)
+		})
 	case transferHandler:
 		return http.HandlerFunc(answerTransfer)
-	case bareProxy, namingProxy:
+	case bareProxy:
 		proxy := httputil.NewSingleHostReverseProxy(must(url.Parse(args[0])))
 		proxy.Transport, proxy.BufferPool = &http.Transport{MaxIdleConnsPerHost: 256, DisableCompression: true}, new(bufferPool)
-		if direct := proxy.Director; kind == namingProxy {
-			proxy.Director = func(r *http.Request) { direct(r); nameCaller(r.Header) }
-		}
 		return proxy
 	case protectedHandler:
 		return must(jeton.New(jeton.Config{URL: args[0], CAFile: args[1]})).Protect(sayOK, requirement)
@@ -69,17 +72,6 @@ func newHandler(kind string, args []string) http.Handler {
 		return newCrowd(args[0], args[1], args[2], args[3])
 	}
 	return sayOK
-}
-
-// nameCaller replaces the credential by headers like those of a guard, which the upstream must parse.
-func nameCaller(h http.Header) {
-	delete(h, "Authorization")
-	maps.Copy(h, guardHeaders)
-}
-
-var guardHeaders = http.Header{
-	"Remote-User": {"apps/service-10"}, "Remote-Groups": {"reader"}, "X-Jeton-Token": {randomName()},
-	"X-Forwarded-Host": {ordersHost}, "X-Forwarded-Proto": {"http"},
 }
 
 func must[T any](value T, err error) T {

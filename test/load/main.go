@@ -47,7 +47,7 @@ var (
 	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
 	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
 
-	herdSize    = flag.Int("herd", 3000, "how many idle guards the part herd has")
+	herdSize    = flag.Int("herd", 3000, "how many idle guards the part herd has, and the part fleet when it loses a node")
 	herdProgram = flag.String("herd-program", "bin/herd", "run idle guards with this `program`")
 	fleetSize   = flag.Int("fleet", 30_000, "the most guards that the part fleet tries")
 	proxies     = flag.Int("proxies", 500, "how many idle proxies the part fleet has")

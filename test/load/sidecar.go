@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"bytes"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -43,14 +44,13 @@ func (s *shop) measureProxies() error {
 		return err
 	}
 	logging.limit = bare
-	naming, err0 := s.handler("the same, with a guard's headers", bare, s.callers, namingProxy, s.bench.service)
 	nginx, err1 := s.startNginx(bare)
 	peer, err2 := s.startPeer(bare)
 	haproxy, haproxyAddress, err3 := s.startHAProxy(bare)
-	if err := errors.Join(err0, err1, err2, err3, s.introduceTo(sidecar, logging)); err != nil {
+	if err := errors.Join(err1, err2, err3, s.introduceTo(sidecar, logging)); err != nil {
 		return err
 	}
-	installed := slices.DeleteFunc([]*subject{bare, naming, sidecar.subject, logging.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
+	installed := slices.DeleteFunc([]*subject{bare, sidecar.subject, logging.subject, haproxy, nginx, peer}, func(s *subject) bool { return s == nil })
 	if err := s.compare("a proxy before the bare handler", []*guard{sidecar, logging}, installed...); err != nil {
 		return err
 	}
@@ -177,15 +177,40 @@ func (s *shop) measureSidecarMemory() error {
 		peak, err := s.sidecarPeak(fmt.Sprint(f.connections, " ", f.name), f.flood)
 		peaks, failed = append(peaks, peak), errors.Join(failed, err)
 	}
+	stalling, _, err := s.serve(stallingHandler)
+	if err != nil {
+		return err
+	}
+	uploads := strangers{"upload over HTTP/2", 1000, uploadEndlessly}
+	uploading, err := s.sidecarPeak(fmt.Sprint(uploads.connections, " ", uploads.name), uploads.flood, "--upstream", stalling)
+	failed = errors.Join(failed, err)
 	atMost(50, inUse, "jeton guard, %d credentials in use: peak MiB of memory", len(s.callers))
 	atMost(1.2, peaks[len(peaks)-1]/peaks[len(peaks)-2], "  with 8000 / with 2000 strangers who never end a header")
+	atMost(256, uploading, "  with %d strangers whose uploads the service does not read", uploads.connections)
 	return failed
+}
+
+// uploadEndlessly sends two uploads to a public path over HTTP/2, as fast as the guard takes them.
+func uploadEndlessly(conn *connection) {
+	client := newClient((*http.Protocols).SetUnencryptedHTTP2)
+	transport := client.Transport.(*http.Transport)
+	transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return conn.Conn, nil }
+	transport.MaxConnsPerHost = 1
+	var uploading sync.WaitGroup
+	for range 2 {
+		uploading.Go(func() {
+			if response, err := client.Post("http://"+ordersHost+publicPath, "", bytes.NewReader(payload)); err == nil {
+				_ = response.Body.Close()
+			}
+		})
+	}
+	uploading.Wait()
 }
 
 // sidecarPeak starts another `jeton guard`, because a process keeps its memory for a while. When that has
 // cached all callers, it returns the peak memory during f, in MiB.
-func (s *shop) sidecarPeak(name string, f func(*guard) error) (float64, error) {
-	g, pid, err := s.startSidecar(nil)
+func (s *shop) sidecarPeak(name string, f func(*guard) error, flags ...string) (float64, error) {
+	g, pid, err := s.startSidecarOf("jeton guard", s.build.jeton, orders, s.tokenFile, flags...)
 	if err != nil {
 		return 0, err
 	}

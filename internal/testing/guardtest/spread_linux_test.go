@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -83,6 +84,85 @@ func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
 	})
 }
 
+func TestGuardsThatNeverMoveAvoidADistantNodeFromTheStart(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, outlastsAnHour)
+		guards := startGuards(t, c, network(t, func(node string, _ *http.Request) {
+			if node == c.Nodes[0].URL() {
+				time.Sleep(100 * time.Millisecond)
+			}
+		}))
+		awaitLenders(c, guards, c.Nodes[1:]...)
+	})
+}
+
+// contacts records the nodes that one guard has sent anything to.
+type contacts struct {
+	mu    sync.Mutex
+	nodes map[string]int
+}
+
+// add returns how many requests the node has got.
+func (c *contacts) add(node string) int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.nodes[node]++
+	return c.nodes[node]
+}
+
+func (c *contacts) count() int {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.nodes)
+}
+
+// Each further node would cost a handshake, and nodes are busiest when many guards start together.
+func TestAGuardConnectsToOnlyOneNodeUnlessThatIsDistant(t *testing.T) {
+	t.Parallel()
+	for name, delays := range map[string][]time.Duration{
+		"an idle node":                         nil,
+		"a busy node":                          {600 * time.Millisecond, 300 * time.Millisecond, 150 * time.Millisecond},
+		"a node that is swamped by handshakes": {2 * time.Second},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				c, _ := withService(t, 3, admitsEveryAccount)
+				contacted := contacts{nodes: map[string]int{}}
+				urls := []string{c.Nodes[0].URL(), c.Nodes[1].URL(), c.Nodes[2].URL()}
+				g := startGuardWith(t, c, guardedName, client.Config{URL: strings.Join(urls, ","), Transport: network(t, func(node string, _ *http.Request) {
+					if n := contacted.add(node); n <= len(delays) {
+						time.Sleep(delays[n-1])
+					}
+				})})
+				g.awaitLease()
+				time.Sleep(time.Minute)
+				if n := contacted.count(); n != 1 {
+					t.Errorf("the guard has connected to %d nodes", n)
+				}
+			})
+		})
+	}
+}
+
+func TestGuardsLeaveADistantNodeThatWasTooBusyToBeMeasured(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 2, admitsEveryAccount)
+		calm := time.Now().Add(time.Second)
+		guards := startGuards(t, c, network(t, func(node string, _ *http.Request) {
+			if node == c.Nodes[0].URL() {
+				time.Sleep(100*time.Millisecond + 2*max(0, time.Until(calm)))
+			}
+		}))
+		awaitLenders(c, guards, c.Nodes...)
+		time.Sleep(2 * time.Minute)
+		awaitLenders(c, guards, c.Nodes[1])
+	})
+}
+
 func TestAGuardAsksANodeThatHangsForNoSession(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
@@ -139,6 +219,28 @@ func TestABetterNodeCostsNoGuardItsOutageTime(t *testing.T) {
 		g.awaitOutage()
 		g.wantStatus(http.StatusOK, "/", hourly)
 		open.StaysOpen(t, SeveralRechecks)
+	})
+}
+
+// That happens to all guards of a node when those of a failed node arrive.
+func TestAGuardKeepsItsSessionIfOneRenewalOutlastsItsLease(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, admitsEveryAccount)
+		var late atomic.Bool
+		g := startGuardWith(t, c, guardedName, client.Config{URL: c.Nodes[0].URL(), Transport: network(t, func(_ string, r *http.Request) {
+			if strings.HasSuffix(r.URL.Path, "/_lease") && late.Swap(false) {
+				time.Sleep(2 * time.Second)
+			}
+		})})
+		g.learn(http.MethodGet, "/", web)
+
+		late.Store(true)
+		g.await("the end of the lease", func(s client.GuardStatus) bool { return !s.Lease })
+		g.awaitLease()
+		if cached := g.Status().Cached; cached != 1 {
+			t.Errorf("the guard knows %d callers", cached)
+		}
 	})
 }
 

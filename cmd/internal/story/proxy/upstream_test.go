@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ func TestTheWayToTheService(t *testing.T) {
 	tell(t, testkit.Virtual, map[string]func(shop){
 		"guards and proxies follow the service's CA file": upstreamCA,
 		"no Content-Type is invented after a 103":         earlyHints,
+		"a distant service may send 4 MiB ahead":          wideWindow,
 	})
 }
 
@@ -101,4 +103,27 @@ func earlyHints(s shop) {
 			s.Errorf("the response of %s has become %s", service, kind)
 		}
 	}
+}
+
+func wideWindow(s shop) {
+	var sent atomic.Int64
+	server := testkit.Server(s.T, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		for piece := make([]byte, 16<<10); ; sent.Add(int64(len(piece))) {
+			if _, err := w.Write(piece); err != nil {
+				return
+			}
+		}
+	}))
+	server.EnableHTTP2 = true
+	server.StartTLS()
+	url := s.proxy(s.record(server.URL, ""), "--upstream-cacert", s.caOf(server))
+
+	caller := s.http2Only() // reads nothing, and buffers next to nothing
+	caller.HTTP2 = &http.HTTP2Config{MaxReceiveBufferPerStream: 16 << 10}
+	req, err := http.NewRequestWithContext(s.Context(), http.MethodGet, url, nil)
+	s.must(err)
+	download, err := caller.RoundTrip(req)
+	s.must(err)
+	defer download.Body.Close()
+	testkit.Eventually(s.T, "a whole window", func() bool { return sent.Load() >= 4<<20 })
 }
