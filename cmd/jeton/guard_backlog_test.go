@@ -2,9 +2,12 @@ package main
 
 import (
 	"bufio"
+	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -51,18 +54,42 @@ func newSlowShop(t *testing.T) slowShop {
 	return s
 }
 
-// zeros is an endless body that counts what is read from it.
-type zeros struct{ sent *atomic.Int64 }
+// queuedConn is a connection whose writes never wait. net/http would hold a mutex meanwhile, and
+// virtual time would stand still.
+type queuedConn struct {
+	net.Conn
+	queue chan []byte
+}
 
-func (z zeros) Read(p []byte) (int, error) {
-	clear(p)
-	z.sent.Add(int64(len(p)))
+func (c queuedConn) Write(p []byte) (int, error) {
+	c.queue <- bytes.Clone(p)
 	return len(p), nil
 }
 
+// connect returns a transport with one connection to the guard, whose bytes it counts, and an open stream on it.
+func (s slowShop) connect(path, token string, sent *atomic.Int64) (*http.Transport, stream) {
+	conn := queuedConn{testkit.Dial(s.t, s.guard.address), make(chan []byte, 1<<16)}
+	go func() {
+		for {
+			select {
+			case p := <-conn.queue:
+				n, _ := conn.Conn.Write(p)
+				sent.Add(int64(n))
+			case <-s.t.Context().Done():
+				return
+			}
+		}
+	}()
+	transport := newTransport(s.t, 2)
+	transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return conn, nil }
+	return transport, s.guard.echo(transport, path, token, "application/grpc")
+}
+
+var uploaded = make([]byte, uploadSize)
+
 // upload starts a request of uploadSize, and returns where its result will be.
-func (s slowShop) upload(transport *http.Transport, path, token string, sent *atomic.Int64) <-chan error {
-	request, _ := http.NewRequestWithContext(s.t.Context(), http.MethodPost, "http://"+s.guard.address+path, io.LimitReader(zeros{sent}, uploadSize))
+func (s slowShop) upload(transport *http.Transport, path, token string) <-chan error {
+	request, _ := http.NewRequestWithContext(s.t.Context(), http.MethodPost, "http://"+s.guard.address+path, bytes.NewReader(uploaded))
 	request.Header = http.Header{"Authorization": {"Bearer " + token}, "Content-Type": {"application/grpc"}}
 	result := make(chan error, 1)
 	go func() {
@@ -78,15 +105,14 @@ func (s slowShop) upload(transport *http.Transport, path, token string, sent *at
 	return result
 }
 
-// floodOfUploads has strangers fill the windows of three connections, which would be 192 MiB. It returns once
+// floodOfUploads has strangers fill the windows of two connections, which would be 128 MiB. It returns once
 // nothing moves.
 func (s slowShop) floodOfUploads() (sent int64, results []<-chan error) {
 	var total atomic.Int64
-	for range 3 {
-		transport := newTransport(s.t, 2)
-		s.guard.echo(transport, "/public/echo", "none", "application/grpc") // opens the connection
+	for range 2 {
+		transport, _ := s.connect("/public/echo", "none", &total)
 		for range 16 {
-			results = append(results, s.upload(transport, "/public/slow", "none", &total))
+			results = append(results, s.upload(transport, "/public/slow", "none"))
 		}
 	}
 	time.Sleep(time.Second)
@@ -98,15 +124,18 @@ func TestStrangersCannotFillTheWindowsThatAGuardHasForCallers(t *testing.T) {
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSlowShop(t)
-		const limit, network = 64 * mib, 3 * 4 * mib
+		const limit, network = 64 * mib, 2 * 4 * mib
 		sent, results := s.floodOfUploads()
 		if sent > limit+network+4*mib {
 			t.Errorf("strangers have sent %d MiB that the service has not read", sent/mib)
 		}
 
 		var byCaller atomic.Int64
-		results = append(results, s.upload(newTransport(t, 2), "/slow", s.web, &byCaller))
-		testkit.Eventually(t, "a whole window of the caller's upload", func() bool { return byCaller.Load() >= 4*mib })
+		caller, _ := s.connect("/echo", s.web, &byCaller)
+		for range 3 { // more than the network holds
+			results = append(results, s.upload(caller, "/slow", s.web))
+		}
+		testkit.Eventually(t, "a whole window of each of the caller's uploads", func() bool { return byCaller.Load() >= 3*4*mib })
 
 		close(s.proceed)
 		for _, result := range results {
@@ -122,11 +151,10 @@ func TestACallerDoesNotWaitForAStrangersUploadOnItsConnection(t *testing.T) {
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSlowShop(t)
-		shared := newTransport(t, 2) // as a load balancer's
-		call := s.guard.echo(shared, "/echo", s.web, "application/grpc")
+		shared, call := s.connect("/echo", s.web, new(atomic.Int64)) // as a load balancer's
 		s.floodOfUploads()
 
-		if err := <-s.upload(shared, "/public/slow", "none", new(atomic.Int64)); err == nil {
+		if err := <-s.upload(shared, "/public/slow", "none"); err == nil {
 			t.Error("the stranger's upload has succeeded")
 		}
 		if !call.echoes() {

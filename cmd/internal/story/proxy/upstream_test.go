@@ -108,6 +108,7 @@ func earlyHints(s shop) {
 func wideWindow(s shop) {
 	var sent atomic.Int64
 	server := testkit.Server(s.T, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Length", "100000000") // or else a flush would wait for a mutex, which stops virtual time
 		for piece := make([]byte, 16<<10); ; sent.Add(int64(len(piece))) {
 			if _, err := w.Write(piece); err != nil {
 				return
