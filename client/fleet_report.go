@@ -167,6 +167,6 @@ func (c *Client) sendReport(ctx context.Context, l Login, report *proxyReport, t
 	}
 	return c.call(ctx, http.MethodPost, path, report, &acknowledgement{}, repeatable, func(req *http.Request) {
 		req.Header.Set("Authorization", "Bearer "+secret.Reveal())
-		req.Close = true // it would take one of the node's places, and time out before the next report
+		req.Close = true // the connection would count toward the node's limit, and time out before the next report
 	})
 }

@@ -13,15 +13,15 @@ import (
 const (
 	// nearby is a round trip that is too short to matter. It covers the zones of one region.
 	nearby = 5 * time.Millisecond
-	// farthest is more than distance explains, even with a handshake. Further requests would only add to the load.
+	// A handshake and a request that take longer than farthest show that a node is busy, rather than distant.
 	farthest = time.Second
 	// unmeasured is the distance of a node that counts as nearby until the guard knows better, and unready that of
 	// one that was not ready to be measured.
 	unmeasured, unready = -1, time.Hour
 	// A node gets at most firstSamples requests before a session, and maxSamples in a survey.
 	firstSamples, maxSamples = 3, 8
-	// busySurvey is the least time until a guard measures its node again, if that was too busy to be measured.
-	busySurvey = 20 * time.Second
+	// remeasureAfter is the least time until a guard measures its node again, if that was too busy to be measured.
+	remeasureAfter = 20 * time.Second
 	// The time between two surveys doubles from firstSurvey to lastSurvey.
 	firstSurvey = 2 * time.Second
 	lastSurvey  = 5 * time.Minute
@@ -62,12 +62,15 @@ func (c *compass) ranking() (nodes []int) {
 		for _, node := range rest {
 			nearest = min(nearest, max(0, c.distances[node]))
 		}
-		i := slices.IndexFunc(rest, func(node int) bool { return c.distances[node] <= nearest+nearest/4+nearby })
+		i := slices.IndexFunc(rest, func(node int) bool { return alike(nearest, c.distances[node]) })
 		nodes = append(nodes, rest[i])
 		rest = slices.Delete(rest, i, i+1)
 	}
 	return nodes
 }
+
+// alike reports whether a round trip is not much longer than the shortest one.
+func alike(shortest, other time.Duration) bool { return other <= shortest+shortest/4+nearby }
 
 // choose returns the best node that has not failed yet. There must be one.
 func (c *compass) choose(ctx context.Context, failed []int) int {
@@ -75,14 +78,14 @@ func (c *compass) choose(ctx context.Context, failed []int) int {
 	for {
 		nodes := slices.DeleteFunc(c.ranking(), func(node int) bool { return slices.Contains(passed, node) })
 		switch best := nodes[0]; {
-		case len(nodes) == 1 || measured[best]:
+		// Nodes that return from an outage are slow, and a guard that passed them over would add to their work.
+		case len(nodes) == 1 || measured[best] || c.lost:
 			return best
 		case !c.knows(best):
 			if measured[best] = true; !c.measure(ctx, c.lender, best, firstSamples) {
 				passed = append(passed, best)
 			}
-		// Nodes that return from an outage are slow, and a guard that passed them over would add to their work.
-		case c.lost || c.responds(ctx, best):
+		case c.responds(ctx, best):
 			return best
 		default:
 			passed = append(passed, best)
@@ -115,7 +118,7 @@ func (c *compass) awaitBetter(ctx context.Context, current int) bool {
 			rivals = c.lots[:position]
 		}
 		if c.distances[current] == unmeasured {
-			c.interval = max(c.interval, busySurvey)
+			c.interval = max(c.interval, remeasureAfter)
 		}
 		if len(c.lots) == 1 || len(rivals) == 0 || !sleep(ctx, c.backoff.extend(c.interval/2)+rand.N(c.backoff.extend(c.interval))) {
 			return false
@@ -157,12 +160,12 @@ func (c *compass) measure(ctx context.Context, via *Client, node, samples int) (
 		slices.Sort(trips)
 		if c.knows(node) {
 			c.distances[node] = min(c.distances[node], trip)
-		} else if trip <= nearby || len(trips) > 1 && trips[1]-trips[0] <= trips[0]/20 {
+		} else if trip <= nearby || len(trips) > 1 && alike(trips[0], trips[1]) {
 			c.distances[node] = trips[0]
 		} else {
 			c.distances[node] = unmeasured
 		}
-		if c.knows(node) && c.distances[node] <= nearby || trip > farthest {
+		if c.knows(node) && c.distances[node] <= nearby || via == c.lender && trip > farthest {
 			break
 		}
 	}
@@ -174,7 +177,7 @@ func (c *compass) measure(ctx context.Context, via *Client, node, samples int) (
 
 // roundTrip waits as long as for a session, because giving up would waste the handshake.
 func (c *compass) roundTrip(ctx context.Context, via *Client, node int) (took time.Duration, ready bool) {
-	ctx, cancel := context.WithTimeout(ctx, c.backoff.extend(exchangeTimeout))
+	ctx, cancel := context.WithTimeout(ctx, max(exchangeTimeout, c.backoff.extend(hedgeDelay)))
 	defer cancel()
 	sent := time.Now()
 	ready = via.answers(ctx, node, "/readyz")

@@ -516,6 +516,7 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 		g := s.guard("--tls-cert", certFile, "--tls-key", keyFile)
 		url := "https://" + g.address
 		g.WaitLogged(`"url":"` + url + `"`)
+		answers(t, "http://"+g.address, "", http.StatusBadRequest, "HTTP request to an HTTPS server")
 		writeFile(t, keyFile, "damaged")
 		g.WaitLogged("the previous certificate stays in use")
 		if err := first(url); err != nil {

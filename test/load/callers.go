@@ -20,12 +20,11 @@ const (
 
 // measureCallersProxy compares `jeton proxy` with `jeton guard` before the same upstream.
 func measureCallersProxy(dir string) error {
-	s, err := openShop(current(), dir)
-	defer s.close()
-	if err == nil {
-		err = s.addOrders()
-	}
-	if err != nil {
+	return inShop(current(), dir, (*shop).compareProxyAndGuard)
+}
+
+func (s *shop) compareProxyAndGuard() error {
+	if err := s.addOrders(); err != nil {
 		return err
 	}
 	bare, err := s.handler("limit: a bare ReverseProxy", nil, s.callers, bareProxy, s.bench.service)

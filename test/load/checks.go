@@ -4,7 +4,6 @@ package main
 
 import (
 	"fmt"
-	"net/http"
 	"path/filepath"
 )
 
@@ -32,7 +31,9 @@ func measureChecks(dir string) error {
 		if err := compareAt([]int{busyConnections}, route...); err != nil {
 			return err
 		}
-		atLeast(1, now.ratio(before, busyConnections), "%s / the baseline release", now.name)
+		if before != now {
+			atLeast(1, now.ratio(before, busyConnections), "%s / the baseline release", now.name)
+		}
 	}
 	return nil
 }
@@ -42,15 +43,10 @@ func (s *shop) addUsedTokens() error {
 	if err := s.addTokens(*fill); err != nil {
 		return err
 	}
-	return s.useOnce()
-}
-
-func (s *shop) useOnce() error {
 	if err := inParallel(busyConnections, func(i int) error { return useFor(s.bearers, 0, s.nodes[0], i, busyConnections) }); err != nil {
 		return err
 	}
-	_, err := s.do(http.MethodGet, s.nodes[0].url+"/_security/service/_credentials?imported=true", "") // records the uses
-	return err
+	return s.recordUses()
 }
 
 func (s *shop) checksAt(path string) *subject {

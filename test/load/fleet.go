@@ -31,7 +31,7 @@ func measureFleet(dir string) error {
 
 // grow adds guards until some cannot keep their leases. At the size of -herd, it also takes a node away.
 func (h *herd) grow() error {
-	fmt.Printf("\n%-24s %9s %9s %17s %17s %17s %12s\n", "idle guards", "seconds", "% leased", "nodes' CPU ms/s", "guards' CPU ms/s", "largest node MiB", "connections")
+	fmt.Printf("\n%-24s %14s %9s %17s %17s %17s %12s\n", "idle guards", "leased within", "% leased", "nodes' CPU ms/s", "guards' CPU ms/s", "largest node MiB", "connections")
 	for holds := true; holds && h.size < *fleetSize; {
 		service := fmt.Sprintf("site-%d/depot-%[1]d", len(h.urls))
 		tokenFile, err := h.addService(service)
@@ -41,7 +41,7 @@ func (h *herd) grow() error {
 		if err := h.add(service, tokenFile, fleetStep, guardsApart); err != nil {
 			return err
 		}
-		if holds, err = h.report(fmt.Sprint(h.size)); err == nil && holds && h.size == *herdSize {
+		if holds, err = h.report(fmt.Sprint(h.size)); err == nil && holds && h.size-fleetStep < *herdSize && *herdSize <= h.size {
 			holds, err = h.loseNode()
 		}
 		if err != nil {
@@ -72,7 +72,11 @@ func (h *herd) report(name string) (holds bool, err error) {
 	const samples = 5
 	began := time.Now()
 	time.Sleep(lending.DefaultLength) // a lease of a killed node has ended by then
-	if err := h.waitForLeases(); err != nil && !errors.Is(err, errNoLease) {
+	err = h.waitForLeases()
+	within := fmt.Sprintf("%.1f s", time.Since(began).Seconds())
+	if errors.Is(err, errNoLease) {
+		within = "never"
+	} else if err != nil {
 		return false, err
 	}
 	settled, unleased := time.Now(), 0
@@ -87,7 +91,7 @@ func (h *herd) report(name string) (holds bool, err error) {
 	}
 	connections, err := h.sum(connectionsMetric)
 	leased, perSecond := 100-100*float64(unleased)/float64(samples*h.size), 1000/time.Since(settled).Seconds()
-	fmt.Printf("%-24s %9.1f %9.1f %17.0f %17.0f %17d %12.0f\n", name, settled.Sub(began).Seconds(), leased,
+	fmt.Printf("%-24s %14s %9.1f %17.0f %17.0f %17d %12.0f\n", name, within, leased,
 		(processorTime(h.pids())-nodes).Seconds()*perSecond, (processorTime(h.processes)-guards).Seconds()*perSecond, h.largestMemory(), connections)
 	return leased >= 99, err
 }

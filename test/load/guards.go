@@ -19,7 +19,6 @@ import (
 const (
 	orders           = "shop/orders"
 	ordersHost       = "orders.example"
-	publicPath       = "/healthz"
 	credentialsInUse = 10_000
 )
 
@@ -90,7 +89,7 @@ func (s *shop) addServiceWith(name, outage string) (tokenFile string, err error)
 		}
 	}
 	body, _ := json.Marshal(service.Service{
-		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{publicPath}, Allow: rules, Outage: outage,
+		URL: "http://" + filepath.Base(name) + ".example", Upstream: s.bench.service, Mode: service.Enforce, Public: []string{"/healthz"}, Allow: rules, Outage: outage,
 	})
 	if _, err := s.do(http.MethodPut, s.nodes[0].url+"/_jeton/service/"+name, string(body)); err != nil {
 		return "", err
@@ -246,7 +245,11 @@ func (s *shop) introduceTo(guards ...*guard) error {
 			return err
 		}
 	}
-	// The list makes all nodes record the first uses of the tokens before the rates are measured.
+	return s.recordUses()
+}
+
+// recordUses makes all nodes record the first uses of the tokens before rates are measured. A list does that.
+func (s *shop) recordUses() error {
 	_, err := s.do(http.MethodGet, s.nodes[0].url+"/_security/service/_credentials?imported=true", "")
 	return err
 }

@@ -31,7 +31,6 @@ const (
 
 	bareHandler      = "bare"
 	countingHandler  = "count"
-	stallingHandler  = "stall"
 	transferHandler  = "transfer"
 	verifyingHandler = "go-oidc" // ISSUER PUBLIC-KEY-FILE
 	bareProxy        = "proxy"   // UPSTREAM
@@ -49,13 +48,6 @@ func newHandler(kind string, args []string) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, must(io.Copy(io.Discard, r.Body))) })
 	case verifyingHandler:
 		return verifyJWTs(args[0], args[1])
-	case stallingHandler:
-		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if r.URL.Path == publicPath {
-				<-r.Context().Done()
-			}
-			sayOK(w, r)
-		})
 	case transferHandler:
 		return http.HandlerFunc(answerTransfer)
 	case bareProxy:

@@ -5,6 +5,7 @@ package main
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"path/filepath"
 	"time"
@@ -29,11 +30,12 @@ func measureHeadlines(dir string) error {
 	for i, b := range builds {
 		err := inShop(b, filepath.Join(dir, b.name+"-stampede"), func(s *shop) error {
 			took, err := (&herd{shop: s}).stampede()
-			seconds[i] = took.Seconds()
+			if seconds[i] = took.Seconds(); errors.Is(err, errNoLease) { // that must not hide the other figures
+				seconds[i], err = math.Inf(1), nil
+			}
 			return err
 		})
-		// A stampede that does not end has taken at least that long, and must not hide the other figures.
-		if err != nil && !errors.Is(err, errNoLease) {
+		if err != nil {
 			return err
 		}
 	}
@@ -65,12 +67,12 @@ func compareRunning(builds [2]build, dir string) error {
 	n := (*connections)[0]
 	for i, before := range rates[0] {
 		now := rates[1][i]
-		// A shared machine is noisy, so a figure that seems worse gets more turns before it is marked.
-		for turn := 0; turn < 2**turns || turn < 6**turns && now.ratio(before, n) < tolerated; turn++ {
-			order := [2]*subject{before, now}
-			if err := errors.Join(order[turn%2].turn(n, *lasts/4), order[1-turn%2].turn(n, *lasts/4)); err != nil {
-				return err
-			}
+		err := alternate(before, now, n, 2**turns)
+		if err == nil && now.ratio(before, n) < tolerated { // a shared machine is noisy, so make sure
+			err = alternate(before, now, n, 4**turns)
+		}
+		if err != nil {
+			return err
 		}
 		printHeadline(now.name+", each second", [2]float64{before.rows[n].rate(), now.rows[n].rate()}, now.ratio(before, n))
 	}
@@ -78,10 +80,21 @@ func compareRunning(builds [2]build, dir string) error {
 	return nil
 }
 
+// alternate gives two subjects short turns, and lets each be first in half of them.
+func alternate(a, b *subject, clients, turns int) error {
+	for range turns {
+		if err := errors.Join(a.turn(clients, *lasts/4), b.turn(clients, *lasts/4)); err != nil {
+			return err
+		}
+		a, b = b, a
+	}
+	return nil
+}
+
 // printHeadline takes a speed of 1 for no change.
 func printHeadline(name string, figures [2]float64, speed float64) {
 	mark := ""
-	if speed < tolerated {
+	if speed < tolerated || math.IsNaN(speed) { // neither version has finished
 		mark = "   WORSE"
 	}
 	decimals := 0

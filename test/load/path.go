@@ -80,6 +80,6 @@ func writeCertificate(dir string) (pair string, err error) {
 		return "", fmt.Errorf("make a certificate: %w", err)
 	}
 	pair = filepath.Join(dir, "service.pem")
-	text := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
-	return pair, errors.Join(os.WriteFile(pair, text, 0o600), os.Setenv("SSL_CERT_FILE", pair))
+	blocks := append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
+	return pair, errors.Join(os.WriteFile(pair, blocks, 0o600), os.Setenv("SSL_CERT_FILE", pair))
 }

@@ -5,7 +5,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -21,6 +20,9 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"golang.org/x/net/http2"
+	"golang.org/x/net/http2/hpack"
 
 	"jeton/internal/gateway"
 )
@@ -170,6 +172,7 @@ func (s *shop) measureSidecarMemory() error {
 		{"send random tokens", 1000, guess(0)},
 		{"send headers of 15 KiB", 1000, guess(15 << 10)},
 		{"send headers of 2 MiB", 100, guess(2 << 20)},
+		{"fill HTTP/2's windows", 1000, fillWindows},
 		{"stay idle", 8000, stall(nil)},
 		{"never end a header", 2000, stall(unfinished)},
 		{"never end a header", 8000, stall(unfinished)},
@@ -177,40 +180,47 @@ func (s *shop) measureSidecarMemory() error {
 		peak, err := s.sidecarPeak(fmt.Sprint(f.connections, " ", f.name), f.flood)
 		peaks, failed = append(peaks, peak), errors.Join(failed, err)
 	}
-	stalling, _, err := s.serve(stallingHandler)
-	if err != nil {
-		return err
-	}
-	uploads := strangers{"upload over HTTP/2", 1000, uploadEndlessly}
-	uploading, err := s.sidecarPeak(fmt.Sprint(uploads.connections, " ", uploads.name), uploads.flood, "--upstream", stalling)
-	failed = errors.Join(failed, err)
 	atMost(50, inUse, "jeton guard, %d credentials in use: peak MiB of memory", len(s.callers))
 	atMost(1.2, peaks[len(peaks)-1]/peaks[len(peaks)-2], "  with 8000 / with 2000 strangers who never end a header")
-	atMost(256, uploading, "  with %d strangers whose uploads the service does not read", uploads.connections)
 	return failed
 }
 
-// uploadEndlessly sends two uploads to a public path over HTTP/2, as fast as the guard takes them.
-func uploadEndlessly(conn *connection) {
-	client := newClient((*http.Protocols).SetUnencryptedHTTP2)
-	transport := client.Transport.(*http.Transport)
-	transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return conn.Conn, nil }
-	transport.MaxConnsPerHost = 1
-	var uploading sync.WaitGroup
-	for range 2 {
-		uploading.Go(func() {
-			if response, err := client.Post("http://"+ordersHost+publicPath, "", bytes.NewReader(payload)); err == nil {
-				_ = response.Body.Close()
-			}
-		})
+// fillWindows sends enough uploads over HTTP/2 to fill the window of their connection. The guard refuses them,
+// but cannot finish its responses, because they are not read.
+func fillWindows(conn *connection) {
+	const streams, frameSize = 4, 16_000
+	var block bytes.Buffer
+	for name, value := range map[string]string{":method": http.MethodPost, ":scheme": "http", ":authority": ordersHost, ":path": "/"} {
+		_ = hpack.NewEncoder(&block).WriteField(hpack.HeaderField{Name: name, Value: value, Sensitive: true})
 	}
-	uploading.Wait()
+	// The guard may close the connection at any time, so errors are expected.
+	frames := http2.NewFramer(conn, conn)
+	_, _ = io.WriteString(conn, http2.ClientPreface)
+	_ = frames.WriteSettings(http2.Setting{ID: http2.SettingInitialWindowSize})
+	_, _ = frames.ReadFrame() // the guard's settings
+	for i := range uint32(streams) {
+		_ = frames.WriteHeaders(http2.HeadersFrameParam{StreamID: 2*i + 1, BlockFragment: block.Bytes(), EndHeaders: true})
+	}
+	for window, i := 65535, uint32(0); ; i++ {
+		for window < frameSize {
+			f, err := frames.ReadFrame()
+			if err != nil {
+				return
+			}
+			if update, ok := f.(*http2.WindowUpdateFrame); ok && update.StreamID == 0 {
+				window += int(update.Increment)
+			}
+		}
+		if window -= frameSize; frames.WriteData(2*(i%streams)+1, false, payload[:frameSize]) != nil {
+			return
+		}
+	}
 }
 
 // sidecarPeak starts another `jeton guard`, because a process keeps its memory for a while. When that has
 // cached all callers, it returns the peak memory during f, in MiB.
-func (s *shop) sidecarPeak(name string, f func(*guard) error, flags ...string) (float64, error) {
-	g, pid, err := s.startSidecarOf("jeton guard", s.build.jeton, orders, s.tokenFile, flags...)
+func (s *shop) sidecarPeak(name string, f func(*guard) error) (float64, error) {
+	g, pid, err := s.startSidecar(nil)
 	if err != nil {
 		return 0, err
 	}

@@ -39,7 +39,9 @@ func measureStampedes(dir string) error {
 		}
 	}
 	atMost(10, took[len(took)-1], "  seconds until each has had a lease")
-	atMost(1, took[len(took)-1]/took[0], "  / the baseline release")
+	if len(took) > 1 {
+		atMost(1, took[1]/took[0], "  / the baseline release")
+	}
 	return nil
 }
 

@@ -1,29 +1,22 @@
 package cli
 
-import (
-	"runtime/debug"
-	"sync"
-)
+import "runtime/debug"
 
-const untouchedSize = 48 << 20
+// Collector says how far the heap may grow before it is collected: by Percent of its size and of Ballast.
+// Without a ballast, a server with a small heap collects it after every few hundred requests.
+type Collector struct{ Percent, Ballast int }
 
-// untouched counts as heap, but nobody writes to it, so the system never provides it.
-var untouched = sync.OnceValue(tuneGC)
+// ForwarderCollector is for guards and proxies.
+var ForwarderCollector = Collector{Percent: 100, Ballast: 12 << 20}
 
-// TuneCollector prepares the garbage collector for a server, unless the user has set GOGC. It also leaves it alone
-// under a GOMEMLIMIT that is too small for untouched, which would keep the collector running.
-func (p *Program) TuneCollector() {
-	if p.OwnsProcess && p.Getenv("GOGC") == "" && debug.SetMemoryLimit(-1) >= 4*untouchedSize {
-		untouched()
+// ballast counts as heap, but nobody writes to it, so the system never provides it.
+var ballast []byte
+
+// TuneCollector does nothing if the user has set GOGC, or a GOMEMLIMIT of which the ballast would take over a quarter.
+func (p *Program) TuneCollector(c Collector) {
+	if p.OwnsProcess && p.Getenv("GOGC") == "" && debug.SetMemoryLimit(-1) >= 4*int64(c.Ballast) {
+		debug.SetGCPercent(c.Percent)
+		ballast = make([]byte, c.Ballast)
+		release(ballast)
 	}
-}
-
-// tuneGC lets the heap grow by a third of its size and of untouched before it is collected. By
-// default it may double. Then a node with a million tokens needs far more memory, and a server with
-// a small heap collects it after every few hundred requests.
-func tuneGC() (untouched []byte) {
-	debug.SetGCPercent(33)
-	untouched = make([]byte, untouchedSize)
-	release(untouched)
-	return untouched
 }

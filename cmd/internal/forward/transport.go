@@ -44,7 +44,8 @@ type pools struct {
 
 // TransportOptions say how a Transport connects.
 type TransportOptions struct {
-	Own Address // it refuses to connect to this
+	// Own is the address at which requests arrive. The Transport refuses to connect to it.
+	Own Address
 	// Socket, if set, is a Unix socket to which it connects instead of a URL's host.
 	Socket string
 	// IdleTimeout must be shorter than the upstream's keep-alive. A POST cannot be repeated if the server closes

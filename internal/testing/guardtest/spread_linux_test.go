@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"net/http"
 	"slices"
 	"strings"
@@ -90,7 +91,7 @@ func TestGuardsThatNeverMoveAvoidADistantNodeFromTheStart(t *testing.T) {
 		c, _ := withService(t, 3, outlastsAnHour)
 		guards := startGuards(t, c, network(t, func(node string, _ *http.Request) {
 			if node == c.Nodes[0].URL() {
-				time.Sleep(100 * time.Millisecond)
+				time.Sleep(30*time.Millisecond + rand.N(10*time.Millisecond))
 			}
 		}))
 		awaitLenders(c, guards, c.Nodes[1:]...)

@@ -40,19 +40,15 @@ func (e *entrance) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	e.active.Add(1)
 	defer e.active.Add(-1)
 	x := &exchange{ResponseWriter: w, entrance: e, request: r, conn: r.Context().Value(connKey{}).(*conn)}
-	x.origin = originOf(r, e.trusted, *e.serviceURL.Load())
+	x.origin = originOf(r, x.conn.secure, e.trusted, *e.serviceURL.Load())
 	ctx := context.WithValue(r.Context(), exchangeKey{}, x)
 	if r.ProtoMajor > 1 { // with HTTP/1, the limit on connections also limits the requests
 		ctx, x.cancel = context.WithCancel(ctx)
 		defer x.cancel()
 		x.countIn(e.undecided)
 		defer func() { x.place.Leave() }()
-		if r.ContentLength != 0 {
-			x.upload = x.conn.backlog.begin(r.ContentLength)
-			defer x.endUpload()
-		}
 	}
-	x.conn.Received(r)
+	x.conn.socket.Received(r)
 	inner := r.WithContext(ctx)
 	if caller := x.origin.caller; caller.IsValid() {
 		inner.RemoteAddr = netip.AddrPortFrom(caller, 0).String() // the Guard tells the node
@@ -111,7 +107,6 @@ type exchange struct {
 
 	place  *connlimit.Place   // nil with HTTP/1
 	cancel context.CancelFunc // likewise
-	upload *upload            // likewise, and nil without a body or once there is a caller
 
 	caller     string
 	decision   *client.Decision // only for the access log
@@ -129,14 +124,13 @@ func (x *exchange) secrets() secrets {
 func (x *exchange) countIn(limiter *connlimit.Limiter) {
 	x.place = limiter.Enter(x.conn.place.Source(), func() {
 		if x.cancel(); !x.conn.hasCaller.Load() {
-			_ = x.conn.Close()
+			_ = x.conn.socket.Close()
 		}
 	})
 }
 
-// admitted exempts a request with a caller, and its connection, from the limits on strangers. It may replace
-// the body of r.
-func (x *exchange) admitted(caller string, r *http.Request) {
+// admitted exempts a request with a caller, and its connection, from the limits on strangers.
+func (x *exchange) admitted(caller string) {
 	x.caller = caller
 	if x.place != nil {
 		if x.place.Leave(); caller == "" {
@@ -145,22 +139,9 @@ func (x *exchange) admitted(caller string, r *http.Request) {
 	}
 	if caller != "" && !x.conn.hasCaller.Swap(true) {
 		x.conn.place.Leave()
-	}
-	switch {
-	case x.upload == nil:
-	case caller == "":
-		r.Body = x.upload.pass(r.Body, x.cancel)
-	default:
-		x.upload.end()
-		x.upload = nil
-	}
-}
-
-// endUpload discards the rest of a stranger's upload. The stream can outlast its handler, if the client does not read.
-func (x *exchange) endUpload() {
-	if x.upload != nil {
-		_ = x.request.Body.Close()
-		x.upload.end()
+		if !x.conn.shared {
+			x.conn.widen()
+		}
 	}
 }
 

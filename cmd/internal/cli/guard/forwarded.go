@@ -19,10 +19,10 @@ type origin struct {
 
 // originOf believes the X-Forwarded headers of trusted proxies. Without them, the scheme is https if the
 // connection has TLS, or if the service's url says that a load balancer in front has ended it.
-func originOf(r *http.Request, trusted cli.TrustedProxies, serviceURL string) origin {
+func originOf(r *http.Request, secure bool, trusted cli.TrustedProxies, serviceURL string) origin {
 	peer, _ := netip.ParseAddrPort(r.RemoteAddr) // that of a TCP connection
 	o := origin{chain: peer.Addr().String(), scheme: "http", host: r.Host}
-	if scheme, _, _ := strings.Cut(serviceURL, ":"); r.TLS != nil || strings.EqualFold(scheme, "https") {
+	if scheme, _, _ := strings.Cut(serviceURL, ":"); secure || strings.EqualFold(scheme, "https") {
 		o.scheme = "https"
 	}
 	if !trusted.Contains(peer.Addr()) {

@@ -61,7 +61,7 @@ the access log.`,
 			case (o.tlsCert == "") != (o.tlsKey == ""):
 				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
 			}
-			p.TuneCollector()
+			p.TuneCollector(cli.ForwarderCollector)
 			return run(cmd.Context(), p, o)
 		},
 	}

@@ -17,7 +17,7 @@ import (
 // Node's five.
 const upstreamIdleTimeout = 900 * time.Millisecond
 
-// upstreamWindow is narrow, because the service is near, and strangers may be slow to read its public responses.
+// upstreamWindow is narrow, because the service is near, and anybody may be slow to read its public responses.
 const upstreamWindow = 256 << 10
 
 // proxy is the handler behind the Guard. It passes requests on to the upstream.
@@ -48,7 +48,7 @@ func newProxy(ctx context.Context, on machine.Machine, o options, given *upstrea
 func (p *proxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	x := exchangeOf(r)
 	caller, _ := client.CallerFrom(r.Context())
-	x.admitted(caller.Name, r)
+	x.admitted(caller.Name)
 	if p.upstream.Load() == nil {
 		http.Error(w, "the guard is starting", http.StatusServiceUnavailable)
 		return

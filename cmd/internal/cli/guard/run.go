@@ -78,14 +78,14 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 		defer stop()
 		scheme = "https://"
 	}
-	listening, err := serve(p.Machine, server, o.listen)
+	listening, err := serve(p.Machine, server, o.listen, o.trusted)
 	if err != nil {
 		return fmt.Errorf("--listen: %w", err)
 	}
 	defer server.Close()
 	if o.adminListen != "" {
 		admin := newServer(g.adminHandler(), g.log)
-		if _, err := serve(p.Machine, admin, o.adminListen); err != nil {
+		if _, err := serve(p.Machine, admin, o.adminListen, nil); err != nil {
 			return fmt.Errorf("--admin-listen: %w", err)
 		}
 		defer admin.Close()

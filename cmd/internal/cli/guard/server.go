@@ -5,12 +5,16 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"sync/atomic"
+	"unicode"
 
 	"jeton/client"
+	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/localfile"
@@ -31,61 +35,75 @@ type connKey struct{}
 func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 	server := forward.NewServer(handler, log)
 	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
-		if secure, ok := c.(*tls.Conn); ok {
-			c = secure.NetConn()
-		}
-		return context.WithValue(client.ConnContext(ctx, c), connKey{}, c)
+		return context.WithValue(client.ConnContext(ctx, c.(*conn).socket), connKey{}, c)
 	}
 	return server
 }
 
 // serve starts the server, and returns the address on which it listens.
-func serve(on machine.Machine, server *http.Server, at forward.Address) (string, error) {
+func serve(on machine.Machine, server *http.Server, at forward.Address, trusted cli.TrustedProxies) (string, error) {
 	tcp, err := on.Listen(string(at))
 	if err != nil {
 		return "", err
 	}
-	limited := listener{tcp, connlimit.New(maxStrangers), new(atomic.Int64)}
-	if server.TLSConfig != nil {
-		go func() { _ = server.ServeTLS(limited, "", "") }()
-	} else {
-		go func() { _ = server.Serve(limited) }()
-	}
+	l := listener{tcp, connlimit.New(maxStrangers), server.TLSConfig, trusted}
+	go func() { _ = server.Serve(l) }()
 	return tcp.Addr().String(), nil
 }
 
+// listener adds TLS by itself, so that a windowConn can lie above it. net/http then recognizes HTTP/2 by its preface.
 type listener struct {
 	net.Listener
 	strangers *connlimit.Limiter
-	backlogs  *atomic.Int64
+	tls       *tls.Config // nil without TLS
+	trusted   cli.TrustedProxies
 }
 
 // Accept implements net.Listener.
 func (l listener) Accept() (net.Conn, error) {
-	c, err := l.Listener.Accept()
+	accepted, err := l.Listener.Accept()
 	if err != nil {
 		return nil, err
 	}
-	backlog := newBacklog(l.backlogs)
-	place := l.strangers.Enter(connlimit.Source(c.RemoteAddr().String()), func() { _ = c.Close(); backlog.close() })
-	return &conn{Conn: forward.NewConn(c, func() { place.Leave(); backlog.close() }), place: place, backlog: backlog}, nil
+	place := l.strangers.Accept(accepted).Place
+	socket := forward.NewConn(accepted, place.Leave)
+	peer, _ := netip.ParseAddrPort(accepted.RemoteAddr().String()) // that of a TCP connection
+	c := &conn{socket: socket, secure: l.tls != nil, shared: l.trusted.Contains(peer.Addr()), place: place}
+	c.Conn, c.window = socket, narrowConnection
+	if c.secure {
+		c.Conn = tls.Server(socket, l.tls)
+	}
+	if c.shared {
+		c.window = sharedConnection
+	}
+	return c, nil
 }
 
 // conn counts as a stranger's connection until a caller has been admitted on it.
 type conn struct {
-	*forward.Conn
+	windowConn
+	socket    *forward.Conn // below TLS
+	secure    bool
+	shared    bool // it comes from a trusted proxy
 	place     *connlimit.Place
-	backlog   *backlog
 	hasCaller atomic.Bool
 }
 
 // Read implements net.Conn.
 func (c *conn) Read(p []byte) (int, error) {
-	c.backlog.awaitRoom(&c.hasCaller)
-	n, err := c.Conn.Read(p)
-	c.backlog.add(n)
+	n, err := c.windowConn.Read(p)
+	if e, ok := errors.AsType[tls.RecordHeaderError](err); ok && e.Conn != nil && unicode.IsUpper(rune(e.RecordHeader[0])) {
+		_, _ = io.WriteString(e.Conn, "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n") // as net/http does
+		_ = e.Conn.Close()
+	}
 	return n, err
 }
+
+// CloseWrite passes on a half-close.
+func (c *conn) CloseWrite() error { return c.Conn.(interface{ CloseWrite() error }).CloseWrite() }
+
+// NetConn lets the Guard reset a hijacked connection.
+func (c *conn) NetConn() net.Conn { return c.socket }
 
 // followCertificate loads a certificate, and loads it again whenever one of its files changes.
 func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.Logger) (config *tls.Config, stop func(), err error) {
@@ -111,6 +129,9 @@ func followCertificate(on machine.Machine, certFile, keyFile string, log *slog.L
 		}
 	}
 	certificates, keys := localfile.Follow(on, certFile, log, reload), localfile.Follow(on, keyFile, log, reload)
-	config = &tls.Config{GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current.Load(), nil }}
+	config = &tls.Config{
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current.Load(), nil },
+		NextProtos:     []string{"h2", "http/1.1"},
+	}
 	return config, func() { certificates.Close(); keys.Close() }, nil
 }

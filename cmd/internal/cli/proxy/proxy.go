@@ -75,7 +75,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 			if o.ports, err = parsePorts(args, to); err != nil {
 				return err
 			}
-			p.TuneCollector()
+			p.TuneCollector(cli.ForwarderCollector)
 			return run(cmd.Context(), p, o)
 		},
 	}

@@ -60,7 +60,7 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 			if err != nil {
 				return err
 			}
-			p.TuneCollector()
+			p.TuneCollector(nodeCollector)
 			return runNode(cmd.Context(), options)
 		},
 	}
@@ -70,6 +70,10 @@ the file that ELASTIC_PASSWORD_FILE names. Without either, it is random.`,
 	cmd.Flags().StringVar(&o.joinFile, "join-file", "", "join a cluster with the token in this `file`, - for stdin")
 	return cmd
 }
+
+// nodeCollector lets the heap grow by a third. If it could double, a node with a million tokens would need far more
+// memory.
+var nodeCollector = cli.Collector{Percent: 33, Ballast: 48 << 20}
 
 func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 	if o.join != "" && o.joinFile != "" || o.bootstrap && (o.join != "" || o.joinFile != "") {
