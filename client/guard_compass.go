@@ -15,12 +15,13 @@ const (
 	nearby = 5 * time.Millisecond
 	// A handshake and a request that take longer than farthest show that a node is busy, rather than distant.
 	farthest = time.Second
-	// unmeasured is the distance of a node that counts as nearby until the guard knows better, and unready that of
-	// one that was not ready to be measured.
-	unmeasured, unready = -1, time.Hour
+	// unmeasured is the distance of a node that counts as nearby until the guard knows better.
+	unmeasured = -1
+	// unready is the distance of a node that was not ready when the guard tried to measure it.
+	unready = time.Hour
 	// A node gets at most firstSamples requests before a session, and maxSamples in a survey.
 	firstSamples, maxSamples = 3, 8
-	// remeasureAfter is the least time until a guard measures its node again, if that was too busy to be measured.
+	// remeasureAfter is the shortest interval of a guard whose node was too busy to be measured.
 	remeasureAfter = 20 * time.Second
 	// The time between two surveys doubles from firstSurvey to lastSurvey.
 	firstSurvey = 2 * time.Second
@@ -82,7 +83,7 @@ func (c *compass) choose(ctx context.Context, failed []int) int {
 		case len(nodes) == 1 || measured[best] || c.lost:
 			return best
 		case !c.knows(best):
-			if measured[best] = true; !c.measure(ctx, c.lender, best, firstSamples) {
+			if measured[best] = true; !c.measure(ctx, c.lender, best, firstSamples, farthest) {
 				passed = append(passed, best)
 			}
 		case c.responds(ctx, best):
@@ -140,7 +141,7 @@ func (c *compass) survey(ctx context.Context, nodes []int) (ready []bool) {
 		measuring.Add(1)
 		go func() {
 			defer measuring.Done()
-			ready[node] = c.measure(ctx, c.surveyor, node, maxSamples)
+			ready[node] = c.measure(ctx, c.surveyor, node, maxSamples, exchangeTimeout)
 		}()
 	}
 	measuring.Wait()
@@ -149,7 +150,7 @@ func (c *compass) survey(ctx context.Context, nodes []int) (ready []bool) {
 
 // measure reports whether a node is ready. A long round trip counts as its distance only if another one agrees
 // with it. Those of a busy node vary, and guards that left it would make the next node busy.
-func (c *compass) measure(ctx context.Context, via *Client, node, samples int) (ready bool) {
+func (c *compass) measure(ctx context.Context, via *Client, node, samples int, giveUpAt time.Duration) (ready bool) {
 	var trips []time.Duration
 	for range samples {
 		trip, ok := c.roundTrip(ctx, via, node)
@@ -165,7 +166,7 @@ func (c *compass) measure(ctx context.Context, via *Client, node, samples int) (
 		} else {
 			c.distances[node] = unmeasured
 		}
-		if c.knows(node) && c.distances[node] <= nearby || via == c.lender && trip > farthest {
+		if c.knows(node) && c.distances[node] <= nearby || trip > giveUpAt {
 			break
 		}
 	}

@@ -30,6 +30,7 @@ type framed struct {
 
 func (g guardPorts) dialFramed() *framed {
 	w := g.dial()
+	_ = w.SetDeadline(time.Time{})
 	f := &framed{Framer: http2.NewFramer(w, w.in), t: g.t, wire: w, connection: 65535}
 	f.ReadMetaHeaders = hpack.NewDecoder(4096, nil)
 	_, _ = io.WriteString(w, http2.ClientPreface)
@@ -130,8 +131,8 @@ func TestAnUnauthenticatedClientCannotSendMoreThanItsWindow(t *testing.T) {
 			testkit.Virtual(t, func(t *testing.T) {
 				f := newShop(t).guard().dialFramed()
 				f.post("/", headers...)
-				f.send(256 << 10)
-				f.wantWindows(64<<10, 0)
+				f.send(64 << 10)
+				f.wantWindows(64<<10, 192<<10)
 
 				if f.send(16 << 10); f.settle() {
 					t.Error("the connection is still open")
@@ -139,6 +140,40 @@ func TestAnUnauthenticatedClientCannotSendMoreThanItsWindow(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnUnauthenticatedClientCannotExceedTheWindowOfItsConnection(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newShop(t).guard().dialFramed()
+		for range 4 {
+			f.post("/")
+			f.send(64 << 10)
+		}
+		f.post("/")
+		f.wantWindows(64<<10, 0)
+
+		if f.send(16 << 10); f.settle() {
+			t.Error("the connection is still open")
+		}
+	})
+}
+
+func TestAnUnauthenticatedClientCannotKeepManyMalformedRequestsOpen(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		f := newShop(t).guard().dialFramed()
+		for range 20 {
+			f.post("/public/echo")
+		}
+		for range 4 {
+			f.post("/", "te", "gzip")
+		}
+		f.wantWindows(64<<10, 256<<10)
+
+		f.post("/", "te", "gzip")
+		testkit.Eventually(t, "the end of the connection", func() bool { return !f.settle() })
+	})
 }
 
 // The large headers and bodies of the responses reach the connection in pieces, between which no frame may be added.

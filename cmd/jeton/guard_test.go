@@ -524,5 +524,15 @@ func TestAGuardServesTLSAndFollowsItsCertificate(t *testing.T) {
 		}
 		second := issue()
 		testkit.Eventually(t, "the new certificate", func() error { return second(url) })
+
+		secure := tls.Client(g.dial().Conn, &tls.Config{InsecureSkipVerify: true}) // the certificate was checked above
+		socket := wire{secure, bufio.NewReader(secure)}
+		socket.ask(t, "GET /", s.web, "Connection: Upgrade\nUpgrade: websocket\n")
+		open := stream{out: socket, in: socket.in}
+		if !open.echoes() {
+			t.Fatal("a WebSocket does not work")
+		}
+		s.jeton("token", "revoke", "shop/web/a")
+		testkit.Eventually(t, "the end of the revoked WebSocket", func() bool { return !open.echoes() })
 	})
 }

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxStreams is high, because a gRPC client keeps one connection, and queues further calls without a word.
-	maxStreams = 10_000
+	// MaxStreams is high, because a gRPC client keeps one connection, and queues further calls without a word.
+	MaxStreams = 10_000
 	// callerIdleTimeout must outlast that of a load balancer in front, which would otherwise send requests
 	// into connections that are being closed. Google's keep theirs for ten minutes.
 	callerIdleTimeout = time.Hour
@@ -37,13 +37,13 @@ func NewServer(handler http.Handler, log *slog.Logger) *http.Server {
 		ReadHeaderTimeout: 10 * time.Second,
 		IdleTimeout:       callerIdleTimeout,
 		MaxHeaderBytes:    32 << 10,
-		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: maxStreams, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerStream: 64 << 10},
+		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: MaxStreams, MaxReadFrameSize: 16 << 10, MaxReceiveBufferPerStream: 64 << 10},
 		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelDebug), // strangers cause these
 	}
 }
 
-// Widen lets a server receive WideWindow on each stream. As by default, it takes 16 streams that nobody reads to
-// stop the others of their connection.
+// Widen lets a server receive WideWindow on each stream. The connection's window holds 16 of them, so that one
+// stalled stream does not block the others.
 func Widen(server *http.Server) {
 	server.HTTP2.MaxReceiveBufferPerStream, server.HTTP2.MaxReceiveBufferPerConnection = WideWindow, 16*WideWindow
 }

@@ -17,7 +17,6 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/renewal"
-	"jeton/cmd/internal/forward"
 )
 
 const (
@@ -69,7 +68,6 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	go g.reopenLog(ctx, hangups, accessLog)
 	g.entrance = newEntrance(g.guard, o.trusted, accessLog)
 	server, scheme := newServer(g.entrance, g.log), "http://"
-	forward.Widen(server)
 	if o.tlsCert != "" {
 		var stop func()
 		if server.TLSConfig, stop, err = followCertificate(p.Machine, o.tlsCert, o.tlsKey, g.log); err != nil {

@@ -33,7 +33,13 @@ const (
 type connKey struct{}
 
 func newServer(handler http.Handler, log *slog.Logger) *http.Server {
-	server := forward.NewServer(handler, log)
+	server := forward.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.ProtoMajor > 1 {
+			r.Context().Value(connKey{}).(*conn).handled()
+		}
+		handler.ServeHTTP(w, r)
+	}), log)
+	forward.Widen(server) // each conn narrows the windows again, until it has a caller
 	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(client.ConnContext(ctx, c.(*conn).socket), connKey{}, c)
 	}
@@ -69,12 +75,12 @@ func (l listener) Accept() (net.Conn, error) {
 	socket := forward.NewConn(accepted, place.Leave)
 	peer, _ := netip.ParseAddrPort(accepted.RemoteAddr().String()) // that of a TCP connection
 	c := &conn{socket: socket, secure: l.tls != nil, shared: l.trusted.Contains(peer.Addr()), place: place}
-	c.Conn, c.window = socket, narrowConnection
+	c.Conn, c.window, c.unhandled = socket, narrowConnectionWindow, make(chan struct{}, maxUnhandled)
 	if c.secure {
 		c.Conn = tls.Server(socket, l.tls)
 	}
 	if c.shared {
-		c.window = sharedConnection
+		c.window, c.unhandled = sharedConnectionWindow, nil
 	}
 	return c, nil
 }
