@@ -7,7 +7,7 @@ import "runtime/debug"
 type Collector struct{ Percent, Ballast int }
 
 // ForwarderCollector is for guards and proxies.
-var ForwarderCollector = Collector{Percent: 100, Ballast: 12 << 20}
+var ForwarderCollector = Collector{Percent: 100, Ballast: 8 << 20}
 
 // ballast counts as heap, but uses no physical memory, because nobody writes to it.
 var ballast []byte
