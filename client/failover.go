@@ -125,7 +125,7 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 		case <-hedge:
 			hedge = start()
 		case a := <-results:
-			c.remember(a)
+			c.remember(a, started > 1)
 			switch {
 			case a.err == nil:
 				a.resp.Body, cancels[a.node] = &cancelingBody{a.resp.Body, cancels[a.node]}, nil
@@ -142,13 +142,16 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 	return nil, failures.compact()
 }
 
-// remember prefers a node that has responded to one that has not.
-func (c *Client) remember(a attempt) {
+// remember prefers a node that has responded to one that has not. A request that has needed only its first node
+// changes no preference, because a Guard may have moved to another node meanwhile.
+func (c *Client) remember(a attempt, failedOver bool) {
 	if responded := new(*Error); a.err != nil && !errors.As(a.err, responded) {
 		c.heard.Store(nil)
 		return
 	}
-	c.current.Store(int32(a.node))
+	if failedOver {
+		c.current.Store(int32(a.node))
+	}
 	if now := time.Now(); a.next {
 		c.heard.Store(nil)
 	} else {

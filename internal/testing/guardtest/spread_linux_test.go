@@ -2,6 +2,7 @@ package guardtest
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -220,6 +221,44 @@ func TestABetterNodeCostsNoGuardItsOutageTime(t *testing.T) {
 		g.awaitOutage()
 		g.wantStatus(http.StatusOK, "/", hourly)
 		open.StaysOpen(t, SeveralRechecks)
+	})
+}
+
+// A busy guard always has such checks. If they drew it back, it would ask a node that lends it nothing.
+func TestALateCheckDoesNotDrawAGuardBackToItsPreviousNode(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 3, admitsEveryAccount)
+		var left atomic.Value // the node that no longer renews the lease
+		held, moved := make(chan struct{}, len(c.Nodes)), make(chan struct{})
+		transport := testkit.Transport(t)
+		urls := []string{c.Nodes[0].URL(), c.Nodes[1].URL(), c.Nodes[2].URL()}
+		g := startGuardWith(t, c, guardedName, client.Config{URL: strings.Join(urls, ","), Transport: roundTripper(func(r *http.Request) (*http.Response, error) {
+			response, err := transport.RoundTrip(r)
+			if r.Header.Get("X-Forwarded-Uri") == "/late" {
+				held <- struct{}{}
+				<-moved
+			} else if err == nil && r.Method == http.MethodPost && left.Load() == "http://"+r.URL.Host {
+				_ = response.Body.Close()
+				return nil, errors.New("the connection was reset")
+			}
+			return response, err
+		})})
+		g.awaitLease()
+		previous := g.Status().Node
+		left.Store(previous)
+		time.Sleep(time.Second) // the node is about to respond to the renewal
+		var late sync.WaitGroup
+		late.Go(func() { g.wantStatus(http.StatusOK, "/late", web) })
+		<-held
+		g.await("a lease from another node", func(s client.GuardStatus) bool { return s.Lease && s.Node != previous })
+		close(moved)
+		late.Wait()
+
+		g.wantStatus(http.StatusOK, "/", web)
+		if cached := g.Status().Cached; cached != 1 {
+			t.Errorf("the guard knows %d callers", cached)
+		}
 	})
 }
 
