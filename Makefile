@@ -224,7 +224,7 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 # ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
 # LOAD='-only guards -guard-profile guard.pprof' also writes a CPU profile of a Guard.
-# nginx, HAProxy and Caddy come from the system's packages.
+# nginx, HAProxy, Caddy and wrk come from the system's packages.
 load: build ## three nodes behind real gateways, beside their limits and peers: rates, memory, restarts, failover
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)
 	CGO_ENABLED=0 $(GO) build -trimpath -tags norawconn -o bin/jeton-norawconn ./cmd/jeton
