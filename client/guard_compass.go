@@ -32,7 +32,7 @@ const (
 // follows it among those that are equally near. So guards spread without knowing of each other, and a node that
 // returns gets its own guards back. Only one goroutine uses a compass at a time.
 //
-// A handshake costs a node as much as ten seconds of renewals, and many guards may start together. So a guard
+// A handshake costs a node as much as seconds of renewals, and many guards may start together. So a guard
 // whose first node is nearby connects to no other.
 type compass struct {
 	lender   *Client // its connection to the chosen node will serve the session

@@ -30,7 +30,7 @@ func (p *Program) ServerLogger(level slog.Level, format string) *slog.Logger {
 }
 
 // RequestLogger is ServerLogger for a line of JSON about each request. It lets lines gather for a moment, because
-// a system call for each would take a sixth of a busy server's time.
+// a system call for each would slow a busy server down.
 func (p *Program) RequestLogger() *slog.Logger {
 	return p.unblockedLogger(slog.LevelInfo, "json", 10*time.Millisecond)
 }
