@@ -42,8 +42,15 @@ func (b *tab) do(steps ...chromedp.Action[chromedp.Void]) {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b.ctx, nodetest.Patience)
 	defer cancel()
-	if err := chromedp.Do(ctx, steps...); err != nil {
-		b.t.Fatalf("%v, on a page with this text:\n%s", err, b.text())
+	for _, step := range steps {
+		err := chromedp.Do(ctx, step)
+		// A click returns before its page has loaded, so the next step may look for its element in the previous one.
+		for err != nil && strings.Contains(err.Error(), "node with given id") && ctx.Err() == nil {
+			err = chromedp.Do(ctx, step)
+		}
+		if err != nil {
+			b.t.Fatalf("%v, on a page with this text:\n%s", err, b.text())
+		}
 	}
 }
 
