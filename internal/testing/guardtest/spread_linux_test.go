@@ -74,6 +74,7 @@ func TestGuardsSpreadOverTheNodesAndReturnToOneThatHasRestarted(t *testing.T) {
 
 func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 3, admitsEveryAccount)
 		distant := c.Nodes[0].URL()
@@ -88,6 +89,7 @@ func TestGuardsAvoidADistantNodeAlsoIfItIsListedFirst(t *testing.T) {
 
 func TestGuardsThatNeverMoveAvoidADistantNodeFromTheStart(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c, _ := withService(t, 3, outlastsAnHour)
 		guards := startGuards(t, c, network(t, func(node string, _ *http.Request) {
@@ -122,6 +124,7 @@ func (c *contacts) count() int {
 // Each further node would cost a handshake, and nodes are busiest when many guards start together.
 func TestAGuardConnectsToOnlyOneNodeUnlessThatIsDistant(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	for name, delays := range map[string][]time.Duration{
 		"an idle node":                         nil,
 		"a busy node":                          {600 * time.Millisecond, 300 * time.Millisecond, 150 * time.Millisecond},
@@ -227,6 +230,7 @@ func TestABetterNodeCostsNoGuardItsOutageTime(t *testing.T) {
 // A busy guard always has such checks. If they drew it back, it would ask a node that lends it nothing.
 func TestALateCheckDoesNotDrawAGuardBackToItsPreviousNode(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c, web := withService(t, 3, admitsEveryAccount)
 		var left atomic.Value // the node that no longer renews the lease
@@ -265,6 +269,7 @@ func TestALateCheckDoesNotDrawAGuardBackToItsPreviousNode(t *testing.T) {
 // That happens to all guards of a node when those of a failed node arrive.
 func TestAGuardKeepsItsSessionIfOneRenewalOutlastsItsLease(t *testing.T) {
 	t.Parallel()
+	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c, web := withService(t, 1, admitsEveryAccount)
 		var late atomic.Bool
