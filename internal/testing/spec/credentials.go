@@ -220,6 +220,9 @@ func (s *State) Deadlines(c Credential) []time.Time {
 
 // Identifies reports whether a credential is good for anything.
 func (s *State) Identifies(c Credential, now time.Time) bool {
+	if text, is := c.(EnrollmentString); is {
+		return s.Clone().Enroll(text, 0, now)
+	}
 	if refresh, is := c.(RefreshToken); is {
 		_, works := s.Clone().Refresh(refresh, 0, now)
 		return works

@@ -37,6 +37,7 @@ func (s *State) Restore(backup *State) {
 	}
 	s.People = inBoth(present.People, backup.People)
 	s.keepOffboarded(present, backup)
+	s.keepStrings(present)
 }
 
 // BringBack restores everything as it was, except for the people who are known or disabled. So does the first
@@ -61,6 +62,7 @@ func (s *State) BringBack(backup *State) {
 		}
 	}
 	s.keepOffboarded(&present, backup)
+	s.keepStrings(&present)
 }
 
 // keepOffboarded disables the people who are disabled in one of the states, and remembers the deleted ones.

@@ -6,7 +6,7 @@
 //   - state.go: what a cluster knows.
 //   - credentials.go: whom each kind of credential identifies.
 //   - access.go: who passes the API, a gateway's requirement and a service's rules.
-//   - changes.go, tokens.go and restore.go: what each operation does, or that it is refused.
+//   - changes.go, tokens.go, enrollment.go and restore.go: what each operation does, or that it is refused.
 //   - history.go and warnings.go: what may be seen while nodes and guards fail.
 //
 // The drivers in cmd/internal/story/soak compare the product with it.
@@ -32,7 +32,8 @@ type State struct {
 	Services map[string]Service
 
 	Tokens      map[Name]Token
-	Imported    map[ID]bool // every key that was ever imported
+	Strings     map[Name]Value // for enrollments; no backup has them
+	Imported    map[ID]bool    // every key that was ever imported
 	MaxLifetime time.Duration
 	Restored    time.Time // when a backup last was
 
@@ -74,6 +75,7 @@ type Token struct {
 	Value, Old Value
 	Only       Narrowing
 	Lifetime   time.Duration // of each value, if the token is renewable
+	Awaited    bool          // nobody has the value until a machine enrolls
 }
 
 // Value is a secret with its end. The zero time is never.
@@ -141,6 +143,7 @@ func (s *State) Clone() *State {
 	c.Tokens, c.Imported, c.Grants = copyOf(s.Tokens), copyOf(s.Imported), copyOf(s.Grants)
 	c.Trusts, c.UsedJWTs, c.Files = copyOf(s.Trusts), copyOf(s.UsedJWTs), copyOf(s.Files)
 	c.Users, c.People, c.Mappings = copyOf(s.Users), copyOf(s.People), copyOf(s.Mappings)
+	c.Strings = copyOf(s.Strings)
 	return &c
 }
 

@@ -17,6 +17,7 @@ type TokenOptions struct {
 	Expires, Grace time.Duration
 	Only           Narrowing
 	Renewable      bool
+	EnrollWithin   time.Duration // 0 without --enroll
 }
 
 // end returns when a new value expires, and false if the cluster does not allow that.
@@ -29,6 +30,7 @@ func (s *State) end(expires time.Duration, now time.Time) (time.Time, bool) {
 
 // CreateToken needs an account, and a name that is free. A renewable token must expire.
 func (s *State) CreateToken(name Name, id ID, o TokenOptions, now time.Time) bool {
+	o = s.enrolling(o, 0)
 	until, allowed := s.end(o.Expires, now)
 	if !has(s.Accounts, name.Account) || has(s.Tokens, name) || !allowed || o.Renewable && until.IsZero() {
 		return false
@@ -37,7 +39,7 @@ func (s *State) CreateToken(name Name, id ID, o TokenOptions, now time.Time) boo
 	if o.Renewable {
 		t.Lifetime = until.Sub(now)
 	}
-	s.Tokens[name] = t
+	s.setValue(name, t, o, now)
 	return true
 }
 
@@ -66,8 +68,10 @@ func (s *State) TokenOf(c Secret) (Name, bool) {
 }
 
 // RotateToken gives a token a new value. The old one works for the grace period, and never beyond the end of either.
+// While a token awaits its enrollment, its old value is the one from before that.
 func (s *State) RotateToken(name Name, id ID, o TokenOptions, now time.Time) bool {
 	t, exists := s.Tokens[name]
+	o = s.enrolling(o, t.Lifetime)
 	if !t.Value.worksAt(now) && s.MaxLifetime > 0 {
 		o.Expires = min(o.Expires, s.MaxLifetime)
 	}
@@ -82,7 +86,10 @@ func (s *State) RotateToken(name Name, id ID, o TokenOptions, now time.Time) boo
 	if !exists || !has(s.Accounts, name.Account) || !allowed || !(Value{id, until}).worksAt(now) {
 		return false
 	}
-	if t.Lifetime > 0 {
+	if t.Awaited {
+		t.Value = t.Old
+	}
+	if t.Lifetime > 0 || o.Renewable {
 		t.Lifetime = until.Sub(now)
 		o.Grace = min(o.Grace, t.Lifetime/2)
 	}
@@ -90,7 +97,7 @@ func (s *State) RotateToken(name Name, id ID, o TokenOptions, now time.Time) boo
 	if !t.Old.worksAt(now) {
 		t.Old = Value{}
 	}
-	s.Tokens[name] = t
+	s.setValue(name, t, o, now)
 	return true
 }
 
