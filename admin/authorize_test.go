@@ -187,6 +187,7 @@ var withoutIdentity = map[string]string{
 	"Freshness":            "/readyz is open, and this names nobody",
 	"Resilience":           "/readyz is open, and this names nobody",
 	"VoterStatus":          "/readyz is open; names of nodes only, asked for once in a second",
+	"CACertificates":       "a certificate is public",
 	"LoginInfo":            "a command asks before it sends its token, and this names nobody",
 	"Topics":               "other nodes ask, over mutual TLS",
 	"BootstrapCluster":     "the node itself, before there is a user",

@@ -83,6 +83,16 @@ func (s *Service) CAStatus(ctx context.Context, who security.Identity) (CAStatus
 	return status, nil
 }
 
+// CACertificates returns the PEM of CAStatus.Certificates. It takes no identity: a certificate is public, and a
+// machine must follow a rotation even while its token is refused. It needs a recent round with the leader, because
+// the machine would drop a next CA that a partitioned node does not know.
+func (s *Service) CACertificates(ctx context.Context) (string, error) {
+	if err := s.security.Ready(ctx); err != nil {
+		return "", err
+	}
+	return s.state.Current().TrustedCAs(), nil
+}
+
 func (c *CAStatus) add(role, certificate string) {
 	c.Certificates = append(c.Certificates, certificate...)
 	ca := CA{Role: role}

@@ -66,6 +66,12 @@ func (c *Client) CA(ctx context.Context) (CA, error) {
 	return fetch[CA](ctx, c, http.MethodGet, "/_jeton/ca", nil)
 }
 
+// CACertificates returns the certificates of [Client.CA] in PEM. It needs no credentials.
+func (c *Client) CACertificates(ctx context.Context) (string, error) {
+	ca, err := fetch[CA](ctx, c, http.MethodGet, "/_jeton/ca/certificate", nil)
+	return ca.Certificates, err
+}
+
 // PrepareCA makes the nodes trust a new CA, and leaves the rest to [Client.RotateCA].
 func (c *Client) PrepareCA(ctx context.Context) error {
 	return c.change(ctx, http.MethodPost, "/_jeton/ca/_rotate", map[string]bool{"prepare": true})

@@ -179,8 +179,11 @@ type LeftBehind struct {
 // LeftCredential is a service token whose value somebody was given, or another record that they have
 // created or changed, directly or with such a credential.
 type LeftCredential struct {
-	Kind string `json:"kind"` // service_token, trust, user, join_token, issuer, role_mapping, service or account
+	Kind string `json:"kind"` // service_token, enrolled_token, trust, user, join_token, issuer, role_mapping, service or account
 	Name string `json:"name"`
+	// EnrolledAt, in Unix milliseconds, and EnrolledFrom are zero until a machine has enrolled. Note repeats them.
+	EnrolledAt   int64  `json:"enrolled_at,omitempty"`
+	EnrolledFrom string `json:"enrolled_from,omitempty"`
 	// Through is the credential with which they may have written it, such as "user bob". Note repeats it.
 	Through string `json:"through,omitempty"`
 	Note    string `json:"note,omitempty"`

@@ -38,6 +38,8 @@ type Token struct {
 	Renewable, RenewalOverdue bool
 	// SecondHolder is zero unless two holders have tried to renew it since its last rotation.
 	SecondHolder SecondHolder
+	// Enrollment is zero unless it was created or last rotated with EnrollWithin.
+	Enrollment Enrollment
 
 	// GivenTo was given the current value, by creating or rotating the token, and PreviousGivenTo the one in
 	// its grace period. Each is zero if Jeton did not record that yet.
@@ -50,6 +52,14 @@ type SecondHolder struct {
 	RenewedFrom, RefusedFrom string // addresses
 }
 
+// Enrollment says whether a machine has chosen a token's value with "jeton enroll".
+type Enrollment struct {
+	Awaited  bool      // none has yet
+	EnrollBy time.Time // when the unused string expires; zero if the cluster no longer has it
+	Time     time.Time
+	Address  string // of the machine
+}
+
 // An IssuedToken is a token that was just created or rotated.
 type IssuedToken struct {
 	Name          string
@@ -57,6 +67,8 @@ type IssuedToken struct {
 	Expires       time.Time
 	PreviousUntil time.Time // until when the value before a rotation works
 	Renewable     bool
+	// EnrollBy is set if Value is an enrollment string, which expires then.
+	EnrollBy time.Time
 
 	// RevokedOldest is true if the rotation cut short the grace period of an earlier one.
 	RevokedOldest bool
@@ -76,6 +88,9 @@ type TokenOptions struct {
 	Metadata json.RawMessage
 	// Renewable lets the token replace itself, as "jeton token renew" does. It must then expire.
 	Renewable bool
+	// EnrollWithin, if set, asks for a string for "jeton enroll" that is valid for so long, in place of the
+	// value. The token is then renewable, and lives for 30 days by default.
+	EnrollWithin time.Duration
 }
 
 // RotateOptions are the optional settings of a rotation.
@@ -88,6 +103,8 @@ type RotateOptions struct {
 	Lifetime time.Duration
 	// Renewable, if not nil, changes whether the token is renewable.
 	Renewable *bool
+	// EnrollWithin is as in TokenOptions.
+	EnrollWithin time.Duration
 }
 
 // NoGrace, as [RotateOptions.Grace], revokes the old value at once.
@@ -117,6 +134,12 @@ type wireToken struct {
 		RenewedFrom string `json:"renewed_from"`
 		RefusedFrom string `json:"refused_from"`
 	} `json:"second_holder"`
+	Enrollment struct {
+		Awaited  bool
+		EnrollBy millis `json:"enroll_by"`
+		Time     millis
+		Address  string
+	}
 
 	GivenTo         wireCreator `json:"given_to"`
 	PreviousGivenTo wireCreator `json:"previous_secret_given_to"`
@@ -128,6 +151,7 @@ func (w wireToken) token(account, name string) Token {
 		Created: w.Creation.time(), Expires: w.Expiration.time(), LastUsed: w.LastUsed.time(), PreviousUntil: w.PreviousUntil.time(),
 		PreviousLastUsed: w.PreviousLastUsed.time(), PreviousInUse: w.PreviousInUse, ExpiredInUse: w.ExpiredInUse, Renewable: w.Renewable, RenewalOverdue: w.RenewalOverdue,
 		SecondHolder: SecondHolder{w.SecondHolder.Time.time(), w.SecondHolder.RenewedFrom, w.SecondHolder.RefusedFrom},
+		Enrollment:   Enrollment{w.Enrollment.Awaited, w.Enrollment.EnrollBy.time(), w.Enrollment.Time.time(), w.Enrollment.Address},
 		GivenTo:      w.GivenTo.author(), PreviousGivenTo: w.PreviousGivenTo.author(),
 	}
 }
@@ -138,6 +162,7 @@ type issueRequest struct {
 	Roles      []string        `json:"roles,omitzero"`
 	Metadata   json.RawMessage `json:"metadata,omitempty"`
 	Renewable  *bool           `json:"renewable,omitzero"`
+	Enroll     string          `json:"enroll_within,omitzero"`
 }
 
 type issueResponse struct {
@@ -146,6 +171,7 @@ type issueResponse struct {
 		Value      Secret
 		Expiration millis
 		Renewable  bool
+		EnrollBy   millis `json:"enroll_by"`
 	}
 	PreviousUntil millis `json:"previous_secret_valid_until"`
 	Revoked       *struct {
@@ -180,7 +206,7 @@ func (c *Client) CreateToken(ctx context.Context, account, name string, o TokenO
 	if o.Renewable {
 		body.Renewable = &o.Renewable
 	}
-	token, err := c.issue(ctx, path, o.Lifetime, body)
+	token, err := c.issue(ctx, path, o.Lifetime, o.EnrollWithin, body)
 	return token, reworded(err, ErrExists, "token "+account+"/"+name+" already exists; rotate it to get a new value, with a Lifetime if it has expired")
 }
 
@@ -198,18 +224,21 @@ func (c *Client) RotateToken(ctx context.Context, account, name string, o Rotate
 	case o.Grace > 0:
 		body.Grace = timeValue(o.Grace)
 	}
-	return c.issue(ctx, path+"/_rotate", o.Lifetime, body)
+	return c.issue(ctx, path+"/_rotate", o.Lifetime, o.EnrollWithin, body)
 }
 
-func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration, body issueRequest) (IssuedToken, error) {
+func (c *Client) issue(ctx context.Context, path string, lifetime, enrollWithin time.Duration, body issueRequest) (IssuedToken, error) {
 	switch {
 	case lifetime < 0:
 		return IssuedToken{}, invalidf("a token's lifetime must not be negative")
 	case lifetime > 0:
 		body.Expiration = timeValue(lifetime)
 	}
+	if enrollWithin != 0 {
+		body.Enroll = timeValue(enrollWithin)
+	}
 	var options any // Elasticsearch's form of the request has no body
-	if body.Expiration != "" || body.Grace != "" || body.Roles != nil || len(body.Metadata) > 0 || body.Renewable != nil {
+	if body.Expiration != "" || body.Grace != "" || body.Roles != nil || len(body.Metadata) > 0 || body.Renewable != nil || body.Enroll != "" {
 		options = body
 	}
 	var r issueResponse
@@ -217,6 +246,7 @@ func (c *Client) issue(ctx context.Context, path string, lifetime time.Duration,
 		return IssuedToken{}, err
 	}
 	issued := IssuedToken{Name: r.Token.Name, Value: r.Token.Value, Expires: r.Token.Expiration.time(), PreviousUntil: r.PreviousUntil.time(), Renewable: r.Token.Renewable}
+	issued.EnrollBy = r.Token.EnrollBy.time()
 	if r.Revoked != nil {
 		issued.RevokedOldest, issued.OldestLastUsed = true, r.Revoked.LastUsed.time()
 	}

@@ -67,6 +67,8 @@ func (c *console) mayRevoke(r *request, f token.Finding) bool {
 		return ofAccount
 	case token.KindAccess, token.KindRefresh, token.KindSession:
 		return ofAccount || r.may(account.ActionInvalidateToken)
+	case token.KindEnrollment:
+		return f.Advice == "" && ofAccount
 	case token.KindJoin:
 		return f.Advice == "" && r.may(account.ActionCreateJoinToken)
 	case token.KindFile, token.KindJWT:

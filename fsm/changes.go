@@ -96,6 +96,7 @@ func (s *State) unexamined() State {
 	rest.index, rest.users, rest.privileges, rest.members, rest.joinTokens = 0, nil, nil, nil, nil
 	rest.byOwner, rest.replacementPairs, rest.usedJWTs, rest.calls, rest.callBatches, rest.stage = nil, nil, nil, nil, nil, nil
 	rest.tallies, rest.budget, rest.people = nil, budgetSetting{}, nil
+	rest.enrollments = nil
 	rest.lastRevocation, rest.outages, rest.guarded = 0, Outages{}, nil
 	return rest
 }

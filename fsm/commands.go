@@ -92,6 +92,8 @@ var commands = []command{
 
 	{"mark_guarded", FleetLevel, false, func() Command { return new(MarkGuarded) }},
 	{"forget_instance", FleetLevel, false, func() Command { return new(ForgetInstance) }},
+
+	{"enroll_service_token", EnrollmentLevel, false, func() Command { return new(EnrollServiceToken) }},
 }
 
 var (

@@ -5,7 +5,7 @@ package fsm
 // The second and third step name the one before them, so a command that is applied twice,
 // or too late, changes nothing.
 
-// BeginCARotation adds the next CA and drops all unused join tokens.
+// BeginCARotation adds the next CA and drops all unused join tokens and enrollment strings.
 type BeginCARotation struct {
 	CA          CA     `json:"ca"`
 	Fingerprint string `json:"fingerprint"` // of its certificate
@@ -26,6 +26,7 @@ func (c *BeginCARotation) apply(next *State) Code {
 	if next.ledByFirstRelease() {
 		return OK // it kept the join tokens, and its log may admit members by them
 	}
+	next.dropUnusedEnrollmentStrings()
 	// A new node could not use them after the switch, but a thief could.
 	for _, t := range all(next.joinTokens) {
 		if t.UsedBy == "" {

@@ -8,6 +8,8 @@ type CreateServiceToken struct {
 	// Roles, if not nil, are those that the account must still have. They are no part of
 	// the token. Only the first release wrote them, and the second cannot read them.
 	Roles []string `json:"roles,omitempty"`
+	// Enrollment is set if the token awaits one.
+	Enrollment *EnrollmentString `json:"enrollment,omitempty"`
 }
 
 func (c *CreateServiceToken) apply(next *State) Code {
@@ -24,6 +26,7 @@ func (c *CreateServiceToken) apply(next *State) Code {
 		return Incomplete // only ImportServiceTokens keeps such keys unique
 	}
 	next.addServiceToken(next.tracked(c.Token))
+	next.setEnrollmentString(&c.Token, c.Enrollment)
 	return OK
 }
 
@@ -45,7 +48,8 @@ func (c *DeleteServiceToken) apply(next *State) Code {
 }
 
 // RotateServiceToken gives a token a new secret. The previous one stays valid until
-// PreviousUntil; the one before that ends at once.
+// PreviousUntil; the one before that ends at once. Nobody has the secret of a token that awaits its
+// enrollment, so the one before takes its place.
 type RotateServiceToken struct {
 	Account       string    `json:"account"`
 	Name          string    `json:"name"`
@@ -59,6 +63,8 @@ type RotateServiceToken struct {
 	Lifetime int64 `json:"lifetime,omitempty"`
 	// GivenTo gets the new secret. It is zero if the proposer was below PeopleLevel.
 	GivenTo Creator `json:"given_to,omitzero"`
+	// Enrollment, with a Lifetime, makes the token await one.
+	Enrollment *EnrollmentString `json:"enrollment,omitempty"`
 
 	// With UserManaged, the account must still exist and have these Roles. Only the first
 	// release wrote the two fields, and the second cannot read them.
@@ -84,7 +90,7 @@ func (c *RotateServiceToken) apply(next *State) Code {
 	rotated.Hash, rotated.Previous, rotated.Renewal = c.Hash, nil, nil
 	rotated.GivenTo, rotated.Tracked = c.GivenTo, t.Tracked && c.GivenTo != Creator{}
 	if c.Lifetime != 0 {
-		rotated.Renewal = &Renewal{Lifetime: c.Lifetime}
+		rotated.Renewal = &Renewal{Lifetime: c.Lifetime, Enrollment: Enrollment{Awaited: c.Enrollment != nil}}
 	}
 	if c.PreviousUntil != 0 {
 		rotated.Previous = &PreviousSecret{Hash: t.Hash, Until: c.PreviousUntil, GivenTo: t.GivenTo}
@@ -95,8 +101,22 @@ func (c *RotateServiceToken) apply(next *State) Code {
 			rotated.Previous.Until = min(c.PreviousUntil, t.Expires)
 		}
 	}
+	if t.Enrollment().Awaited {
+		rotated.Previous = t.Previous.endingBy(c.PreviousUntil)
+	}
 	next.replaceSecrets(t, &rotated)
+	next.setEnrollmentString(t, c.Enrollment)
 	return OK
+}
+
+// endingBy returns the secret, which may be nil, with an end that is no later than until. That of 0 is at once.
+func (p *PreviousSecret) endingBy(until int64) *PreviousSecret {
+	if p == nil || until == 0 {
+		return nil
+	}
+	shortened := *p
+	shortened.Until = min(p.Until, until)
+	return &shortened
 }
 
 // NoteTokenUses records when one node last saw tokens being used.

@@ -33,7 +33,7 @@ func someOf[T any](one *rapid.Generator[T]) *rapid.Generator[[]T] {
 }
 
 func anyCommand() *rapid.Generator[Command] {
-	return rapid.OneOf(anyTokenCommand(), anyMemberCommand(), anyUserCommand(), anyRoleCommand(), anyOAuthCommand(), anySettingsCommand(), anyUpkeepCommand(), anyCACommand(), anyRestoreCommand(), anyRewind)
+	return rapid.OneOf(anyTokenCommand(), anyEnrollmentCommand, anyMemberCommand(), anyUserCommand(), anyRoleCommand(), anyOAuthCommand(), anySettingsCommand(), anyUpkeepCommand(), anyCACommand(), anyRestoreCommand(), anyRewind)
 }
 
 var anyRewind = rapid.Custom(func(t *rapid.T) Command {
@@ -85,6 +85,19 @@ func anyTokenCommand() *rapid.Generator[Command] {
 		}
 	})
 }
+
+var anyEnrollmentCommand = rapid.Custom(func(t *rapid.T) Command {
+	account, name, id, hash := anyAccount.Draw(t, "account"), anyName.Draw(t, "name"), anyID.Draw(t, "id"), anySecret.Draw(t, "hash")
+	issued := &EnrollmentString{Account: account, Name: name, Hash: anyPassword.Draw(t, "string"), Expires: anyTime.Draw(t, "expires")}
+	switch rapid.IntRange(0, 2).Draw(t, "command") {
+	case 0:
+		awaited := &Renewal{Lifetime: 5, Enrollment: Enrollment{Awaited: true}}
+		return &CreateServiceToken{Token: ServiceToken{Account: account, Name: name, ID: id, Hash: hash, Expires: 5, Renewal: awaited}, Enrollment: issued}
+	case 1:
+		return &RotateServiceToken{Account: account, Name: name, ID: id, Hash: hash, PreviousUntil: anyTime.Draw(t, "until"), Lifetime: 5, Enrollment: issued}
+	}
+	return &EnrollServiceToken{Account: account, Name: name, With: issued.Hash, Hash: hash, Now: 1 + anyTime.Draw(t, "now")}
+})
 
 func anyMemberCommand() *rapid.Generator[Command] {
 	joinToken := rapid.SampledFrom([]string{"jt0", "jt1", "jt2"})

@@ -89,7 +89,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 	"testdata/snapshot/v1-level9.txt":  goldenLevel9Snapshot,
 
 	"testdata/snapshot/v1-withdrawals.txt": goldenWithdrawalsSnapshot,
-	"testdata/snapshot/v1-fleet.txt":       goldenSnapshot,
+	"testdata/snapshot/v1-fleet.txt":       goldenFleetSnapshot,
+	"testdata/snapshot/v1-enrollment.txt":  goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

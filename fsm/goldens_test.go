@@ -225,6 +225,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenFleetSnapshot()
+	addEnrollment(golden)
+	return golden
+}
+
+func goldenFleetSnapshot() *snapshot {
 	golden := goldenWithdrawalsSnapshot()
 	addFleet(golden)
 	return golden

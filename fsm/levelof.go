@@ -22,14 +22,15 @@ func levelIf(set bool, level int) int {
 func levelOfFields(c Command) (level int) {
 	switch c := c.(type) {
 	case *CreateServiceToken:
-		return c.Token.level()
+		return max(c.Token.level(), levelIf(c.Enrollment != nil, EnrollmentLevel))
 	case *ImportServiceTokens:
 		for i := range c.Tokens {
 			level = max(level, c.Tokens[i].level())
 		}
 		return max(level, levelIf(c.Originals != nil, BudgetLevel))
 	case *RotateServiceToken:
-		return max(levelIf(c.Expires != nil, 3), levelIf(c.Lifetime != 0, renewalLevel), levelIf(c.GivenTo != Creator{}, PeopleLevel))
+		return max(levelIf(c.Expires != nil, 3), levelIf(c.Lifetime != 0, renewalLevel), levelIf(c.GivenTo != Creator{}, PeopleLevel),
+			levelIf(c.Enrollment != nil, EnrollmentLevel))
 	case *NoteTokenUses:
 		return max(levelIf(len(c.Trusts) > 0 || len(c.OldKeys) > 0, 3), levelIf(len(c.OldValues) > 0, OldValuesLevel))
 	case *CreateOAuthToken:
@@ -127,5 +128,6 @@ func (r Restorable) level() int {
 func (t *ServiceToken) level() int {
 	_, imported := t.ImportedSum()
 	namesRecipient := t.Tracked || t.GivenTo != Creator{} || t.Previous != nil && t.Previous.GivenTo != Creator{}
-	return max(levelIf(imported || t.Roles != nil, 3), levelIf(t.Renewal != nil, renewalLevel), levelIf(namesRecipient, PeopleLevel))
+	return max(levelIf(imported || t.Roles != nil, 3), levelIf(t.Renewal != nil, renewalLevel), levelIf(namesRecipient, PeopleLevel),
+		levelIf(t.Enrollment() != Enrollment{}, EnrollmentLevel))
 }

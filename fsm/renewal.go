@@ -15,9 +15,11 @@ type Renewal struct {
 	Address string `json:"address,omitempty"`
 	// SecondHolder stays until a person rotates the token, so that a thief cannot erase it by renewing.
 	SecondHolder SecondHolder `json:"second_holder,omitzero"`
+	Enrollment   Enrollment   `json:"enrollment,omitzero"`
 }
 
-// SecondHolder records that a value was presented for a second, different renewal.
+// SecondHolder records that a value was presented for a second, different renewal, or a string for a second
+// enrollment.
 type SecondHolder struct {
 	At          int64  `json:"time"` // Unix milliseconds
 	RenewedFrom string `json:"renewed_from"`
@@ -65,7 +67,7 @@ func (c *RenewServiceToken) apply(next *State) Code {
 	renewed := *t
 	renewed.Hash, renewed.Expires = c.Hash, c.Now+c.Lifetime
 	renewed.Previous = &PreviousSecret{Hash: t.Hash, Until: t.Expires, GivenTo: t.GivenTo}
-	renewed.Renewal = &Renewal{Lifetime: c.Lifetime, At: c.Now, Address: c.Address, SecondHolder: t.Renewal.SecondHolder}
+	renewed.Renewal = &Renewal{Lifetime: c.Lifetime, At: c.Now, Address: c.Address, SecondHolder: t.Renewal.SecondHolder, Enrollment: t.Renewal.Enrollment}
 	next.replaceSecrets(t, &renewed)
 	return OK
 }
@@ -97,10 +99,17 @@ func appendRenewal(b []byte, r *Renewal) []byte {
 	if r == nil {
 		return appendNumber(b, 0)
 	}
-	for _, n := range []int64{1, r.Lifetime, r.At, r.SecondHolder.At} {
+	var awaited int64
+	if r.Enrollment.Awaited {
+		awaited = 1
+	}
+	for _, n := range []int64{1, r.Lifetime, r.At, r.SecondHolder.At, awaited, r.Enrollment.At} {
 		b = appendNumber(b, n)
 	}
-	return appendText(appendText(appendText(b, r.Address), r.SecondHolder.RenewedFrom), r.SecondHolder.RefusedFrom)
+	for _, text := range []string{r.Address, r.SecondHolder.RenewedFrom, r.SecondHolder.RefusedFrom, r.Enrollment.Address} {
+		b = appendText(b, text)
+	}
+	return b
 }
 
 func (f *fields) renewal() *Renewal {
@@ -109,6 +118,7 @@ func (f *fields) renewal() *Renewal {
 	}
 	r := new(Renewal)
 	r.Lifetime, r.At, r.SecondHolder.At = f.number(), f.number(), f.number()
-	r.Address, r.SecondHolder.RenewedFrom, r.SecondHolder.RefusedFrom = f.text(), f.text(), f.text()
+	r.Enrollment.Awaited, r.Enrollment.At = f.number() != 0, f.number()
+	r.Address, r.SecondHolder.RenewedFrom, r.SecondHolder.RefusedFrom, r.Enrollment.Address = f.text(), f.text(), f.text(), f.text()
 	return r
 }

@@ -91,6 +91,7 @@ func (p *planner) credentials(after *State) {
 		both: p.bothTokens,
 		gone: func(t PackedToken) (PackedToken, string) { return goneCredential(p, t, t.unpack().Expires) },
 	})
+	after.enrollments = p.enrollmentStrings(after)
 	after.users = merged(&p.report, p.present.users, p.backup.users, merge[*User]{
 		kind: KindUser, name: func(u *User) string { return u.Name },
 		both:  p.bothUsers,
@@ -107,6 +108,18 @@ func (p *planner) credentials(after *State) {
 	if after.oauthSince == 0 {
 		after.oauthSince = p.backup.oauthSince
 	}
+}
+
+// enrollmentStrings keeps the strings of the tokens that the restore leaves alone. No backup has any.
+func (p *planner) enrollmentStrings(after *State) *tree[*EnrollmentString] {
+	left := p.present.enrollments
+	for e := range walk(left, "") {
+		before, _ := get(p.present.tokens, e.key())
+		if now, _ := get(after.tokens, e.key()); now != before {
+			left = remove(left, e.key())
+		}
+	}
+	return left
 }
 
 // goneCredential decides about a credential that only the backup has. An expired one is

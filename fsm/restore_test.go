@@ -61,6 +61,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"restoredServices": func(s *State) { s.restoredServices = nil },
 		"outages":          func(s *State) { s.outages = Outages{} },
 		"guarded":          func(s *State) { s.guarded = nil },
+		"enrollments":      func(s *State) { s.enrollments = nil },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}

@@ -51,6 +51,8 @@ type line struct {
 
 	Guarded *GuardedService `json:"guarded,omitempty"`
 
+	Enrollment *EnrollmentString `json:"enrollment,omitempty"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -102,6 +104,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.outages.guards, func(r *OutageGuard) line { return line{OutageGuard: r} })
 	writeAll(out, state.outages.withdrawals, func(r *Withdrawal) line { return line{Withdrawal: r} })
 	writeAll(out, state.guarded, func(r *GuardedService) line { return line{Guarded: r} })
+	writeAll(out, state.enrollments, func(r *EnrollmentString) line { return line{Enrollment: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -327,6 +330,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.outages.withdrawals = put(s.outages.withdrawals, l.Withdrawal)
 	case l.Guarded != nil:
 		s.guarded = put(s.guarded, l.Guarded)
+	case l.Enrollment != nil:
+		s.enrollments = put(s.enrollments, l.Enrollment)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

@@ -48,6 +48,8 @@ type State struct {
 	callBatches      *tree[*CallBatch] // the last of each node
 	restoredServices *tree[*restoredService]
 
+	enrollments *tree[*EnrollmentString] // each belongs to one of tokens
+
 	tallies *tree[tally]
 	budget  budgetSetting
 
@@ -95,6 +97,19 @@ func (s *State) CARotation() CARotation {
 		return CARotation{}
 	}
 	return *s.rotation
+}
+
+// TrustedCAs returns the certificates that verify nodes, in PEM, with the one that signs first. There are two
+// during a rotation, and none before the first command.
+func (s *State) TrustedCAs() string {
+	if s.ca == nil {
+		return ""
+	}
+	r := s.CARotation()
+	if r.Next != nil {
+		return s.ca.Certificate + r.Next.Certificate
+	}
+	return s.ca.Certificate + r.Previous
 }
 
 // User returns the user of that name.
@@ -279,6 +294,7 @@ func (s *State) removeServiceToken(t *ServiceToken) {
 	s.tokens = remove(s.tokens, tokenKey(t.Account, t.Name))
 	s.unindexImported(t)
 	s.refund(t.charge())
+	s.setEnrollmentString(t, nil)
 }
 
 // memberID is the id of a member, as a record.

@@ -122,6 +122,7 @@ func (s *State) recount() {
 	for t := range s.AllServiceTokens() {
 		add(t.charge())
 	}
+	addCharges(s.enrollments, add)
 	addCharges(s.serviceAccounts, add)
 	addCharges(s.trusts, add)
 	addCharges(s.records, add)

@@ -13,6 +13,11 @@ func (s *server) caStatus(ctx context.Context, r *request) (answer, error) {
 	return ok(caBodyOf(status)), err
 }
 
+func (s *server) caCertificates(ctx context.Context, _ *request) (answer, error) {
+	certificates, err := s.admin.CACertificates(ctx)
+	return ok(object{{"certificate", certificates}}), err
+}
+
 // rotateCA takes an optional `prepare`, and responds as soon as the rotation has started.
 func (s *server) rotateCA(ctx context.Context, r *request) (answer, error) {
 	var prepare bool

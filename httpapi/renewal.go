@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"jeton/httpapi/response"
+	"jeton/security/token"
 )
 
 const renewalPath = "/_jeton/renewal"
@@ -19,5 +20,14 @@ func (s *server) renewToken(ctx context.Context, r *request) (answer, error) {
 		return answer{}, err
 	}
 	status, err := s.security.RenewOwnToken(ctx, r.who, hash)
+	return ok(response.Renewal(status)), err
+}
+
+func (s *server) enroll(ctx context.Context, r *request) (answer, error) {
+	var text, hash string
+	if err := r.decodeBody("enrollment_request", map[string]any{"enrollment_string": &text, "hash": &hash}); err != nil {
+		return answer{}, err
+	}
+	status, err := s.security.Enroll(ctx, token.SecretFrom(text), hash)
 	return ok(response.Renewal(status)), err
 }

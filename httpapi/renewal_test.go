@@ -24,3 +24,18 @@ func TestTheStoryOfARenewal(t *testing.T) {
 		})
 	}
 }
+
+// $string is the enrollment string of a new token.
+func TestTheStoryOfAnEnrollment(t *testing.T) {
+	w := newWorld(func(c *security.Config) { c.Now = func() time.Time { return time.UnixMilli(1767225600000) } })
+	admin, err := w.Authenticate(t.Context(), asElastic, "")
+	must(err)
+	created, err := w.CreateServiceToken(t.Context(), admin, "elastic", "fleet-server", "enrolled", security.TokenOptions{EnrollWithin: time.Hour})
+	must(err)
+	address := serve(t, Config{Security: w.Service, Admin: w.admin})
+	for _, c := range readGolden(t, "testdata/enrollment.story") {
+		t.Run(c.name, func(t *testing.T) {
+			c.check(t, exchange(t, address, strings.Replace(c.request, "$string", created.Value, 1)))
+		})
+	}
+}

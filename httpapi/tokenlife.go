@@ -19,26 +19,33 @@ func (r *request) decodeTokenOptions() (security.TokenOptions, error) {
 	if len(r.body) == 0 {
 		return o, nil
 	}
-	var expiration *string
+	var expiration, enrollWithin *string
 	p := newParser("create_service_token_request", r.body)
-	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata), "roles": &texts{into: &o.Roles}, "renewable": &o.Renewable}
+	fields := map[string]any{"expiration": &expiration, "metadata": p.anyObject(&o.Metadata), "roles": &texts{into: &o.Roles}, "renewable": &o.Renewable, "enroll_within": &enrollWithin}
 	err := p.document(func(key string) any { return fields[key] })
 	if err == nil {
-		o.Expiration, err = parseExpiration(expiration, "for a token that never expires")
+		o.Expiration, err = parseLifetime("expiration", expiration, "for a token that never expires")
+	}
+	if err == nil {
+		o.EnrollWithin, err = parseEnrollWithin(enrollWithin)
 	}
 	return o, err
 }
 
-// parseExpiration returns 0 if there is none; without says what that means.
-func parseExpiration(text *string, without string) (time.Duration, error) {
+// parseLifetime returns 0 if the field is absent; without says what that means.
+func parseLifetime(field string, text *string, without string) (time.Duration, error) {
 	if text == nil {
 		return 0, nil
 	}
-	expiration, err := parseTime("expiration", *text)
-	if err == nil && expiration <= 0 {
-		err = illegalArgument("[expiration] must be greater than zero, but was [%s]: leave it out %s", *text, without)
+	lifetime, err := parseTime(field, *text)
+	if err == nil && lifetime <= 0 {
+		err = illegalArgument("[%s] must be greater than zero, but was [%s]: leave it out %s", field, *text, without)
 	}
-	return expiration, err
+	return lifetime, err
+}
+
+func parseEnrollWithin(text *string) (time.Duration, error) {
+	return parseLifetime("enroll_within", text, "to get the token's value")
 }
 
 type rotatedToken struct {
@@ -61,11 +68,15 @@ func (s *server) rotateToken(ctx context.Context, r *request) (answer, error) {
 }
 
 func (r *request) decodeRotation() (rotation security.Rotation, err error) {
-	var text, expiration *string
-	if err := r.decodeBody("rotate_service_token_request", map[string]any{"grace_period": &text, "expiration": &expiration, "renewable": &rotation.Renewable}); err != nil {
+	var text, expiration, enrollWithin *string
+	fields := map[string]any{"grace_period": &text, "expiration": &expiration, "renewable": &rotation.Renewable, "enroll_within": &enrollWithin}
+	if err := r.decodeBody("rotate_service_token_request", fields); err != nil {
 		return rotation, err
 	}
-	if rotation.Expiration, err = parseExpiration(expiration, "to keep the token's"); err != nil || text == nil {
+	if rotation.EnrollWithin, err = parseEnrollWithin(enrollWithin); err != nil {
+		return rotation, err
+	}
+	if rotation.Expiration, err = parseLifetime("expiration", expiration, "to keep the token's"); err != nil || text == nil {
 		return rotation, err
 	}
 	grace, err := parseTime("grace_period", *text)

@@ -272,6 +272,7 @@ func (n *Node) openServices() error {
 		PasswordHashing: hashing,
 		Tokens:          security.TokenService{Enabled: s.TokenService(), Timeout: s.TokenTimeout, LoginLifetime: s.LoginLifetime},
 		RequireTLS:      s.ProductionWithoutTLS(),
+		ServesTLS:       s.HTTPTLS(),
 		AuthTimeout:     s.AuthTimeout,
 		DefaultIssuer:   n.opts.DefaultIssuer,
 		Provider:        provider.Described(),

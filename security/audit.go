@@ -244,7 +244,7 @@ func partyOf(r *Request, c fsm.Command, change audit.Change) string {
 		if who := r.lastCaller(); who.May(account.ActionPutRole) { // an administrator's are evidence
 			return "user " + who.Username
 		}
-	case *fsm.RenewServiceToken, *fsm.ReportSecondHolder:
+	case *fsm.RenewServiceToken, *fsm.EnrollServiceToken, *fsm.ReportSecondHolder:
 		namespace, _ := auditevent.NamespaceOf(change)
 		return "renewals of " + namespace
 	case *fsm.SetIssuerKeys:

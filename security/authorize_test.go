@@ -696,6 +696,7 @@ var withoutIdentity = map[string]string{
 	"Spelling":              "a step of authentication, whose result no client sees",
 	"ExchangeJWT":           "the JWT is the caller's credential",
 	"SignIn":                "the provider's claims are the caller's credential",
+	"Enroll":                "the enrollment string is the caller's credential",
 	"RedeemLoginCode":       "the code is the caller's credential",
 	"Logout":                "the session is the caller's credential",
 	"AuditRefusedSignIn":    "the node records a refused sign-in",

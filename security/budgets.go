@@ -67,11 +67,11 @@ func (d *directory) lapsedTokens(state *fsm.State) budget.Lapsed {
 func delegated(who Identity, claims ...claim) (change budget.Change) {
 	change.Reduces = true
 	for _, c := range claims {
-		if c.action == account.TokenAction("", account.ActionRotateServiceToken) {
+		if c.action == account.TokenAction("", account.ActionRotateServiceToken) && !c.enrolls {
 			continue // a leaked token must always be replaceable, and rotations add at most two names to it
 		}
 		if !who.May(c.action) && who.MayOn(c.action, "") && len(c.accounts) > 0 {
-			change.Owners, change.Reduces = append(change.Owners, c.accounts...), change.Reduces && c.reduces
+			change.Owners, change.Reduces = append(change.Owners, c.accounts...), change.Reduces && (c.reduces || c.enrolls)
 		}
 	}
 	return change

@@ -174,14 +174,19 @@ func (s *Service) foundIn(state *fsm.State, t *fsm.ServiceToken, kind token.Kind
 		}
 		c = &fsm.RevokePreviousSecret{Account: t.Account, Name: t.Name, Hash: t.Previous.Hash}
 	}
-	f.revoke = func(ctx context.Context, who Identity) error {
-		ctx, err := s.authorizeRevoking(ctx, who, t.Account)
+	f.revoke = s.revoking(t.Account, c)
+	return f
+}
+
+// revoking returns a found.revoke that proposes a command about a token of the account.
+func (s *Service) revoking(principal string, c fsm.Command) func(context.Context, Identity) error {
+	return func(ctx context.Context, who Identity) error {
+		ctx, err := s.authorizeRevoking(ctx, who, principal)
 		if err == nil {
 			_, _, err = s.Propose(ctx, c) // if the value is already gone, this still waits for all nodes
 		}
 		return err
 	}
-	return f
 }
 
 func (s *Service) authorizeRevoking(ctx context.Context, who Identity, principal string) (context.Context, error) {
@@ -224,7 +229,15 @@ func (s *Service) findOAuthToken(state *fsm.State, v value, _ visible) found {
 	return f
 }
 
-func (s *Service) findJoinToken(state *fsm.State, v value, _ visible) found {
+// findSingleUse finds the values that authenticate nobody.
+func (s *Service) findSingleUse(state *fsm.State, v value, _ visible) found {
+	if e, err := token.ParseEnrollment(v.text.Reveal()); err == nil {
+		return s.findEnrollment(state, e)
+	}
+	return s.findJoinToken(state, v)
+}
+
+func (s *Service) findJoinToken(state *fsm.State, v value) found {
 	named, err := peer.ParseJoinToken(v.text.Reveal())
 	t, ok := state.JoinToken(named.ID)
 	if err != nil || !ok || !token.VerifyText(t.Hash.Reveal(), token.SecretFrom(named.Secret)) {

@@ -29,6 +29,9 @@ func (v value) asKey(d *directory) (key importedKeyCredential, ok bool) {
 	if v.oauth.ID != "" && v.oauth.MayExistAt(d.now()) || peer.IsJoinToken(v.text.Reveal()) || !keyfile.Fits(v.text.Reveal()) {
 		return key, false
 	}
+	if _, err := token.ParseEnrollment(v.text.Reveal()); err == nil {
+		return key, false
+	}
 	key = importedKeyCredential{sum: sha256.Sum256(append(make([]byte, 0, 256), v.text.Reveal()...)), account: v.account}
 	if v.isJWT || v.bearer.Name != "" {
 		key.text = v.text

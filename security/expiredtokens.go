@@ -49,7 +49,7 @@ func (s *Service) stillSent(ctx context.Context, state *fsm.State, now time.Time
 // ExpiredUnrenewed reports whether a renewable token has expired although it was due, and in use on its last day.
 // That shows in the state, so it outlasts both a holder that has given up and a restart of the nodes.
 func ExpiredUnrenewed(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool {
-	if t.Renewal == nil || !lifetime.HasExpired(t, now) {
+	if t.Renewal == nil || t.Enrollment().Awaited || !lifetime.HasExpired(t, now) {
 		return false
 	}
 	a, exists := state.ServiceAccount(t.Account)
@@ -59,6 +59,9 @@ func ExpiredUnrenewed(state *fsm.State, t *fsm.ServiceToken, now time.Time) bool
 
 // renewedBy returns the command that repairs an expired token.
 func renewedBy(t *fsm.ServiceToken) string {
+	if t.Enrollment() != (fsm.Enrollment{}) {
+		return remedy.Reenroll(t.Account, t.Name).String()
+	}
 	return remedy.Repair(t.Account, t.Name, t.Renewal != nil).String()
 }
 

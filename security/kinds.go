@@ -75,13 +75,13 @@ var kinds = []*kind{{
 	notOAuth: "a platform's JWT cannot be revoked: delete or change the trust that admits it",
 }, unknownKind}
 
-// unknownKind has every other value. Join tokens are among them, because they authenticate nobody.
+// unknownKind has every other value. Join tokens and enrollment strings are among them, because they authenticate nobody.
 var unknownKind = &kind{
 	is: func(*directory, *fsm.State, value) bool { return true },
 	authenticate: func(*Service, context.Context, value, jwtUse) (Identity, error) {
 		return Identity{}, &AuthenticationError{Kind: BadBearer}
 	},
-	find: (*Service).findJoinToken,
+	find: (*Service).findSingleUse,
 }
 
 // kindOf returns the row that decides about the value in that state.

@@ -73,6 +73,7 @@ func auditOf(principal string) remedy.Command {
 
 func (q *creatorSearch) leftTokens(trail trail) []remedy.LeftCredential {
 	left, counts := []remedy.LeftCredential{}, map[bool]int{}
+	var enrolled []remedy.LeftCredential
 	for t := range q.visible.tokens(q.state, "") {
 		r := recipientsOf(&t, q.now)
 		through, found := trail.reaches(fsm.Creator{Principal: r.current}, fsm.Creator{Principal: r.previous})
@@ -83,19 +84,14 @@ func (q *creatorSearch) leftTokens(trail trail) []remedy.LeftCredential {
 		if counts[own]++; counts[own] > maxLeftTokens {
 			continue
 		}
-		var notes []string
-		rotate := remedy.Rotate(t.Account, t.Name)
-		if _, knowsCurrent := trail.through[r.current]; knowsCurrent {
-			rotate.Flags = "--grace 0"
-		} else { // any rotation revokes the old value, so the current one can have its grace period
-			notes = append(notes, "only its previous secret, which works until "+time.UnixMilli(t.Previous.Until).UTC().Format(time.RFC3339)+
-				", but any rotation ends it at once")
+		_, knowsCurrent := trail.through[r.current]
+		_, knowsPrevious := trail.through[r.previous]
+		entry := leftRecord{LeftCredential: q.leftToken(&t, knowsCurrent, knowsPrevious)}.reached(through)
+		if entry.Kind == kindEnrolledToken {
+			enrolled = append(enrolled, entry)
+		} else {
+			left = append(left, entry)
 		}
-		if a, exists := q.state.ServiceAccount(t.Account); exists && a.Disabled {
-			notes = append(notes, "it works again when its account is enabled")
-		}
-		entry := remedy.LeftCredential{Kind: fsm.KindServiceToken, Name: t.Account + "/" + t.Name, Note: strings.Join(notes, "; "), Remedy: rotate}
-		left = append(left, leftRecord{LeftCredential: entry}.reached(through))
 	}
 	if counts[true] > maxLeftTokens {
 		q.warn("only the first %d tokens are shown; `jeton token list --created-by` lists all", maxLeftTokens)
@@ -103,8 +99,50 @@ func (q *creatorSearch) leftTokens(trail trail) []remedy.LeftCredential {
 	if counts[false] > maxLeftTokens {
 		q.warn("only the first %d tokens that were reached through other credentials are shown; list again after rotating them", maxLeftTokens)
 	}
-	return left
+	return append(left, enrolled...)
 }
+
+// kindEnrolledToken sets apart the tokens whose secret somebody has not seen, unless they enrolled their own machine.
+const kindEnrolledToken = "enrolled_token"
+
+// leftToken returns the entry of a token of which somebody was given the current value, the previous one, or both.
+func (q *creatorSearch) leftToken(t *fsm.ServiceToken, current, previous bool) remedy.LeftCredential {
+	entry := remedy.LeftCredential{Kind: fsm.KindServiceToken, Name: t.Account + "/" + t.Name, Remedy: remedy.Rotate(t.Account, t.Name)}
+	enrollment := t.Enrollment()
+	if enrollment != (fsm.Enrollment{}) {
+		entry.Remedy = remedy.Reenroll(t.Account, t.Name)
+	}
+	// Any rotation revokes the old value, so the current one can have its grace period. An awaited one has none.
+	if current || enrollment.Awaited {
+		entry.Remedy.Flags = strings.TrimSpace(entry.Remedy.Flags + " --grace 0")
+	}
+	var notes []string
+	switch {
+	case !current && enrollment.Awaited:
+		notes = append(notes, "only its previous secret, which works until "+utcTime(t.Previous.Until))
+	case !current:
+		notes = append(notes, "only its previous secret, which works until "+utcTime(t.Previous.Until)+", but any rotation ends it at once")
+	case enrollment == fsm.Enrollment{}:
+	case previous:
+		notes = append(notes, "it is meant for an enrolled machine, but they may know its previous secret, which works until "+utcTime(t.Previous.Until))
+	case enrollment.Awaited:
+		entry.Kind = kindEnrolledToken
+		notes = append(notes, "no machine has enrolled, and none can while the string's creator is disabled or deleted")
+	default:
+		entry.Kind = kindEnrolledToken
+	}
+	if current && enrollment.At != 0 {
+		entry.EnrolledAt, entry.EnrolledFrom = enrollment.At, enrollment.Address
+		notes = append(notes, "enrolled from "+enrollment.Address+" at "+utcTime(enrollment.At))
+	}
+	if a, exists := q.state.ServiceAccount(t.Account); exists && a.Disabled {
+		notes = append(notes, "it works again when its account is enabled")
+	}
+	entry.Note = strings.Join(notes, "; ")
+	return entry
+}
+
+func utcTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }
 
 // leftRecord is an entry of the list, with what decides whose list it is on.
 type leftRecord struct {

@@ -160,13 +160,18 @@ func JoinTokenOf(who Identity) fsm.JoinToken {
 // necessary by running as another user: when a user is deleted, their join tokens must
 // end too.
 func (s *Service) CreatorMayInvite(state *fsm.State, t *fsm.JoinToken) bool {
-	if by := t.RunBy; by != nil {
+	return s.directory.authorsMay(state, t.Creator, t.UserID, t.RunBy, func(who Identity) bool { return who.May(account.ActionCreateJoinToken) })
+}
+
+// authorsMay is creatorMay, and also requires that by, unless it is nil, may still run as the creator.
+func (d *directory) authorsMay(state *fsm.State, creator fsm.Creator, userID string, by *fsm.Owner, may func(Identity) bool) bool {
+	if by != nil {
 		runner := fsm.Creator{Principal: by.Username, Realm: by.Realm}
-		if !s.directory.creatorMay(state, runner, userIDOf(*by), func(who Identity) bool { return who.privileges.RunsAs(t.Creator.Principal) }) {
+		if !d.creatorMay(state, runner, userIDOf(*by), func(who Identity) bool { return who.privileges.RunsAs(creator.Principal) }) {
 			return false
 		}
 	}
-	return s.directory.creatorMay(state, t.Creator, t.UserID, func(who Identity) bool { return who.May(account.ActionCreateJoinToken) })
+	return d.creatorMay(state, creator, userID, may)
 }
 
 // creatorMay reports whether the creator still exists and may returns true for it. File

@@ -46,11 +46,11 @@ func (s *Service) Renewal(ctx context.Context, who Identity) (RenewalStatus, err
 }
 
 // DueTokens yields the renewable tokens that were due at a time in Unix milliseconds, whether or not they
-// have expired. It omits those of deleted accounts, which nobody can renew or rotate.
+// have expired. It omits those of deleted accounts, which nobody can renew or rotate, and those that no machine has enrolled.
 func DueTokens(state *fsm.State, at int64) iter.Seq[fsm.ServiceToken] {
 	return func(yield func(fsm.ServiceToken) bool) {
 		for t := range state.AllServiceTokens() {
-			if t.Renewal == nil || lifetime.Due(t.Expires, state.NextLifetime(&t)) > at {
+			if t.Renewal == nil || t.Enrollment().Awaited || lifetime.Due(t.Expires, state.NextLifetime(&t)) > at {
 				continue
 			}
 			if _, exists := state.ServiceAccount(t.Account); (exists || builtInAccount(t.Account) != nil) && !yield(t) {
@@ -66,6 +66,8 @@ func (s *Service) renewalOf(who Identity) RenewalStatus {
 		return RenewalStatus{Reason: "the credential is not a renewable service token: create or rotate one with --renewable", Expiration: who.Expires}
 	case *who.secret == t.Hash:
 		return s.currentRenewal(who.judgedIn, t)
+	case t.Enrollment().Awaited:
+		return RenewalStatus{Reason: "the token was rotated, so this value never renews: run `jeton enroll` with the string from the person who rotated it", Expiration: who.Expires}
 	case t.Renewal.At == 0:
 		return RenewalStatus{Reason: "the token was rotated, so this value never renews: get the new value from the person who rotated it", Expiration: who.Expires}
 	}
@@ -86,12 +88,10 @@ func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) 
 		return RenewalStatus{}, err
 	}
 	next := fsm.Sensitive(hash)
-	if _, err := token.ParseHash(hash); err != nil || !strings.HasPrefix(hash, "{SSHA256}") {
-		return RenewalStatus{}, invalid("[hash] must be {SSHA256}, the base64 of a salt of 8 bytes, and the base64 of the SHA-256 of the new secret and that salt")
-	}
 	// A thief could otherwise prolong a value that its owner also has, and never be noticed.
-	if presented, ok := who.credential.(*serviceTokenCredential); ok && presented.proof(next) {
-		return RenewalStatus{}, invalid("[hash] must be that of a new secret")
+	presented, isToken := who.credential.(*serviceTokenCredential)
+	if err := checkNextHash(hash, func(h fsm.Sensitive) bool { return isToken && presented.proof(h) }); err != nil {
+		return RenewalStatus{}, err
 	}
 	for { // until the state shows this renewal, or what has come first
 		state, err := s.Fresh(ctx)
@@ -124,6 +124,17 @@ func (s *Service) RenewOwnToken(ctx context.Context, who Identity, hash string) 
 			return s.currentRenewal(state, &fsm.ServiceToken{Expires: c.Now + c.Lifetime, Renewal: &fsm.Renewal{Lifetime: c.Lifetime}}), nil
 		}
 	}
+}
+
+// checkNextHash checks the hash of a secret that a machine has made. It must not be that of the presented secret.
+func checkNextHash(hash string, presented proof) error {
+	if _, err := token.ParseHash(hash); err != nil || !strings.HasPrefix(hash, "{SSHA256}") {
+		return invalid("[hash] must be {SSHA256}, the base64 of a salt of 8 bytes, and the base64 of the SHA-256 of the new secret and that salt")
+	}
+	if presented(fsm.Sensitive(hash)) {
+		return invalid("[hash] must be that of a new secret")
+	}
+	return nil
 }
 
 // refuseSecondHolder reports once for each value, so that a holder that keeps trying adds nothing to the log.

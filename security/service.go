@@ -32,7 +32,7 @@ import (
 	"jeton/security/userfile"
 )
 
-// Config is what a Service needs; all fields but DefaultIssuer, Auditor, Lending, Bounds and Logger are required.
+// Config is what a Service needs; all fields but ServesTLS, DefaultIssuer, Auditor, Lending, Bounds and Logger are required.
 type Config struct {
 	Log   Log
 	Peers Peers
@@ -47,6 +47,8 @@ type Config struct {
 	// RequireTLS: service accounts are refused, because this node serves clients
 	// without TLS and is not on loopback only.
 	RequireTLS bool
+	// ServesTLS says that the nodes' addresses begin with https.
+	ServesTLS bool
 	// AuthTimeout bounds how long an authentication waits for a round with the
 	// leader.
 	AuthTimeout time.Duration
@@ -92,6 +94,7 @@ type Service struct {
 	files         *tokenfile.Store
 	hashing       token.Algorithm // of new passwords
 	requireTLS    bool
+	servesTLS     bool
 	uses          *lastuse.Recorder
 	calls         *calls.Counter
 	lender        *lending.Lender[guardState]
@@ -128,6 +131,7 @@ func New(c Config) (*Service, error) {
 		files:         c.Files,
 		hashing:       c.PasswordHashing,
 		requireTLS:    c.RequireTLS,
+		servesTLS:     c.ServesTLS,
 		defaultIssuer: c.DefaultIssuer,
 		provider:      c.Provider,
 		started:       c.Now(),

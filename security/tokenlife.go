@@ -17,6 +17,9 @@ type TokenOptions struct {
 	Metadata   json.RawMessage // an object; nil is none
 	Roles      []string        // the token has only those of its account's roles; nil is all
 	Renewable  bool            // its holder may replace its value; it must expire
+	// EnrollWithin, unless it is 0, asks for an enrollment string that is valid for so long, in place of the value.
+	// The token is then renewable, and lives for 30 days by default.
+	EnrollWithin time.Duration
 }
 
 const maxTokenMetadata = 16 << 10 // bytes, without whitespace
@@ -28,6 +31,9 @@ func (o TokenOptions) check(principal string) (json.RawMessage, error) {
 	reasons := checkRoleLimit(principal, o.Roles)
 	if o.Expiration < 0 || o.Expiration > lifetime.MaxExpiration {
 		reasons = append(reasons, expirationRule)
+	}
+	if !validEnrollWithin(o.EnrollWithin) {
+		reasons = append(reasons, enrollWithinRule)
 	}
 	metadata, reason := compactMetadata(o.Metadata)
 	if len(metadata) > maxTokenMetadata {
@@ -53,6 +59,8 @@ type Rotation struct {
 	// Renewable, if not nil, changes whether the token is renewable. Without an Expiration, a token that
 	// was renewable gets its whole lifetime again.
 	Renewable *bool
+	// EnrollWithin is as in TokenOptions.
+	EnrollWithin time.Duration
 }
 
 // RotateServiceToken is RenewServiceToken without a new expiration.
@@ -64,7 +72,7 @@ func (s *Service) RotateServiceToken(ctx context.Context, who Identity, namespac
 // before the previous one is revoked at once.
 func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace, service, name string, r Rotation) (CreatedToken, error) {
 	action := account.TokenAction(namespace, account.ActionRotateServiceToken)
-	ctx, err := s.authorizeAccounts(ctx, who, action, namespace+"/"+service)
+	ctx, _, err := s.authorizeClaim(ctx, who, claim{action: action, accounts: []string{namespace + "/" + service}, enrolls: r.EnrollWithin != 0})
 	if err != nil {
 		return CreatedToken{}, err
 	}
@@ -82,6 +90,9 @@ func (s *Service) RenewServiceToken(ctx context.Context, who Identity, namespace
 	}
 	record, err := s.tokenToRotate(ctx, namespace, service, name)
 	if err != nil {
+		return CreatedToken{}, err
+	}
+	if r, err = s.enrolling(r, record); err != nil {
 		return CreatedToken{}, err
 	}
 	if err := s.checkNotWider(ctx, who, action, record.Account, record.Roles); err != nil {
@@ -133,23 +144,37 @@ func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceT
 		// The grace period ends before the first renewal, which would cut it short.
 		c.Lifetime, c.PreviousUntil = renewal.Lifetime, min(c.PreviousUntil, lifetime.Due(expires, renewal.Lifetime))
 	}
+	var enrollment token.Enrollment
+	enrollment, c.Enrollment = s.newEnrollment(who, b, r.EnrollWithin)
 	code, again, err := s.Propose(ctx, c)
 	switch {
 	case err != nil:
 		return CreatedToken{}, err
 	case code == fsm.OK:
-		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, Renewable: renewable, PreviousUntil: c.PreviousUntil}
-		if lifetime.HasExpired(record, now) { // the old value is kept only so that its refusals name the token
-			rotated.PreviousUntil = 0
-		}
-		if before := tokenInfo(s.state.Current(), record, now); before.PreviousUntil != 0 {
-			rotated.Revoked = &RevokedSecret{before.PreviousLastUsed}
-		}
-		return rotated, nil
+		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, Renewable: renewable}
+		rotated.PreviousUntil, rotated.Revoked = previousAfter(record, c.PreviousUntil, now)
+		return s.withEnrollment(rotated, enrollment, c.Enrollment), nil
 	case again:
 		return CreatedToken{}, ErrOutcomeUnknown // an earlier attempt may have rotated it
 	}
 	return CreatedToken{}, &TokenUnknownError{Principal: record.Account, Name: record.Name}
+}
+
+// previousAfter says what a rotation with that grace period has done to a token: until when its previous secret is
+// now valid, and which valid one it has revoked.
+func previousAfter(before *fsm.ServiceToken, graceEnds int64, now time.Time) (until int64, revoked *RevokedSecret) {
+	earlier, awaited := before.Previous, before.Enrollment().Awaited
+	earlierWorks := earlier != nil && earlier.Until > now.UnixMilli()
+	if awaited && earlierWorks && graceEnds != 0 {
+		return min(earlier.Until, graceEnds), nil
+	}
+	if earlierWorks {
+		revoked = &RevokedSecret{earlier.LastUsed}
+	}
+	if awaited || lifetime.HasExpired(before, now) { // an expired value is kept only so that its refusals name the token
+		return 0, revoked
+	}
+	return graceEnds, revoked
 }
 
 // tokenToRotate finds the token in an up-to-date state.

@@ -26,7 +26,8 @@ type CreatedToken struct {
 	Value         string `json:"value"`                // the bearer value; never logged
 	Expires       int64  `json:"expiration,omitempty"` // Unix milliseconds; 0: never
 	Renewable     bool   `json:"renewable,omitempty"`
-	PreviousUntil int64  `json:"-"` // until when the secret before the rotation is valid; 0: it is not
+	EnrollBy      int64  `json:"enroll_by,omitempty"` // if set, Value is an enrollment string that expires then
+	PreviousUntil int64  `json:"-"`                   // until when the secret before the rotation is valid; 0: it is not
 
 	Revoked *RevokedSecret `json:"-"` // nil unless the rotation cut short the grace period of an earlier one
 }
@@ -80,6 +81,9 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 		Metadata: metadata,
 		Roles:    roleLimit(o.Roles),
 	}
+	if o.EnrollWithin > 0 {
+		o.Renewable, o.Expiration = true, cmp.Or(o.Expiration, defaultEnrolledLifetime(s.state.Current()))
+	}
 	if o.Expiration > 0 {
 		record.Expires = record.Created + o.Expiration.Milliseconds()
 	}
@@ -91,19 +95,23 @@ func (s *Service) CreateServiceToken(ctx context.Context, who Identity, namespac
 			return CreatedToken{}, &ArgumentError{err.Error()}
 		}
 	}
-	if err := s.create(ctx, namespace, service, record); err != nil {
+	enrollment, issued := s.newEnrollment(who, bearer, o.EnrollWithin)
+	if issued != nil {
+		record.Renewal.Enrollment.Awaited = true
+	}
+	if err := s.create(ctx, namespace, service, record, issued); err != nil {
 		return CreatedToken{}, err
 	}
-	return CreatedToken{Name: name, Value: bearer.Encode(), Expires: record.Expires, Renewable: o.Renewable}, nil
+	return s.withEnrollment(CreatedToken{Name: name, Value: bearer.Encode(), Expires: record.Expires, Renewable: o.Renewable}, enrollment, issued), nil
 }
 
 // create proposes the token. Its account must exist, but may be disabled.
-func (s *Service) create(ctx context.Context, namespace, service string, record fsm.ServiceToken) error {
+func (s *Service) create(ctx context.Context, namespace, service string, record fsm.ServiceToken, enrollment *fsm.EnrollmentString) error {
 	_, builtIn := account.Lookup(namespace, service)
 	if !builtIn && s.checkAccountName(namespace, service) != nil {
 		return &UnknownAccountError{record.Account}
 	}
-	code, again, err := s.Propose(ctx, &fsm.CreateServiceToken{Token: record, UserManaged: !builtIn})
+	code, again, err := s.Propose(ctx, &fsm.CreateServiceToken{Token: record, UserManaged: !builtIn, Enrollment: enrollment})
 	if err != nil || code == fsm.OK {
 		return err
 	}
@@ -214,6 +222,7 @@ type TokenInfo struct {
 	Renewable      bool             `json:"renewable,omitempty"`
 	RenewalOverdue bool             `json:"renewal_overdue,omitempty"` // less than a quarter of its lifetime is left
 	SecondHolder   fsm.SecondHolder `json:"second_holder,omitzero"`
+	Enrollment     TokenEnrollment  `json:"enrollment,omitzero"`
 
 	// GivenTo was given the current value, and PreviousGivenTo the one in its grace period. Each is zero
 	// if that was not recorded.
@@ -271,6 +280,7 @@ func tokenInfo(state *fsm.State, t *fsm.ServiceToken, now time.Time) TokenInfo {
 	}
 	if t.Renewal != nil {
 		info.Renewable, info.RenewalOverdue, info.SecondHolder = true, !state.RenewsInTime(t, now.UnixMilli()), t.Renewal.SecondHolder
+		info.Enrollment = enrollmentInfo(state, t)
 	}
 	if info.Imported {
 		info.KeyLastUsed = lifetime.KeyLastUsed(t)

@@ -54,6 +54,15 @@ paths:
       x-privileges: [monitor]
       responses:
         "200": {description: The CA., schema: {$ref: CA}}
+  /_jeton/ca/certificate:
+    get:
+      operationId: getCACertificate
+      summary: Get the certificates of the cluster's CA
+      security: []
+      responses:
+        "200":
+          description: One certificate, or two during a rotation.
+          schema: {type: object, required: [certificate], properties: {certificate: {type: string, description: "PEM, with the CA that signs first."}}}
   /_jeton/ca/_rotate:
     post:
       operationId: rotateCA

@@ -44,6 +44,18 @@ paths:
         the first half of a value's life, and 403 after a rotation or another holder's renewal.
       requestBody: {required: true, schema: {$ref: NextValue}}
       responses: {"200": {description: The status of the new value., schema: {$ref: Renewal}}}
+  /_jeton/enrollment:
+    post:
+      operationId: enroll
+      summary: Choose the secret of a token, with its enrollment string
+      description: >-
+        Make a random secret, and save it before you send its hash. Repeating the request with the same hash is safe.
+        A different hash is refused, and reported as a second holder.
+      security: []
+      requestBody: {required: true, schema: {$ref: Enrollment}}
+      responses:
+        "200": {description: The status of the new value., schema: {$ref: Renewal}}
+        default: {$ref: GrantFailure}
   /_security/service/{namespace}/{service}/credential/token/{name}/_clear_cache:
     parameters: [$ref: Namespace, $ref: Service, $ref: Names]
     post:
@@ -127,11 +139,17 @@ components:
         roles: {$ref: Strings, description: "Narrows the token. Without it, the token has all roles of its account; with an empty list, none."}
         metadata: {$ref: Metadata, description: At most 16 KiB.}
         renewable: {type: boolean, description: Lets the token replace itself. It must then expire.}
+        enroll_within: &enrollWithin
+          {$ref: Duration, description: "Asks for an enrollment string that is valid for so long, from `1s` to `7d`. The token is then renewable, and lives for 30 days by default."}
     NextValue:
       type: object
       required: [hash]
       properties:
-        hash: {type: string, description: "`{SSHA256}`, the base64 of a salt of 8 bytes, and the base64 of the SHA-256 of the new secret and that salt."}
+        hash: &nextHash {type: string, description: "`{SSHA256}`, the base64 of a salt of 8 bytes, and the base64 of the SHA-256 of the new secret and that salt."}
+    Enrollment:
+      type: object
+      required: [enrollment_string, hash]
+      properties: {enrollment_string: {type: string}, hash: *nextHash}
     Renewal:
       type: object
       required: [renewable, due_in_millis]
@@ -146,12 +164,14 @@ components:
         grace_period: {$ref: Duration, description: "How long the old secret stays valid, from `0` to `30d`. The default is `24h`."}
         expiration: {$ref: Duration, description: "A new lifetime, counted from now."}
         renewable: {type: boolean, description: "Changes whether the token is renewable. One that stays so gets its whole lifetime again."}
+        enroll_within: *enrollWithin
     TokenValue:
       type: object
       required: [name, value]
       properties:
         name: {type: string}
-        value: {type: string, description: "The secret to send as `Authorization: Bearer`."}
+        value: {type: string, description: "The secret to send as `Authorization: Bearer`, or with `enroll_within` the string for `jeton enroll`."}
+        enroll_by: {$ref: UnixMillis, description: When that string expires.}
         expiration: {$ref: UnixMillis, description: Absent if the token never expires.}
         renewable: {type: boolean}
     CreatedToken:
@@ -186,11 +206,19 @@ components:
         renewal_overdue: {type: boolean, description: "It is renewable, and less than a quarter of its lifetime is left."}
         second_holder:
           type: object
-          description: Present if two holders have tried to renew it since its last rotation.
+          description: Present if two holders have tried to renew or enroll it since its last rotation.
           properties:
             time: {$ref: UnixMillis}
             renewed_from: {type: string, description: The address of the holder that has renewed it.}
             refused_from: {type: string, description: The address of the other one.}
+        enrollment:
+          type: object
+          description: Present if it was created or last rotated with `enroll_within`.
+          properties:
+            awaited: {type: boolean, description: No machine has enrolled yet.}
+            enroll_by: {$ref: UnixMillis, description: When the unused string expires. Absent if the cluster no longer has it.}
+            time: {$ref: UnixMillis}
+            address: {type: string, description: That of the machine that has enrolled.}
         expired_in_use: {type: boolean, description: "A caller has sent the expired token in the last 26 hours, or it is renewable and was in use until it expired. Only the list of all tokens has it."}
         roles: {$ref: Strings, description: Absent unless the token is narrowed.}
         imported: {type: boolean, description: "Its secret is an imported key, or its previous one is and still works."}
@@ -220,8 +248,10 @@ components:
       type: object
       required: [kind, name]
       properties:
-        kind: {type: string, enum: [service_token, trust, user, join_token, issuer, role_mapping, service, account]}
+        kind: {type: string, enum: [service_token, enrolled_token, trust, user, join_token, issuer, role_mapping, service, account]}
         name: {type: string}
+        enrolled_at: {$ref: UnixMillis}
+        enrolled_from: {type: string, description: The address of the machine that has enrolled.}
         through: {type: string, description: "The credential with which they may have written it, such as `user bob`. `note` repeats it."}
         note: {type: string}
         review: {$ref: CommandLine, description: The command that shows a record on which others may depend.}
@@ -289,7 +319,7 @@ components:
       required: [found, active, revoked]
       properties:
         found: {type: boolean, description: Also false for a token that the caller may not see.}
-        kind: {type: string, enum: [service_token, imported_key, file_token, access_token, refresh_token, console_session, join_token, jwt]}
+        kind: {type: string, enum: [service_token, imported_key, file_token, access_token, refresh_token, console_session, join_token, jwt, enrollment_string]}
         owner: {type: string, description: An account or a user. A join token's owner is its creator.}
         name: {type: string, description: "The service token or trust, also for an access token that was made from one."}
         previous: {type: boolean, description: The token had this value before its last rotation.}

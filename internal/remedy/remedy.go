@@ -30,6 +30,13 @@ func Rotate(account, name string) Command {
 	return Command{Command: "jeton token rotate", Operands: []string{account, name}}
 }
 
+// Reenroll returns the command that prints an enrollment string for a token, even if it has expired.
+func Reenroll(account, name string) Command {
+	c := Rotate(account, name)
+	c.Flags = "--enroll"
+	return c
+}
+
 // Repair returns the command that gives an expired token a new value that works.
 func Repair(account, name string, renewable bool) Command {
 	c := Rotate(account, name)

@@ -168,7 +168,8 @@ var deeds = map[string]string{
 	"delete_service_token":                "revoked the token {name} of {account}",
 	"rotate_service_token":                "rotated the token {name} of {account}",
 	"renew_service_token":                 "renewed the token {name} of {account}",
-	"report_second_holder":                "tried from {refused_from} to renew the token {name} of {account}, which another holder had renewed from {renewed_from}",
+	"enroll_service_token":                "enrolled a machine at {enrolled_from} with the token {name} of {account}",
+	"report_second_holder":                "tried from {refused_from} to renew or enroll the token {name} of {account}, as another holder had done from {renewed_from}",
 	"revoke_previous_secret":              "revoked the previous value of the token {name} of {account}",
 	"import_service_tokens":               "imported {tokens}",
 

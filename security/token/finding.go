@@ -13,6 +13,8 @@ const (
 	KindSession  Kind = "console_session"
 	KindJoin     Kind = "join_token"
 	KindJWT      Kind = "jwt"
+
+	KindEnrollment Kind = "enrollment_string"
 )
 
 // Finding is what a cluster knows about a token's value. It has no secret. Times are Unix

@@ -26,8 +26,8 @@ var secrets = []struct {
 		// tells it from a host called jeton1. An OAuth token continues with the top byte of a
 		// time, which tells it from a word. It has 56 characters, and one that was decoded
 		// from a query or a form has spaces in place of its plus signs.
-		marks:   []string{"AAEAA", "jeton1.", "AQE", "AQI"},
-		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
+		marks:   []string{"AAEAA", "jeton1.", "jeton-enroll1.", "AQE", "AQI"},
+		pattern: regexp.MustCompile(`()(?:(?:AAEAA|jeton(?:-enroll)?1\.eyJ)[\w+/%-]{24,}|AQ[EI][A-C](?:[\w+/% -]{47,52}[\w+/%-]*|[\w+/%-]{39,}))=*`),
 	},
 	{
 		// A JWT: its header and its claims are both encoded JSON, which may be indented.
@@ -63,8 +63,8 @@ func Redact(s string) string {
 	return secretParameter.ReplaceAllString(s, "${1}"+Redacted)
 }
 
-// RedactTokens replaces service account tokens, access and refresh tokens, join tokens, JWTs
-// and the values of Authorization headers. It leaves prose such as "Basic authentication" and
+// RedactTokens replaces service account tokens, access and refresh tokens, join tokens, enrollment strings,
+// JWTs and the values of Authorization headers. It leaves prose such as "Basic authentication" and
 // names such as "token=reader" alone.
 func RedactTokens(s string) string {
 	if len(s) < len("Basic YTpi") {

@@ -32,9 +32,12 @@ func ChangeBy(c fsm.Command) audit.Change {
 		if c.Token.Renewal != nil {
 			fields = append(fields, is("renewable", true))
 		}
+		fields = append(fields, enrollment(c.Enrollment)...)
 		return changed("create_service_token", "create.service_token", fields...)
 	case *fsm.RenewServiceToken:
 		return changed("renew_service_token", "change.service_token", append(serviceToken(c.Account, c.Name), is("expiration", c.Now+c.Lifetime))...)
+	case *fsm.EnrollServiceToken:
+		return changed("enroll_service_token", "change.service_token", append(serviceToken(c.Account, c.Name), is("enrolled_from", c.Address))...)
 	case *fsm.ReportSecondHolder:
 		fields := append(serviceToken(c.Account, c.Name), is("renewed_from", c.Report.RenewedFrom), is("refused_from", c.Report.RefusedFrom))
 		return changed("report_second_holder", "change.service_token", fields...)
@@ -50,6 +53,7 @@ func ChangeBy(c fsm.Command) audit.Change {
 		if c.Lifetime != 0 {
 			fields = append(fields, is("renewable", true))
 		}
+		fields = append(fields, enrollment(c.Enrollment)...)
 		return changed("rotate_service_token", "change.service_token", fields...)
 	case *fsm.ImportServiceTokens:
 		if c.Originals != nil && len(c.Tokens) == 0 {
@@ -162,6 +166,13 @@ func changeOfCluster(c fsm.Command) audit.Change {
 func serviceToken(principal, name string) []audit.Field {
 	namespace, service, _ := strings.Cut(principal, "/")
 	return []audit.Field{is("namespace", namespace), is("service", service), is("name", name)}
+}
+
+func enrollment(e *fsm.EnrollmentString) []audit.Field {
+	if e == nil {
+		return nil
+	}
+	return []audit.Field{is("enroll_by", e.Expires)}
 }
 
 func oauthToken(t *fsm.OAuthToken) []audit.Field {
