@@ -72,12 +72,8 @@ func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) str
 		return c.Command(cli.Visible(r.Command), cli.Visible(r.Flags), r.Operands...)
 	}
 	var b strings.Builder
-	if name = cli.Visible(person.Plain(name)); len(left.Credentials) == 0 {
-		fmt.Fprintf(&b, "found no credential that %s created or last rotated\n", name)
-	} else {
-		fmt.Fprintf(&b, "%s created, changed or last rotated these:\n", name)
-	}
-	for _, l := range left.Credentials {
+	isEnrolled := func(l jetonclient.LeftCredential) bool { return l.Kind == "enrolled_token" }
+	list := func(l jetonclient.LeftCredential) {
 		line := strings.ReplaceAll(l.Kind, "_", " ") + " " + l.Name
 		if l.Note != "" {
 			line += " (" + l.Note + ")"
@@ -90,6 +86,20 @@ func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) str
 			fmt.Fprintf(&b, "    %s\n", command(l.Remedy))
 		}
 	}
+	section := func(title string, entries []jetonclient.LeftCredential) {
+		if len(entries) > 0 {
+			b.WriteString(title)
+		}
+		for _, l := range entries {
+			list(l)
+		}
+	}
+	if name = cli.Visible(person.Plain(name)); len(left.Credentials) == 0 {
+		fmt.Fprintf(&b, "found no credential that %s created or last rotated\n", name)
+	}
+	section(name+" created, changed or last rotated these:\n", slices.DeleteFunc(slices.Clone(left.Credentials), isEnrolled))
+	section(name+" had only the enrollment strings of these. Replace one only if its address may be that of their own machine:\n",
+		slices.DeleteFunc(slices.Clone(left.Credentials), func(l jetonclient.LeftCredential) bool { return !isEnrolled(l) }))
 	if slices.ContainsFunc(left.Credentials, func(l jetonclient.LeftCredential) bool { return l.Through != "" }) {
 		b.WriteString("An entry with \"through\" may also be the work of others who use that account or user.\n")
 	}

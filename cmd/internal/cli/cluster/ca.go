@@ -41,6 +41,11 @@ func caCertCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	output := cli.OutputFlag(cmd.Flags(), "pem")
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		ca, err := getCA(ctx, c)
+		if cli.IsStatus(err, http.StatusForbidden) { // a team may see only the certificates
+			if certificates, failure := c.API.CACertificates(ctx); failure == nil {
+				return p.Print(output, map[string]string{"certificate": certificates}, cli.Text(safetext.Lines(certificates)))
+			}
+		}
 		if err != nil {
 			return err
 		}
@@ -126,6 +131,7 @@ done, and you may interrupt it.
 With --prepare, the cluster does only the first step. Give clients and gateways both
 certificates, from 'jeton ca cert', and reload each gateway. Then continue with
 'jeton ca rotate'. A gateway that has not loaded the new CA fails every request.
+Enrolled machines fetch the certificates by themselves, within five minutes.
 
 Before the switch, the command names the guards and proxies that lack the new CA. It
 then asks a terminal whether to continue, and only warns a script. With --if-ready it

@@ -12,6 +12,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/text/shell"
 )
@@ -20,6 +21,7 @@ type options struct {
 	service             string
 	nodes               cli.ClientFlags
 	token, tokenFile    string
+	identity            *identity.Flag
 	listen, adminListen forward.Address
 	upstream            string
 	upstreamCA          string
@@ -30,7 +32,7 @@ type options struct {
 
 // Command returns the command guard.
 func Command(p *cli.Program) *cobra.Command {
-	var o options
+	o := options{identity: new(identity.Flag)}
 	cmd := &cobra.Command{
 		Use:   "guard SERVICE --listen [ADDRESS:]PORT",
 		Short: "Protect one service with a reverse proxy that ends a revoked caller's open requests",
@@ -41,7 +43,8 @@ before it is acknowledged, and also ends the caller's open requests.
 The guard needs an account with the same name as the service. It logs in with that
 account's token, and ignores JETON_USER and JETON_PASSWORD. It exits if the cluster
 refuses its first login. If no node can be reached, it answers 503 and keeps trying.
-It renews a renewable token in --token-file by itself.
+It renews a renewable token in --token-file by itself. With --identity, it also follows
+a rotation of the cluster's CA.
 
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,
@@ -61,6 +64,9 @@ the access log.`,
 			case (o.tlsCert == "") != (o.tlsKey == ""):
 				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
 			}
+			if err := o.identity.Apply(cmd.Flags()); err != nil {
+				return err
+			}
 			p.TuneCollector(cli.ForwarderCollector)
 			return run(cmd.Context(), p, o)
 		},
@@ -69,6 +75,7 @@ the access log.`,
 	o.nodes.RegisterAddress(flags)
 	flags.StringVar(&o.token, "token", "", "a `token` of the service's account; others may see it in the list of processes (JETON_TOKEN)")
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with such a token or a workload's JWT, read again when it changes; - for stdin")
+	o.identity.Register(flags)
 	flags.Var(&o.listen, "listen", "where callers connect; a port alone means 127.0.0.1")
 	flags.Var(&o.adminListen, "admin-listen", "where to serve /livez, /readyz and /metrics, without authentication")
 	flags.StringVar(&o.upstream, "upstream", "", "`URL` of the service, or unix:PATH (default: the upstream of its record)")
@@ -96,6 +103,9 @@ func (o options) credential(p *cli.Program) (client.Source, error) {
 
 // tokenAdvice gives the new token no name, because a refused token may still exist under the usual one.
 func (o options) tokenAdvice() string {
+	if o.identity.Repair() != "" {
+		return fmt.Sprintf("run '%s', and enroll a different directory", shell.CommandWithFlags("jeton token create", "--enroll", o.service))
+	}
 	return fmt.Sprintf("run '%s', and give --token-file guard.token", shell.CommandWithFlags("jeton token create", "--output-file guard.token", o.service))
 }
 
@@ -103,6 +113,8 @@ func (o options) tokenAdvice() string {
 func (o options) refusal(err error) error {
 	for _, one := range unjoined(err) {
 		switch e, _ := errors.AsType[*client.Error](one); {
+		case errors.Is(one, client.ErrUnauthenticated) && o.identity.Repair() != "":
+			return fmt.Errorf("the cluster does not accept the guard's token: %s; %s", e.Reason, o.identity.Repair())
 		case errors.Is(one, client.ErrUnauthenticated):
 			return fmt.Errorf("the cluster does not accept the guard's credential: %s; for a JWT, see 'jeton trust explain'; if a token has expired, 'jeton status' names the command that repairs it; for a new token, %s", e.Reason, o.tokenAdvice())
 		case errors.Is(one, client.ErrForbidden):

@@ -24,6 +24,7 @@ import (
 	"jeton/cmd/internal/cli/fleet"
 	"jeton/cmd/internal/cli/gateway"
 	"jeton/cmd/internal/cli/guard"
+	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/cli/proxy"
 	"jeton/cmd/internal/cli/record"
 	"jeton/cmd/internal/cli/server"
@@ -81,7 +82,7 @@ To use your company's cluster, set JETON_URL to the address of a node, and run '
 		access.RoleCommand(p), access.UserCommand(p), access.WhoAmICommand(p), apply.ApplyCommand(p), apply.ExportCommand(p),
 		audit.AuditCommand(p), backup.BackupCommand(p), cluster.CACommand(p), cluster.NodeCommand(p), cluster.SettingsCommand(p),
 		filetools.ResetPasswordCommand(p), filetools.ServiceTokensCommand(p, "service-tokens"), filetools.UsersCommand(p, "users"),
-		fleet.Command(p), gateway.GatewayCommand(p), guard.Command(p), proxy.Command(p), record.BudgetCommand(p),
+		fleet.Command(p), gateway.GatewayCommand(p), guard.Command(p), identity.Command(p), proxy.Command(p), record.BudgetCommand(p),
 		server.DevCommand(p), server.InitCommand(p), server.JoinSecretCommand(p), server.StartCommand(p), signin.LogoutCommand(p),
 		status.HealthCommand(p), status.ReadyCommand(p), status.StatusCommand(p), tokens.LoginCommand(p), tokens.TokenCommand(p),
 		versionCommand(p), manCommand(p),
@@ -92,7 +93,7 @@ To use your company's cluster, set JETON_URL to the address of a node, and run '
 // sections is the order of the help, which begins with what a new user needs.
 var sections = []struct{ title, commands string }{
 	{"Get started", "dev login whoami logout"},
-	{"Give programs an identity", "account token trust issuer"},
+	{"Give programs an identity", "account token enroll trust issuer"},
 	{"Protect and call services", "service guard gateway proxy apply export"},
 	{"Give people access", "user role role-mapping budget"},
 	{"Watch a cluster", "status fleet audit health ready"},

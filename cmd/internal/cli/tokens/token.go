@@ -43,13 +43,16 @@ written to --output-file. It is not shown again. A caller sends it as a bearer t
     jeton token create shop/web/host1 --expires 90d
 
 The token has all roles of its account. With --role it has only those that you name, and
-only while the account has them; --role '' gives it none.`,
+only while the account has them; --role '' gives it none.
+
+With --enroll, nobody sees the secret. The command prints a string for 'jeton enroll', with which
+one machine makes the secret itself.`,
 		Args: cobra.MatchAll(cobra.RangeArgs(1, 2), cli.AccountArg),
 	}
 	cmd.Flags().Var(&expires, "expires", "`duration` until the token expires, such as 12h or 90d (default never, or the cluster's service_token.max_lifetime)")
 	renewable := cmd.Flags().Bool("renewable", false, "let the token replace itself with 'jeton token renew'; it must expire")
 	roles := cli.RoleFlag(cmd.Flags(), "token")
-	output := tokenOutputFlags(cmd.Flags())
+	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.TokenOptions{Renewable: *renewable}
 		if o.Lifetime, err = lifetime(expires); err != nil {
@@ -60,9 +63,13 @@ only while the account has them; --role '' gives it none.`,
 				return err
 			}
 		}
-		token, err := c.API.CreateToken(ctx, args[0], strings.Join(args[1:], ""), o)
-		if err = c.Explained(err); errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
-			err = fmt.Errorf("token %s/%s already exists; give it a new secret with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c))
+		token, err := enroll.issue(ctx, c, func(within time.Duration) (jetonclient.IssuedToken, error) {
+			o.EnrollWithin = within
+			token, err := c.API.CreateToken(ctx, args[0], strings.Join(args[1:], ""), o)
+			return token, c.Explained(err)
+		})
+		if errors.Is(err, jetonclient.ErrExists) && len(args) == 2 {
+			err = fmt.Errorf("token %s/%s already exists; give it a new secret with: %s", args[0], args[1], findToken(ctx, c, args[0], args[1]).rotateCommand(c, enroll.wanted))
 		}
 		if err != nil {
 			return cli.MissingOr(ctx, err, c.Account, args[0])
@@ -110,14 +117,17 @@ the time at which it expires.
 
 A renewable token stays renewable, and gets its whole lifetime again. Its previous secret never
 renews, and works for at most half of that lifetime. When you make a token renewable, also
-give --expires. Otherwise each of its secrets lives only as long as the token has left now.`,
+give --expires. Otherwise each of its secrets lives only as long as the token has left now.
+
+With --enroll, the command prints a string for 'jeton enroll' instead. That repairs a machine whose
+token has expired. Until a machine has enrolled, a further rotation keeps the previous secret.`,
 		Args: cli.AccountAndNameArgs,
 	}
 	cmd.Flags().Var(&grace, "grace", "`duration` for which the previous secret still works, such as 1h; 0 revokes it at once (default 24h)")
 	cmd.Flags().Var(&expires, "expires", "extend the token: `duration` from now until the new secret expires, such as 90d")
 	renewable := cmd.Flags().Bool("renewable", false, "let the new secret replace itself with 'jeton token renew'; --renewable=false ends that")
 	cmd.Flags().BoolVarP(&yes, "yes", "y", false, "do not ask before revoking a previous secret that is in use")
-	output := tokenOutputFlags(cmd.Flags())
+	enroll, output := registerEnroll(cmd.Flags()), tokenOutputFlags(cmd.Flags())
 	cmd.RunE = p.WithClient(f, output.reserving(func(ctx context.Context, c *cli.Client, args []string) (err error) {
 		o := jetonclient.RotateOptions{Grace: grace.Duration()}
 		if cmd.Flags().Changed("renewable") {
@@ -137,11 +147,15 @@ give --expires. Otherwise each of its secrets lives only as long as the token ha
 				return err
 			}
 		}
-		token, err := c.API.RotateToken(ctx, args[0], args[1], o)
-		err = cli.MissingOr(ctx, c.Explained(err), c.Account, args[0])
+		token, err := enroll.issue(ctx, c, func(within time.Duration) (jetonclient.IssuedToken, error) {
+			o.EnrollWithin = within
+			token, err := c.API.RotateToken(ctx, args[0], args[1], o)
+			return token, c.Explained(err)
+		})
+		err = cli.MissingOr(ctx, err, c.Account, args[0])
 		switch revoked := (jetonclient.Revocations{Accounts: args[:1]}); {
 		case cli.IsStatus(err, http.StatusNotFound):
-			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", "", args...)))
+			return p.Gone(ctx, c, revoked, fmt.Errorf("token %s/%s does not exist; create it with: %s", args[0], args[1], c.Command("jeton token create", enrollFlag(enroll.wanted), args...)))
 		case cli.IsMissing(err):
 			return p.Gone(ctx, c, revoked, err)
 		case err != nil:

@@ -1,6 +1,7 @@
 package tokens
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"time"
@@ -50,6 +51,9 @@ func (t TokenInfo) givenTo() string {
 	who := t.GivenTo
 	if who == "" && t.CreatedBy != "" {
 		who = t.CreatedBy + "?"
+	}
+	if t.Enrollment != (enrollment{}) {
+		who = cmp.Or(t.Enrollment.Address, "nobody") + " (enrollment string: " + who + ")"
 	}
 	if t.PreviousGivenTo != "" && t.PreviousGivenTo != t.GivenTo {
 		who += " (previous secret: " + t.PreviousGivenTo + ")"

@@ -14,13 +14,16 @@ func (t TokenInfo) ExpiredWarning(c *cli.Client) string {
 	if t.Renewable { // its holder may have given up
 		use = "while it was in use, because nothing renewed it; revoke it if nothing needs it, or"
 	}
-	return fmt.Sprintf("the token %s expired %s %s give its callers a new secret from: %s", t.qualifiedName(), cli.Minute(t.Expires), use, t.rotateCommand(c))
+	return fmt.Sprintf("the token %s expired %s %s give its callers a new secret from: %s", t.qualifiedName(), cli.Minute(t.Expires), use, t.rotateCommand(c, false))
 }
 
-// rotateCommand returns the command that gives the token a new value that works.
-func (t TokenInfo) rotateCommand(c *cli.Client) string {
+// rotateCommand returns the command that gives the token a new value that works. That of an enrolled token, or with
+// enroll, prints an enrollment string.
+func (t TokenInfo) rotateCommand(c *cli.Client, enroll bool) string {
 	r := remedy.Rotate(t.ServiceAccount, t.Name)
-	if t.Expired {
+	if enroll || t.Enrollment != (enrollment{}) {
+		r = remedy.Reenroll(t.ServiceAccount, t.Name)
+	} else if t.Expired {
 		r = remedy.Repair(t.ServiceAccount, t.Name, t.Renewable)
 	}
 	return c.Command(r.Command, r.Flags, r.Operands...)

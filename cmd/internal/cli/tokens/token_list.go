@@ -41,6 +41,7 @@ type tokenRecord struct {
 	Renewable      bool         `json:"renewable,omitempty"`
 	RenewalOverdue bool         `json:"renewal_overdue,omitempty"`
 	SecondHolder   secondHolder `json:"second_holder,omitzero"`
+	Enrollment     enrollment   `json:"enrollment,omitzero"`
 
 	CreatedBy       string `json:"created_by,omitempty"`
 	GivenTo         string `json:"given_to,omitempty"` // "": it was not recorded
@@ -61,6 +62,7 @@ func indexToken(t jetonclient.Token) TokenInfo {
 	return TokenInfo{t.Account, t.Name, "index", []string{}, expired,
 		tokenRecord{times, t.Roles, t.Imported, cli.UnixMilli(t.KeyLastUsed), cli.UnixMilli(t.PreviousLastUsed), t.PreviousInUse, t.ExpiredInUse,
 			t.Renewable, t.RenewalOverdue, secondHolder{cli.UnixMilli(t.SecondHolder.Time), t.SecondHolder.RenewedFrom, t.SecondHolder.RefusedFrom},
+			enrollment{t.Enrollment.Awaited, cli.UnixMilli(t.Enrollment.EnrollBy), cli.UnixMilli(t.Enrollment.Time), t.Enrollment.Address},
 			t.CreatedBy.Username, t.GivenTo.Username, t.PreviousGivenTo.Username}}
 }
 
@@ -86,7 +88,8 @@ not recorded. An expired token stays in the list for a week. A warning names eac
 secret of a rotation that is still in use.
 
 GIVEN TO is who has seen the token's secret, by creating or last rotating it. A question
-mark follows the creator of a token from an earlier release, which did not record rotations.`,
+mark follows the creator of a token from an earlier release, which did not record rotations. For
+an enrolled token, it is the machine's address, and who was given the enrollment string.`,
 		Args: cli.SelectionArg,
 	}
 	cmd.Flags().Var(&unused, "unused", "list only tokens that were neither used nor created within this `duration`, such as 90d; at least 1h")
@@ -244,6 +247,8 @@ func (t TokenInfo) expiry() (expires string) {
 		expires = "expired " + expires + " (still sent)"
 	case t.Expired:
 		expires = "expired " + expires
+	case t.Enrollment.Awaited:
+		expires += " (not enrolled)"
 	case t.RenewalOverdue:
 		expires += " (renewal overdue)"
 	case t.Renewable:
@@ -274,6 +279,7 @@ func (t TokenInfo) Cells() cli.Cells {
 		{"previous_secret_valid_until", cli.CSVTime(t.PreviousUntil)}, {"previous_secret_last_used", cli.CSVTime(t.PreviousLastUsed)},
 		{"imported", strconv.FormatBool(t.Imported)}, {"imported_key_last_used", cli.CSVTime(t.KeyLastUsed)},
 		{"created_by", t.CreatedBy}, {"given_to", t.GivenTo}, {"previous_secret_given_to", t.PreviousGivenTo},
+		{"enrolled", cli.CSVTime(t.Enrollment.At)}, {"enrolled_from", t.Enrollment.Address},
 	}
 }
 

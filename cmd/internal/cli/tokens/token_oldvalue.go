@@ -95,7 +95,7 @@ func confirmRotation(ctx context.Context, p *cli.Program, c *cli.Client, account
 		return nil
 	}
 	token := findToken(ctx, c, account, name)
-	if !token.PreviousInUse {
+	if !token.PreviousInUse || token.Enrollment.Awaited {
 		return nil // after an error, the rotation reports the cause or what it has revoked
 	}
 	question := fmt.Sprintf("The previous secret of the last rotation is still in use (last used %s). Rotating again revokes it at once. Continue?", cli.UsedHour(token.PreviousLastUsed))

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -53,7 +54,8 @@ type issuedToken struct {
 		Value   string `json:"value"`
 		Expires int64  `json:"expiration,omitempty"`
 
-		Renewable bool `json:"renewable,omitempty"`
+		Renewable bool  `json:"renewable,omitempty"`
+		EnrollBy  int64 `json:"enroll_by,omitempty"`
 	} `json:"token"`
 	PreviousUntil int64 `json:"previous_secret_valid_until,omitempty"`
 
@@ -77,6 +79,9 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 	if response.Token.Renewable = token.Renewable; token.Renewable {
 		done += " unless it is renewed"
 	}
+	if response.Token.EnrollBy = cli.UnixMilli(token.EnrollBy); response.Token.EnrollBy != 0 {
+		done = verb + " " + name + "; give this string to 'jeton enroll DIRECTORY' on one machine, by " + cli.Minute(response.Token.EnrollBy)
+	}
 	replaced := "the previous secret"
 	if token.RevokedOldest {
 		response.Revoked, replaced = &revokedSecret{cli.UnixMilli(token.OldestLastUsed)}, "the secret from the last rotation"
@@ -98,6 +103,7 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 		text.WriteString(cli.Visible(response.Token.Value) + "\n")
 	}
 	var notSaved error
+	again := c.Command("jeton token rotate", strings.TrimSpace("--grace 0 "+enrollFlag(response.Token.EnrollBy != 0)), name)
 	if o.file != nil {
 		savedIn, err := o.file.Commit(text.Bytes())
 		if err == nil && o.file.Narrows {
@@ -110,14 +116,14 @@ func printToken(p *cli.Program, c *cli.Client, o *tokenOutput, verb, account str
 			return fmt.Errorf("token %s was %s, but writing %s failed: %w; the secret is in %s", name, verb, o.path, err, savedIn)
 		case response.Created: // stdout may be a log, and nothing depends on this token yet
 			return fmt.Errorf("token %s was created, but writing %s failed: %w; get a new secret with: %s",
-				name, o.path, err, c.Command("jeton token rotate", "--grace 0", name))
+				name, o.path, err, again)
 		}
 		// Rotating again would revoke the value that is in use, so this one must not be lost.
 		notSaved = fmt.Errorf("token %s was %s, but writing %s failed: %w; the secret was printed to stdout instead", name, verb, o.path, err)
 	}
 	if _, err := io.Copy(p.Stdout, &text); err != nil {
 		return fmt.Errorf("token %s was %s, but its secret could not be printed: %w; revoke every earlier secret and get a new one with: %s",
-			name, verb, err, c.Command("jeton token rotate", "--grace 0", name))
+			name, verb, err, again)
 	}
 	return notSaved
 }

@@ -1,6 +1,7 @@
 package tokens
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -9,12 +10,13 @@ import (
 
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/cli/renewal"
 )
 
 func tokenRenewCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "renew --token-file FILE",
+		Use:   "renew --token-file FILE | --identity DIRECTORY",
 		Short: "Let the renewable token in a file replace itself, if it is due",
 		Long: `Log in with the token in a file, and replace it if half of its life has passed. The token
 must have been created or rotated with --renewable. The command sends only that token.
@@ -25,22 +27,35 @@ directory must be writable. The previous secret works until its own expiry. On a
 locks, such as NFS, only one process may renew a file.
 
 The previous secret stays beside the file, in .NAME.previous, until it expires. If a restore has made
-the cluster forget the last renewal, the command repeats it, and the file's secret works again.`,
+the cluster forget the last renewal, the command repeats it, and the file's secret works again.
+
+With --identity, the command also replaces the directory's CA file when the cluster's CA changes.`,
 		Args: cobra.NoArgs,
 	}
 	path := cmd.Flags().String("token-file", "", "`file` with the token")
 	cli.KeepSpelling(cmd.Flags(), "file", "token-file")
+	var dir identity.Flag
+	dir.Register(cmd.Flags())
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := dir.Apply(cmd.Flags()); err != nil {
+			return err
+		}
 		if *path == "" || *path == "-" {
-			return cli.UsageErrorf("--token-file must name the file with the token")
+			return cli.UsageErrorf("--token-file must name the file with the token, unless you give --identity")
 		}
 		c, err := p.AnonymousClient(*f)
 		if err != nil {
 			return err
 		}
+		replacedCA, caErr := dir.UpdateCA(cmd.Context(), c.API) // first, because it works even if the token is refused
+		if replacedCA {
+			p.Notef("stored the cluster's changed CA")
+		}
 		result, err := renewal.Renew(cmd.Context(), c.API, *path)
 		switch {
+		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":
+			return fmt.Errorf("the cluster refuses the token in %s; %s", *path, dir.Repair())
 		case errors.Is(err, jetonclient.ErrUnauthenticated):
 			return fmt.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new secret with 'jeton token rotate --output-file'", *path)
 		case err != nil:
@@ -58,7 +73,7 @@ the cluster forget the last renewal, the command repeats it, and the file's secr
 		if result.Repeated {
 			text = fmt.Sprintf("repeated the renewal of %s, which the cluster had forgotten; it expires %s\n", result.Token, cli.Minute(result.Expiration))
 		}
-		return p.Print(output, result, cli.Text(text))
+		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(caErr))
 	}
 	return cmd
 }
@@ -71,6 +86,10 @@ type secondHolder struct {
 }
 
 func (s secondHolder) warning(t TokenInfo) string {
+	if t.Enrollment.At != 0 {
+		return fmt.Sprintf("the token %s has two holders: it was enrolled or renewed from %s, and a second machine at %s was refused %s; rotate it with --enroll --grace 0, and give each machine its own token",
+			t.qualifiedName(), s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
+	}
 	return fmt.Sprintf("the token %s has two holders: it was renewed from %s, and a second renewal from %s was refused %s; rotate it with --grace 0, and give each machine its own token",
 		t.qualifiedName(), s.RenewedFrom, s.RefusedFrom, cli.Minute(s.At))
 }

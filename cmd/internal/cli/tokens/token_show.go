@@ -54,10 +54,14 @@ func (t TokenInfo) details() cli.Details {
 	if previous != "" {
 		previous = "secret works until " + previous
 	}
-	return cli.Details{
+	details := cli.Details{
 		{"name", t.qualifiedName()}, {"nodes", "all"}, {"roles", cmp.Or(t.onlyRoles(), "(all)")},
 		{"created", cli.Minute(t.Created)}, {"expires", cmp.Or(t.expiry(), "never")},
 		{"last used", cmp.Or(cli.UsedHour(t.LastUsed), "never (not counting the last minute)")},
 		{"previous", previous}, {"given to", t.givenTo()},
 	}
+	if enrolled := t.Enrollment.String(); enrolled != "" {
+		details = append(details, [2]string{"enrolled", enrolled})
+	}
+	return details
 }

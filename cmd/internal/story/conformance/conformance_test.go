@@ -60,6 +60,14 @@ var endings = map[string]map[string]ending{
 			h.token = next.Encode()
 			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "") }
 		},
+		"enrolled, and deleted":                onEnrolledToken(http.MethodDelete, "", ""),
+		"enrolled, and given to a new machine": onEnrolledToken(http.MethodPost, "/_rotate", `{"grace_period":"0","enroll_within":"1h"}`),
+		"kept through an enrollment, and rotated": func(s *stage) (held, func()) {
+			h, rotate := s.serviceToken(""), s.account()+"/credential/token/t/_rotate"
+			s.change(http.MethodPost, rotate, `{"enroll_within":"1h"}`)
+			s.enroll(story.BearerOf(s.t, s.change(http.MethodPost, rotate, `{"enroll_within":"1h"}`)))
+			return h, func() { s.change(http.MethodPost, rotate, "") }
+		},
 		"deleted by itself": func(s *stage) (held, func()) {
 			h := s.serviceToken("")
 			return h, func() { s.change(http.MethodDelete, s.account()+"/credential/token/t", "", nodetest.Bearer(h.token)) }
@@ -279,6 +287,38 @@ func (s *stage) edit(h held, want int, change func(*nodetest.Node) ([]string, er
 func onServiceToken(method, path, body string) ending {
 	return func(s *stage) (held, func()) {
 		return s.serviceToken(""), func() { s.change(method, s.account()+path, body) }
+	}
+}
+
+// enroll returns the value that a machine has made. The string is refused everywhere, before and after that, and so is
+// its secret in the form of a token.
+func (s *stage) enroll(text string) string {
+	e, err := token.ParseEnrollment(text)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	refused := func() {
+		for _, value := range []string{text, e.Bearer.Encode()} {
+			for _, n := range s.c.Nodes {
+				for _, path := range []string{story.WhoAmI, "/_jeton/renewal", "/_jeton/auth?account=" + e.Account()} {
+					story.WantStatus(s.t, http.StatusUnauthorized, n.Do(http.MethodGet, path, "", nodetest.Bearer(value)), "an enrollment string at "+path)
+				}
+			}
+		}
+	}
+	refused()
+	defer refused()
+	own := e.Bearer
+	own.Secret = token.NewSecret()
+	s.change(http.MethodPost, "/_jeton/enrollment", `{"enrollment_string":"`+text+`","hash":"`+token.HashFast(own.Secret).Text()+`"}`)
+	return own.Encode()
+}
+
+func onEnrolledToken(method, path, body string) ending {
+	return func(s *stage) (held, func()) {
+		h := s.serviceToken(`{"enroll_within":"1h"}`)
+		h.token = s.enroll(h.token)
+		return h, func() { s.change(method, s.account()+"/credential/token/t"+path, body) }
 	}
 }
 

@@ -46,7 +46,7 @@ func (e *estate) awaitGreen() {
 }
 
 func (e *estate) rotateCA() {
-	e.operate("ca", "rotate", "--prepare")
+	e.jeton(change{about: nobody, effect: (*spec.State).BeginCARotation}, "ca", "rotate", "--prepare")
 	e.checkReadiness(false)
 	e.distributeCA([]byte(e.operate("node", "ca").out))
 	e.pass(10 * time.Second)

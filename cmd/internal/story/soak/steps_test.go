@@ -39,6 +39,8 @@ var userSteps = []step{
 	{name: "import a key", weight: 2, do: importKey},
 	{name: "rotate a token", weight: 3, do: rotateToken, often: []string{"rotate a token", "revoke a value", "wait"}},
 	{name: "renew a token", weight: 3, do: renewToken},
+	{name: "invite a machine", weight: 2, do: inviteMachine, often: []string{"enroll a machine", "invite a machine", "rotate a token", "revoke a value", "save a backup", "rotate the CA"}},
+	{name: "enroll a machine", weight: 3, do: enrollMachine, often: []string{"enroll a machine", "renew a token", "restore a backup"}},
 	{name: "revoke a token", weight: 2, do: revokeToken, atOnce: true},
 	{name: "revoke a value", weight: 2, do: revokeValue, atOnce: true},
 

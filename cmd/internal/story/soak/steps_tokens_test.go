@@ -143,7 +143,7 @@ func revokeToken(r *run) {
 // revokeValue revokes a value that has leaked.
 func revokeValue(r *run) {
 	leaked := r.held(func(c spec.Credential) bool {
-		return is[spec.Secret](c) || is[spec.AccessToken](c) || is[spec.Session](c)
+		return is[spec.Secret](c) || is[spec.AccessToken](c) || is[spec.Session](c) || is[spec.EnrollmentString](c)
 	})
 	if leaked == nil {
 		return
@@ -156,6 +156,10 @@ func (r *run) revokeLeaked(leaked *credential) {
 	r.jeton(change{revokes: true, anyStatus: !r.state().Identifies(leaked.Credential, r.now()), effect: func(s *spec.State) bool {
 		if secret, isSecret := leaked.Credential.(spec.Secret); isSecret {
 			return s.RevokeValue(secret)
+		}
+		if text, isString := leaked.Credential.(spec.EnrollmentString); isString {
+			name, unused := s.AwaitingToken(text)
+			return unused && s.RevokeToken(name)
 		}
 		s.Invalidate(leaked.Credential)
 		return true

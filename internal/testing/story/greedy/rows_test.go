@@ -22,13 +22,15 @@ type row struct {
 // rows has the routes by their methods and their path.
 var rows = map[string]row{
 	// Records.
-	"PUT " + accountPath:                            fills(func(*player) request { return request{account: unique(), body: largestAccount()} }),
-	"PUT,POST " + tokenPath:                         fills(func(*player) request { return request{name: unique(), body: largestToken()} }),
-	"POST " + accountPath + "/credential/token":     fills(func(*player) request { return request{body: largestToken()} }),
-	"PUT " + trustPath:                              fills(func(*player) request { return request{name: unique(), body: largestTrust()} }),
-	"PUT " + servicePath:                            {play: putAndCallServices, fresh: true},
-	"POST " + importPath:                            fills(func(p *player) request { return request{body: p.mostKeys(nil)} }),
-	"POST " + tokenPath + "/_rotate":                repeats(func(*player) request { return request{name: "rotated", body: `{"grace_period":"30d"}`} }).after(aToken("rotated")),
+	"PUT " + accountPath:                        fills(func(*player) request { return request{account: unique(), body: largestAccount()} }),
+	"PUT,POST " + tokenPath:                     fills(func(*player) request { return request{name: unique(), body: largestToken()} }),
+	"POST " + accountPath + "/credential/token": fills(func(*player) request { return request{body: largestToken()} }),
+	"PUT " + trustPath:                          fills(func(*player) request { return request{name: unique(), body: largestTrust()} }),
+	"PUT " + servicePath:                        {play: putAndCallServices, fresh: true},
+	"POST " + importPath:                        fills(func(p *player) request { return request{body: p.mostKeys(nil)} }),
+	"POST " + tokenPath + "/_rotate": repeats(func(*player) request {
+		return request{name: "rotated", body: `{"grace_period":"30d","enroll_within":"7d"}`}
+	}).after(aToken("rotated")),
 	"DELETE " + accountPath:                         repeats(func(p *player) request { return request{account: p.givenAccount()} }),
 	"DELETE " + tokenPath:                           repeats(func(p *player) request { return request{name: p.given(tokenPath, largestToken())} }),
 	"DELETE " + trustPath:                           repeats(func(p *player) request { return request{name: p.given(trustPath, largestTrust())} }),
@@ -39,6 +41,9 @@ var rows = map[string]row{
 
 	"GET /_jeton/renewal":  reads,
 	"POST /_jeton/renewal": {play: renewsAndCopies},
+
+	"POST /_jeton/enrollment":    {play: enrollsAndCopies, fresh: true},
+	"GET /_jeton/ca/certificate": reads,
 
 	// Gateways and guards.
 	"GET /_jeton/auth":                            {play: borrowEveryKey, fresh: true, lent: mostLent},

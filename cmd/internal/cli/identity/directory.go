@@ -1,0 +1,147 @@
+package identity
+
+import (
+	"crypto/sha256"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/system/localfile"
+	"jeton/security/token"
+)
+
+// attemptPrefix begins the name of a file that belongs to one enrollment string. It has the token's value from before
+// the request is sent until the directory is complete. It is then empty, so that the string is not sent again: the
+// cluster would take that for a second machine.
+const attemptPrefix = ".enrollment-"
+
+// A directory is one that is being enrolled.
+type directory struct {
+	path     string
+	attempt  string // the name of that file
+	value    token.Bearer
+	finished bool // by an earlier run
+}
+
+// openDirectory saves the token's value, or finds the one that an earlier run has saved. It changes nothing that a
+// guard or a proxy uses, so a string that is refused does no harm.
+func openDirectory(p *cli.Program, path string, e token.Enrollment) (*directory, error) {
+	if err := create(path); err != nil {
+		return nil, err
+	}
+	if p.OwnsProcess {
+		// Root must not follow links that the directory's owner has planted. Under systemd, that owner cannot
+		// reach the directory by its path.
+		if err := os.Chdir(path); err != nil {
+			return nil, err
+		}
+		path = "."
+		if err := localfile.ActAsOwner(path); err != nil {
+			return nil, err
+		}
+	}
+	digest := sha256.Sum256([]byte(e.Secret.Reveal()))
+	d := &directory{path: path, attempt: fmt.Sprintf("%s%x", attemptPrefix, digest[:8]), value: e.Bearer}
+	unlock, _, err := localfile.LockForEdit(d.file(tokenFile))
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	saved, err := localfile.ReadOrAbsent(d.file(d.attempt))
+	if err != nil {
+		return nil, err
+	}
+	if err := d.checkFree(); err != nil {
+		return nil, err
+	}
+	if saved == nil {
+		d.value.Secret = token.NewSecret()
+		return d, localfile.Write(d.file(d.attempt), []byte(d.value.Encode()))
+	}
+	if value, unfinished := token.ParseBearer(string(saved)); unfinished {
+		d.value = value
+		return d, nil
+	}
+	if d.finished = exists(d.file(tokenFile)); !d.finished {
+		return nil, fmt.Errorf("it has used this string, and its token was deleted since: get a new string with 'jeton token rotate %s --enroll'", e.QualifiedName())
+	}
+	return d, nil
+}
+
+// create leaves the mode of an existing directory alone. New parents are readable, so that it can be given to any user.
+func create(path string) error {
+	if exists(path) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(filepath.Clean(path)), 0o755); err != nil {
+		return err
+	}
+	return localfile.MkdirPrivate(path)
+}
+
+func (d *directory) file(name string) string { return filepath.Join(d.path, name) }
+
+// checkFree refuses to replace the files of a different token, or of another program.
+func (d *directory) checkFree() error {
+	switch present, err := readToken(d.path); {
+	case err == nil && present.QualifiedName() != d.value.QualifiedName():
+		return fmt.Errorf("it has the token %s; choose a different directory, or delete its file %s if nothing needs that token", cli.Visible(present.QualifiedName()), tokenFile)
+	case err == nil:
+		return nil
+	case !errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%w; choose a different directory, or delete that file", err)
+	}
+	if len(d.attempts()) == 0 && (exists(d.file(caFile)) || exists(d.file(urlFile))) {
+		return fmt.Errorf("its file %s or %s would be replaced; choose a different directory", caFile, urlFile)
+	}
+	return nil
+}
+
+// attempts returns the names of the files of all strings that the directory has seen.
+func (d *directory) attempts() (names []string) {
+	entries, _ := os.ReadDir(d.path) // it was locked, so it is readable
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name(), attemptPrefix) {
+			names = append(names, entry.Name())
+		}
+	}
+	return names
+}
+
+// finish writes the files, once the cluster has accepted the value. Existing ones keep their access rights.
+func (d *directory) finish(urls []string, cas []*x509.Certificate) error {
+	unlock, _, err := localfile.LockForEdit(d.file(tokenFile)) // a running guard may be renewing the previous value
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	// The urlFile comes last, because it marks the directory as enrolled.
+	for _, f := range [][2]string{{caFile, string(encodeCAs(cas))}, {tokenFile, d.value.Encode() + "\n"}, {urlFile, strings.Join(urls, ",") + "\n"}} {
+		if err := d.replace(f[0], f[1]); err != nil {
+			return err
+		}
+	}
+	for _, name := range d.attempts() {
+		if name != d.attempt {
+			_ = d.replace(name, "") // its value is of no use
+		}
+	}
+	return localfile.Write(d.file(d.attempt), nil)
+}
+
+// replace removes the file if the text is empty.
+func (d *directory) replace(name, text string) error {
+	if text != "" {
+		_, err := localfile.WriteShared(d.file(name), []byte(text))
+		return err
+	}
+	if err := os.Remove(d.file(name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

@@ -1,0 +1,136 @@
+package identity
+
+import (
+	"bytes"
+	"context"
+	"crypto/x509"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/httpapi/response"
+	"jeton/security/token"
+)
+
+type options struct{ dir, urls, caFile string }
+
+// result is the output of -o json.
+type result struct {
+	Token      string `json:"token"` // NAMESPACE/SERVICE/NAME
+	Directory  string `json:"directory"`
+	Enrolled   bool   `json:"enrolled"`             // false if an earlier run has done it
+	Expiration int64  `json:"expiration,omitempty"` // of the first value, in Unix milliseconds
+}
+
+// Command returns the command enroll.
+func Command(p *cli.Program) *cobra.Command {
+	var o options
+	cmd := &cobra.Command{
+		Use:   "enroll DIRECTORY",
+		Short: "Give this machine a token that nobody has seen, with an enrollment string",
+		Long: `Read an enrollment string from the terminal or stdin, and write a directory with the nodes'
+addresses, their CA and a token. This machine makes the token's secret, so nobody sees it.
+'jeton guard', 'jeton proxy' and 'jeton token renew' then need only --identity DIRECTORY.
+
+The string comes from 'jeton token create --enroll' or 'jeton token rotate --enroll'. It works for
+one directory. Repeating the command with the same string and directory is safe, also after a crash.
+
+Run the command as the user who will use the directory, or as root if that user owns it already.
+It ignores JETON_URL and JETON_CACERT.`,
+		Example: `  jeton token create shop/web/host1 --enroll | ssh host1 jeton enroll shop-web`,
+		Args:    cobra.ExactArgs(1),
+	}
+	cmd.Flags().StringVar(&o.urls, "url", "", "`URL` of any node, or of several, separated by commas, instead of those in the string")
+	cmd.Flags().StringVar(&o.caFile, "cacert", "", "`file` with the CA certificates to trust, instead of those in the string")
+	output := cli.OutputFlag(cmd.Flags())
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if o.dir = args[0]; o.dir == "" || token.HasSecret(o.dir) {
+			return cli.UsageErrorf("name a directory, and give the enrollment string on stdin, where other users cannot see it")
+		}
+		r, err := enroll(cmd.Context(), p, o)
+		if err != nil {
+			return err
+		}
+		text := fmt.Sprintf("%s is already enrolled as %s with this string, so nothing was changed\n", r.Directory, r.Token)
+		if r.Enrolled {
+			text = fmt.Sprintf("enrolled %s in %s; the token expires %s unless it is renewed\n", r.Token, r.Directory, cli.Minute(r.Expiration))
+		}
+		return p.Print(output, r, cli.Text(text))
+	}
+	return cmd
+}
+
+func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
+	e, err := readString(p)
+	if err != nil {
+		return result{}, err
+	}
+	cas, err := trustedCAs(e, o.caFile)
+	if err != nil {
+		return result{}, err
+	}
+	if o.urls != "" {
+		e.URLs = strings.Fields(strings.ReplaceAll(o.urls, ",", " "))
+	}
+	c, err := p.ClientAt(e.URLs, cas)
+	if err != nil {
+		return result{}, err
+	}
+	r := result{Token: e.QualifiedName(), Directory: o.dir}
+	dir, err := openDirectory(p, o.dir, e)
+	if err != nil {
+		return r, fmt.Errorf("cannot use %s, and nothing was changed: %w", o.dir, err)
+	}
+	if dir.finished {
+		return r, nil
+	}
+	status, err := send(ctx, c, e, dir.value.Secret)
+	if err != nil {
+		return r, explained(c, err)
+	}
+	if err := dir.finish(usableURLs(ctx, p, c), cas); err != nil {
+		return r, fmt.Errorf("cannot write %s: %w; correct that, and run the command again with the same string", o.dir, err)
+	}
+	r.Enrolled, r.Expiration = true, status.Expiration
+	return r, nil
+}
+
+// send asks the cluster to accept the secret, of which it sends only the hash.
+func send(ctx context.Context, c *cli.Client, e token.Enrollment, secret token.Secret) (status response.Renewal, err error) {
+	body, _ := json.Marshal(map[string]string{"enrollment_string": e.Encode(), "hash": token.HashRepeatably(secret).Text()}) // strings cannot fail
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/_jeton/enrollment", bytes.NewReader(body))
+	if err != nil {
+		return status, err
+	}
+	req.Header.Set("Content-Type", "application/json")
+	req.Header["Idempotency-Key"] = nil // if a node fails, the next one may be asked
+	resp, err := c.API.Do(req)
+	if err != nil {
+		return status, err
+	}
+	defer resp.Body.Close()
+	// A proxy's login page also has the status 200.
+	if json.NewDecoder(resp.Body).Decode(&status) != nil || !status.Renewable {
+		return status, fmt.Errorf("the response of %s %w", c.Base(), cli.ErrNotExpected)
+	}
+	return status, nil
+}
+
+// explained says what to do after a failure. The usual advice names variables that this command ignores.
+func explained(c *cli.Client, err error) error {
+	refused, responded := errors.AsType[*client.Error](err)
+	switch {
+	case responded && refused.Type == "invalid_grant":
+		return errors.New(cli.Visible(refused.Reason))
+	case !responded && errors.As(err, new(x509.UnknownAuthorityError)):
+		return errors.New("the CA in the string does not verify the nodes; if the cluster's CA was replaced, get a new string with 'jeton token rotate --enroll', " +
+			"and otherwise give the nodes' CA with --cacert")
+	}
+	return fmt.Errorf("%w\nrun the command again with the same string, which is safe even if this request has arrived", c.Explained(err))
+}

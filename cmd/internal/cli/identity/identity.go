@@ -1,0 +1,122 @@
+// Package identity has the command enroll, and the flag --identity that uses the directory which it writes.
+//
+// The directory has three plain files, so that any other program can use them too: the nodes' addresses, the CA and
+// the token. Package renewal keeps the token current, and this package the CA.
+package identity
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"jeton/cmd/internal/cli"
+	"jeton/internal/system/localfile"
+	"jeton/security/token"
+)
+
+// The files of a directory. The packaged units recognize one by its urlFile.
+const (
+	urlFile   = "url"    // as JETON_URL
+	caFile    = "ca.crt" // absent if the system's CAs verify the nodes, or if they have no TLS
+	tokenFile = "token"
+)
+
+// Flag is --identity. Without it, the methods do nothing.
+type Flag struct {
+	dir string
+	ca  caKeeper
+}
+
+// Register adds the flag to a command.
+func (f *Flag) Register(flags *pflag.FlagSet) {
+	flags.StringVar(&f.dir, "identity", "", "`directory` that 'jeton enroll' has written, in place of the address, CA and token")
+}
+
+// Apply sets the flags that the directory stands for, except for a --url or --cacert that was given.
+func (f *Flag) Apply(flags *pflag.FlagSet) error {
+	if !flags.Changed("identity") {
+		return nil
+	}
+	if f.dir == "" { // an unset variable must not result in a different identity
+		return cli.UsageErrorf("the value of --identity is empty")
+	}
+	for _, name := range []string{"token", "token-file", "file", "jwt-file", "as-me"} {
+		if flags.Changed(name) {
+			return cli.UsageErrorf("--identity and --%s exclude each other", name)
+		}
+	}
+	urls, err := readURLs(f.dir)
+	if err != nil {
+		return err
+	}
+	values := map[string]string{"url": urls, "token-file": filepath.Join(f.dir, tokenFile)}
+	if path := filepath.Join(f.dir, caFile); exists(path) && !flags.Changed("cacert") {
+		values["cacert"], f.ca.path = path, path
+	}
+	for name, value := range values {
+		if !flags.Changed(name) {
+			err = errors.Join(err, flags.Set(name, value))
+		}
+	}
+	return err
+}
+
+// Repair says how to replace a token that the cluster refuses, or is "" without the flag.
+func (f *Flag) Repair() string {
+	if f.dir == "" {
+		return ""
+	}
+	name := "ACCOUNT/NAME"
+	if b, err := readToken(f.dir); err == nil {
+		name = b.QualifiedName()
+	}
+	return fmt.Sprintf("unless its account is disabled, get a string from 'jeton token rotate %s --enroll', or from 'jeton token create' if the token is gone, and give it to 'jeton enroll %s'",
+		cli.Visible(name), f.dir)
+}
+
+// readURLs also accepts a line for each address, and comments, because people edit the file when nodes move.
+func readURLs(dir string) (string, error) {
+	path := filepath.Join(dir, urlFile)
+	data, err := localfile.Read(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%s is not enrolled: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'", dir)
+	} else if err != nil {
+		return "", fmt.Errorf("--identity: %w", err)
+	}
+	text, err := localfile.Decode(data)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", path, err)
+	}
+	var urls []string
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		urls = append(urls, strings.Fields(strings.ReplaceAll(line, ",", " "))...)
+	}
+	if len(urls) == 0 || cli.CheckAddresses(urls) != nil {
+		return "", fmt.Errorf("%s must list the nodes' addresses, such as https://node0.example:9200, separated by commas", path)
+	}
+	return strings.Join(urls, ","), nil
+}
+
+func readToken(dir string) (token.Bearer, error) {
+	data, err := localfile.Read(filepath.Join(dir, tokenFile))
+	if err != nil {
+		return token.Bearer{}, err
+	}
+	text, _ := localfile.Token(data) // empty after an error
+	b, ok := token.ParseBearer(text)
+	if !ok {
+		return b, errors.New("the file token does not contain a service token")
+	}
+	return b, nil
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}

@@ -1,0 +1,134 @@
+//go:build unix
+
+// Stories of machines that enroll. They run in virtual time.
+package enrollment_test
+
+import (
+	"io"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+func TestMain(m *testing.M) { story.Main(m) }
+
+// A terminal runs commands. A new machine's has no variables.
+type terminal struct {
+	*testing.T
+	environ []string
+	stdin   string
+}
+
+type output struct{ stdout, stderr string }
+
+func (o output) String() string { return o.stdout + o.stderr }
+
+// exits runs a command line without quotes, and expects an exit code and some parts of its output.
+func (at terminal) exits(want int, line string, parts ...string) output {
+	at.Helper()
+	var stdout, stderr testkit.Log
+	code := commandtest.Run(at.T, strings.Fields(line), strings.NewReader(at.stdin), &stdout, &stderr, at.environ)
+	o := output{stdout.String(), stderr.String()}
+	if code != want || slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(o.String(), part) }) {
+		at.Fatalf("%s exits with %d, want %d and %q in:\n%s", line, code, want, parts, o)
+	}
+	return o
+}
+
+func (at terminal) run(line string, parts ...string) output {
+	at.Helper()
+	return at.exits(0, line, parts...)
+}
+
+// site is a cluster with TLS, the accounts shop/web and shop/orders, and the user ann of their team.
+type site struct {
+	*testing.T
+	cluster    *nodetest.Cluster
+	caFile     string
+	admin, ann terminal
+}
+
+func tell(t *testing.T, nodes int, play func(*site)) {
+	t.Parallel()
+	if testkit.RealTime {
+		t.Skip("the race detector is on, so its waits would really take minutes or hours")
+	}
+	testkit.Virtual(t, func(t *testing.T) {
+		play(newSite(t, nodetest.StartWith(t, nodes, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, "xpack.security.http.ssl.enabled=true"}})))
+	})
+}
+
+func newSite(t *testing.T, c *nodetest.Cluster) *site {
+	s := &site{T: t, cluster: c, caFile: filepath.Join(t.TempDir(), "ca.crt")}
+	s.trust(string(c.CACert()))
+	s.furnish(c.Nodes[0].URL())
+	return s
+}
+
+func (s *site) furnish(url string) {
+	environ := []string{"JETON_URL=" + url, "JETON_CACERT=" + s.caFile, "JETON_PASSWORD=" + nodetest.Password}
+	s.admin, s.ann = terminal{s.T, environ, nodetest.Password}, terminal{s.T, append([]string{"JETON_USER=ann"}, environ...), ""}
+	s.admin.run("jeton role create shop --manage shop/*")
+	s.admin.run("jeton user create ann --role shop --new-password-file -")
+	s.ann.run("jeton account create shop/web")
+	s.ann.run("jeton account create shop/orders")
+}
+
+// trust gives the people, and the test's own requests, these CAs.
+func (s *site) trust(cas string) {
+	testkit.WriteFile(s.T, s.caFile, cas)
+	s.cluster.Trust([]byte(cas))
+}
+
+// machine returns the terminal of a new machine, into which somebody pastes the text.
+func (s *site) machine(text string) terminal { return terminal{T: s.T, stdin: text} }
+
+func (s *site) newDirectory() string { return filepath.Join(s.TempDir(), "lib", "identity") }
+
+// enroll creates a token, and returns the directory of its machine.
+func (s *site) enroll(token string) string {
+	s.Helper()
+	dir := s.newDirectory()
+	s.machine(s.ann.run("jeton token create --enroll " + token).stdout).run("jeton enroll " + dir)
+	return dir
+}
+
+func (s *site) file(dir, name string) string {
+	s.Helper()
+	return strings.TrimSpace(testkit.ReadFile(s.T, filepath.Join(dir, name)))
+}
+
+func (s *site) wantStatus(want int, token string) {
+	s.Helper()
+	story.WantStatus(s.T, want, s.cluster.Leader().Do(http.MethodGet, story.WhoAmI, "", nodetest.Bearer(token)), "the token")
+}
+
+// serve starts a guard of shop/orders and a proxy of shop/web from their directories, and returns a function that
+// calls the service through both.
+func (s *site) serve(guardDir, proxyDir string) (call func(), stop func()) {
+	s.Helper()
+	service := testkit.Serve(s.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Header.Get("Remote-User")) }))
+	guard := commandtest.Start(s.T, nil, "guard", "shop/orders", "--identity", guardDir, "--listen", testkit.FreeAddress(s.T), "--upstream", service.URL)
+	proxy := commandtest.Start(s.T, nil, "proxy", "shop/orders=0", "--identity", proxyDir, "--to", "shop/orders="+guard.Ready())
+	url := proxy.Ready()
+	return func() {
+		s.Helper()
+		resp, err := testkit.Client(s.T).Get(url)
+		if err != nil {
+			s.Fatal(err)
+		}
+		defer resp.Body.Close()
+		if body, _ := io.ReadAll(resp.Body); string(body) != "shop/web" {
+			s.Fatalf("the service answers %d %s", resp.StatusCode, body)
+		}
+	}, func() { proxy.Stop(); guard.Stop() }
+}
+
+const createService = "jeton service create shop/orders --rule web:accounts=shop/web"
