@@ -32,6 +32,8 @@ type Client struct {
 	warnings      *nodeWarnings // nil: they are not printed
 
 	emptyCredential string // a credential's flag or variable that was given without a value
+	cas             []byte // the content of the CA file, which may be a pipe; nil for the system's CAs
+	remembered      bool   // the addresses are those that `jeton login` has remembered
 }
 
 // to returns a copy of c for other nodes.

@@ -26,6 +26,7 @@ type Place struct {
 	proxy string // without its credentials; "" for none
 
 	unattended bool // see Client.Unattended
+	remembered bool // see Client.remembered
 }
 
 func (at Place) String() string {
@@ -37,7 +38,7 @@ func (at Place) String() string {
 
 // Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
 func (c *Client) Where(err error) Place {
-	at := Place{node: c.Base(), unattended: c.Unattended}
+	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
 			at.node = c.Nodes[i]
@@ -137,6 +138,10 @@ func (at Place) refusal(e *jetonclient.Error) error {
 type UntrustedError struct{ at Place }
 
 func (e *UntrustedError) Error() string {
+	if e.at.remembered {
+		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because the CA was replaced since you signed in: "+
+			"get the current CA certificate from an administrator, and run: jeton login --cacert FILE", e.at)
+	}
 	return fmt.Sprintf("the certificate of %s is signed by an unknown authority: give the cluster's CA, path.data/ca.crt of any node, with --cacert or JETON_CACERT", e.at)
 }
 
@@ -155,6 +160,8 @@ func (at Place) explain(err *url.Error) error {
 	switch {
 	case errors.As(err, &network) && network.Op == "proxyconnect":
 		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
+	case errors.Is(err, syscall.ECONNREFUSED) && at.remembered:
+		return fmt.Errorf("cannot reach %s: connection refused; if the cluster has moved, sign in at its new address with --url", at)
 	case errors.Is(err, syscall.ECONNREFUSED) && at.unattended:
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
 	case errors.Is(err, syscall.ECONNREFUSED):

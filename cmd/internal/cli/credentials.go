@@ -41,16 +41,23 @@ type ClientFlags struct {
 	token        string
 	TokenFile    string
 	credentials  []*pflag.Flag // to tell an empty flag from an absent one
+	addresses    []*pflag.Flag // likewise
+
+	// SignedInFlags sets these. They are apart from url and caCert, because a command for copying needs neither.
+	rememberedURL, rememberedCA string
+	ignoreRemembered            bool
 }
 
 func (f *ClientFlags) RegisterAddress(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "url", "", "`URL` of any node, or of several, separated by commas: if one does not answer, the next is asked (JETON_URL; default "+defaultURL+")")
+	f.addresses = append(f.addresses, flags.Lookup("url"))
 	flags.StringVar(&f.caCert, "cacert", "", "`file` with the CA certificates to trust instead of the system's (JETON_CACERT)")
 }
 
 // RegisterNodeURL adds a second name for --url, for a command that has a --url of its own.
 func (f *ClientFlags) RegisterNodeURL(flags *pflag.FlagSet) {
 	flags.StringVar(&f.url, "node-url", "", "`URL` of any node; in this command, --url means --service-url (JETON_URL)")
+	f.addresses = append(f.addresses, flags.Lookup("node-url"))
 }
 
 func (f *ClientFlags) Register(flags *pflag.FlagSet) {
@@ -77,12 +84,19 @@ func (f ClientFlags) emptyFlag() string {
 // EmptyVariable returns a credential variable that is set but empty, or "".
 func (p *Program) EmptyVariable() string {
 	for _, name := range []string{"JETON_TOKEN", "JETON_PASSWORD", "JETON_USER"} {
-		if p.Getenv(name) == "" && slices.ContainsFunc(p.Environ, func(e string) bool { return strings.HasPrefix(e, name+"=") }) {
+		if p.Getenv(name) == "" && p.isSet(name) {
 			return name
 		}
 	}
 	return ""
 }
+
+// isSet reports whether the environment has a variable, which may be empty.
+func (p *Program) isSet(name string) bool {
+	return slices.ContainsFunc(p.Environ, func(e string) bool { return strings.HasPrefix(e, name+"=") })
+}
+
+func (f ClientFlags) givesCredential() bool { return f.token+f.TokenFile+f.user+f.PasswordFile != "" }
 
 // Words returns the flags that were given, as a shell reads them, but without --token.
 func (f ClientFlags) Words() string {
@@ -95,20 +109,30 @@ func (f ClientFlags) Words() string {
 	return strings.Join(words, " ")
 }
 
-// NewClient makes the client for the flags and the environment.
+// NewClient makes the client for the flags and the environment. If they give neither an address nor
+// credentials, it is for the address that `jeton login` has remembered.
 func (p *Program) NewClient(f ClientFlags) (*Client, error) {
+	empty := cmp.Or(f.emptyFlag(), p.EmptyVariable())
+	if p.Getenv("JETON_TOKEN")+p.Getenv("JETON_USER")+p.Getenv("JETON_PASSWORD") == "" {
+		if empty != "" && p.RememberedAddresses(f) != nil {
+			return nil, emptyCredentialError(empty)
+		}
+		f = p.SignedInFlags(f)
+	}
 	c, err := p.AnonymousClient(f)
 	if err != nil {
 		return nil, err
 	}
-	c.Authorization, err = p.authorization(f)
-	c.emptyCredential = cmp.Or(f.emptyFlag(), p.EmptyVariable())
+	if f.rememberedURL == "" { // the remembered address gets only its session
+		c.Authorization, err = p.authorization(f)
+	}
+	c.emptyCredential = empty
 	return c, err
 }
 
 // Addresses returns the addresses of the nodes, unchecked.
 func (p *Program) Addresses(f ClientFlags) (all []string) {
-	for address := range strings.SplitSeq(cmp.Or(f.url, p.Getenv("JETON_URL"), defaultURL), ",") {
+	for address := range strings.SplitSeq(cmp.Or(f.url, p.Getenv("JETON_URL"), f.rememberedURL, defaultURL), ",") {
 		all = append(all, strings.TrimSpace(address))
 	}
 	return all
@@ -120,11 +144,11 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	h, err := p.newHTTPClient(p.caFile(f))
+	cas, err := p.trustedCAs(f)
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: h, flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
 }
 
 // ServerClient is AnonymousClient for a command that keeps running. Its API follows the CA file, and sends
@@ -134,19 +158,30 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slo
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{Nodes: nodes, Unattended: true, flags: f.Words()}
+	c := &Client{Nodes: nodes, Unattended: true, remembered: f.rememberedURL != "", flags: f.Words()}
 	c.HTTP, _ = p.newHTTPClient("") // tells Where about proxies; only a CA file can fail
 	c.API, err = jetonclient.New(jetonclient.Config{
 		URL: strings.Join(p.Addresses(f), ","), CAFile: p.caFile(f), Token: token, Dialer: p.Machine.Dialer(ConnectTimeout), Logger: log,
 	})
 	if err != nil {
-		_, withFlags := p.newHTTPClient(p.caFile(f))
+		_, withFlags := p.trustedCAs(f)
 		return nil, cmp.Or(withFlags, err)
 	}
 	return c, nil
 }
 
-func (p *Program) caFile(f ClientFlags) string { return cmp.Or(f.caCert, p.Getenv("JETON_CACERT")) }
+func (p *Program) caFile(f ClientFlags) string {
+	return cmp.Or(f.caCert, p.Getenv("JETON_CACERT"), f.rememberedCA)
+}
+
+// trustedCAs returns the content of the CA file, or nil for the system's CAs.
+func (p *Program) trustedCAs(f ClientFlags) ([]byte, error) {
+	cas, err := readCAs(p.caFile(f))
+	if err != nil && p.caFile(f) == f.rememberedCA {
+		return nil, fmt.Errorf("%s, the CA of your sign-in, is missing or damaged; sign in again with: jeton login --cacert FILE", f.rememberedCA)
+	}
+	return cas, err
+}
 
 func (p *Program) nodes(f ClientFlags) (nodes []*url.URL, err error) {
 	for _, address := range p.Addresses(f) {
@@ -185,7 +220,7 @@ func (p *Program) WithWaitingClient(f *ClientFlags, run func(ctx context.Context
 			return err
 		case c.Authorization == "" && c.emptyCredential != "":
 			return fmt.Errorf("%w; %s is empty: give it a value, or use other credentials", err, c.emptyCredential)
-		case c.Authorization == "" && p.hasSomeSession(c):
+		case c.Authorization == "" && p.hasSomeSession(c.Nodes):
 			return &explainedError{"your stored sign-in is for other addresses, so it was not sent; sign in for these with: " + c.Command("jeton login", ""), err}
 		case c.Authorization == "":
 			return fmt.Errorf("%w; give --user with --password-file, or --token-file, or set JETON_USER and JETON_PASSWORD, which 'jeton dev' prints, or sign in with 'jeton login'", err)
@@ -212,21 +247,38 @@ func parseURL(text string) (*url.URL, error) {
 
 // newHTTPClient trusts the CA certificates in the file caCert, or the system's if it is "".
 func (p *Program) newHTTPClient(caCert string) (*http.Client, error) {
+	cas, err := readCAs(caCert)
+	if err != nil {
+		return nil, err
+	}
+	return p.httpClientFor(cas), nil
+}
+
+// readCAs returns the content of a file with at least one certificate, or nil if caCert is "".
+func readCAs(caCert string) ([]byte, error) {
+	if caCert == "" {
+		return nil, nil
+	}
+	pem, err := localfile.ReadPEM(caCert)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, &NoCAError{caCert}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("the CA of --cacert or JETON_CACERT: %w", err)
+	}
+	if !x509.NewCertPool().AppendCertsFromPEM(pem) {
+		return nil, fmt.Errorf("%s contains no PEM certificate", caCert)
+	}
+	return pem, nil
+}
+
+// httpClientFor trusts the result of readCAs, or the system's CAs if that is nil.
+func (p *Program) httpClientFor(cas []byte) *http.Client {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
 	transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
-	if caCert != "" {
-		pem, err := localfile.ReadPEM(caCert)
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, &NoCAError{caCert}
-		}
-		if err != nil {
-			return nil, fmt.Errorf("the CA of --cacert or JETON_CACERT: %w", err)
-		}
-		pool := x509.NewCertPool()
-		if !pool.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("%s contains no PEM certificate", caCert)
-		}
-		transport.TLSClientConfig.RootCAs = pool
+	if cas != nil {
+		transport.TLSClientConfig.RootCAs = x509.NewCertPool()
+		transport.TLSClientConfig.RootCAs.AppendCertsFromPEM(cas)
 	}
 	transport.DialContext = p.Machine.Dialer(ConnectTimeout).DialContext
 	transport.DialTLSContext = dialTLS(transport.DialContext, transport.TLSClientConfig)
@@ -234,7 +286,7 @@ func (p *Program) newHTTPClient(caCert string) (*http.Client, error) {
 		Transport:     transport,
 		Timeout:       ClientTimeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}, nil
+	}
 }
 
 // dialTLS returns a dialer that accepts certificates that are not valid yet. A cluster that

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/http"
+	"net/url"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -32,6 +33,10 @@ var ErrOtherCluster = errors.New("you signed in to a different cluster at this a
 // ErrEmptyCredential keeps a script whose variable is unset from acting as the person who runs it.
 var ErrEmptyCredential = errors.New("an empty credential never falls back to your stored sign-in")
 
+func emptyCredentialError(name string) error {
+	return fmt.Errorf("%s is empty, and %w: give it a value, or remove it to act as yourself", name, ErrEmptyCredential)
+}
+
 // SessionDir is the directory of the stored sessions. Unlike os.UserConfigDir, it reads the
 // program's own environment.
 func (p *Program) SessionDir() (string, error) {
@@ -50,22 +55,22 @@ func (p *Program) SessionDir() (string, error) {
 	return filepath.Join(base, below, "jeton", "logins"), nil
 }
 
-// sessionFiles returns a path for each of the client's addresses, or none if there is no directory.
-func (p *Program) sessionFiles(c *Client) (paths []string) {
+// sessionFiles returns a path for each of the addresses, or none if there is no directory.
+func (p *Program) sessionFiles(nodes []*url.URL) (paths []string) {
 	dir, err := p.SessionDir()
 	if err != nil {
 		return nil
 	}
-	for _, node := range c.Nodes {
+	for _, node := range nodes {
 		address := node.Scheme + "://" + strings.ToLower(node.Host) + node.Path
 		paths = append(paths, filepath.Join(dir, fmt.Sprintf("%.16x.json", sha256.Sum256([]byte(address)))))
 	}
 	return paths
 }
 
-// SaveSession stores the session for the client's addresses. SessionDir must exist.
+// SaveSession stores the session for the client's addresses, and remembers those and its CA. SessionDir must exist.
 func (p *Program) SaveSession(c *Client, s Session) error {
-	for i, path := range p.sessionFiles(c) {
+	for i, path := range p.sessionFiles(c.Nodes) {
 		s.URL = c.Nodes[i].String()
 		data, err := json.Marshal(s)
 		if err == nil {
@@ -75,12 +80,16 @@ func (p *Program) SaveSession(c *Client, s Session) error {
 			return fmt.Errorf("cannot store your sign-in: %w", err)
 		}
 	}
+	if err := p.remember(c); err != nil {
+		return fmt.Errorf("you are signed in, but later commands need --url, because the address cannot be stored: %w", err)
+	}
 	return nil
 }
 
 // RemoveSession deletes what is stored for the client's addresses.
 func (p *Program) RemoveSession(c *Client) error {
-	for _, path := range p.sessionFiles(c) {
+	sessions := p.sessionFiles(c.Nodes)
+	for _, path := range slices.Concat(sessions, p.rememberedFiles(sessions)) {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -92,7 +101,7 @@ func (p *Program) RemoveSession(c *Client) error {
 // because any of them could get the token.
 func (p *Program) storedSession(c *Client) (Session, error) {
 	var found Session
-	for _, path := range p.sessionFiles(c) {
+	for _, path := range p.sessionFiles(c.Nodes) {
 		var s Session
 		data, err := localfile.ReadUpTo(path, MaxSecretFile)
 		switch {
@@ -110,9 +119,9 @@ func (p *Program) storedSession(c *Client) (Session, error) {
 	return found, nil
 }
 
-// hasSomeSession reports whether a session is stored for at least one of the client's addresses.
-func (p *Program) hasSomeSession(c *Client) bool {
-	return slices.ContainsFunc(p.sessionFiles(c), func(path string) bool {
+// hasSomeSession reports whether a session is stored for at least one of the addresses.
+func (p *Program) hasSomeSession(nodes []*url.URL) bool {
+	return slices.ContainsFunc(p.sessionFiles(nodes), func(path string) bool {
 		_, err := os.Stat(path)
 		return err == nil
 	})
@@ -138,7 +147,7 @@ func (p *Program) UseSession(ctx context.Context, c *Client) error {
 		return err
 	}
 	if c.emptyCredential != "" {
-		return fmt.Errorf("%s is empty, and %w: give it a value, or remove it to act as yourself", c.emptyCredential, ErrEmptyCredential)
+		return emptyCredentialError(c.emptyCredential)
 	}
 	info, err := c.API.LoginInfo(ctx)
 	if err = c.Explained(err); err != nil && !IsStatus(err, http.StatusBadRequest) { // an earlier release has no sessions

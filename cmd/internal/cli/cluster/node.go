@@ -186,6 +186,7 @@ longer control the machine afterwards, replace cluster.join_secret on the other 
 		Args: cobra.NoArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
+	cmd.PreRun = func(*cobra.Command, []string) { f.IgnoreRemembered() }
 	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
 		if len(c.Nodes) > 1 {
 			return cli.UsageErrorf("give the address of one node, the one to remove, with --url")

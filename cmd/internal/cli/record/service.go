@@ -91,7 +91,8 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		url := service.NormalURL(cmd.Flags().Lookup("service-url").Value.String())
-		if url != "" && slices.ContainsFunc(g.p.Addresses(g.flags), func(node string) bool { return service.NormalURL(node) == url }) {
+		nodes := append(g.p.Addresses(g.flags), g.p.RememberedAddresses(g.flags)...)
+		if url != "" && slices.ContainsFunc(nodes, func(node string) bool { return service.NormalURL(node) == url }) {
 			return cli.UsageErrorf("here --url is the address of the service, and cannot be that of Jeton; give Jeton's in JETON_URL or --node-url")
 		}
 		err := run(cmd, args)

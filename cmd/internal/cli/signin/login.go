@@ -59,7 +59,7 @@ func Login(ctx context.Context, p *cli.Program, f cli.ClientFlags, noBrowser boo
 
 // newSignIn finds what would make the sign-in fail, before the person spends time on it.
 func newSignIn(ctx context.Context, p *cli.Program, f cli.ClientFlags) (*signIn, error) {
-	c, err := p.AnonymousClient(f)
+	c, err := p.AnonymousClient(p.SignedInFlags(f))
 	if err != nil {
 		return nil, err
 	}

@@ -18,13 +18,14 @@ func LogoutCommand(p *cli.Program) *cobra.Command {
 		Use:   "logout",
 		Short: "End the sign-in of 'jeton login'",
 		Long: `Revoke the session that 'jeton login' has stored for this cluster, at all nodes, and
-remove it from this machine. You stay signed in to the console and to the provider.`,
+remove it from this machine, with the remembered address and CA. You stay signed in to
+the console and to the provider.`,
 		Args: cobra.NoArgs,
 	}
 	f.RegisterAddress(cmd.Flags())
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		c, err := p.AnonymousClient(f)
+		c, err := p.AnonymousClient(p.SignedInFlags(f))
 		if err != nil {
 			return err
 		}
