@@ -9,8 +9,10 @@ import (
 type ServiceQuestion struct {
 	Account string   `json:"account,omitempty"` // NAMESPACE/SERVICE; empty for a caller without a credential
 	Roles   []string `json:"roles,omitzero"`    // to which its credential is narrowed; nil is all
-	Method  string   `json:"method,omitempty"`
-	Path    string   `json:"path,omitempty"` // as the caller would send it
+	// People asks about a person with these roles, and excludes Account and Roles.
+	People []string `json:"people,omitzero"`
+	Method string   `json:"method,omitempty"`
+	Path   string   `json:"path,omitempty"` // as the caller would send it
 }
 
 // A ServiceExplanation says which rule admits a request, or why none does.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,6 +23,9 @@ type Login struct {
 	// Set one of these: a token of the account, or the JWT of a workload that the account trusts.
 	Token Source
 	JWT   Source
+	// Session, in place of those and of Account, is a person's session from `jeton login`. It needs Service, and
+	// excludes Roles and Audience. The access token ends with the session.
+	Session Source
 
 	// Roles, if not nil, limits the access token to these of the account's roles.
 	Roles []string
@@ -72,12 +76,12 @@ func (r *accessTokenResponse) complete() bool { return r.Value != "" }
 // If the cluster asks for a moment, as it does while it fetches the new key of a JWT's issuer,
 // Login tries again for up to five seconds.
 func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
-	form, err := l.form(ctx)
+	form, header, err := l.request(ctx)
 	if err != nil {
 		return AccessToken{}, err
 	}
 	for giveUp := time.Now().Add(5 * time.Second); ; {
-		token, err := c.login(ctx, form, l)
+		token, err := c.login(ctx, form, header, l)
 		var busy *Error
 		if !errors.As(err, &busy) || !errors.Is(busy, ErrUnavailable) || busy.Response.Header.Get("Retry-After") == "" || time.Now().After(giveUp) {
 			return token, err
@@ -90,11 +94,12 @@ func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
 	}
 }
 
-func (c *Client) login(ctx context.Context, form url.Values, l Login) (AccessToken, error) {
+func (c *Client) login(ctx context.Context, form url.Values, header http.Header, l Login) (AccessToken, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/oauth2/token", strings.NewReader(form.Encode()))
 	if err != nil {
 		return AccessToken{}, err
 	}
+	maps.Copy(req.Header, header)
 	req.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	start := time.Now()
 	resp, err := c.send(req)
@@ -117,6 +122,19 @@ func (c *Client) login(ctx context.Context, form url.Values, l Login) (AccessTok
 		return AccessToken{}, errors.New("jeton: the cluster cannot confine an access token to a service yet: upgrade all of its nodes")
 	}
 	return token, nil
+}
+
+// request returns the form of the login, and the headers that it needs.
+func (l Login) request(ctx context.Context) (url.Values, http.Header, error) {
+	if l.Session == nil {
+		form, err := l.form(ctx)
+		return form, nil, err
+	}
+	if l.Service == "" || l.Account != "" || l.Token != nil || l.JWT != nil || l.Roles != nil || l.Audience != "" {
+		return nil, nil, invalidf("a login with a session needs a service, and takes no account, token, JWT, roles or audience")
+	}
+	session, err := l.Session.read(ctx)
+	return url.Values{"grant_type": {"client_credentials"}, "service": {l.Service}}, http.Header{"Authorization": {"Bearer " + session.Reveal()}}, err
 }
 
 func (l Login) form(ctx context.Context) (url.Values, error) {

@@ -20,7 +20,7 @@ const checkTimeout = 5 * time.Second
 
 // A Caller is who sent a request that [Client.Protect] or a [Guard] has passed on.
 type Caller struct {
-	Name  string   // NAMESPACE/SERVICE, or the name of a user
+	Name  string   // NAMESPACE/SERVICE, the name of a user, or oidc:NAME#ID for a person
 	Roles []string // without those that have a comma in their name
 	Token string   // the name of its service token or its trust, if it has one
 

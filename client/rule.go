@@ -6,10 +6,11 @@ import (
 )
 
 // A Rule of a [Service] admits a request if every list that is not nil has a value that matches. It
-// must name accounts or roles. Jeton refuses an empty list.
+// must name accounts or roles, or else people. Jeton refuses an empty list.
 type Rule struct {
 	Accounts []string // NAMESPACE/SERVICE; * matches any text
 	Roles    []string
+	People   []string // roles that a role mapping gives; such a rule admits no account
 	Methods  []string // GET includes HEAD
 	Paths    []string // each covers what is below it; * stands for one segment
 
@@ -18,7 +19,7 @@ type Rule struct {
 }
 
 func (r *Rule) lists() map[string]*[]string {
-	return map[string]*[]string{"accounts": &r.Accounts, "roles": &r.Roles, "methods": &r.Methods, "paths": &r.Paths}
+	return map[string]*[]string{"accounts": &r.Accounts, "roles": &r.Roles, "people": &r.People, "methods": &r.Methods, "paths": &r.Paths}
 }
 
 // MarshalJSON writes the form that Jeton takes.

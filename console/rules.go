@@ -23,6 +23,14 @@ func (f field) Parts() (parts []field) {
 	return parts
 }
 
+// Absent says what it means that a part of a rule is empty.
+func (f field) Absent() string {
+	if strings.HasSuffix(f.Key, "_people") {
+		return "none"
+	}
+	return "any"
+}
+
 // Deletions is the name of the boxes that delete rules. Their values are the numbers of the rows.
 func (f field) Deletions() string { return "delete_" + f.Key }
 

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
 	"jeton/security/service"
@@ -106,6 +107,9 @@ type servicePage struct {
 // Mode lets the page share a template with the rows of the list.
 func (p servicePage) Mode() string { return p.Settings.Mode }
 
+// IsPerson reports whether a caller is an SSO user.
+func (servicePage) IsPerson(caller string) bool { return person.IsPrincipal(caller) }
+
 // Unasked reports whether the service has neither a guard nor a known call.
 func (p servicePage) Unasked() bool { return !p.Called && len(p.Guards.Guards) == 0 }
 
@@ -183,10 +187,11 @@ func (c *console) askForGuards(r *request) (await func() (service.Guards, error)
 
 func (c *console) explainRequest(r *request) (done, error) {
 	data, err := c.servicePage(r)
-	if err = cmp.Or(err, r.refuseTokens("account")); err != nil {
+	people, malformed := parseNames(r.text("people"))
+	if err = cmp.Or(err, r.refuseTokens("account", "people"), malformed); err != nil {
 		return done{}, err
 	}
-	question := service.Question{Account: r.text("account"), Method: strings.ToUpper(r.text("method")), Path: r.text("path")}
+	question := service.Question{Account: r.text("account"), People: people, Method: strings.ToUpper(r.text("method")), Path: r.text("path")}
 	e, err := c.Security.ExplainService(r.Context(), r.who, data.Record.Name, question)
 	data.Question, data.Explanation = form{Again: true, values: r.PostForm}, &e
 	return done{view: view{"service", data.Record.Name, data}}, err

@@ -1,6 +1,10 @@
 package fsm
 
-import "reflect"
+import (
+	"reflect"
+
+	"jeton/internal/person"
+)
 
 // LevelOf returns the feature level that a cluster must have reached for a command. It is the highest of the
 // command's own level and those of the fields that it sets. Without a newer field, its entry is the same as
@@ -105,6 +109,7 @@ func (r Restorable) level() int {
 	}
 	if t := r.OAuthToken; t != nil {
 		level = max(level, levelIf(t.Roles != nil || len(t.Audiences) > 0, 3), levelIf(t.Service != "", renewalLevel))
+		level = max(level, levelIf(t.Service != "" && t.Owner.Realm == person.Realm, personCallsLevel))
 	}
 	if r.Issuer != nil {
 		level = max(level, 3, r.Issuer.Added.Level)

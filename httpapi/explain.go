@@ -30,7 +30,7 @@ func (s *server) explainJWT(ctx context.Context, r *request) (answer, error) {
 
 func (s *server) explainService(ctx context.Context, r *request) (answer, error) {
 	var q service.Question
-	fields := map[string]any{"account": &q.Account, "roles": &texts{into: &q.Roles}, "method": &q.Method, "path": &q.Path}
+	fields := map[string]any{"account": &q.Account, "roles": &texts{into: &q.Roles}, "people": &texts{into: &q.People}, "method": &q.Method, "path": &q.Path}
 	if err := newParser("explain_service_request", r.body).document(func(key string) any { return fields[key] }); err != nil {
 		return answer{}, err
 	}

@@ -13,8 +13,8 @@ import (
 	"jeton/security/service"
 )
 
-// countCall counts a request as mode enforce would decide it. A user counts as an unknown caller,
-// because no rule can admit one.
+// countCall counts a request as mode enforce would decide it. A local user or a session counts as an unknown
+// caller, because no rule can admit one.
 func (s *Service) countCall(r ServiceRequest, v *serviceVerdict) {
 	if v.policy == nil || v.public {
 		return
@@ -27,7 +27,8 @@ func (s *Service) countCall(r ServiceRequest, v *serviceVerdict) {
 		}
 		c := causeOf(v.refusal)
 		key.Reason, key.Fingerprint, key.Claimed = c.reason, c.fingerprint, c.claimed
-		switch key.Account, key.TokenName = c.account(); {
+		switch key.Account, key.TokenName = c.callerAt(r.Service); {
+		case v.caller.callsAsPerson() && key.Account != "":
 		case !v.caller.ServiceAccount:
 			key.Address = calls.Address(r.Address)
 		case !v.caller.validAt(v.policy):

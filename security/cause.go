@@ -24,23 +24,25 @@ type cause struct {
 	reason string
 	// owner and tokenName are set only if the caller's secret is right.
 	owner, tokenName string
-	isAccount        bool // owner is a service account
+	isAccount        bool   // owner is a service account
+	service          string // to which the owner's token is confined
 	// fingerprint and claimed describe any other value. claimed is the ACCOUNT/TOKEN that it names.
 	fingerprint, claimed string
 }
 
 // causeFor returns the cause for refusing a caller who has shown its secret.
 func causeFor(why string, who Identity) cause {
-	c := cause{reason: why, owner: who.Username, isAccount: who.ServiceAccount}
+	c := cause{reason: why, owner: who.Username, isAccount: who.ServiceAccount, service: who.Service}
 	if who.Token != nil {
 		c.tokenName = who.Token.Name
 	}
 	return c
 }
 
-// account returns the owner if it is a service account. The owner of a service learns nothing about users.
-func (c cause) account() (name, tokenName string) {
-	if !c.isAccount {
+// callerAt returns the owner if it is a service account, or a person who has asked for a token for that service.
+// The owner of a service learns nothing about other users.
+func (c cause) callerAt(service string) (name, tokenName string) {
+	if !c.isAccount && c.service != service {
 		return "", ""
 	}
 	return c.owner, c.tokenName
@@ -161,7 +163,7 @@ func (s *Service) causeOfToken(state *fsm.State, t *fsm.ServiceToken, proves pro
 }
 
 func (s *Service) causeOfAccessToken(state *fsm.State, t *fsm.OAuthToken) cause {
-	c := cause{reason: reason.Revoked, owner: t.Owner.Username, isAccount: t.Owner.Realm == realmServiceAccount.Name}
+	c := cause{reason: reason.Revoked, owner: t.Owner.Username, isAccount: t.Owner.Realm == realmServiceAccount.Name, service: t.Service}
 	p := parentOf(t.Owner)
 	_, refusal := p.owner(s.directory, state)
 	switch {

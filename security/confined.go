@@ -5,7 +5,6 @@ import (
 
 	"jeton/fsm"
 	"jeton/security/account"
-	"jeton/security/service"
 )
 
 // An access token that is confined to a service passes only that service's rules, so the service cannot
@@ -47,7 +46,7 @@ func (d *directory) destination(state *fsm.State, owner Identity) (url, tokenHea
 // admitting returns the service to which a token is confined, or nil unless that admits its owner.
 func (d *directory) admitting(state *fsm.State, owner Identity) *policy {
 	p := d.policies.named(state, owner.Service)
-	if p == nil || !p.observes() && len(p.Positions(service.Caller{Account: owner.Username, Roles: owner.existingRoles()})) == 0 {
+	if p == nil || !p.observes() && len(p.Positions(owner.asCaller())) == 0 {
 		return nil
 	}
 	return p

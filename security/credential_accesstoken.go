@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/fsm"
+	"jeton/security/internal/replica"
 	"jeton/security/token"
 )
 
@@ -54,6 +55,10 @@ func (o *oauthServer) byAccessToken(ctx context.Context, v value, accepts func(*
 	if errors.Is(err, errExpired) && o.expiredInOutage(ctx, c.ID) {
 		c.extended = true
 		who, err = o.authenticator.accept(ctx, c)
+	}
+	if who.callsAsPerson() && replica.HasOutage(ctx) { // no outage time admits a person, or extends their token
+		c.extended = false
+		who, err = o.authenticator.accept(replica.WithoutOutage(ctx), c)
 	}
 	switch {
 	case !errors.Is(err, errInvalid):

@@ -31,7 +31,7 @@ type admission struct {
 	Roles []string `json:"roles,omitempty"` // that the service was told about
 }
 
-// admissionOf describes a service account that the state has accepted.
+// admissionOf describes a service account or a person that the state has accepted.
 func admissionOf(state *fsm.State, who Identity) admission {
 	b := basis{Account: who.Username}
 	switch access, isAccess := who.credential.(*accessTokenCredential); {
@@ -86,7 +86,7 @@ func (b *basis) identify(d *directory, state *fsm.State) (Identity, error) {
 			return Identity{}, errInvalid
 		}
 		who, err := parentOf(record.Owner).owner(d, state)
-		if err != nil || !who.ServiceAccount {
+		if err != nil || !who.ServiceAccount && !who.limitedBy(record).callsAsPerson() {
 			return Identity{}, errInvalid
 		}
 		return d.narrowed(state, who.limitedBy(record), record.Roles), nil

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"jeton/fsm"
+	"jeton/internal/person"
 	"jeton/internal/resource"
 	"jeton/security/account"
 	"jeton/security/internal/calls"
@@ -86,6 +87,9 @@ func (r *Rehearsal) gatherCalls(ctx context.Context, name string) (err error) {
 
 // accountIn includes roles that do not exist, because the same plan may create them.
 func (r *Rehearsal) accountIn(state *fsm.State, principal string) calls.Account {
+	if person.IsPrincipal(principal) {
+		return calls.Account{Caller: service.Caller{Account: principal, Person: true}, Hidden: true}
+	}
 	if principal == "" || !r.who.MayOn(account.ActionGetServiceAccounts, principal) {
 		return calls.Account{Caller: service.Caller{Account: principal}, Hidden: true}
 	}

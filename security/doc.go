@@ -39,7 +39,7 @@
 //   - Tokens that are limited to some roles or services: narrow.go, audience.go, confined.go, outlast.go.
 //   - JWTs of workloads: jwtexchange.go, jwtexplain.go, issuers.go, issuerkeys.go, trusts.go.
 //   - People and single sign-on: signin.go, signin_refusal.go, login.go, people.go,
-//     people_earlier.go, mappings.go, verdicts.go, doubts.go.
+//     people_earlier.go, personcalls.go, mappings.go, verdicts.go, doubts.go.
 //   - Leaks and offboarding: byvalue.go, recipients.go, leftbehind.go, leftbehind_trail.go.
 //
 // These protect services:

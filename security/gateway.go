@@ -132,7 +132,7 @@ func (r GatewayRequirement) reasonFor(who Identity, unmet string) string {
 		return reason.Misconfigured
 	case unmet != r.refusesKind(who):
 		return reason.UnmetRequirement
-	case who.ServiceAccount || !who.validFor(r.Audience):
+	case who.ServiceAccount || who.Service != "" || !who.validFor(r.Audience):
 		return reason.WrongAudience
 	}
 	return reason.NotAnAccount

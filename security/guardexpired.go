@@ -157,7 +157,7 @@ func (s *Service) mayBeOpen(ctx context.Context, state *fsm.State) func(*fsm.OAu
 	})
 	hasServices := state.HasRecords(fsm.ServiceKind)
 	return func(t *fsm.OAuthToken) bool {
-		if !hasServices || t.Owner.Realm != realmServiceAccount.Name {
+		if !hasServices || t.Owner.Realm != realmServiceAccount.Name && t.Service == "" { // a person's token has a service
 			return false
 		}
 		judged, kept := polls()

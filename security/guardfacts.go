@@ -35,7 +35,7 @@ const (
 	reportDelay = 10 * time.Second
 )
 
-// guardState is everything on which a yes that a guard may cache depends. File tokens are not lent.
+// guardState is everything on which a yes that a guard may cache depends. File tokens and people are not lent.
 type guardState struct {
 	*fsm.State
 	roles *rolefile.Roles
@@ -135,7 +135,7 @@ func (s *Service) lend(session string, state *fsm.State, p *policy, b *basis, pr
 		return lending.Yes{}
 	}
 	who, err := b.identify(s.directory, state)
-	if err != nil || who.Token.Type == TokenTypeFile {
+	if err != nil || !who.ServiceAccount || who.Token.Type == TokenTypeFile {
 		return lending.Yes{}
 	}
 	// Which token or trust an imported key or a JWT belongs to depends on more than the basis.

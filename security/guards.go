@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"jeton/fsm"
@@ -14,6 +15,7 @@ import (
 	"jeton/internal/lending"
 	"jeton/internal/outage"
 	"jeton/internal/resource"
+	"jeton/security/internal/replica"
 	"jeton/security/service"
 	"jeton/security/token"
 )
@@ -99,7 +101,7 @@ func (s *Service) openSession(ctx context.Context, who Identity, name string, r 
 	}
 	guard, terms := lending.Guard{Service: name, Name: fmt.Sprintf("%.*s", maxGuardName, token.Redact(r.Name)), Address: source(ctx)}, termsIn(state, p.record)
 	guard.Budget, guard.Host = s.budgetOf(state, name), jetonfleet.Host(r.Name)
-	guard.Outdated = p.record.Fields.Level > max(r.Level, resource.Services.Level)
+	guard.Outdated = p.guardLevel() > max(r.Level, resource.Services.Level)
 	described := terms.describe(p)
 	if r.WantsTicket {
 		for i, rule := range slices.Sorted(maps.Keys(p.Allow)) { // the order of Rules
@@ -190,7 +192,8 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		}
 	}
 	var judgedIn *fsm.State // nil unless passes is complete
-	err := s.replica.Decide(s.withOutage(ctx, name, floorOf(r.Floor)), func(state *fsm.State) (bool, error) {
+	deciding := s.withOutage(ctx, name, floorOf(r.Floor))
+	err := s.replica.Decide(deciding, func(state *fsm.State) (bool, error) {
 		judgedIn = nil
 		for i, open := range r.Requests {
 			if working.Err() != nil {
@@ -200,8 +203,7 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 				passes[i] = s.mayCarry(state, name, callers[i])
 				continue
 			}
-			request := service.Request{Method: open.Method, Target: open.Target, Override: open.Override, Preflight: open.Preflight}
-			passes[i] = s.mayContinue(state, ServiceRequest{Service: name, Request: request}, callers[i])
+			passes[i] = s.mayContinue(state, requestOfOpen(name, open), callers[i])
 		}
 		judgedIn = state
 		return !slices.Contains(passes, false), nil
@@ -212,11 +214,18 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 	if undecided && (judgedIn == nil || r.Floor == nil || !slices.Contains(passes, true)) {
 		return lending.Rechecked{}, err
 	}
+	// The outage time may have vouched for that state, which is not enough for a person. It never does so for a
+	// guard without a floor.
+	lenient := r.Floor != nil && replica.HasOutage(deciding)
+	confirmed := sync.OnceValue(func() *fsm.State { return s.confirmedState(ctx) })
+	unconfirmed := func(i int) bool {
+		return lenient && callers[i].isOfPerson(judgedIn) && (confirmed() == nil || !s.mayContinue(confirmed(), requestOfOpen(name, r.Requests[i]), callers[i]))
+	}
 	result := lending.Rechecked{Requests: make([]*lending.Yes, len(r.Requests))}
 	positions := 0
 	for i, caller := range callers {
 		switch {
-		case !passes[i] && undecided:
+		case !passes[i] && undecided, passes[i] && unconfirmed(i):
 			result.Undecided = append(result.Undecided, i)
 		case passes[i] && caller == nil:
 			result.Requests[i] = new(lending.Yes)
@@ -236,6 +245,10 @@ func (s *Service) Recheck(ctx context.Context, who Identity, name string, r lend
 		}
 	}
 	return result, nil
+}
+
+func requestOfOpen(name string, open lending.OpenRequest) ServiceRequest {
+	return ServiceRequest{Service: name, Request: service.Request{Method: open.Method, Target: open.Target, Override: open.Override, Preflight: open.Preflight}}
 }
 
 // mayContinue judges an open request. Its service has acted on the caller's name and roles, so the request

@@ -33,6 +33,6 @@ func (s *Service) decisionFor(r ServiceRequest, v *serviceVerdict) *lending.Deci
 		c = causeOf(v.refusal)
 	}
 	d := &lending.Decision{Rule: v.rule, Reason: c.reason, Fingerprint: c.fingerprint, Claimed: c.claimed}
-	d.Account, d.TokenName = c.account()
+	d.Account, d.TokenName = c.callerAt(r.Service)
 	return d
 }

@@ -97,6 +97,8 @@ type Identity struct {
 	userID string
 	// signIn is what a person's session remembers of its own sign-in.
 	signIn signIn
+	// session is the id of the session that a person is exchanging for a token.
+	session string
 	// serviceToken is the record of the index-backed token that the caller presented. It is nil
 	// for every other credential, also for an access token that was created with one.
 	serviceToken *fsm.ServiceToken

@@ -24,7 +24,8 @@ func (s *Service) CreateAccessToken(ctx context.Context, who Identity, scope []s
 }
 
 // CreateAccessTokenFor creates an access token for a service account that authenticated with
-// an index-backed token. The access token becomes invalid with that token, and is never wider.
+// an index-backed token. The access token becomes invalid with that token, and is never wider. A person
+// who has sent a session of the command line gets one too, if the request names a service.
 func (s *Service) CreateAccessTokenFor(ctx context.Context, who Identity, r AccessRequest) (IssuedToken, error) {
 	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 		return IssuedToken{}, err
@@ -35,6 +36,9 @@ func (s *Service) CreateAccessTokenFor(ctx context.Context, who Identity, r Acce
 func (o *oauthServer) createForAccount(ctx context.Context, who Identity, r AccessRequest) (IssuedToken, error) {
 	if !o.settings.Enabled {
 		return IssuedToken{}, ErrTokensDisabled
+	}
+	if session, is := who.accessToken(); is && isLogin(session) && who.RunBy == nil && r.Service != "" {
+		return o.exchangeSession(ctx, who, session, r)
 	}
 	if who.serviceToken == nil {
 		return IssuedToken{}, &GrantError{InvalidClient, "only service accounts get access tokens here: send the account as client_id, and as client_secret a token that was created through the API"}

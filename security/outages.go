@@ -101,7 +101,7 @@ func (s *Service) mayCarry(state *fsm.State, name string, admitted *admission) b
 		return false
 	}
 	who, err := s.directory.identify(&admitted.basis, state)
-	return err == nil && who.validAt(p) && slices.Equal(admitted.Roles, who.existingRoles())
+	return err == nil && who.ServiceAccount && who.validAt(p) && slices.Equal(admitted.Roles, who.existingRoles())
 }
 
 // stateForSession returns the state from which a guard gets its terms. Unless it is fresh, the node can

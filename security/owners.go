@@ -29,6 +29,8 @@ type ownerDetails struct {
 	RunBy *fsm.Owner `json:"run_by,omitempty"`
 	// SignIn is a person.Session. Earlier releases store it without reading it.
 	SignIn json.RawMessage `json:"sign_in,omitempty"`
+	// Session is the id of the session that a person has exchanged for the token.
+	Session string `json:"session,omitempty"`
 }
 
 type serviceTokenDetails struct {
@@ -38,7 +40,7 @@ type serviceTokenDetails struct {
 
 // ownerOf returns what a token stores about the identity that it authenticates.
 func ownerOf(who Identity) (fsm.Owner, error) {
-	d := ownerDetails{UserID: who.userID, RunBy: who.runner, SignIn: json.RawMessage(who.signIn)}
+	d := ownerDetails{UserID: who.userID, RunBy: who.runner, SignIn: json.RawMessage(who.signIn), Session: who.session}
 	switch {
 	case who.secret != nil:
 		d.Secret = digestOf(*who.secret)
@@ -102,6 +104,8 @@ func parentOf(owner fsm.Owner) *parent {
 		p.credential = &userCredential{owner.Username, d.UserID, proof}
 	case owner.Realm == realmFile.Name:
 		p.credential = &fileUserCredential{owner.Username, proof}
+	case d.Session != "":
+		p.credential = &sessionCredential{d.Session}
 	case owner.Realm == realmPeople.Name:
 		p.credential = personCredentialOf(owner.Username, d.UserID, signIn(d.SignIn))
 	case d.Trust != nil:

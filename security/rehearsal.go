@@ -165,7 +165,7 @@ func (r *Rehearsal) missingInRules(rules map[string]service.Rule) (accounts, rol
 			}
 		}
 		if r.who.May(account.ActionGetRole) {
-			roles = append(roles, r.missingRoles(rule.Roles)...)
+			roles = append(roles, r.missingRoles(slices.Concat(rule.Roles, rule.People))...)
 		}
 	}
 	slices.Sort(accounts)

@@ -29,6 +29,9 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	if namespace, local, _ := strings.Cut(q.Account, "/"); q.Account != "" && account.CheckServiceName(namespace, local) != nil && builtInAccount(q.Account) == nil {
 		return service.Explanation{}, &ArgumentError{"[account] must have the form NAMESPACE/SERVICE, such as shop/web"}
 	}
+	if q.People != nil && (q.Account != "" || q.Roles != nil) {
+		return service.Explanation{}, &ArgumentError{"[people] asks about a person: leave out [account] and [roles]"}
+	}
 	state, err := s.Fresh(ctx)
 	if err != nil {
 		return service.Explanation{}, err
@@ -44,6 +47,9 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 
 	caller, note := service.Caller{Account: q.Account, Roles: q.Roles}, ""
 	switch known, usable := s.directory.serviceAccount(state, q.Account, builtInAccount(q.Account), TokenRef{}); {
+	case q.People != nil:
+		caller, sees.Roles = service.Caller{Person: true, Roles: q.People}, true
+		note = "This assumes that those roles exist, and that a role mapping gives them to the person."
 	case q.Account == "":
 		note = "The path is not public, so the request needs the credential of a service account."
 	case !sees.Roles:
@@ -60,7 +66,7 @@ func (s *Service) ExplainService(ctx context.Context, who Identity, name string,
 	if note != "" && e.Outcome != service.OutcomePublic {
 		e.Reasons = append(e.Reasons, note)
 	}
-	if e.Outcome == service.OutcomeAllowed && who.MayOn(account.ActionGetServiceCredentials, q.Account) && builtInAccount(q.Account) == nil {
+	if e.Outcome == service.OutcomeAllowed && !caller.Person && who.MayOn(account.ActionGetServiceCredentials, q.Account) && builtInAccount(q.Account) == nil {
 		if t := lastToExpire(state, q.Account, s.now()); t != nil {
 			e.Outcome = service.OutcomeRefused
 			e.Reasons = slices.Insert(e.Reasons, 0, "All tokens of ["+q.Account+"] have expired. Renew the last one with: "+renewedBy(t))

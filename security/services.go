@@ -212,12 +212,12 @@ func (v *serviceVerdict) judgeCaller(who Identity, r ServiceRequest) {
 	switch {
 	case v.policy == nil:
 		unmet, why = "a rule of the service "+r.Service+", which does not exist", reason.UnknownService
-	case !now.ServiceAccount:
+	case !now.ServiceAccount && !now.callsAsPerson():
 		unmet, why = UnmetServiceAccount, reason.NotAnAccount
 	case !now.validAt(v.policy):
 		unmet, why = "a token that is not bound to another service", reason.WrongAudience
 	default:
-		if v.rule, admitted = v.policy.Admits(service.Caller{Account: now.Username, Roles: now.Roles}, r.Request); admitted {
+		if v.rule, admitted = v.policy.Admits(now.asCaller(), r.Request); admitted {
 			return
 		}
 		unmet = "a rule of the service " + r.Service
@@ -247,7 +247,7 @@ func (v *serviceVerdict) holdsForAnyPath(r service.Request) bool {
 	case v.refusal != nil, r.Override == "" && v.policy.Allow[v.rule].Paths == nil:
 		return true
 	}
-	_, admitted := v.policy.Admits(service.Caller{Account: v.caller.Username, Roles: v.caller.Roles}, r)
+	_, admitted := v.policy.Admits(v.caller.asCaller(), r)
 	return admitted
 }
 

@@ -75,7 +75,7 @@ components:
       required: [outcome, count, last_seen, days]
       properties:
         service: {type: string, description: Only in an account's view.}
-        account: {type: string, description: Missing for an unknown caller.}
+        account: {type: string, description: "Missing for an unknown caller. A person has the form `oidc:NAME#ID`."}
         address: {type: string, description: What the gateway claims about a caller without a valid credential.}
         rule: {type: string, description: The rule that has admitted the calls.}
         outcome: {type: string, description: "`allowed` or `refused`, as mode `enforce` would decide."}

@@ -77,6 +77,7 @@ paths:
           properties:
             account: {type: string, description: "The caller. Without it, the request has no credential."}
             roles: {$ref: Strings, description: The roles to which its credential is narrowed.}
+            people: {$ref: Strings, description: "Asks about a person with these roles, in place of `account` and `roles`."}
             method: {type: string}
             path: {type: string, description: As the caller would send it.}
       responses:

@@ -2,8 +2,8 @@ paths:
   /oauth2/token:
     post:
       operationId: createAccessToken
-      summary: Exchange a service token or a JWT for an access token
-      description: RFC 6749, 7523, 8693 and 8707. The credential is in `Authorization` or in the form.
+      summary: Exchange a service token, a JWT or a person's session for an access token
+      description: RFC 6749, 7523, 8693 and 8707. The credential is in `Authorization` or in the form. A session must be the bearer token, and needs `service`.
       security: &orInTheForm [basic: [], bearer: [], {}]
       requestBody: {required: true, content: {application/x-www-form-urlencoded: {schema: {$ref: AccessTokenForm}}}}
       responses:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"strings"
 )
 
 // Realm is the realm of every person in identities and records. The provider's name in the settings
@@ -41,6 +42,11 @@ func Parse(principal string) (name, id string, ok bool) {
 	}
 	name, err := url.PathUnescape(parts[1])
 	return name, parts[2], err == nil
+}
+
+// IsPrincipal reports whether a name is that of a person.
+func IsPrincipal(name string) bool {
+	return strings.HasPrefix(name, "oidc:") && principalForm.MatchString(name)
 }
 
 // Same reports whether two principals are equal, or are those of one person under different names.

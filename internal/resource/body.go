@@ -67,9 +67,27 @@ func (k *Kind) Since(level int, settings Settings) (fields Body, needed int) {
 		if value, set := all[f.Key]; !set || f.IsDefault(string(value)) {
 			continue
 		}
-		fields[f.Key], needed = f.canonical(all[f.Key]), max(needed, f.Level)
+		fields[f.Key], needed = f.canonical(all[f.Key]), max(needed, f.levelOf(all[f.Key]))
 	}
 	return fields, needed
+}
+
+// levelOf returns the feature level that a valid value needs. A part of a rule can be newer than its field.
+func (f Field) levelOf(value json.RawMessage) int {
+	level := f.Level
+	if f.Type != Rules {
+		return level
+	}
+	var rules map[string]Body
+	_ = json.Unmarshal(value, &rules)
+	for _, rule := range rules {
+		for _, part := range f.Fields {
+			if rule[part.Key] != nil {
+				level = max(level, part.Level)
+			}
+		}
+	}
+	return level
 }
 
 // canonical sorts the sets in a valid value, so that equal settings have equal ETags.

@@ -66,6 +66,10 @@ func widerRules(before, after service.Service) (warnings []string) {
 			warnings = append(warnings, "the rule "+shown(name)+" now admits every account of every team")
 			continue
 		}
+		if existed && (was.People == nil) != (is.People == nil) {
+			warnings = append(warnings, "the rule "+shown(name)+" now admits "+kindOf(is)+" instead of "+kindOf(was))
+			continue
+		}
 		had, has := limitsOf(was), limitsOf(is)
 		for _, key := range had {
 			if existed && !slices.Contains(has, key) {
@@ -74,6 +78,13 @@ func widerRules(before, after service.Service) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+func kindOf(r service.Rule) string {
+	if r.People != nil {
+		return "people"
+	}
+	return "service accounts"
 }
 
 // limitsOf returns the keys of a rule that keep some requests out.

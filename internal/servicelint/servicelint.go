@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"jeton/internal/person"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/spelling"
 	"jeton/security/service"
@@ -63,13 +64,21 @@ func Warnings(s service.Service) (warnings []string) {
 			warnings = append(warnings, rule+" does not protect "+shown(r.Paths[i])+", because that path is public")
 		}
 		warnings = slices.Concat(warnings,
-			foreign(rule, r.Accounts, spelling.Account), foreign(rule, r.Roles, spelling.Role),
+			foreign(rule, r.Accounts, spelling.Account), foreign(rule, r.Roles, spelling.Role), foreign(rule, r.People, adviseOnPeople),
 			foreign(rule, r.Methods, spelling.Method), foreign(rule, r.Paths, spelling.Path))
 		if len(warnings) > maxWarnings {
 			break
 		}
 	}
 	return limited(warnings)
+}
+
+// adviseOnPeople also recognizes the name of a person, which the key seems to ask for.
+func adviseOnPeople(value string) string {
+	if strings.Contains(value, "@") || person.IsPrincipal(value) {
+		return "[people] lists roles, not names, so give the person a role with a role mapping"
+	}
+	return spelling.Role(value)
 }
 
 var denial = regexp.MustCompile(`^(?i:deny|denied|forbid|forbidden|disallow|reject|except|exclude)($|[A-Z_-])`)

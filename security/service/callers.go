@@ -1,6 +1,7 @@
 package service
 
 import (
+	"jeton/internal/person"
 	"jeton/internal/reason"
 )
 
@@ -36,7 +37,7 @@ const ChartDays = 30
 // Calls counts the calls of one caller that had the same outcome for the same reason.
 type Calls struct {
 	Service string `json:"service,omitempty"` // only in AccountCalls
-	// Account is empty for an unknown caller. Address is what the gateway claims about such a caller.
+	// Account is empty for an unknown caller, and has the form oidc:NAME#ID for a person. Address is what the gateway claims about such a caller.
 	Account string `json:"account,omitempty"`
 	Address string `json:"address,omitempty"`
 	Rule    string `json:"rule,omitempty"`
@@ -106,7 +107,7 @@ type Traffic struct {
 // LacksRuleFor reports whether these are refused calls of an account that a new rule would admit. It
 // ignores rules with roles, because a service's owner may not know the roles of its callers.
 func (p *Policy) LacksRuleFor(c Calls) bool {
-	if c.Account == "" || c.Account == OtherCallers || c.Rule != "" || c.Token == BoundToken || !reason.RuleCanHelp(c.Reason) {
+	if c.Account == "" || c.Account == OtherCallers || person.IsPrincipal(c.Account) || c.Rule != "" || c.Token == BoundToken || !reason.RuleCanHelp(c.Reason) {
 		return false
 	}
 	r := Request{Method: c.Method, Target: c.Path}

@@ -32,7 +32,7 @@ const (
 func (s Service) CheckForm(string) (faults []string) {
 	values := len(s.Public)
 	for _, r := range s.Allow {
-		values += len(r.Accounts) + len(r.Roles) + len(r.Methods) + len(r.Paths)
+		values += len(r.Accounts) + len(r.Roles) + len(r.People) + len(r.Methods) + len(r.Paths)
 	}
 	if len(s.Allow) > MaxRules || values > maxValues {
 		return []string{fmt.Sprintf("a service may have at most %d rules, and %d values in all of its lists; use patterns or roles", MaxRules, maxValues)}
@@ -79,8 +79,11 @@ func (r Rule) check(name string) (faults []string) {
 	if !token.ValidName(name) {
 		return []string{"the name of a rule in [allow] must have 1 to 256 letters, digits, hyphens or underscores, and must not begin with an underscore"}
 	}
-	if r.Accounts == nil && r.Roles == nil {
-		faults = append(faults, "the rule ["+name+"] must name [accounts] or [roles]; write */* for every account")
+	switch forAccounts := r.Accounts != nil || r.Roles != nil; {
+	case !forAccounts && r.People == nil:
+		faults = append(faults, "the rule ["+name+"] must name [accounts] or [roles], or else [people]; write */* for every account")
+	case forAccounts && r.People != nil:
+		faults = append(faults, "the rule ["+name+"] has [people], so it cannot have [accounts] or [roles]; give the accounts a separate rule")
 	}
 	for _, list := range []struct {
 		key           string
@@ -88,6 +91,7 @@ func (r Rule) check(name string) (faults []string) {
 		check, advise func(string) string
 	}{
 		{"accounts", r.Accounts, checkAccount, spelling.Account}, {"roles", r.Roles, checkRole, spelling.Role},
+		{"people", r.People, checkRole, spelling.Role},
 		{"methods", r.Methods, checkMethod, spelling.Method}, {"paths", r.Paths, checkPath, spelling.Path},
 	} {
 		where := "the rule [" + name + "]: [" + list.key + "]"

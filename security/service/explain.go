@@ -9,8 +9,10 @@ import (
 type Question struct {
 	Account string   `json:"account,omitempty"` // "" is a caller without a credential
 	Roles   []string `json:"roles,omitzero"`    // to which its credential is narrowed; nil is all
-	Method  string   `json:"method,omitempty"`
-	Path    string   `json:"path,omitempty"`
+	// People asks about a person with these roles, and excludes Account and Roles.
+	People []string `json:"people,omitzero"`
+	Method string   `json:"method,omitempty"`
+	Path   string   `json:"path,omitempty"`
 }
 
 // Explanation says which rule admits a request, or why none does.
@@ -47,7 +49,7 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 		e.Outcome, e.Reasons = OutcomePublic, []string{"The path is public, so the request needs no credential."}
 		return e
 	}
-	if c.Account == "" {
+	if c.Account == "" && !c.Person {
 		return e
 	}
 	if rule, admitted := p.Admits(c, r); admitted {
@@ -71,6 +73,8 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 			if sees.Rules {
 				reason = "needs one of the roles " + list(rule.Roles) + ", and the credential has " + list(c.Roles)
 			}
+		case "people":
+			reason = "admits only people with one of the roles " + list(rule.People)
 		case "methods":
 			reason = "admits only the methods " + list(rule.Methods)
 		case "paths":
@@ -80,7 +84,11 @@ func (p *Policy) Explain(c Caller, r Request, sees Sight) Explanation {
 			e.Reasons = append(e.Reasons, fmt.Sprintf("The rule [%s] %s.", rule.name, reason))
 		}
 	}
-	if e.Reasons == nil {
+	switch {
+	case e.Reasons != nil:
+	case c.Person:
+		e.Reasons = []string{"No rule has [people], and only such a rule admits a person."}
+	default:
 		e.Reasons = []string{"No rule names [" + c.Account + "] or one of its roles."}
 	}
 	if r.Override != "" {

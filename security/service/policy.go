@@ -31,10 +31,11 @@ func Compile(s Service) *Policy {
 	return p
 }
 
-// Caller is a service account, with the roles that its credential has and that exist.
+// Caller is a service account or a person, with the roles that its credential has and that exist.
 type Caller struct {
 	Account string
 	Roles   []string
+	Person  bool // only rules with People apply, and Account plays no part
 }
 
 // Request is what a gateway says about a request. Either field is empty if it does not say.
@@ -120,10 +121,15 @@ func (p *Policy) RuleAt(position int, c Caller) (name string, ok bool) {
 }
 
 func (r *Rule) unmetBy(c Caller) string {
+	has := func(role string) bool { return slices.Contains(c.Roles, role) }
 	switch {
+	case c.Person != (r.People != nil): // otherwise the lists that a rule lacks would match the other kind of caller
+		return "accounts"
+	case c.Person && !slices.ContainsFunc(r.People, has):
+		return "people"
 	case r.Accounts != nil && !slices.ContainsFunc(r.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, c.Account) }):
 		return "accounts"
-	case r.Roles != nil && !slices.ContainsFunc(r.Roles, func(role string) bool { return slices.Contains(c.Roles, role) }):
+	case r.Roles != nil && !slices.ContainsFunc(r.Roles, has):
 		return "roles"
 	}
 	return ""

@@ -34,10 +34,12 @@ const (
 	Observe = "observe"
 )
 
-// Rule admits a request if every list that is given has a value that matches.
+// Rule admits a request if every list that is given has a value that matches. A rule with People admits only
+// people, and any other admits only service accounts.
 type Rule struct {
 	Accounts []string `json:"accounts,omitzero"` // NAMESPACE/SERVICE; * matches any text
 	Roles    []string `json:"roles,omitzero"`
+	People   []string `json:"people,omitzero"`  // roles that a role mapping gives
 	Methods  []string `json:"methods,omitzero"` // GET includes HEAD
 	Paths    []string `json:"paths,omitzero"`   // each covers what is below it; * is one segment
 }

@@ -104,9 +104,11 @@ func (s *State) Check(c Credential, r Request, at Moment) Answer {
 }
 
 // bearerAt counts the callers that a rule names: by their account or, if it has no accounts, by a role.
-// A deleted role counts too.
+// A deleted role counts too. A person counts only with a confined token, and never with a session.
 func (s *State) bearerAt(service Service, c Credential, at Moment) []Caller {
-	return s.bearer(c, at, func(c Caller) bool { return c.IsAccount && service.couldAdmit(c.Name, c.Roles) })
+	return s.bearer(c, at, func(c Caller) bool {
+		return c.IsAccount && service.couldAdmit(c.Name, c.Roles) || c.IsPerson && c.Service != ""
+	})
 }
 
 // Continues says whether a request stays open at a guard. Its service has acted on the caller's name and
@@ -149,6 +151,17 @@ func (s *State) Explain(account string, only Narrowing, r Request) (outcome stri
 	return "refused"
 }
 
+// ExplainPerson is Explain for a person with these roles.
+func (s *State) ExplainPerson(roles []string, r Request) (outcome string) {
+	switch service := s.Services[r.Service]; {
+	case service.isPublic(r):
+		return "public"
+	case s.admits(service, Caller{IsPerson: true, Roles: roles}, r):
+		return "allowed"
+	}
+	return "refused"
+}
+
 // reads reports whether a credential in that header counts.
 func (service Service) reads(header string) bool {
 	return header == service.TokenHeader || service.TokenHeader == "" && (header == "Authorization" || header == "X-Api-Key")
@@ -183,6 +196,9 @@ func (s *State) mayAdmit(service Service, c Caller) bool {
 }
 
 func (s *State) names(rule Rule, c Caller) bool {
+	if len(rule.People) > 0 {
+		return c.IsPerson && len(Narrowing(rule.People).Of(s.existing(c.Roles))) > 0
+	}
 	return c.IsAccount && (len(rule.Accounts) == 0 || matchesAccount(rule.Accounts, c.Name)) &&
 		(len(rule.Roles) == 0 || len(Narrowing(rule.Roles).Of(s.existing(c.Roles))) > 0)
 }

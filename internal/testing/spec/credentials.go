@@ -30,6 +30,7 @@ func At(now time.Time) Moment { return Moment{Now: now, Confirmed: now} }
 type Caller struct {
 	Name      string
 	IsAccount bool
+	IsPerson  bool
 	Roles     []string // the credential has these, whether or not they exist
 	Audience  string   // the credential is bound to it
 	Service   string   // the credential is confined to it
@@ -117,6 +118,9 @@ type AccessToken struct {
 }
 
 func (c AccessToken) callers(s *State, at Moment) (all []Caller) {
+	if isOfPerson(c) { // no outage extends it
+		at.Confirmed = at.Now
+	}
 	if !s.Grants[c.ID].Access || !at.Open && !at.Confirmed.Before(c.Expires) {
 		return nil
 	}
@@ -125,6 +129,13 @@ func (c AccessToken) callers(s *State, at Moment) (all []Caller) {
 		all = append(all, caller)
 	}
 	return all
+}
+
+// isOfPerson reports whether a credential is the token for which a person has exchanged a session.
+func isOfPerson(c Credential) bool {
+	token, _ := c.(AccessToken)
+	_, is := token.From.(Session)
+	return is
 }
 
 // narrowed stands for the access tokens, with only some roles, that a transport gets for a credential.
@@ -171,7 +182,7 @@ func (c Session) callers(s *State, at Moment) []Caller {
 	if !s.Grants[c.ID].Access || !at.Now.Before(c.Expires) || len(roles) == 0 {
 		return nil
 	}
-	return []Caller{{Name: c.Person, Roles: roles}}
+	return []Caller{{Name: c.Person, IsPerson: true, Roles: roles}}
 }
 
 func (s *State) rolesOf(groups []string) (roles []string) {

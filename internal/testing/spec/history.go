@@ -106,6 +106,8 @@ func (h *History) Judge(c Call) (Verdict, error) {
 			return MustFail, fmt.Errorf("safe: %w", err)
 		}
 		return Either, nil
+	case c.namesPerson() && !c.Alone.IsZero() && c.Sent.After(c.Alone.Add(2*lease)):
+		return MustFail, fmt.Errorf("safe: a person passed although no majority has been reached for %s", c.Sent.Sub(c.Alone))
 	case !c.Alone.IsZero() && c.Sent.After(c.Alone.Add(h.longestOutage(c.Request.Service, c.Alone.Add(-lease))+2*lease)):
 		if c.Got.Passes {
 			return MustFail, fmt.Errorf("safe: it passed although no majority has been reached for %s", c.Sent.Sub(c.Alone))
@@ -129,6 +131,9 @@ func (h *History) mayChallenge(c Call) bool {
 		return service.Outage > 0 && !service.reads(c.Request.Header) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
 	})
 }
+
+// namesPerson reports whether the service has been told that a person is calling.
+func (c Call) namesPerson() bool { return isOfPerson(c.Credential) && c.Got.As != "" }
 
 // shows reports whether the caller has seen that answer. Of an open request, it sees only that it is open.
 func (c Call) shows(a Answer) bool { return a == c.Got || c.Opened != nil }
@@ -199,6 +204,9 @@ func (c Call) answersIn(s *State) []Answer {
 // excuse returns nil if a call may pass by an earlier state, because each revocation of it since has warned.
 // That includes a revocation which is repeated, and so changes nothing.
 func (h *History) excuse(c Call) error {
+	if c.namesPerson() {
+		return fmt.Errorf("it passed as %+v by an earlier state, which no warning allows for a person", c.Got)
+	}
 	passesIn := func(s *State) bool {
 		return slices.ContainsFunc(c.answersIn(s), func(a Answer) bool {
 			// A role that is created later takes nothing away.
@@ -226,7 +234,7 @@ func (h *History) excuse(c Call) error {
 
 // outlasts reports whether the outage time covers a call.
 func (h *History) outlasts(c Call) bool {
-	if c.Known.IsZero() {
+	if c.Known.IsZero() || isOfPerson(c.Credential) {
 		return false
 	}
 	since := c.Known.Add(-lease) // between two sessions, a guard learns nothing

@@ -66,8 +66,9 @@ type Service struct {
 	Rules                         map[string]Rule
 }
 
-// A Rule admits a request if each of its lists is empty or matches.
-type Rule struct{ Accounts, Roles, Methods, Paths []string }
+// A Rule admits a request if each of its lists is empty or matches. One with People is for the people who have
+// one of these roles, and any other is for accounts.
+type Rule struct{ Accounts, Roles, People, Methods, Paths []string }
 
 // Token is a service token or an imported key.
 type Token struct {

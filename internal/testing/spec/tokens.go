@@ -178,6 +178,17 @@ func (s *State) usualEnd(l Login, c Caller, now time.Time) time.Time {
 	return slices.MaxFunc([]time.Time{usual, long}, time.Time.Compare)
 }
 
+// ExchangeSession gives a person an access token that is confined to a service, whether or not that admits them.
+// It depends on the session, and lasts no longer.
+func (s *State) ExchangeSession(c Session, service string, lifetime time.Duration, id ID, now time.Time) (AccessToken, bool) {
+	expires := earlier(now.Add(lifetime), c.Expires)
+	if c.callers(s, At(now)) == nil || expires.Sub(now) < time.Second {
+		return AccessToken{}, false
+	}
+	s.Grants[id] = Grant{Owner: c.Person, From: c, Access: true, First: id}
+	return AccessToken{ID: id, From: c, Issued: now, Expires: expires, Service: service}, true
+}
+
 // Refresh exchanges a refresh token for a new pair, once. The old access token stays valid.
 func (s *State) Refresh(c RefreshToken, id ID, now time.Time) (AccessToken, bool) {
 	old, next := s.Grants[c.Of.ID], c.Of

@@ -101,6 +101,10 @@ func (m *comparison) ruleAdmits(rule service.Rule, who Account, c service.Calls,
 func (m *comparison) names(rule service.Rule, who Account, bounds service.Rule) chance {
 	inRule := func(role string) bool { return slices.Contains(rule.Roles, role) }
 	switch {
+	case who.Person != (rule.People != nil):
+		return never
+	case who.Person: // a person's roles belong to a session, so only the rule that has admitted them shows any
+		return m.names(service.Rule{Roles: rule.People}, Account{Hidden: true}, service.Rule{Roles: bounds.People})
 	case !m.affords(len(rule.Accounts) + len(rule.Roles)*max(1, len(bounds.Roles), len(who.Roles))):
 		return maybe
 	case rule.Accounts != nil && !slices.ContainsFunc(rule.Accounts, func(pattern string) bool { return wildcard.MatchStars(pattern, who.Account) }):

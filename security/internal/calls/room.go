@@ -6,6 +6,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/budget"
 	"jeton/internal/clustersettings"
+	"jeton/internal/person"
 	"jeton/security/service"
 )
 
@@ -28,10 +29,14 @@ func otherKey(k fsm.CallKey) fsm.CallKey {
 	return fsm.CallKey{Account: service.OtherCallers, Rule: service.OtherCallers}
 }
 
-// parties names the budgets of a service and of its caller. Unknown callers have the budget "".
+// parties names the budgets of a service and of its caller. Unknown callers have the budget "", and all people
+// together count as one budget.
 type parties struct{ owner, caller string }
 
 func partiesOf(budgets *budget.Table, service, account string) parties {
+	if person.IsPrincipal(account) {
+		return parties{budgets.Of(service).Name, person.Realm}
+	}
 	return parties{budgets.Of(service).Name, budgets.Of(account).Name}
 }
 

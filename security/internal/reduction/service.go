@@ -50,8 +50,9 @@ type comparison struct{ bytes int }
 func (c *comparison) narrowsRule(before, after service.Rule) bool {
 	// Only a star of the previous pattern can match a star of the new one.
 	narrows := c.narrowsList(after.Accounts, before.Accounts, wildcard.MatchStars) && WithinLimit(after.Roles, before.Roles) &&
+		WithinLimit(after.People, before.People) && (after.People == nil) == (before.People == nil) &&
 		c.narrowsList(after.Methods, before.Methods, coversMethod) && c.narrowsList(after.Paths, before.Paths, coversPath)
-	after.Accounts, after.Roles, after.Methods, after.Paths = before.Accounts, before.Roles, before.Methods, before.Paths
+	after.Accounts, after.Roles, after.People, after.Methods, after.Paths = before.Accounts, before.Roles, before.People, before.Methods, before.Paths
 	return narrows && reflect.DeepEqual(after, before)
 }
 

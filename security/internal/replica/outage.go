@@ -18,6 +18,14 @@ func WithOutage(ctx context.Context, allows Outage) context.Context {
 	return context.WithValue(ctx, outageKey{}, allows)
 }
 
+// HasOutage reports whether the request of the context is for a service that has an outage time.
+func HasOutage(ctx context.Context) bool { return ctx.Value(outageKey{}) != nil }
+
+// WithoutOutage is the reverse of WithOutage.
+func WithoutOutage(ctx context.Context) context.Context {
+	return context.WithValue(ctx, outageKey{}, nil)
+}
+
 // forRequest returns the source from which the request of the context is decided.
 func forRequest(ctx context.Context, from freshness.Source[view]) freshness.Source[view] {
 	if allows, is := ctx.Value(outageKey{}).(Outage); is {

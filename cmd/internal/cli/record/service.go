@@ -71,6 +71,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 		updateHelp: `--rule replaces only the rule with the same name.
 
     jeton service update shop/orders --rule 'reports: accounts=billing/* methods=GET paths=/orders'
+    jeton service update shop/orders --rule 'oncall: people=shop-oncall'
     jeton service update shop/orders --remove-rule web
     jeton service update shop/orders --mode enforce --outage 1h`,
 		withoutFlag: "allow",
@@ -85,7 +86,7 @@ func serviceWriteCommand(g *group, verb Verb) *cobra.Command {
 	cli.KeepSpelling(cmd.Flags(), "url", "service-url")
 	g.flags.RegisterNodeURL(cmd.Flags())
 	cmd.Flags().BoolVar(&observe, "observe", false, "short for --mode observe; the service is then not protected")
-	cmd.Flags().Var(added, "rule", "add or replace a rule; the keys are accounts, roles, methods and paths; repeat it for each rule")
+	cmd.Flags().Var(added, "rule", "add or replace a rule; the keys are accounts, roles, people, methods and paths; repeat it for each rule")
 	cmd.Flags().StringArrayVar(&removed, "remove-rule", nil, "remove the rule with this `name`; repeat it for each rule")
 	cmd.MarkFlagsMutuallyExclusive("observe", "mode")
 	run := cmd.RunE
@@ -124,7 +125,7 @@ func (rules rulesFlag) Set(text string) error {
 			if levenshtein.Negations(key) > 0 {
 				return errors.New(spelling.NoNegations)
 			}
-			return errors.New("each condition must begin with accounts=, roles=, methods= or paths=, and have no space")
+			return errors.New("each condition must begin with accounts=, roles=, people=, methods= or paths=, and have no space")
 		}
 		resource.Set(rule, key, append(resource.Value[[]string](rule, key), strings.Split(values, ",")...))
 	}
@@ -195,10 +196,14 @@ func writeRules(w io.Writer, rules map[string]service.Rule) error {
 	if fmt.Fprintln(w); len(rules) == 0 {
 		return cli.Text("It has no rules.\n")(w)
 	}
-	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS"}}
+	t := cli.Table{Header: []string{"RULE", "ACCOUNTS", "ROLES", "METHODS", "PATHS", "PEOPLE" + cli.OptionalColumn}}
 	for _, name := range slices.Sorted(maps.Keys(rules)) {
 		r := rules[name]
-		t.Rows = append(t.Rows, []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths)})
+		row := []string{name, anyOr(r.Accounts), anyOr(r.Roles), anyOr(r.Methods), anyOr(r.Paths)}
+		if r.People != nil {
+			row = []string{name, "(none)", "(none)", anyOr(r.Methods), anyOr(r.Paths), cli.RoleList(r.People)}
+		}
+		t.Rows = append(t.Rows, row)
 	}
 	return t.Write(w)
 }
@@ -230,10 +235,12 @@ func serviceExplainCommand(g *group) *cobra.Command {
 	cmd.Long = `Show which rule admits a request, or why none does. No request is sent to the service.
 
     jeton service explain shop/orders --account billing/report --method GET --path /orders/7/invoice
+    jeton service explain shop/orders --people shop-oncall
 
 The exit code is 1 unless a rule admits the request or its path is public, also in mode observe.`
 	cmd.Flags().StringVar(&q.Account, "account", "", "the caller's `account`; without it, a caller without a credential")
 	cmd.Flags().StringArrayVar(&q.Roles, "role", nil, "a `role` to which the caller's token is narrowed; repeat it for several")
+	cmd.Flags().StringArrayVar(&q.People, "people", nil, "ask about a person with this `role` instead of an account; repeat it for several")
 	cmd.Flags().StringVar(&q.Method, "method", "GET", "the request's `method`")
 	cmd.Flags().StringVar(&q.Path, "path", "/", "the request's `path`, as the caller sends it")
 	output = cli.OutputFlag(cmd.Flags())

@@ -14,6 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/apply"
 	"jeton/cmd/internal/cli"
+	"jeton/internal/person"
 	"jeton/internal/reason"
 	"jeton/internal/resource"
 	"jeton/internal/servicelint"
@@ -53,7 +54,8 @@ func serviceSuggestCommand(g *group) *cobra.Command {
 	})
 	cmd.Long = `Print the service as a file for 'jeton apply', in mode enforce, with rules for exactly the
 accounts that called. A rule that admits calls keeps its roles, methods and paths. An account
-with other calls gets a new rule for all methods and paths. Review the file before you apply it.`
+with other calls gets a new rule for all methods and paths. Rules for people stay as they are.
+Review the file before you apply it.`
 	output = cli.OutputFlag(cmd.Flags(), "yaml")
 	return cmd
 }
@@ -62,11 +64,20 @@ with other calls gets a new rule for all methods and paths. Review the file befo
 // the rules of the policy, with the conditions that this release does not know.
 func suggest(policy *service.Policy, present map[string]resource.Body, callers service.Callers) (rules map[string]resource.Body, notes []string) {
 	rules = map[string]resource.Body{}
-	var added, bound, invalid, unknown []string
+	var added, bound, invalid, unknown, forPeople, refusedPeople []string
+	for name, rule := range policy.Allow {
+		if rule.People != nil { // people call rarely, so the counts do not show whether it is needed
+			rules[name], forPeople = present[name], append(forPeople, name)
+		}
+	}
 	for _, c := range callers.Callers {
 		switch name, admitted := admittingRule(policy, c); {
 		case c.Account == service.OtherCallers: // the first note says that callers are missing
 		case admitted && name == "": // the path has become public
+		case person.IsPrincipal(c.Account):
+			if c.Outcome == service.Refused {
+				refusedPeople = append(refusedPeople, c.Account)
+			}
 		case c.Account == "":
 			unknown = append(unknown, cmp.Or(c.Address, "an unknown address"))
 		case c.Token == service.BoundToken:
@@ -94,6 +105,8 @@ func suggest(policy *service.Policy, present map[string]resource.Body, callers s
 		}
 	}
 	note("These accounts made calls that no rule admits now, and get all methods and paths: ", added)
+	note("These rules for people are unchanged: ", forPeople)
+	note("These people made calls that were refused, and get no new rule: ", refusedPeople)
 	note("NOT ADMITTED: callers without a valid credential of a service account, from ", unknown)
 	note("NOT ADMITTED: calls with a token that is bound to a different service, by ", bound)
 	note("NOT ADMITTED: calls with a credential that is no longer valid, by ", invalid)

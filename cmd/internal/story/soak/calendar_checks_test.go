@@ -89,18 +89,22 @@ func (c *calendar) drawRequirement() (want spec.Requirement, stated string) {
 	return want, strings.Join(parts, "&")
 }
 
-// explain asks about a request with the account and the roles of a valid credential.
+// explain asks about a request with the account or the person, and the roles, of a valid credential.
 func (c *calendar) explain(held *credential, r spec.Request) {
 	who := c.state().Introspect(held.Credential, spec.At(c.now()))
-	if _, exists := c.state().Services[r.Service]; !exists || !slices.Contains(accounts, who.As) {
+	if _, exists := c.state().Services[r.Service]; !exists || !slices.Contains(accounts, who.As) && !slices.Contains(people, who.As) {
 		return
 	}
 	only := append(spec.Narrowing{}, strings.FieldsFunc(who.Roles, func(r rune) bool { return r == ',' })...)
 	r.Override, r.Preflight = "", false
 	listed, _ := json.Marshal(only) // strings cannot fail
 	question := fmt.Sprintf(`{"account":%q,"roles":%s,"method":%q,"path":%q}`, who.As, listed, r.Method, r.Path)
+	want := c.state().Explain(who.As, only, r)
+	if slices.Contains(people, who.As) {
+		question, want = fmt.Sprintf(`{"people":%s,"method":%q,"path":%q}`, listed, r.Method, r.Path), c.state().ExplainPerson(only, r)
+	}
 	got := c.request(administrator, http.MethodPost, "/_jeton/service/"+r.Service+"/_explain", question)
-	if want := c.state().Explain(who.As, only, r); decode[struct{ Outcome string }](got).Outcome != want {
+	if decode[struct{ Outcome string }](got).Outcome != want {
 		c.fail("truthful: %s must explain %s as %s for %s: %s", r.Service, question, want, held.label, got.text)
 	}
 }

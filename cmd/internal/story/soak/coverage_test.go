@@ -65,7 +65,8 @@ func inTurn(steps []step, rounds int) (plan []move) {
 var credentialKinds = map[string]spec.Credential{
 	"servicetoken": spec.Secret{}, "importedkey": spec.Secret{}, "accesstoken": spec.AccessToken{}, "jwt": spec.JWT{}, "trust": spec.JWT{},
 	"user": spec.Password{}, "person": spec.Session{}, "filetoken": spec.FileSecret{}, "fileuser": spec.FileSecret{},
-	"basis": spec.AccessToken{}, // of a stream
+	"basis":   spec.AccessToken{}, // of a stream
+	"session": spec.Session{},     // of a person's token for a service
 }
 
 // excused has what no step draws, by the reason.

@@ -4,6 +4,8 @@ package soak_test
 
 import (
 	"fmt"
+	"net/http"
+	"net/url"
 	"strings"
 
 	"jeton/internal/testing/spec"
@@ -13,7 +15,7 @@ var (
 	users  = []string{"joe", "kim"}
 	people = []string{"pat", "sam"}
 	groups = []string{"staff", "ops"}
-	// nobody is the subject of changes to users and people, who pass no service's rules.
+	// nobody is the subject of changes to users and people, whom no outage time admits.
 	nobody = spec.Subject{Nobody: true}
 )
 
@@ -68,8 +70,10 @@ func (r *run) putMapping(name string, m spec.Mapping) {
 		"role-mapping", "create", name, "--replace", "--group", m.Group, "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))
 }
 
-func signIn(r *run) {
-	name, in, id, now := pick(r, people...), pick(r, groups, r.some(groups...)), r.newID(), r.now()
+func signIn(r *run) { r.signInWith(pick(r, people...), pick(r, groups, r.some(groups...))) }
+
+func (r *run) signInWith(name string, in []string) {
+	id, now := r.newID(), r.now()
 	session, _ := r.state().Clone().SignIn(name, in, id, now)
 	got := r.perform(fmt.Sprint(name, " signs in with the groups ", in), change{about: nobody, effect: func(s *spec.State) bool {
 		_, ok := s.SignIn(name, in, id, now)
@@ -80,6 +84,47 @@ func signIn(r *run) {
 	})
 	if got.ok {
 		r.hand(session, got.out, "session of "+name)
+	}
+}
+
+// callAsPerson exchanges a session for a token, as `jeton login --service` and `jeton proxy --as-me` do.
+func callAsPerson(r *run) {
+	if held := r.held(is[spec.Session]); held == nil || !r.state().Identifies(held.Credential, r.now()) {
+		r.signInWith(pick(r, people...), groups)
+	}
+	held := r.held(is[spec.Session])
+	if held == nil {
+		return
+	}
+	session, service := held.Credential.(spec.Session), pick(r, services[0], pick(r, services...))
+	if r.calendar != nil && r.oneIn(4) { // the session then ends before the token would
+		r.calendar.passUntil(session.Expires.Add(-r.scale.access / 2))
+	}
+	id, now := r.newID(), r.now()
+	token, _ := r.state().Clone().ExchangeSession(session, service, r.scale.access, id, now)
+	form := url.Values{"grant_type": {"client_credentials"}, "service": {service}}
+	got := r.perform(fmt.Sprint("an exchange of ", held.label, " for ", service), change{about: nobody, effect: func(s *spec.State) bool {
+		_, ok := s.ExchangeSession(session, service, r.scale.access, id, now)
+		return ok
+	}}, func() reply { return r.request(held, http.MethodPost, "/oauth2/token", form.Encode()) })
+	if !got.ok {
+		return
+	}
+	issued := r.hand(token, decode[pair](got).Access, "token for "+service+" from "+held.label)
+	if r.calendar != nil && r.oneIn(2) {
+		request := drawRequest(r.random, r.state(), service)
+		r.tell("a stream with %s: %+v", issued.label, request)
+		r.calendar.open(issued, request)
+	}
+}
+
+// logOut also revokes a session that is refused at present.
+func logOut(r *run) {
+	if held := r.held(is[spec.Session]); held != nil {
+		r.perform("a logout of "+held.label, change{about: nobody, anyStatus: !r.state().Identifies(held.Credential, r.now()), effect: func(s *spec.State) bool {
+			s.Invalidate(held.Credential)
+			return true
+		}}, func() reply { return r.request(held, http.MethodPost, "/_jeton/logout", "") })
 	}
 }
 

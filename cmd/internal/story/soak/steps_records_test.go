@@ -103,9 +103,9 @@ func set(flag, value string, apply func(*spec.Service)) edit {
 
 func setRule(name string, rule spec.Rule) edit {
 	text := name + ":"
-	for i, values := range [][]string{rule.Accounts, rule.Roles, rule.Methods, rule.Paths} {
+	for i, values := range [][]string{rule.Accounts, rule.Roles, rule.People, rule.Methods, rule.Paths} {
 		if len(values) > 0 {
-			text += " " + []string{"accounts", "roles", "methods", "paths"}[i] + "=" + strings.Join(values, ",")
+			text += " " + []string{"accounts", "roles", "people", "methods", "paths"}[i] + "=" + strings.Join(values, ",")
 		}
 	}
 	return set("rule", text, func(s *spec.Service) {
@@ -136,6 +136,9 @@ func (r *run) drawRule() (rule spec.Rule) {
 	}
 	if rule.Accounts == nil || r.oneIn(4) {
 		rule.Roles = pick(r, roles, roles[:1], roles[1:])
+	}
+	if r.oneIn(5) {
+		rule = spec.Rule{People: pick(r, roles, roles[:1], roles[1:])}
 	}
 	if r.oneIn(3) {
 		rule.Methods = pick(r, []string{"GET"}, []string{"POST"}, []string{"GET", "POST"})
@@ -232,6 +235,7 @@ type (
 	appliedRule struct {
 		Accounts []string `json:"accounts,omitempty"`
 		Roles    []string `json:"roles,omitempty"`
+		People   []string `json:"people,omitempty"`
 		Methods  []string `json:"methods,omitempty"`
 		Paths    []string `json:"paths,omitempty"`
 	}

@@ -56,7 +56,9 @@ var userSteps = []step{
 
 	{name: "change a user", weight: 3, do: changeUser},
 	{name: "change a mapping", weight: 1, do: changeMapping},
-	{name: "sign in", weight: 2, do: signIn, often: []string{"offboard a person", "change a mapping"}},
+	{name: "sign in", weight: 2, do: signIn, often: []string{"offboard a person", "change a mapping", "call as a person"}},
+	{name: "call as a person", weight: 3, do: callAsPerson, often: []string{"open a stream", "log out", "offboard a person", "change a mapping", "sign in", "save a backup", "break all nodes"}},
+	{name: "log out", weight: 1, do: logOut, atOnce: true, often: []string{"restore a backup"}},
 	{name: "offboard a person", weight: 1, do: changePerson, often: []string{"offboard a person", "sign in"}},
 
 	{name: "save a backup", weight: 2, do: saveBackup},
@@ -82,6 +84,7 @@ func (r *run) furnish() {
 		r.edit("", service, setRule("a", []spec.Rule{{Accounts: []string{"shop/*"}}, {Accounts: []string{"shop/web"}, Methods: []string{"GET"}, Paths: []string{"/orders/*"}}, {Roles: roles[:1]}}[i]))
 		r.edit("", service, setOutage(r.scale.outage[(i+1)%len(r.scale.outage)]))
 	}
+	r.edit("", services[0], setRule("b", spec.Rule{People: roles[:1]}))
 	r.keys = []spec.ID{r.newID()}
 	r.putIssuer(publicURL)
 	r.putTrust("", spec.Name{Account: accounts[0], Name: "a"}, spec.Trust{Subject: "job:web*"})
