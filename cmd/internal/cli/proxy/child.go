@@ -31,15 +31,19 @@ func newChild(ctx context.Context, p *cli.Program, o options, l client.Login) (*
 	if source == nil {
 		source = l.JWT
 	}
-	secret, err := source(ctx)
-	if err != nil {
-		return nil, err
+	holdsSecret := func(string) bool { return false } // a session is only in its file
+	if source != nil {
+		secret, err := source(ctx)
+		if err != nil {
+			return nil, err
+		}
+		holdsSecret = func(variable string) bool { return strings.Contains(variable, strings.TrimSpace(secret.Reveal())) }
 	}
 	child := exec.Command(o.command[0], o.command[1:]...)
 	child.Stdin, child.Stdout, child.Stderr = p.Stdin, p.Stdout, p.Stderr
 	child.Env = []string{} // nil would inherit everything
 	for _, variable := range p.Environ {
-		if !mayHoldCredential(variable) && !strings.Contains(variable, strings.TrimSpace(secret.Reveal())) {
+		if !mayHoldCredential(variable) && !holdsSecret(variable) {
 			child.Env = append(child.Env, variable)
 		}
 	}

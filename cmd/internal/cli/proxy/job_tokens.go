@@ -40,13 +40,17 @@ func (x *process) revokeJobTokens() {
 	defer cancel()
 	x.issued.mu.Lock()
 	defer x.issued.mu.Unlock()
+	remedy := "revoke the account's token or delete its trust"
+	if x.me != nil {
+		remedy = "run 'jeton logout'"
+	}
 	var requests sync.WaitGroup
 	var warning sync.Once
 	for token := range x.issued.expires {
 		requests.Go(func() {
 			if err := x.revoke(ctx, token); err != nil {
 				warning.Do(func() {
-					x.log.Warn("the command's access tokens may stay valid until they expire; to end them, revoke the account's token or delete its trust", "error", x.jeton.Explained(err))
+					x.log.Warn("the command's access tokens may stay valid until they expire; to end them, "+remedy, "error", x.jeton.Explained(err))
 				})
 			}
 		})
@@ -56,25 +60,36 @@ func (x *process) revokeJobTokens() {
 
 // revoke authenticates like a login, because Jeton's API refuses a confined token.
 func (x *process) revoke(ctx context.Context, token client.Secret) error {
-	form := url.Values{"token": {token.Reveal()}, "client_id": {x.account}}
+	form, header := url.Values{"token": {token.Reveal()}}, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Idempotency-Key": nil}
+	if err := x.addCredential(ctx, form, header); err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/oauth2/revoke", strings.NewReader(form.Encode()))
+	if err != nil {
+		return err
+	}
+	req.Header = header
+	response, err := x.jeton.API.Do(req)
+	if err != nil {
+		return err
+	}
+	return response.Body.Close()
+}
+
+// addCredential completes a request for an OAuth endpoint with the proxy's own credential.
+func (x *process) addCredential(ctx context.Context, form url.Values, header http.Header) error {
+	if x.me != nil {
+		session, err := x.me.session(ctx)
+		header.Set("Authorization", "Bearer "+session.Reveal())
+		return err
+	}
+	form.Set("client_id", x.login.Account)
 	source, parameter := x.login.Token, "client_secret"
 	if source == nil {
 		source, parameter = x.login.JWT, "client_assertion"
 		form.Set("client_assertion_type", "urn:ietf:params:oauth:client-assertion-type:jwt-bearer")
 	}
 	secret, err := source(ctx)
-	if err != nil {
-		return err
-	}
 	form.Set(parameter, strings.TrimSpace(secret.Reveal()))
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/oauth2/revoke", strings.NewReader(form.Encode()))
-	if err != nil {
-		return err
-	}
-	req.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Idempotency-Key": nil}
-	response, err := x.jeton.API.Do(req)
-	if err != nil {
-		return err
-	}
-	return response.Body.Close()
+	return err
 }

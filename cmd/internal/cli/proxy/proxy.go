@@ -4,6 +4,7 @@ package proxy
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"net/url"
 	"strings"
@@ -20,6 +21,7 @@ type options struct {
 	command            []string // of the child, if there is one
 	nodes              cli.ClientFlags
 	account            string
+	asMe               bool
 	tokenFile, jwtFile string
 	upstreamCA         string
 	allowedHosts       []string
@@ -40,23 +42,27 @@ func Command(p *cli.Program) *cobra.Command {
 	var o options
 	var to []string
 	cmd := &cobra.Command{
-		Use:   "proxy SERVICE=[ADDRESS:]PORT... --account ACCOUNT [-- COMMAND...]",
+		Use:   "proxy SERVICE=[ADDRESS:]PORT... [--account ACCOUNT | --as-me] [-- COMMAND...]",
 		Short: "Let a program call services through local ports, and add its tokens for it",
 		Long: `Listen on a port for each service, and pass requests on to the service's url with
 an access token that is useless anywhere else. Whoever reaches a port acts as the
 account. A port alone means 127.0.0.1, and SERVICE=unix:PATH is a Unix socket.
 
 The proxy logs in with --token-file or --jwt-file, or else with JETON_TOKEN,
-JETON_JWT_FILE or JETON_JWT. It never logs in as a person. It exits if the cluster
-refuses its first login. If no node can be reached, it answers 503 and keeps trying.
-If one of several services does not admit it, it serves the others and keeps trying.
+JETON_JWT_FILE or JETON_JWT. A JWT or an imported key also needs --account. It exits if
+the cluster refuses its first login. If no node can be reached, it answers 503 and keeps
+trying. If one of several services does not admit it, it serves the others and keeps trying.
+
+Only with --as-me does it use your session from 'jeton login'. The service then needs a
+rule with people. When the session has ended, sign in again; the proxy needs no restart.
 
 With a COMMAND, the proxy starts it once the ports work, or fails after 30 seconds.
 The command gets the proxy's signals, but not Jeton's credentials from the
 environment. The proxy ends with it, revokes its access tokens, and has its exit
 code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignored.`,
 		Example: `  jeton token create shop/web/host1 --expires 30d --renewable --output-file web.token
-  jeton proxy shop/orders=8001 --account shop/web --token-file web.token -- curl http://127.0.0.1:8001/orders`,
+  jeton proxy shop/orders=8001 --token-file web.token -- curl http://127.0.0.1:8001/orders
+  jeton proxy shop/orders=8001 --as-me`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if dash := cmd.ArgsLenAtDash(); dash == len(args) {
 				return cli.UsageErrorf("the command after -- is missing")
@@ -64,12 +70,15 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 				args, o.command = args[:dash], p.LastArgs(len(args)-dash)
 			}
 			// An unset variable must not result in a different identity.
-			for _, name := range []string{"token-file", "jwt-file"} {
+			for _, name := range []string{"account", "token-file", "jwt-file"} {
 				if flag := cmd.Flag(name); flag.Changed && flag.Value.String() == "" {
 					return cli.UsageErrorf("the value of --%s is empty", name)
 				}
 			}
-			if !isName(o.account) {
+			if o.asMe && o.account+o.tokenFile+o.jwtFile != "" {
+				return cli.UsageErrorf("--as-me calls as you, not as an account: leave out --account, --token-file and --jwt-file")
+			}
+			if o.account != "" && !isName(o.account) {
 				return cli.UsageErrorf("give the caller's account with --account, such as --account shop/web")
 			}
 			if o.ports, err = parsePorts(args, to); err != nil {
@@ -81,7 +90,8 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 	}
 	flags := cmd.Flags()
 	o.nodes.RegisterAddress(flags)
-	flags.StringVar(&o.account, "account", "", "the `account` to log in as")
+	flags.StringVar(&o.account, "account", "", "the `account` to log in as (default the one that a service token names)")
+	flags.BoolVar(&o.asMe, "as-me", false, "call as the person who has signed in with 'jeton login', not as an account")
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with a token of the account, which is renewed if it is renewable; - for stdin")
 	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with a workload's JWT, read for each login; - for stdin (JETON_JWT_FILE)")
 	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`")
@@ -131,7 +141,7 @@ func parsePorts(args, to []string) ([]port, error) {
 
 // credential returns the account with its secret, after it has read that once. Flags take precedence over the
 // environment.
-func (o options) credential(p *cli.Program) (l client.Login, err error) {
+func (o options) credential(ctx context.Context, p *cli.Program) (l client.Login, err error) {
 	l.Account = o.account
 	token, jwtFile, jwt := p.Getenv("JETON_TOKEN"), p.Getenv("JETON_JWT_FILE"), p.Getenv("JETON_JWT")
 	switch {
@@ -146,9 +156,27 @@ func (o options) credential(p *cli.Program) (l client.Login, err error) {
 	case jwt != "":
 		l.JWT = client.Static(jwt)
 	default:
-		err = cli.UsageErrorf("the proxy logs in as the account %s, never as a person: give --token-file or --jwt-file", o.account)
+		err = cli.UsageErrorf("without --as-me, the proxy logs in as an account, never as a person: give --token-file or --jwt-file, or else --as-me")
+	}
+	if err == nil && l.Account == "" {
+		l.Account, err = accountOf(ctx, l)
 	}
 	return l, err
+}
+
+// accountOf returns the account that the secret of a login names.
+func accountOf(ctx context.Context, l client.Login) (string, error) {
+	if l.Token == nil {
+		return "", cli.UsageErrorf("a JWT does not name its account: give it with --account, such as --account shop/web")
+	}
+	secret, err := l.Token(ctx)
+	if err != nil {
+		return "", err
+	}
+	if account := cli.AccountNamedBy(strings.TrimSpace(secret.Reveal())); account != "" {
+		return account, nil
+	}
+	return "", cli.UsageErrorf("the token does not name its account, as is usual for an imported key: give it with --account, such as --account shop/web")
 }
 
 // advice says what to do about a login that has failed.

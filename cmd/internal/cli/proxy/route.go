@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"jeton/client"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/logthrottle"
 	"jeton/internal/text/safetext"
@@ -46,8 +47,9 @@ type route struct {
 	logged    logthrottle.Each
 	lookUps   logthrottle.Throttle
 
-	failure  atomic.Pointer[error] // see portState
-	requests [len(results)]atomic.Uint64
+	failure     atomic.Pointer[error]         // see portState
+	lastSession atomic.Pointer[client.Secret] // with --as-me, the stored one that the last request has found
+	requests    [len(results)]atomic.Uint64
 }
 
 type connKey struct{}
@@ -67,10 +69,13 @@ func (x *process) newRoute(p port) (*route, error) {
 			r.hosts = slices.Concat(r.hosts, []string{host})
 		}
 		if r.address = forward.Address(tcp.String()); !tcp.IP.IsLoopback() {
-			x.log.Warn("whoever reaches this address acts as the account", "address", r.address, "account", x.account)
+			x.log.Warn("whoever reaches this address acts as the account", "address", r.address, "account", x.caller())
 		}
 	}
 	r.failure.Store(new(error))
+	if x.me != nil {
+		r.lastSession.Store(new(x.me.program.StoredToken(x.jeton)))
+	}
 	r.session = x.newSession(p)
 	r.transport = forward.NewTransport(x.machine, forward.TransportOptions{Own: r.address, IdleTimeout: idleTimeout, Window: forward.WideWindow, CAs: x.cas})
 	r.forward = forward.NewHandler(forward.Options{Transport: r, Fail: r.fail, Log: x.log})
@@ -117,6 +122,9 @@ func (r *route) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 // RoundTrip implements http.RoundTripper. It repeats a request only if the service has not received it, or has
 // refused its token.
 func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
+	if err := r.followSignIn(req.Context()); err != nil {
+		return nil, err
+	}
 	// If requests hurried these logins, a few such ports would use up the access tokens of the others.
 	if s := r.session.poll(req.Context(), false); isAboutRecord(s.err) && !s.usable(wallClock()) {
 		return nil, s.err
@@ -137,6 +145,12 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 			if next, _ := r.session.await(req.Context(), login, time.After(loginPatience)); next != nil && *next.target != *g.target {
 				response, err = r.session.roundTrip(req.Context(), next, repeatable, send)
 			}
+		}
+	}
+	if err == nil && refusesToken(response) && response.Header[passedHeader] == nil {
+		if ended := r.signInError(); ended != nil { // the guard's 401 would not say what to do
+			_ = response.Body.Close()
+			return nil, ended
 		}
 	}
 	failure := err

@@ -39,6 +39,7 @@ type process struct {
 	cas     *forward.CAs
 	routes  []*route
 	issued  *jobTokens // nil without a command
+	me      *me        // nil without --as-me
 
 	stopping atomic.Bool
 	open     atomic.Int64 // requests in progress
@@ -46,7 +47,9 @@ type process struct {
 
 func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	x := &process{options: o, machine: p.Machine}
-	if x.login, err = x.credential(p); err != nil {
+	if o.asMe {
+		x.nodes = p.SignedInFlags(o.nodes)
+	} else if x.login, err = x.credential(ctx, p); err != nil {
 		return err
 	}
 	var child *exec.Cmd
@@ -103,7 +106,9 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	if err := x.awaitLogins(signaled); err != nil {
 		return err
 	}
-	defer x.report(ctx, p.Version, keeper)()
+	if x.me == nil { // a laptop is no part of the fleet, and must not hold up a CA rotation
+		defer x.report(ctx, p.Version, keeper)()
+	}
 	if child != nil {
 		return runChild(signaled, child)
 	}
@@ -151,6 +156,10 @@ func (x *process) ignoreHangups() (stop func()) {
 func (x *process) connect(p *cli.Program) (err error) {
 	if x.jeton, err = p.ServerClient(x.nodes, nil, x.log); err != nil {
 		return err
+	}
+	if x.asMe {
+		x.me = &me{program: p, jeton: x.jeton}
+		x.login = client.Login{Session: x.me.session}
 	}
 	for _, node := range x.jeton.Nodes {
 		if err := x.checkEncrypted(node); err != nil {

@@ -48,7 +48,9 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 	token, err := x.jeton.API.Login(ctx, l)
 	switch {
 	case errors.Is(err, client.ErrUnavailable), errors.Is(err, client.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
-		return nil, fmt.Errorf("cannot log in as %s, because %w: %w", l.Account, errOutage, x.jeton.Explained(err))
+		return nil, fmt.Errorf("cannot log in as %s, because %w: %w", x.caller(), errOutage, x.jeton.Explained(err))
+	case err != nil && x.me != nil:
+		return nil, fmt.Errorf("cannot log in as %s: %w", x.caller(), x.me.program.ExplainedExchange(x.jeton, err))
 	case err != nil:
 		return nil, fmt.Errorf("cannot log in as %s: %w%s", l.Account, x.jeton.Explained(err), advice(l, err))
 	}
@@ -60,7 +62,7 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
 	}
 	if g.target = cmp.Or(p.to, g.recorded); g.target == nil {
-		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner; if only the url is missing, give its address with --to %[1]s=URL", p.service, l.Account)}
+		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner; if only the url is missing, give its address with --to %[1]s=URL", p.service, x.caller())}
 	}
 	if err := x.checkEncrypted(g.target); err != nil && p.to == nil {
 		return nil, recordError{err}
@@ -89,7 +91,19 @@ func (x *process) newSession(p port) *tokenSource {
 			return g, nil
 		}
 	}
-	return &tokenSource{now: wallClock, log: x.log.With("service", p.service), login: login(false), outlast: login(true)}
+	s := &tokenSource{now: wallClock, log: x.log.With("service", p.service), login: login(false)}
+	if x.me == nil { // no outage time admits a person
+		s.outlast = login(true)
+	}
+	return s
+}
+
+// caller names the account or the person in messages.
+func (x *process) caller() string {
+	if x.me != nil {
+		return x.me.name()
+	}
+	return x.login.Account
 }
 
 // keep logs in whenever that is due, until ctx ends: only a token that is valid when an outage begins outlasts

@@ -38,6 +38,11 @@ them credentials. It is stored for this cluster only, in jeton/logins below your
 configuration directory, and lasts eight hours by default. 'jeton logout' ends it.
 The variable BROWSER names the program that opens the page.
 
+Once you are signed in, --service without an account prints a token with which you call that
+service as yourself. The service needs a rule with people, and the token ends with your session:
+
+    curl -H "Authorization: Bearer $(jeton login --service shop/orders)" https://orders.example/orders
+
 With an account, exchange the JWT of a CI job or a pod for an access token of that service
 account, which must trust it. Only the access token is printed to stdout, and nothing is
 stored:
@@ -64,7 +69,7 @@ names another.`,
 	o.cluster.RegisterAddress(flags)
 	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with the JWT, - for stdin (JETON_JWT_FILE)")
 	flags.StringVar(&o.jwtAudience, "jwt-audience", "", "`audience` of the JWT to request from GitHub or Forgejo (default the issuer in the cluster's discovery document)")
-	flags.StringVar(&o.cluster.TokenFile, "token-file", "", "`file` with a token of the account, to use instead of a JWT; - for stdin")
+	flags.StringVar(&o.cluster.TokenFile, "token-file", "", "`file` with a token of the account, to use instead of a JWT; a service token needs no ACCOUNT; - for stdin")
 	flags.StringSliceVar(&o.roles, "role", nil, "limit the access token to this `role`; repeat it, or separate several by commas")
 	flags.StringVar(&o.scope, "scope", "", "like --role, but spaces separate one `role` from the next")
 	flags.StringVar(&o.audience, "audience", "", "restrict the access token to this `audience`: a service's URL, or one of the setting oauth.audiences")
@@ -77,12 +82,12 @@ names another.`,
 			if flags.Changed(name) && strings.Trim(flags.Lookup(name).Value.String(), "[] ") == "" {
 				return cli.UsageErrorf("the value of --%s is empty", name)
 			}
-			if flags.Changed(name) && len(args) == 0 {
+			if flags.Changed(name) && name != "service" && len(args) == 0 && o.cluster.TokenFile == "" {
 				return cli.UsageErrorf("--%s needs an account: jeton login ACCOUNT", name)
 			}
 		}
-		if o.noBrowser && len(args) > 0 {
-			return cli.UsageErrorf("--no-browser is for a person's sign-in: leave out the account")
+		if o.noBrowser && (len(args) > 0 || o.cluster.TokenFile+o.service != "") {
+			return cli.UsageErrorf("--no-browser is for a person's sign-in: leave out the account, --token-file and --service")
 		}
 		if o.cluster.TokenFile != "" && o.jwtFile+o.jwtAudience != "" {
 			return cli.UsageErrorf("give --token-file or a JWT, not both")
@@ -90,10 +95,16 @@ names another.`,
 		return nil
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if len(args) == 0 {
+		var token jetonclient.AccessToken
+		var err error
+		switch {
+		case len(args) > 0 || o.cluster.TokenFile != "":
+			token, err = login(cmd.Context(), p, strings.Join(args, ""), o)
+		case o.service != "":
+			token, err = loginAsPerson(cmd.Context(), p, o)
+		default:
 			return signin.Login(cmd.Context(), p, o.cluster, o.noBrowser, output)
 		}
-		token, err := login(cmd.Context(), p, args[0], o)
 		if refused, ok := errors.AsType[*jetonclient.Error](err); ok && strings.Contains(refused.Reason, "security tokens are not enabled") {
 			return fmt.Errorf("%w; an administrator must set xpack.security.authc.token.enabled: true on every node", err)
 		}
@@ -116,6 +127,24 @@ names another.`,
 	return cmd
 }
 
+// loginAsPerson exchanges the stored session. It never opens a browser, because a script may be waiting for the token.
+func loginAsPerson(ctx context.Context, p *cli.Program, o loginOptions) (none jetonclient.AccessToken, err error) {
+	c, err := p.AnonymousClient(p.SignedInFlags(o.cluster))
+	if err != nil {
+		return none, err
+	}
+	session, err := p.CheckedSession(ctx, c)
+	if err != nil {
+		return none, fmt.Errorf("--service without an account uses your sign-in: %w", p.ExplainedExchange(c, err))
+	}
+	token, err := c.API.Login(ctx, jetonclient.Login{Session: jetonclient.Static(session.Token), Service: o.service})
+	if err != nil {
+		return none, fmt.Errorf("cannot get a token for %s: %w", cli.Visible(o.service), p.ExplainedExchange(c, err))
+	}
+	return token, nil
+}
+
+// login gets an access token of the account. Without one, it takes the account that the token names.
 func login(ctx context.Context, p *cli.Program, account string, o loginOptions) (none jetonclient.AccessToken, err error) {
 	c, err := p.AnonymousClient(o.cluster)
 	if err != nil {
@@ -127,7 +156,10 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 		if err != nil {
 			return none, fmt.Errorf("--token-file: %w", err)
 		}
-		l.Token = jetonclient.Static(token)
+		if account = cmp.Or(account, cli.AccountNamedBy(token)); account == "" {
+			return none, cli.UsageErrorf("the token does not name its account, as is usual for an imported key: jeton login ACCOUNT --token-file FILE")
+		}
+		l.Account, l.Token = account, jetonclient.Static(token)
 	} else {
 		jwt, err := workloadJWT(ctx, p, c, o)
 		if err != nil {
