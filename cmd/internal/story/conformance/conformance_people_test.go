@@ -42,6 +42,52 @@ var personEndings = map[string]ending{
 	}),
 }
 
+// personTokenEndings are those of the token for which a person has exchanged a session. Its expiry needs a short
+// login.lifetime, so the stories of package people have that.
+var personTokenEndings = map[string]ending{
+	"logged out": onPersonToken(func(s *stage, session held, _ string) {
+		s.change(http.MethodPost, "/_jeton/logout", "", session.authorization())
+	}),
+	"session revoked": onPersonToken(func(s *stage, session held, _ string) { s.revoke(session.token) }),
+	"revoked":         onPersonToken(func(s *stage, _ held, token string) { s.revoke(token) }),
+	"disabled":        onPersonToken(func(s *stage, session held, _ string) { s.change(http.MethodPut, personPath(session)+"/_disable", "") }),
+	"deleted":         onPersonToken(func(s *stage, session held, _ string) { s.change(http.MethodDelete, personPath(session), "") }),
+	"mapping deleted": onPersonToken(func(s *stage, _ held, _ string) { s.change(http.MethodDelete, "/_security/role_mapping/"+s.name, "") }),
+	"role deleted":    onPersonToken(func(s *stage, _ held, _ string) { s.change(http.MethodDelete, "/_security/role/"+s.name, "") }),
+	"rule removed": onPersonToken(func(s *stage, _ held, _ string) {
+		s.change(http.MethodPut, "/_jeton/service/"+openService, admitsEveryAccount)
+	}),
+	"signed in with fewer groups": onPersonToken(func(s *stage, _ held, _ string) { s.provider.Session(s.t, s.node(), s.claims("staff")) }),
+	"dropped by a restore": func(s *stage) (held, func()) {
+		session := s.onCall()
+		backup := story.SavedBackup(s.t, s.node())
+		return s.personToken(session), func() { s.change(http.MethodPost, story.RestorePath, backup) }
+	},
+}
+
+// onCall signs in a person whom the open service admits by one of their two roles.
+func (s *stage) onCall() (session held) {
+	s.change(http.MethodPut, "/_security/role/"+s.name, `{}`)
+	s.mapGroup(s.name, s.name, s.name)
+	s.mapGroup("staff", "staff", "viewer")
+	s.change(http.MethodPut, "/_jeton/service/"+openService, `{"allow":{"all":{"accounts":["*/*"]},"oncall":{"people":["`+s.name+`"]}}}`)
+	return s.signInPerson(s.name, "staff")
+}
+
+func (s *stage) personToken(session held) held {
+	h := held{token: story.PairOf(s.t, story.Form(s.t, s.node(), "/oauth2/token", session.authorization(), "grant_type", "client_credentials", "service", openService)).Access}
+	h.uses = append(requestsFor(openService, h.authorization()), s.atGuards(h.authorization())...)
+	return h
+}
+
+func onPersonToken(end func(s *stage, session held, token string)) ending {
+	return func(s *stage) (held, func()) {
+		session := s.onCall()
+		h := s.personToken(session)
+		return h, func() { end(s, session, h.token) }
+	}
+}
+
 func personPath(h held) string { return "/_jeton/person/" + url.PathEscape(h.user) }
 
 func (s *stage) claims(groups ...string) testissuer.Claims {

@@ -85,6 +85,7 @@ var endings = map[string]map[string]ending{
 	"jwtCredential":         jwtEndings,
 	"trustCredential":       trustEndings,
 	"personCredential":      personEndings,
+	"sessionCredential":     personTokenEndings,
 	"userCredential": {
 		"password changed": onUser(http.MethodPut, "/_password", `{"password":"another-password"}`),
 		"overwritten":      onUser(http.MethodPut, "", `{"password":"another-password","roles":["superuser"]}`),

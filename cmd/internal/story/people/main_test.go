@@ -1,4 +1,5 @@
-// Stories of people who have signed in: who they are, where their sessions work, and how they are offboarded.
+// Stories of people who have signed in: who they are, where their sessions work, how they call services, and how
+// they are offboarded.
 package people_test
 
 import (
