@@ -79,6 +79,12 @@ var basics = []group{{title: "Callers", cases: []entranceCase{
 		lies := bearer(d.cron, "X-Jeton-Require", "account=*", "X-Forwarded-Method", "GET", "X-Forwarded-Uri", "/orders")
 		return each([][2]string{{"DELETE", "/orders"}, {"GET", "/stock?account=*"}}, func(r [2]string) string { return d.identity(d.ask(r[0], r[1], "", lies...)) })
 	}},
+	{"A person's token for this service, with forged identity headers", asPerson, at("403", atProtect), func(t *testing.T, d *deployment) string {
+		return d.callAsPerson(d.personToken(t, orders))
+	}},
+	{"A person's session, or their token for another service", "403", nil, func(t *testing.T, d *deployment) string {
+		return each([]string{d.session, d.personToken(t, "shop/stock")}, d.callAsPerson)
+	}},
 	{"The `X-Request-Id` of a 401 or a 403", "the audit log has it", nil, requestIDs},
 	{"A public path, with forged identity headers", asNobody, at("401", atProtect), func(_ *testing.T, d *deployment) string {
 		return d.identity(d.ask("GET", "/healthz", "", forged()...))

@@ -73,8 +73,8 @@ type deployment struct {
 
 const (
 	orders = "shop/orders"
-	// rules admit apps/ci everywhere, and apps/cron for some methods at one path.
-	rules = `"public":["/healthz"],"allow":{"ci":{"accounts":["apps/ci"]},"cron":{"accounts":["apps/cron"],"methods":["GET","POST","PATCH"],"paths":["/orders"]}}`
+	// rules admit apps/ci everywhere, apps/cron for some methods at one path, and the people who are on call.
+	rules = `"public":["/healthz"],"allow":{"ci":{"accounts":["apps/ci"]},"oncall":{"people":["oncall"]},"cron":{"accounts":["apps/cron"],"methods":["GET","POST","PATCH"],"paths":["/orders"]}}`
 )
 
 func (s *site) deploy(t *testing.T, e entrance, how setup) *deployment {

@@ -25,6 +25,7 @@ type site struct {
 	*nodetest.Cluster
 	service  string
 	ci, cron string // tokens; apps/ci has the roles reader and writer
+	session  string // of a person with the role oncall, after signIn
 }
 
 func newSite(t *testing.T, nodes int, o nodetest.Options) *site {

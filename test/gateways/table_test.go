@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"jeton/internal/testing/signintest"
 	"jeton/internal/testing/story"
 	"jeton/node/nodetest"
 )
@@ -16,7 +17,9 @@ import (
 var update = flag.Bool("update", false, "write the table of entrances into docs/reference/entrances.md")
 
 func TestEveryEntranceHasTheResultsOfTheTable(t *testing.T) {
-	s := newSite(t, 1, nodetest.Options{Settings: []string{story.AuditOn}})
+	provider := signintest.NewProvider(t)
+	s := newSite(t, 1, nodetest.Options{Settings: append(provider.Settings, story.AuditOn, story.TokenServiceOn)})
+	s.signIn(t, provider)
 	s.create(t, orders)
 	for _, e := range entrances {
 		t.Run(strings.Trim(e.name, "`"), func(t *testing.T) {

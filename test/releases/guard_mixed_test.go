@@ -31,6 +31,12 @@ func startGuarded(t *testing.T, nodeProgram, guardProgram string) (g *guard, tok
 	t.Helper()
 	n := newNode(t, "node0")
 	n.bootstrap(nodeProgram)
+	return startGuardAt(t, n, guardProgram)
+}
+
+// startGuardAt is startGuarded for a node that runs.
+func startGuardAt(t *testing.T, n *node, guardProgram string) (g *guard, token string) {
+	t.Helper()
 	tokenOf := func(account string) string {
 		n.do(http.MethodPut, "/_security/service/"+account, `{"roles":[]}`)
 		return strings.TrimPrefix(n.createToken(account, "t", ""), "Bearer ")

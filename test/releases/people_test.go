@@ -11,8 +11,8 @@ import (
 	"jeton/node/nodetest"
 )
 
-func TestCommandsOfTheFourthReleaseLeavePeopleAndRoleMappingsAlone(t *testing.T) {
-	old, provider := release(t, fourthRelease), signintest.NewProvider(t)
+// startWithProvider starts today's node in the test's process, where people can sign in.
+func startWithProvider(t *testing.T, provider *signintest.Provider) (*nodetest.Cluster, *node) {
 	c := nodetest.StartWith(t, 1, nodetest.Options{
 		Settings: append(provider.Settings, "xpack.security.http.ssl.enabled=true", "xpack.security.audit.enabled=true"),
 	})
@@ -21,7 +21,12 @@ func TestCommandsOfTheFourthReleaseLeavePeopleAndRoleMappingsAlone(t *testing.T)
 	c.Password = password
 	address, err := url.Parse(c.Nodes[0].URL())
 	must(t, err)
-	n := &node{t: t, name: "node0", dir: c.Nodes[0].Dir, http: address.Host}
+	return c, &node{t: t, name: "node0", dir: c.Nodes[0].Dir, http: address.Host}
+}
+
+func TestCommandsOfTheFourthReleaseLeavePeopleAndRoleMappingsAlone(t *testing.T) {
+	old, provider := release(t, fourthRelease), signintest.NewProvider(t)
+	c, n := startWithProvider(t, provider)
 
 	const mapping = "/_security/role_mapping/platform"
 	n.do(http.MethodPut, "/_security/role/watcher", `{"cluster":["monitor"]}`)

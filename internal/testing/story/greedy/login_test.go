@@ -5,9 +5,11 @@ import (
 	"net/http"
 	"net/url"
 	"regexp"
+	"strings"
 
 	"golang.org/x/oauth2"
 
+	"jeton/internal/testing/story"
 	"jeton/internal/testing/testissuer"
 	"jeton/node/nodetest"
 )
@@ -52,6 +54,21 @@ func signsInWithNewGroups(p *player) {
 	for range 50 {
 		p.provider.Session(p.t, p.node, testissuer.Claims{"sub": p.namespace, "groups": append(numbered(unique(), 300), p.namespace)})
 		p.accepted++
+	}
+}
+
+// exchangeSessions has the team's person get tokens for another team's service, and present each one there. No
+// budget counts them, so they have their own limit, which a new sign-in does not reset.
+func exchangeSessions(p *player) {
+	const limit = 1000
+	exchange := request{form: url.Values{"grant_type": {"client_credentials"}, "service": {openService}}}
+	for range limit {
+		token := story.PairOf(p.t, p.must(exchange)).Access
+		p.on("GET /_jeton/check/{namespace}/{name}/{path}").as(token).try(request{namespace: bystanders, path: unique()})
+	}
+	p.caller = p.signInMember(p.t)
+	if a := p.try(exchange); a.Status != http.StatusBadRequest || !strings.Contains(a.Body, "the limit") {
+		p.t.Errorf("a token beyond the limit: %d %.200s", a.Status, a.Body)
 	}
 }
 
