@@ -20,7 +20,7 @@ func TestNoEarlierReleaseGetsAnEnrollment(t *testing.T) {
 // Machines present any earlier string, while a person rotates the token and the CA.
 func TestEachStringEnrollsAtMostOnceAndLeavesThePreviousSecretAlone(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := &State{ca: &CA{}, level: EnrollmentLevel}
+		s := &State{ca: &CA{}, members: put(nil, &Member{Key: "key"})}
 		(&CreateServiceToken{Token: ServiceToken{Account: worker, Name: "t", ID: "id", Hash: "known", Expires: 100, Renewal: &Renewal{Lifetime: 100}}}).apply(s)
 		var unused Sensitive
 		issued, known, previous := []Sensitive{"never issued"}, Sensitive("known"), Sensitive("")

@@ -16,7 +16,7 @@ type unit map[string]map[string][]string
 func parseUnit(t *testing.T, text string) unit {
 	t.Helper()
 	u, section := unit{}, ""
-	for line := range strings.Lines(text) {
+	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
 		line = strings.TrimSpace(line)
 		switch {
 		case line == "" || line[0] == '#':
@@ -150,13 +150,21 @@ func TestAProxyKeepsItsTokenAsAGuardDoes(t *testing.T) {
 
 func TestAGuardKeepsItsRenewedTokenUntilAnotherIsDelivered(t *testing.T) {
 	command := strings.Split(parseUnit(t, read(t, "systemd", "jeton-guard@.service")).one(t, "ExecStart"), "'")
-	delivered, own := filepath.Join(t.TempDir(), "token"), filepath.Join(t.TempDir(), "token")
-	for _, step := range []struct{ file, value, want string }{{delivered, "first", "first"}, {own, "renewed", "renewed"}, {delivered, "rotated", "rotated"}} {
+	delivered, dir, program := filepath.Join(t.TempDir(), "token"), t.TempDir(), filepath.Join(t.TempDir(), "jeton")
+	// In place of a guard, the program shows its flag and the token.
+	if err := os.WriteFile(program, []byte(`printf '%s ' "$1"; cat "`+dir+`/token"`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct{ file, value, want string }{
+		{delivered, "none", "there is no token: run jeton enroll " + dir + "\n"},
+		{delivered, "first", "--token-file first"}, {dir + "/token", "renewed", "--token-file renewed"}, {delivered, "rotated", "--token-file rotated"},
+		{dir + "/url", "", "--identity rotated"}, {delivered, "ignored", "--identity rotated"},
+	} {
 		if err := os.WriteFile(step.file, []byte(step.value), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := exec.Command("sh", "-ec", strings.ReplaceAll(command[1], "$$", "$"), "sh", delivered, own, "cat", own).CombinedOutput()
-		if err != nil || string(got) != step.want {
+		got, err := exec.Command("sh", "-ec", strings.ReplaceAll(command[1], "$$", "$"), "sh", delivered, dir, "sh", program).CombinedOutput()
+		if string(got) != step.want {
 			t.Errorf("the guard starts with %q, %v, want %q", got, err, step.want)
 		}
 	}

@@ -186,6 +186,7 @@ func (s *Service) refuseEnrollment(ctx context.Context, t *fsm.ServiceToken, why
 		e.Realm, e.Action, e.Reason = realmEnrollment, actionEnroll, why
 	})
 	if t != nil && !t.Enrollment().Awaited && t.Renewal.SecondHolder.At == 0 {
+		CompleteAnyway(ctx) // the string's secret is the authority for the report
 		report := fsm.SecondHolder{At: s.now().UnixMilli(), RenewedFrom: t.Enrollment().Address, RefusedFrom: addressOf(ctx)}
 		if _, _, err := s.Propose(ctx, &fsm.ReportSecondHolder{Account: t.Account, Name: t.Name, Hash: t.Hash, Report: report}); err != nil {
 			return err

@@ -67,6 +67,34 @@ func TestUnderSystemd(t *testing.T) {
 			fails sh -c 'find /etc/systemd/system -type l -name "jeton*" | grep .'`)
 	})
 
+	t.Run("the units work from enrolled directories, also after enrolling again", func(t *testing.T) {
+		t.Parallel()
+		underSystemd(t, program, `
+			install_jeton
+			start_node
+			jeton service create shop/orders --service-url http://127.0.0.1:8000 --rule 'web: accounts=shop/web'
+			enrolled guard shop/orders "GUARD_OPTIONS=--listen 8000 --upstream $JETON_URL"
+			enrolled proxy shop/web PROXY_OPTIONS=shop/orders=8100
+			eventually curl -fsS http://127.0.0.1:8100/livez
+			fails reaches guard shop/orders proxy shop/web
+
+			jeton token rotate shop/web/host --enroll --grace 0 | jeton enroll /var/lib/jeton-proxy/shop/web
+			eventually curl -fsS http://127.0.0.1:8100/livez
+			renews proxy shop/web
+			renews guard shop/orders
+
+			# Root follows no link that the owner of a directory has planted.
+			echo kept >/etc/precious
+			ln -sf /etc/precious /var/lib/jeton-proxy/shop/web/url
+			fails sh -c 'jeton token rotate shop/web/host --enroll | jeton enroll /var/lib/jeton-proxy/shop/web'
+			grep -x kept /etc/precious
+
+			jeton token create shop/web/timer --enroll --expires 40s | jeton enroll /var/lib/batch
+			cp /var/lib/batch/token /run/enrolled
+			systemctl enable --now jeton-renew@var-lib-batch.timer
+			eventually sh -c 'sleep 3 && systemctl start jeton-renew@var-lib-batch && ! cmp /run/enrolled /var/lib/batch/token'`)
+	})
+
 	t.Run("an upgrade separates the guards that shared a user", func(t *testing.T) {
 		t.Parallel()
 		underSystemd(t, program, `

@@ -1,29 +1,15 @@
 package cli
 
-import (
-	"crypto/x509"
-	"net/http"
-	"net/url"
-)
+import "net/url"
 
-// ClientAt makes a client without credentials, whatever the environment says. Without cas, it trusts the system's.
-func (p *Program) ClientAt(addresses []string, cas []*x509.Certificate) (*Client, error) {
+// ClientAt makes a client without credentials, whatever the environment says. It trusts the certificates in cas,
+// which is PEM, or the system's if that is nil.
+func (p *Program) ClientAt(addresses []string, cas []byte) (*Client, error) {
 	nodes, err := parseURLs(addresses)
 	if err != nil {
 		return nil, err
 	}
-	h, err := p.newHTTPClient("")
-	if err != nil {
-		return nil, err
-	}
-	if len(cas) > 0 {
-		roots := x509.NewCertPool()
-		for _, ca := range cas {
-			roots.AddCert(ca)
-		}
-		h.Transport.(*http.Transport).TLSClientConfig.RootCAs = roots
-	}
-	return Client{HTTP: h, Unattended: true}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), Unattended: true}.to(nodes...)
 }
 
 // CheckAddresses returns an error unless each address could be that of a node.

@@ -183,16 +183,7 @@ func (p *Program) trustedCAs(f ClientFlags) ([]byte, error) {
 	return cas, err
 }
 
-func (p *Program) nodes(f ClientFlags) (nodes []*url.URL, err error) {
-	for _, address := range p.Addresses(f) {
-		u, err := parseURL(address)
-		if err != nil {
-			return nil, err
-		}
-		nodes = append(nodes, u)
-	}
-	return nodes, nil
-}
+func (p *Program) nodes(f ClientFlags) ([]*url.URL, error) { return parseURLs(p.Addresses(f)) }
 
 // WithClient is the RunE of a command that begins with a client. Without credentials in the flags or
 // the environment, the client has the session of `jeton login`.

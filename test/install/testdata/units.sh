@@ -50,6 +50,15 @@ proxy() {
 	systemctl enable --now "$(unit proxy "$1")"
 }
 
+# enrolled KIND NAME OPTIONS follows docs/call/enrollment.md.
+enrolled() {
+	jeton account create "$2"
+	jeton token create "$2/host" --enroll --expires 40s | jeton enroll "/var/lib/jeton-$1/$2"
+	mkdir -p "/etc/jeton-$1/${2%/*}"
+	echo "$3" >"/etc/jeton-$1/$2.conf"
+	systemctl enable --now "$(unit "$1" "$2")"
+}
+
 # renews KIND NAME waits until the process has replaced its copy of the token.
 renews() {
 	cp "/var/lib/jeton-$1/$2/token" /run/before

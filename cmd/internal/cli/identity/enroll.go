@@ -78,7 +78,7 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 	if o.urls != "" {
 		e.URLs = strings.Fields(strings.ReplaceAll(o.urls, ",", " "))
 	}
-	c, err := p.ClientAt(e.URLs, cas)
+	c, err := p.ClientAt(e.URLs, encodeCAs(cas))
 	if err != nil {
 		return result{}, err
 	}

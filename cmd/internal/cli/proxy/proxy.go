@@ -13,6 +13,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/forward"
 )
 
@@ -22,6 +23,7 @@ type options struct {
 	nodes              cli.ClientFlags
 	account            string
 	asMe               bool
+	identity           *identity.Flag
 	tokenFile, jwtFile string
 	upstreamCA         string
 	allowedHosts       []string
@@ -39,16 +41,16 @@ type port struct {
 
 // Command returns the command proxy.
 func Command(p *cli.Program) *cobra.Command {
-	var o options
+	o := options{identity: new(identity.Flag)}
 	var to []string
 	cmd := &cobra.Command{
-		Use:   "proxy SERVICE=[ADDRESS:]PORT... [--account ACCOUNT | --as-me] [-- COMMAND...]",
+		Use:   "proxy SERVICE=[ADDRESS:]PORT... [--identity DIRECTORY | --as-me] [-- COMMAND...]",
 		Short: "Let a program call services through local ports, and add its tokens for it",
 		Long: `Listen on a port for each service, and pass requests on to the service's url with
 an access token that is useless anywhere else. Whoever reaches a port acts as the
 account. A port alone means 127.0.0.1, and SERVICE=unix:PATH is a Unix socket.
 
-The proxy logs in with --token-file or --jwt-file, or else with JETON_TOKEN,
+The proxy logs in with --identity, --token-file or --jwt-file, or else with JETON_TOKEN,
 JETON_JWT_FILE or JETON_JWT. A JWT or an imported key also needs --account. It exits if
 the cluster refuses its first login. If no node can be reached, it answers 503 and keeps
 trying. If one of several services does not admit it, it serves the others and keeps trying.
@@ -60,7 +62,7 @@ With a COMMAND, the proxy starts it once the ports work, or fails after 30 secon
 The command gets the proxy's signals, but not Jeton's credentials from the
 environment. The proxy ends with it, revokes its access tokens, and has its exit
 code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignored.`,
-		Example: `  jeton token create shop/web/host1 --expires 30d --renewable --output-file web.token
+		Example: `  jeton proxy shop/orders=8001 --identity /var/lib/shop-web
   jeton proxy shop/orders=8001 --token-file web.token -- curl http://127.0.0.1:8001/orders
   jeton proxy shop/orders=8001 --as-me`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -68,6 +70,9 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 				return cli.UsageErrorf("the command after -- is missing")
 			} else if dash >= 0 {
 				args, o.command = args[:dash], p.LastArgs(len(args)-dash)
+			}
+			if err := o.identity.Apply(cmd.Flags()); err != nil {
+				return err
 			}
 			// An unset variable must not result in a different identity.
 			for _, name := range []string{"account", "token-file", "jwt-file"} {
@@ -94,6 +99,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 	flags.BoolVar(&o.asMe, "as-me", false, "call as the person who has signed in with 'jeton login', not as an account")
 	flags.StringVar(&o.tokenFile, "token-file", "", "`file` with a token of the account, which is renewed if it is renewable; - for stdin")
 	flags.StringVar(&o.jwtFile, "jwt-file", "", "`file` with a workload's JWT, read for each login; - for stdin (JETON_JWT_FILE)")
+	o.identity.Register(flags)
 	flags.StringArrayVar(&to, "to", nil, "reach a service at this address instead of its url, as `SERVICE=URL`")
 	flags.StringVar(&o.upstreamCA, "upstream-cacert", "", "`file` with the CAs of https services, instead of the system's; read again when it changes")
 	flags.BoolVar(&o.allowPlainHTTP, "allow-plain-http", false, "send tokens to services and nodes on other machines without TLS")
@@ -156,7 +162,7 @@ func (o options) credential(ctx context.Context, p *cli.Program) (l client.Login
 	case jwt != "":
 		l.JWT = client.Static(jwt)
 	default:
-		err = cli.UsageErrorf("without --as-me, the proxy logs in as an account, never as a person: give --token-file or --jwt-file, or else --as-me")
+		err = cli.UsageErrorf("without --as-me, the proxy logs in as an account, never as a person: give --identity, --token-file or --jwt-file, or else --as-me")
 	}
 	if err == nil && l.Account == "" {
 		l.Account, err = accountOf(ctx, l)
@@ -180,10 +186,12 @@ func accountOf(ctx context.Context, l client.Login) (string, error) {
 }
 
 // advice says what to do about a login that has failed.
-func advice(l client.Login, err error) string {
+func (o options) advice(l client.Login, err error) string {
 	switch {
 	case !errors.Is(err, client.ErrUnauthenticated):
 		return ""
+	case o.identity.Repair() != "":
+		return "; " + o.identity.Repair()
 	case l.JWT != nil:
 		return "; an administrator can compare the JWT with the account's trusts, with 'jeton trust explain'"
 	}

@@ -74,6 +74,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
 	keeper := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.login.Token, x.log)
 	defer keeper.Wait()
+	defer o.identity.FollowCA(ctx, x.jeton.API, x.log)()
 	signaled, restoreSignals := x.untilSignal(command)
 	defer restoreSignals()
 	if child != nil {

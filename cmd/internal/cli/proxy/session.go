@@ -52,7 +52,7 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 	case err != nil && x.me != nil:
 		return nil, fmt.Errorf("cannot log in as %s: %w", x.caller(), x.me.program.ExplainedExchange(x.jeton, err))
 	case err != nil:
-		return nil, fmt.Errorf("cannot log in as %s: %w%s", l.Account, x.jeton.Explained(err), advice(l, err))
+		return nil, fmt.Errorf("cannot log in as %s: %w%s", l.Account, x.jeton.Explained(err), x.advice(l, err))
 	}
 	if x.issued != nil {
 		x.issued.add(token)
