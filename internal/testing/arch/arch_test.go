@@ -41,6 +41,11 @@ var rules = []rule{
 	commands("apply", "cmd/internal/apply", "internal/resource"),
 	commands("audit", "internal/text/timevalue", "security/token"),
 	commands("backup", "admin/backup"),
+	{
+		pkg:     "cmd/internal/cli/child",
+		ours:    []string{"cmd/internal/cli"},
+		foreign: []string{"golang.org/x/sys"},
+	},
 	commands("cluster", "cmd/internal/cli/fleet", "node", "node/settings"),
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("fleet", "internal/text/wildcard"),
@@ -48,8 +53,8 @@ var rules = []rule{
 	commands("guard", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
 	{
 		pkg:     "cmd/internal/cli/proxy",
-		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle"},
-		foreign: []string{"github.com/spf13", "golang.org/x/sys"},
+		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle"},
+		foreign: []string{"github.com/spf13"},
 	},
 	commands("record", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token", "security/workload"),

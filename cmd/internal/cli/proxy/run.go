@@ -16,6 +16,7 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
+	"jeton/cmd/internal/cli/child"
 	"jeton/cmd/internal/cli/renewal"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/machine"
@@ -49,17 +50,17 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	if x.login, err = x.credential(p); err != nil {
 		return err
 	}
-	var child *exec.Cmd
+	var job *exec.Cmd
 	level := slog.LevelInfo
 	if o.command != nil {
-		if child, err = newChild(ctx, p, o, x.login); err != nil {
+		if job, err = newChild(ctx, p, o, x.login); err != nil {
 			return err
 		}
 		x.issued = &jobTokens{expires: map[client.Secret]time.Time{}}
 		level = slog.LevelWarn // standard error belongs to the child
 	}
 	x.log = p.ServerLogger(level, "")
-	if child == nil {
+	if job == nil {
 		defer x.ignoreHangups()()
 	}
 	if err := x.connect(p); err != nil {
@@ -73,7 +74,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	defer keeper.Wait()
 	signaled, restoreSignals := x.untilSignal(command)
 	defer restoreSignals()
-	if child != nil {
+	if job != nil {
 		defer x.revokeJobTokens()
 	}
 	defer cancel()
@@ -104,8 +105,8 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 		return err
 	}
 	defer x.report(ctx, p.Version, keeper)()
-	if child != nil {
-		return runChild(signaled, child)
+	if job != nil {
+		return child.Run(signaled, job)
 	}
 	<-signaled.Done()
 	restoreSignals() // so that a second signal ends the process
@@ -126,7 +127,7 @@ func (x *process) untilSignal(ctx context.Context) (_ context.Context, stop func
 	go func() {
 		select {
 		case s := <-signals:
-			exit := exitBy(s.(syscall.Signal))
+			exit := child.ExitBy(s.(syscall.Signal))
 			exit.Message = "a signal arrived before the command was started"
 			cancel(exit)
 		case <-ctx.Done():

@@ -1,17 +1,5 @@
 package proxy
 
-import (
-	"io"
-	"os"
-	"os/exec"
-	"syscall"
-)
-
-// passedSignals cannot be sent on Windows, but the child gets them from the console. The proxy must outlive it.
-var passedSignals = []os.Signal{os.Interrupt, syscall.SIGTERM}
+import "syscall"
 
 const errConnectionRefused = syscall.Errno(10061) // WSAECONNREFUSED
-
-func isInForeground(io.Reader) bool { return true }
-
-func wait(child *exec.Cmd) error { return exitOf(child.Wait()) }

@@ -1,5 +1,5 @@
 //go:build !linux
 
-package proxy
+package child
 
 func hideFromChild() {}
