@@ -206,7 +206,7 @@ func variableOf(setting string) string {
 // reservedVariable reports whether a variable belongs to the client commands.
 func reservedVariable(name string) bool {
 	switch name {
-	case "JETON_URL", "JETON_USER", "JETON_PASSWORD", "JETON_TOKEN", "JETON_CACERT", "JETON_PATH_CONF", "JETON_JWT", "JETON_JWT_FILE":
+	case "JETON_URL", "JETON_USER", "JETON_PASSWORD", "JETON_TOKEN", "JETON_CACERT", "JETON_PATH_CONF", "JETON_JWT", "JETON_JWT_FILE", "JETON_LOGIN_DIR":
 		return true
 	}
 	return false

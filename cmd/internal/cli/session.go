@@ -41,7 +41,11 @@ func emptyCredentialError(name string) error {
 // program's own environment.
 func (p *Program) SessionDir() (string, error) {
 	base, below := p.Getenv("HOME"), ".config"
-	switch {
+	switch dir := p.Getenv("JETON_LOGIN_DIR"); {
+	case filepath.IsAbs(dir):
+		return dir, nil
+	case dir != "":
+		return "", errors.New("there is no directory for your sign-in: JETON_LOGIN_DIR must be an absolute path")
 	case filepath.IsAbs(p.Getenv("XDG_CONFIG_HOME")):
 		base, below = p.Getenv("XDG_CONFIG_HOME"), ""
 	case runtime.GOOS == "windows":
@@ -118,6 +122,9 @@ func (p *Program) storedSession(c *Client) (Session, error) {
 	}
 	return found, nil
 }
+
+// SessionFiles returns the files in which a session for the client's addresses is stored.
+func (p *Program) SessionFiles(c *Client) []string { return p.sessionFiles(c.Nodes) }
 
 // hasSomeSession reports whether a session is stored for at least one of the addresses.
 func (p *Program) hasSomeSession(nodes []*url.URL) bool {

@@ -58,7 +58,7 @@ var rules = []rule{
 	},
 	commands("record", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
 	commands("renewal", "security/token", "security/workload"),
-	commands("server", "node", "node/settings", "security/token"),
+	commands("server", "cmd/internal/cli/apply", "cmd/internal/cli/child", "node", "node/settings", "security/token"),
 	{
 		pkg:     "cmd/internal/cli/signin",
 		ours:    []string{"client", "cmd/internal/cli", "internal/system/localfile", "internal/person"},

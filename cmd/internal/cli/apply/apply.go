@@ -139,13 +139,24 @@ func unconfirmed(err error) error {
 }
 
 func makePlan(ctx context.Context, p *cli.Program, cluster configAPI, o applyOptions) (*apply.Plan, error) {
-	var input apply.Found
-	for _, path := range o.paths {
+	input, err := readInput(p, o.paths)
+	if err != nil {
+		return nil, err
+	}
+	return planInput(ctx, cluster, input, o)
+}
+
+func readInput(p *cli.Program, paths []string) (input apply.Found, err error) {
+	for _, path := range paths {
 		found, err := inputFiles(p, path)
 		if err = cmp.Or(err, input.Add(found)); err != nil {
-			return nil, fmt.Errorf("%w; nothing was changed", err)
+			return apply.Found{}, fmt.Errorf("%w; nothing was changed", err)
 		}
 	}
+	return input, nil
+}
+
+func planInput(ctx context.Context, cluster configAPI, input apply.Found, o applyOptions) (*apply.Plan, error) {
 	options := apply.Options{Prune: o.prune, Found: input, CompareOnly: o.check, SimilarRole: cluster.client.SimilarRoles(ctx)}
 	wanted, err := apply.Read(input.Files)
 	if problems, ok := errors.AsType[apply.Problems](err); ok {

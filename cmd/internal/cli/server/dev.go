@@ -1,25 +1,20 @@
 package server
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
-	"text/template"
 
 	"github.com/spf13/cobra"
 
 	"jeton/cmd/internal/cli"
-	"jeton/internal/text/shell"
 	"jeton/node/settings"
 )
 
@@ -30,6 +25,8 @@ type devOptions struct {
 	data      string // "" for a temporary directory
 	logLevel  slog.Level
 	settings  []string // of every node, as name=value
+	paths     []string // of -f
+	command   []string // after --; nil to run until a signal
 }
 
 // sets reports whether -E has the setting.
@@ -52,8 +49,8 @@ func DevCommand(p *cli.Program) *cobra.Command {
 	o := devOptions{http: devPorts{flag: "http-port"}, transport: devPorts{flag: "transport-port"}}
 	var verbose bool
 	cmd := &cobra.Command{
-		Use:   "dev",
-		Short: "Run a whole cluster on this machine, to try Jeton",
+		Use:   "dev [-f FILE|DIRECTORY] [-- COMMAND...]",
+		Short: "Run a whole cluster on this machine, to try Jeton or to run tests",
 		Long: `Run a whole cluster on this machine, to try Jeton. Ctrl-C stops it and deletes its data.
 
 With --data, the data is kept: the next 'jeton dev' with the same directory starts the
@@ -64,6 +61,15 @@ It prints each node's config directory, and a command that joins a further node 
 separate process. That node gets the settings in node0's jeton.yml, and those of -E. The
 next 'jeton dev' with the same --data starts it too, unless it is still running.
 The export line sets DEV_DIR to the directory that holds all nodes.
+
+-f applies files as 'jeton apply' does, once the cluster is ready. With a COMMAND, jeton dev
+then runs it, passes signals on to it, stops the cluster, and ends with its exit code:
+
+    jeton dev -f jeton/ -- go test ./...
+
+The command finds the cluster in JETON_URL, JETON_USER and JETON_PASSWORD. It gets none of
+your own JETON_ variables, nor your sign-in. The nodes use any free ports unless you name
+some, so several runs can share a machine.
 
 -E gives every node a setting, for this run:
 
@@ -82,9 +88,10 @@ Then, in another terminal with the export line that it prints:
     jeton role-mapping create platform --group platform-team --role superuser
     unset JETON_USER JETON_PASSWORD
     jeton login`,
-		Args: cobra.NoArgs,
+		Args: devArgs,
 	}
 	flags := cmd.Flags()
+	flags.StringArrayVarP(&o.paths, "file", "f", nil, "apply a `file`, a directory with .yml, .yaml and .json files, or - for stdin; repeat it for several")
 	flags.IntVar(&o.nodes, "nodes", 0, "`number` of nodes (default 3, or all nodes in --data)")
 	flags.Uint16Var(&o.http.first, o.http.flag, 9200, "client `port` of node0; the other nodes use the next ones; 0 for any free ports")
 	flags.Uint16Var(&o.transport.first, o.transport.flag, 9300, "cluster `port` of node0; the other nodes use the next ones; 0 for any free ports")
@@ -92,7 +99,10 @@ Then, in another terminal with the export line that it prints:
 	flags.StringArrayVarP(&o.settings, "setting", "E", nil, "a setting of every node, as `name=value`; may be repeated")
 	flags.TextVar(&o.logLevel, "log-level", slog.LevelWarn, "lowest `level` to log to stderr: error, warn, info, debug")
 	flags.BoolVarP(&verbose, "verbose", "v", false, "log at level info")
-	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if slices.Contains(o.paths, "") {
+			return cli.UsageErrorf("name a file or a directory with -f")
+		}
 		if flags.Changed("nodes") && (o.nodes < 1 || o.nodes > maxDevNodes) {
 			return cli.UsageErrorf("--nodes must be from 1 to %d", maxDevNodes)
 		}
@@ -105,58 +115,25 @@ Then, in another terminal with the export line that it prints:
 			o.logLevel = min(o.logLevel, slog.LevelInfo)
 		}
 		o.http.given, o.transport.given = flags.Changed(o.http.flag), flags.Changed(o.transport.flag)
+		if len(args) > 0 {
+			o.command = p.LastArgs(len(args))
+			o.http.anyUnlessGiven()
+			o.transport.anyUnlessGiven()
+		}
 		return runDev(cmd.Context(), p, o)
 	}
 	return cmd
 }
 
-func runDev(ctx context.Context, p *cli.Program, o devOptions) (err error) {
-	ctx, ignoreSignals := cli.UntilSignal(ctx)
-	defer ignoreSignals()
-	password, err := p.ElasticPassword()
-	if err != nil {
-		return err
+// devArgs accepts only a command after --.
+func devArgs(cmd *cobra.Command, args []string) error {
+	switch dash := cmd.ArgsLenAtDash(); {
+	case dash == 0 && (len(args) == 0 || args[0] == ""): // as after an unset variable, which must not hang a job
+		return cli.UsageErrorf("the command after -- is missing")
+	case dash != 0 && len(args) > 0:
+		return cli.UsageErrorf("put -f before each file, and -- before a command")
 	}
-	dir, removeDir, err := devDirectory(o.data)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, removeDir()) }()
-	plan, err := planDev(dir, o)
-	if err != nil {
-		return err
-	}
-	cluster := newDevCluster(plan, password, p.Version, p.ServerLogger(o.logLevel, ""))
-	defer func() {
-		ignoreSignals() // so that a second signal ends the process
-		err = errors.Join(err, cluster.stop())
-	}()
-	switch err := cluster.start(ctx); {
-	case ctx.Err() != nil:
-		return errors.New("interrupted before the cluster was ready")
-	case err != nil:
-		return err
-	}
-	w := cluster.welcome(p.Getenv)
-	w.Data = o.data
-	if w.Join, err = prepareJoin(plan, o); err != nil {
-		return err
-	}
-	if err := w.write(p.Stdout); err != nil {
-		return err
-	}
-	return cluster.wait(ctx)
-}
-
-// devDirectory returns the directory of the cluster, and a function to call at the end.
-func devDirectory(data string) (dir string, remove func() error, err error) {
-	if data != "" {
-		return data, func() error { return nil }, os.MkdirAll(data, 0o700)
-	}
-	if dir, err = os.MkdirTemp("", "jeton-dev-"); err != nil {
-		err = fmt.Errorf("cannot create a temporary directory, name another with --data: %w", err)
-	}
-	return dir, func() error { return os.RemoveAll(dir) }, err
+	return nil
 }
 
 const maxDevNodes = 99
@@ -299,6 +276,13 @@ type devPorts struct {
 	given bool   // the user gave the flag
 }
 
+// anyUnlessGiven replaces the default port with any free one.
+func (d *devPorts) anyUnlessGiven() {
+	if !d.given {
+		d.first = 0
+	}
+}
+
 // of is the port of node i, or 0 for any. The flag has precedence over the previous port,
 // and that over the default.
 func (d devPorts) of(i, previous int) int {
@@ -340,108 +324,4 @@ func portInUse(port int) bool {
 		_ = l.Close() // it was never used
 	}
 	return errors.Is(err, syscall.EADDRINUSE)
-}
-
-// welcome is what a dev cluster prints when it is ready.
-type welcome struct {
-	Nodes    []welcomeNode
-	Data     string // the directory that is kept; "" if Ctrl-C deletes everything
-	Password string // "" for a cluster from an earlier run
-	File     string // has the first password; "" if there is none
-	Export   string // sets the environment of the jeton commands, and lets the shell find this program
-	Curl     string // with the CA, if the nodes use TLS
-	Join     string // starts a further node
-}
-
-type welcomeNode struct{ Name, URL, ConfigDir string }
-
-var welcomeText = template.Must(template.New("welcome").Parse(
-	`A Jeton cluster with {{len .Nodes}} node{{if gt (len .Nodes) 1}}s{{end}} runs on this machine.
-{{if .Data}}Ctrl-C stops it. Its data stays in {{.Data}}.{{else}}Ctrl-C stops it and deletes its data. To keep the data, start it with --data DIR.{{end}}
-
-{{range .Nodes}}  {{.Name}}  {{.URL}}  config: {{.ConfigDir}}
-{{end}}
-  browser   {{.URL 0}}/_console
-  user      elastic
-  password  {{if .Password}}{{.Password}}{{else}}as shown when this cluster first started{{if .File}}, in {{.File}}{{end}}{{end}}
-
-In another terminal, enter this line, so that jeton commands find the cluster:
-
-  {{.Export}}
-
-Create a service account, let it call a service, ask another node as a gateway would,
-see who called, and revoke the token everywhere:
-
-  jeton account create apps/ci
-  jeton service create apps/api --rule 'ci: accounts=apps/ci'
-  TOKEN=$(jeton token create apps/ci/build)
-  {{.Curl}} -H "Authorization: Bearer $TOKEN" '{{.URL 1}}/_security/_authenticate?pretty'
-  {{.Curl}} -H "Authorization: Bearer $TOKEN" -i '{{.URL 1}}/_jeton/check/apps/api'
-  jeton service callers apps/api
-  jeton token revoke apps/ci/build
-
-To protect a real service, see 'jeton guard --help'. To call one, see 'jeton proxy --help'.
-To let people sign in with your identity provider, see 'jeton dev --help'.
-
-To join a further node, enter the export line and then:
-
-  {{.Join}}
-`))
-
-// URL is the address of node i, or of an earlier one in a smaller cluster.
-func (w welcome) URL(i int) string { return w.Nodes[i%len(w.Nodes)].URL }
-
-func (w welcome) write(out io.Writer) error { return welcomeText.Execute(out, w) }
-
-func (c *devCluster) welcome(getenv func(string) string) welcome {
-	w := welcome{Curl: "curl"}
-	for i, n := range c.nodes {
-		w.Nodes = append(w.Nodes, welcomeNode{n.Name(), n.URL(), shell.Quote(c.plan[i].configDir)})
-	}
-	data := c.plan[0].settings.PathData
-	w.Export = "export JETON_URL=" + shell.Quote(w.URL(0)) + " JETON_USER=elastic"
-	// The other terminal probably has the same variables, which are for another cluster.
-	for _, name := range []string{"JETON_TOKEN", "JETON_CACERT"} {
-		if getenv(name) != "" {
-			w.Export += " " + name + "="
-		}
-	}
-	if strings.HasPrefix(w.URL(0), "https:") {
-		ca := shell.Quote(filepath.Join(data, "ca.crt"))
-		w.Curl = "curl --cacert " + ca
-		w.Export += " JETON_CACERT=" + ca
-	}
-	if c.bootstrapped {
-		w.Password = c.password
-		w.Export += " JETON_PASSWORD=" + shell.Quote(c.password)
-	} else if file := filepath.Join(data, "initial_password"); cli.Exists(file) {
-		w.File = file
-		w.Export += ` JETON_PASSWORD="$(cat ` + shell.Quote(file) + `)"`
-	}
-	// The name does not start with JETON_, because a node would warn about an unknown setting.
-	w.Export += " DEV_DIR=" + shell.Quote(c.plan[0].clusterDir()) + findProgram()
-	return w
-}
-
-// findProgram returns what a shell needs after "export" to run this program as jeton. After
-// "go run", the program is in Go's build cache, and PATH may have another release.
-func findProgram() string {
-	program, err := os.Executable()
-	if err != nil {
-		return ""
-	}
-	if found, err := exec.LookPath("jeton"); err == nil && sameFile(found, program) {
-		return ""
-	}
-	dir, name := filepath.Dir(program), strings.TrimSuffix(filepath.Base(program), ".exe")
-	if name != "jeton" {
-		return "; jeton() { " + shell.Quote(program) + ` "$@"; }`
-	}
-	return " PATH=" + shell.Quote(dir) + `:"$PATH"`
-}
-
-func sameFile(a, b string) bool {
-	infoA, errA := os.Stat(a)
-	infoB, errB := os.Stat(b)
-	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
 }
