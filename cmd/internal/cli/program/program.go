@@ -72,7 +72,7 @@ Paste that into a second terminal, and continue there:
 A guard or a gateway in front of the service enforces its rules. A revoked token stops working
 everywhere before the command returns, unless the command warns you about an outage.
 
-To use your company's cluster, set JETON_URL to the address of a node, and run 'jeton login'.`,
+To use your company's cluster, run 'jeton login --url URL' with the address of a node.`,
 		Version: p.Version,
 	})
 	root.Flags().Bool("version", false, "print the version") // cobra's own would also take -v, which elsewhere means verbose

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -64,7 +65,7 @@ func logout(ctx context.Context, p *cli.Program, c *cli.Client) (result string, 
 	case errors.Is(err, cli.ErrOtherCluster):
 		return "removed", p.RemoveSession(c)
 	case err != nil:
-		return "", fmt.Errorf("you are still signed in: %w", err)
+		return "", fmt.Errorf("you are still signed in: %w\nOnly if that cluster is gone, delete %s", err, strings.Join(p.SessionFiles(c), " and "))
 	case c.Authorization == "":
 		return "not_found", nil
 	}

@@ -36,6 +36,7 @@ func LoginCommand(p *cli.Program) *cobra.Command {
 or as a local user. Later commands use that session unless flags or the environment give
 them credentials. It is stored for this cluster only, in jeton/logins below your
 configuration directory, and lasts eight hours by default. 'jeton logout' ends it.
+The address and the CA are remembered for commands that get no address and no credentials.
 The variable BROWSER names the program that opens the page.
 
 With an account, exchange the JWT of a CI job or a pod for an access token of that service
