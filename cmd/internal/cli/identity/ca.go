@@ -53,7 +53,7 @@ func (f *Flag) UpdateCA(ctx context.Context, c *client.Client) (replaced bool, e
 		}
 	}
 	// A company's CA must stay, and a connection without TLS proves nothing.
-	if verifier == nil || !slices.ContainsFunc(k.known, verifier.Equal) {
+	if verifier == nil || len(current) == 0 || !slices.ContainsFunc(k.known, verifier.Equal) {
 		return false, nil
 	}
 	if stored, err := localfile.ReadPEM(k.path); err == nil && slices.EqualFunc(parseCAs(stored), current, (*x509.Certificate).Equal) {
@@ -104,17 +104,14 @@ func fetchCAs(ctx context.Context, c *client.Client) (current []*x509.Certificat
 	}
 	defer resp.Body.Close()
 	var ca client.CA
-	if data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse)); err != nil || json.Unmarshal(data, &ca) != nil {
-		ca = client.CA{}
-	}
-	if current = parseCAs([]byte(ca.Certificates)); len(current) == 0 {
+	if data, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse)); err != nil || json.Unmarshal(data, &ca) != nil || ca.Certificates == "" {
 		return nil, nil, fmt.Errorf("the response of %s %w", c.URL(), cli.ErrNotExpected)
 	}
 	if resp.TLS != nil && len(resp.TLS.VerifiedChains) > 0 {
 		chain := resp.TLS.VerifiedChains[0]
 		verifier = chain[len(chain)-1]
 	}
-	return current, verifier, nil
+	return parseCAs([]byte(ca.Certificates)), verifier, nil
 }
 
 // parseCAs skips what is not a certificate, as an x509.CertPool does.

@@ -195,7 +195,8 @@ func TestANewTeamMemberConnectsTwoMachinesAndLeaves(t *testing.T) {
 		laptop.signIn(provider, url, caFile)
 		laptop.jeton("", "account", "create", "shop/orders")
 		laptop.jeton("", "account", "create", "shop/web")
-		laptop.jeton("", "service", "create", "shop/orders", "--service-url", "https://"+m.address(2)+":8443", "--rule", "web: accounts=shop/web", "--rule", "team: people=shop-team")
+		laptop.jeton("", "service", "create", "shop/orders", "--rule", "web: accounts=shop/web", "--rule", "team: people=shop-team")
+		platform.jeton("", "service", "update", "shop/orders", "--service-url", "https://"+m.address(2)+":8443")
 
 		dir := filepath.Join(t.TempDir(), "shop-orders")
 		server.jeton(laptop.jeton("", "token", "create", "shop/orders/api1", "--enroll"), "enroll", dir)
