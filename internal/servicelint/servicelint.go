@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"jeton/internal/person"
 	"jeton/internal/text/safetext"
 	"jeton/internal/text/spelling"
 	"jeton/security/service"
@@ -75,7 +74,7 @@ func Warnings(s service.Service) (warnings []string) {
 
 // adviseOnPeople also recognizes the name of a person, which the key seems to ask for.
 func adviseOnPeople(value string) string {
-	if strings.Contains(value, "@") || person.IsPrincipal(value) {
+	if strings.Contains(value, "@") || strings.HasPrefix(value, "oidc:") {
 		return "[people] lists roles, not names, so give the person a role with a role mapping"
 	}
 	return spelling.Role(value)

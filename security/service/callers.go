@@ -1,7 +1,8 @@
 package service
 
 import (
-	"jeton/internal/person"
+	"strings"
+
 	"jeton/internal/reason"
 )
 
@@ -107,7 +108,8 @@ type Traffic struct {
 // LacksRuleFor reports whether these are refused calls of an account that a new rule would admit. It
 // ignores rules with roles, because a service's owner may not know the roles of its callers.
 func (p *Policy) LacksRuleFor(c Calls) bool {
-	if c.Account == "" || c.Account == OtherCallers || person.IsPrincipal(c.Account) || c.Rule != "" || c.Token == BoundToken || !reason.RuleCanHelp(c.Reason) {
+	isAccount := strings.Contains(c.Account, "/") // unlike an unknown caller, OtherCallers or a person
+	if !isAccount || c.Rule != "" || c.Token == BoundToken || !reason.RuleCanHelp(c.Reason) {
 		return false
 	}
 	r := Request{Method: c.Method, Target: c.Path}

@@ -42,7 +42,7 @@ func TestTheFirstRuleThatHoldsAdmitsARequest(t *testing.T) {
 		{"any/body", "trace", "", "/a", "tracers"},
 		{"any/body", "trace", "GET", "", ""},
 	} {
-		if got, _ := p.Admits(Caller{c.account, strings.Fields(c.role)}, Request{Method: c.method, Target: c.target}); got != c.want {
+		if got, _ := p.Admits(Caller{Account: c.account, Roles: strings.Fields(c.role)}, Request{Method: c.method, Target: c.target}); got != c.want {
 			t.Errorf("%+v: admitted by %q", c, got)
 		}
 	}
@@ -123,7 +123,7 @@ func TestAnExplanationNamesWhatEachRuleOfTheCallerLacks(t *testing.T) {
 		"read":  {"accounts": ["shop/web"], "methods": ["GET"]},
 		"stock": {"accounts": ["shop/*"], "paths": ["/stock"]},
 		"write": {"roles": ["writer"]}}}`))
-	got := p.Explain(Caller{"shop/web", []string{"reader"}}, Request{Method: "PUT", Target: "/stock/../a"}, Sight{Rules: true, Roles: true})
+	got := p.Explain(Caller{Account: "shop/web", Roles: []string{"reader"}}, Request{Method: "PUT", Target: "/stock/../a"}, Sight{Rules: true, Roles: true})
 	want := `{refused  false [The rule [read] admits only the methods [GET]. The rule [stock] admits only paths at or below [/stock]. ` +
 		`The rule [write] needs one of the roles [writer], and the credential has [reader]. The path matches no pattern, because`
 	if !strings.HasPrefix(fmt.Sprint(got), want) {

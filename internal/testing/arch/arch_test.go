@@ -53,7 +53,7 @@ var rules = []rule{
 	commands("guard", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
 	{
 		pkg:     "cmd/internal/cli/proxy",
-		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle"},
+		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
 	commands("record", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
@@ -161,7 +161,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/internal/calls",
-		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/text/wildcard", "security/keyfile", "security/service"},
+		ours: []string{"fsm", "internal/budget", "internal/clustersettings", "internal/person", "internal/text/wildcard", "security/keyfile", "security/service"},
 	},
 	{
 		pkg:  "security/internal/rolecache",

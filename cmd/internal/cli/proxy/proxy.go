@@ -14,6 +14,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
+	jetontoken "jeton/security/token"
 )
 
 type options struct {
@@ -173,8 +174,8 @@ func accountOf(ctx context.Context, l client.Login) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if account := cli.AccountNamedBy(strings.TrimSpace(secret.Reveal())); account != "" {
-		return account, nil
+	if bearer, ok := jetontoken.ParseBearer(strings.TrimSpace(secret.Reveal())); ok {
+		return bearer.Account(), nil
 	}
 	return "", cli.UsageErrorf("the token does not name its account, as is usual for an imported key: give it with --account, such as --account shop/web")
 }

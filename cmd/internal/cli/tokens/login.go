@@ -14,6 +14,7 @@ import (
 	jetonclient "jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/signin"
+	jetontoken "jeton/security/token"
 )
 
 type loginOptions struct {
@@ -157,7 +158,9 @@ func login(ctx context.Context, p *cli.Program, account string, o loginOptions) 
 		if err != nil {
 			return none, fmt.Errorf("--token-file: %w", err)
 		}
-		if account = cmp.Or(account, cli.AccountNamedBy(token)); account == "" {
+		if bearer, ok := jetontoken.ParseBearer(token); ok && account == "" {
+			account = bearer.Account()
+		} else if account == "" {
 			return none, cli.UsageErrorf("the token does not name its account, as is usual for an imported key: jeton login ACCOUNT --token-file FILE")
 		}
 		l.Account, l.Token = account, jetonclient.Static(token)
