@@ -186,3 +186,16 @@ func TestCountsSayThatANodeIsMissing(t *testing.T) {
 		}
 	})
 }
+
+func TestARuleForPeopleIsShownExplainedAndKept(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newShop(t, `{"allow":{"oncall":{"people":["shop-oncall"]}}}`)
+		kim := s.kim
+		kim.expect(200, "none: SSO users")(kim.open(ordersPage))
+		kim.expect(200, "The rule [oncall] admits")(kim.send("explain-service", "service=shop/orders", "people=employee, shop-oncall", "method=get", "path=/"))
+		kim.expect(200, "was saved.")(kim.send("change-service", kim.editForm()...))
+		s.stores(`"oncall":{"people":["shop-oncall"]}`)
+		kim.expect(400, "give the accounts a separate rule")(kim.send("change-service", with(kim.editForm(), "allow_accounts=shop/web")...))
+	})
+}
