@@ -15,6 +15,7 @@ import (
 	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/cli/identity"
 	"jeton/cmd/internal/forward"
+	jetontoken "jeton/security/token"
 )
 
 type options struct {
@@ -179,8 +180,8 @@ func accountOf(ctx context.Context, l client.Login) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if account := cli.AccountNamedBy(strings.TrimSpace(secret.Reveal())); account != "" {
-		return account, nil
+	if bearer, ok := jetontoken.ParseBearer(strings.TrimSpace(secret.Reveal())); ok {
+		return bearer.Account(), nil
 	}
 	return "", cli.UsageErrorf("the token does not name its account, as is usual for an imported key: give it with --account, such as --account shop/web")
 }
