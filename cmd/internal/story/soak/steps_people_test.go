@@ -20,7 +20,7 @@ var (
 )
 
 func changeUser(r *run) {
-	name, id, given := pick(r, users...), r.newID(), pick(r, roles, r.some(roles...))
+	name, given := pick(r, users...), pick(r, roles, r.some(roles...))
 	edit := func(f func(*spec.User)) change {
 		return change{about: nobody, effect: func(s *spec.State) bool { return s.EditUser(name, f) }}
 	}
@@ -28,15 +28,20 @@ func changeUser(r *run) {
 	case !exists:
 		r.createUser(name, given)
 	case r.oneIn(4):
-		r.jeton(edit(func(u *spec.User) { u.Password = id }), "user", "password", name, "--new-password-file", r.file("password", passwordOf(id)))
-		r.handPassword(spec.Password{User: name, ID: id}, name, passwordOf(id))
-	case r.oneIn(4):
 		r.jeton(edit(func(u *spec.User) { u.Roles = given }), "user", "create", name, "--replace", "--role", strings.Join(given, ","))
 	case r.oneIn(4):
 		r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.DeleteUser(name) }}, "user", "delete", name)
 	default:
 		disable := !r.state().Users[name].Disabled
 		r.jeton(edit(func(u *spec.User) { u.Disabled = disable }), "user", map[bool]string{true: "disable", false: "enable"}[disable], name)
+	}
+}
+
+func changePassword(r *run) {
+	name, id := pick(r, users[0], pick(r, users...)), r.newID()
+	c := change{about: nobody, effect: func(s *spec.State) bool { return s.EditUser(name, func(u *spec.User) { u.Password = id }) }}
+	if r.jeton(c, "user", "password", name, "--new-password-file", r.file("password", passwordOf(id))).ok {
+		r.handPassword(spec.Password{User: name, ID: id}, name, passwordOf(id))
 	}
 }
 

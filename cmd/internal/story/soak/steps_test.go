@@ -56,7 +56,8 @@ var userSteps = []step{
 	{name: "delete a trust", weight: 1, do: deleteTrust, atOnce: true},
 	{name: "start a workload", weight: 4, do: startWorkload, often: []string{"log in", "put a trust", "delete a trust", "change the platform's keys"}},
 
-	{name: "change a user", weight: 3, do: changeUser},
+	{name: "change a password", weight: 1, do: changePassword},
+	{name: "change a user", weight: 2, do: changeUser},
 	{name: "change a mapping", weight: 1, do: changeMapping},
 	{name: "sign in", weight: 2, do: signIn, often: []string{"offboard a person", "change a mapping", "call as a person"}},
 	{name: "call as a person", weight: 3, do: callAsPerson, often: []string{"open a stream", "log out", "offboard a person", "change a mapping", "sign in", "save a backup", "break all nodes"}},

@@ -398,7 +398,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The token {{ $labels.token }} was renewed from {{ $labels.renewed_from }}, and a second renewal from {{ $labels.refused_from }} was refused"
+          summary: "The token {{ $labels.token }} was renewed or enrolled from {{ $labels.renewed_from }}, and a second holder at {{ $labels.refused_from }} was refused"
           description: >-
             The token was copied or leaked. Run "jeton token rotate
             {{ $labels.token }} --grace 0".
