@@ -156,7 +156,7 @@ func (s *Service) whyNotEnroll(state *fsm.State, t *fsm.ServiceToken, issued *fs
 	case issued.Expires <= s.now().UnixMilli():
 		return reason.Expired, "the enrollment string has expired: get a new one with `" + again + "`"
 	case !accountWorks:
-		return reason.AccountDisabled, "the account " + t.Account + " is disabled or deleted: enable it, and try again"
+		return reason.AccountDisabled, "the account " + t.Account + " is disabled or no longer exists: try again once it is enabled"
 	case !s.directory.creatorMayEnroll(state, issued):
 		return reason.Revoked, "the user who created the enrollment string may no longer create one: get a new one with `" + again + "`"
 	}
@@ -195,7 +195,7 @@ func (s *Service) refuseEnrollment(ctx context.Context, t *fsm.ServiceToken, why
 	return &GrantError{invalidGrant, advice}
 }
 
-// findEnrollment finds a leaked string. Revoking an unused one deletes its token, as revoking the value would.
+// findEnrollment finds a leaked string. Revoking one that can still be used deletes its token, as revoking the value would.
 func (s *Service) findEnrollment(state *fsm.State, e token.Enrollment) found {
 	t, issued := enrollmentOf(state, e)
 	if t == nil {
@@ -205,11 +205,14 @@ func (s *Service) findEnrollment(state *fsm.State, e token.Enrollment) found {
 	f := found{ofAccount: true, Finding: token.Finding{
 		Found: true, Kind: token.KindEnrollment, Owner: t.Account, Name: t.Name, Expires: issued.Expires, Active: why == "",
 	}}
-	if !t.Enrollment().Awaited {
+	switch {
+	case !t.Enrollment().Awaited:
 		f.Advice = advice
-		return f
+	case why == reason.Expired: // the token's previous secret may be in use
+		f.Advice = "the enrollment string has expired unused, so there is nothing to revoke"
+	default:
+		f.revoke = s.revoking(t.Account, &fsm.DeleteServiceToken{Account: t.Account, Name: t.Name, ID: t.ID})
 	}
-	f.revoke = s.revoking(t.Account, &fsm.DeleteServiceToken{Account: t.Account, Name: t.Name, ID: t.ID})
 	return f
 }
 

@@ -123,11 +123,13 @@ func (q *creatorSearch) leftToken(t *fsm.ServiceToken, current, previous bool) r
 	case !current:
 		notes = append(notes, "only its previous secret, which works until "+utcTime(t.Previous.Until)+", but any rotation ends it at once")
 	case enrollment == fsm.Enrollment{}:
-	case previous:
+	case previous && t.Renewal.At == 0: // after a renewal, the machine has made the previous secret too
 		notes = append(notes, "it is meant for an enrolled machine, but they may know its previous secret, which works until "+utcTime(t.Previous.Until))
+	case enrollment.Awaited && q.outlastsThem(t):
+		notes = append(notes, "its enrollment string is unused, and works until "+utcTime(enrollmentInfo(q.state, t).EnrollBy))
 	case enrollment.Awaited:
 		entry.Kind = kindEnrolledToken
-		notes = append(notes, "no machine has enrolled, and none can while the string's creator is disabled or deleted")
+		notes = append(notes, "no machine has enrolled, and none can while they are disabled or deleted")
 	default:
 		entry.Kind = kindEnrolledToken
 	}
@@ -140,6 +142,20 @@ func (q *creatorSearch) leftToken(t *fsm.ServiceToken, current, previous bool) r
 	}
 	entry.Note = strings.Join(notes, "; ")
 	return entry
+}
+
+// outlastsThem reports whether the token's unused string would still work if the one who is looked for were disabled.
+// That is so if it was created as somebody else, by a file user, or by an account whose token may only be revoked.
+func (q *creatorSearch) outlastsThem(t *fsm.ServiceToken) bool {
+	issued, ok := q.state.EnrollmentString(t.Account, t.Name)
+	if !ok || issued.Expires <= q.now.UnixMilli() {
+		return false
+	}
+	by := issued.Creator
+	if issued.RunBy != nil {
+		by = fsm.Creator{Principal: issued.RunBy.Username, Realm: issued.RunBy.Realm}
+	}
+	return !q.principals[by.Principal] || !slices.Contains([]string{realmNative.Name, realmReserved.Name, realmPeople.Name}, by.Realm)
 }
 
 func utcTime(millis int64) string { return time.UnixMilli(millis).UTC().Format(time.RFC3339) }

@@ -153,6 +153,12 @@ func (s *Service) rotate(ctx context.Context, who Identity, record *fsm.ServiceT
 	case code == fsm.OK:
 		rotated := CreatedToken{Name: b.Name, Value: b.Encode(), Expires: expires, Renewable: renewable}
 		rotated.PreviousUntil, rotated.Revoked = previousAfter(record, c.PreviousUntil, now)
+		if after, ok := s.state.Current().ServiceToken(c.Account, c.Name); ok && after.Hash == c.Hash && after.Previous != nil && record.Enrollment().Awaited {
+			rotated.PreviousUntil = tokenInfo(s.state.Current(), after, now).PreviousUntil // a machine may have enrolled meanwhile
+		}
+		if record.Enrollment() != (fsm.Enrollment{}) && c.Enrollment == nil {
+			Warn(ctx, "the token was for an enrolled machine, which cannot renew its secret after this rotation: write the new secret to the file token in its directory, or rotate again with --enroll")
+		}
 		return s.withEnrollment(rotated, enrollment, c.Enrollment), nil
 	case again:
 		return CreatedToken{}, ErrOutcomeUnknown // an earlier attempt may have rotated it

@@ -401,7 +401,7 @@ groups:
           summary: "The token {{ $labels.token }} was renewed or enrolled from {{ $labels.renewed_from }}, and a second holder at {{ $labels.refused_from }} was refused"
           description: >-
             The token was copied or leaked. Run "jeton token rotate
-            {{ $labels.token }} --grace 0".
+            {{ $labels.token }} --grace 0", with --enroll for an enrolled machine.
           runbook_url: docs/operate/runbooks.md#jetontokenhastwoholders
 
       - alert: JetonExpiredTokenInUse
@@ -413,7 +413,7 @@ groups:
           summary: "The token {{ $labels.account }}/{{ $labels.token }} of {{ $labels.job }} has expired while it was in use"
           description: >-
             Its programs are refused. Run "jeton token rotate
-            {{ $labels.account }}/{{ $labels.token }} --expires 90d".
+            {{ $labels.account }}/{{ $labels.token }} --expires 90d", with --enroll for an enrolled machine.
           runbook_url: docs/operate/runbooks.md#jetonexpiredtokeninuse
 
       - alert: JetonOldValueExpires

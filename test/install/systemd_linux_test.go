@@ -91,8 +91,11 @@ func TestUnderSystemd(t *testing.T) {
 
 			jeton token create shop/web/timer --enroll --expires 40s | jeton enroll /var/lib/batch
 			cp /var/lib/batch/token /run/enrolled
+			chown -R nobody /var/lib/batch
 			systemctl enable --now jeton-renew@var-lib-batch.timer
-			eventually sh -c 'sleep 3 && systemctl start jeton-renew@var-lib-batch && ! cmp /run/enrolled /var/lib/batch/token'`)
+			eventually sh -c 'sleep 3 && systemctl start jeton-renew@var-lib-batch && ! cmp /run/enrolled /var/lib/batch/token'
+			ln -sf /var/lib/jeton-guard/shop/orders/token /var/lib/batch/token
+			fails systemctl start jeton-renew@var-lib-batch`)
 	})
 
 	t.Run("an upgrade separates the guards that shared a user", func(t *testing.T) {

@@ -43,6 +43,9 @@ type ClientFlags struct {
 	credentials  []*pflag.Flag // to tell an empty flag from an absent one
 	addresses    []*pflag.Flag // likewise
 
+	// IgnoreCAVariable is set if the system's CAs are meant unless --cacert is given.
+	IgnoreCAVariable bool
+
 	// SignedInFlags sets these. They are apart from url and caCert, because a command for copying needs neither.
 	rememberedURL, rememberedCA string
 	ignoreRemembered            bool
@@ -171,6 +174,9 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slo
 }
 
 func (p *Program) caFile(f ClientFlags) string {
+	if f.IgnoreCAVariable {
+		return f.caCert
+	}
 	return cmp.Or(f.caCert, p.Getenv("JETON_CACERT"), f.rememberedCA)
 }
 

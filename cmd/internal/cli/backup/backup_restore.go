@@ -151,7 +151,7 @@ func adviseAfterRestore(w io.Writer, r jetonclient.Restore) {
 	}
 	if l := r.DueTokens.Expired; l.Total > 0 {
 		fmt.Fprintf(w, "These renewable tokens have expired since the backup, so their holders are locked out. Within a week, run "+
-			"'jeton token rotate ACCOUNT/NAME' for each, and deliver the new secret: %s\n", tokenNames(l, len(l.Names)))
+			"'jeton token rotate ACCOUNT/NAME' for each, with --enroll for an enrolled machine, and deliver the new secret: %s\n", tokenNames(l, len(l.Names)))
 	}
 }
 

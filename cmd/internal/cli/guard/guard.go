@@ -64,7 +64,7 @@ the access log.`,
 			case (o.tlsCert == "") != (o.tlsKey == ""):
 				return cli.UsageErrorf("give both --tls-cert and --tls-key, or neither")
 			}
-			if err := o.identity.Apply(cmd.Flags()); err != nil {
+			if err := o.identity.Apply(cmd.Flags(), &o.nodes); err != nil {
 				return err
 			}
 			p.TuneCollector(cli.ForwarderCollector)

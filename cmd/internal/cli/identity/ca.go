@@ -1,7 +1,9 @@
 package identity
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
@@ -28,39 +30,62 @@ const (
 
 var errCannotReplace = errors.New("cannot be replaced, so this machine will fail after the CA's rotation")
 
-// caKeeper keeps a file equal to the cluster's own CAs. Clients follow that file by themselves.
-type caKeeper struct {
-	path string // "" if there is nothing to keep
-	// known are the CAs that the cluster has named so far. After a rotation without --prepare, only a connection from
-	// before it still works, and the cluster no longer names the CA that has verified that one.
-	known []*x509.Certificate
+// trust is the content of a CA file. A comment marks each of the cluster's own CAs, because the cluster no longer
+// names one after its rotation. Any other CA is the company's, and stays.
+type trust struct{ own, others []*x509.Certificate }
+
+func mark(ca *x509.Certificate) string {
+	return fmt.Sprintf("# Jeton replaces the cluster's CA %x.\n", sha256.Sum256(ca.Raw))
 }
 
-// UpdateCA replaces the directory's CA file if the cluster's CAs have changed, and reports whether it did. The client
-// must trust only that file.
+func readTrust(path string) (t trust, err error) {
+	data, err := localfile.ReadPEM(path)
+	for _, ca := range parseCAs(data) {
+		if bytes.Contains(data, []byte(mark(ca))) {
+			t.own = append(t.own, ca)
+		} else {
+			t.others = append(t.others, ca)
+		}
+	}
+	return t, err
+}
+
+// encode returns nil if there is no certificate.
+func (t trust) encode() (data []byte) {
+	for i, ca := range slices.Concat(t.own, t.others) {
+		if i < len(t.own) {
+			data = append(data, mark(ca)...)
+		}
+		data = append(data, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw})...)
+	}
+	return data
+}
+
+// UpdateCA replaces the cluster's CAs in the directory if they have changed, and reports whether it did. The client
+// must trust only the directory's CA file. Clients follow that file by themselves.
 func (f *Flag) UpdateCA(ctx context.Context, c *client.Client) (replaced bool, err error) {
-	k := &f.ca
-	if k.path == "" {
+	if f.caPath == "" {
 		return false, nil
 	}
 	current, verifier, err := fetchCAs(ctx, c)
 	if err != nil {
 		return false, err
 	}
-	for _, ca := range current {
-		if !slices.ContainsFunc(k.known, ca.Equal) {
-			k.known = append(k.known, ca)
-		}
+	stored, err := readTrust(f.caPath)
+	if err != nil {
+		return false, err
 	}
-	// A company's CA must stay, and a connection without TLS proves nothing.
-	if verifier == nil || len(current) == 0 || !slices.ContainsFunc(k.known, verifier.Equal) {
+	// Only the cluster's own CA may vouch for its successor. After a rotation without --prepare, a connection from
+	// before it still does.
+	if verifier == nil || !slices.ContainsFunc(slices.Concat(stored.own, current), verifier.Equal) {
 		return false, nil
 	}
-	if stored, err := localfile.ReadPEM(k.path); err == nil && slices.EqualFunc(parseCAs(stored), current, (*x509.Certificate).Equal) {
+	if len(current) == 0 || slices.EqualFunc(stored.own, current, (*x509.Certificate).Equal) {
 		return false, nil
 	}
-	if err := localfile.WriteLike(k.path, k.path, encodeCAs(current)); err != nil {
-		return false, fmt.Errorf("%s %w: %w", k.path, errCannotReplace, err)
+	others := slices.DeleteFunc(stored.others, func(ca *x509.Certificate) bool { return slices.ContainsFunc(current, ca.Equal) })
+	if err := localfile.WriteLike(f.caPath, f.caPath, trust{current, others}.encode()); err != nil {
+		return false, fmt.Errorf("%s %w: %w", f.caPath, errCannotReplace, err)
 	}
 	return true, nil
 }
@@ -68,7 +93,7 @@ func (f *Flag) UpdateCA(ctx context.Context, c *client.Client) (replaced bool, e
 // FollowCA calls UpdateCA until ctx ends. wait returns after that, and after the first attempt, so that a short job
 // also follows a rotation.
 func (f *Flag) FollowCA(ctx context.Context, c *client.Client, log *slog.Logger) (wait func()) {
-	if f.ca.path == "" {
+	if f.caPath == "" {
 		return func() {}
 	}
 	failing := false
@@ -122,11 +147,4 @@ func parseCAs(data []byte) (cas []*x509.Certificate) {
 		}
 	}
 	return cas
-}
-
-func encodeCAs(cas []*x509.Certificate) (data []byte) {
-	for _, ca := range cas {
-		data = append(data, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: ca.Raw})...)
-	}
-	return data
 }

@@ -2,7 +2,6 @@ package identity
 
 import (
 	"crypto/sha256"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -34,16 +33,9 @@ func openDirectory(p *cli.Program, path string, e token.Enrollment) (*directory,
 	if err := create(path); err != nil {
 		return nil, err
 	}
-	if p.OwnsProcess {
-		// Root must not follow links that the directory's owner has planted. Under systemd, that owner cannot
-		// reach the directory by its path.
-		if err := os.Chdir(path); err != nil {
-			return nil, err
-		}
-		path = "."
-		if err := localfile.ActAsOwner(path); err != nil {
-			return nil, err
-		}
+	path, err := enter(p, path)
+	if err != nil {
+		return nil, err
 	}
 	digest := sha256.Sum256([]byte(e.Secret.Reveal()))
 	d := &directory{path: path, attempt: fmt.Sprintf("%s%x", attemptPrefix, digest[:8]), value: e.Bearer}
@@ -71,6 +63,18 @@ func openDirectory(p *cli.Program, path string, e token.Enrollment) (*directory,
 		return nil, fmt.Errorf("it has used this string, and its token was deleted since: get a new string with 'jeton token rotate %s --enroll'", e.QualifiedName())
 	}
 	return d, nil
+}
+
+// enter makes root continue as the directory's owner, who could otherwise plant a link to any file. It returns the
+// path to use from then on: under systemd, the owner cannot reach the directory by its full path.
+func enter(p *cli.Program, path string) (string, error) {
+	if !p.OwnsProcess || os.Geteuid() != 0 {
+		return path, nil
+	}
+	if err := os.Chdir(path); err != nil {
+		return "", err
+	}
+	return ".", localfile.ActAsOwner(".")
 }
 
 // create leaves the mode of an existing directory alone. New parents are readable, so that it can be given to any user.
@@ -114,14 +118,14 @@ func (d *directory) attempts() (names []string) {
 }
 
 // finish writes the files, once the cluster has accepted the value. Existing ones keep their access rights.
-func (d *directory) finish(urls []string, cas []*x509.Certificate) error {
+func (d *directory) finish(urls []string, cas trust) error {
 	unlock, _, err := localfile.LockForEdit(d.file(tokenFile)) // a running guard may be renewing the previous value
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	// The urlFile comes last, because it marks the directory as enrolled.
-	for _, f := range [][2]string{{caFile, string(encodeCAs(cas))}, {tokenFile, d.value.Encode() + "\n"}, {urlFile, strings.Join(urls, ",") + "\n"}} {
+	for _, f := range [][2]string{{caFile, string(cas.encode())}, {tokenFile, d.value.Encode() + "\n"}, {urlFile, strings.Join(urls, ",") + "\n"}} {
 		if err := d.replace(f[0], f[1]); err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"jeton/client"
 	"jeton/cmd/internal/cli"
 	"jeton/httpapi/response"
+	"jeton/internal/text/shell"
 	"jeton/security/token"
 )
 
@@ -57,7 +58,8 @@ It ignores JETON_URL and JETON_CACERT.`,
 		if err != nil {
 			return err
 		}
-		text := fmt.Sprintf("%s is already enrolled as %s with this string, so nothing was changed\n", r.Directory, r.Token)
+		text := fmt.Sprintf("%s is already enrolled as %s with this string, so nothing was changed; to check its token, run: %s\n",
+			r.Directory, r.Token, shell.Command("jeton token renew --identity", r.Directory))
 		if r.Enrolled {
 			text = fmt.Sprintf("enrolled %s in %s; the token expires %s unless it is renewed\n", r.Token, r.Directory, cli.Minute(r.Expiration))
 		}
@@ -78,7 +80,7 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 	if o.urls != "" {
 		e.URLs = strings.Fields(strings.ReplaceAll(o.urls, ",", " "))
 	}
-	c, err := p.ClientAt(e.URLs, encodeCAs(cas))
+	c, err := p.ClientAt(e.URLs, cas.encode())
 	if err != nil {
 		return result{}, err
 	}

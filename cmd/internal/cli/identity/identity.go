@@ -5,6 +5,7 @@
 package identity
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -28,8 +29,9 @@ const (
 
 // Flag is --identity. Without it, the methods do nothing.
 type Flag struct {
-	dir string
-	ca  caKeeper
+	dir    string // as it was given
+	path   string // by which this process reaches it
+	caPath string // "" if there is no CA file to keep current
 }
 
 // Register adds the flag to a command.
@@ -37,8 +39,17 @@ func (f *Flag) Register(flags *pflag.FlagSet) {
 	flags.StringVar(&f.dir, "identity", "", "`directory` that 'jeton enroll' has written, in place of the address, CA and token")
 }
 
+// ActAsOwner comes before Apply, in a command that root's timer runs on the directories of all users. Otherwise a
+// user could have any other's token sent to their own address.
+func (f *Flag) ActAsOwner(p *cli.Program) (err error) {
+	if exists(f.dir) {
+		f.path, err = enter(p, f.dir)
+	}
+	return err
+}
+
 // Apply sets the flags that the directory stands for, except for a --url or --cacert that was given.
-func (f *Flag) Apply(flags *pflag.FlagSet) error {
+func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 	if !flags.Changed("identity") {
 		return nil
 	}
@@ -50,13 +61,15 @@ func (f *Flag) Apply(flags *pflag.FlagSet) error {
 			return cli.UsageErrorf("--identity and --%s exclude each other", name)
 		}
 	}
-	urls, err := readURLs(f.dir)
+	f.path = cmp.Or(f.path, f.dir)
+	urls, err := f.readURLs()
 	if err != nil {
 		return err
 	}
-	values := map[string]string{"url": urls, "token-file": filepath.Join(f.dir, tokenFile)}
-	if path := filepath.Join(f.dir, caFile); exists(path) && !flags.Changed("cacert") {
-		values["cacert"], f.ca.path = path, path
+	values := map[string]string{"url": urls, "token-file": filepath.Join(f.path, tokenFile)}
+	nodes.IgnoreCAVariable = true
+	if path := filepath.Join(f.path, caFile); exists(path) && !flags.Changed("cacert") {
+		values["cacert"], f.caPath = path, path
 	}
 	for name, value := range values {
 		if !flags.Changed(name) {
@@ -72,19 +85,19 @@ func (f *Flag) Repair() string {
 		return ""
 	}
 	name := "ACCOUNT/NAME"
-	if b, err := readToken(f.dir); err == nil {
+	if b, err := readToken(f.path); err == nil {
 		name = b.QualifiedName()
 	}
-	return fmt.Sprintf("unless its account is disabled, get a string from 'jeton token rotate %s --enroll', or from 'jeton token create' if the token is gone, and give it to 'jeton enroll %s'",
+	return fmt.Sprintf("unless its account is disabled, get a string from 'jeton token rotate %s --enroll', or from 'jeton token create --enroll' if the token is gone, and give it to 'jeton enroll %s'",
 		cli.Visible(name), f.dir)
 }
 
 // readURLs also accepts a line for each address, and comments, because people edit the file when nodes move.
-func readURLs(dir string) (string, error) {
-	path := filepath.Join(dir, urlFile)
-	data, err := localfile.Read(path)
+func (f *Flag) readURLs() (string, error) {
+	path := filepath.Join(f.dir, urlFile) // for messages
+	data, err := localfile.Read(filepath.Join(f.path, urlFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s is not enrolled: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'", dir)
+		return "", fmt.Errorf("%s is not enrolled: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'", f.dir)
 	} else if err != nil {
 		return "", fmt.Errorf("--identity: %w", err)
 	}

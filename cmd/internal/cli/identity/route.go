@@ -14,7 +14,6 @@ import (
 
 	"jeton/client"
 	"jeton/cmd/internal/cli"
-	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
 
@@ -56,27 +55,25 @@ func (r Route) AddTo(text client.Secret) client.Secret {
 
 // trustedCAs returns the certificates of a file, or else those of the string. It returns none for a CA that this
 // machine trusts anyway, so that the system's updates replace it.
-func trustedCAs(e token.Enrollment, path string) ([]*x509.Certificate, error) {
+func trustedCAs(e token.Enrollment, path string) (trust, error) {
 	if path != "" {
-		data, err := localfile.ReadPEM(path)
-		if err != nil {
-			return nil, fmt.Errorf("--cacert: %w", err)
+		t, err := readTrust(path)
+		if err == nil && t.encode() == nil {
+			err = fmt.Errorf("%s contains no PEM certificate", path)
 		}
-		if cas := parseCAs(data); len(cas) > 0 {
-			return cas, nil
-		}
-		return nil, fmt.Errorf("%s contains no PEM certificate", path)
+		return t, err
 	}
 	cas, err := x509.ParseCertificates(slices.Concat(e.CAs...))
-	if err != nil {
-		return nil, token.ErrDamagedEnrollment
+	switch {
+	case err != nil:
+		return trust{}, token.ErrDamagedEnrollment
+	case !e.ExternalCA:
+		return trust{own: cas}, nil
 	}
-	if e.ExternalCA && len(cas) == 1 {
-		if _, err := cas[0].Verify(x509.VerifyOptions{KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}); err == nil {
-			return nil, nil
-		}
-	}
-	return cas, nil
+	return trust{others: slices.DeleteFunc(cas, func(ca *x509.Certificate) bool {
+		_, err := ca.Verify(x509.VerifyOptions{KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}})
+		return err == nil
+	})}, nil
 }
 
 // usableURLs returns the client's addresses without those that can never work from this machine. One that does not

@@ -72,7 +72,7 @@ code. Without a COMMAND, SIGINT and SIGTERM stop the proxy, and SIGHUP is ignore
 			} else if dash >= 0 {
 				args, o.command = args[:dash], p.LastArgs(len(args)-dash)
 			}
-			if err := o.identity.Apply(cmd.Flags()); err != nil {
+			if err := o.identity.Apply(cmd.Flags(), &o.nodes); err != nil {
 				return err
 			}
 			// An unset variable must not result in a different identity.

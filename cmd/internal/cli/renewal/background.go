@@ -216,7 +216,7 @@ func (k *Keeper) report(err error, f *file) {
 	}
 	refused := errors.Is(err, client.ErrUnauthenticated) || errors.Is(err, errNotRepeated)
 	if refused {
-		message = "cannot renew the token, because the cluster refuses it; unless a restore is under way, get a new secret with 'jeton token rotate'"
+		message = "cannot renew the token, because the cluster refuses it; unless a restore is under way, get a new secret with 'jeton token rotate', and add --enroll if this machine is enrolled"
 	}
 	if refused || errors.Is(err, errCannotReplace) || errors.Is(err, client.ErrForbidden) { // unlike an outage, these last
 		problem := fmt.Errorf("%s: %w", message, err)

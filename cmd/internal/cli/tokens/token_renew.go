@@ -38,7 +38,10 @@ With --identity, the command also replaces the directory's CA file when the clus
 	dir.Register(cmd.Flags())
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := dir.Apply(cmd.Flags()); err != nil {
+		if err := dir.ActAsOwner(p); err != nil {
+			return err
+		}
+		if err := dir.Apply(cmd.Flags(), f); err != nil {
 			return err
 		}
 		if *path == "" || *path == "-" {
@@ -55,7 +58,7 @@ With --identity, the command also replaces the directory's CA file when the clus
 		result, err := renewal.Renew(cmd.Context(), c.API, *path)
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":
-			return fmt.Errorf("the cluster refuses the token in %s; %s", *path, dir.Repair())
+			return fmt.Errorf("the cluster refuses this machine's token; %s", dir.Repair())
 		case errors.Is(err, jetonclient.ErrUnauthenticated):
 			return fmt.Errorf("the token in %s has expired, was revoked or rotated, is missing from a restored backup, or its account is disabled; get a new secret with 'jeton token rotate --output-file'", *path)
 		case err != nil:

@@ -45,7 +45,8 @@ func TestEnrolledMachinesRenewAndFollowRotationsOfTheCA(t *testing.T) {
 			time.Sleep(5 * time.Minute)
 			s.machine("").run("jeton token renew --identity " + timer)
 			for _, dir := range []string{guard, proxy, timer} {
-				if got, want := s.file(dir, "ca.crt"), strings.TrimSpace(s.ann.run("jeton ca cert").stdout); got != want {
+				_, got, _ := strings.Cut(s.file(dir, "ca.crt"), "\n") // without its comment
+				if want := strings.TrimSpace(s.ann.run("jeton ca cert").stdout); got != want {
 					s.Fatalf("a machine trusts\n%s\nand not only\n%s", got, want)
 				}
 			}
@@ -75,6 +76,22 @@ func TestOnlyAMachineThatIsConnectedFollowsARotationWithoutPreparation(t *testin
 		}
 		s.machine(s.ann.run("jeton token rotate shop/web/asleep --enroll").stdout).run("jeton enroll " + asleep)
 		s.machine("").run("jeton token renew --identity " + asleep)
+	})
+}
+
+func TestACAThatSomebodyAddsOutlastsARotation(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		dir, first := s.enroll("shop/web/a"), testkit.ReadFile(s.T, s.caFile)
+		company := testkit.ReadFile(s.T, testkit.CompanyCertificate(s.T, "localhost").CA)
+		testkit.WriteFile(s.T, dir+"/ca.crt", s.file(dir, "ca.crt")+"\n"+company)
+		for _, step := range []string{"jeton ca rotate --prepare", "jeton ca rotate"} {
+			s.admin.run(step)
+			s.trust(s.admin.run("jeton ca cert").stdout)
+			s.machine("").run("jeton token renew --identity "+dir, "changed CA")
+		}
+		if got := s.file(dir, "ca.crt") + "\n"; !strings.Contains(got, company) || strings.Contains(got, first) {
+			s.Errorf("the machine trusts:\n%s", got)
+		}
 	})
 }
 

@@ -173,6 +173,7 @@ func TestATokenThatAPersonDeliveredWorksUntilItsGracePeriodEnds(t *testing.T) {
 		late := s.ann.run("jeton token rotate shop/web/host1 --enroll --enroll-within 5m --grace 1h").stdout
 		time.Sleep(10 * time.Minute)
 		s.machine(late).exits(1, "jeton enroll "+dir, "has expired")
+		terminal{s.T, s.ann.environ, late}.exits(1, "jeton token revoke --value-file -", "nothing to revoke")
 
 		until := "the previous secret works until " + cli.Minute(time.Now().Add(50*time.Minute).UnixMilli())
 		s.machine(s.ann.run("jeton token rotate shop/web/host1 --enroll", until).stdout).run("jeton enroll " + dir)
@@ -182,17 +183,24 @@ func TestATokenThatAPersonDeliveredWorksUntilItsGracePeriodEnds(t *testing.T) {
 		s.wantStatus(http.StatusUnauthorized, delivered)
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
 		s.admin.run("jeton user left-behind ann", "enrolled token shop/web/host1")
+		s.ann.run("jeton token rotate shop/web/host1", "warning: the token was for an enrolled machine")
 	})
 }
 
 func TestOffboardingEndsUnusedStringsAndListsEnrolledTokensApart(t *testing.T) {
 	tell(t, 1, func(s *site) {
-		dir := s.enroll("shop/web/host1")
+		dir := s.enroll("shop/web/host1 --expires 10m")
+		time.Sleep(6 * time.Minute)
+		s.machine("").run("jeton token renew --identity "+dir, "renewed")
+		s.ann.run("jeton account create shop/ci --role shop")
+		pipeline := terminal{s.T, append(s.ann.environ[1:3:3], "JETON_TOKEN="+strings.TrimSpace(s.ann.run("jeton token create shop/ci/t").stdout)), ""}
+		pipeline.run("jeton token create shop/web/indirect --enroll")
 		unused := s.ann.run("jeton token create shop/web/host2 --enroll").stdout
 		s.ann.run("jeton token create shop/web/seen")
 		list := s.admin.run("jeton user disable ann").stderr
 		seen, apart, _ := strings.Cut(list, "had only the enrollment strings")
 		if !strings.Contains(seen, "shop/web/seen") || strings.Contains(seen, "shop/web/host") ||
+			!strings.Contains(seen, "shop/web/indirect (through service token shop/ci/t; its enrollment string is unused, and works until") ||
 			!strings.Contains(apart, "shop/web/host1 (enrolled from 127.0.0.1:") || !strings.Contains(apart, "--enroll --grace 0") {
 			s.Error(list)
 		}

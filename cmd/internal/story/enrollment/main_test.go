@@ -75,7 +75,7 @@ func newSite(t *testing.T, c *nodetest.Cluster) *site {
 func (s *site) furnish(url string) {
 	environ := []string{"JETON_URL=" + url, "JETON_CACERT=" + s.caFile, "JETON_PASSWORD=" + nodetest.Password}
 	s.admin, s.ann = terminal{s.T, environ, nodetest.Password}, terminal{s.T, append([]string{"JETON_USER=ann"}, environ...), ""}
-	s.admin.run("jeton role create shop --manage shop/*")
+	s.admin.run("jeton role create shop --manage shop/* --may-grant shop")
 	s.admin.run("jeton user create ann --role shop --new-password-file -")
 	s.ann.run("jeton account create shop/web")
 	s.ann.run("jeton account create shop/orders")

@@ -153,13 +153,14 @@ func revokeValue(r *run) {
 }
 
 func (r *run) revokeLeaked(leaked *credential) {
+	now := r.now()
 	r.jeton(change{revokes: true, anyStatus: !r.state().Identifies(leaked.Credential, r.now()), effect: func(s *spec.State) bool {
 		if secret, isSecret := leaked.Credential.(spec.Secret); isSecret {
 			return s.RevokeValue(secret)
 		}
 		if text, isString := leaked.Credential.(spec.EnrollmentString); isString {
 			name, unused := s.AwaitingToken(text)
-			return unused && s.RevokeToken(name)
+			return unused && now.Before(s.Strings[name].Until) && s.RevokeToken(name)
 		}
 		s.Invalidate(leaked.Credential)
 		return true
