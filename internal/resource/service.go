@@ -50,7 +50,7 @@ var Services = &Kind{
 		`{"allow": {"web": {"accounts": ["shop/web"]}}}`,
 		`{"description": "Takes orders", "mode": "observe", "public": ["/healthz"],
 		  "challenge": "basic", "cors_preflight": true, "outage": "1h",
-		  "allow": {"reports": {"accounts": ["billing/*"], "methods": ["GET"], "paths": ["/orders/*/invoice"]},
-		            "oncall": {"people": ["shop-oncall"]}}}`,
+		  "allow": {"oncall": {"people": ["shop-oncall"]},
+		            "reports": {"accounts": ["billing/*"], "methods": ["GET"], "paths": ["/orders/*/invoice"]}}}`,
 	},
 }
