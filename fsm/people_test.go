@@ -94,3 +94,11 @@ func TestPeopleNeedTheirLevel(t *testing.T) {
 		want(t, name, LevelOf(c), PeopleLevel)
 	}
 }
+
+func TestAPersonsTokenForAServiceNeedsItsOwnLevel(t *testing.T) {
+	for realm, want := range map[string]int{person.Realm: personCallsLevel, "_service_account": renewalLevel} {
+		if got := LevelOf(&CreateOAuthToken{Token: OAuthToken{Owner: Owner{Realm: realm}, Service: "shop/orders"}}); got != want {
+			t.Errorf("a token of the realm %s needs level %d, want %d", realm, got, want)
+		}
+	}
+}

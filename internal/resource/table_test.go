@@ -137,3 +137,16 @@ func TestOnlyTrustsDependOnOtherRecords(t *testing.T) {
 		}
 	}
 }
+
+// An earlier node would take a rule for people for one that admits every account.
+func TestARuleForPeopleNeedsItsOwnLevel(t *testing.T) {
+	for rule, want := range map[string]int{`{"roles": ["a"]}`: resource.Services.Level, `{"people": ["a"]}`: 12} {
+		settings, err := resource.Services.Decode(resource.Body{"allow": json.RawMessage(`{"r": ` + rule + `}`)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, level := resource.Services.Since(0, settings); level != want {
+			t.Errorf("%s needs level %d, want %d", rule, level, want)
+		}
+	}
+}
