@@ -94,7 +94,7 @@ func TestEveryProposalAndEveryRefusalIsAudited(t *testing.T) {
 		"p.carryOut":                 {"propose", "endUnboundTokens"}, // which completes an audited change
 		"checkAction":                {"Authorize", "authorizeAgain"},
 		"checkClaims":                {"authorizeClaim", "AuthorizeEarly", "authorizeAgain"},
-		"d.judge":                    {"checkClaims", "Permits"},
+		"d.judge":                    {"checkClaims", "Permits", "creatorMayEnroll"}, // refuseEnrollment audits the last
 		"denied":                     {"checkAction", "checkClaims", "judge"},
 		"&PermissionError":           {"denied", "judge", "widening", "AuthorizeGateway", "authorizeGuard", "refuseRenewal", "judgeCaller"}, // CheckService audits the last
 		"widening":                   {"checkNotWider", "widening"},

@@ -158,7 +158,7 @@ func (s *Service) whyNotEnroll(state *fsm.State, t *fsm.ServiceToken, issued *fs
 	case !accountWorks:
 		return reason.AccountDisabled, "the account " + t.Account + " is disabled or no longer exists: try again once it is enabled"
 	case !s.directory.creatorMayEnroll(state, issued):
-		return reason.Revoked, "the user who created the enrollment string may no longer create one: get a new one with `" + again + "`"
+		return reason.Revoked, "the user who created the enrollment string has been disabled, or has lost the right to create it: get a new one with `" + again + "`"
 	}
 	return "", ""
 }

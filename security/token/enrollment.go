@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// enrollmentPrefix names the form and its version.
-const enrollmentPrefix = "jeton-enroll1."
+// EnrollmentPrefix begins the text of an Enrollment, and names its version.
+const EnrollmentPrefix = "jeton-enroll1."
 
 // maxEnrollmentLength bounds the text of an Enrollment, in bytes.
 const maxEnrollmentLength = 32 << 10
@@ -36,19 +36,19 @@ type encodedEnrollment struct {
 // Encode returns the text for ParseEnrollment. It contains the secret.
 func (e Enrollment) Encode() string {
 	data, _ := json.Marshal(encodedEnrollment{e.QualifiedName(), e.Secret.Reveal(), e.URLs, e.CAs, e.ExternalCA}) // strings and bytes cannot fail
-	return enrollmentPrefix + base64.RawURLEncoding.EncodeToString(data)
+	return EnrollmentPrefix + base64.RawURLEncoding.EncodeToString(data)
 }
 
 // The errors of ParseEnrollment.
 var (
-	ErrNoEnrollment = errors.New("that is not an enrollment string, which begins with " + enrollmentPrefix +
+	ErrNoEnrollment = errors.New("that is not an enrollment string, which begins with " + EnrollmentPrefix +
 		"; get one with `jeton token create --enroll`")
 	ErrDamagedEnrollment = errors.New("the enrollment string is incomplete or damaged: copy the whole line again")
 )
 
 // ParseEnrollment reads the text of an Enrollment. It allocates nothing for other kinds of credentials.
 func ParseEnrollment(text string) (Enrollment, error) {
-	body, ok := strings.CutPrefix(text, enrollmentPrefix)
+	body, ok := strings.CutPrefix(text, EnrollmentPrefix)
 	if !ok || len(text) > maxEnrollmentLength {
 		return Enrollment{}, ErrNoEnrollment
 	}

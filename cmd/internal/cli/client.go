@@ -31,6 +31,8 @@ type Client struct {
 	flags         string        // by which the user chose the cluster and the credentials
 	warnings      *nodeWarnings // nil: they are not printed
 
+	enrolled bool // see ClientFlags.Enrolled
+
 	emptyCredential string // a credential's flag or variable that was given without a value
 	cas             []byte // the content of the CA file, which may be a pipe; nil for the system's CAs
 	remembered      bool   // the addresses are those that `jeton login` has remembered

@@ -27,6 +27,7 @@ type Place struct {
 
 	unattended bool // see Client.Unattended
 	remembered bool // see Client.remembered
+	enrolled   bool // see ClientFlags.Enrolled
 }
 
 func (at Place) String() string {
@@ -38,7 +39,7 @@ func (at Place) String() string {
 
 // Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
 func (c *Client) Where(err error) Place {
-	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered}
+	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
 			at.node = c.Nodes[i]
@@ -138,6 +139,10 @@ func (at Place) refusal(e *jetonclient.Error) error {
 type UntrustedError struct{ at Place }
 
 func (e *UntrustedError) Error() string {
+	if e.at.enrolled {
+		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because this machine has missed a CA rotation: "+
+			"get a string from 'jeton token rotate --enroll', and give it to 'jeton enroll' with the same directory", e.at)
+	}
 	if e.at.remembered {
 		return fmt.Sprintf("the certificate of %s is signed by an unknown authority, perhaps because the CA was replaced since you signed in: "+
 			"get the current CA certificate from an administrator, and run: jeton login --cacert FILE", e.at)
@@ -165,7 +170,7 @@ func (at Place) explain(err *url.Error) error {
 	case errors.Is(err, syscall.ECONNREFUSED) && at.unattended:
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
 	case errors.Is(err, syscall.ECONNREFUSED):
-		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL", at)
+		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL, as in 'jeton login --url URL'", at)
 	case errors.As(err, &unknownAuthority):
 		return &UntrustedError{at}
 	case errors.As(err, &wrongName):

@@ -43,8 +43,8 @@ type ClientFlags struct {
 	credentials  []*pflag.Flag // to tell an empty flag from an absent one
 	addresses    []*pflag.Flag // likewise
 
-	// IgnoreCAVariable is set if the system's CAs are meant unless --cacert is given.
-	IgnoreCAVariable bool
+	// Enrolled is set by --identity, which takes the place of JETON_CACERT even if the directory has no CA.
+	Enrolled bool
 
 	// SignedInFlags sets these. They are apart from url and caCert, because a command for copying needs neither.
 	rememberedURL, rememberedCA string
@@ -151,7 +151,7 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", enrolled: f.Enrolled, flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
 }
 
 // ServerClient is AnonymousClient for a command that keeps running. Its API follows the CA file, and sends
@@ -161,7 +161,7 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slo
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{Nodes: nodes, Unattended: true, remembered: f.rememberedURL != "", flags: f.Words()}
+	c := &Client{Nodes: nodes, Unattended: true, remembered: f.rememberedURL != "", enrolled: f.Enrolled, flags: f.Words()}
 	c.HTTP, _ = p.newHTTPClient("") // tells Where about proxies; only a CA file can fail
 	c.API, err = jetonclient.New(jetonclient.Config{
 		URL: strings.Join(p.Addresses(f), ","), CAFile: p.caFile(f), Token: token, Dialer: p.Machine.Dialer(ConnectTimeout), Logger: log,
@@ -174,7 +174,7 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slo
 }
 
 func (p *Program) caFile(f ClientFlags) string {
-	if f.IgnoreCAVariable {
+	if f.Enrolled {
 		return f.caCert
 	}
 	return cmp.Or(f.caCert, p.Getenv("JETON_CACERT"), f.rememberedCA)

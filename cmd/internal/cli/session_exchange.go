@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	jetonclient "jeton/client"
@@ -20,8 +21,14 @@ var ErrNeedsSignIn = errors.New("the person must sign in")
 // NeedsSignIn returns an ErrNeedsSignIn that says why, and gives the command for c's cluster.
 func (p *Program) NeedsSignIn(c *Client, why string) error {
 	flags := ""
-	if c.remembered && !p.hasSomeSession(c.Nodes) { // a logout has also forgotten the address
-		flags = "--url " + shell.Quote(strings.Join(addressesOf(c.Nodes), ","))
+	// Since the command started, a logout or a sign-in elsewhere may have replaced the remembered address.
+	if addresses := addressesOf(c.Nodes); c.remembered && !slices.Equal(p.RememberedAddresses(ClientFlags{}), addresses) {
+		flags = "--url " + shell.Quote(strings.Join(addresses, ","))
+		if copied := p.rememberedCAFile(c.Nodes); Exists(copied) {
+			flags += " --cacert " + shell.Quote(copied)
+		} else if c.Base().Scheme == "https" {
+			why += "; if this machine does not trust the cluster's CA, add --cacert FILE to the command"
+		}
 	}
 	return &explainedError{why + "; run: " + c.Command("jeton login", flags), ErrNeedsSignIn}
 }

@@ -128,7 +128,7 @@ func (c *Counter) add(k kind, count, at int64) *tally {
 // newTally returns nil if too much is pending for the service's budget.
 func (c *Counter) newTally(k kind, at int64) *tally {
 	state := c.state()
-	p := partiesOf(c.budgets(state), k.service, k.Account)
+	p := partiesOf(c.budgets(state), k.service, k.CallKey)
 	m := c.meters.of(k.service, k.created, p.owner, meterLimit(state), at/minuteMillis)
 	c.mu.Lock()
 	defer c.mu.Unlock()

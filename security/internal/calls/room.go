@@ -29,15 +29,19 @@ func otherKey(k fsm.CallKey) fsm.CallKey {
 	return fsm.CallKey{Account: service.OtherCallers, Rule: service.OtherCallers}
 }
 
-// parties names the budgets of a service and of its caller. Unknown callers have the budget "", and all people
-// together count as one budget.
+// parties names the budgets of a service and of its caller. Unknown callers have the budget "". All admitted people
+// together count as one budget. Refused ones count as unknown, because anybody who signs in can be one.
 type parties struct{ owner, caller string }
 
-func partiesOf(budgets *budget.Table, service, account string) parties {
-	if person.IsPrincipal(account) {
-		return parties{budgets.Of(service).Name, person.Realm}
+func partiesOf(budgets *budget.Table, service string, key fsm.CallKey) parties {
+	p := parties{owner: budgets.Of(service).Name}
+	switch {
+	case !person.IsPrincipal(key.Account):
+		p.caller = budgets.Of(key.Account).Name
+	case key.Rule != "":
+		p.caller = person.Realm
 	}
-	return parties{budgets.Of(service).Name, budgets.Of(account).Name}
+	return p
 }
 
 // ledger counts the bytes of rows. The entry of an owner with itself has those of all its callers.
@@ -82,7 +86,7 @@ func (r *room) admits(k kind) bool {
 		return true
 	}
 	whole, enforced := clustersettings.BudgetOf(r.state)
-	p, limit := partiesOf(r.budgets, k.service, k.Account), whole/8
+	p, limit := partiesOf(r.budgets, k.service, k.CallKey), whole/8
 	all := parties{p.owner, p.owner}
 	if _, known := r.free[p.owner]; !known {
 		r.stored[all] = r.budgets.UsedBy(r.state, k.service, fsm.UsageOfCallers)
@@ -123,7 +127,7 @@ func (r *room) readForeign(service string) {
 	for service := range r.state.Owners(fsm.UsageOfCallers, namespace+"/") {
 		for row := range r.state.Callers(service) {
 			_, key := row.Key()
-			if p := partiesOf(r.budgets, service, key.Account); p.caller != p.owner {
+			if p := partiesOf(r.budgets, service, key); p.caller != p.owner {
 				r.stored[p] += kind{service: service, CallKey: key}.size()
 			}
 		}

@@ -98,7 +98,7 @@ func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) str
 		fmt.Fprintf(&b, "found no credential that %s created or last rotated\n", name)
 	}
 	section(name+" created, changed or last rotated these:\n", slices.DeleteFunc(slices.Clone(left.Credentials), isEnrolled))
-	section(name+" had only the enrollment strings of these. Replace one only if its address may be that of their own machine:\n",
+	section(name+" had only the enrollment strings of these tokens. Rotate one if they may control the machine at its address:\n",
 		slices.DeleteFunc(slices.Clone(left.Credentials), func(l jetonclient.LeftCredential) bool { return !isEnrolled(l) }))
 	if slices.ContainsFunc(left.Credentials, func(l jetonclient.LeftCredential) bool { return l.Through != "" }) {
 		b.WriteString("An entry with \"through\" may also be the work of others who use that account or user.\n")

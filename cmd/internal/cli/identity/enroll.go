@@ -45,15 +45,18 @@ one directory. Repeating the command with the same string and directory is safe,
 Run the command as the user who will use the directory, or as root if that user owns it already.
 It ignores JETON_URL and JETON_CACERT.`,
 		Example: `  jeton token create shop/web/host1 --enroll | ssh host1 jeton enroll shop-web`,
-		Args:    cobra.ExactArgs(1),
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) != 1 || args[0] == "" || token.HasSecret(args[0]) {
+				return errors.New("name one directory, and give the enrollment string on stdin, where other users cannot see it")
+			}
+			return nil
+		},
 	}
 	cmd.Flags().StringVar(&o.urls, "url", "", "`URL` of any node, or of several, separated by commas, instead of those in the string")
 	cmd.Flags().StringVar(&o.caFile, "cacert", "", "`file` with the CA certificates to trust, instead of those in the string")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if o.dir = args[0]; o.dir == "" || token.HasSecret(o.dir) {
-			return cli.UsageErrorf("name a directory, and give the enrollment string on stdin, where other users cannot see it")
-		}
+		o.dir = args[0]
 		r, err := enroll(cmd.Context(), p, o)
 		if err != nil {
 			return err

@@ -67,7 +67,7 @@ func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 		return err
 	}
 	values := map[string]string{"url": urls, "token-file": filepath.Join(f.path, tokenFile)}
-	nodes.IgnoreCAVariable = true
+	nodes.Enrolled = true
 	if path := filepath.Join(f.path, caFile); exists(path) && !flags.Changed("cacert") {
 		values["cacert"], f.caPath = path, path
 	}
@@ -99,7 +99,7 @@ func (f *Flag) readURLs() (string, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", fmt.Errorf("%s is not enrolled: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'", f.dir)
 	} else if err != nil {
-		return "", fmt.Errorf("--identity: %w", err)
+		return "", fmt.Errorf("--identity: %w; name the directory that 'jeton enroll' has written, and run as the user who owns it", err)
 	}
 	text, err := localfile.Decode(data)
 	if err != nil {

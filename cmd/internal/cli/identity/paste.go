@@ -51,8 +51,9 @@ func ask(in *os.File, out io.Writer) (token.Enrollment, error) {
 // parsePasted accepts a string among other words, such as the whole output of a command, or one that a mail
 // program has broken into lines.
 func parsePasted(text string) (token.Enrollment, error) {
+	text = strings.ReplaceAll(text, token.EnrollmentPrefix, " "+token.EnrollmentPrefix) // a hidden input is often pasted twice
 	words := strings.FieldsFunc(text, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune("\"'`,=>", r) })
-	var found []token.Enrollment
+	var found *token.Enrollment
 	failure := token.ErrNoEnrollment
 	for i, word := range words {
 		e, err := token.ParseEnrollment(word)
@@ -60,15 +61,16 @@ func parsePasted(text string) (token.Enrollment, error) {
 			failure = err
 			e, err = token.ParseEnrollment(strings.Join(words[i:], ""))
 		}
-		if err == nil {
-			found = append(found, e)
+		if err != nil {
+			continue
 		}
+		if found != nil && found.Secret.Reveal() != e.Secret.Reveal() {
+			return token.Enrollment{}, errors.New("the input has several enrollment strings: give only the one for this directory")
+		}
+		found = &e
 	}
-	switch len(found) {
-	case 0:
+	if found == nil {
 		return token.Enrollment{}, failure
-	case 1:
-		return found[0], nil
 	}
-	return token.Enrollment{}, errors.New("the input has several enrollment strings: give only the one for this directory")
+	return *found, nil
 }

@@ -131,6 +131,13 @@ names another.`,
 
 // loginAsPerson exchanges the stored session. It never opens a browser, because a script may be waiting for the token.
 func loginAsPerson(ctx context.Context, p *cli.Program, o loginOptions) (none jetonclient.AccessToken, err error) {
+	// A script whose account or credential is an unset variable must not act as the person who runs it.
+	if p.Getenv("JETON_JWT")+p.Getenv("JETON_JWT_FILE")+p.Getenv("JETON_TOKEN") != "" {
+		return none, cli.UsageErrorf("the environment has a token or a JWT, so --service needs an account: jeton login ACCOUNT; to call as yourself, unset that variable")
+	}
+	if empty := p.EmptyVariable(); empty != "" {
+		return none, fmt.Errorf("%s is empty, and %w: give it a value and name the account, or remove it to act as yourself", empty, cli.ErrEmptyCredential)
+	}
 	c, err := p.AnonymousClient(p.SignedInFlags(o.cluster))
 	if err != nil {
 		return none, err

@@ -247,6 +247,8 @@ func (t TokenInfo) expiry() (expires string) {
 		expires = "expired " + expires + " (still sent)"
 	case t.Expired:
 		expires = "expired " + expires
+	case t.Enrollment.Awaited && t.Enrollment.EnrollBy <= time.Now().UnixMilli():
+		expires += " (not enrolled, string expired)"
 	case t.Enrollment.Awaited:
 		expires += " (not enrolled)"
 	case t.RenewalOverdue:
@@ -279,7 +281,6 @@ func (t TokenInfo) Cells() cli.Cells {
 		{"previous_secret_valid_until", cli.CSVTime(t.PreviousUntil)}, {"previous_secret_last_used", cli.CSVTime(t.PreviousLastUsed)},
 		{"imported", strconv.FormatBool(t.Imported)}, {"imported_key_last_used", cli.CSVTime(t.KeyLastUsed)},
 		{"created_by", t.CreatedBy}, {"given_to", t.GivenTo}, {"previous_secret_given_to", t.PreviousGivenTo},
-		{"enrolled", cli.CSVTime(t.Enrollment.At)}, {"enrolled_from", t.Enrollment.Address},
 	}
 }
 

@@ -70,7 +70,7 @@ func TestOnlyAMachineThatIsConnectedFollowsARotationWithoutPreparation(t *testin
 		s.restartNodes()
 		call()
 
-		s.machine("").exits(1, "jeton token renew --identity "+asleep, "unknown authority")
+		s.machine("").exits(1, "jeton token renew --identity "+asleep, "has missed a CA rotation")
 		if s.file(asleep, "ca.crt") != before {
 			s.Error("a machine has taken a CA from a node that it could not verify")
 		}

@@ -172,6 +172,7 @@ func TestATokenThatAPersonDeliveredWorksUntilItsGracePeriodEnds(t *testing.T) {
 		delivered := s.file(dir, "token")
 		late := s.ann.run("jeton token rotate shop/web/host1 --enroll --enroll-within 5m --grace 1h").stdout
 		time.Sleep(10 * time.Minute)
+		s.ann.run("jeton token list shop/web", "(not enrolled, string expired)")
 		s.machine(late).exits(1, "jeton enroll "+dir, "has expired")
 		terminal{s.T, s.ann.environ, late}.exits(1, "jeton token revoke --value-file -", "nothing to revoke")
 
@@ -204,7 +205,7 @@ func TestOffboardingEndsUnusedStringsAndListsEnrolledTokensApart(t *testing.T) {
 			!strings.Contains(apart, "shop/web/host1 (enrolled from 127.0.0.1:") || !strings.Contains(apart, "--enroll --grace 0") {
 			s.Error(list)
 		}
-		s.machine(unused).exits(1, "jeton enroll "+s.newDirectory(), "may no longer create one")
+		s.machine(unused).exits(1, "jeton enroll "+s.newDirectory(), "has been disabled")
 		s.wantStatus(http.StatusOK, s.file(dir, "token"))
 	})
 }
@@ -221,6 +222,7 @@ func TestTheClusterLimitsTheDefaultLifetime(t *testing.T) {
 func TestAStringWorksAsPeoplePasteIt(t *testing.T) {
 	tell(t, 1, func(s *site) {
 		ways := testkit.WaysToSave()
+		ways["twice"] = func(text string) string { return strings.TrimSpace(text) + text }
 		ways["quoted"] = func(text string) string { return `STRING="` + strings.TrimSpace(text) + `"` }
 		ways["among other output"] = func(text string) string { return "created shop/web/host1; give this string\n" + text + "$ " }
 		ways["wrapped"] = func(text string) string { return "> " + text[:76] + "\r\n> " + text[76:152] + "\r\n> " + text[152:] }
@@ -242,7 +244,7 @@ func TestAMistakeChangesNothing(t *testing.T) {
 			{"", s.newDirectory(), "stdin is empty"},
 			{s.file(dir, "token"), s.newDirectory(), "not an enrollment string"},
 			{text[:len(text)-9], s.newDirectory(), "incomplete or damaged"},
-			{text + text, s.newDirectory(), "several enrollment strings"},
+			{text + s.ann.run("jeton token create shop/web --enroll").stdout, s.newDirectory(), "several enrollment strings"},
 			{text, dir, "it has the token shop/web/host1"},
 			{text, foreign, "would be replaced"},
 			{text, foreign + "/ca.crt", "nothing was changed"},

@@ -198,3 +198,25 @@ func TestTheOwnerOfAServiceSeesWhatARuleForPeopleDoes(t *testing.T) {
 		}
 	})
 }
+
+func TestAServiceThatAdmitsEverybodyGetsNeitherASessionNorAToken(t *testing.T) {
+	inShop(t, 1, func(s *shop) {
+		s.admin.run(0, "service", "update", orders, "--mode", "observe", "--forward-keys")
+		ann, bob := s.laptop(), s.laptop()
+		ann.signIn("ann", "oncall")
+		bob.signIn("bob", "staff")
+		for _, caller := range []struct {
+			value string
+			named bool
+		}{
+			{ann.value("login", "--service", orders), true},
+			{bob.value("login", "--service", orders), false},
+			{s.provider.Token(s.T, s.cluster.Nodes[0], testissuer.Claims{"sub": "cy", "groups": "oncall"}), false},
+		} {
+			seen := s.get(s.guard, "/orders", http.StatusOK, nodetest.Bearer(caller.value))
+			if strings.Contains(seen, caller.value) || strings.Contains(seen, "Remote-User: oidc:") != caller.named {
+				s.Errorf("the service gets the credential, or the wrong name (%t):\n%s", caller.named, seen)
+			}
+		}
+	})
+}

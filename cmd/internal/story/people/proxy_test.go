@@ -84,6 +84,13 @@ func TestAProxyStaysWithItsClusterWhenTheAddressLeadsToAnother(t *testing.T) {
 		ann := staging.laptop()
 		ann.signInAt(forwarded.URL, staging, "ann", "oncall")
 		port := ann.proxy("--as-me")
+		ann.signInAt(production.cluster.Nodes[0].URL(), production, "ann", "oncall")
+		staging.admin.run(0, "user", "disable", "ann@example.com")
+		has(staging.T, staging.get(port, "/orders", http.StatusBadGateway), "run: jeton login --url "+forwarded.URL)
+		staging.admin.run(0, "user", "enable", "ann@example.com")
+		ann.signInAt(forwarded.URL, staging, "ann", "oncall")
+		staging.get(port, "/orders", http.StatusOK)
+		time.Sleep(5 * time.Second) // requests cause a login at most that often
 
 		behind.Store(production)
 		staging.admin.run(0, "user", "disable", "ann@example.com") // so the proxy needs a new token
@@ -106,6 +113,10 @@ func TestAProxyUsesASessionOnlyWhenItIsToldTo(t *testing.T) {
 		ann.environ = append(ann.environ, "JETON_TOKEN="+s.web)
 		has(s.T, s.get(ann.proxy("--url", s.cluster.Nodes[0].URL()), "/orders", http.StatusOK), "Remote-User: shop/web")
 		has(s.T, s.get(ann.proxy("--as-me"), "/orders", http.StatusOK), "Remote-User: oidc:ann@example.com#")
+
+		has(s.T, ann.run(64, "login", "--service", orders), "needs an account")
+		ann.environ[len(ann.environ)-1] = "JETON_TOKEN="
+		has(s.T, ann.run(1, "login", "--service", orders), "JETON_TOKEN is empty")
 
 		bob := s.laptop()
 		bob.signIn("bob", "staff")
@@ -144,5 +155,6 @@ func TestTheTokensOfAPersonsCommandEndWithIt(t *testing.T) {
 	out := ann.run(7, "proxy", orders+"=0", "--as-me", "--", "sh", "-c", `echo "kept=$KEPT token=$JETON_TOKEN."; exit 7`)
 	has(t, out, "kept=1 token=.")
 	story.InAudit(s.cluster, t, s.cluster.Nodes[0], "invalidate_token", "/oauth2/revoke", `"user.name":"oidc:ann@example.com#`)
+	ann.environ = ann.environ[:1]
 	s.get(s.guard, "/orders", http.StatusOK, ann.token()) // the session stays
 }

@@ -119,13 +119,15 @@ func TestProductionStaysOutOfADevRun(t *testing.T) {
 		t.Fatalf("signing in to production: %+v", o)
 	}
 
-	cmd := p.dev("-f", "shop.yml", "--", "sh", "-c", `env; jeton account list; unset JETON_USER JETON_PASSWORD; jeton account list --url "$1"`, "sh", url)
+	cmd := p.dev("-f", "shop.yml", "--", "sh", "-c", `env; jeton account list
+		jeton token create shop/web | jeton proxy shop/orders=0 --token-file - --to shop/orders=http://127.0.0.1:1 -- jeton account list --url "$1"
+		unset JETON_USER JETON_PASSWORD; jeton account list --url "$1"`, "sh", url)
 	cmd.Env = append(cmd.Env, own...)
 	for _, name := range []string{"JETON_TOKEN", "JETON_USER", "JETON_CACERT", "JETON_JWT", "JETON_JWT_FILE", "ACTIONS_ID_TOKEN_REQUEST_TOKEN"} {
 		cmd.Env = append(cmd.Env, name+"=of-production")
 	}
 	o := programtest.Finish(t, cmd)
-	if o.Code != exitFailed || !strings.Contains(o.Stdout, "shop/web") || !strings.Contains(o.Stderr, "HTTP 401") {
+	if o.Code != exitFailed || !strings.Contains(o.Stdout, "shop/web") || strings.Count(o.Stderr, "HTTP 401") != 2 {
 		t.Errorf("the run does not have its own cluster, or has the sign-in: %+v", o)
 	}
 	for _, leak := range []string{"of-production", "shop/live", url + "\n", programtest.Password} {
