@@ -50,10 +50,15 @@ var rules = []rule{
 	commands("filetools", "node", "node/settings", "security/account", "security/rolefile", "security/token", "security/tokenfile", "security/userfile"),
 	commands("fleet", "internal/text/wildcard"),
 	commands("gateway", "internal/gateway", "internal/requirement", "internal/resource", "internal/text/wildcard"),
-	commands("guard", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
+	{
+		pkg:     "cmd/internal/cli/identity",
+		ours:    []string{"client", "cmd/internal/cli", "httpapi/response", "internal/system/localfile", "internal/text/shell", "security/token"},
+		foreign: []string{"github.com/spf13", "golang.org/x/term"},
+	},
+	commands("guard", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "internal/system/connlimit", "cmd/internal/forward"),
 	{
 		pkg:     "cmd/internal/cli/proxy",
-		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
+		ours:    []string{"client", "cmd/internal/cli", "cmd/internal/cli/child", "cmd/internal/cli/identity", "cmd/internal/cli/renewal", "cmd/internal/forward", "internal/system/logthrottle", "internal/person", "security/token"},
 		foreign: []string{"github.com/spf13"},
 	},
 	commands("record", "internal/person", "internal/rolemapping", "internal/text/wildcard", "internal/text/bytesize", "internal/text/timevalue", "internal/text/levenshtein", "internal/servicelint", "internal/text/spelling", "cmd/internal/apply", "internal/resource", "security/account", "security/service", "security/trust"),
@@ -65,7 +70,7 @@ var rules = []rule{
 		foreign: []string{"github.com/spf13", "golang.org/x/oauth2"},
 	},
 	commands("status", "cmd/internal/cli/fleet", "cmd/internal/cli/record", "cmd/internal/cli/tokens"),
-	commands("tokens", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
+	commands("tokens", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
 		ours:    []string{"internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},

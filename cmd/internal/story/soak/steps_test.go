@@ -38,6 +38,7 @@ var userSteps = []step{
 	{name: "create a token", weight: 7, do: createToken, often: []string{"partition a guard", "break all nodes"}},
 	{name: "import a key", weight: 2, do: importKey},
 	{name: "rotate a token", weight: 3, do: rotateToken, often: []string{"rotate a token", "revoke a value", "wait"}},
+	{name: "replace a leaked value", weight: 1, do: replaceLeaked},
 	{name: "renew a token", weight: 3, do: renewToken},
 	{name: "invite a machine", weight: 2, do: inviteMachine, often: []string{"enroll a machine", "invite a machine", "rotate a token", "revoke a value", "save a backup", "rotate the CA"}},
 	{name: "enroll a machine", weight: 3, do: enrollMachine, often: []string{"enroll a machine", "renew a token", "restore a backup"}},

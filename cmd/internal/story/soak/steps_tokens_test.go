@@ -89,8 +89,23 @@ func importKey(r *run) {
 }
 
 func rotateToken(r *run) {
-	name, id, now := r.tokenName(true), r.newID(), r.now()
-	o := spec.TokenOptions{Expires: pick(r, 0, pick(r, r.scale.expires...)), Grace: pick(r, r.scale.grace...)}
+	r.rotateToken(r.tokenName(true), spec.TokenOptions{Expires: pick(r, 0, pick(r, r.scale.expires...)), Grace: pick(r, r.scale.grace...)})
+}
+
+// replaceLeaked keeps a token's callers running: it rotates the token, and then revokes the value that has leaked.
+func replaceLeaked(r *run) {
+	leaked := r.held(is[spec.Secret])
+	if leaked == nil {
+		return
+	}
+	if name, exists := r.state().TokenOf(leaked.Credential.(spec.Secret)); exists {
+		r.rotateToken(name, spec.TokenOptions{Grace: slices.Max(r.scale.grace)})
+		r.revokeLeaked(leaked)
+	}
+}
+
+func (r *run) rotateToken(name spec.Name, o spec.TokenOptions) {
+	id, now := r.newID(), r.now()
 	got := r.jeton(change{by: r.owner(name.Account), about: spec.Subject{Account: name.Account}, reduces: true, effect: func(s *spec.State) bool {
 		return s.RotateToken(name, id, o, now)
 	}}, append([]string{"token", "rotate", name.Account, name.Name, "--grace", flagOf(o.Grace)}, flagsOf(o)...)...)
