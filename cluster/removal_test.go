@@ -19,37 +19,41 @@ func (tm *team) removing(at, gone *member) (ended <-chan error) {
 	return done
 }
 
+// On the real clock, each election on a busy machine would begin the wait for the lease again.
 func TestACutOffMemberIsRemovedOnceItsLeaseHasExpired(t *testing.T) {
 	t.Parallel()
-	testkit.Long(t)
-	tm := newLeasedTeam(t, 3, Freshness{Lease: time.Minute})
-	leader := tm.leader()
-	gone := tm.others(leader)[0]
-	tm.split([]*member{gone}, tm.others(gone))
-	ended := tm.removing(leader, gone)
-	tm.eventually("its id to be retired", func() bool { return leader.registry.Removed(gone.self.ID) })
-	wait(t.Context(), 500*time.Millisecond)
-	if !gone.leased() {
-		t.Fatal("there was no lease to wait for")
-	}
-	if !leader.inCluster(gone.self.ID) {
-		t.Error("it was removed while it had a lease, of which the next leader would not know")
-	}
-	if lease, _ := leader.grant(leader.leaderTerm.Load(), gone.self.ID); lease != 0 {
-		t.Error("a retired member is granted another lease")
-	}
-	other := tm.others(leader, gone)[0]
-	if err := tm.outlast(ended, gone, other, leader); err != nil {
-		t.Fatal(err)
-	}
-	if leader.inCluster(gone.self.ID) {
-		t.Error("it is still a member")
-	}
-	// Revocations no longer wait for it.
-	other.catchUp() // which renews its lease
-	if of := tm.revoke(leader, command{ID: "revoked"}); of != (peer.Confirmation{Confirmed: 2, Members: 2}) {
-		t.Errorf("%+v", of)
-	}
+	testkit.Virtual(t, func(t *testing.T) {
+		testkit.Long(t)
+		tm := newLeasedTeam(t, 3, Freshness{Lease: time.Minute})
+		leader := tm.leader()
+		gone := tm.others(leader)[0]
+		tm.split([]*member{gone}, tm.others(gone))
+		defer tm.heal() // so that no message waits for ever
+		ended := tm.removing(leader, gone)
+		tm.eventually("its id to be retired", func() bool { return leader.registry.Removed(gone.self.ID) })
+		wait(t.Context(), 500*time.Millisecond)
+		if !gone.leased() {
+			t.Fatal("there was no lease to wait for")
+		}
+		if !leader.inCluster(gone.self.ID) {
+			t.Error("it was removed while it had a lease, of which the next leader would not know")
+		}
+		if lease, _ := leader.grant(leader.leaderTerm.Load(), gone.self.ID); lease != 0 {
+			t.Error("a retired member is granted another lease")
+		}
+		other := tm.others(leader, gone)[0]
+		if err := tm.outlast(ended, gone, other, leader); err != nil {
+			t.Fatal(err)
+		}
+		if leader.inCluster(gone.self.ID) {
+			t.Error("it is still a member")
+		}
+		// Revocations no longer wait for it.
+		other.catchUp() // which renews its lease
+		if of := tm.revoke(leader, command{ID: "revoked"}); of != (peer.Confirmation{Confirmed: 2, Members: 2}) {
+			t.Errorf("%+v", of)
+		}
+	})
 }
 
 func TestAMemberThatAnswersIsRemovedAtOnce(t *testing.T) {
