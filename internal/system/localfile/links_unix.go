@@ -21,11 +21,11 @@ const maxLinks = 40
 // account that runs the server may be able to write to the config directory: its links
 // must not have a tool that root runs create or change other files.
 func resolve(path string) (string, error) {
-	path, err := filepath.Abs(path)
+	at, path, err := start(path)
 	if err != nil {
 		return "", err
 	}
-	at, rest := "/", strings.Split(path, "/") // at has no links
+	rest := strings.Split(path, "/") // at has no links
 	for links := 0; len(rest) > 0; {
 		next := filepath.Join(at, rest[0])
 		rest = rest[1:]
@@ -56,6 +56,16 @@ func resolve(path string) (string, error) {
 		rest = append(strings.Split(to, "/"), rest...)
 	}
 	return at, nil
+}
+
+// start returns the directory from which to follow the path. That is "/", so that messages have the full path, unless
+// the process may not pass through the parents of its working directory.
+func start(path string) (dir, rest string, err error) {
+	absolute, err := filepath.Abs(path)
+	if _, statErr := os.Lstat(absolute); errors.Is(statErr, fs.ErrPermission) && !filepath.IsAbs(path) {
+		return ".", path, nil
+	}
+	return "/", absolute, err
 }
 
 // checkLink compares the owner of a link with that of its target, or of the directory

@@ -151,7 +151,10 @@ func TestTheLossOfANodeClosesNoStreamAndDisablingWarnsAboutNothing(t *testing.T)
 		}
 		s.get(s.guard, "/orders", http.StatusUnauthorized, token)
 		select {
-		case <-stream:
+		case err := <-stream:
+			if err == nil {
+				s.Error("the stream has ended like a complete response")
+			}
 		case <-time.After(guardtest.SeveralRechecks):
 			s.Error("the stream is open a second after the revocation")
 		}
