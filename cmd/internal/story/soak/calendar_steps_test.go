@@ -34,9 +34,12 @@ func (c *calendar) exceedBudget() {
 	}
 }
 
-// editFiles adds a file token or a file user, or removes the one that is there.
-func (c *calendar) editFiles() {
-	name, id := pick(c.run, "elastic/kibana", "fay"), c.newID()
+func (c *calendar) editTokenFile() { c.editFile("elastic/kibana") }
+func (c *calendar) editUserFile()  { c.editFile("fay") }
+
+// editFile adds a file token or a file user, or removes the one that is there.
+func (c *calendar) editFile(name string) {
+	id := c.newID()
 	isAccount, password, old := name != "fay", passwordOf(id), c.fileSecrets[name]
 	args := map[[2]bool][]string{
 		{true, true}: {"service-tokens", "create", name, "a"}, {true, false}: {"service-tokens", "delete", name, "a"},

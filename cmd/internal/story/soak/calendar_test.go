@@ -63,7 +63,8 @@ type calendarNode struct {
 var calendarSteps = slices.Concat(userSteps, []step{
 	{name: "wait", weight: 12, do: inCalendar((*calendar).wait)},
 	{name: "limit lifetimes", weight: 1, do: limitLifetimes},
-	{name: "edit the node's files", weight: 1, do: inCalendar((*calendar).editFiles), rare: true},
+	{name: "edit the token file", weight: 1, do: inCalendar((*calendar).editTokenFile), rare: true},
+	{name: "edit the user file", weight: 1, do: inCalendar((*calendar).editUserFile), rare: true},
 	{name: "exceed the budget", weight: 4, do: inCalendar((*calendar).exceedBudget)},
 	{name: "restart the node", weight: 1, do: inCalendar((*calendar).restart)},
 	{name: "move to a new cluster", weight: 1, do: inCalendar((*calendar).moveToNewCluster)},
