@@ -1,6 +1,10 @@
 package cli
 
-import "net/url"
+import (
+	"net/netip"
+	"net/url"
+	"strings"
+)
 
 // ClientAt makes a client without credentials, whatever the environment says. It trusts the certificates in cas,
 // which is PEM, or the system's if that is nil.
@@ -16,6 +20,12 @@ func (p *Program) ClientAt(addresses []string, cas []byte) (*Client, error) {
 func CheckAddresses(addresses []string) error {
 	_, err := parseURLs(addresses)
 	return err
+}
+
+// IsLoopback reports whether the host of a URL names this machine.
+func IsLoopback(host string) bool {
+	address, _ := netip.ParseAddr(host) // the zero address is not loopback
+	return address.IsLoopback() || strings.EqualFold(host, "localhost")
 }
 
 func parseURLs(addresses []string) (nodes []*url.URL, err error) {

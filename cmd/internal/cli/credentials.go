@@ -162,7 +162,7 @@ func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slo
 		return nil, err
 	}
 	c := &Client{Nodes: nodes, Unattended: true, remembered: f.rememberedURL != "", enrolled: f.Enrolled, flags: f.Words()}
-	c.HTTP, _ = p.newHTTPClient("") // tells Where about proxies; only a CA file can fail
+	c.HTTP = p.httpClientFor(nil) // tells Where about proxies
 	c.API, err = jetonclient.New(jetonclient.Config{
 		URL: strings.Join(p.Addresses(f), ","), CAFile: p.caFile(f), Token: token, Dialer: p.Machine.Dialer(ConnectTimeout), Logger: log,
 	})

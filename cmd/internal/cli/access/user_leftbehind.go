@@ -71,35 +71,33 @@ func leftBehindText(c *cli.Client, name string, left jetonclient.LeftBehind) str
 	command := func(r jetonclient.Remedy) string {
 		return c.Command(cli.Visible(r.Command), cli.Visible(r.Flags), r.Operands...)
 	}
-	var b strings.Builder
-	isEnrolled := func(l jetonclient.LeftCredential) bool { return l.Kind == "enrolled_token" }
-	list := func(l jetonclient.LeftCredential) {
+	var b, others, enrolled strings.Builder
+	for _, l := range left.Credentials {
+		section := &others
+		if l.Kind == "enrolled_token" {
+			section = &enrolled
+		}
 		line := strings.ReplaceAll(l.Kind, "_", " ") + " " + l.Name
 		if l.Note != "" {
 			line += " (" + l.Note + ")"
 		}
-		fmt.Fprintf(&b, "  %s\n", cli.Visible(line))
+		fmt.Fprintf(section, "  %s\n", cli.Visible(line))
 		if l.Review.Command != "" {
-			fmt.Fprintf(&b, "    review: %s\n", command(l.Review))
+			fmt.Fprintf(section, "    review: %s\n", command(l.Review))
 		}
 		if l.Remedy.Command != "" {
-			fmt.Fprintf(&b, "    %s\n", command(l.Remedy))
-		}
-	}
-	section := func(title string, entries []jetonclient.LeftCredential) {
-		if len(entries) > 0 {
-			b.WriteString(title)
-		}
-		for _, l := range entries {
-			list(l)
+			fmt.Fprintf(section, "    %s\n", command(l.Remedy))
 		}
 	}
 	if name = cli.Visible(person.Plain(name)); len(left.Credentials) == 0 {
 		fmt.Fprintf(&b, "found no credential that %s created or last rotated\n", name)
 	}
-	section(name+" created, changed or last rotated these:\n", slices.DeleteFunc(slices.Clone(left.Credentials), isEnrolled))
-	section(name+" had only the enrollment strings of these tokens. Rotate one if they may control the machine at its address:\n",
-		slices.DeleteFunc(slices.Clone(left.Credentials), func(l jetonclient.LeftCredential) bool { return !isEnrolled(l) }))
+	if others.Len() > 0 {
+		fmt.Fprintf(&b, "%s created, changed or last rotated these:\n%s", name, others.String())
+	}
+	if enrolled.Len() > 0 {
+		fmt.Fprintf(&b, "%s had only the enrollment strings of these tokens. Rotate one if they may control the machine at its address:\n%s", name, enrolled.String())
+	}
 	if slices.ContainsFunc(left.Credentials, func(l jetonclient.LeftCredential) bool { return l.Through != "" }) {
 		b.WriteString("An entry with \"through\" may also be the work of others who use that account or user.\n")
 	}

@@ -5,13 +5,13 @@ import (
 	"io/fs"
 	"net"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"jeton/cmd/internal/cli"
 	"jeton/cmd/internal/forward"
 	"jeton/internal/system/machine"
 )
@@ -65,7 +65,7 @@ func (l callers) Accept() (net.Conn, error) {
 func isOwnHost(host string, local net.Addr, allowed []string) bool {
 	tcp, isTCP := local.(*net.TCPAddr)
 	name := (&url.URL{Host: host}).Hostname()
-	return !isTCP || isLoopback(name) || tcp.IP.Equal(net.ParseIP(name)) ||
+	return !isTCP || cli.IsLoopback(name) || tcp.IP.Equal(net.ParseIP(name)) ||
 		slices.ContainsFunc(allowed, func(other string) bool { return strings.EqualFold(other, name) })
 }
 
@@ -75,9 +75,4 @@ func isFromOtherSite(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site")
 	return site != "" && site != "none" && site != "same-origin" ||
 		slices.ContainsFunc(r.Header["Origin"], func(origin string) bool { return !strings.EqualFold(origin, "http://"+r.Host) })
-}
-
-func isLoopback(host string) bool {
-	address, _ := netip.ParseAddr(host)
-	return address.IsLoopback() || strings.EqualFold(host, "localhost")
 }

@@ -61,10 +61,12 @@ func (x *process) logIn(ctx context.Context, p port, outlast bool) (*grant, erro
 	if token.TokenHeader != "" {
 		g.header, g.value = http.CanonicalHeaderKey(token.TokenHeader), token.Value
 	}
-	if g.target = cmp.Or(p.to, g.recorded); g.target == nil && x.me != nil {
-		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: its owner must list one of your roles, which 'jeton whoami' shows, in a rule with people; if only the url is missing, give its address with --to %[1]s=URL", p.service, x.caller())}
-	} else if g.target == nil {
-		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: ask its owner; if only the url is missing, give its address with --to %[1]s=URL", p.service, x.caller())}
+	if g.target = cmp.Or(p.to, g.recorded); g.target == nil {
+		remedy := "ask its owner"
+		if x.me != nil {
+			remedy = "its owner must list one of your roles, which 'jeton whoami' shows, in a rule with people"
+		}
+		return nil, recordError{fmt.Errorf("the service %s does not exist, has no url, or has no rule for %s: %s; if only the url is missing, give its address with --to %[1]s=URL", p.service, x.caller(), remedy)}
 	}
 	if err := x.checkEncrypted(g.target); err != nil && p.to == nil {
 		return nil, recordError{err}

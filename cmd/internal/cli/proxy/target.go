@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"jeton/cmd/internal/cli"
 )
 
 // parseTarget returns the address of a service, or nil if the text is not one.
@@ -21,7 +23,7 @@ func parseTarget(text string) *url.URL {
 
 // checkEncrypted fails if a token that is sent to this address could be read on its way.
 func (o options) checkEncrypted(u *url.URL) error {
-	if u.Scheme == "https" || isLoopback(u.Hostname()) || o.allowPlainHTTP {
+	if u.Scheme == "https" || cli.IsLoopback(u.Hostname()) || o.allowPlainHTTP {
 		return nil
 	}
 	return fmt.Errorf("%s would get a token without TLS: use https, or give --allow-plain-http if you trust the network", u)

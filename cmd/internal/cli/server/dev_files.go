@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/netip"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -72,9 +71,5 @@ func noteRemoteServices(ctx context.Context, p *cli.Program, c *cli.Client) erro
 
 func isRemote(address string) bool {
 	u, err := url.Parse(address)
-	if err != nil || u.Host == "" {
-		return false
-	}
-	ip, _ := netip.ParseAddr(u.Hostname())
-	return !ip.IsLoopback() && !strings.EqualFold(u.Hostname(), "localhost")
+	return err == nil && u.Host != "" && !cli.IsLoopback(u.Hostname())
 }
