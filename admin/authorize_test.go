@@ -87,6 +87,14 @@ var useCases = []struct {
 		},
 	},
 	{
+		"VerifyNodes", "cluster:admin/jeton/nodes/verify",
+		[]string{"manage", "all"},
+		func(ctx context.Context, s *Service, who security.Identity) error {
+			_, err := s.VerifyNodes(ctx, who)
+			return err
+		},
+	},
+	{
 		"RemoveNode", "cluster:admin/jeton/node/remove",
 		[]string{"manage", "all"},
 		func(ctx context.Context, s *Service, who security.Identity) error {
@@ -195,6 +203,8 @@ var withoutIdentity = map[string]string{
 	"CheckJoinToken":       "the join token is the credential",
 	"AdmitSeededNode":      "the join secret is the credential, and a member vouches for its proof",
 	"CheckSeededNode":      "changes nothing, and is called before AdmitSeededNode",
+	"AuthenticateRepair":   "changes nothing; the key of the damaged member is the credential",
+	"RecordRepair":         "the leader calls it after AuthenticateRepair",
 	"UpdateNode":           "a member reports its own addresses, over mutual TLS",
 	"RetireNode":           "the leader records what it did",
 	"RecordVoting":         "the leader records what it is about to do",

@@ -87,6 +87,12 @@ func (s *Service) setVoting(ctx context.Context, who security.Identity, action, 
 }
 
 func (s *Service) memberNamed(name string) (peer.Member, error) {
+	// During a repair, the name belongs to the new member, although the retired one is still a server.
+	if m, ok := s.state.Current().MemberByName(name); ok {
+		if _, repaired := s.state.Current().Repair(m.ID); repaired {
+			return peer.Member{Node: peer.Node(*m)}, nil
+		}
+	}
 	for _, m := range s.peers.Members() {
 		if m.Name == name || m.ID == name {
 			return m, nil

@@ -9,6 +9,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
+	"jeton/internal/integrity"
 	"jeton/internal/person"
 	"jeton/internal/system/longlock"
 	"jeton/internal/system/unreachable"
@@ -115,12 +116,16 @@ func (s *Service) nodes(ctx context.Context) NodesInfo {
 	var reports map[string]nodeInfo
 	info.Header, reports = s.reports(ctx)
 	settings := nodeSettings{}
+	overview, _ := s.peers.Overview()
 	for _, m := range s.peers.Members() {
 		r, asked := reports[m.ID]
 		n := Node{Member: m, Answers: asked && r.err == nil, NodeStats: r.NodeStats, Index: r.Index, Level: r.Level, Problem: r.problem(m.Name)}
 		if !n.Answers {
 			n.NodeStats = NodeStats{CPUPercent: -1, RAMPercent: -1, HeapPercent: -1}
 			n.Unreachable = unreachable.Explain(m.Name, m.TransportAddress, r.err)
+		}
+		if damage := overview.Members[m.ID].Damage; !n.Answers && damage != "" {
+			n.Unreachable = m.Name + " has not been repaired: " + damage + "; see " + integrity.Runbook
 		}
 		if !n.Answers && state.Replica(m.ID) { // the cluster's health ignores read replicas
 			info.Warnings = append(info.Warnings, n.Unreachable)

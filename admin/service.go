@@ -10,11 +10,12 @@ import (
 	"jeton/admin/internal/memory"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/comparison"
 	"jeton/security"
 	"jeton/security/token"
 )
 
-// Config is what a Service needs; all fields but Reached, Report and TempDir are required.
+// Config is what a Service needs; all fields but Reached, Report, Compare, VerifyFiles and TempDir are required.
 type Config struct {
 	Security *security.Service
 	Peers    Peers
@@ -33,6 +34,9 @@ type Config struct {
 	Reached func() time.Time
 	// Report returns what this node tells the others about itself, beside Stats.
 	Report func() NodeReport
+	// Compare compares the members' states, and VerifyFiles checks this node's files. VerifyNodes needs both.
+	Compare     func(context.Context) ([]comparison.Verdict, error)
+	VerifyFiles func(context.Context) FileReport
 	// TempDir is where a restore buffers a large backup of unknown length; "" is the
 	// system's directory for temporary files.
 	TempDir string
@@ -50,6 +54,8 @@ type Service struct {
 	now          func() time.Time
 	reached      func() time.Time
 	report       func() NodeReport
+	compare      func(context.Context) ([]comparison.Verdict, error)
+	verifyFiles  func(context.Context) FileReport
 	logger       *slog.Logger
 	tempDir      string
 	room         func(wanted int64) int64 // see memory.Room
@@ -65,6 +71,10 @@ func New(c Config) *Service {
 	if c.Report == nil {
 		c.Report = func() NodeReport { return NodeReport{} }
 	}
+	if c.Compare == nil || c.VerifyFiles == nil { // then no member takes part
+		c.Compare = func(context.Context) ([]comparison.Verdict, error) { return nil, nil }
+		c.VerifyFiles = func(context.Context) FileReport { return FileReport{} }
+	}
 	return &Service{
 		security:     c.Security,
 		peers:        c.Peers,
@@ -76,6 +86,8 @@ func New(c Config) *Service {
 		now:          c.Now,
 		reached:      c.Reached,
 		report:       c.Report,
+		compare:      c.Compare,
+		verifyFiles:  c.VerifyFiles,
 		logger:       c.Logger,
 		tempDir:      c.TempDir,
 		room:         memory.Room,
@@ -114,6 +126,7 @@ func (s *Service) Topics() map[string]func(ctx context.Context, body []byte) ([]
 		security.TopicInfo: func(context.Context, []byte) ([]byte, error) {
 			return json.Marshal(nodeInfo{NodeStats: s.stats(), NodeReport: s.report(), Index: s.state.Index(), Level: s.state.Level()})
 		},
+		topicFiles:        func(ctx context.Context, _ []byte) ([]byte, error) { return json.Marshal(s.verifyFiles(ctx)) },
 		topicRoom:         s.answerRoom,
 		topicCertificates: func(context.Context, []byte) ([]byte, error) { return json.Marshal(s.certificates()) },
 	}

@@ -42,7 +42,9 @@ type Cluster struct {
 	timing  Timing
 	log     *slog.Logger
 	raft    *raft.Raft
-	opening sync.WaitGroup // Raft's goroutines start before raft is set, and must wait for it
+	opening sync.WaitGroup            // Raft's goroutines start before raft is set, and must wait for it
+	running atomic.Pointer[raft.Raft] // raft, for code that cannot wait for opening
+	halted  atomic.Pointer[error]     // see halt
 	fsm     *raftstore.FSM
 	wire    wire
 	store   *raftstore.Store
@@ -68,6 +70,7 @@ type Cluster struct {
 	ownRemoval   *ownRemoval
 	leaderReport *leaderReport
 	topics       *topics
+	upkeep       *upkeep
 
 	catchUps *rounds[uint64] // this node's rounds with the leader
 	// leaderTerm is the latest term in which this node was ready to lead; nil before the
@@ -86,7 +89,7 @@ type Cluster struct {
 	surveyed     broadcast                    // an overview was made or has arrived
 	overview     atomic.Pointer[heldOverview] // nil before the first
 
-	busy       struct{ ready, settle, removals, removal, members, addresses, level, leader, election, seeds, move, others, report, disk, stall, copy atomic.Bool }
+	busy       struct{ ready, settle, removals, removal, members, addresses, level, leader, election, seeds, move, others, report, disk, stall, copy, files atomic.Bool }
 	ctx        context.Context // ends when closing
 	cancel     context.CancelFunc
 	background sync.WaitGroup
@@ -137,6 +140,7 @@ func newCluster(cfg Config) *Cluster {
 	c.ownRemoval = &ownRemoval{c: c}
 	c.leaderReport = &leaderReport{c: c}
 	c.topics = &topics{cfg: &c.cfg}
+	c.upkeep = &upkeep{c: c}
 	c.catchUps = &rounds[uint64]{run: c.askIndex, ctx: ctx}
 	return c
 }
@@ -161,7 +165,7 @@ func (c *Cluster) open() error {
 		OtherCluster: c.cfg.OtherCluster,
 		Gone:         c.gone,
 		Disconnected: c.disconnected.notify,
-		Waits:        []string{rpcRevoke, rpcRemove, rpcTransfer, rpcDemote, peer.RPCAdmit},
+		Waits:        []string{rpcRevoke, rpcRemove, rpcTransfer, rpcDemote, peer.RPCAdmit, peer.RPCRepair},
 		Repeatable:   []string{rpcAsk},
 		Logger:       c.log,
 	})
@@ -174,6 +178,7 @@ func (c *Cluster) open() error {
 	if c.store, err = raftstore.Open(c.cfg.Dir, logger); err != nil {
 		return err
 	}
+	c.upkeep.report(c.store.Pruned())
 	c.wire = newTLSWire(c, c.peerLog())
 	return c.run(c.raftConfig(logger))
 }
@@ -190,7 +195,7 @@ func (c *Cluster) run(conf *raft.Config) error {
 	if err != nil {
 		return errors.Join(err, c.wire.transport().Close(), c.store.Close())
 	}
-	members := c.unlessRemoved(map[string]peer.Handler{
+	members := map[string]peer.Handler{
 		rpcPropose:    c.propose,
 		rpcRevoke:     c.revoke,
 		rpcReadIndex:  c.confirmer.readIndex,
@@ -206,11 +211,15 @@ func (c *Cluster) run(conf *raft.Config) error {
 		rpcAsk:        c.topics.answerTopic,
 		peer.RPCAdmit: forwardedJoin(c, c.admission.admitSeeded),
 		rpcInstance:   c.copyGuard.answer,
-	})
+	}
 	newNodes := map[string]peer.Handler{peer.RPCJoin: forwardJoin(c, peer.RPCJoin, c.admission.admit)}
+	if c.cfg.Repairs != nil {
+		members[peer.RPCRepair] = forwardedJoin(c, c.admission.repair)
+		newNodes[peer.RPCRepair] = forwardJoin(c, peer.RPCRepair, c.admission.repair)
+	}
 	proven := formation.AnswerAsMember(c.cfg.Self, c.clusterName)
 	proven[peer.RPCAdmit] = forwardJoin(c, peer.RPCAdmit, c.admission.admitSeeded)
-	c.wire.serve(c.raft, members, newNodes, proven)
+	c.wire.serve(c.raft, c.unlessRemoved(members), newNodes, proven)
 	c.background.Go(c.housekeep)
 	c.background.Go(c.runAutopilot)
 	c.background.Go(c.keepLease)
@@ -220,7 +229,7 @@ func (c *Cluster) run(conf *raft.Config) error {
 }
 
 // Close stops this node's part; it does not take the node out of the cluster. It does not
-// wait for a disk that is stalled.
+// wait for a disk that is stalled, nor for a log that is broken.
 func (c *Cluster) Close() error {
 	c.cancel()
 	closed := make(chan error, 1)
@@ -231,7 +240,7 @@ func (c *Cluster) Close() error {
 			return err
 		case <-time.After(c.timing.Tick):
 		}
-		if c.disk.stalled() > 0 {
+		if c.disk.stalled() > 0 || c.store.Broken() != nil {
 			// A process that waits for its disk may not end, and then the system does not
 			// close its connections.
 			go c.wire.close()

@@ -104,7 +104,7 @@ func (c *Cluster) toLeader(ctx context.Context, term uint64, try func(leader str
 // and a shorter try would propose it again for nothing. The same holds for a new node
 // that replaces a member.
 func (c *Cluster) attempt(how string) time.Duration {
-	if how != rpcRevoke && how != peer.RPCAdmit {
+	if how != rpcRevoke && how != peer.RPCAdmit && how != peer.RPCRepair {
 		return c.timing.Attempt
 	}
 	lease := c.cfg.Registry.Freshness().outstanding()

@@ -12,6 +12,7 @@ import (
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
 	"jeton/cluster/raftstore"
+	"jeton/internal/integrity"
 )
 
 // Machine is the replicated state machine.
@@ -74,7 +75,8 @@ type Registry interface {
 type Handler func(ctx context.Context, body []byte) ([]byte, error)
 
 // Config is what Open needs. All fields are required but Dial, Bootstrap, Secret,
-// Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposed, WrongSecret, Guards, Clock and Pause.
+// Hosts, Cluster, Others, OtherCluster, Moved, Level, Proposed, WrongSecret, Guards, Repairs, Cured,
+// Installing, Clock and Pause.
 type Config struct {
 	Self peer.Node
 	// Moved is called regularly with this node, and returns it with its present
@@ -109,7 +111,8 @@ type Config struct {
 	Logger   *slog.Logger
 	Timing   Timing
 	// Removed is called once, when this node learns that it was removed from the cluster;
-	// Fatal once, when it can no longer follow the log.
+	// Fatal once, when it can no longer follow the log. The error is an *integrity.Damage if
+	// that is the cause. Open returns such an error too.
 	Removed func()
 	Fatal   func(error)
 	// Proposed is called on the leader for each entry that another member has had
@@ -122,6 +125,12 @@ type Config struct {
 	OtherCluster func(peer.OtherCluster)
 	// Guards borrow from this node's lease; nil: there are none.
 	Guards Guards
+	// Repairs lets damaged members rejoin as new ones; nil: they cannot.
+	Repairs Repairs
+	// Cured is called when damaged data was replaced, and nothing was lost.
+	Cured func(*integrity.Damage)
+	// Installing is called before a leader's snapshot up to an index replaces this node's state.
+	Installing func(index uint64)
 	// Clock measures leases; nil is the machine's.
 	Clock func() Reading
 	// Pause is called at the Pause points, where a node that stops for a while could do

@@ -213,18 +213,20 @@ func (t stallTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 // diskCheckKey is what checkDisk writes, beside Raft's term and votes.
 var diskCheckKey = []byte("DiskCheck")
 
-// checkDisk writes to the log's file, to learn whether that is possible.
+// checkDisk writes to the log's file, to learn whether that is possible. The store then also notices whether
+// that file or the newest snapshot was deleted or replaced.
 func (c *Cluster) checkDisk() {
 	c.sleepAbout(diskCheckEvery * c.timing.Heartbeat)
 	if c.ctx.Err() == nil {
 		_ = watchedStable{c.store.Stable, &c.disk}.SetUint64(diskCheckKey, 0) // reportStall logs it
+		_, _ = c.store.Snapshots.List()
 	}
 }
 
 // reportStall logs that the disk is stalled, and that it has recovered.
 func (c *Cluster) reportStall() {
 	undone := c.disk.undone.Load()
-	if undone == nil || c.disk.stalled() == 0 {
+	if undone == nil || c.disk.stalled() == 0 || c.store.Broken() != nil {
 		return
 	}
 	c.leadership.notify()

@@ -43,6 +43,7 @@ func (c *Cluster) housekeep() {
 		case <-c.ctx.Done():
 			return
 		}
+		c.upkeep.stopIfBroken()
 		c.once(&c.busy.ready, c.becomeReady)
 		c.once(&c.busy.election, c.replaceLeader)
 		c.once(&c.busy.settle, c.settle)
@@ -56,6 +57,7 @@ func (c *Cluster) housekeep() {
 		c.once(&c.busy.move, c.announcer.noticeMove)
 		c.once(&c.busy.copy, func() { c.copyGuard.stopIfCopy(c.addresses(c.cfg.Self.ID)...) })
 		c.once(&c.busy.disk, c.checkDisk)
+		c.once(&c.busy.files, c.upkeep.check)
 		c.once(&c.busy.stall, c.reportStall)
 		c.once(&c.busy.others, c.findOthers)
 		c.once(&c.busy.report, c.leaderReport.update)

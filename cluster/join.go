@@ -19,6 +19,7 @@ type admission struct {
 	c           *Cluster
 	connected   sync.Map             // ids that have asked this node a question, by their certificate
 	replicas    sync.Map             // names whose previous holder, a read replica, is being removed
+	damaged     sync.Map             // id of a member → damageReport
 	uncalled    logthrottle.Throttle // for the warning about nodes that cannot be called back
 	unreachable unreachableMembers
 }

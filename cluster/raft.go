@@ -71,10 +71,10 @@ func (c *Cluster) openRaft(transport raftstore.Transport, conf *raft.Config) err
 	c.fsm = raftstore.NewFSM(c.cfg.Machine, c.cfg.Fatal)
 	early := newEarlyTransport(stallTransport{deposedTransport{raftstore.WithoutBoundary(transport), c}, c})
 	voting := votingTransport{&idleTransport{earlyTransport: early, c: c}, c.toRaft}
-	log := earlyLog{watchedLog{&retryLog{LogStore: c.store.Log, c: c}, &c.disk, c.commits.wrote}, early, c}
-	stable := &orderedVotes{StableStore: watchedStable{c.store.Stable, &c.disk}}
+	log := earlyLog{watchedLog{&retryLog{LogStore: haltingLog{c.store.Log, c}, c: c}, &c.disk, c.commits.wrote}, early, c}
+	stable := &orderedVotes{StableStore: insistentTerm{watchedStable{c.store.Stable, &c.disk}, c}}
 	c.opening.Add(1)
-	c.raft, err = c.newRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting)
+	c.raft, err = c.startRaft(func() (*raft.Raft, error) { return c.newRaft(conf, c.fsm, log, stable, c.store.Snapshots, voting) })
 	c.opening.Done()
 	if err != nil {
 		return fmt.Errorf("open Raft: %w", err)
@@ -151,7 +151,10 @@ func (c *Cluster) correct(rpc *raft.RPC) (answered bool) {
 		}
 		rpc.Command = corrected
 	case *raft.InstallSnapshotRequest:
-		return c.skipSnapshot(*rpc, request)
+		if answered = c.skipSnapshot(*rpc, request); !answered && c.cfg.Installing != nil {
+			c.cfg.Installing(request.LastLogIndex)
+		}
+		return answered
 	case *raft.RequestVoteRequest:
 		c.voteAsked.Store(new(time.Now()))
 		changed := *request

@@ -103,6 +103,9 @@ func (m *membership) removeServer(id string) error {
 	if !m.c.inCluster(id) {
 		return nil
 	}
+	if err := m.addSuccessor(id); err != nil {
+		return appendError(err)
+	}
 	if err := await(m.c.ctx, m.c.raft.RemoveServer(raft.ServerID(id), 0, m.c.timing.Attempt)); err != nil {
 		return appendError(err)
 	}

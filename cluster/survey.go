@@ -194,7 +194,7 @@ func (s *survey) overview(state *autopilot.State) peer.Overview {
 		if server.HasVotingRights() && s.c.meantToVote(id) {
 			voters++
 		}
-		health := peer.MemberHealth{Healthy: server.Health.Healthy, Silence: -1, Uncallable: s.isUncallable(id)}
+		health := peer.MemberHealth{Healthy: server.Health.Healthy, Silence: -1, Uncallable: s.isUncallable(id), Damage: s.c.admission.damageOf(id)}
 		if unanswered, known := s.unanswered(id); known {
 			// Rounded up, so that a member that counts as unreachable here does so everywhere.
 			health.Silence = (unanswered + time.Millisecond - 1).Milliseconds()

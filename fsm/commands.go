@@ -94,6 +94,9 @@ var commands = []command{
 	{"forget_instance", FleetLevel, false, func() Command { return new(ForgetInstance) }},
 
 	{"enroll_service_token", EnrollmentLevel, false, func() Command { return new(EnrollServiceToken) }},
+
+	{"compare_states", IntegrityLevel, false, func() Command { return new(CompareStates) }},
+	{"repair_member", IntegrityLevel, true, func() Command { return new(RepairMember) }},
 }
 
 var (

@@ -65,6 +65,7 @@ func (s *State) admit(m *Member, replaces string) Code {
 	case taken && holder.ID == replaces:
 		s.members = remove(s.members, holder.ID)
 		s.replicas = remove(s.replicas, holder.ID)
+		s.repairs = remove(s.repairs, holder.ID)
 	case taken && holder.ID != m.ID:
 		return NameTaken
 	}
@@ -130,6 +131,7 @@ func (s *State) retire(id string) {
 	s.keepNodeName(id)
 	s.members = remove(s.members, id)
 	s.replicas = remove(s.replicas, id)
+	s.repairs = remove(s.repairs, id)
 	s.removed = put(s.removed, new(memberID(id)))
 }
 

@@ -90,6 +90,7 @@ type PutAutopilotSettings struct {
 	MaxTrailingLogs     *int64  `json:"max_trailing_logs,omitempty"`
 	MinQuorum           *int64  `json:"min_quorum,omitempty"`
 	Stabilization       *int64  `json:"server_stabilization_time,omitempty"` // milliseconds
+	Repair              *string `json:"repair,omitempty"`
 	// Settings is the rest of the same request. Either all of it is applied or nothing.
 	Settings *PutSettings `json:"settings,omitempty"`
 }
@@ -109,6 +110,7 @@ func (c *PutAutopilotSettings) apply(next *State) Code {
 	assign(&settings.MaxTrailingLogs, c.MaxTrailingLogs)
 	assign(&settings.MinQuorum, c.MinQuorum)
 	assign(&settings.Stabilization, c.Stabilization)
+	assign(&settings.Repair, c.Repair)
 	if settings == before {
 		return rest
 	}

@@ -259,7 +259,12 @@ func anyUpkeepCommand() *rapid.Generator[Command] {
 		if rapid.Bool().Draw(t, "a vote") {
 			return &SetMemberVoting{ID: anyID.Draw(t, "id"), Voting: rapid.Bool().Draw(t, "voting")}
 		}
+		if rapid.Bool().Draw(t, "about integrity") {
+			repair := &RepairMember{Member: Member{ID: anyID.Draw(t, "id"), Key: "key"}, Replaces: anyID.Draw(t, "damaged"), At: anyTime.Draw(t, "at")}
+			return rapid.SampledFrom([]Command{repair, new(CompareStates)}).Draw(t, "command")
+		}
 		c := &PutAutopilotSettings{
+			Repair:              rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "repair"),
 			CleanupDeadServers:  rapid.Ptr(rapid.SampledFrom([]string{"", "true", "false"}), true).Draw(t, "cleanup"),
 			DeadServerThreshold: rapid.Ptr(anyTime, true).Draw(t, "dead"),
 			LastContact:         rapid.Ptr(anyTime, true).Draw(t, "contact"),

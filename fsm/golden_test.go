@@ -90,7 +90,8 @@ var goldenSnapshots = map[string]func() *snapshot{
 
 	"testdata/snapshot/v1-withdrawals.txt": goldenWithdrawalsSnapshot,
 	"testdata/snapshot/v1-fleet.txt":       goldenFleetSnapshot,
-	"testdata/snapshot/v1-enrollment.txt":  goldenSnapshot,
+	"testdata/snapshot/v1-enrollment.txt":  goldenEnrollmentSnapshot,
+	"testdata/snapshot/v1-integrity.txt":   goldenSnapshot,
 }
 
 // Before the next test, which reads what -update writes here.

@@ -225,6 +225,12 @@ func goldenGivenSnapshotWith(add func(*snapshot)) func() *snapshot {
 
 // goldenSnapshot has a record of every kind, and every field of each.
 func goldenSnapshot() *snapshot {
+	golden := goldenEnrollmentSnapshot()
+	addIntegrity(golden)
+	return golden
+}
+
+func goldenEnrollmentSnapshot() *snapshot {
 	golden := goldenFleetSnapshot()
 	addEnrollment(golden)
 	return golden

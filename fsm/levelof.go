@@ -80,8 +80,9 @@ func levelOfFields(c Command) (level int) {
 		return max(levelIf(c.Issuer != nil || c.Audiences != nil || c.MaxLifetime != nil, 3), levelIf(c.Budget != nil, BudgetLevel))
 	case *PutAutopilotSettings:
 		if c.Settings != nil {
-			return levelOfFields(c.Settings)
+			level = levelOfFields(c.Settings)
 		}
+		return max(level, levelIf(c.Repair != nil, IntegrityLevel))
 	case *StageRestore:
 		for _, r := range c.Records {
 			level = max(level, r.level())

@@ -23,6 +23,7 @@ type Machine struct {
 	memory  *memory
 	waiters []*waiter
 	watches map[string]func(before *State) // by the id of a proposal
+	compare func(Compared)                 // nil before OnCompare
 }
 
 // waiter waits until the state has reached an index.
@@ -96,6 +97,9 @@ func (m *Machine) Apply(index uint64, entries ...[]byte) error {
 	}
 	next.trackOutages(m.Current())
 	next.draft = nil
+	if m.compare != nil && slices.ContainsFunc(proposals, comparesStates) {
+		m.compare(Compared{m.snapshotOf(&next)}) // first, so that whoever waits for the index finds it
+	}
 	m.publish(&next)
 	return nil
 }
@@ -185,7 +189,12 @@ func (m *Machine) Snapshot() io.WriterTo { return m.snapshot() }
 func (m *Machine) snapshot() *snapshot {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return &snapshot{state: m.Current(), outcomes: m.memory.list(), horizon: m.memory.horizon}
+	return m.snapshotOf(m.Current())
+}
+
+// snapshotOf adds the outcomes to the latest state; m.mu is held.
+func (m *Machine) snapshotOf(state *State) *snapshot {
+	return &snapshot{state: state, outcomes: m.memory.list(), horizon: m.memory.horizon}
 }
 
 // Restore replaces the whole state by a snapshot, which may be older than the state it

@@ -225,6 +225,7 @@ type AutopilotSettings struct {
 	MaxTrailingLogs     int64  `json:"max_trailing_logs,omitempty"`                  // entries
 	MinQuorum           int64  `json:"min_quorum,omitempty"`                         // members
 	Stabilization       int64  `json:"server_stabilization_time,omitempty"`          // milliseconds
+	Repair              string `json:"repair,omitempty"`                             // "true", "false" or ""
 }
 
 // CARotation is the state of the latest rotation of the cluster's CA. Its version and

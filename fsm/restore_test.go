@@ -62,6 +62,7 @@ func TestEveryFieldOfAStateIsInItsSnapshot(t *testing.T) {
 		"outages":          func(s *State) { s.outages = Outages{} },
 		"guarded":          func(s *State) { s.guarded = nil },
 		"enrollments":      func(s *State) { s.enrollments = nil },
+		"repairs":          func(s *State) { s.repairs = nil },
 		"budget":           func(s *State) { s.budget = budgetSetting{} },
 		"tokenSettings":    func(s *State) { s.tokenSettings = nil },
 	}

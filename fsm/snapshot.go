@@ -53,6 +53,8 @@ type line struct {
 
 	Enrollment *EnrollmentString `json:"enrollment,omitempty"`
 
+	Repair *Repair `json:"repair,omitempty"`
+
 	Restored *Restored   `json:"restored,omitempty"`
 	Stage    *stageMeta  `json:"stage,omitempty"`
 	Staged   *Restorable `json:"staged,omitempty"` // part of the Stage before it
@@ -73,8 +75,10 @@ type snapshot struct {
 }
 
 // WriteTo implements io.WriterTo.
-func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
-	out, state := newLineWriter(w), s.state
+func (s *snapshot) WriteTo(w io.Writer) (int64, error) { return s.writeLines(newLineWriter(w)) }
+
+func (s *snapshot) writeLines(out *lineWriter) (int64, error) {
+	state := s.state
 	out.text(snapshotHeader)
 	out.line(line{Meta: &meta{Index: state.index, Horizon: s.horizon}})
 	out.line(line{Cluster: state.cluster})
@@ -105,6 +109,7 @@ func (s *snapshot) WriteTo(w io.Writer) (int64, error) {
 	writeAll(out, state.outages.withdrawals, func(r *Withdrawal) line { return line{Withdrawal: r} })
 	writeAll(out, state.guarded, func(r *GuardedService) line { return line{Guarded: r} })
 	writeAll(out, state.enrollments, func(r *EnrollmentString) line { return line{Enrollment: r} })
+	writeAll(out, state.repairs, func(r *Repair) line { return line{Repair: r} })
 	out.line(line{Restored: state.restored})
 	if state.stage != nil {
 		out.line(line{Stage: &state.stage.stageMeta})
@@ -332,6 +337,8 @@ func (l *line) into(s *State, m *memory) error {
 		s.guarded = put(s.guarded, l.Guarded)
 	case l.Enrollment != nil:
 		s.enrollments = put(s.enrollments, l.Enrollment)
+	case l.Repair != nil:
+		s.repairs = put(s.repairs, l.Repair)
 	case l.Restored != nil:
 		s.restored = l.Restored
 	case l.Stage != nil:

@@ -57,6 +57,7 @@ type State struct {
 	level    int       // 0 before it was first raised
 
 	replicas  *tree[*memberID]   // ids of read replicas
+	repairs   *tree[*Repair]     // each belongs to one of members
 	autopilot *AutopilotSettings // nil before the first change
 	rotation  *CARotation        // nil before the first
 	restored  *Restored          // nil before the first restore

@@ -147,6 +147,12 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 	return f(c)
 }
 
+// withdraw makes a damaged node answer nothing from its state.
+func (a *adapter) withdraw() {
+	a.waiting.Store(new("the data of this node is damaged, and it waits for its repair; nothing was changed; use another node"))
+	a.cluster.Store(nil)
+}
+
 // Self implements admin.Peers.
 func (a *adapter) Self() peer.Member {
 	for _, m := range a.Members() {

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
@@ -12,6 +11,7 @@ import (
 	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
@@ -58,6 +58,11 @@ func (n *Node) bootstrap(ctx context.Context, peers net.Listener) error {
 	if err := n.id.setPhase(phaseMember); err != nil {
 		return err
 	}
+	if n.state.Current().Level() >= fsm.IntegrityLevel { // or keepIntegrity would, but `jeton init` stops at once
+		if err := n.addChecksums(); err != nil {
+			return err
+		}
+	}
 	n.log.Info("this node has created the cluster " + n.clusterName())
 	// If an earlier start created the cluster and was killed, a password that this
 	// start made is not in use.
@@ -71,12 +76,11 @@ func (n *Node) bootstrap(ctx context.Context, peers net.Listener) error {
 }
 
 func (n *Node) prepareBootstrap() (bootstrapState, error) {
-	var f bootstrapState
-	data, err := os.ReadFile(n.id.path(bootstrapFile))
+	f, err := integrity.ReadJSON[bootstrapState](n.id.path(bootstrapFile))
+	if integrity.IsDamage(err) {
+		return f, fmt.Errorf("%s is damaged: start with an empty path.data", n.id.path(bootstrapFile))
+	}
 	if err == nil {
-		if err := json.Unmarshal(data, &f); err != nil {
-			return f, fmt.Errorf("%s is damaged: start with an empty path.data", n.id.path(bootstrapFile))
-		}
 		return f, n.certs.load()
 	}
 	if !errors.Is(err, os.ErrNotExist) {
@@ -102,13 +106,10 @@ func (n *Node) prepareBootstrap() (bootstrapState, error) {
 		return f, err
 	}
 	f = bootstrapState{UUID: token.NewSecret().Reveal(), CACertificate: string(ca.Certificate), CAKey: string(ca.Key)}
-	if data, err = json.Marshal(f); err != nil {
-		return f, err
-	}
 	if err := n.certs.keep(issued); err != nil {
 		return f, err
 	}
-	if err := localfile.Write(n.id.path(bootstrapFile), data); err != nil {
+	if err := integrity.WriteJSON(n.id.path(bootstrapFile), f); err != nil {
 		return f, err
 	}
 	return f, n.id.setPhase(phaseBootstrapping)

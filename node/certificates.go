@@ -32,8 +32,9 @@ type certificates struct {
 	log   *slog.Logger
 
 	// The last certificate of current's chain is that of the CA that issued it.
-	current atomic.Pointer[tls.Certificate]
-	trusted atomic.Pointer[trust]
+	current  atomic.Pointer[tls.Certificate]
+	trusted  atomic.Pointer[trust]
+	caughtUp atomic.Bool // the state has been up to date since the start
 
 	mu       sync.Mutex // guards the files and kept
 	kept     *trust     // what the files hold
@@ -137,7 +138,7 @@ func (c *certificates) pool() *x509.CertPool { return c.follow().pool }
 func (c *certificates) follow() *trust {
 	for {
 		known, state := c.trusted.Load(), c.state.Current()
-		if state.CA() == nil || state.CARotation().Version <= known.version {
+		if state.CA() == nil || known.unlabeled && !c.caughtUp.Load() || !known.unlabeled && state.CARotation().Version <= known.version {
 			return known
 		}
 		newer, err := newTrust(state.CARotation().Version, trustedBy(state))
@@ -285,6 +286,7 @@ func (n *Node) keepCertificates() {
 	logged := map[string]string{}
 	for {
 		n.certs.maintain(registry{n.adapter}.Sign)
+		n.watchIdentity()
 		n.checkDates(logged)
 		n.advanceCA(n.ctx)
 		select {

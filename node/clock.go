@@ -22,7 +22,7 @@ func (n *Node) openClock() *clocks.Clock {
 		machine = cluster.SystemClock()
 	}
 	return clocks.New(clocks.Config{
-		Self:    n.id.ID,
+		Self:    n.adapter.self.ID,
 		Wall:    n.opts.Now,
 		Boot:    func() time.Duration { return machine().Boot },
 		Ask:     n.adapter.Ask,

@@ -16,8 +16,28 @@ import (
 // their last reports.
 const lentFile = "lent"
 
+// returnedFile is an empty file that exists while no guard holds a lease. A missing lentFile does not prove that,
+// because a disk can lose a file. Earlier releases know only lentFile.
+const returnedFile = "returned"
+
+// recordLeases records whether guards may hold leases, at a moment when none can get one.
+func (n *Node) recordLeases() {
+	if n.lent.Load() {
+		_ = n.id.drop(returnedFile) // an earlier release may have left it
+		return
+	}
+	if there, _ := exists(n.id.path(returnedFile)); !there {
+		_ = localfile.Write(n.id.path(returnedFile), nil) // without it, the next start only waits
+	}
+	if err := n.id.drop(lentFile); err != nil {
+		n.log.Warn("cannot record that no guard holds a lease, so revocations will wait two seconds after the next start", "error", err)
+	}
+}
+
 func (n *Node) lending() lending.Node {
 	_, err := os.Stat(n.id.path(lentFile))
+	returned, _ := exists(n.id.path(returnedFile))
+	n.lent.Store(!errors.Is(err, fs.ErrNotExist) || n.id.Format >= checkedFormat && !returned)
 	clock := n.opts.Machine.Clock
 	if clock == nil {
 		clock = cluster.SinceBoot
@@ -30,10 +50,11 @@ func (n *Node) lending() lending.Node {
 			}
 			return 0, 0
 		},
-		HasLent: !errors.Is(err, fs.ErrNotExist),
+		HasLent: n.lent.Load(),
 		Record: func(lent bool) error {
 			if lent {
-				return localfile.Write(n.id.path(lentFile), nil)
+				n.lent.Store(true)
+				return errors.Join(n.id.drop(returnedFile), localfile.Write(n.id.path(lentFile), nil)) // which syncs both
 			}
 			n.leasesReturned.Store(true) // see close
 			return nil

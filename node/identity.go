@@ -8,8 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"jeton/cluster/peer"
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
 
@@ -44,13 +46,16 @@ const (
 // and is proven by a certificate. A directory that was wiped becomes another node.
 type identity struct {
 	dir string
+	mu  sync.Mutex // held while the file is written
 
 	Format int    `json:"format"`
 	ID     string `json:"id"`
 	Phase  phase  `json:"phase"`
 }
 
-const identityFormat = 1
+// The formats of a data directory. In checkedFormat, its store may have checksums, which earlier releases would
+// not keep up to date.
+const identityFormat, checkedFormat = 1, 2
 
 // openIdentity reads the directory's identity, or makes one for a fresh directory. The
 // first setPhase writes it, so a start that fails before leaves no id that copies of the
@@ -73,20 +78,31 @@ func readIdentity(dir string) (*identity, error) {
 	if err != nil {
 		return nil, fmt.Errorf("path.data: %w", err)
 	}
-	if err := json.Unmarshal(data, id); err != nil || id.ID == "" {
-		return nil, fmt.Errorf("%s is damaged: restore it, or start with an empty path.data and join again", id.path(identityFile))
-	}
-	if id.Format != identityFormat {
-		return nil, fmt.Errorf("%s is of format %d, and this release reads %d: run a newer release", id.path(identityFile), id.Format, identityFormat)
+	if err := id.decode(data); err != nil {
+		return nil, identityError(err)
 	}
 	return id, nil
+}
+
+func (id *identity) decode(data []byte) error {
+	path := id.path(identityFile)
+	if _, err := integrity.Unseal(data, id); err != nil {
+		return integrity.Damaged(path, err)
+	}
+	if id.Format > checkedFormat {
+		return fmt.Errorf("%s is of format %d, and this release reads up to %d: run a newer release", path, id.Format, checkedFormat)
+	}
+	if id.Format < identityFormat || id.ID == "" || !slices.Contains([]phase{phaseNew, phaseBootstrapping, phaseJoining, phaseMember, phaseRemoved}, id.Phase) {
+		return integrity.Damaged(path, errors.New("its format, id or phase is invalid"))
+	}
+	return nil
 }
 
 func (id *identity) make() (*identity, error) {
 	// A log without an identity must not get a new id: its votes were cast under the
 	// old one.
 	if _, err := os.Stat(id.path(raftDir)); err == nil {
-		return nil, fmt.Errorf("%s has a log but no %s: restore it, or start with an empty path.data and join again", id.dir, identityFile)
+		return nil, identityError(integrity.Damaged(id.dir, errors.New("it has a log but no "+identityFile)))
 	}
 	id.Format, id.ID, id.Phase = identityFormat, peer.NewID(), phaseNew
 	return id, nil
@@ -94,17 +110,37 @@ func (id *identity) make() (*identity, error) {
 
 // setPhase saves the phase.
 func (id *identity) setPhase(p phase) error {
-	next := *id
-	next.Phase = p
-	data, err := json.Marshal(next)
-	if err != nil {
-		return err
-	}
-	if err := localfile.Write(id.path(identityFile), append(data, '\n')); err != nil {
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	if err := id.save(id.Format, p); err != nil {
 		return err
 	}
 	id.Phase = p
 	return nil
+}
+
+// setFormat saves the format, if it is a new one.
+func (id *identity) setFormat(format int) error {
+	id.mu.Lock()
+	defer id.mu.Unlock()
+	if id.Format == format {
+		return nil
+	}
+	if err := id.save(format, id.Phase); err != nil {
+		return err
+	}
+	id.Format = format
+	return nil
+}
+
+func (id *identity) save(format int, p phase) error {
+	return integrity.WriteJSON(id.path(identityFile), &identity{Format: format, ID: id.ID, Phase: p})
+}
+
+// become makes the directory that of a new node, which never bootstraps.
+func (id *identity) become(newID string) error {
+	id.ID = newID
+	return id.setPhase(phaseJoining)
 }
 
 // errRemoved says that the directory's node was removed, and how to join again.
@@ -113,7 +149,7 @@ func (id *identity) errRemoved() error {
 }
 
 // secretNames match files with secrets of the cluster, unfinished writes included.
-var secretNames = []string{keyFile, bootstrapFile, joinFile, passwordFile, raftDir, recoveredDir, keptPrefix + "*", ".*.tmp"}
+var secretNames = []string{keyFile, bootstrapFile, joinFile, passwordFile, repairFile, raftDir, recoveredDir, salvagedDir, keptPrefix + "*", ".*.tmp"}
 
 // erase deletes the cluster's secrets from the directory of a node that was removed. The
 // phase is on disk by then, so the next start finishes an erasure that was interrupted.
@@ -138,8 +174,7 @@ func (id *identity) replace() error {
 	if err := errors.Join(id.erase(), id.drop(certFile), id.drop(caFile), id.drop(caLabelFile), id.drop(ballotFile), id.drop(lentFile)); err != nil {
 		return err
 	}
-	id.ID = peer.NewID()
-	return id.setPhase(phaseJoining)
+	return id.become(peer.NewID())
 }
 
 func (id *identity) path(name string) string { return filepath.Join(id.dir, name) }
@@ -156,8 +191,9 @@ func (id *identity) drop(name string) error {
 // options to bootstrap or to join one have no effect.
 func BelongsToCluster(dir string) bool {
 	data, err := os.ReadFile(filepath.Join(dir, identityFile))
-	var id identity
-	return err == nil && json.Unmarshal(data, &id) == nil && (id.Phase == phaseMember || id.Phase == phaseRemoved)
+	id := identity{dir: dir}
+	repairing, _ := exists(id.path(repairFile))
+	return repairing || err == nil && json.Unmarshal(data, &id) == nil && (id.Phase == phaseMember || id.Phase == phaseRemoved)
 }
 
 // CheckBootstrap returns why a new cluster cannot be created in the data directory, or nil.

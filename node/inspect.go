@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"jeton/cluster/peer"
-	"jeton/cluster/raftstore"
 	"jeton/fsm"
+	"jeton/internal/integrity"
 )
 
 // Survivor is what the disk of a stopped member holds. It helps an operator who has lost
@@ -28,6 +28,10 @@ type Survivor struct {
 	LastChange   *time.Time       `json:"last_change,omitempty"` // by the clock of the leader at that time
 	Level        int              `json:"level"`
 	Members      []SurvivorMember `json:"members"`
+	// Damage is "" for intact data. Otherwise the other fields describe only the part that can be trusted, and
+	// HadIndex is the last index that the log is known to have had.
+	Damage   string `json:"damage,omitempty"`
+	HadIndex uint64 `json:"had_index,omitempty"`
 
 	state *fsm.State
 }
@@ -51,12 +55,12 @@ func Inspect(dir string, log *slog.Logger) (Survivor, error) {
 	if r, err := readRecovery(id); err != nil || r != nil {
 		return Survivor{}, errors.Join(err, errRecoveryInterrupted(id))
 	}
-	disk, err := raftstore.OpenStopped(id.path(raftDir), log)
+	disk, err := openSurvivor(id, log)
 	if err != nil {
 		return Survivor{}, err
 	}
 	s, err := inspect(id, disk)
-	return s, errors.Join(err, disk.Close())
+	return s, errors.Join(err, disk.close())
 }
 
 // survivorIdentity reads the identity of a member's data directory. Any other directory is
@@ -72,6 +76,9 @@ func survivorIdentity(dir string) (*identity, error) {
 		return nil, fmt.Errorf("%s is not the data directory of a member: users other than root can write to it; check path.data", dir)
 	}
 	id, err := readIdentity(dir)
+	if integrity.IsDamage(err) {
+		id, err = identityOfCertificate(dir, err)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -85,17 +92,33 @@ func survivorIdentity(dir string) (*identity, error) {
 	}
 }
 
+// identityOfCertificate stands in for an identityFile that is damaged. A node that was removed has no log, and a
+// recovery checks that the state has the id.
+func identityOfCertificate(dir string, damage error) (*identity, error) {
+	id := &identity{dir: dir, Format: checkedFormat, Phase: phaseMember}
+	text, _ := os.ReadFile(id.path(certFile)) // nothing is no certificate
+	certificate, err := peer.ParseCertificate(text)
+	if err != nil {
+		return nil, damage
+	}
+	id.ID = certificate.Subject.CommonName
+	return id, nil
+}
+
 func errRecoveryInterrupted(id *identity) error {
 	return fmt.Errorf("a recovery of %s was interrupted: run `jeton node recover --confirm` again to resume it", id.dir)
 }
 
-func inspect(id *identity, held *raftstore.Store) (Survivor, error) {
+func inspect(id *identity, held *survivorDisk) (Survivor, error) {
 	m := fsm.New()
 	disk, err := held.Read(m)
 	if err != nil {
 		return Survivor{}, fmt.Errorf("read %s: %w", id.path(raftDir), err)
 	}
 	state := m.Current()
+	if state.Cluster() == nil && held.damage != nil {
+		return Survivor{}, fmt.Errorf("%w; nothing before the damage can be recovered: use another node's disk, or restore a backup; see %s", held.damage, integrity.Runbook)
+	}
 	if state.Cluster() == nil {
 		return Survivor{}, fmt.Errorf("%s has no data of a cluster yet, so there is nothing to recover: this node had not finished joining", id.path(raftDir))
 	}
@@ -109,6 +132,9 @@ func inspect(id *identity, held *raftstore.Store) (Survivor, error) {
 		CertainIndex:  disk.SnapshotIndex,
 		Level:         state.Level(),
 		state:         state,
+	}
+	if held.damage != nil {
+		s.Damage, s.HadIndex = held.damage.Error(), max(held.reached, s.LastIndex)
 	}
 	if !disk.LastAppended.IsZero() {
 		at := disk.LastAppended.UTC()

@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +13,7 @@ import (
 
 	"jeton/cluster/formation"
 	"jeton/cluster/peer"
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
 
@@ -218,12 +218,9 @@ func (n *Node) hasBallot() bool {
 }
 
 func (n *Node) readBallot() (ballot formation.Ballot, err error) {
-	data, err := os.ReadFile(n.id.path(ballotFile))
+	ballot, err = integrity.ReadJSON[formation.Ballot](n.id.path(ballotFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return ballot, nil
-	}
-	if err == nil {
-		err = json.Unmarshal(data, &ballot)
 	}
 	if err != nil {
 		return ballot, fmt.Errorf("%s cannot be read (%w): restore it, or start with an empty path.data", n.id.path(ballotFile), err)
@@ -232,11 +229,7 @@ func (n *Node) readBallot() (ballot formation.Ballot, err error) {
 }
 
 func (n *Node) keepBallot(b formation.Ballot) error {
-	data, err := json.Marshal(b)
-	if err != nil {
-		return err
-	}
-	return localfile.Write(n.id.path(ballotFile), data)
+	return integrity.WriteJSON(n.id.path(ballotFile), b)
 }
 
 // LocalOnlyAddresses are the addresses in a join token that no other machine can connect to.

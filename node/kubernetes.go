@@ -137,7 +137,7 @@ func (p *pod) removeSurplus(ctx context.Context) error {
 // or when ctx ends. The node serves meanwhile. It waits only in a StatefulSet, whose controller
 // may delete a pod for an update while another one is down.
 func (n *Node) WaitUntilDispensable(ctx context.Context) {
-	if n.pod == nil {
+	if n = n.live(); n.pod == nil || n.replaced.Load() {
 		return
 	}
 	var logged time.Time

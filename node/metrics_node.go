@@ -29,6 +29,7 @@ type reading struct {
 	holders     []prometheus.Metric
 	unprotected unprotectedServices
 	guards      lending.Status
+	integrity   integrityReading
 	// Requests that were refused because too many secrets were waiting to be hashed.
 	shedSource, shedNode uint64
 	// open: this node is part of a cluster. Otherwise the fields below are not set.
@@ -91,6 +92,7 @@ func (n *Node) reading() reading {
 	r.backups = n.backups.read()
 	r.clients = n.client.Stats()
 	r.clockOffset = n.clock.Offset()
+	r.integrity = n.integrityReading()
 	r.sawOther = n.seesOtherCluster()
 	return r
 }
@@ -149,7 +151,7 @@ func nodeNumbers() []nodeNumber {
 	const oldValues, oldValuesHelp = "jeton_service_token_old_values_expiring", "Old values of rotated tokens that are still in use and expire within this time. They are counted once a minute."
 	const unprotected, unprotectedHelp = "jeton_services_unprotected", "Services that need no credential, because they are only observed or all paths are public. They are counted once a minute."
 	const mode, modeHelp = "jeton_consistency_mode", "1 for the value of the setting auth.consistency, 0 for the others."
-	return []nodeNumber{
+	return append([]nodeNumber{
 		{name: "jeton_state_index", help: "Log index of the last command that this node has applied.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.index) }},
 		{name: "jeton_feature_level", help: "The cluster's feature level, which every member's release supports.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.level) }},
 		{name: mode, help: modeHelp, label: "mode", value: clustersettings.Lease, kind: gauge, always: true, of: inMode(clustersettings.Lease)},
@@ -206,7 +208,7 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_guards", help: "Guards that have a session at this node.", kind: gauge, of: func(r reading) float64 { return float64(len(r.guards.Sessions)) }},
 		{name: "jeton_guard_leases", help: "Guards that hold a lease from this node. The others ask about every request.", kind: gauge, of: reading.guardLeases},
 		{name: "jeton_guard_delays_total", help: "Recalls that a guard of this node confirmed after 500 ms or more, or never. Revocations wait for recalls.", kind: counter, of: func(r reading) float64 { return float64(r.guards.Delays) }},
-	}
+	}, integrityNumbers()...)
 }
 
 func inMode(mode string) func(reading) float64 {

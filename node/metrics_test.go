@@ -41,13 +41,14 @@ func measured() *metrics {
 		return reading{
 			index:      101,
 			shedSource: 113, shedNode: 110,
-			backups:  backupStats{interval: 114 * time.Second, last: time.UnixMilli(115500), failures: 116, size: 117, took: 1180 * time.Millisecond},
-			clients:  clientport.Stats{Connections: 119, Requests: 120, EvictedConnections: 121, EvictedRequests: 122},
-			expiring: expiringTokens{day: 131, week: 132, month: 133, oldValues: struct{ day, week, month int }{141, 142, 143}},
-			holders:  []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
-			settings: clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
-			guards:   lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
-			open:     true,
+			backups:   backupStats{interval: 114 * time.Second, last: time.UnixMilli(115500), failures: 116, size: 117, took: 1180 * time.Millisecond},
+			clients:   clientport.Stats{Connections: 119, Requests: 120, EvictedConnections: 121, EvictedRequests: 122},
+			expiring:  expiringTokens{day: 131, week: 132, month: 133, oldValues: struct{ day, week, month int }{141, 142, 143}},
+			holders:   []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
+			settings:  clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
+			guards:    lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
+			integrity: integrityReading{damaged: true, repairedAt: 161500},
+			open:      true,
 			stats: cluster.Stats{
 				Leads: true, Term: 102, Lease: 1030 * time.Millisecond,
 				Rounds: 104, RoundsFailed: 105, RoundSeconds: 10.6,
@@ -57,7 +58,7 @@ func measured() *metrics {
 			members:       []peer.Member{{Voter: true}, {Voter: true, Leader: true}, {}},
 			replicas:      115,
 			leaderReports: true,
-			overview:      peer.Overview{FailureTolerance: 116, Members: map[string]peer.MemberHealth{"a": {Silence: -1}, "b": {}}},
+			overview:      peer.Overview{FailureTolerance: 116, Members: map[string]peer.MemberHealth{"a": {Silence: -1, Damage: "its log is empty"}, "b": {}}},
 		}
 	}), newCertCollector(func() certReading {
 		return certReading{

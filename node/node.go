@@ -7,7 +7,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,6 +27,7 @@ import (
 	"jeton/fsm"
 	"jeton/httpapi"
 	"jeton/internal/clocks"
+	"jeton/internal/comparison"
 	"jeton/internal/oidc"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
@@ -104,35 +104,31 @@ type Node struct {
 	contacts contacts // with other clusters
 	rejoined bool     // it was a member before this start
 
+	supervisor *supervisor
+	replaced   atomic.Bool // this run has found damage, and another takes its place
+	repair     *repair     // nil unless this run repairs the node
+	comparer   *comparison.Comparer
+	findings   findings
+
+	lent           atomic.Bool // guards may hold leases from this node
 	leasesReturned atomic.Bool // no guard holds a lease, and none will get one
 
 	ctx        context.Context // canceled when the node stops
 	cancel     context.CancelFunc
 	background sync.WaitGroup
 
-	done chan struct{} // closed when the node stops by itself
+	done chan struct{} // closed when this run stops by itself
 	once sync.Once
 	err  error // set before done is closed
-}
-
-// Start starts a node. It returns once the node listens and Raft runs; the node may
-// not know a leader yet. A new node has also created or joined its cluster by then.
-// ctx bounds only the start.
-func Start(ctx context.Context, o Options) (*Node, error) {
-	n := &Node{opts: o, log: withRequestIDs(o.Logger), state: fsm.NewOfLevel(cmp.Or(o.Level, fsm.Level)), done: make(chan struct{})}
-	n.backups = &backups{n: n}
-	n.ctx, n.cancel = context.WithCancel(context.Background())
-	if err := n.start(ctx); err != nil {
-		_ = n.close(ctx)
-		return nil, err
-	}
-	return n, nil
 }
 
 func (n *Node) start(ctx context.Context) error {
 	s := n.opts.Settings
 	var err error
 	if n.id, err = openIdentity(s.PathData); err != nil {
+		return err
+	}
+	if n.repair, err = readRepair(n.id); err != nil {
 		return err
 	}
 	if n.pod, err = n.openPod(); err != nil {
@@ -164,7 +160,7 @@ func (n *Node) start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	clients, err := n.listen("http", s.HTTPBind())
+	clients, err := n.listenForClients()
 	if err != nil {
 		return errors.Join(err, peers.Close())
 	}
@@ -177,11 +173,15 @@ func (n *Node) start(ctx context.Context) error {
 		n.opts.Now = time.Now
 	}
 	n.certs = &certificates{id: n.id, hosts: hostsOf(n.opts.Settings), state: n.state, log: n.log}
+	id := n.id.ID
+	if n.repair != nil {
+		id = n.repair.ID
+	}
 	n.adapter = &adapter{
 		state: n.state,
 		certs: n.certs,
 		self: peer.Node{
-			ID:               n.id.ID,
+			ID:               id,
 			Name:             s.NodeName,
 			TransportAddress: publishAddress(s.TransportPublish(), s.TransportPublishPort, peers),
 			HTTPAddress:      published,
@@ -189,11 +189,14 @@ func (n *Node) start(ctx context.Context) error {
 		opened:  make(chan struct{}),
 		closing: n.ctx.Done(),
 	}
-	n.clock = n.openClock()
+	if n.repair != nil {
+		n.adapter.withdraw()
+	}
+	n.clock, n.comparer = n.openClock(), n.newComparer()
 	n.certs.now = n.clock.Now
 	n.log.Info("other nodes and clients connect to this node at its published addresses",
 		"transport", n.adapter.self.TransportAddress, "http", published, "not_published", settings.OtherAddresses(s.TransportPublish(), s.HTTPPublish()))
-	if n.audit, err = openAudit(n.opts, n.id.ID, n.log); err != nil {
+	if n.audit, err = openAudit(n.opts, id, n.log); err != nil {
 		return errors.Join(err, peers.Close())
 	}
 	if err := n.openServices(); err != nil {
@@ -228,6 +231,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	n.background.Go(func() { n.clock.Run(n.ctx) })
 	n.background.Go(n.keepCertificates)
+	n.background.Go(n.keepIntegrity)
 	n.background.Go(n.keepTokens)
 	n.background.Go(func() { n.security.KeepOutages(n.ctx) })
 	n.background.Go(func() { n.security.KeepFleet(n.ctx, n.Leads) })
@@ -297,6 +301,8 @@ func (n *Node) openServices() error {
 		Now:             n.clock.Now,
 		Reached:         n.clock.Reached,
 		Report:          n.report,
+		Compare:         n.comparer.Compare,
+		VerifyFiles:     n.verifyFiles,
 		Logger:          n.log,
 	})
 	return nil
@@ -308,7 +314,7 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 	if err := localfile.MkdirPrivate(dir); err != nil {
 		return err
 	}
-	topics := map[string]cluster.Handler{clocks.Topic: n.clock.Answer}
+	topics := map[string]cluster.Handler{clocks.Topic: n.clock.Answer, comparison.Topic: n.comparer.Answer}
 	for topic, h := range n.security.Topics() {
 		topics[topic] = h
 	}
@@ -344,13 +350,17 @@ func (n *Node) open(peers net.Listener, bootstrap bool) error {
 		Guards:      n.security.Lender(),
 		Pause:       pause,
 		Removed:     n.wasRemoved,
-		Fatal:       n.stopped,
+		Fatal:       func(err error) { n.stopped(asLostData(err)) },
+		Repairs:     repairs{n.adapter},
+		Cured:       n.cured,
+		Installing:  n.comparer.Installing,
 
 		OtherCluster: n.metOtherCluster,
 	})
 	if err != nil {
 		return err
 	}
+	n.recordLeases()
 	n.adapter.cluster.Store(n.cluster)
 	close(n.adapter.opened)
 	return nil
@@ -375,37 +385,47 @@ func (n *Node) stopped(err error) {
 	})
 }
 
+// outcome reports whether this run has stopped by itself, and why.
+func (n *Node) outcome() (stopped bool, err error) {
+	select {
+	case <-n.done:
+		return true, n.err
+	default:
+		return false, nil
+	}
+}
+
 // Name is the node's name.
 func (n *Node) Name() string { return n.adapter.self.Name }
 
-// ID is the node's id.
-func (n *Node) ID() string { return n.id.ID }
+// ID is the node's id. It changes when the node repairs itself.
+func (n *Node) ID() string { return n.live().adapter.self.ID }
 
 // URL is where clients reach the node.
 func (n *Node) URL() string { return n.url }
 
 // TransportAddress is where other nodes reach it: host:port.
-func (n *Node) TransportAddress() string { return n.adapter.own().TransportAddress }
+func (n *Node) TransportAddress() string { return n.live().adapter.own().TransportAddress }
 
 // Leads reports whether this node is the leader as far as it knows.
-func (n *Node) Leads() bool { return n.cluster.Leads() }
+func (n *Node) Leads() bool { return n.live().cluster.Leads() }
 
 // Fingerprint is a digest of the node's state and the log index of that state. Nodes at
 // the same index have the same digest.
-func (n *Node) Fingerprint() (index uint64, digest string) { return n.state.Fingerprint() }
+func (n *Node) Fingerprint() (index uint64, digest string) { return n.live().state.Fingerprint() }
 
 // Ready returns nil if the node is a member, has caught up and has just confirmed
 // that with a leader; otherwise the error says what is missing.
-func (n *Node) Ready(ctx context.Context) error { return n.security.CatchUp(ctx) }
+func (n *Node) Ready(ctx context.Context) error { return n.live().security.CatchUp(ctx) }
 
 // Cluster is the name and the UUID of the node's cluster as text for messages; "" while
 // the node does not know them.
-func (n *Node) Cluster() string { return n.clusterName() }
+func (n *Node) Cluster() string { return n.live().clusterName() }
 
 // Members are the names of the cluster's members.
 func (n *Node) Members() []string {
 	var names []string
-	for _, m := range n.adapter.Members() {
+	for _, m := range n.live().adapter.Members() {
 		names = append(names, m.Name)
 	}
 	slices.Sort(names)
@@ -415,7 +435,7 @@ func (n *Node) Members() []string {
 // Voters returns the numbers of voters and of members in Raft's configuration, as
 // this node knows it.
 func (n *Node) Voters() (voters, members int) {
-	for _, m := range n.cluster.Members() {
+	for _, m := range n.live().cluster.Members() {
 		members++
 		if m.Voter {
 			voters++
@@ -425,25 +445,27 @@ func (n *Node) Voters() (voters, members int) {
 }
 
 // Green reports whether the cluster's health is green, as this node sees it.
-func (n *Node) Green(ctx context.Context) bool { return n.admin.LocalHealth(ctx).Status == "green" }
+func (n *Node) Green(ctx context.Context) bool {
+	return n.live().admin.LocalHealth(ctx).Status == "green"
+}
 
 // CreateJoinToken creates a token with which another node can join.
 func (n *Node) CreateJoinToken(ctx context.Context) (string, error) {
-	t, err := n.admin.CreateLocalJoinToken(ctx)
+	t, err := n.live().admin.CreateLocalJoinToken(ctx)
 	return t.Value, err
 }
 
 // CACertificate is the PEM of the cluster's CA.
-func (n *Node) CACertificate() ([]byte, error) { return n.certs.caPEM() }
+func (n *Node) CACertificate() ([]byte, error) { return n.live().certs.caPEM() }
 
-// Done is closed when the node stops by itself: because it left, was removed, or can
-// no longer apply the log. Stop must still be called.
-func (n *Node) Done() <-chan struct{} { return n.done }
+// Done is closed when the node stops by itself: because it left, was removed, can
+// no longer apply the log, or has damage that it cannot repair. Stop must still be called.
+func (n *Node) Done() <-chan struct{} { return n.supervisor.done }
 
 // Err waits for Done and returns why the node stopped; nil if it left.
 func (n *Node) Err() error {
-	<-n.done
-	return n.err
+	<-n.supervisor.done
+	return n.supervisor.err
 }
 
 // Stop stops the node: it reports that it is not ready, recalls the leases of guards, transfers
@@ -452,7 +474,9 @@ func (n *Node) Err() error {
 //
 // Leadership is transferred while clients are still served: pending writes finish with
 // the next leader, and the other nodes do not wait for this node's slow clients.
-func (n *Node) Stop(ctx context.Context) error {
+func (n *Node) Stop(ctx context.Context) error { return n.supervisor.stop(ctx) }
+
+func (n *Node) stop(ctx context.Context) error {
 	if n.client != nil {
 		n.client.Announce()
 	}
@@ -478,11 +502,12 @@ func (n *Node) close(ctx context.Context) error {
 		n.recordCalls(ctx, time.Second) // those that were served during the stop
 		// Only now does the audit log have the guards' last reports. The next process cannot have started yet.
 		if n.leasesReturned.Load() {
-			if err := n.id.drop(lentFile); err != nil {
-				n.log.Warn("cannot record that no guard holds a lease, so revocations will wait two seconds after the next start", "error", err)
-			}
+			n.lent.Store(false)
+			n.recordLeases()
 		}
-		errs = append(errs, n.cluster.Close())
+		if !n.replaced.Load() { // abandon has closed it
+			errs = append(errs, n.cluster.Close())
+		}
 	}
 	n.background.Wait()
 	if n.files != nil {

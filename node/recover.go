@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -17,6 +16,7 @@ import (
 	"jeton/cluster/raftstore"
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 	"jeton/security/token"
 )
@@ -116,15 +116,14 @@ func (o RecoverOptions) resume(id *identity, r *recovery) error {
 }
 
 func readRecovery(id *identity) (*recovery, error) {
-	data, err := os.ReadFile(id.path(recoveryFile))
+	r, err := integrity.ReadJSON[*recovery](id.path(recoveryFile))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
 	}
-	if err != nil {
+	if err != nil && !integrity.IsDamage(err) {
 		return nil, err
 	}
-	r := new(recovery)
-	if err := json.Unmarshal(data, r); err != nil || r.UUID == "" || r.Member.ID == "" || r.Kept == "" {
+	if r == nil || r.UUID == "" || r.Member.ID == "" || r.Kept == "" {
 		return nil, fmt.Errorf("%s is damaged: if %s exists, delete the damaged file and recover again", id.path(recoveryFile), id.path(raftLog))
 	}
 	return r, nil
@@ -133,11 +132,11 @@ func readRecovery(id *identity) (*recovery, error) {
 // decide waits for the leases and then saves the plan. It holds the disk, so that no node
 // can start meanwhile.
 func (o RecoverOptions) decide(ctx context.Context, id *identity) (*recovery, error) {
-	disk, err := raftstore.OpenStopped(id.path(raftDir), o.Logger)
+	disk, err := openSurvivor(id, o.Logger)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = disk.Close() }()
+	defer func() { _ = disk.close() }()
 	s, err := inspect(id, disk)
 	if err != nil {
 		return nil, err
@@ -154,11 +153,7 @@ func (o RecoverOptions) decide(ctx context.Context, id *identity) (*recovery, er
 		return nil, fmt.Errorf("interrupted before anything was changed: %w", err)
 	}
 	r.Stopped = time.Now().UnixMilli()
-	data, err := json.Marshal(r)
-	if err != nil {
-		return nil, err
-	}
-	return r, localfile.Write(id.path(recoveryFile), append(data, '\n'))
+	return r, integrity.WriteJSON(id.path(recoveryFile), r)
 }
 
 // plan chooses the new cluster's UUID, member and settings.
@@ -185,16 +180,16 @@ func (o RecoverOptions) build(id *identity, r *recovery) error {
 	if kept, err := exists(id.path(r.Kept)); err != nil || kept {
 		return err // keep has run, so the new log is complete
 	}
-	disk, err := raftstore.OpenStopped(id.path(raftDir), o.Logger)
+	disk, err := openSurvivor(id, o.Logger)
 	if err != nil {
 		return err
 	}
-	defer func() { _ = disk.Close() }()
+	defer func() { _ = disk.close() }()
 	s, err := inspect(id, disk)
 	if err != nil {
 		return err
 	}
-	if err := raftstore.Copy(id.path(raftDir), id.path(recoveredDir)); err != nil {
+	if err := raftstore.Copy(disk.dir, id.path(recoveredDir)); err != nil {
 		return err
 	}
 	retired := []string{id.ID}
@@ -223,7 +218,7 @@ func (o RecoverOptions) keep(id *identity, r *recovery) error {
 		if err == nil {
 			err = localfile.Write(id.path(raftDir+"/"+name), data)
 		}
-		if err != nil {
+		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a damaged directory may lack it
 			return err
 		}
 	}
@@ -275,6 +270,9 @@ func (o RecoverOptions) finish(id *identity, r *recovery) error {
 	if err := id.setPhase(phaseMember); err != nil {
 		return err
 	}
+	if err := errors.Join(id.drop(repairFile), localfile.SyncDir(id.dir)); err != nil {
+		return err
+	}
 	if err := id.drop(recoveryFile); err != nil {
 		return err
 	}
@@ -285,17 +283,17 @@ func (o RecoverOptions) finish(id *identity, r *recovery) error {
 // cluster had another UUID, this node is its only member, and the log is empty. A node
 // writes log entries as soon as it starts. Otherwise it returns nil.
 func (o RecoverOptions) recoveredBefore(id *identity) (*Recovered, error) {
-	disk, err := raftstore.OpenStopped(id.path(raftDir), o.Logger)
+	disk, err := openSurvivor(id, o.Logger)
 	if err != nil {
 		return nil, err
 	}
 	s, err := inspect(id, disk)
 	empty, emptyErr := disk.Empty()
-	if err := errors.Join(err, emptyErr, disk.Close()); err != nil {
+	if err := errors.Join(err, emptyErr, disk.close()); err != nil {
 		return nil, err
 	}
 	alone := len(s.Members) == 1 && s.Members[0].ID == id.ID
-	if !empty || !alone || len(s.PreviousUUIDs) == 0 {
+	if !empty || !alone || s.Damage != "" || len(s.PreviousUUIDs) == 0 {
 		return nil, nil
 	}
 	return recoveredOf(id, s)

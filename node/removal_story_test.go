@@ -139,9 +139,9 @@ func TestAnInterruptedErasureIsFinishedByTheNextStart(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		c := withFirstPassword(t)
 		gone := c.Nodes[0]
-		secrets := secretsOf(t, c, gone)
+		secrets, id := secretsOf(t, c, gone), gone.ID()
 		gone.Stop()
-		identity := strings.Replace(onDisk(t, gone, "node.json"), `"member"`, `"removed"`, 1)
+		identity := fmt.Sprintf(`{"format":2,"id":%q,"phase":"removed"}`, id)
 		if err := os.WriteFile(filepath.Join(story.DataDir(gone), "node.json"), []byte(identity), 0o600); err != nil {
 			t.Fatal(err)
 		}

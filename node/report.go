@@ -9,8 +9,8 @@ import (
 
 // report is what this node tells the others about itself.
 func (n *Node) report() admin.NodeReport {
-	r := admin.NodeReport{ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree()}
-	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn()}
+	r := admin.NodeReport{ClockOffset: n.clock.Offset(), Settings: n.opts.Settings.MustAgree(), Integrity: n.integrityProblem()}
+	warnings := []string{n.clock.Hold(n.Name()), n.bootstrapLeftOn(), n.repairWarning()}
 	// A node that bootstraps again is alone. A larger cluster stays green, so that an
 	// unauthenticated client cannot hold up a rolling restart.
 	if len(n.adapter.Members()) == 1 {
@@ -40,6 +40,7 @@ func (n *Node) warnOfDifferences() {
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
+	n.certs.caughtUp.Store(true)
 	if warning := n.bootstrapLeftOn(); warning != "" {
 		n.log.Warn(warning)
 	}

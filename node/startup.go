@@ -26,6 +26,9 @@ func (n *Node) startup() (startup, error) {
 	if r, err := readRecovery(n.id); err != nil || r != nil {
 		return startup{}, errors.Join(err, errRecoveryInterrupted(n.id))
 	}
+	if n.repair != nil && n.id.Phase != phaseRemoved {
+		return startup{"is damaged, and rejoins " + n.clusterOnDisk() + " as a new member", n.rejoinRepaired}, nil
+	}
 	switch n.id.Phase {
 	case phaseMember:
 		return startup{"continues as a member of " + n.clusterOnDisk(), n.rejoin}, nil
@@ -109,13 +112,15 @@ func (n *Node) dataDir() string {
 
 // rejoin starts a node that is a member already.
 func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
+	if err := n.loadIdentity(); err != nil {
+		return err
+	}
 	// Without its log the node could vote twice in a term and would forget entries that
 	// it has acknowledged. A volume that is not mounted looks like this.
-	if _, err := os.Stat(n.id.path(raftLog)); err != nil {
-		return fmt.Errorf("this node is a member of a cluster, and its log is missing (%w): mount or restore %s, or remove the node with `jeton node remove` and start it again with an empty path.data to join again (by a join token, or by discovery.seed_hosts and the join secret)", err, n.id.path(raftDir))
-	}
-	if err := n.certs.load(); err != nil {
+	if there, err := exists(n.id.path(raftLog)); err != nil {
 		return err
+	} else if !there {
+		return &lostData{Damage: errMissingLog(n.id)}
 	}
 	// The start that made this node a member may have been killed before it deleted these.
 	if err := errors.Join(n.id.drop(bootstrapFile), n.id.drop(joinFile), n.id.drop(ballotFile)); err != nil {
@@ -123,7 +128,7 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	}
 	n.rejoined = true
 	if err := n.open(peers, false); err != nil {
-		return err
+		return asLostData(err)
 	}
 	n.warnSingleNode()
 	return nil

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
 
@@ -24,6 +24,8 @@ type trust struct {
 	pem     []byte
 	certs   []*x509.Certificate // the CA that signs is the first
 	pool    *x509.CertPool
+	// unlabeled is set if the version is lost. No state is known to be newer until the node has caught up.
+	unlabeled bool
 }
 
 func newTrust(version uint64, data []byte) (*trust, error) {
@@ -75,25 +77,22 @@ type trustLabel struct {
 	Version uint64 `json:"version"`
 }
 
-// readTrust reads what writeTrust wrote. Without a label the version is 0, which is older
+// readTrust reads what writeTrust wrote. Without an intact label the version is 0, which is older
 // than that of any rotation.
 func readTrust(id *identity) (*trust, error) {
 	data, err := os.ReadFile(id.path(caFile))
 	if err != nil {
 		return nil, fmt.Errorf("the cluster's CA certificate: %w", err)
 	}
-	var label trustLabel
-	text, err := os.ReadFile(id.path(caLabelFile))
-	if err == nil {
-		err = json.Unmarshal(text, &label)
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("%s cannot be read (%w): delete it; the node then uses %s alone", id.path(caLabelFile), err, caFile)
+	label, labelErr := integrity.ReadJSON[trustLabel](id.path(caLabelFile))
+	if labelErr != nil && !errors.Is(labelErr, fs.ErrNotExist) && !integrity.IsDamage(labelErr) {
+		return nil, labelErr
 	}
 	t, err := newTrust(label.Version, data)
 	if err != nil {
 		return nil, fmt.Errorf("the cluster's CA certificate: %s: %w", id.path(caFile), err)
 	}
+	t.unlabeled = labelErr != nil
 	return t, nil
 }
 
@@ -103,11 +102,7 @@ func writeTrust(id *identity, t *trust) error {
 	if err := localfile.Write(id.path(caFile), t.pem); err != nil {
 		return err
 	}
-	data, err := json.Marshal(trustLabel{t.version})
-	if err != nil {
-		return err
-	}
-	return localfile.Write(id.path(caLabelFile), append(data, '\n'))
+	return integrity.WriteJSON(id.path(caLabelFile), trustLabel{t.version})
 }
 
 // signed reports whether the CA that signs now has issued the pair.

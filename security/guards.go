@@ -36,6 +36,10 @@ type Guards interface {
 // Lender returns the guards that borrow from this node's lease. It is for the program that runs the node.
 func (s *Service) Lender() Guards { return s.lender }
 
+// DisownGuards ends the sessions of this node's guards, and makes them drop what they have learned here. It is for
+// the program that runs the node, when the node's state is wrong.
+func (s *Service) DisownGuards() { s.lender.Disown() }
+
 // AuthenticateGuard is Authenticate for a guard of the service. If a JWT matches the trusts of several
 // accounts, it chooses the service's, so another team's trust cannot lock the guard out.
 func (s *Service) AuthenticateGuard(ctx context.Context, name, authorization string) (Identity, error) {

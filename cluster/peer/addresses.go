@@ -2,7 +2,6 @@ package peer
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"maps"
 	"os"
@@ -11,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"jeton/internal/system/localfile"
+	"jeton/internal/integrity"
 )
 
 // AddressBook holds the last known addresses of the other nodes. It is on disk because a
@@ -46,12 +45,11 @@ type peerAddress struct {
 
 func OpenAddressBook(dir string) (*AddressBook, error) {
 	b := &AddressBook{path: filepath.Join(dir, "peers.json")}
-	data, err := os.ReadFile(b.path)
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	var err error
+	if b.book, err = readCache[book](b.path); err != nil {
 		return nil, err
 	}
-	// A damaged book counts as empty: the node learns the addresses again.
-	if json.Unmarshal(data, &b.book) != nil || b.Nodes == nil {
+	if b.Nodes == nil {
 		b.book = book{Nodes: map[string]peerAddress{}}
 	}
 	for id, w := range b.Nodes {
@@ -149,17 +147,16 @@ func (b *AddressBook) change(edit func() bool) error {
 	if !edit() {
 		return nil
 	}
-	return writeJSON(b.path, b.book)
+	return integrity.WriteJSON(b.path, b.book)
 }
 
-// writeJSON replaces a file durably: after a power failure everywhere, the nodes find and
-// recognise each other by such files alone.
-func writeJSON(path string, v any) error {
-	data, err := json.Marshal(v)
-	if err != nil {
-		return err
+// readCache treats a damaged file like a missing one: the node learns its content again from the cluster.
+func readCache[T any](path string) (T, error) {
+	cached, err := integrity.ReadJSON[T](path)
+	if errors.Is(err, os.ErrNotExist) || integrity.IsDamage(err) {
+		err = nil
 	}
-	return localfile.Write(path, data)
+	return cached, err
 }
 
 // IDs are all nodes in the book.

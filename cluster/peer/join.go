@@ -17,6 +17,7 @@ import (
 	"strings"
 	"time"
 
+	"jeton/internal/integrity"
 	"jeton/internal/system/machine"
 )
 
@@ -138,17 +139,27 @@ func RequestJoinWith(ctx context.Context, dial DialFunc, token JoinToken, node N
 	if err != nil {
 		return Joined{}, err
 	}
-	var errs []error
+	joined, errs, err := askMembers(ctx, dial, token, RPCJoin, body)
+	if errs == nil {
+		return joined, err
+	}
+	return Joined{}, explainJoin(errs)
+}
+
+// askMembers sends a request to the token's addresses until one gives the leader's answer or refusal. If none
+// does, it returns the failure at each address.
+func askMembers(ctx context.Context, dial DialFunc, token JoinToken, rpc string, body []byte) (joined Joined, failures []error, refused error) {
+	failures = []error{}
 	for _, address := range token.Addresses {
-		joined, err := requestJoin(ctx, dial, address, token, body)
+		joined, err := requestJoin(ctx, dial, address, token, rpc, body)
 		var refusal *Refusal
 		var notYet *NotYet
 		if err == nil || errors.As(err, &refusal) || errors.As(err, &notYet) {
-			return joined, err
+			return joined, nil, err
 		}
-		errs = append(errs, fmt.Errorf("%s: %w", address, err))
+		failures = append(failures, fmt.Errorf("%s: %w", address, err))
 	}
-	return Joined{}, explainJoin(errs)
+	return Joined{}, failures, nil
 }
 
 // The node at an address of a join token is not one that the token names.
@@ -201,10 +212,10 @@ func isOtherProtocol(err error) bool {
 	return errors.As(err, new(tls.RecordHeaderError)) || strings.Contains(err.Error(), "no application protocol")
 }
 
-func requestJoin(ctx context.Context, dial DialFunc, address string, token JoinToken, body []byte) (Joined, error) {
+func requestJoin(ctx context.Context, dial DialFunc, address string, token JoinToken, rpc string, body []byte) (Joined, error) {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
-	data, err := askOnce(ctx, RPCJoin, body, func(ctx context.Context) (net.Conn, error) {
+	data, err := askOnce(ctx, rpc, body, func(ctx context.Context) (net.Conn, error) {
 		conn, err := dialJoin(ctx, dial, address, token.fingerprints()...)
 		if err != nil {
 			return nil, err
@@ -248,7 +259,7 @@ func dialJoin(ctx context.Context, dial DialFunc, address string, fingerprints .
 // KeepJoined writes the addresses and the list of members to the directory that Open will
 // be given.
 func KeepJoined(dir string, joined Joined) error {
-	if err := writeJSON(filepath.Join(dir, membersFile), joined.Members); err != nil {
+	if err := integrity.WriteJSON(filepath.Join(dir, membersFile), joined.Members); err != nil {
 		return err
 	}
 	book, err := OpenAddressBook(dir)

@@ -5,16 +5,16 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"jeton/internal/integrity"
 )
 
 // memberList is what this node knows about the members and their keys. It is on disk
@@ -43,19 +43,9 @@ const membersFile = "members.json" // beside the log
 
 func openMemberList(dir string) (*memberList, error) {
 	l := &memberList{path: filepath.Join(dir, membersFile), saved: true}
-	members := &knownMembers{}
-	l.members.Store(members)
-	data, err := os.ReadFile(l.path)
-	if errors.Is(err, os.ErrNotExist) {
-		return l, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	if err := json.Unmarshal(data, members); err != nil {
-		return nil, fmt.Errorf("%s is damaged (%w): delete it; until this node has caught up it will take every node with a certificate of the cluster's CA for a member", l.path, err)
-	}
-	return l, nil
+	members, err := readCache[knownMembers](l.path)
+	l.members.Store(&members)
+	return l, err
 }
 
 func (l *memberList) known() knownMembers { return *l.members.Load() }
@@ -85,7 +75,7 @@ func (l *memberList) update(index uint64, r Registry, inCluster func(id string) 
 		l.saved, changed = false, true
 	}
 	if !l.saved {
-		err = writeJSON(l.path, l.known())
+		err = integrity.WriteJSON(l.path, l.known())
 		l.saved = err == nil
 	}
 	return changed, err

@@ -1,12 +1,17 @@
 package peer
 
 import (
+	"bytes"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
+
+	"jeton/internal/integrity"
 )
 
 // endorsed returns the endorsement of the node by the other one.
@@ -67,13 +72,15 @@ func TestAnEndorsedNodeIsAMember(t *testing.T) {
 	}
 }
 
-func TestAMemberListThatCannotBeReadIsAnError(t *testing.T) {
-	dir := t.TempDir()
-	if err := writeJSON(dir+"/"+membersFile, "no list"); err != nil {
+func TestADamagedMemberListCountsAsMissing(t *testing.T) {
+	path := t.TempDir() + "/" + membersFile
+	text := integrity.Seal([]byte(`{"index":7,"keys":{"a":"1234"}}`))
+	if err := os.WriteFile(path, bytes.Replace(text, []byte("1234"), []byte("1235"), 1), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := openMemberList(dir)
-	wantError(t, err, membersFile, "delete it")
+	if list, err := openMemberList(filepath.Dir(path)); err != nil || list.known().Index != 0 || list.known().haveKeys() {
+		t.Errorf("%+v, %v", list.known(), err)
+	}
 }
 
 func TestAnEndorsementMustBeByAnECDSAKey(t *testing.T) {

@@ -73,6 +73,8 @@ type MemberHealth struct {
 	Silence int64 `json:"silence"`
 	// Uncallable: the leader hears from it and cannot connect to it.
 	Uncallable bool `json:"uncallable,omitempty"`
+	// Damage says why a member that has asked for its repair is damaged, and why it has not been repaired.
+	Damage string `json:"damage,omitempty"`
 }
 
 // SilentAfter is how long a member may not have answered the leader before it counts as

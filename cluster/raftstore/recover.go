@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -175,6 +176,8 @@ func Copy(from, to string) error {
 		}
 		target := filepath.Join(to, name)
 		switch {
+		case entry.IsDir() && strings.HasPrefix(name, damagedPrefix):
+			return filepath.SkipDir
 		case entry.IsDir():
 			return os.MkdirAll(target, 0o700)
 		case name == logFile || filepath.Dir(name) != ".":

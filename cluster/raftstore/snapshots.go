@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
 
@@ -131,7 +132,7 @@ func dropReplaced(log raft.LogStore, index, term uint64) error {
 	if err == nil && end.Term == term {
 		return nil
 	}
-	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
+	if err != nil && !errors.Is(err, raft.ErrLogNotFound) && !integrity.IsDamage(err) {
 		return fmt.Errorf("read the entry at which a snapshot ends: %w", err)
 	}
 	first, err := log.FirstIndex()

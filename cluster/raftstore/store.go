@@ -6,6 +6,7 @@ package raftstore
 import (
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,6 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 	bbolterrors "go.etcd.io/bbolt/errors"
 
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
 
@@ -26,15 +28,22 @@ type Store struct {
 	Stable    raft.StableStore // Raft's term and vote
 	Snapshots raft.SnapshotStore
 
-	end  *snapshotEnd
-	dir  string // of the snapshots
-	bolt *raftboltdb.BoltStore
+	end *snapshotEnd
+	dir string // of the snapshots
+
+	// These are nil unless the store is on a disk.
+	file   *checkedLog
+	files  *checkedSnapshots
+	pruned *integrity.Damage
 }
 
 // New returns a Store over its parts, which need not be on a disk.
 func New(log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore) (*Store, error) {
+	return newStore(log, stable, snapshots, new(snapshotEnd))
+}
+
+func newStore(log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStore, end *snapshotEnd) (*Store, error) {
 	// The node may have crashed between a snapshot and the removal of what it replaces.
-	end := new(snapshotEnd)
 	held, err := snapshots.List()
 	if err == nil && len(held) > 0 {
 		end.raise(held[0].Index)
@@ -49,22 +58,27 @@ func New(log raft.LogStore, stable raft.StableStore, snapshots raft.SnapshotStor
 // SnapshotEnd returns the last index of the newest snapshot, or 0. It does not read the disk.
 func (s *Store) SnapshotEnd() uint64 { return s.end.index.Load() }
 
-// Open opens, or makes, the store under dir.
+// Open opens, or makes, the store under dir. It first reads all that the store relies on. If data is lost, it
+// changes nothing and returns an *integrity.Damage.
 func Open(dir string, logger hclog.Logger) (*Store, error) {
 	path := filepath.Join(dir, logFile)
 	if err := makeLog(path); err != nil {
 		return nil, fmt.Errorf("make the log %s: %w", path, err)
 	}
-	bolt, err := openLog(path)
-	if errors.Is(err, bbolterrors.ErrTimeout) {
-		return nil, fmt.Errorf("%s is in use: is another jeton running on the same path.data?", path)
+	found := &scan{dir: dir}
+	if err := found.readStopped(); err != nil {
+		return nil, err
 	}
-	if err != nil {
-		return nil, fmt.Errorf("open the log %s: %w", path, err)
+	if damage := found.loss(); damage != nil {
+		return nil, damage
 	}
-	s, err := openWith(bolt, dir, logger)
+	file, err := openChecked(path, found)
 	if err != nil {
-		return nil, errors.Join(err, bolt.Close())
+		return nil, err
+	}
+	s, err := openWith(file, found, logger)
+	if err != nil {
+		return nil, errors.Join(err, file.close())
 	}
 	return s, nil
 }
@@ -72,12 +86,76 @@ func Open(dir string, logger hclog.Logger) (*Store, error) {
 // logFile holds the log, and Raft's term and vote.
 const logFile = "raft.db"
 
-func openWith(bolt *raftboltdb.BoltStore, dir string, logger hclog.Logger) (*Store, error) {
-	if err := os.Chmod(filepath.Join(dir, logFile), 0o600); err != nil {
+// readStopped reads a store that no process has opened.
+func (s *scan) readStopped() (err error) {
+	path := filepath.Join(s.dir, logFile)
+	file, openErr := os.Open(path)
+	if openErr == nil {
+		defer file.Close()
+		// A read-only database takes the lock, and reads only the meta pages. The scan reports its other errors.
+		locked, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
+		if errors.Is(err, bbolterrors.ErrTimeout) {
+			return openError(path, err)
+		}
+		if err == nil {
+			defer locked.Close()
+		}
+	} else if s.broken = lossOf(openErr); s.broken == nil {
+		return openError(path, openErr)
+	}
+	if s.end, s.required, err = readEnd(filepath.Join(s.dir, endFile)); err != nil {
+		return err
+	}
+	if err := s.readSnapshots(io.Discard); err != nil || openErr != nil {
+		return err
+	}
+	return s.readLog(file, io.Discard)
+}
+
+func openError(path string, err error) error {
+	if errors.Is(err, bbolterrors.ErrTimeout) {
+		return fmt.Errorf("%s is in use: is another jeton running on the same path.data?", path)
+	}
+	return fmt.Errorf("open the log %s: %w", path, err)
+}
+
+// openChecked opens a log in which the scan has found no loss.
+func openChecked(path string, found *scan) (l *checkedLog, err error) {
+	l = &checkedLog{path: path, snapshots: new(snapshotEnd), checksums: found.required}
+	if l.bolt, err = openLog(path); err != nil {
+		return nil, openError(path, err)
+	}
+	if l.file, err = os.Open(path); err == nil {
+		l.opened, err = l.file.Stat()
+	}
+	if err != nil {
+		return nil, errors.Join(err, l.bolt.Close())
+	}
+	l.bounds.Store(&found.bounds)
+	for key, value := range found.values {
+		l.values.Store(key, value)
+	}
+	l.snapshots.raise(found.covered())
+	return l, nil
+}
+
+func openWith(file *checkedLog, found *scan, logger hclog.Logger) (*Store, error) {
+	dir := found.dir
+	if err := os.Chmod(file.path, 0o600); err != nil {
 		return nil, err
 	}
-	if err := removePartialSnapshots(dir); err != nil {
+	if err := errors.Join(removePartialSnapshots(dir), found.prune(file)); err != nil {
 		return nil, err
+	}
+	for _, snapshot := range append(found.others, found.snapshot) {
+		if snapshot != nil && snapshot.damage == nil && !snapshot.sealed {
+			_ = sealMeta(snapshot.dir) // a full disk must not prevent the start
+		}
+	}
+	if found.required {
+		if err := file.require(); err != nil {
+			return nil, err
+		}
 	}
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, 2, logger)
 	if err != nil {
@@ -88,25 +166,25 @@ func openWith(bolt *raftboltdb.BoltStore, dir string, logger hclog.Logger) (*Sto
 	if err := localfile.SyncDir(dir); err != nil {
 		return nil, err
 	}
-	cached, err := newCache(bolt)
+	cached, err := newCache(file)
 	if err != nil {
 		return nil, err
 	}
-	files := syncedSnapshots{snapshots, filepath.Join(dir, "snapshots")}
-	s, err := New(cached, bolt, files)
+	files := &checkedSnapshots{syncedSnapshots: syncedSnapshots{snapshots, filepath.Join(dir, snapshotsDir)}, log: file}
+	s, err := newStore(cached, file, files, file.snapshots)
 	if err != nil {
 		return nil, err
 	}
-	s.dir, s.bolt = files.dir, bolt
+	s.dir, s.file, s.files, s.pruned = files.dir, file, files, found.flaw()
 	return s, nil
 }
 
 // Close closes the files, if there are any.
 func (s *Store) Close() error {
-	if s.bolt == nil {
+	if s.file == nil {
 		return nil
 	}
-	return s.bolt.Close()
+	return s.file.close()
 }
 
 // removePartialSnapshots removes the snapshots that an earlier process did not finish.
@@ -149,13 +227,14 @@ func makeLog(path string) error {
 	return os.Remove(temporary)
 }
 
+// lockTimeout is short, because another process that holds the file is a second node on the same directory.
+const lockTimeout = 2 * time.Second
+
 func openLog(path string) (*raftboltdb.BoltStore, error) {
 	return raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
-			// Another process that holds the file is a second node on the same
-			// directory: say so soon instead of waiting for ever.
-			Timeout: 2 * time.Second,
+			Timeout: lockTimeout,
 			// A burst that is truncated later leaves a long freelist, and
 			// writing it with each commit is what made old logs slow.
 			NoFreelistSync: true,
@@ -183,7 +262,7 @@ type Stats struct {
 
 // Stats returns the present figures.
 func (s *Store) Stats() Stats {
-	now := s.bolt.Stats()
+	now := s.file.bolt.Stats()
 	tx := &now.TxStats
 	return Stats{
 		FreePages: now.FreePageN, PendingPages: now.PendingPageN, FreeBytes: now.FreeAlloc, FreelistBytes: now.FreelistInuse,

@@ -1,13 +1,11 @@
 package clocks
 
 import (
-	"encoding/json"
 	"fmt"
 	"log/slog"
-	"os"
 	"time"
 
-	"jeton/internal/system/localfile"
+	"jeton/internal/integrity"
 )
 
 const (
@@ -77,8 +75,8 @@ type stored struct {
 
 // load treats a damaged file like a missing one, because a node must start all the same.
 func (c *Clock) load() solo {
-	var file stored
-	if data, err := os.ReadFile(c.cfg.File); err != nil || json.Unmarshal(data, &file) != nil || file.Reached.IsZero() {
+	file, err := integrity.ReadJSON[stored](c.cfg.File)
+	if err != nil || file.Reached.IsZero() {
 		file = stored{Reached: c.cfg.LastRun.Round(0)}
 	}
 	boot := c.cfg.Boot()
@@ -99,11 +97,7 @@ func (c *Clock) save() {
 	if s.holdEnd != 0 {
 		file.Claimed, file.HoldMillis = s.claimed.Add(boot).UTC(), (s.holdEnd - boot).Milliseconds()
 	}
-	data, err := json.Marshal(file)
-	if err == nil {
-		err = localfile.Write(c.cfg.File, data)
-	}
-	if err != nil {
+	if err := integrity.WriteJSON(c.cfg.File, file); err != nil {
 		c.cfg.Logger.Warn("cannot save the time that this node has reached; trying again", "error", err)
 	}
 }

@@ -62,6 +62,7 @@ type Autopilot struct {
 	LastContactThreshold time.Duration
 	MaxTrailingLogs      uint64
 	MinQuorum            uint64
+	Repair               bool
 	ServerStabilization  time.Duration
 }
 
@@ -74,6 +75,7 @@ func AutopilotOf(state *fsm.State) Autopilot {
 		LastContactThreshold: milliseconds(cmp.Or(k.LastContact, defaults.LastContact)),
 		MaxTrailingLogs:      uint64(cmp.Or(k.MaxTrailingLogs, defaults.MaxTrailingLogs)),
 		MinQuorum:            uint64(cmp.Or(k.MinQuorum, defaults.MinQuorum)),
+		Repair:               k.Repair != "false",
 		ServerStabilization:  milliseconds(cmp.Or(k.Stabilization, defaults.Stabilization)),
 	}
 }

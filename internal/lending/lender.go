@@ -90,6 +90,7 @@ type Lender[S State] struct {
 	bytes       int // of all budgets
 	lastLoan    uint64
 	dismissed   bool
+	disowned    bool // see Disown
 	penalties   penalties
 	delays      uint64 // see Status
 	polls       uint64 // the number of the latest Poll

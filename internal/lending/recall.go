@@ -171,6 +171,14 @@ func (l *Lender[S]) Dismiss() {
 	}
 }
 
+// Disown is Dismiss for a node whose state is wrong. The guards also give up what they would admit in an outage.
+func (l *Lender[S]) Disown() {
+	l.mu.Lock()
+	l.disowned = true
+	l.mu.Unlock()
+	l.Dismiss()
+}
+
 // Close takes back everything that was lent, so that the node's next start need not wait it out.
 func (l *Lender[S]) Close(ctx context.Context) error {
 	l.Dismiss()

@@ -261,7 +261,7 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 
 // ended returns the response for a session that has ended. The caller holds l.mu.
 func (l *Lender[S]) ended(id string) Response {
-	return Response{Ended: true, Withdrawn: l.sessions[id] != nil && !l.dismissed}
+	return Response{Ended: true, Withdrawn: l.sessions[id] != nil && (!l.dismissed || l.disowned)}
 }
 
 // Shortened returns the milliseconds that have certainly passed on a guard's clock when d has passed on the

@@ -61,7 +61,8 @@ type Response struct {
 	Terms   *Terms `json:"terms,omitempty"`
 	// Ended tells the guard to send End, and to open a new session.
 	Ended bool `json:"ended,omitempty"`
-	// Withdrawn says that the session's terms or loans may be outdated, and that this node would open another.
+	// Withdrawn says that the session's terms or loans may be outdated, so that the guard must not rely on
+	// them in an outage.
 	Withdrawn bool `json:"withdrawn,omitempty"`
 	// The guard must drop the Recalled loans before it uses the Lease.
 	Recalled []uint64 `json:"recalled,omitempty"`

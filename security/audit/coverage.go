@@ -2,12 +2,11 @@ package audit
 
 import (
 	"bytes"
-	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"time"
 
+	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
 )
 
@@ -55,9 +54,8 @@ func (l *Log) coveragePath() string { return filepath.Join(l.o.CoverageDir, l.o.
 
 // resumeCoverage continues the coverage of the previous run, unless that run recorded less.
 func (l *Log) resumeCoverage() {
-	var c coverage
-	data, err := os.ReadFile(l.coveragePath())
-	if err != nil || json.Unmarshal(data, &c) != nil || l.o.Kinds.Without(c.Kinds) != 0 {
+	c, err := integrity.ReadJSON[coverage](l.coveragePath())
+	if err != nil || l.o.Kinds.Without(c.Kinds) != 0 {
 		c = coverage{Since: time.Now(), Cause: NotOn}
 		if l.o.NewNode {
 			c.Cause = NewNode
@@ -72,9 +70,9 @@ func (l *Log) resumeCoverage() {
 // setCoverage only logs a failure, because a full disk must not stop the node.
 func (l *Log) setCoverage(c coverage) {
 	l.coverage.Store(&c)
-	data, err := json.Marshal(c)
-	if err = errors.Join(err, localfile.MkdirPrivate(l.o.CoverageDir)); err == nil {
-		err = localfile.Write(l.coveragePath(), data)
+	err := localfile.MkdirPrivate(l.o.CoverageDir)
+	if err == nil {
+		err = integrity.WriteJSON(l.coveragePath(), c)
 	}
 	if err != nil {
 		l.o.Logger.Warn("cannot record from when the audit log is complete; after a restart, searches may report a wrong time", "error", err)

@@ -202,6 +202,7 @@ var deeds = map[string]string{
 	"promote_node":        "made the node {node} a voter",
 	"demote_node":         "made the node {node} a non-voter",
 	"transfer_leadership": "transferred the leadership",
+	"repair_node":         "repaired the node {node}",
 	"admit_node":          "admitted the node {node}",
 	"update_node":         "updated the record of the node {node}",
 	"set_node_voting":     "set voting to {voting} for the node {node}",

@@ -73,7 +73,7 @@ var rules = []rule{
 	commands("tokens", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
+		ours:    []string{"internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -100,7 +100,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "admin",
-		ours: []string{"internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
+		ours: []string{"internal/comparison", "internal/integrity", "internal/system/longlock", "admin/backup", "internal/clocks", "internal/system/unreachable", "admin/internal/memory", "internal/person", "security", "fsm", "security/token", "security/account", "security/audit", "internal/clustersettings", "cluster/peer", "internal/text/shell"},
 	},
 	{
 		pkg:     "security",
@@ -126,7 +126,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "internal/clocks",
-		ours: []string{"cluster/peer", "internal/system/localfile"},
+		ours: []string{"internal/integrity", "cluster/peer"},
 	},
 	{
 		pkg:  "internal/filecompare",
@@ -239,7 +239,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "security/audit",
-		ours: []string{"internal/system/localfile", "internal/person", "internal/text/wildcard", "security/token"},
+		ours: []string{"internal/integrity", "internal/system/localfile", "internal/person", "internal/text/wildcard", "security/token"},
 	},
 	{
 		pkg:  "security/userfile",
@@ -296,13 +296,24 @@ var rules = []rule{
 	},
 	{
 		pkg:     "cluster",
-		ours:    []string{"cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
+		ours:    []string{"internal/integrity", "internal/system/longlock", "cluster/peer", "cluster/formation", "cluster/raftstore", "internal/freshness", "internal/system/logthrottle", "internal/text/shell", "internal/system/unreachable"},
 		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-autopilot", "golang.org/x/sys"},
 	},
 	{
 		pkg:     "cluster/raftstore",
-		ours:    []string{"cluster/peer", "internal/system/localfile", "internal/system/logthrottle"},
-		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog"},
+		ours:    []string{"cluster/raftstore/internal/boltfile", "internal/integrity", "cluster/peer", "internal/system/localfile", "internal/system/logthrottle"},
+		foreign: []string{"github.com/hashicorp/raft", "github.com/hashicorp/raft-boltdb/v2", "go.etcd.io/bbolt", "github.com/hashicorp/go-hclog", "github.com/hashicorp/go-msgpack/v2", "golang.org/x/sys"},
+	},
+	{
+		pkg: "cluster/raftstore/internal/boltfile",
+	},
+	{
+		pkg:  "internal/integrity",
+		ours: []string{"internal/system/localfile"},
+	},
+	{
+		pkg:  "internal/comparison",
+		ours: []string{"cluster/peer", "fsm", "internal/integrity", "internal/system/localfile"},
 	},
 	{
 		pkg:     "cmd/internal/apply",
@@ -342,7 +353,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "cluster/peer",
-		ours: []string{"internal/system/connlimit", "internal/system/localfile", "internal/system/logthrottle", "internal/system/unreachable"},
+		ours: []string{"internal/integrity", "internal/system/connlimit", "internal/system/localfile", "internal/system/logthrottle", "internal/system/unreachable"},
 	},
 	{
 		pkg: "internal/system/unreachable",

@@ -24,7 +24,7 @@ func is(name string, value any) audit.Field { return audit.Field{Name: name, Val
 // that no node proposes.
 func ChangeBy(c fsm.Command) audit.Change {
 	switch c := c.(type) {
-	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.MarkGuarded, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster:
+	case *fsm.NoteTokenUses, *fsm.RecordCalls, *fsm.PruneCalls, *fsm.RewindTimes, *fsm.NoteOutages, *fsm.MarkGuarded, *fsm.NoteIssuerFetch, *fsm.PurgeExpired, *fsm.SettleSettings, *fsm.StageRestore, *fsm.DropRestore, *fsm.RecoverCluster, *fsm.CompareStates:
 		return audit.Change{}
 
 	case *fsm.CreateServiceToken:
@@ -139,6 +139,8 @@ func changeOfCluster(c fsm.Command) audit.Change {
 		return changed("admit_node", "create.node", is("id", c.Member.ID), is("name", c.Member.Name), is("join_token", c.TokenID))
 	case *fsm.AdmitSeededMember:
 		return changed("admit_node", "create.node", is("id", c.Member.ID), is("name", c.Member.Name), is("join_secret", true))
+	case *fsm.RepairMember:
+		return changed("repair_node", "change.node", is("id", c.Member.ID), is("name", c.Member.Name), is("replaces", c.Replaces), is("cause", c.Cause))
 	case *fsm.UpdateMember:
 		return changed("update_node", "change.node", is("id", c.Member.ID), is("name", c.Member.Name))
 	case *fsm.RemoveMember:

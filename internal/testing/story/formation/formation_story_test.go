@@ -341,7 +341,7 @@ func TestANodeThatHasFoundAClusterKeepsJoiningAndNeverBootstraps(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		c := nodetest.Declare(t, 3, nodetest.Options{})
 		begun(t, c, c.Nodes[0])
-		write(t, c.Nodes[0], "node.json", strings.Replace(dataFile(t, c.Nodes[0], "node.json"), `"new"`, `"joining"`, 1))
+		write(t, c.Nodes[0], "node.json", `{"format":1,"id":"abcdefghijklmnopqrstuvwxyz","phase":"joining"}`)
 		joining, fresh := c.Nodes[0].Begin(), c.Nodes[1].Begin()
 		waits(c, joining, "waiting for a member of the cluster that this node has met")
 		waits(c, fresh, "waiting for node0, which knows of a cluster")

@@ -1,0 +1,90 @@
+package raftstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/hashicorp/go-msgpack/v2/codec"
+	"github.com/hashicorp/raft"
+
+	"jeton/internal/integrity"
+)
+
+// Each checksum is stored with its value, so that one transaction writes both. It never leaves the node. An
+// entry's checksum is in its Extensions, which Raft does not use. That of a term or a vote follows the value.
+const checksumSize = 4
+
+var errNoChecksum = errors.New("the checksum is missing")
+
+func entryChecksum(entry *raft.Log) []byte {
+	head := make([]byte, 0, 25)
+	for _, number := range [...]uint64{entry.Index, entry.Term, uint64(entry.AppendedAt.UnixNano())} {
+		head = binary.BigEndian.AppendUint64(head, number)
+	}
+	return binary.BigEndian.AppendUint32(nil, integrity.Checksum(append(head, byte(entry.Type)), entry.Data))
+}
+
+// withChecksums returns copies, because Raft may be sending the entries meanwhile.
+func withChecksums(entries []*raft.Log) []*raft.Log {
+	copies, pointers := make([]raft.Log, len(entries)), make([]*raft.Log, len(entries))
+	for i, entry := range entries {
+		copies[i], pointers[i] = *entry, &copies[i]
+		copies[i].Extensions = entryChecksum(entry)
+	}
+	return pointers
+}
+
+// checkEntry verifies the entry that was stored at an index, and removes its checksum.
+func checkEntry(index uint64, entry *raft.Log, required bool) error {
+	stored := entry.Extensions
+	entry.Extensions = nil
+	switch {
+	case len(stored) > 0 && !bytes.Equal(stored, entryChecksum(entry)):
+		return integrity.ErrChecksum
+	case len(stored) == 0 && required:
+		return errNoChecksum
+	case entry.Index != index || entry.Type > raft.LogConfiguration:
+		return errors.New("its index or type is wrong")
+	}
+	return nil
+}
+
+// decodeEntry reads a value as raft-boltdb does, and verifies it.
+func decodeEntry(index uint64, value []byte, required bool) (*raft.Log, error) {
+	entry := new(raft.Log)
+	if codec.NewDecoderBytes(value, &msgpack).Decode(entry) != nil { // its error could quote the entry
+		return nil, errors.New("it cannot be decoded")
+	}
+	return entry, checkEntry(index, entry, required)
+}
+
+var msgpack codec.MsgpackHandle
+
+func entryError(index uint64, problem error) error {
+	return fmt.Errorf("log entry %d: %w", index, problem)
+}
+
+func withChecksum(key, value []byte) []byte {
+	return binary.BigEndian.AppendUint32(slices.Clip(value), integrity.Checksum(key, value))
+}
+
+// Raft's keys in the stable store. All values but the candidate are numbers.
+const (
+	termKey      = "CurrentTerm"
+	candidateKey = "LastVoteCand"
+)
+
+// checkValue verifies a value of the stable store, and returns it without its checksum.
+func checkValue(key, stored []byte, required bool) ([]byte, error) {
+	value := stored[:max(0, len(stored)-checksumSize)]
+	switch {
+	case bytes.Equal(withChecksum(key, bytes.Clone(value)), stored):
+		return bytes.Clone(value), nil
+	case required || string(key) != candidateKey && len(stored) != 8:
+		return nil, fmt.Errorf("the term or the vote: %w", integrity.ErrChecksum)
+	}
+	return bytes.Clone(stored), nil
+}

@@ -1,0 +1,91 @@
+package raftstore
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"jeton/internal/integrity"
+	"jeton/internal/system/localfile"
+)
+
+// endFile records how far the log and the snapshots reach. No checksum shows that the last entries are gone, and
+// one wrong page number in raft.db can lead to an older, intact copy of them.
+//
+// The file is overwritten after each append, without a sync. So after a power cut it may be behind, but it is
+// never ahead. It exists from the moment at which everything in the store has a checksum.
+const endFile = "end.json"
+
+// position is an entry of the log. A Term of 0 is unknown.
+type position struct {
+	Index uint64 `json:"index"`
+	Term  uint64 `json:"term"`
+}
+
+// encode returns a text of a fixed length, which fits into a sector.
+func (p position) encode() []byte {
+	return integrity.Seal(fmt.Appendf(nil, `{"index":%20d,"term":%20d}`, p.Index, p.Term))
+}
+
+// readEnd returns the zero position if the file is damaged or missing, because the store can do without it.
+func readEnd(path string) (end position, exists bool, err error) {
+	end, err = integrity.ReadJSON[position](path)
+	if integrity.IsDamage(err) {
+		return position{}, true, nil
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return position{}, false, nil
+	}
+	return end, err == nil, err
+}
+
+// endRecord is the open endFile. The methods of a nil endRecord do nothing.
+type endRecord struct {
+	file *os.File
+	position
+}
+
+// openEnd creates the file, or overwrites it in place, which also works on a full disk.
+func openEnd(path string, end position) (*endRecord, error) {
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	text := end.encode()
+	if _, err = file.WriteAt(text, 0); err == nil {
+		err = errors.Join(file.Truncate(int64(len(text))), file.Sync(), localfile.SyncDir(filepath.Dir(path)))
+	}
+	if err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return &endRecord{file, end}, nil
+}
+
+// raise must follow the sync of what reaches that position.
+func (e *endRecord) raise(end position) {
+	if e != nil && end.Index > e.Index {
+		e.position = end
+		_, _ = e.file.WriteAt(end.encode(), 0) // a record that is behind does no harm
+	}
+}
+
+// lower must precede the removal of the entries after an index.
+func (e *endRecord) lower(index uint64) error {
+	if e == nil {
+		return nil
+	}
+	e.position = position{Index: min(index, e.Index)}
+	if _, err := e.file.WriteAt(e.encode(), 0); err != nil {
+		return err
+	}
+	return e.file.Sync()
+}
+
+func (e *endRecord) close() error {
+	if e == nil {
+		return nil
+	}
+	return e.file.Close()
+}

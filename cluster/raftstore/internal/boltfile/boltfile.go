@@ -1,0 +1,231 @@
+// Package boltfile reads a file of bbolt without trusting it. bbolt itself maps the file and follows whatever it
+// finds there, so a damaged page makes it panic, loop, or return fewer keys. The layout is that of the package
+// internal/common in bbolt v1.5.1.
+package boltfile
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/fnv"
+	"io"
+	"os"
+)
+
+const (
+	pageHeader   = 16 // id, flags, count of elements, count of overflow pages
+	elementSize  = 16
+	bucketHeader = 16 // root page, sequence
+	metaSummed   = 56 // the bytes of a meta page that its checksum covers
+
+	branchPage, leafPage, metaPage = 0x01, 0x02, 0x04
+	bucketElement                  = 0x01
+	magic                          = 0xED0CDAED
+)
+
+var order = binary.NativeEndian
+
+// Meta describes the tree that one transaction has left.
+type Meta struct {
+	Transaction uint64
+
+	pageSize    int64
+	root, pages uint64
+}
+
+// ReadMeta returns the newer of the two meta pages. If either page is damaged it returns an error, because that
+// page may be the newer one. Meta then describes the other page, if that is intact.
+func ReadMeta(file io.ReaderAt) (Meta, error) {
+	first, firstErr := readMeta(file, 0, 0)
+	second, secondErr := readMeta(file, 1, cmp.Or(first.pageSize, int64(os.Getpagesize())))
+	if firstErr != nil || second.Transaction > first.Transaction {
+		first = second
+	}
+	return first, cmp.Or(firstErr, secondErr)
+}
+
+func readMeta(file io.ReaderAt, id uint64, offset int64) (Meta, error) {
+	var page [pageHeader + metaSummed + 8]byte
+	if _, err := file.ReadAt(page[:], offset); err != nil {
+		return Meta{}, readError(id, err)
+	}
+	fields, sum := page[pageHeader:], fnv.New64a()
+	_, _ = sum.Write(fields[:metaSummed]) // a hash never fails
+	m := Meta{pageSize: int64(order.Uint32(fields[8:])), root: order.Uint64(fields[16:]), pages: order.Uint64(fields[40:]), Transaction: order.Uint64(fields[48:])}
+	if order.Uint64(page[:]) != id || order.Uint16(page[8:]) != metaPage || order.Uint32(fields) != magic ||
+		order.Uint64(fields[metaSummed:]) != sum.Sum64() || m.Transaction%2 != id || m.pageSize < int64(len(page)) {
+		return Meta{}, fmt.Errorf("meta page %d is invalid", id)
+	}
+	return m, nil
+}
+
+func readError(id uint64, err error) error {
+	if errors.Is(err, io.EOF) {
+		return fmt.Errorf("the file ends before page %d", id)
+	}
+	return fmt.Errorf("page %d: %w", id, err)
+}
+
+// Visit gets a key and its value, which are valid during the call. It returns false to end the walk.
+type Visit func(key, value []byte) (more bool)
+
+// Walk checks the tree, which must have exactly the given buckets, and visits their keys in descending order.
+// It reads no page twice, and nothing beyond size. It skips what is damaged, and returns the first such error.
+func Walk(file io.ReaderAt, size int64, m Meta, buckets map[string]Visit) error {
+	if m.pageSize == 0 {
+		return errors.New("no meta page is valid")
+	}
+	w := &walker{file: file, pageSize: m.pageSize, seen: make([]bool, min(m.pages, uint64(size/m.pageSize))), pages: m.pages}
+	found := 0
+	w.tree(m.root, nil, nil, bucketElement, func(name, value []byte) bool {
+		if visit, known := buckets[string(name)]; known && len(value) >= bucketHeader {
+			found++
+			w.bucket(value, visit)
+		} else {
+			w.fail(errors.New("it has an unknown bucket"))
+		}
+		return !w.ended
+	})
+	if found != len(buckets) && !w.ended {
+		w.fail(errors.New("a bucket is missing"))
+	}
+	return w.err
+}
+
+type walker struct {
+	file     io.ReaderAt
+	pageSize int64
+	pages    uint64 // that the meta page counts
+	seen     []bool // by id, for the pages that the file has
+	ended    bool
+	err      error
+}
+
+func (w *walker) fail(err error) { w.err = cmp.Or(w.err, err) }
+
+func (w *walker) bucket(value []byte, visit Visit) {
+	if root := order.Uint64(value); root != 0 {
+		w.tree(root, nil, nil, 0, visit)
+		return
+	}
+	// A small bucket has its only page inside of its value.
+	page := value[bucketHeader:]
+	elements, end, err := parse(page, 0)
+	if err != nil || end != len(page) || order.Uint16(page[8:]) != leafPage {
+		w.fail(errors.New("the page of a small bucket is invalid"))
+		return
+	}
+	w.leaves(elements, visit)
+}
+
+// tree walks a page and those below it. Unless they are nil, first is the page's first key, and all its keys
+// are below limit. Its leaves must have the flags.
+func (w *walker) tree(id uint64, first, limit []byte, flags uint32, visit Visit) {
+	page, err := w.read(id)
+	if err != nil {
+		w.fail(err)
+		return
+	}
+	elements, _, err := parse(page, flags)
+	if err == nil && (len(elements) == 0 || first != nil && !bytes.Equal(elements[0].key, first) ||
+		limit != nil && bytes.Compare(elements[len(elements)-1].key, limit) >= 0) {
+		err = errors.New("its keys do not belong there")
+	}
+	switch {
+	case err != nil:
+		w.fail(fmt.Errorf("page %d: %w", id, err))
+	case order.Uint16(page[8:]) == leafPage:
+		w.leaves(elements, visit)
+	default:
+		for i := len(elements) - 1; i >= 0 && !w.ended; i-- {
+			w.tree(elements[i].child, elements[i].key, limit, flags, visit)
+			limit = elements[i].key
+		}
+	}
+}
+
+func (w *walker) leaves(elements []element, visit Visit) {
+	for i := len(elements) - 1; i >= 0 && !w.ended; i-- {
+		w.ended = !visit(elements[i].key, elements[i].value)
+	}
+}
+
+// read returns a page with its overflow pages.
+func (w *walker) read(id uint64) ([]byte, error) {
+	if err := w.claim(id); err != nil {
+		return nil, err
+	}
+	page := make([]byte, w.pageSize)
+	if _, err := w.file.ReadAt(page, int64(id)*w.pageSize); err != nil {
+		return nil, readError(id, err)
+	}
+	if order.Uint64(page) != id {
+		return nil, fmt.Errorf("page %d has another id", id)
+	}
+	overflow := uint64(order.Uint32(page[12:]))
+	for i := range overflow {
+		if err := w.claim(id + 1 + i); err != nil {
+			return nil, err
+		}
+	}
+	page = append(page, make([]byte, int64(overflow)*w.pageSize)...)
+	if _, err := w.file.ReadAt(page[w.pageSize:], int64(id+1)*w.pageSize); err != nil {
+		return nil, readError(id, err)
+	}
+	return page, nil
+}
+
+func (w *walker) claim(id uint64) error {
+	switch {
+	case id < 2 || id >= w.pages:
+		return fmt.Errorf("page %d is out of range", id)
+	case id >= uint64(len(w.seen)):
+		return readError(id, io.EOF)
+	case w.seen[id]:
+		return fmt.Errorf("page %d is used twice", id)
+	}
+	w.seen[id] = true
+	return nil
+}
+
+// element is a key of a page, with its value in a leaf, and with its child in a branch.
+type element struct {
+	key, value []byte
+	child      uint64
+}
+
+var errLayout = errors.New("its layout is invalid")
+
+// parse returns the elements of a page, and where their data ends. bbolt writes the data directly after the
+// elements and without gaps, so a wrong count, position or size shows.
+func parse(page []byte, leafFlags uint32) (elements []element, end int, err error) {
+	if len(page) < pageHeader {
+		return nil, 0, errLayout
+	}
+	kind, count := order.Uint16(page[8:]), int(order.Uint16(page[10:]))
+	if end = pageHeader + count*elementSize; kind != branchPage && kind != leafPage || end > len(page) {
+		return nil, 0, errLayout
+	}
+	elements = make([]element, count)
+	for i := range elements {
+		at := pageHeader + i*elementSize
+		field := func(n int) int64 { return int64(order.Uint32(page[at+4*n:])) }
+		position, keySize, valueSize := field(0), field(1), int64(0)
+		if kind == leafPage {
+			position, keySize, valueSize = field(1), field(2), field(3)
+		} else {
+			elements[i].child = order.Uint64(page[at+8:])
+		}
+		if kind == leafPage && field(0) != int64(leafFlags) || int64(at)+position != int64(end) || keySize == 0 || keySize+valueSize > int64(len(page)-end) {
+			return nil, 0, errLayout
+		}
+		elements[i].key, elements[i].value = page[end:][:keySize], page[end:][keySize:][:valueSize]
+		end += int(keySize + valueSize)
+		if i > 0 && bytes.Compare(elements[i-1].key, elements[i].key) >= 0 {
+			return nil, 0, errors.New("its keys are out of order")
+		}
+	}
+	return elements, end, nil
+}

@@ -1,0 +1,274 @@
+package raftstore
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"runtime/debug"
+	"sync"
+	"sync/atomic"
+
+	"github.com/hashicorp/raft"
+	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
+
+	"jeton/cluster/raftstore/internal/boltfile"
+	"jeton/internal/integrity"
+)
+
+// checkedLog is the log and the stable store in raft.db. It adds and verifies checksums, and never lets bbolt
+// panic. Its errors for damaged data are *integrity.Damage.
+type checkedLog struct {
+	path      string
+	bolt      *raftboltdb.BoltStore
+	file      *os.File // the same file, for reading it without bbolt
+	opened    fs.FileInfo
+	snapshots *snapshotEnd
+	suspicion atomic.Bool // set when an entry or a snapshot cannot be read
+
+	// broken is set once the file as a whole cannot be trusted. Nothing uses bbolt afterwards.
+	broken atomic.Pointer[integrity.Damage]
+	// bounds and values are what the file must have. They are replaced, never changed in place.
+	bounds atomic.Pointer[bounds]
+	values sync.Map // key of the stable store → []byte
+	// required is set once everything in the file has a checksum.
+	required atomic.Bool
+
+	mu          sync.Mutex // held by every write, and guards the fields below
+	checksums   bool       // whether writes add them
+	end         *endRecord // nil until checksums are required
+	transaction uint64     // the last one that bbolt has committed; 0 if that is not known
+}
+
+// bounds are the first and the last index of a log; both are 0 if it is empty.
+type bounds struct{ first, last uint64 }
+
+func (b *bounds) has(index uint64) bool { return b.first <= index && index <= b.last && index > 0 }
+
+// fail gives up the file.
+func (l *checkedLog) fail(problem error) error {
+	l.broken.CompareAndSwap(nil, integrity.Damaged(l.path, problem))
+	return l.broken.Load()
+}
+
+// use calls bbolt. bbolt maps the file into memory, so a file that was cut short or a sector that cannot be
+// read causes a fault, and a damaged page causes a panic.
+func (l *checkedLog) use(call func() error) (err error) {
+	if damage := l.broken.Load(); damage != nil {
+		return damage
+	}
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if recover() != nil {
+			err = l.fail(errors.New("a page is invalid or cannot be read"))
+		}
+	}()
+	return call()
+}
+
+// write runs one transaction. The caller holds l.mu.
+func (l *checkedLog) write(transaction func() error) error {
+	return l.use(func() error {
+		// bbolt would fall back to the older meta page, and then overwrite the evidence.
+		meta, err := boltfile.ReadMeta(l.file)
+		if err != nil {
+			return l.fail(err)
+		}
+		if l.transaction != 0 && meta.Transaction != l.transaction {
+			return l.fail(errors.New("another program has overwritten it"))
+		}
+		l.transaction = 0 // a transaction that fails may still be in the file
+		if err := transaction(); err != nil {
+			return err
+		}
+		l.transaction = meta.Transaction + 1
+		return l.checkName() // afterwards, so that no write into a deleted file is confirmed
+	})
+}
+
+// checkName fails unless the next start would find the open file.
+func (l *checkedLog) checkName() error {
+	switch named, err := os.Stat(l.path); {
+	case errors.Is(err, fs.ErrNotExist):
+		return l.fail(errors.New("it was deleted"))
+	case err == nil && !os.SameFile(named, l.opened):
+		return l.fail(errors.New("it was replaced"))
+	}
+	return nil
+}
+
+// FirstIndex implements raft.LogStore.
+func (l *checkedLog) FirstIndex() (uint64, error) { return l.bounds.Load().first, nil }
+
+// LastIndex implements raft.LogStore.
+func (l *checkedLog) LastIndex() (uint64, error) { return l.bounds.Load().last, nil }
+
+// GetLog implements raft.LogStore.
+func (l *checkedLog) GetLog(index uint64, entry *raft.Log) error {
+	err := l.read(index, entry)
+	if integrity.IsDamage(err) { // or a concurrent write has just removed the entry
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if err = l.read(index, entry); integrity.IsDamage(err) {
+			l.suspicion.Store(true)
+		}
+	}
+	return err
+}
+
+func (l *checkedLog) read(index uint64, entry *raft.Log) error {
+	if !l.bounds.Load().has(index) {
+		return raft.ErrLogNotFound
+	}
+	return l.use(func() error {
+		required := l.required.Load() // first, because the entry may be about to get its checksum
+		*entry = raft.Log{}
+		if l.bolt.GetLog(index, entry) != nil {
+			return integrity.Damaged(l.path, entryError(index, errMissing))
+		}
+		if err := checkEntry(index, entry, required); err != nil {
+			return integrity.Damaged(l.path, entryError(index, err))
+		}
+		return nil
+	})
+}
+
+var errMissing = errors.New("it is missing or cannot be decoded")
+
+// StoreLog implements raft.LogStore.
+func (l *checkedLog) StoreLog(entry *raft.Log) error { return l.StoreLogs([]*raft.Log{entry}) }
+
+// StoreLogs implements raft.LogStore.
+func (l *checkedLog) StoreLogs(entries []*raft.Log) error {
+	if len(entries) == 0 {
+		return nil
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.checksums {
+		entries = withChecksums(entries)
+	}
+	if err := l.write(func() error { return l.bolt.StoreLogs(entries) }); err != nil {
+		return errors.Join(err, l.readBounds())
+	}
+	next, last := *l.bounds.Load(), entries[len(entries)-1]
+	if next.first == 0 || entries[0].Index < next.first {
+		next.first = entries[0].Index
+	}
+	next.last = max(next.last, last.Index)
+	l.bounds.Store(&next)
+	l.end.raise(position{last.Index, last.Term})
+	return nil
+}
+
+// DeleteRange implements raft.LogStore.
+func (l *checkedLog) DeleteRange(from, to uint64) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	next := *l.bounds.Load()
+	if to >= next.last && l.broken.Load() == nil {
+		if err := l.end.lower(max(from, l.snapshots.index.Load()+1) - 1); err != nil {
+			return err
+		}
+	}
+	if err := l.write(func() error { return l.bolt.DeleteRange(from, to) }); err != nil {
+		return errors.Join(err, l.readBounds())
+	}
+	switch {
+	case from <= next.first && to >= next.last:
+		next = bounds{}
+	case from <= next.first:
+		return l.readFirst(max(next.first, to+1))
+	case to >= next.last:
+		next.last = min(next.last, from-1)
+	}
+	l.bounds.Store(&next)
+	return nil
+}
+
+// readFirst follows a compaction, after which the log begins at an index, or after a gap.
+func (l *checkedLog) readFirst(atLeast uint64) error {
+	return l.use(func() error {
+		first, err := l.bolt.FirstIndex()
+		l.bounds.Store(&bounds{max(atLeast, first), l.bounds.Load().last})
+		return err
+	})
+}
+
+// readBounds follows a write that has failed, and may have taken effect all the same.
+func (l *checkedLog) readBounds() error {
+	if l.broken.Load() != nil {
+		return nil
+	}
+	return l.use(func() error {
+		first, firstErr := l.bolt.FirstIndex()
+		last, lastErr := l.bolt.LastIndex()
+		if firstErr == nil && lastErr == nil {
+			l.bounds.Store(&bounds{first, last})
+		}
+		return errors.Join(firstErr, lastErr)
+	})
+}
+
+// noteSnapshot records that a complete snapshot reaches a position.
+func (l *checkedLog) noteSnapshot(end position) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.end.raise(end)
+}
+
+// Get implements raft.StableStore. It does not read the disk, so no damage makes the node vote twice.
+func (l *checkedLog) Get(key []byte) ([]byte, error) {
+	value, found := l.values.Load(string(key))
+	if !found {
+		return nil, raftboltdb.ErrKeyNotFound
+	}
+	return bytes.Clone(value.([]byte)), nil
+}
+
+// GetUint64 implements raft.StableStore.
+func (l *checkedLog) GetUint64(key []byte) (uint64, error) {
+	value, err := l.Get(key)
+	if err != nil {
+		return 0, err
+	}
+	if len(value) != 8 {
+		return 0, fmt.Errorf("the value of %s is not a number", key)
+	}
+	return binary.BigEndian.Uint64(value), nil
+}
+
+// SetUint64 implements raft.StableStore.
+func (l *checkedLog) SetUint64(key []byte, value uint64) error {
+	return l.Set(key, binary.BigEndian.AppendUint64(nil, value))
+}
+
+// Set implements raft.StableStore.
+func (l *checkedLog) Set(key, value []byte) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.set(key, value)
+}
+
+func (l *checkedLog) set(key, value []byte) error {
+	stored := value
+	if l.checksums {
+		stored = withChecksum(key, value)
+	}
+	err := l.write(func() error { return l.bolt.Set(key, stored) })
+	if err == nil {
+		l.values.Store(string(key), bytes.Clone(value))
+	}
+	return err
+}
+
+// close may never return for a broken file, because a panic can leave bbolt's locks held.
+func (l *checkedLog) close() error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	// Neither of the first two has anything to write.
+	_, _ = l.end.close(), l.file.Close()
+	return l.bolt.Close()
+}

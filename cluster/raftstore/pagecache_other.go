@@ -1,0 +1,7 @@
+//go:build !linux
+
+package raftstore
+
+import "os"
+
+func dropFromCache(*os.File) {}

@@ -1,0 +1,206 @@
+package raftstore
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/raftstore/internal/boltfile"
+	"jeton/internal/integrity"
+)
+
+// scan is what reading all files of a store has found. Reading changes nothing.
+type scan struct {
+	dir      string
+	required bool     // whether everything must have a checksum
+	end      position // that the store must reach
+	// inUse is the end of the snapshot on which a running Raft relies, even if an older one and the log could
+	// replace it.
+	inUse uint64
+	// keep, unless it is nil, gets every intact entry.
+	keep func(*raft.Log)
+
+	snapshot *storedSnapshot   // the newest intact one, or nil
+	others   []*storedSnapshot // the states of those that are older were not read
+
+	bounds
+	values   map[string][]byte
+	badIndex uint64 // the highest entry that is damaged or missing; 0 if there is none
+	badEntry error  // what is wrong with that entry
+	broken   error  // what is wrong with the log's file as a whole, or with the term or the vote
+}
+
+// lossOf returns the problem of a file whose data is gone. It returns nil for an error that says nothing about
+// the data, such as a missing permission.
+func lossOf(err error) error {
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return errors.New("it is missing")
+	case errors.Is(err, syscall.EIO), errors.Is(err, syscall.EISDIR), errors.Is(err, syscall.EBADMSG):
+		return errors.New("it cannot be read")
+	}
+	return nil
+}
+
+// readSnapshots reads states until it finds an intact one. It copies them to pace.
+func (s *scan) readSnapshots(pace io.Writer) error {
+	found, err := listSnapshots(filepath.Join(s.dir, snapshotsDir))
+	if err != nil {
+		return err
+	}
+	for _, snapshot := range found {
+		if s.snapshot == nil && snapshot.damage == nil {
+			if err := snapshot.checkState(pace); err != nil {
+				return err
+			}
+		}
+		if s.snapshot == nil && snapshot.damage == nil {
+			s.snapshot = snapshot
+		} else {
+			s.others = append(s.others, snapshot)
+		}
+	}
+	return nil
+}
+
+// readLog reads the entries, the term and the vote. It copies the entries to pace. Damage is not an error.
+func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
+	meta, metaErr := boltfile.ReadMeta(file)
+	info, err := file.Stat() // afterwards, because the file of a running node grows
+	if err != nil {
+		return err
+	}
+	s.values = map[string][]byte{}
+	treeErr := boltfile.Walk(file, info.Size(), meta, map[string]boltfile.Visit{
+		"conf": func(key, stored []byte) bool {
+			value, problem := checkValue(key, stored, s.required)
+			s.values[string(key)], s.broken = value, cmp.Or(s.broken, problem)
+			return true
+		},
+		"logs": func(key, value []byte) bool {
+			s.readEntry(key, value)
+			_, err = pace.Write(value)
+			return err == nil
+		},
+	})
+	if s.broken = cmp.Or(metaErr, treeErr, s.broken); info.Size() == 0 {
+		s.broken = errors.New("it is empty")
+	}
+	return err
+}
+
+// readEntry gets the entries in descending order.
+func (s *scan) readEntry(key, value []byte) {
+	if len(key) != 8 || binary.BigEndian.Uint64(key) == 0 {
+		s.broken = cmp.Or(s.broken, errors.New("a key is not an index"))
+		return
+	}
+	index := binary.BigEndian.Uint64(key)
+	if s.first > index+1 {
+		s.noteBad(s.first-1, errMissing)
+	}
+	s.first, s.last = index, max(s.last, index)
+	entry, err := decodeEntry(index, value, s.required)
+	switch {
+	case err != nil:
+		s.noteBad(index, err)
+	case index == s.end.Index && entry.Term < s.end.Term && index > s.covered():
+		s.noteBad(index, errors.New("it is an older one"))
+	case s.keep != nil:
+		s.keep(entry)
+	}
+}
+
+func (s *scan) noteBad(index uint64, problem error) {
+	if index > s.badIndex {
+		s.badIndex, s.badEntry = index, entryError(index, problem)
+	}
+}
+
+// covered returns the last index of the intact snapshot, or 0.
+func (s *scan) covered() uint64 {
+	if s.snapshot == nil {
+		return 0
+	}
+	return s.snapshot.meta.Index
+}
+
+// needed returns the last index that the store is known to have had.
+func (s *scan) needed() uint64 {
+	needed := max(s.end.Index, s.covered())
+	for _, other := range s.others {
+		needed = max(needed, other.meta.Index)
+	}
+	return needed
+}
+
+// loss returns damage that has cost data, or nil if the intact snapshot and the log after it have everything.
+func (s *scan) loss() *integrity.Damage {
+	covered, needed := s.covered(), s.needed()
+	switch {
+	case s.broken != nil:
+		return s.inLog(s.broken)
+	case s.inUse > covered:
+		return s.lostSnapshot(s.inUse)
+	case s.badIndex > covered:
+		return s.inLog(s.badEntry)
+	case s.first > covered+1:
+		return s.lostSnapshot(s.first - 1)
+	case max(s.last, covered) >= needed:
+		return nil
+	case s.last > covered && s.damagedSnapshot() == nil:
+		return s.inLog(fmt.Errorf("it ends at entry %d instead of %d", s.last, needed))
+	}
+	return s.lostSnapshot(needed)
+}
+
+func (s *scan) inLog(problem error) *integrity.Damage {
+	return integrity.Damaged(filepath.Join(s.dir, logFile), problem)
+}
+
+func (s *scan) lostSnapshot(index uint64) *integrity.Damage {
+	return cmp.Or(s.damagedSnapshot(), integrity.Damaged(s.dir, fmt.Errorf("neither a snapshot nor the log has the entries up to %d", index)))
+}
+
+// damagedSnapshot returns the damage of a snapshot that is no older than the intact one, or nil. An older one is
+// not needed, and may be what a crash has left of its deletion.
+func (s *scan) damagedSnapshot() *integrity.Damage {
+	for _, other := range s.others {
+		if other.damage != nil && other.meta.Index >= s.covered() {
+			return other.damage
+		}
+	}
+	return nil
+}
+
+// flaw returns damage that prune would remove, or nil.
+func (s *scan) flaw() *integrity.Damage {
+	// Without checksums, a gap before a snapshot's end may be one that an earlier release has left.
+	if s.badEntry != nil && (s.required || !errors.Is(s.badEntry, errMissing)) {
+		return s.inLog(s.badEntry)
+	}
+	return s.damagedSnapshot()
+}
+
+// prune deletes the damaged snapshots and entries. The scan must have found no loss.
+func (s *scan) prune(log raft.LogStore) error {
+	for _, other := range s.others {
+		if other.damage != nil {
+			if err := os.RemoveAll(other.dir); err != nil {
+				return err
+			}
+		}
+	}
+	if s.badIndex == 0 {
+		return nil
+	}
+	return log.DeleteRange(0, s.badIndex)
+}

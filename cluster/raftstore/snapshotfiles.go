@@ -1,0 +1,192 @@
+package raftstore
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"hash/crc64"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/internal/integrity"
+	"jeton/internal/system/localfile"
+)
+
+// The names that raft.FileSnapshotStore uses.
+const (
+	snapshotsDir = "snapshots"
+	metaFile     = "meta.json"
+	stateFile    = "state.bin"
+)
+
+// storedSnapshot is the directory of a snapshot.
+type storedSnapshot struct {
+	dir    string
+	meta   snapshotMeta
+	sealed bool              // whether the metadata has a checksum
+	damage *integrity.Damage // nil if none is known
+}
+
+// snapshotMeta is the content of metaFile. Raft checks the state by the CRC, but nothing else in it.
+type snapshotMeta struct {
+	raft.SnapshotMeta
+	CRC []byte
+}
+
+// listSnapshots returns the complete snapshots, the newest first. It checks their metadata and sizes.
+func listSnapshots(dir string) (found []*storedSnapshot, err error) {
+	entries, err := os.ReadDir(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, e := range entries {
+		var named raft.SnapshotMeta
+		if _, err := fmt.Sscanf(e.Name(), "%d-%d-", &named.Term, &named.Index); err != nil || !e.IsDir() || strings.HasSuffix(e.Name(), ".tmp") {
+			continue
+		}
+		s := &storedSnapshot{dir: filepath.Join(dir, e.Name())}
+		if err := s.readMeta(named); err != nil {
+			return nil, err
+		}
+		// The name stands in for metadata that is damaged.
+		s.meta.ID, s.meta.Term, s.meta.Index = e.Name(), named.Term, named.Index
+		found = append(found, s)
+	}
+	slices.SortFunc(found, func(a, b *storedSnapshot) int {
+		return cmp.Or(cmp.Compare(b.meta.Term, a.meta.Term), cmp.Compare(b.meta.Index, a.meta.Index), cmp.Compare(b.meta.ID, a.meta.ID))
+	})
+	return found, err
+}
+
+func (s *storedSnapshot) readMeta(named raft.SnapshotMeta) error {
+	data, err := os.ReadFile(filepath.Join(s.dir, metaFile))
+	if err != nil {
+		return s.unreadable(metaFile, err)
+	}
+	if s.sealed, err = integrity.Unseal(data, &s.meta); err != nil {
+		return s.damaged(metaFile, err)
+	}
+	if s.meta.ID != filepath.Base(s.dir) || s.meta.Term != named.Term || s.meta.Index != named.Index || s.meta.Version != 1 {
+		return s.damaged(metaFile, errors.New("it describes another snapshot"))
+	}
+	switch info, err := os.Stat(filepath.Join(s.dir, stateFile)); {
+	case err != nil:
+		return s.unreadable(stateFile, err)
+	case info.Size() != s.meta.Size:
+		return s.damaged(stateFile, fmt.Errorf("it has %d bytes instead of %d", info.Size(), s.meta.Size))
+	}
+	return nil
+}
+
+// damaged records damage, and returns nil.
+func (s *storedSnapshot) damaged(name string, problem error) error {
+	s.damage = integrity.Damaged(filepath.Join(s.dir, name), problem)
+	return nil
+}
+
+// unreadable records the error as damage, or returns it if it says nothing about the data.
+func (s *storedSnapshot) unreadable(name string, err error) error {
+	if problem := lossOf(err); problem != nil {
+		return s.damaged(name, problem)
+	}
+	return err
+}
+
+// checkState reads the state, and copies it to pace.
+func (s *storedSnapshot) checkState(pace io.Writer) error {
+	file, err := os.Open(filepath.Join(s.dir, stateFile))
+	if err != nil {
+		return s.unreadable(stateFile, err)
+	}
+	defer file.Close()
+	sum := crc64.New(crc64.MakeTable(crc64.ECMA))
+	if _, err := io.Copy(io.MultiWriter(sum, pace), file); err != nil {
+		return s.unreadable(stateFile, err)
+	}
+	if !bytes.Equal(sum.Sum(nil), s.meta.CRC) {
+		return s.damaged(stateFile, integrity.ErrChecksum)
+	}
+	return nil
+}
+
+// sealMeta adds a checksum to the metadata that Raft has written. Raft ignores it, also in earlier releases.
+func sealMeta(dir string) error {
+	path := filepath.Join(dir, metaFile)
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return err
+	}
+	return localfile.Write(path, integrity.Seal(data))
+}
+
+// checkedSnapshots hides damaged snapshots from Raft, and notes that there are some.
+type checkedSnapshots struct {
+	syncedSnapshots
+	log *checkedLog
+	// changing is held while a snapshot is completed, and older ones are deleted.
+	changing sync.Mutex
+}
+
+// List implements raft.SnapshotStore.
+func (s *checkedSnapshots) List() (intact []*raft.SnapshotMeta, err error) {
+	expected := s.log.snapshots.index.Load() // first, because a snapshot may be completed meanwhile
+	found, err := listSnapshots(s.dir)
+	for _, snapshot := range found {
+		if snapshot.damage == nil {
+			intact = append(intact, &snapshot.meta.SnapshotMeta)
+		}
+	}
+	if err == nil && expected > 0 && (len(intact) == 0 || intact[0].Index < expected) {
+		s.log.suspicion.Store(true)
+	}
+	return intact, err
+}
+
+// Open implements raft.SnapshotStore. Raft has just listed the snapshot, and verifies the state itself.
+func (s *checkedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, state, err := s.syncedSnapshots.Open(id)
+	if err != nil {
+		s.log.suspicion.Store(true)
+	}
+	return meta, state, err
+}
+
+// Create implements raft.SnapshotStore.
+func (s *checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
+	// Raft would create a missing directory again, with all its parents.
+	if err := s.log.use(s.log.checkName); err != nil {
+		return nil, err
+	}
+	sink, err := s.syncedSnapshots.Create(version, index, term, conf, confIndex, trans)
+	if err != nil {
+		return nil, err
+	}
+	return checkedSink{sink, s, position{index, term}}, nil
+}
+
+type checkedSink struct {
+	raft.SnapshotSink
+	store *checkedSnapshots
+	end   position
+}
+
+// Close implements raft.SnapshotSink.
+func (s checkedSink) Close() error {
+	s.store.changing.Lock()
+	defer s.store.changing.Unlock()
+	if err := s.SnapshotSink.Close(); err != nil {
+		return err
+	}
+	s.store.log.noteSnapshot(s.end)
+	// The snapshot is complete all the same, and the next start tries again.
+	_ = sealMeta(filepath.Join(s.store.dir, s.ID()))
+	return nil
+}

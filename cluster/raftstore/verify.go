@@ -1,0 +1,79 @@
+package raftstore
+
+import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+
+	"jeton/internal/integrity"
+)
+
+// Broken returns the damage after which the store takes no further write, or nil. It does not read the disk.
+func (s *Store) Broken() *integrity.Damage {
+	if s.file == nil {
+		return nil
+	}
+	return s.file.broken.Load()
+}
+
+// Suspected reports whether a read has failed since the last call, so that the store needs to be verified.
+func (s *Store) Suspected() bool { return s.file != nil && s.file.suspicion.Swap(false) }
+
+// Pruned returns the damage that Open has removed without losing anything, or nil.
+func (s *Store) Pruned() *integrity.Damage { return s.pruned }
+
+// Verify reads the log and the newest snapshot of a running node, at a rate in bytes per second; 0 is no limit. It
+// deletes damaged data that the store no longer needs, and returns that as pruned. The error is an
+// *integrity.Damage if the store needs the data: unless the store is Broken, a newer snapshot cures that.
+func (s *Store) Verify(ctx context.Context, rate int) (pruned *integrity.Damage, err error) {
+	if s.file == nil {
+		return nil, nil
+	}
+	// Without the locks, a concurrent write can look like damage. So the first scan proves only that there is none.
+	found, err := s.rescan(integrity.NewPacer(ctx, rate), func() {})
+	if err != nil || found.loss() == nil && found.flaw() == nil {
+		return nil, err
+	}
+	s.files.changing.Lock()
+	defer s.files.changing.Unlock()
+	unlock := func() {}
+	found, err = s.rescan(io.Discard, func() { s.file.mu.Lock(); unlock = s.file.mu.Unlock })
+	unlock()
+	switch {
+	case err != nil:
+		return nil, err
+	case found.broken != nil:
+		return nil, s.file.fail(found.broken)
+	case found.loss() != nil:
+		return nil, found.loss()
+	}
+	return found.flaw(), found.prune(s.Log)
+}
+
+// rescan scans the open store. It calls beforeLog once it has read the snapshots.
+func (s *Store) rescan(pace io.Writer, beforeLog func()) (*scan, error) {
+	l := s.file
+	if err := l.use(l.checkName); err != nil {
+		return nil, err
+	}
+	found := &scan{dir: filepath.Dir(l.path), required: l.required.Load(), inUse: s.SnapshotEnd()}
+	s.forgetCached()
+	if err := found.readSnapshots(pace); err != nil {
+		return nil, err
+	}
+	beforeLog()
+	found.end.Index = l.bounds.Load().last
+	return found, found.readLog(l.file, pace)
+}
+
+// forgetCached makes the next reads come from the disk, as far as the system allows.
+func (s *Store) forgetCached() {
+	states, _ := filepath.Glob(filepath.Join(s.dir, "*", stateFile)) // the pattern is valid, or matches nothing
+	for _, path := range append(states, s.file.path) {
+		if file, err := os.Open(path); err == nil {
+			dropFromCache(file)
+			_ = file.Close()
+		}
+	}
+}

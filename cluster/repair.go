@@ -1,0 +1,107 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"jeton/cluster/peer"
+)
+
+// Repairs is what the replicated state knows of repairs. Its errors are those of Registry.AdmitSeeded.
+type Repairs interface {
+	// Authenticate reports why the request is not that of the member that it replaces, or of that member's
+	// recorded successor. It changes nothing.
+	Authenticate(req peer.RepairRequest) error
+	// Record retires the damaged member and admits the new one, by one entry in the term. It returns a
+	// *peer.NotYet if the cluster does not repair this member.
+	Record(ctx context.Context, term uint64, req peer.RepairRequest) error
+	// Successor returns the id of the member that has taken the place of a retired one, or "".
+	Successor(id string) string
+}
+
+// maxCause bounds the description of damage, in characters.
+const maxCause = 400
+
+// repair runs on the leader, and replaces a damaged member by a new one. As with admit, each step can be
+// repeated. A leader that commits shows that the healthy voters are a majority of all voters.
+func (a *admission) repair(ctx context.Context, req peer.RepairRequest) (joined peer.Joined, err error) {
+	r, ok := a.c.leading()
+	if !ok {
+		return joined, peer.ErrNotLeader
+	}
+	if req.Node.Key, err = peer.RequestedKey(req.CSR); err != nil {
+		return joined, badCSR(err)
+	}
+	// A refusal is final, so it must not come from a leader that has been replaced.
+	if _, err := a.c.confirmer.rounds.join(ctx); err != nil {
+		return joined, err
+	}
+	if err := a.c.cfg.Repairs.Authenticate(req); err != nil {
+		return joined, err
+	}
+	req.Cause = fmt.Sprintf("%.*s", maxCause, req.Cause)
+	joined, err = a.replace(ctx, r, req)
+	if notYet, waits := errors.AsType[*peer.NotYet](err); waits {
+		a.damaged.Store(req.Replaces, damageReport{req.Cause + "; " + notYet.Reason, time.Now()})
+	}
+	return joined, err
+}
+
+func (a *admission) replace(ctx context.Context, r *leaderTerm, req peer.RepairRequest) (peer.Joined, error) {
+	join := peer.JoinRequest{Node: req.Node, CSR: req.CSR, Level: req.Level}
+	if err := a.callBack(ctx, req.Node); err != nil {
+		return peer.Joined{}, err
+	}
+	unlock, err := a.c.membership.lock(ctx)
+	if err != nil {
+		return peer.Joined{}, err
+	}
+	defer unlock()
+	return a.add(ctx, join, func() error {
+		if a.c.cfg.Registry.Removed(req.Replaces) { // an earlier attempt was recorded, or an operator came first
+			return a.c.cfg.Repairs.Authenticate(req)
+		}
+		if !a.isUnreachable(ctx, req.Replaces) {
+			return &peer.NotYet{Reason: "a node with its id still answers, so one of the two runs on a copy of the data directory: stop that one"}
+		}
+		err := a.c.cfg.Repairs.Record(ctx, r.term, req)
+		if errors.Is(err, peer.ErrNoLeader) {
+			return peer.ErrNotLeader // nothing happened; the next leader is asked
+		}
+		return err
+	})
+}
+
+// addSuccessor makes a server of the member that has replaced a damaged one. The leader that recorded the repair
+// may have failed to. An operator therefore always finds one of the two among the members.
+func (m *membership) addSuccessor(id string) error {
+	if m.c.cfg.Repairs == nil {
+		return nil
+	}
+	next := m.c.cfg.Repairs.Successor(id)
+	if next == "" || m.c.inCluster(next) {
+		return nil
+	}
+	return await(m.c.ctx, m.c.raft.AddNonvoter(raft.ServerID(next), raft.ServerAddress(next), 0, m.c.timing.Attempt))
+}
+
+// damageReport says why a member is damaged and has not been repaired, as of its latest request.
+type damageReport struct {
+	text string
+	at   time.Time
+}
+
+// damageReportLife is longer than a damaged member waits between two requests.
+const damageReportLife = 30 * time.Second
+
+// damageOf returns the recent report of a member, or "".
+func (a *admission) damageOf(id string) string {
+	if report, ok := a.damaged.Load(id); ok && time.Since(report.(damageReport).at) < damageReportLife {
+		return report.(damageReport).text
+	}
+	return ""
+}

@@ -1,0 +1,210 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"jeton/admin"
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/internal/comparison"
+	"jeton/internal/integrity"
+	"jeton/security/audit"
+)
+
+// comparisonFile keeps with which nodes this one has agreed.
+const comparisonFile = "comparison.json"
+
+// lostData is damage to the log or the state, after which the node must not continue under its id.
+type lostData struct {
+	*integrity.Damage
+	diverged bool
+}
+
+// findings is the damage that has not stopped the node.
+type findings struct {
+	identity       atomic.Pointer[integrity.Damage] // to the files by which the node proves its id
+	intactIdentity atomic.Uint32                    // the checksum of those files when they were last verified
+	cure           atomic.Pointer[fsm.Repair]       // the latest damage that cost nothing; only At and Cause are set
+}
+
+func (n *Node) newComparer() *comparison.Comparer {
+	return comparison.New(comparison.Config{
+		Self:    n.adapter.self.ID,
+		Release: n.opts.Version + " of level " + strconv.Itoa(n.state.Level()),
+		File:    n.id.path(comparisonFile),
+		State:   n.state,
+		Ask:     n.adapter.Ask,
+		Propose: func(ctx context.Context, c fsm.Command) error {
+			_, _, err := n.security.Propose(ctx, c)
+			return err
+		},
+		Leads: n.Leads,
+		Diverged: func(kinds []string) {
+			problem := errors.New("its state has diverged from that of the other voters, in " + strings.Join(kinds, ", "))
+			n.stopped(&lostData{Damage: integrity.Damaged(n.id.path(raftDir), problem), diverged: true})
+		},
+		Logger: n.log,
+	})
+}
+
+// keepIntegrity adds checksums and compares the state, once the cluster's feature level allows that.
+func (n *Node) keepIntegrity() {
+	for state := n.state.Current(); state.Level() < fsm.IntegrityLevel; state = n.state.Current() {
+		if n.state.Wait(n.ctx, state.Index()+1) != nil {
+			return
+		}
+	}
+	n.background.Go(func() { n.comparer.Run(n.ctx) })
+	for err := n.addChecksums(); err != nil && n.ctx.Err() == nil; err = n.addChecksums() {
+		n.log.Warn("cannot add checksums to this node's log; trying again", "error", err)
+		if pause(n.ctx, time.Minute) != nil {
+			return
+		}
+	}
+}
+
+// addChecksums first makes earlier releases refuse the data directory, because they would write without checksums.
+func (n *Node) addChecksums() error {
+	if err := n.id.setFormat(checkedFormat); err != nil {
+		return err
+	}
+	return n.cluster.AddChecksums()
+}
+
+// asLostData marks damage that the cluster's store has reported.
+func asLostData(err error) error {
+	if damage, is := errors.AsType[*integrity.Damage](err); is {
+		return &lostData{Damage: damage}
+	}
+	return err
+}
+
+// abandonTimeout bounds how long a damaged node waits for its guards, and then for its clients.
+const abandonTimeout = time.Second
+
+// abandon ends a run that has lost data, and records that for every later start. It returns an error if no
+// further run can repair the node.
+func (n *Node) abandon(found *lostData) error {
+	n.replaced.Store(true)
+	err := n.recordDamage(found.Damage)
+	if found.diverged {
+		n.security.DisownGuards()
+		// The guards must still be able to log in, or they would not hear that.
+		n.recallGuards()
+	}
+	n.adapter.withdraw()
+	if n.cluster != nil {
+		_ = n.cluster.Close() // the next run does not use these files
+	}
+	n.recallGuards()
+	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
+	defer cancel()
+	_ = n.close(ctx) // requests that were cut off are retried at other nodes
+	return err
+}
+
+func (n *Node) recallGuards() {
+	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
+	defer cancel()
+	_ = n.security.Lender().Close(ctx) // it only sets leasesReturned
+}
+
+// errNeedsOperator is the one line with which a node stops that cannot repair itself.
+func errNeedsOperator(damage error, why string) error {
+	return fmt.Errorf("%w; this node cannot repair itself, because %s; see %s", damage, why, integrity.Runbook)
+}
+
+// cured reports damage that the node has repaired from its own data.
+func (n *Node) cured(damage *integrity.Damage) {
+	n.findings.cure.Store(&fsm.Repair{At: n.clock.Now().UnixMilli(), Cause: damage.Error()})
+	n.log.Warn(damage.Error() + "; this node has replaced that data, and has lost nothing; check its disk, and see " + integrity.Runbook)
+	n.security.AuditChange(n.ctx, audit.Change{Name: "repair_node", Path: []string{"change", "node"}, Outcome: audit.Success, Fields: []audit.Field{
+		{Name: "id", Value: n.adapter.self.ID}, {Name: "name", Value: n.Name()}, {Name: "cause", Value: damage.Error()},
+	}})
+}
+
+// lastRepair returns the latest time at which this node was repaired in either way, or nil.
+func (n *Node) lastRepair() *fsm.Repair {
+	rejoin, _ := n.state.Current().Repair(n.adapter.self.ID)
+	if cure := n.findings.cure.Load(); cure != nil {
+		return cure // a rejoin ends the run, so it came earlier
+	}
+	return rejoin
+}
+
+// repairReported is how long the status names a repair.
+const repairReported = 24 * time.Hour
+
+// repairWarning returns a warning about a recent repair, or "".
+func (n *Node) repairWarning() string {
+	r := n.lastRepair()
+	if r == nil || n.clock.Now().Sub(time.UnixMilli(r.At)) > repairReported {
+		return ""
+	}
+	return fmt.Sprintf("%s repaired itself at %s, because %s; check its disk, and see %s", n.Name(), time.UnixMilli(r.At).UTC().Format(time.RFC3339), r.Cause, integrity.Runbook)
+}
+
+// remainingDamage returns damage with which the node keeps serving, or nil.
+func (n *Node) remainingDamage() *integrity.Damage {
+	if c := n.adapter.cluster.Load(); c != nil && c.Uncured() != nil {
+		return c.Uncured()
+	}
+	return n.findings.identity.Load()
+}
+
+// integrityProblem says why the cluster must not be green because of this node's data, or "".
+func (n *Node) integrityProblem() string {
+	if damage := n.remainingDamage(); damage != nil {
+		return fmt.Sprintf("at %s, %s; the node works, but may not start again; see %s", n.Name(), damage, integrity.Runbook)
+	}
+	if kinds := n.comparer.Differences(); kinds != nil {
+		return fmt.Sprintf("the state of %s differs from that of other nodes, in %s; run `jeton node verify`, and see %s", n.Name(), strings.Join(kinds, ", "), integrity.Runbook)
+	}
+	return ""
+}
+
+// verifyFiles checks this node's files now.
+func (n *Node) verifyFiles(ctx context.Context) (r admin.FileReport) {
+	c := n.adapter.cluster.Load()
+	if c == nil {
+		return r
+	}
+	cured, err := c.VerifyFiles(ctx)
+	if cured != nil {
+		r.Cured = cured.Error()
+	}
+	if err == nil {
+		err = n.checkIdentity()
+	}
+	if r.FilesChecked = err == nil || integrity.IsDamage(err); err != nil && r.FilesChecked {
+		r.Damage = err.Error()
+	}
+	return r
+}
+
+// repairs is the adapter as the cluster sees it for repairs.
+type repairs struct{ *adapter }
+
+// Authenticate implements cluster.Repairs.
+func (r repairs) Authenticate(req peer.RepairRequest) error { return r.admin.AuthenticateRepair(req) }
+
+// Record implements cluster.Repairs.
+func (r repairs) Record(ctx context.Context, term uint64, req peer.RepairRequest) error {
+	return seededError(r.admin.RecordRepair(withCaller(ctx), term, req))
+}
+
+// Successor implements cluster.Repairs.
+func (r repairs) Successor(id string) (successor string) {
+	for repair := range r.state.Current().Repairs() {
+		if repair.Replaces == id {
+			return repair.ID
+		}
+	}
+	return ""
+}

@@ -1,0 +1,168 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"jeton/fsm"
+)
+
+// supervisor starts a node again in the same process after it has found damage. Nothing of the damaged run
+// survives but the clients' port, so that /livez keeps answering. The Node that Start returns passes its calls on
+// to the latest run.
+type supervisor struct {
+	opts    Options
+	clients net.Listener // nil until a run has bound it
+	current atomic.Pointer[Node]
+
+	cancel  context.CancelFunc // ends watch
+	watched chan struct{}      // closed when watch has returned
+	running bool               // whether current has yet to be stopped; watch owns it until then
+
+	done chan struct{} // closed when the node stops by itself
+	err  error         // set before done is closed
+}
+
+// Start starts a node. It returns once the node listens and Raft runs; the node may
+// not know a leader yet. A new node has also created or joined its cluster by then, and a
+// damaged one has rejoined it. ctx bounds only the start.
+func Start(ctx context.Context, o Options) (*Node, error) {
+	s := &supervisor{opts: o, watched: make(chan struct{}), done: make(chan struct{})}
+	n, err := s.start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	s.current.Store(n)
+	s.running = true
+	var watching context.Context
+	watching, s.cancel = context.WithCancel(context.Background())
+	go s.watch(watching)
+	return n, nil
+}
+
+// start begins a run. If that finds damage, it begins another, which repairs the node.
+func (s *supervisor) start(ctx context.Context) (*Node, error) {
+	for {
+		n := &Node{opts: s.opts, supervisor: s, log: withRequestIDs(s.opts.Logger), state: fsm.NewOfLevel(cmp.Or(s.opts.Level, fsm.Level)), done: make(chan struct{})}
+		n.backups = &backups{n: n}
+		n.ctx, n.cancel = context.WithCancel(context.Background())
+		err := n.start(ctx)
+		if err == nil {
+			return n, nil
+		}
+		if found, damaged := errors.AsType[*lostData](err); damaged {
+			err = n.abandon(found)
+		} else {
+			_ = n.close(ctx)
+		}
+		if err != nil {
+			return nil, errors.Join(err, s.closeClients())
+		}
+	}
+}
+
+// watch replaces each run that finds damage, until the node stops.
+func (s *supervisor) watch(ctx context.Context) {
+	defer close(s.watched)
+	for n := s.current.Load(); ; s.current.Store(n) {
+		select {
+		case <-n.done:
+		case <-ctx.Done():
+		}
+		stopped, err := n.outcome()
+		if !stopped {
+			return
+		}
+		if found, damaged := errors.AsType[*lostData](err); damaged {
+			if err = cmp.Or(n.abandon(found), ctx.Err()); err == nil {
+				n, err = s.start(ctx)
+			}
+			if s.running = err == nil; s.running {
+				continue
+			}
+		}
+		s.err = err
+		close(s.done)
+		return
+	}
+}
+
+// stop ends the supervision, and then the run, if there is one.
+func (s *supervisor) stop(ctx context.Context) error {
+	s.cancel()
+	<-s.watched
+	if !s.running {
+		return s.closeClients()
+	}
+	return s.current.Load().stop(ctx)
+}
+
+// live returns the latest run of the node that has started.
+func (n *Node) live() *Node {
+	if latest := n.supervisor.current.Load(); latest != nil && n.replaced.Load() {
+		return latest
+	}
+	return n
+}
+
+// listenForClients binds the clients' port, unless an earlier run has.
+func (n *Node) listenForClients() (net.Listener, error) {
+	s := n.supervisor
+	if s.clients == nil {
+		var err error
+		if s.clients, err = n.listen("http", n.opts.Settings.HTTPBind()); err != nil {
+			return nil, err
+		}
+	}
+	l := &clientListener{Listener: s.clients, keep: &n.replaced}
+	return l, l.setDeadline(time.Time{})
+}
+
+func (s *supervisor) closeClients() error {
+	if s.clients == nil {
+		return nil
+	}
+	if err := s.clients.Close(); !errors.Is(err, net.ErrClosed) {
+		return err
+	}
+	return nil
+}
+
+// clientListener is one run's use of the clients' port.
+type clientListener struct {
+	net.Listener
+	keep     *atomic.Bool // whether Close leaves the port open for the next run
+	released atomic.Bool
+	closing  sync.Once
+}
+
+// Accept implements net.Listener.
+func (l *clientListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil && l.released.Load() {
+		return nil, net.ErrClosed
+	}
+	return conn, err
+}
+
+// Close implements net.Listener.
+func (l *clientListener) Close() (err error) {
+	l.closing.Do(func() {
+		if !l.keep.Load() {
+			err = l.Listener.Close()
+			return
+		}
+		l.released.Store(true)
+		err = l.setDeadline(time.Now()) // wakes Accept
+	})
+	return err
+}
+
+func (l *clientListener) setDeadline(t time.Time) error {
+	return l.Listener.(interface{ SetDeadline(time.Time) error }).SetDeadline(t) // see machine.Network
+}
