@@ -37,6 +37,10 @@ func (s *server) createOAuthToken(ctx context.Context, r *request) (answer, erro
 	if err != nil {
 		return answer{}, err
 	}
+	if r.route.path == oldTokenPath && req.Scope != nil {
+		// This path promises the full scope whatever is sent. A down-scoped credential keeps its limit.
+		req.Scope = new("full")
+	}
 	t, err := s.security.CreateOAuthToken(ctx, r.who, req)
 	if err != nil {
 		s.logTokenLimit(r, err)

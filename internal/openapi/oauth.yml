@@ -82,7 +82,11 @@ paths:
         "200": {description: No node accepts the tokens., headers: {X-Jeton-Confirmed: {$ref: Confirmed}, X-Jeton-Pending: {$ref: Pending}}, schema: {$ref: InvalidatedTokens}}
         "404": {description: The token is unknown., schema: {oneOf: [$ref: InvalidatedTokens, $ref: Error]}}
   /_xpack/security/oauth2/token:
-    post: {<<: *grant, operationId: grantTokensAtOldPath, deprecated: true}
+    post:
+      <<: *grant
+      operationId: grantTokensAtOldPath
+      description: This path ignores the value of `scope`. The token has all roles of the credential in the grant.
+      deprecated: true
     delete: {<<: *invalidate, operationId: invalidateTokensAtOldPath, deprecated: true}
 
 components:
@@ -205,7 +209,7 @@ components:
         password: {type: string, format: password}
         refresh_token: {type: string}
         service_account_token: {type: string, description: For the grant `_user_managed_service_account`.}
-        scope: {type: string, description: Names of roles narrow the token. Any other text is ignored.}
+        scope: {type: string, description: "Names of roles narrow the token, except below `/_xpack`. Any other text is ignored."}
     GrantedTokens:
       type: object
       required: [access_token, type, expires_in]

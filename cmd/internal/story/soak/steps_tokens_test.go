@@ -185,6 +185,9 @@ func (r *run) revokeLeaked(leaked *credential) {
 
 const tokenPath = "/_security/oauth2/token"
 
+// xpackTokenPath ignores the scope, so the model treats a request there as one without a scope.
+const xpackTokenPath = "/_xpack/security/oauth2/token"
+
 // pair is the response to a login.
 type pair struct {
 	Access  string `json:"access_token"`
@@ -245,8 +248,12 @@ func (r *run) logIn(with *credential, l spec.Login) (spec.AccessToken, reply) {
 		return ok
 	}}
 	if with.user != "" {
-		body := fmt.Sprintf(`{"grant_type":"password","username":%q,"password":%q,"scope":%q}`, with.user, with.value, cmp.Or(strings.Join(l.Only, " "), "full"))
-		return token, r.perform(fmt.Sprint("a login with ", with.label, l.Only), c, func() reply { return r.request(administrator, http.MethodPost, tokenPath, body) })
+		target, scope := tokenPath, cmp.Or(strings.Join(l.Only, " "), "full")
+		if len(l.Only) == 0 && id%2 == 0 {
+			target, scope = xpackTokenPath, roles[0]
+		}
+		body := fmt.Sprintf(`{"grant_type":"password","username":%q,"password":%q,"scope":%q}`, with.user, with.value, scope)
+		return token, r.perform(fmt.Sprint("a login with ", with.label, " at ", target, " for ", scope), c, func() reply { return r.request(administrator, http.MethodPost, target, body) })
 	}
 	form := formOf(l)
 	text := fmt.Sprintf("a login with %s: %s", with.label, form.Encode())
@@ -289,7 +296,12 @@ func refresh(r *run) {
 	got := r.perform("a refresh with "+old.label, change{about: spec.Subject{Nobody: true}, anyStatus: r.mayRepeat(presented), effect: func(s *spec.State) bool {
 		_, ok := s.Refresh(presented, id, now)
 		return ok
-	}}, func() reply { return r.requestRefresh(old) })
+	}}, func() reply {
+		if id%2 == 0 {
+			return r.request(administrator, http.MethodPost, xpackTokenPath, fmt.Sprintf(`{"grant_type":"refresh_token","refresh_token":%q,"scope":%q}`, old.value, roles[0]))
+		}
+		return r.requestRefresh(old)
+	})
 	if got.ok {
 		r.handPair(token, decode[pair](got), "from a refresh")
 	}
