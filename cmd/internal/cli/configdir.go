@@ -35,6 +35,14 @@ func (p *Program) IsConfigDirNamed(c ConfigFlags) bool {
 	return c.Dir != "" || p.Getenv("JETON_PATH_CONF") != ""
 }
 
+// ESHomeConfigDir returns $ES_HOME/config, or "" if ES_HOME is not set.
+func (p *Program) ESHomeConfigDir() string {
+	if home := p.Getenv("ES_HOME"); home != "" {
+		return filepath.Join(home, "config")
+	}
+	return ""
+}
+
 // SettingsDir is configDir for commands that also run without a config directory. One that
 // was named must exist: with a mistyped name, every setting would have its default.
 func (p *Program) SettingsDir(c ConfigFlags) (string, error) {

@@ -50,10 +50,13 @@ You need no password, but permission to write to the config directory of the nod
 this machine or, if that is read-only, to its data directory: the command adds a
 temporary superuser there. The node must be running, and the cluster must have a leader.
 
-Without --config and JETON_PATH_CONF, ES_PATH_CONF names the config directory.`,
+Without --config and JETON_PATH_CONF, ES_PATH_CONF names the config directory. The
+last place that the command tries is $ES_HOME/config.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			findToolConfig(p, cmd, o.local.Config)
+			if warnings := findToolConfig(p, cmd, o.local.Config); !o.silent {
+				p.Warn(warnings)
+			}
 			return resetPassword(cmd.Context(), p, o)
 		},
 	}

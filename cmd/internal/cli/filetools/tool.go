@@ -4,6 +4,7 @@ package filetools
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -21,10 +22,11 @@ const packageConfigDir = "/etc/jeton"
 // that tool does: in ES_PATH_CONF or, under the tool's own name, where the packages have it.
 //
 // `jeton users` and `jeton service-tokens` prefer an existing ./config, so that they do not
-// start to edit the files of an Elasticsearch on the same machine.
-func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) {
+// start to edit the files of an Elasticsearch on the same machine. For the same reason,
+// $ES_HOME/config comes last, with a warning unless it has Jeton's settings.
+func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) (warnings []string) {
 	if p.IsConfigDirNamed(c) {
-		return
+		return nil
 	}
 	byToolName := strings.HasPrefix(cmd.Root().Name(), "elasticsearch-")
 	hasLocal := cli.Exists(p.ConfigDir(c))
@@ -34,7 +36,14 @@ func findToolConfig(p *cli.Program, cmd *cobra.Command, c cli.ConfigFlags) {
 		p.Environ = append(others, "JETON_PATH_CONF="+dir)
 	case byToolName && !hasLocal && cli.Exists(packageConfigDir):
 		p.Environ = append(slices.Clip(p.Environ), "JETON_PATH_CONF="+packageConfigDir)
+	case !hasLocal && p.ESHomeConfigDir() != "":
+		dir = p.ESHomeConfigDir()
+		p.Environ = append(slices.Clip(p.Environ), "JETON_PATH_CONF="+dir)
+		if cli.Exists(dir) && !cli.Exists(filepath.Join(dir, settings.FileName)) {
+			return []string{"using " + dir + " from ES_HOME, which has no " + settings.FileName + "; if your node reads a different directory, name it with --config"}
+		}
 	}
+	return nil
 }
 
 // localTool is a command that edits files in a config directory. Its texts and exit codes
@@ -71,7 +80,7 @@ func (t *localTool) prepare(cmd *cobra.Command, noDir int) (dir string, s settin
 	if t.silent && t.verbose {
 		return "", s, toolUsageError(cmd, "Options -s and -v exclude each other")
 	}
-	findToolConfig(t.Program, cmd, t.config)
+	t.warn(findToolConfig(t.Program, cmd, t.config))
 	dir = t.ConfigDir(t.config)
 	if err := cli.CheckConfigDir(dir); err != nil {
 		return "", s, &cli.ToolError{Code: noDir, Message: fmt.Sprintf("The config directory cannot be used, name it with --config: %v", err)}

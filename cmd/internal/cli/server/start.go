@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -88,7 +89,7 @@ func nodeOptions(p *cli.Program, o startOptions) (node.Options, error) {
 		return node.Options{}, err
 	}
 	logger := p.ServerLogger(s.LoggerLevel, s.LoggerFormat)
-	for _, w := range append(warnings, unreadSettings(p, o.config)...) {
+	for _, w := range slices.Concat(warnings, unreadSettings(p, o.config), unreadESHome(p, o.config)) {
 		logger.Warn(w)
 	}
 	password, err := startSecrets(p, &o, s.PathData, logger)
@@ -124,6 +125,20 @@ func unreadSettings(p *cli.Program, c cli.ConfigFlags) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// unreadESHome warns if the file tools may edit a directory that the node does not read. The node
+// does not follow ES_HOME, because it would accept the users of an Elasticsearch on the same machine.
+func unreadESHome(p *cli.Program, c cli.ConfigFlags) []string {
+	dir := p.ESHomeConfigDir()
+	inHome, err := os.Stat(dir)
+	if err != nil || p.IsConfigDirNamed(c) {
+		return nil
+	}
+	if own, err := os.Stat(p.ConfigDir(c)); err == nil && os.SameFile(own, inHome) {
+		return nil
+	}
+	return []string{dir + " from ES_HOME is not read, but 'jeton service-tokens' and 'jeton users' may write there: name the node's config directory with --config or JETON_PATH_CONF"}
 }
 
 // startSecrets reads the join token and the first password of elastic. A member of a cluster
