@@ -24,6 +24,7 @@ type reading struct {
 	backups     backupStats
 	clients     clientport.Stats
 	clockOffset time.Duration
+	disk        diskSpace
 	sawOther    bool // a node of another cluster
 	expiring    expiringTokens
 	holders     []prometheus.Metric
@@ -92,6 +93,7 @@ func (n *Node) reading() reading {
 	r.clients = n.client.Stats()
 	r.clockOffset = n.clock.Offset()
 	r.sawOther = n.seesOtherCluster()
+	r.disk = n.diskSpace()
 	return r
 }
 
@@ -137,6 +139,7 @@ type nodeNumber struct {
 	of           func(reading) float64
 	always       bool // exists before this node is part of a cluster, too
 	fromLeader   bool // exists only while a leader reports on the members
+	fromDisk     bool // exists only while the disk's free space is known
 }
 
 // nodeNumbers is the table of a node's metrics.
@@ -161,6 +164,9 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_http_requests_in_flight", help: "Requests whose answers have not been received yet.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.clients.Requests) }},
 		{name: evictions, help: evictionsHelp, label: "of", value: "connection", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.EvictedConnections) }},
 		{name: evictions, help: evictionsHelp, label: "of", value: "request", kind: counter, always: true, of: func(r reading) float64 { return float64(r.clients.EvictedRequests) }},
+
+		{name: "jeton_disk_free_bytes", help: "Free space on the disk of path.data. Missing while it is unknown.", kind: gauge, fromDisk: true, of: func(r reading) float64 { return float64(r.disk.FreeBytes) }},
+		{name: "jeton_disk_low", help: "1 while the disk of path.data is low on space or inodes, else 0. Missing while that is unknown.", kind: gauge, fromDisk: true, of: func(r reading) float64 { return oneIf(r.disk.warning("") != "") }},
 
 		{name: "jeton_backup_interval_seconds", help: "The setting backup.interval; 0: this node makes no backups by itself.", kind: gauge, always: true, of: func(r reading) float64 { return r.backups.interval.Seconds() }},
 		{name: "jeton_backup_last_success_timestamp_seconds", help: "When this node's newest backup was made, in Unix time; 0: there is none.", kind: gauge, always: true, of: func(r reading) float64 { return unixSeconds(r.backups.last) }},
@@ -265,7 +271,7 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 		out <- holder
 	}
 	for _, n := range c.numbers {
-		if (n.always || now.open) && (!n.fromLeader || now.leaderReports) {
+		if (n.always || now.open) && (!n.fromLeader || now.leaderReports) && (!n.fromDisk || now.disk.known()) {
 			out <- prometheus.MustNewConstMetric(n.desc, n.kind, n.of(now))
 		}
 	}

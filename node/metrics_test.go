@@ -29,6 +29,7 @@ import (
 	"jeton/httpapi"
 	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
+	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
 	"jeton/security/audit"
@@ -47,6 +48,7 @@ func measured() *metrics {
 			holders:  []prometheus.Metric{prometheus.MustNewConstMetric(secondHolderDesc, prometheus.GaugeValue, 1, "shop/web/host1", "192.0.2.1:50001", "192.0.2.2:50002")},
 			settings: clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			guards:   lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
+			disk:     diskSpace{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
 			open:     true,
 			stats: cluster.Stats{
 				Leads: true, Term: 102, Lease: 1030 * time.Millisecond,

@@ -104,6 +104,8 @@ type Node struct {
 	contacts contacts // with other clusters
 	rejoined bool     // it was a member before this start
 
+	disk atomic.Pointer[diskSpace] // nil until it has been measured
+
 	leasesReturned atomic.Bool // no guard holds a lease, and none will get one
 
 	ctx        context.Context // canceled when the node stops
@@ -233,6 +235,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(func() { n.security.KeepFleet(n.ctx, n.Leads) })
 	n.background.Go(n.keepKeys)
 	n.background.Go(n.warnOfDifferences)
+	n.background.Go(n.watchDisk)
 	if n.provider != nil {
 		n.background.Go(func() { n.provider.Watch(n.ctx, n.log) })
 	}

@@ -428,6 +428,18 @@ groups:
             status", and do not rotate them again.
           runbook_url: docs/operate/runbooks.md#jetonoldvalueexpires
 
+      - alert: JetonDiskLow
+        expr: jeton_disk_low == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of path.data at {{ $labels.instance }} is nearly full"
+          description: >-
+            Once it is full, the node answers 503. See what it lacks with "jeton
+            status".
+          runbook_url: docs/operate/runbooks.md#jetondisklow
+
       - alert: JetonBackupOld
         expr: >-
           jeton_backup_interval_seconds > 0

@@ -120,6 +120,9 @@ func stories() []story {
 		{"a namespace fills up", "JetonBudgetNearlyUsed", []string{`jeton_budget_used_bytes{job="jeton",budget="shop",of="stored"} 80x20`, `jeton_budget_limit_bytes{job="jeton",of="stored"} 100x20`}, 10 * m, []string{`{budget="shop", job="jeton", of="stored"}`}},
 		{"a namespace has room", "JetonBudgetNearlyUsed", []string{`jeton_budget_used_bytes{job="jeton",budget="shop",of="stored"} 79x20`, `jeton_budget_limit_bytes{job="jeton",of="stored"} 100x20`, `jeton_budget_limit_bytes{job="jeton",of="logins"} 50x20`}, 10 * m, nil},
 
+		{"a disk fills up", "JetonDiskLow", []string{`jeton_disk_low` + node0 + ` 0x20`, `jeton_disk_low` + node1 + ` 0x3 1x20`}, 10 * m, []string{node1}},
+		{"a snapshot takes room for a moment", "JetonDiskLow", []string{`jeton_disk_low` + node0 + ` 0x8 1 1 0x9`}, 10 * m, nil},
+
 		{"backups fail", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, []string{node0}},
 		{"backups continue", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0+60x30`}, 20 * m, nil},
 		{"no backups are wanted", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 0x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, nil},

@@ -18,6 +18,8 @@ type Machine struct {
 	Clock func() time.Duration
 	// PollFiles says that the machine reports no changes of files.
 	PollFiles bool
+	// MeasureDisk replaces the operating system's measurement in Disk, unless it is nil.
+	MeasureDisk func(dir string) Disk
 }
 
 // Network opens TCP connections without delay. Its listeners have SetDeadline and a *net.TCPAddr,

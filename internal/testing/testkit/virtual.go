@@ -59,10 +59,12 @@ var startSignals = sync.OnceFunc(func() {
 	signal.Stop(c)
 })
 
-// Machine returns the machine on which the test runs: the real one, except within Virtual.
+// Machine returns the machine on which the test runs: the real one, except within Virtual. Its
+// disk always has room, so that no test depends on how full the real disk is.
 func Machine(t testing.TB) machine.Machine {
 	found, _ := machines.Load(t)
 	m, _ := found.(machine.Machine)
+	m.MeasureDisk = func(string) machine.Disk { return machine.Disk{Bytes: 100 << 30, FreeBytes: 80 << 30} }
 	return m
 }
 

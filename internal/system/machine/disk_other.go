@@ -1,0 +1,5 @@
+//go:build !linux && !darwin && !freebsd && !windows
+
+package machine
+
+func measureDisk(string) Disk { return Disk{} }
