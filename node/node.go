@@ -104,6 +104,8 @@ type Node struct {
 	contacts contacts // with other clusters
 	rejoined bool     // it was a member before this start
 
+	disk atomic.Pointer[diskSpace] // nil until it has been measured
+
 	supervisor *supervisor
 	replaced   atomic.Bool // this run has found damage, and another takes its place
 	repair     *repair     // nil unless this run repairs the node
@@ -237,6 +239,7 @@ func (n *Node) start(ctx context.Context) error {
 	n.background.Go(func() { n.security.KeepFleet(n.ctx, n.Leads) })
 	n.background.Go(n.keepKeys)
 	n.background.Go(n.warnOfDifferences)
+	n.background.Go(n.watchDisk)
 	if n.provider != nil {
 		n.background.Go(func() { n.provider.Watch(n.ctx, n.log) })
 	}
