@@ -3,7 +3,7 @@
 
 GO        ?= go
 # The latest release. Its exported names must stay, and its manifests must be upgradable.
-RELEASE   ?= 8e6a1936
+RELEASE   ?= 66b49c23
 # Code that is newer than this commit is linted. It does not move with the releases.
 LINTBASE  ?= dda1b1e
 # The bounds that `make load` sets for guards are relative to this release, so it does not move either.

@@ -16,8 +16,12 @@ const (
 	secondRelease = "dda1b1e"
 	thirdRelease  = "4dc7338"
 	fourthRelease = "63ae083e"
-	latestRelease = "8e6a1936"
+	fifthRelease  = "8e6a1936"
+	latestRelease = "66b49c23"
 )
+
+// latestLevel is the feature level of latestRelease. The working tree may have a higher level.
+const latestLevel = 12
 
 const repository = "../.."
 

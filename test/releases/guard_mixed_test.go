@@ -114,6 +114,12 @@ func TestAGuardOfTheLatestReleaseWorksWithNewNodes(t *testing.T) {
 	g.wantGuarantee(token)
 }
 
+func TestAGuardOfTheFifthReleaseWorksWithNewNodes(t *testing.T) {
+	old := release(t, fifthRelease)
+	g, token := startGuarded(t, current(t), old)
+	g.wantGuarantee(token)
+}
+
 func TestAGuardOfTheFourthReleaseWorksWithNewNodes(t *testing.T) {
 	old := release(t, fourthRelease)
 	g, token := startGuarded(t, current(t), old)
@@ -122,6 +128,11 @@ func TestAGuardOfTheFourthReleaseWorksWithNewNodes(t *testing.T) {
 
 func TestANewGuardWorksWithNodesOfTheLatestRelease(t *testing.T) {
 	g, token := startGuarded(t, release(t, latestRelease), current(t))
+	g.wantGuarantee(token)
+}
+
+func TestANewGuardWorksWithNodesOfTheFifthRelease(t *testing.T) {
+	g, token := startGuarded(t, release(t, fifthRelease), current(t))
 	g.wantGuarantee(token)
 }
 

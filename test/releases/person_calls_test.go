@@ -12,8 +12,8 @@ import (
 	"jeton/node/nodetest"
 )
 
-func TestTheLatestReleaseRelaysAndKeepsARuleForPeople(t *testing.T) {
-	old, provider := release(t, latestRelease), signintest.NewProvider(t)
+func TestTheFifthReleaseRelaysAndKeepsARuleForPeople(t *testing.T) {
+	old, provider := release(t, fifthRelease), signintest.NewProvider(t)
 	c, n := startWithProvider(t, provider)
 	g, web := startGuardAt(t, n, old)
 

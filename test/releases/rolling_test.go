@@ -53,6 +53,35 @@ func TestAClusterOfTheLatestReleaseIsUpgradedNodeByNode(t *testing.T) {
 	nodes := newCluster(t, old, provider.Settings...)
 	w, s := newWorkloads(nodes[0]), newServices(nodes[0])
 	people := newStaff(nodes[0], provider)
+	m := newMachines(nodes[0], people)
+	wantHonoured := func(writer *node) {
+		w.wantHonoured(writer, nodes)
+		people.wantHonoured(writer, nodes)
+		m.wantHonoured(writer, nodes)
+		s.wantHonoured(nodes...)
+		s.wantCounted(writer)
+	}
+	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
+		wantHonoured(upgraded)
+		wantHonoured(nodes[0])
+		if level := upgraded.clusterLevel(); level != latestLevel {
+			t.Errorf("a mixed cluster is at level %d", level)
+		}
+	})
+	nodes[0].until("is at the level of this build", func() bool { return nodes[0].clusterLevel() == fsm.Level })
+	wantHonoured(nodes[0])
+	wantLevel3Commands(old, nodes[0], w)
+	wantLevel4Commands(old, nodes[0])
+	wantLevel7Commands(old, nodes[0])
+	wantLevel12Commands(old, nodes[0])
+	wantCommandsSinceSecondRelease(old, old, nodes)
+}
+
+func TestAClusterOfTheFifthReleaseIsUpgradedNodeByNode(t *testing.T) {
+	old, next, provider := release(t, fifthRelease), current(t), signintest.NewProvider(t)
+	nodes := newCluster(t, old, provider.Settings...)
+	w, s := newWorkloads(nodes[0]), newServices(nodes[0])
+	people := newStaff(nodes[0], provider)
 	upgradeNodeByNode(t, old, next, nodes, func(upgraded *node) {
 		s.wantHonoured(nodes...)
 		for _, n := range []*node{upgraded, nodes[0]} {
