@@ -43,7 +43,7 @@ func level7Of(t *testing.T, release string) (golden goldenLevel7, has bool) {
 
 // goldenShape lists the forms in which these tests read JSON.
 type goldenShape interface {
-	goldenLevel7 | lastingFields
+	goldenLevel7 | goldenLevel12 | lastingFields
 }
 
 func decoded[T goldenShape](t *testing.T, data []byte) (into T) {
@@ -195,8 +195,9 @@ func wantGoldenPeople(t *testing.T, n *nodetest.Node, release string) {
 		}
 		a := n.Do(http.MethodGet, path, "")
 		fields := decoded[lastingFields](t, []byte(a.Body))
-		// Those releases did not follow a credential to what was created with it.
-		fields.Credentials = slices.DeleteFunc(fields.Credentials, func(c lastingCredential) bool { return c.Through != "" })
+		if filepath.Base(release) == "8e6a1936" { // it did not follow a credential to what was created with it
+			fields.Credentials = slices.DeleteFunc(fields.Credentials, func(c lastingCredential) bool { return c.Through != "" })
+		}
 		// Encoding them again removes the indentation of the golden file.
 		got, err1 := json.Marshal(fields)
 		wanted, err2 := json.Marshal(want)

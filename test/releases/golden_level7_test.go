@@ -27,8 +27,8 @@ type level7 struct {
 	Responses map[string]json.RawMessage `json:"responses"`
 }
 
-// changeLevel7 adds the records of feature levels 5 to 7.
-func (g *goldenStory) changeLevel7() {
+// changeLevel7 adds the records of feature levels 5 to 7, and returns the provider at which people sign in.
+func (g *goldenStory) changeLevel7() *signintest.Provider {
 	provider := signintest.NewProvider(g.t)
 	// Access tokens have lasted a second so far, and the confined one must outlast the story.
 	g.settings = slices.DeleteFunc(g.settings, func(s string) bool { return s == shortAccessTokens })
@@ -45,7 +45,11 @@ func (g *goldenStory) changeLevel7() {
 	g.changeOutages()
 	g.level7.Values["a confined token"] = g.confinedToken(g.credentials["token given to a person"], "lab/catalog")
 	g.sendUnknownValue()
+	return provider
+}
 
+// recordLastingResponses must follow the last change of a person or a role mapping.
+func (g *goldenStory) recordLastingResponses() {
 	// No use is pending after a restart, so the backups and the data directories have equal records.
 	g.restart()
 	g.level7.Responses = map[string]json.RawMessage{}
@@ -184,10 +188,9 @@ func (n *node) id() string {
 	return identity.ID
 }
 
-// recordLevel7 picks the lines of the release's snapshot. It fails unless each has the fields for
-// which the story has made it.
-func (g *goldenStory) recordLevel7(snapshot []byte) {
-	line := func(kind string, parts ...string) json.RawMessage {
+// linesOf returns a function that finds the first line of a kind that has all the parts.
+func (g *goldenStory) linesOf(snapshot []byte) func(kind string, parts ...string) json.RawMessage {
+	return func(kind string, parts ...string) json.RawMessage {
 		g.t.Helper()
 		for text := range strings.Lines(string(snapshot)) {
 			lacks := func(part string) bool { return !strings.Contains(text, part) }
@@ -198,6 +201,12 @@ func (g *goldenStory) recordLevel7(snapshot []byte) {
 		g.t.Fatalf("the snapshot has no %s with %q:\n%s", kind, parts, snapshot)
 		return nil
 	}
+}
+
+// recordLevel7 picks the lines of the release's snapshot. It fails unless each has the fields for
+// which the story has made it.
+func (g *goldenStory) recordLevel7(snapshot []byte) {
+	line := g.linesOf(snapshot)
 	g.level7.Records = map[string]json.RawMessage{
 		"a person":                            line("person", `"name":"ann"`, `"groups_known"`, `"other"`, `"withheld"`, `"generation"`, `"last_sign_in"`),
 		"a person with an unverified name":    line("person", `"name_unverified":true`),

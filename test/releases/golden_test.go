@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,7 @@ type goldenStory struct {
 	credentials  map[string]string // Authorization headers, by what they are
 	used         used
 	level7       level7
+	level12      level12
 	lostNode     string // its id
 }
 
@@ -57,6 +59,10 @@ func TestWriteGolden(t *testing.T) {
 	}
 	g.bootstrap(g.program)
 	g.changeMembers(secret)
+	hasLevel12 := !slices.Contains([]string{firstRelease, secondRelease, thirdRelease, fourthRelease, fifthRelease}, *golden)
+	if hasLevel12 {
+		g.restoreFutureUse() // early, because the leader takes up to a minute to rewind it
+	}
 	g.changeUsers()
 	g.changeTokens()
 	g.changeOAuthTokens()
@@ -74,7 +80,11 @@ func TestWriteGolden(t *testing.T) {
 	}
 	hasLevel7 := hasLevel4 && *golden != fourthRelease
 	if hasLevel7 {
-		g.changeLevel7()
+		provider := g.changeLevel7()
+		if hasLevel12 {
+			g.changeLevel12(provider)
+		}
+		g.recordLastingResponses()
 	}
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"auth.lease":"3s"}}`)
 	g.do(http.MethodPut, "/_cluster/settings", `{"persistent":{"autopilot.max_trailing_logs":500}}`)
@@ -110,6 +120,9 @@ func TestWriteGolden(t *testing.T) {
 	g.pack("compacted")
 	if hasLevel7 {
 		g.recordLevel7(snapshot)
+	}
+	if hasLevel12 {
+		g.recordLevel12(snapshot)
 	}
 
 	g.command(g.program, append([]string{"node", "recover", "--confirm"}, g.local()...)...)
