@@ -52,10 +52,10 @@ func (c *Cluster) Uncured() *integrity.Damage { return c.upkeep.uncured.Load() }
 // check verifies the store if a read has failed, or if that is due.
 func (u *upkeep) check() {
 	c, rate := u.c, 0
-	switch suspected := c.store.Suspected(); {
+	switch {
 	case u.uncured.Load() != nil:
 		sleep(c.ctx, cureAgainAfter)
-	case suspected:
+	case c.store.NeedsVerifying():
 	case u.due.IsZero():
 		u.due = time.Now().Add(verifyEvery) // the start has read everything
 		return

@@ -46,8 +46,7 @@ func (l *checkedLog) rewriteEntries(from uint64) error {
 		}
 		entry := new(raft.Log)
 		if err := l.read(index, entry); err != nil {
-			l.suspicion.Store(true)
-			return err
+			return l.notice(err)
 		}
 		entries = append(entries, entry)
 	}

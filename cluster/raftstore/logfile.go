@@ -26,7 +26,8 @@ type checkedLog struct {
 	file      *os.File // the same file, for reading it without bbolt
 	opened    fs.FileInfo
 	snapshots *snapshotEnd
-	suspicion atomic.Bool // set when an entry or a snapshot cannot be read
+	// noticed is damage that a read of an entry or a snapshot has met, until Verify finds the store intact.
+	noticed atomic.Pointer[integrity.Damage]
 
 	// broken is set once the file as a whole cannot be trusted. Nothing uses bbolt afterwards.
 	broken atomic.Pointer[integrity.Damage]
@@ -111,9 +112,15 @@ func (l *checkedLog) GetLog(index uint64, entry *raft.Log) error {
 	if integrity.IsDamage(err) { // or a concurrent write has just removed the entry
 		l.mu.Lock()
 		defer l.mu.Unlock()
-		if err = l.read(index, entry); integrity.IsDamage(err) {
-			l.suspicion.Store(true)
-		}
+		return l.notice(l.read(index, entry))
+	}
+	return err
+}
+
+// notice records an error that is damage, and returns it.
+func (l *checkedLog) notice(err error) error {
+	if damage, is := errors.AsType[*integrity.Damage](err); is {
+		l.noticed.CompareAndSwap(nil, damage)
 	}
 	return err
 }

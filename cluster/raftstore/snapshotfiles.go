@@ -145,7 +145,7 @@ func (s *checkedSnapshots) List() (intact []*raft.SnapshotMeta, err error) {
 		}
 	}
 	if err == nil && expected > 0 && (len(intact) == 0 || intact[0].Index < expected) {
-		s.log.suspicion.Store(true)
+		s.examine()
 	}
 	return intact, err
 }
@@ -154,9 +154,19 @@ func (s *checkedSnapshots) List() (intact []*raft.SnapshotMeta, err error) {
 func (s *checkedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	meta, state, err := s.syncedSnapshots.Open(id)
 	if err != nil {
-		s.log.suspicion.Store(true)
+		s.examine()
 	}
 	return meta, state, err
+}
+
+// examine follows a failed read, which a concurrent snapshot can cause too.
+func (s *checkedSnapshots) examine() {
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	found, inUse := &scan{dir: filepath.Dir(s.dir)}, s.log.snapshots.index.Load()
+	if s.log.noticed.Load() == nil && found.readSnapshots(io.Discard) == nil && found.covered() < inUse {
+		_ = s.log.notice(found.lostSnapshot(inUse))
+	}
 }
 
 // Create implements raft.SnapshotStore.

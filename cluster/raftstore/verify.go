@@ -1,6 +1,7 @@
 package raftstore
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"os"
@@ -17,19 +18,27 @@ func (s *Store) Broken() *integrity.Damage {
 	return s.file.broken.Load()
 }
 
-// Suspected reports whether a read has failed since the last call, so that the store needs to be verified.
-func (s *Store) Suspected() bool { return s.file != nil && s.file.suspicion.Swap(false) }
+// NeedsVerifying reports whether a read has met damage since Verify last succeeded.
+func (s *Store) NeedsVerifying() bool { return s.file != nil && s.file.noticed.Load() != nil }
 
 // Pruned returns the damage that Open has removed without losing anything, or nil.
 func (s *Store) Pruned() *integrity.Damage { return s.pruned }
 
 // Verify reads the log and the newest snapshot of a running node, at a rate in bytes per second; 0 is no limit. It
-// deletes damaged data that the store no longer needs, and returns that as pruned. The error is an
+// deletes damaged data that the store no longer needs, and returns the damage that is gone. The error is an
 // *integrity.Damage if the store needs the data: unless the store is Broken, a newer snapshot cures that.
-func (s *Store) Verify(ctx context.Context, rate int) (pruned *integrity.Damage, err error) {
+func (s *Store) Verify(ctx context.Context, rate int) (gone *integrity.Damage, err error) {
 	if s.file == nil {
 		return nil, nil
 	}
+	if gone, err = s.verify(ctx, rate); err != nil {
+		return nil, err
+	}
+	// A regular snapshot or compaction may have removed what a read has met.
+	return cmp.Or(s.file.noticed.Swap(nil), gone), nil
+}
+
+func (s *Store) verify(ctx context.Context, rate int) (pruned *integrity.Damage, err error) {
 	// Without the locks, a concurrent write can look like damage. So the first scan proves only that there is none.
 	found, err := s.rescan(integrity.NewPacer(ctx, rate), func() {})
 	if err != nil || found.loss() == nil && found.flaw() == nil {

@@ -250,9 +250,12 @@ func (n *Node) Restart() {
 // RestartAtSameAddress is Restart at the ports that the node had.
 func (n *Node) RestartAtSameAddress() {
 	n.c.t.Helper()
-	n.fixed = true
+	n.KeepAddress()
 	n.Restart()
 }
+
+// KeepAddress makes every later start of the node use the ports that it had.
+func (n *Node) KeepAddress() { n.fixed = true }
 
 // Stop stops the node as SIGTERM does.
 func (n *Node) Stop() {

@@ -148,8 +148,9 @@ var rules = []rule{
 		ours: []string{"internal/testing/testkit"},
 	},
 	{
-		pkg:  "internal/testing/story",
-		ours: []string{"internal/testing/testkit", "node", "node/nodetest", "security/token"},
+		pkg:     "internal/testing/story",
+		ours:    []string{"internal/integrity", "internal/testing/testkit", "node", "node/nodetest", "security/token"},
+		foreign: []string{"github.com/hashicorp/raft"},
 	},
 	{
 		pkg:  "internal/testing/guardtest",

@@ -1,0 +1,397 @@
+package damage_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node"
+	"jeton/node/nodetest"
+)
+
+func TestAFollowerWhoseRevocationHasFlippedRejoinsAsANewMember(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		id := n.ID()
+		n.Stop()
+		s.flipRevocation(n)
+		damaged := testkit.ReadFile(t, story.LogFile(n))
+
+		n.Restart()
+		s.awaitRepair(n, id)
+
+		s.awaitText(s.Leader(), story.Members, n.Name+" repaired itself", "raft.db is damaged", runbook)
+		story.InAudit(s.Cluster, t, s.Leader(), "repair_node", id, n.ID())
+		if story.Numbers(t, n)["jeton_repair_timestamp_seconds"] == 0 {
+			t.Error("the gauge does not report the repair")
+		}
+		if kept := filepath.Join(story.DataDir(n), "raft", "damaged-"+id, "raft.db"); testkit.ReadFile(t, kept) != damaged {
+			t.Error("the damaged log was not kept as it was")
+		}
+		repaired := n.ID()
+		n.Stop()
+		n.Restart()
+		if n.ID() != repaired {
+			t.Error("the next start has repaired the node again")
+		}
+	})
+}
+
+func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	overwrite := func(with func(log string) string) func(*site, *nodetest.Node) {
+		return func(s *site, n *nodetest.Node) {
+			text := with(testkit.ReadFile(s.t, story.LogFile(n)))
+			file, err := os.OpenFile(story.LogFile(n), os.O_WRONLY, 0)
+			s.must(err)
+			defer file.Close()
+			_, err = file.WriteString(text)
+			s.must(err)
+		}
+	}
+	for how, damage := range map[string]func(*site, *nodetest.Node){
+		"deleted":            func(s *site, n *nodetest.Node) { s.must(os.Remove(story.LogFile(n))) },
+		"its directory gone": func(s *site, n *nodetest.Node) { s.must(os.RemoveAll(filepath.Dir(story.LogFile(n)))) },
+		"emptied":            (*site).emptyLog,
+		"cut short":          func(s *site, n *nodetest.Node) { s.must(os.Truncate(story.LogFile(n), 2*int64(os.Getpagesize()))) },
+		"zeroed":             overwrite(func(log string) string { return strings.Repeat("\x00", len(log)) }),
+		"replaced by a copy": func(s *site, n *nodetest.Node) {
+			testkit.WriteFile(s.t, story.LogFile(n)+".copy", testkit.ReadFile(s.t, story.LogFile(n)))
+			s.must(os.Rename(story.LogFile(n)+".copy", story.LogFile(n)))
+		},
+		"set back in place": func(s *site, n *nodetest.Node) {
+			overwrite(func(log string) string { s.fill("later", 1); return log })(s, n)
+		},
+	} {
+		for role, choose := range map[string]func(*nodetest.Cluster) *nodetest.Node{"leader": (*nodetest.Cluster).Leader, "follower": (*nodetest.Cluster).Follower} {
+			t.Run(role+" "+how, func(t *testing.T) {
+				t.Parallel()
+				testkit.Virtual(t, func(t *testing.T) {
+					s := newSite(t, 3, withoutSnapshots)
+					s.revoke()
+					n := choose(s.Cluster)
+					id := n.ID()
+					damage(s, n)
+					testkit.Eventually(t, "the repair", func() bool {
+						story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, "/livez", "", nodetest.Header("Connection", "close")), "/livez")
+						return n.ID() != id
+					})
+					s.awaitRepair(n, id)
+				})
+			})
+		}
+	}
+}
+
+func TestAVoterWithAnEmptiedLogDoesNotPassForNew(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		a := s.Leader()
+		b, c := s.others(a)[0], s.others(a)[1]
+		id := b.ID()
+		c.Stop()
+		s.revoke()
+		a.Drop()
+		b.Drop()
+		s.emptyLog(b)
+
+		c.RestartAtSameAddress()
+		starting := s.begin(b)
+		time.Sleep(10 * time.Second) // several elections
+		story.WantStatus(t, http.StatusServiceUnavailable, c.Do(http.MethodGet, story.WhoAmI, "", s.revoked), "the revoked token at the node that missed it")
+		if status, why := starting.Readiness(); status != http.StatusServiceUnavailable || !strings.Contains(why, "damaged") || !starting.Alive() {
+			t.Errorf("the damaged node's readiness is %d %s", status, why)
+		}
+
+		a.RestartAtSameAddress()
+		starting.Wait()
+		s.awaitRepair(b, id)
+	})
+}
+
+func TestNoWriteIsConfirmedIntoDeletedFiles(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		leader := s.Leader()
+		for _, n := range s.others(leader) {
+			s.must(os.RemoveAll(story.DataDir(n)))
+		}
+		if a, _ := leader.Try(http.MethodPost, story.Tokens+"/unsafe?timeout=5s", ""); a.Status == http.StatusOK {
+			t.Error("a token was created")
+		}
+		for _, n := range s.others(leader) {
+			testkit.WantError(t, n.Err(), "raft.db is damaged: it was deleted", "its identity is lost too", runbook)
+			n.Stop()
+		}
+		if leader.Green(testkit.Within(t, time.Minute)) {
+			t.Error("the cluster is green")
+		}
+	})
+}
+
+func TestAReadReplicaStaysOneAfterItsRepair(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 2, withoutSnapshots)
+		n := s.Follower()
+		id := n.ID()
+		story.Vote(t, s.Leader(), n.Name, "_demote")
+		s.emptyLog(n)
+		testkit.Eventually(t, "the repair", func() bool { return n.ID() != id })
+		s.awaitText(s.Leader(), story.Members, `"replica"`, n.ID())
+		story.Healthy(t, s.Cluster, "green", 0)
+		if voters, members := n.Voters(); voters != 1 || members != 2 {
+			t.Errorf("%d of %d members vote", voters, members)
+		}
+	})
+}
+
+func TestANodeThatIsDamagedAgainWithinADayStaysDown(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		id := n.ID()
+		s.emptyLog(n)
+		s.awaitRepair(n, id)
+
+		s.emptyLog(n)
+		s.awaitText(s.others(n)[0], story.ClusterHealth, "yellow", n.Name+" has not been repaired", "replace its disk", runbook)
+		story.WantStatus(t, http.StatusServiceUnavailable, n.Do(http.MethodGet, story.WhoAmI, "", s.kept), "a token at the damaged node")
+		if damaged := story.Numbers(t, s.Leader())["jeton_cluster_members_damaged"]; damaged != 1 {
+			t.Errorf("the gauge counts %v damaged members", damaged)
+		}
+		n.Stop()
+	})
+}
+
+func TestRepairCanBeTurnedOffAndOnAgain(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		story.Must(t, s.Leader(), http.MethodPut, story.ClusterSettings, `{"persistent":{"autopilot.repair":false}}`)
+		n := s.Follower()
+		id, intact := n.ID(), testkit.ReadFile(t, story.LogFile(n))
+		s.emptyLog(n)
+		s.awaitText(s.Leader(), story.ClusterHealth, "raft.db is damaged", "autopilot.repair is false")
+
+		// The node has recorded its damage, so it does not trust a log that looks intact.
+		n.Stop()
+		testkit.WriteFile(t, story.LogFile(n), intact)
+		starting := s.begin(n)
+
+		story.Must(t, s.Leader(), http.MethodPut, story.ClusterSettings, `{"persistent":{"autopilot.repair":null}}`)
+		starting.Wait()
+		s.awaitRepair(n, id)
+	})
+}
+
+func TestARemovedNodeCannotReturnByARepair(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		n := s.Follower()
+		n.Stop()
+		story.Must(t, s.Leader(), http.MethodDelete, story.Members+"/"+n.Name, "")
+		s.emptyLog(n)
+		testkit.WantError(t, n.TryStart(""), "raft.db is damaged", "was removed", runbook)
+		story.WantOneCluster(t, s.Cluster, 2)
+	})
+}
+
+// copyData copies the files that a damaged node has, as a crash would leave them or an attacker could take them.
+func (s *site) copyData(n *nodetest.Node) (restore func()) {
+	copied := filepath.Join(s.t.TempDir(), "data")
+	s.must(os.CopyFS(copied, os.DirFS(story.DataDir(n))))
+	return func() {
+		n.LoseDisk()
+		s.must(os.CopyFS(story.DataDir(n), os.DirFS(copied)))
+	}
+}
+
+func TestACopyFromBeforeARepairIsRefused(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		id := n.ID()
+		n.Stop()
+		s.emptyLog(n)
+		restore := s.copyData(n)
+		n.Restart()
+		s.awaitRepair(n, id)
+
+		n.Stop()
+		restore()
+		testkit.WantError(t, n.TryStart(""), "the cluster refuses it")
+	})
+}
+
+// A file where the directory for the damaged copy belongs stops the repair after the cluster has recorded it.
+func (s *site) interruptRepair(n *nodetest.Node) (resume func()) {
+	s.t.Helper()
+	obstacle := filepath.Join(story.DataDir(n), "raft", "damaged-"+n.ID())
+	n.Stop()
+	s.emptyLog(n)
+	testkit.WriteFile(s.t, obstacle, "")
+	n.KeepAddress()
+	testkit.WantError(s.t, n.TryStart(""), obstacle)
+	return func() { s.must(os.Remove(obstacle)) }
+}
+
+// forgetAnswer makes the node one that was killed before it could save the cluster's answer.
+func (s *site) forgetAnswer(n *nodetest.Node) {
+	path := filepath.Join(story.DataDir(n), "repair.json")
+	plan, _, answered := strings.Cut(testkit.ReadFile(s.t, path), `,"joined":`)
+	if !answered {
+		s.t.Fatal("the node has not saved the answer")
+	}
+	testkit.WriteFile(s.t, path, plan+"}")
+}
+
+func TestARepairResumesAfterACrash(t *testing.T) {
+	t.Parallel()
+	for _, answerSaved := range []bool{true, false} {
+		t.Run(fmt.Sprint("answer saved: ", answerSaved), func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				s := newSite(t, 3, withoutSnapshots)
+				s.revoke()
+				n := s.Follower()
+				id := n.ID()
+				s.interruptRepair(n)()
+				if !answerSaved {
+					s.forgetAnswer(n)
+				}
+				n.Restart()
+				s.awaitRepair(n, id)
+			})
+		})
+	}
+}
+
+func TestRemovingANodeCancelsItsRepair(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		n := s.Follower()
+		s.interruptRepair(n)()
+		s.forgetAnswer(n)
+		s.awaitText(s.Leader(), story.Members, n.Name, `"nonvoter"`)
+
+		story.Must(t, s.Leader(), http.MethodDelete, story.Members+"/"+n.Name, "")
+		testkit.WantError(t, n.TryStart(""), "was removed")
+		story.WantOneCluster(t, s.Cluster, 2)
+	})
+}
+
+func TestANodeIsRepairedDuringARotationOfTheCA(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		id, before := n.ID(), string(s.CACert())
+		n.Stop()
+		s.emptyLog(n)
+		story.Must(t, s.Leader(), http.MethodPost, "/_jeton/ca/_rotate", "")
+
+		n.Restart()
+		s.awaitRepair(n, id)
+		testkit.Eventually(t, "the end of the rotation", func() bool { return !strings.Contains(string(s.CACert()), before) })
+	})
+}
+
+func TestOfTwoVotersTheDamagedOneKeepsItsFiles(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 2, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		n.Stop()
+		s.flipRevocation(n)
+		damaged := testkit.ReadFile(t, story.LogFile(n))
+
+		starting := s.begin(n)
+		s.awaitLog("has not been repaired, and keeps its files")
+		_, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
+		testkit.WantError(t, err, "is in use")
+		starting.End()
+		if testkit.ReadFile(t, story.LogFile(n)) != damaged {
+			t.Error("the log has changed")
+		}
+	})
+}
+
+func TestALoneNodeStopsAndRecoversWhatCanBeTrusted(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, withoutSnapshots)
+		n := s.Nodes[0]
+		before, _ := n.Fingerprint()
+		s.revoke()
+		n.Stop()
+		s.flipRevocation(n)
+
+		err := n.TryStart("")
+		if testkit.WantError(t, err, story.LogFile(n)+" is damaged", "no other member", runbook); strings.Contains(err.Error(), "\n") {
+			t.Errorf("the message has several lines: %v", err)
+		}
+		survivor, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
+		if err != nil || survivor.Damage == "" || survivor.LastIndex < before || survivor.LastIndex >= survivor.HadIndex {
+			t.Fatalf("%+v, %v; the revocation follows index %d", survivor, err, before)
+		}
+
+		_, err = node.Recover(context.Background(), story.RecoverOptions(n))
+		s.must(err)
+		n.Restart()
+		s.revoke() // as the command says
+		s.wantRightAnswers()
+	})
+}
+
+func TestADamagedIdentityNeedsAnOperator(t *testing.T) {
+	t.Parallel()
+	for _, file := range []string{"node.json", "node.key", "node.crt", "ca.crt"} {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				s := newSite(t, 1, withoutSnapshots)
+				s.revoke()
+				n := s.Nodes[0]
+				path := filepath.Join(story.DataDir(n), file)
+				s.must(os.Truncate(path, 30))
+				s.awaitText(n, story.ClusterHealth, "yellow", file+" is damaged", runbook)
+				s.wantRightAnswers()
+				n.Stop()
+				testkit.WantError(t, n.TryStart(""), path+" is damaged", runbook)
+
+				_, err := node.Recover(context.Background(), story.RecoverOptions(n))
+				s.must(err)
+				n.Restart()
+				s.wantRightAnswers()
+			})
+		})
+	}
+}
