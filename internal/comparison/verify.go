@@ -17,27 +17,32 @@ type Verdict struct {
 	Differences []string
 }
 
-// attempts bounds the comparisons for one call of Compare. A member skips a comparison if a later one overtakes it.
+// attempts bounds the comparisons that one call of Compare begins. A member skips a comparison if a later one overtakes it.
 const attempts = 4
 
 // Compare compares the members' states now, and returns a verdict on each member. It confirms a difference by a
 // second comparison. The verdicts have no digests.
 func (c *Comparer) Compare(ctx context.Context) (verdicts []Verdict, err error) {
 	var differed []Verdict
-	for range attempts {
-		if err := c.cfg.Propose(ctx, new(fsm.CompareStates)); err != nil && differed == nil {
-			return nil, err
-		} else if err != nil {
-			break // a node that has diverged may have stopped
+	for begun, index := 0, uint64(0); ; {
+		// Use a later comparison if there is one. Otherwise concurrent calls would keep overtaking each other.
+		if begun == 0 || c.latestIndex() == index {
+			if begun++; begun > attempts {
+				break
+			}
+			if err := c.cfg.Propose(ctx, new(fsm.CompareStates)); err != nil && differed == nil {
+				return nil, err
+			} else if err != nil {
+				break // a node that has diverged may have stopped
+			}
 		}
-		c.mu.Lock()
-		index := c.latest
-		c.mu.Unlock()
+		index = c.latestIndex()
 		members := c.gather(ctx, index)
 		verdicts = verdictsOf(members)
 		differs := slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Differences != nil })
 		switch {
 		case slices.ContainsFunc(members, func(m member) bool { return m.skipped }):
+			sleep(ctx, askAgainAfter) // this node may not have applied the later comparison yet
 		case differs && differed == nil:
 			differed = verdicts
 		case !differs && differed != nil && slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Absence != "" }):
@@ -50,6 +55,12 @@ func (c *Comparer) Compare(ctx context.Context) (verdicts []Verdict, err error) 
 		return differed, nil
 	}
 	return verdicts, nil
+}
+
+func (c *Comparer) latestIndex() uint64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.latest
 }
 
 func verdictsOf(members []member) []Verdict {
