@@ -14,6 +14,17 @@ func (c *Client) Members(ctx context.Context) (Members, error) {
 	return fetch[Members](ctx, c, http.MethodGet, nodesPath, nil)
 }
 
+// VerifyNodes makes every member check its files and compare its state now. If it finds a problem,
+// Verified is false, and the error is nil. timeout bounds the members' work, and zero leaves that
+// to the node. To wait longer than a minute, the Client needs its own [Config.Transport].
+func (c *Client) VerifyNodes(ctx context.Context, timeout time.Duration) (Verification, error) {
+	path := nodesPath + "/_verify"
+	if timeout > 0 {
+		path += "?timeout=" + timeValue(timeout)
+	}
+	return fetch[Verification](ctx, c, http.MethodPost, path, nil, repeatable)
+}
+
 // CreateJoinToken returns a token that lets one new node join. lifetime is a time such as 30m, or
 // empty for 24 hours.
 func (c *Client) CreateJoinToken(ctx context.Context, lifetime string) (token Secret, expires time.Time, err error) {

@@ -212,6 +212,7 @@ var routes = []route{
 
 	{methods: "GET", path: "/_jeton/nodes", handler: (*server).members},
 	{methods: "GET", path: "/_jeton/files", handler: (*server).compareFiles, params: params{"account": anything}},
+	{methods: "POST", path: "/_jeton/nodes/_verify", handler: (*server).verifyNodes, timeout: verifyTimeout, reads: true},
 	{methods: "DELETE", path: "/_jeton/nodes/:name", handler: (*server).removeNode, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/nodes/:name/_promote", handler: (*server).promoteNode, findOut: findMembers},
 	{methods: "POST", path: "/_jeton/nodes/:name/_demote", handler: (*server).demoteNode, findOut: findMembers},

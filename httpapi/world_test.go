@@ -18,6 +18,7 @@ import (
 	"jeton/admin"
 	"jeton/cluster/peer"
 	"jeton/fsm"
+	"jeton/internal/comparison"
 	"jeton/internal/freshness"
 	"jeton/security"
 	"jeton/security/rolefile"
@@ -181,8 +182,24 @@ func emptyWorld(change ...func(*security.Config)) *world {
 			return fsm.CA{Certificate: string(ca.Certificate), Key: fsm.Sensitive(ca.Key)}, err
 		},
 		Now: config.Now, Logger: slog.New(slog.DiscardHandler),
+		Compare:     w.compare,
+		VerifyFiles: func(context.Context) admin.FileReport { return admin.FileReport{FilesChecked: true} },
 	})
 	return w
+}
+
+// compare finds that the state of node2 differs.
+func (w *world) compare(ctx context.Context) (verdicts []comparison.Verdict, err error) {
+	for _, m := range (members{w}).Members() {
+		v := comparison.Verdict{Member: m}
+		if slices.Contains(w.silent, m.ID) {
+			v.Absence = "it does not answer"
+		} else if m.Name == "node2" {
+			v.Differences = []string{"service_token", "user"}
+		}
+		verdicts = append(verdicts, v)
+	}
+	return verdicts, failure(ctx)
 }
 
 // node0 are the files of node0 in every world.

@@ -6,6 +6,14 @@ paths:
       x-privileges: [monitor]
       responses:
         "200": {description: The members in the order of their names., schema: {$ref: Members}}
+  /_jeton/nodes/_verify:
+    post:
+      operationId: verifyMembers
+      summary: Check every member's files, and compare the members' states
+      description: The default `timeout` is two minutes.
+      x-privileges: [manage]
+      responses:
+        "200": {description: "The result, also if it shows a problem.", schema: {$ref: Verification}}
   /_jeton/nodes/{name}:
     parameters: [$ref: Name]
     delete: &manage
@@ -159,6 +167,25 @@ components:
         certificate_expires: {type: [string, "null"], format: date-time}
         audit_enabled: {type: boolean, description: It is absent if the node does not answer or runs an older release.}
         provider: {$ref: ProviderStatus}
+    Verification:
+      type: object
+      required: [verified, timed_out, nodes]
+      properties:
+        verified: {type: boolean, description: "All members took part, have intact files and agree."}
+        timed_out: {type: boolean, description: The request's `timeout` has cut the verification short.}
+        nodes: {type: array, items: {$ref: VerifiedNode}, description: The members in the order of their names.}
+    VerifiedNode:
+      type: object
+      required: [id, name, files, state]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        files: {type: string, enum: [intact, repaired, damaged, unchecked]}
+        state: {type: string, enum: [agrees, differs, unchecked]}
+        damage: {type: string, description: Damage that remains.}
+        repaired: {type: string, description: Damage that this verification has found and repaired.}
+        differences: {$ref: Strings, description: The kinds of records in which its state differs from that of at least as many other members.}
+        reason: {type: string, description: Why its files or its state were not checked.}
     ProviderStatus:
       type: object
       description: A node's OpenID Connect provider. It is absent if the node has none, or does not answer.
