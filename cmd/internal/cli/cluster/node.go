@@ -29,6 +29,7 @@ func NodeCommand(p *cli.Program) *cobra.Command {
 		nodeDemoteCommand(p, &f),
 		nodeLeaveCommand(p, &f),
 		nodeTransferLeadershipCommand(p, &f),
+		nodeVerifyCommand(p, &f),
 		ca,
 	)
 	for _, client := range cmd.Commands() {
