@@ -40,6 +40,15 @@ type recovery struct {
 	Outstanding int64 `json:"outstanding,omitempty"`
 	// Stopped is when the leases of the previous cluster had ended, in Unix milliseconds.
 	Stopped int64 `json:"stopped,omitempty"`
+	// Loss is saved because a resumed recovery may no longer read the damaged log.
+	Loss *Loss `json:"loss,omitempty"`
+}
+
+// Loss says how much of a damaged disk a recovery has used. Its fields are those of Survivor.
+type Loss struct {
+	Damage    string `json:"damage"`
+	LastIndex uint64 `json:"last_index"`
+	HadIndex  uint64 `json:"had_index"`
 }
 
 // RecoverOptions are what Recover needs.
@@ -62,6 +71,8 @@ type Recovered struct {
 	// Before is when an earlier call did the recovery, if the node has not started since:
 	// this call changed nothing then. It is nil if this call did it.
 	Before *time.Time `json:"recovered_before,omitempty"`
+	// Loss is nil if the disk was intact, or if Before is set.
+	Loss *Loss `json:"loss,omitempty"`
 }
 
 // Recover turns the data directory of a survivor into that of a new cluster with this node,
@@ -92,7 +103,7 @@ func Recover(ctx context.Context, o RecoverOptions) (Recovered, error) {
 	if err != nil {
 		return Recovered{}, err
 	}
-	return Recovered{ClusterUUID: r.UUID, NodeName: r.Member.Name, NodeID: r.Member.ID, Kept: id.path(r.Kept)}, nil
+	return Recovered{ClusterUUID: r.UUID, NodeName: r.Member.Name, NodeID: r.Member.ID, Kept: id.path(r.Kept), Loss: r.Loss}, nil
 }
 
 // resume does the remaining steps.
@@ -168,6 +179,9 @@ func plan(id *identity, s Survivor, tail leaseTail) (*recovery, error) {
 		UUID: token.NewSecret().Reveal(), Member: member, Level: fsm.Level,
 		Kept:        keptName(s.LastTerm, s.LastIndex),
 		Outstanding: tail.outstanding.Milliseconds(),
+	}
+	if s.Damage != "" {
+		r.Loss = &Loss{Damage: s.Damage, LastIndex: s.LastIndex, HadIndex: s.HadIndex}
 	}
 	if there, err := exists(id.path(r.Kept)); err != nil || there {
 		return nil, errors.Join(err, fmt.Errorf("%s already exists, from another recovery: move it away first", id.path(r.Kept)))

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -69,6 +70,34 @@ func TestRecoverAfterLosingTwoOfThreeMachines(t *testing.T) {
 		}
 		c.WaitReady()
 		story.WantStatus(t, http.StatusOK, replaced.Do(http.MethodGet, authenticate, "", bearer), "the token at a new node")
+	})
+}
+
+func TestRecoverSaysWhatADamagedDiskHasLost(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		n := nodetest.Start(t, 1).Nodes[0]
+		admin := operatorAt(t, n)
+		bearer := nodetest.Bearer(story.Create(t, n, "leaked"))
+		story.Create(t, n, "flipped")
+		story.Must(t, n, http.MethodDelete, story.Tokens+"/leaked", "")
+		n.Stop()
+		if !story.FlipIn(t, story.LogFile(n), "flipped") {
+			t.Fatal("the log does not have the token")
+		}
+		command := []string{"node", "recover", "--config", story.ConfigOf(n, ""), "-E", "path.data=" + story.DataDir(n)}
+
+		var held struct{ Survivor node.Survivor }
+		if err := json.Unmarshal([]byte(admin.must(append(command, "-o", "json")...)), &held); err != nil || held.Survivor.HadIndex < held.Survivor.LastIndex+2 {
+			t.Fatalf("%+v, %v", held, err)
+		}
+		s := held.Survivor
+		warning := []string{"raft.db is damaged", fmt.Sprint("once reached at least index ", s.HadIndex), "Later revocations may be lost", "a newer backup may be better"}
+		admin.says(exitOK, command, append(warning, fmt.Sprintf("%d, %d can be trusted", s.LastTerm, s.LastIndex), "Nothing was changed")...)
+		admin.says(exitOK, append(command, "--confirm"), append(warning, fmt.Sprint("has the log up to index ", s.LastIndex))...)
+
+		n.Restart()
+		story.WantStatus(t, http.StatusOK, n.Do(http.MethodGet, authenticate, "", bearer), "the token whose revocation was lost")
 	})
 }
 

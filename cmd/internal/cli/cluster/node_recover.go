@@ -37,7 +37,12 @@ index. On that node only, run it with --confirm, then start the node. On the oth
 copy path.data to a safe place, delete it, and let them join again.
 
 Changes that the lost majority acknowledged after the last index of the chosen node
-are lost. For example, a token that was deleted then is valid again.`,
+are lost. For example, a token that was deleted then is valid again.
+
+If the disk is damaged, the command uses the newest intact snapshot, and the log up to
+its first damaged entry. It prints how far the log can be trusted, and how far it once
+reached. Revocations after the trusted part are lost, so an intact node's disk or a
+newer backup may be better. See ` + damageRunbook + `.`,
 		Args: cobra.NoArgs,
 	}
 	output := cli.OutputFlag(cmd.Flags())
@@ -76,13 +81,21 @@ func printSurvivor(p *cli.Program, w io.Writer, s node.Survivor) error {
 	if s.CertainIndex != 0 {
 		snapshot = "index " + strconv.FormatUint(s.CertainIndex, 10)
 	}
-	for _, row := range [][2]string{
+	reach := fmt.Sprintf("%d, %d", s.LastTerm, s.LastIndex)
+	if s.Damage != "" {
+		reach += fmt.Sprintf(" can be trusted; the log once reached at least index %d", s.HadIndex)
+	}
+	rows := [][2]string{
 		{"cluster", s.ClusterName + " (" + s.ClusterUUID + ")"},
 		{"node", s.NodeName + " (" + s.NodeID + ")"},
-		{"last term, index", fmt.Sprintf("%d, %d", s.LastTerm, s.LastIndex)},
+		{"last term, index", reach},
 		{"last snapshot", snapshot}, // a majority certainly had everything up to here
 		{"last change", last},
-	} {
+	}
+	if s.Damage != "" {
+		rows = append(rows, [2]string{"damage", s.Damage})
+	}
+	for _, row := range rows {
 		fmt.Fprintf(w, "%-18s%s\n", row[0], cli.Visible(row[1]))
 	}
 	fmt.Fprintln(w)
@@ -93,6 +106,11 @@ func printSurvivor(p *cli.Program, w io.Writer, s node.Survivor) error {
 	if err := t.Write(w); err != nil {
 		return err
 	}
+	if s.Damage != "" {
+		fmt.Fprintf(p.Stderr, `
+warning: this disk is damaged. A recovery from it loses every change after index %d.
+`+afterDamage, s.LastIndex)
+	}
 	fmt.Fprint(p.Stderr, `
 Nothing was changed. Only if the majority of the voters is lost for good:
   1. Run this on every surviving node. Choose the one with the highest last term, then
@@ -102,6 +120,10 @@ Nothing was changed. Only if the majority of the voters is lost for good:
 `)
 	return nil
 }
+
+const afterDamage = `Later revocations may be lost, so revoked tokens may be valid again. An intact node's
+disk or a newer backup may be better: see ` + damageRunbook + `.
+`
 
 func waitingForLeases(p *cli.Program, wait, rest time.Duration) {
 	if rest == 0 {
@@ -126,6 +148,12 @@ func recoverNode(ctx context.Context, p *cli.Program, dir string, logger *slog.L
 		"%s is now the only member of the new cluster %s, with the new node id %s\nthe previous log is kept in %s\n",
 		cli.Visible(done.NodeName), done.ClusterUUID, done.NodeID, cli.Visible(done.Kept)))); err != nil {
 		return err
+	}
+	if loss := done.Loss; loss != nil {
+		fmt.Fprintf(p.Stderr, `
+warning: %s
+The new cluster has the log up to index %d. It once reached at least index %d.
+`+afterDamage, cli.Visible(loss.Damage), loss.LastIndex, loss.HadIndex)
 	}
 	fmt.Fprint(p.Stderr, `
 The new cluster may have changes that were never acknowledged. It lacks those that the
