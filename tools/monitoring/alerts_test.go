@@ -123,6 +123,19 @@ func stories() []story {
 		{"a disk fills up", "JetonDiskLow", []string{`jeton_disk_low` + node0 + ` 0x20`, `jeton_disk_low` + node1 + ` 0x3 1x20`}, 10 * m, []string{node1}},
 		{"a snapshot takes room for a moment", "JetonDiskLow", []string{`jeton_disk_low` + node0 + ` 0x8 1 1 0x9`}, 10 * m, nil},
 
+		{"a node has repaired itself", "JetonNodeRepaired", []string{`jeton_repair_timestamp_seconds` + node0 + ` 0x20`, `jeton_repair_timestamp_seconds` + node1 + ` 0x5 330x20`}, 10 * m, []string{node1}},
+		{"it was restarted right afterwards", "JetonNodeRepaired", []string{`jeton_repair_timestamp_seconds` + node1 + ` 0x5 330 0x20`}, 10 * m, []string{node1}},
+		{"that was over an hour ago", "JetonNodeRepaired", []string{`jeton_repair_timestamp_seconds` + node1 + ` 0x5 330x90`}, 70 * m, nil},
+		{"it repairs itself again", "JetonNodeRepaired", []string{`jeton_repair_timestamp_seconds` + node1 + ` 0x5 330x74 4830x20`}, 85 * m, []string{node1}},
+
+		{"damage remains", "JetonNodeDamaged", []string{`jeton_damaged` + node0 + ` 0x20`, `jeton_damaged` + node1 + ` 0x3 1x20`}, 8 * m, []string{node1}},
+		{"a repair takes a minute", "JetonNodeDamaged", []string{`jeton_damaged` + node1 + ` 0x6 1 1 0x9`}, 8 * m, nil},
+		{"one alert for all who report it", "JetonMemberNotRepaired", []string{`jeton_cluster_members_damaged` + node0 + ` 0x3 1x20`, `jeton_cluster_members_damaged` + node1 + ` 0x3 1x20`}, 8 * m, []string{`{job="jeton"}`}},
+		{"the member was replaced", "JetonMemberNotRepaired", []string{`jeton_cluster_members_damaged` + node0 + ` 1x5 0x9`}, 8 * m, nil},
+
+		{"one node's state differs", "JetonStateDiffers", []string{`jeton_state_differs` + node0 + ` 0x20`, `jeton_state_differs` + node2 + ` 0x3 1x20`}, 8 * m, []string{node2}},
+		{"the states agree again", "JetonStateDiffers", []string{`jeton_state_differs` + node2 + ` 1x5 0x9`}, 8 * m, nil},
+
 		{"backups fail", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, []string{node0}},
 		{"backups continue", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 60x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0+60x30`}, 20 * m, nil},
 		{"no backups are wanted", "JetonBackupOld", []string{`jeton_backup_interval_seconds` + node0 + ` 0x30`, `jeton_backup_last_success_timestamp_seconds` + node0 + ` 0x30`}, 20 * m, nil},

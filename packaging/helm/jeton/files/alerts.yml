@@ -440,6 +440,55 @@ groups:
             status".
           runbook_url: docs/operate/runbooks.md#jetondisklow
 
+      # A restart resets the gauge after some repairs, so the rule looks back.
+      - alert: JetonNodeRepaired
+        expr: time() - (max_over_time(jeton_repair_timestamp_seconds[1h]) > 0) < 3600
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has repaired damaged data"
+          description: >-
+            Its disk may be failing. Read the cause with "jeton status".
+          runbook_url: docs/operate/runbooks.md#jetonnoderepaired
+
+      - alert: JetonNodeDamaged
+        expr: jeton_damaged == 1
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has damaged files that it has not repaired"
+          description: >-
+            The node may not start again. Find the file with "jeton node
+            verify" before you restart it.
+          runbook_url: docs/operate/runbooks.md#jetonnodedamaged
+
+      # A member that has stopped serving may refuse the scrape, so the others report it.
+      - alert: JetonMemberNotRepaired
+        expr: max by (job) (jeton_cluster_members_damaged) > 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A damaged member of {{ $labels.job }} is not being repaired"
+          description: >-
+            The member neither serves nor votes. Read the reason with "jeton
+            status".
+          runbook_url: docs/operate/runbooks.md#jetonmembernotrepaired
+
+      - alert: JetonStateDiffers
+        expr: jeton_state_differs == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The state of {{ $labels.instance }} differs from that of other nodes"
+          description: >-
+            Some nodes may accept a revoked token, or refuse a valid one. Run
+            "jeton node verify".
+          runbook_url: docs/operate/runbooks.md#jetonstatediffers
+
       - alert: JetonBackupOld
         expr: >-
           jeton_backup_interval_seconds > 0
