@@ -13,6 +13,7 @@ import (
 var faultSteps = []step{
 	{name: "break a node", weight: 6, do: inEstate((*estate).breakNode), atOnce: true},
 	{name: "break all nodes", weight: 3, do: inEstate((*estate).breakAllNodes), atOnce: true},
+	{name: "damage a stopped node", weight: 3, do: inEstate((*estate).damageStoppedNode), atOnce: true, often: []string{"repair the nodes", "break a node", "revoke a token"}},
 	{name: "partition a guard", weight: 8, do: inEstate((*estate).partitionGuard), atOnce: true},
 	{name: "stop a guard", weight: 3, do: inEstate((*estate).stopGuard), atOnce: true},
 	{name: "kill a guard", weight: 3, do: inEstate((*estate).killGuard), atOnce: true},
@@ -136,13 +137,10 @@ func (e *estate) guardsMove() {
 func (e *estate) healNodes() {
 	e.setClocksRight()
 	if len(e.healthy()) < len(e.nodes) {
-		e.bringUp("all nodes are repaired", e.nodes, func() {
-			for _, m := range e.nodes {
-				if m.Node.Node == nil {
-					m.Restart()
-				}
-			}
-		})
+		e.bringUp("all nodes are repaired", e.nodes, e.startNodes)
+		if m := e.damaged(); m != nil {
+			e.awaitRecovery(m)
+		}
 	}
 }
 

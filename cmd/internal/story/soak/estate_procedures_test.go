@@ -19,6 +19,8 @@ var procedureSteps = []step{
 	{name: "change the lease", weight: 1, do: onHealthyNodes((*estate).changeLease)},
 	{name: "let a node leave", weight: 2, do: onHealthyNodes((*estate).leave)},
 	{name: "replace a lost node", weight: 1, do: onHealthyNodes((*estate).replaceNode)},
+	{name: "destroy a running node's log", weight: 2, do: onHealthyNodes((*estate).destroyLog)},
+	{name: "damage a running node", weight: 3, do: onHealthyNodes((*estate).damageRunningNode)},
 	{name: "lose a guard for a while", weight: 2, do: onHealthyNodes((*estate).loseGuard), often: []string{"forget the dead"}},
 	{name: "forget the dead", weight: 3, do: inEstate((*estate).forgetTheDead)},
 	{name: "recover from a lost majority", weight: 2, do: inEstate((*estate).recoverFromSurvivor), often: []string{"forget the dead"}},
@@ -118,6 +120,7 @@ func (e *estate) form(first *member) {
 func (e *estate) loseDisk(m *member) {
 	e.noteCommands(m)
 	m.LoseDisk()
+	m.damage.Store(nil)
 }
 
 // loseAll ends all nodes, for good or for a recovery.
@@ -135,7 +138,7 @@ func (e *estate) loseAll() {
 // recoverFromSurvivor prefers a survivor that has missed changes.
 func (e *estate) recoverFromSurvivor() {
 	survivor, state, since := e.anyNode(), e.state(), time.Now()
-	if i := slices.IndexFunc(e.nodes, func(m *member) bool { return !m.lagging.IsZero() }); i >= 0 {
+	if i := slices.IndexFunc(e.nodes, func(m *member) bool { return !m.lagging.IsZero() && m != e.damaged() }); i >= 0 {
 		survivor, since = e.nodes[i], e.nodes[i].lagging
 		e.locked(func() { state = e.history.StateAt(since) })
 	}

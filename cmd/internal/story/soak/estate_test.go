@@ -72,6 +72,9 @@ type member struct {
 	stopped bool
 	ahead   atomic.Int64 // its clock
 	lagging time.Time    // since when it has been missing changes; zero if it is not
+
+	damage     atomic.Pointer[damage] // nil while its disk is intact
+	repairedAs string                 // the id that its latest repair has given it
 }
 
 var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
@@ -81,6 +84,7 @@ var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
 	{name: "revoke a caller's token", weight: 1, do: inEstate((*estate).revokeCallersToken), atOnce: true},
 	{name: "restart a caller", weight: 1, do: inEstate((*estate).restartCaller)},
 	{name: "read the status", weight: 2, do: inEstate((*estate).checkStatus)},
+	{name: "verify the nodes", weight: 2, do: inEstate((*estate).verifyNodes)},
 	{name: "search the audit log", weight: 5, do: inEstate((*estate).checkAudit)},
 })
 
@@ -138,8 +142,12 @@ func newEstate(t *testing.T) *estate {
 		Tune: func(name string, o *node.Options) {
 			m := e.nodes[slices.IndexFunc(e.nodes, func(m *member) bool { return m.name == name })]
 			// Nodes join by tokens, because stretching a join secret would take a fifth of a run.
-			o.Settings.InitialMasterNodes, o.Settings.SeedHosts, o.Settings.JoinSecret = nil, nil, settings.Settings{}.JoinSecret
+			o.Settings.InitialMasterNodes, o.Settings.JoinSecret = nil, settings.Settings{}.JoinSecret
+			if !m.needsSeedHosts() {
+				o.Settings.SeedHosts = nil
+			}
 			o.Machine, o.Now = m.host.machine(), func() time.Time { return time.Now().Add(time.Duration(m.ahead.Load())) }
+			o.Logger = e.watchLog(m, o.Logger)
 		},
 	})
 	for _, n := range e.cluster.Nodes {
