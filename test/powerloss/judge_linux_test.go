@@ -44,13 +44,21 @@ func judgeMain([]string) error {
 		}
 		var log testkit.Log
 		v := verdict{}
-		if err := j.run(&log); err != nil {
+		if err := errors.Join(j.run(&log), falseAlarm(&log)); err != nil {
 			v = verdict{Wrong: err.Error(), Log: log.String()}
 		}
 		if err := json.NewEncoder(os.Stdout).Encode(v); err != nil {
 			return err
 		}
 	}
+}
+
+// falseAlarm returns an error if a node has reported damage, even if it has repaired that. A power cut is not damage.
+func falseAlarm(log *testkit.Log) error {
+	if alarm := testkit.FirstAlarm(log.String()); alarm != "" {
+		return errors.New("a node reports damage: " + alarm)
+	}
+	return nil
 }
 
 func (j job) run(log io.Writer) (err error) {

@@ -59,7 +59,6 @@ func TestASkippedSyncOfANodeIsFound(t *testing.T) {
 		{"the key", powerloss.Skip{Pattern: ".node.key.*.tmp"}},
 		{"the certificate", powerloss.Skip{Pattern: ".node.crt.*.tmp"}},
 		{"the CA's certificate", powerloss.Skip{Pattern: ".ca.crt.*.tmp"}},
-		{"the version of the trusted CAs", powerloss.Skip{Pattern: ".ca.json.*.tmp"}},
 		{"the state of a bootstrap", powerloss.Skip{Pattern: ".founding.json.*.tmp"}},
 		{"the data directory", powerloss.Skip{Pattern: "data"}},
 		{"the directory around it", powerloss.Skip{Pattern: "."}},

@@ -3,6 +3,7 @@ package powerloss_test
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -110,7 +111,7 @@ func (s *server) wait() *powerloss.Recording {
 		s.t.Fatalf("the server does not stop:\n%s", tail(s.log.String()))
 	}
 	rec, code, err := s.run.Wait()
-	if err != nil || code != 0 {
+	if err = errors.Join(err, falseAlarm(s.log)); err != nil || code != 0 {
 		s.t.Fatalf("code %d, %v:\n%s", code, err, tail(s.log.String()))
 	}
 	sound(s.t, rec)

@@ -34,7 +34,7 @@ func launch(cmd *exec.Cmd, live, dead []string) verdict {
 	}
 	err = errors.Join(err, cmd.Process.Signal(syscall.SIGTERM))
 	_, _ = io.Copy(log, out)
-	if err = errors.Join(err, cmd.Wait()); err != nil {
+	if err = errors.Join(err, cmd.Wait(), falseAlarm(log)); err != nil {
 		return verdict{err.Error(), log.String()}
 	}
 	return verdict{}

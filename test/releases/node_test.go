@@ -47,6 +47,11 @@ type node struct {
 
 func newNode(t *testing.T, name string, settings ...string) *node {
 	p := programtest.NewProcess(t, name)
+	t.Cleanup(func() { // an upgrade is not damage
+		if alarm := testkit.FirstAlarm(strings.Join(p.LogLines(0), "\n")); alarm != "" {
+			t.Errorf("a false alarm in the log of %s: %s", name, alarm)
+		}
+	})
 	return &node{t: t, name: name, dir: p.Dir, http: p.HTTPAddress, transport: p.TransportAddress, settings: settings, process: p}
 }
 
