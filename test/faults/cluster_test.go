@@ -271,6 +271,7 @@ func (c *cluster) close() {
 			p.proxy.close()
 		}
 	}
+	c.mustHaveNoFalseAlarm()
 }
 
 // waitReady waits until the nodes report that they are ready.

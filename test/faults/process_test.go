@@ -34,6 +34,7 @@ type process struct {
 	command []string // all arguments, if it is not a node
 	port    string   // a wrong transport.publish_port; "" = the proxy's
 	proxy   *proxy
+	damaged bool // the test has damaged its data
 
 	mu           sync.Mutex
 	cmd          *exec.Cmd

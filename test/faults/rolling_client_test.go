@@ -92,9 +92,13 @@ func (s *steady) count(in map[string]int, what string) {
 // expect counts any other outcome than the wanted one as a failure.
 func (s *steady) expect(op history.Op, got, want history.Outcome) bool {
 	if got != want {
-		s.count(s.failed, fmt.Sprintf("%s at %s: %s in place of %s", op.Kind, op.Node, got, want))
+		s.count(s.failed, failureOf(op, got, want))
 	}
 	return got == want
+}
+
+func failureOf(op history.Op, got, want history.Outcome) string {
+	return fmt.Sprintf("%s at %s: %s in place of %s", op.Kind, op.Node, got, want)
 }
 
 // life creates a token, uses it at one node after the other, deletes it, and checks that it is
