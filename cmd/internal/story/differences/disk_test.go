@@ -1,7 +1,10 @@
 package differences_test
 
 import (
+	"io"
 	"net/http"
+	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +16,7 @@ import (
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
+	"jeton/node/nodetest"
 )
 
 const mib, gib, tib = 1 << 20, 1 << 30, 1 << 40
@@ -31,6 +35,23 @@ func startWithDisk(t *testing.T, nodes int) (w *world, setDisk func(system.Disk)
 	return w, func(d system.Disk) { disk.Store(&d) }
 }
 
+// overview signs in to the node's console, and returns its first page.
+func (w *world) overview(n *nodetest.Node) string {
+	w.t.Helper()
+	browser := &http.Client{Transport: testkit.Transport(w.t)}
+	browser.Jar, _ = cookiejar.New(nil) // it never fails
+	page, err := browser.PostForm(n.URL()+"/_console/sign-in", url.Values{"username": {"elastic"}, "password": {w.Password}})
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	defer page.Body.Close()
+	html, err := io.ReadAll(page.Body)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return string(html)
+}
+
 func TestEveryNodeWarnsOfOneNodesNearlyFullDisk(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -39,6 +60,7 @@ func TestEveryNodeWarnsOfOneNodesNearlyFullDisk(t *testing.T) {
 		for _, n := range w.Nodes {
 			w.prints(n, "status", "is green", "needs attention: the disk of path.data at node0 is nearly full: 1gb of 100gb is free; free up space or enlarge the disk until 10gb is free")
 		}
+		w.says("the console", func() string { return w.overview(w.Nodes[1]) }, "the disk of path.data at node0 is nearly full")
 		w.measures(w.Nodes[0], "jeton_disk_low", 1, 1)
 		w.measures(w.Nodes[0], "jeton_disk_free_bytes", gib, gib)
 		w.measures(w.Nodes[1], "jeton_disk_low", 0, 0)
