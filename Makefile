@@ -48,7 +48,7 @@ BENCHPKGS ?= $(shell grep -rl --include='*_test.go' --exclude-dir=test '^func Be
 TOOL = $(GO) tool -modfile="$(CURDIR)/tools/go.mod"
 
 .DEFAULT_GOAL := help
-.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss monitoring gitleaks clients openapi gateways examples console signin faults fleet floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
+.PHONY: help build install arch test exhaustive busy race check quick generate format vet lint api exported staticcheck cross model simulate soak variants powerloss damage monitoring gitleaks clients openapi gateways examples console signin faults fleet floods load fuzz bench vuln image package package-test install-test compose compose-test chart kubernetes releases golden
 
 help: ## list the targets
 	@grep -E '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -153,6 +153,10 @@ powerloss: ## what nodes make of a disk after a power cut: IMAGES=1000 of each s
 	cd test && $(GO) test -count 1 -timeout $(TIMEOUT) ./powerloss -powerloss.images=$(IMAGES)
 
 # Never from the cache: it does not see files outside of the module of the tools.
+damage: ## a data directory damaged in 6,000 ways, from SEED=1, and every bit of a log flipped; docs/internals/testing.md
+	$(GO) test -v -count 1 -timeout 1h -run '^TestADamagedDirectory' ./internal/testing/story/damage -sweep.ways 2000 -sweep.seed $(or $(filter-out 0,$(SEED)),1)
+	$(GO) test -count 1 -timeout 1h -run '^TestNoFlippedBit' ./cluster/raftstore -every-bit
+
 monitoring: ## the alert rules and the dashboard of docs/monitoring, by Prometheus' own library
 	cd tools && $(REPORT) $(GO) test -vet=off -count 1 ./monitoring
 

@@ -20,8 +20,9 @@ const checksumSize = 4
 var errNoChecksum = errors.New("the checksum is missing")
 
 func entryChecksum(entry *raft.Log) []byte {
-	head := make([]byte, 0, 25)
-	for _, number := range [...]uint64{entry.Index, entry.Term, uint64(entry.AppendedAt.UnixNano())} {
+	head := make([]byte, 0, 33)
+	// UnixNano would overflow, and hide a change in the high bits of the seconds.
+	for _, number := range [...]uint64{entry.Index, entry.Term, uint64(entry.AppendedAt.Unix()), uint64(entry.AppendedAt.Nanosecond())} {
 		head = binary.BigEndian.AppendUint64(head, number)
 	}
 	return binary.BigEndian.AppendUint32(nil, integrity.Checksum(append(head, byte(entry.Type)), entry.Data))
