@@ -173,6 +173,9 @@ type Timing struct {
 	SnapshotThreshold uint64
 	TrailingLogs      uint64
 	SnapshotInterval  time.Duration
+	// Verify is how often a node reads its files again, so that it finds damage while its peers
+	// are well; default 24 h.
+	Verify time.Duration
 }
 
 func (t Timing) withDefaults() Timing {
@@ -187,5 +190,6 @@ func (t Timing) withDefaults() Timing {
 	t.SnapshotThreshold = cmp.Or(t.SnapshotThreshold, 8192)
 	t.TrailingLogs = cmp.Or(t.TrailingLogs, 10240)
 	t.SnapshotInterval = cmp.Or(t.SnapshotInterval, 2*time.Second)
+	t.Verify = cmp.Or(t.Verify, 24*time.Hour)
 	return t
 }

@@ -18,9 +18,7 @@ import (
 // takes one and keeps serving. Otherwise it passes the damage to Config.Fatal.
 
 const (
-	// verifyEvery is how often a node reads its files again, so that it finds damage while its peers are well.
-	verifyEvery = 24 * time.Hour
-	// verifyRate is the speed of that, in bytes per second.
+	// verifyRate is the speed of the regular verification of the files, in bytes per second.
 	verifyRate = 8 << 20
 	// cureAgainAfter is the pause before the next attempt to replace damaged data by a snapshot.
 	cureAgainAfter = 10 * time.Second
@@ -57,12 +55,12 @@ func (u *upkeep) check() {
 		sleep(c.ctx, cureAgainAfter)
 	case c.store.NeedsVerifying():
 	case u.due.IsZero():
-		u.due = time.Now().Add(verifyEvery) // the start has read everything
+		u.due = time.Now().Add(c.timing.Verify) // the start has read everything
 		return
 	case time.Now().Before(u.due):
 		return
 	default:
-		u.due, rate = time.Now().Add(verifyEvery), verifyRate
+		u.due, rate = time.Now().Add(c.timing.Verify), verifyRate
 	}
 	if _, err := u.verify(c.ctx, rate); err != nil && !integrity.IsDamage(err) && c.ctx.Err() == nil {
 		c.log.Warn("cannot verify this node's files; check the disk of path.data", "error", err)

@@ -9,8 +9,8 @@ import (
 // rewriteStep is how many entries get their checksums in one write, for which new entries wait.
 const rewriteStep = 128
 
-// AddChecksums adds checksums to all that the store holds, and requires them from then on. No release before
-// 0.7.0 may open the store afterwards, because it would write values without them. After an error or a crash,
+// AddChecksums adds checksums to all that the store holds, and requires them from then on. No release up to
+// 0.6.0 may open the store afterwards, because it would write values without them. After an error or a crash,
 // the store works as before and the call can be repeated.
 func (s *Store) AddChecksums() error {
 	l := s.file

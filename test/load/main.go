@@ -21,7 +21,7 @@ import (
 
 // parts are measured in this order, those from state to failover on one cluster.
 // peers is one table of guards.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "greedy", "outages", "herd", "stampede", "fleet", "state", "idle", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "greedy", "outages", "herd", "stampede", "fleet", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -158,6 +158,7 @@ func measureCluster(dir string) error {
 		measure func() error
 	}{
 		{"idle", func() error { return measureIdle(c, other) }},
+		{"compare", func() error { return measureComparisons(c, busy) }},
 		{"flood", func() error { return measureFlood(c, empty, busy) }},
 		{"authenticate", func() error { return measureAuthentications(c, empty, tokens) }},
 		{"create", func() error { return measureWrites(c, other, dir) }},

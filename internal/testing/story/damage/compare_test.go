@@ -2,6 +2,8 @@ package damage_test
 
 import (
 	"net/http"
+	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -120,3 +122,27 @@ func TestOneOtherVoterCannotDeclareANodeDiverged(t *testing.T) {
 		s.wantOnlyYellow(s.Nodes[1])
 	})
 }
+
+func TestAnIdleClusterComparesItsStatesWithinAnHour(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	if testkit.RealTime {
+		t.Skip("it takes an hour on the real clock")
+	}
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, withoutSnapshots)
+		s.awaitAgreement()
+		n := s.Nodes[0]
+		comparisons := func() int {
+			return len(slices.Compact(slices.Sorted(slices.Values(comparisonEntry.FindAllString(testkit.ReadFile(t, story.LogFile(n)), -1)))))
+		}
+		before := comparisons()
+		time.Sleep(time.Hour)
+		if after := comparisons(); after != before+1 {
+			t.Errorf("the log had %d comparisons, and has %d an hour later", before, after)
+		}
+	})
+}
+
+// comparisonEntry finds a comparison in a log, whose free pages can have further copies of it.
+var comparisonEntry = regexp.MustCompile(`"id":"\w+","seen":\d+,"type":"compare_states"`)

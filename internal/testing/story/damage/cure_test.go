@@ -4,9 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
+	"jeton/node"
 )
 
 func TestALeaderNeverSendsADamagedEntryAndCuresItsLog(t *testing.T) {
@@ -66,4 +68,18 @@ func TestALeaderReplacesItsDamagedSnapshotSoThatANodeCanJoin(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestANodeRegularlyLooksForDamageThatNobodyReads(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, func(o *node.Options) { o.Timing.Verify = 10 * time.Second })
+		s.revoke()
+		n := s.Nodes[0]
+		s.flipRevocation(n)
+		s.awaitText(n, story.Members, n.Name+" repaired itself", "the checksum is wrong")
+		n.Drop()
+		n.Restart()
+		s.wantRightAnswers()
+	})
 }

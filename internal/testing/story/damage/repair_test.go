@@ -395,3 +395,24 @@ func TestADamagedIdentityNeedsAnOperator(t *testing.T) {
 		})
 	}
 }
+
+// A node without a leader has checked its log, but cannot apply it yet.
+func TestDamageBetweenAStartAndTheReplayDoesNotReachRaft(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		s.revoke()
+		n := s.Follower()
+		id := n.ID()
+		for _, each := range s.Nodes {
+			each.KeepAddress()
+			each.Drop()
+		}
+		s.must(n.TryStart(""))
+		s.flipRevocation(n)
+		for _, other := range s.others(n) {
+			s.must(other.TryStart(""))
+		}
+		s.awaitRepair(n, id)
+	})
+}
