@@ -40,8 +40,8 @@ type FileReport struct {
 
 const (
 	topicFiles = "verify-files"
-	// filesTimeout leaves most of a request's time for the comparison, even if a member hangs.
-	filesTimeout = 15 * time.Second
+	// filesTimeout bounds the wait for a member that hangs. It is the longest time that members grant a request.
+	filesTimeout = 30 * time.Second
 )
 
 // VerifyNodes makes every member check its files and compare its state now.

@@ -45,7 +45,7 @@ func (c *Comparer) Compare(ctx context.Context) (verdicts []Verdict, err error) 
 			sleep(ctx, askAgainAfter) // this node may not have applied the later comparison yet
 		case differs && differed == nil:
 			differed = verdicts
-		case !differs && differed != nil && slices.ContainsFunc(verdicts, func(v Verdict) bool { return v.Absence != "" }):
+		case !differs && hasLeft(differed, members):
 			return differed, nil // likewise
 		default:
 			return verdicts, nil
@@ -55,6 +55,13 @@ func (c *Comparer) Compare(ctx context.Context) (verdicts []Verdict, err error) 
 		return differed, nil
 	}
 	return verdicts, nil
+}
+
+// hasLeft reports whether a member whose state differed in an earlier comparison is missing from a later one.
+func hasLeft(earlier []Verdict, later []member) bool {
+	return slices.ContainsFunc(earlier, func(v Verdict) bool {
+		return v.Differences != nil && !slices.ContainsFunc(later, func(m member) bool { return m.ID == v.ID && m.result != nil })
+	})
 }
 
 func (c *Comparer) latestIndex() uint64 {
