@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"jeton/internal/clustersettings"
+	"jeton/internal/system/unreachable"
 	"jeton/security"
 	"jeton/security/account"
 )
@@ -195,6 +196,7 @@ func (s *Service) Freshness() Freshness {
 type VoterStatus struct {
 	Voters      int
 	Unreachable []string // names of the voters that do not answer, in the order of the members
+	WithoutData []string // those of them that run, but whose data is damaged or empty
 }
 
 // Needed is how many voters must answer before a leader can be elected.
@@ -219,6 +221,9 @@ func (s *Service) VoterStatus(ctx context.Context) VoterStatus {
 		found.Voters++
 		if a.Err != nil {
 			found.Unreachable = append(found.Unreachable, a.Member.Name)
+		}
+		if unreachable.WithoutData(a.Err) {
+			found.WithoutData = append(found.WithoutData, a.Member.Name)
 		}
 	}
 	return found

@@ -17,9 +17,9 @@ const repairsApart = 24 * time.Hour
 // removed cannot return in this way.
 func (s *Service) AuthenticateRepair(req peer.RepairRequest) error {
 	state := s.state.Current()
-	if _, recorded := state.Repair(req.Node.ID); recorded {
-		if m, ok := state.Member(req.Node.ID); ok && m.Key == req.Node.Key {
-			return nil
+	if repair, recorded := state.Repair(req.Node.ID); recorded {
+		if m, ok := state.Member(req.Node.ID); ok && m.Key == req.Node.Key && repair.Replaces == req.Replaces {
+			return checkMember(req.Node)
 		}
 		return idTaken()
 	}
@@ -33,10 +33,13 @@ func (s *Service) AuthenticateRepair(req peer.RepairRequest) error {
 // for its term. A *peer.NotYet says why the cluster does not repair this member.
 func (s *Service) RecordRepair(ctx context.Context, term uint64, req peer.RepairRequest) error {
 	state := s.state.Current()
+	if state.Level() < fsm.IntegrityLevel { // and it cannot rise while this member does not answer
+		return &peer.NotYet{Reason: "the cluster is below feature level 13, so replace the node"}
+	}
 	if !clustersettings.AutopilotOf(state).Repair {
 		return &peer.NotYet{Reason: "autopilot.repair is false, so set it to true, or replace the node"}
 	}
-	if last, ok := state.Repair(req.Replaces); ok && req.Found.Sub(time.UnixMilli(last.At)) < repairsApart {
+	if last, ok := state.Repair(req.Replaces); ok && min(req.Found.UnixMilli(), s.now().UnixMilli())-last.At < repairsApart.Milliseconds() {
 		return &peer.NotYet{Reason: "it was already repaired less than a day earlier, so replace its disk and then the node"}
 	}
 	c := &fsm.RepairMember{Member: fsm.Member(req.Node), Replaces: req.Replaces, At: s.now().UnixMilli(), Cause: req.Cause}

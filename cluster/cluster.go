@@ -178,6 +178,9 @@ func (c *Cluster) open() error {
 	if c.store, err = raftstore.Open(c.cfg.Dir, logger); err != nil {
 		return err
 	}
+	if err := c.store.Claim(c.cfg.Self.ID); err != nil {
+		return errors.Join(err, c.store.Close())
+	}
 	c.upkeep.report(c.store.Pruned())
 	c.wire = newTLSWire(c, c.peerLog())
 	return c.run(c.raftConfig(logger))

@@ -47,6 +47,15 @@ func (c *Cluster) VerifyFiles(ctx context.Context) (cured *integrity.Damage, err
 // Uncured returns damage that this node has not been able to replace by a snapshot yet, or nil.
 func (c *Cluster) Uncured() *integrity.Damage { return c.upkeep.uncured.Load() }
 
+// SaveState writes a last snapshot for `jeton node recover`, if the log is broken and there are too few other
+// voters for a repair. The state in memory may then be the only sound copy. A larger cluster is better served by a
+// node that stops at once.
+func (c *Cluster) SaveState(ctx context.Context) {
+	if c.store.Broken() != nil && c.halted.Load() == nil && len(c.otherVoters()) < 2 {
+		_ = c.snapshot(ctx) // the compaction after it fails
+	}
+}
+
 // check verifies the store if a read has failed, or if that is due.
 func (u *upkeep) check() {
 	c, rate := u.c, 0

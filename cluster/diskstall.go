@@ -210,15 +210,12 @@ func (t stallTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 	return t.Transport.RequestPreVote(id, to, args, resp)
 }
 
-// diskCheckKey is what checkDisk writes, beside Raft's term and votes.
-var diskCheckKey = []byte("DiskCheck")
-
 // checkDisk writes to the log's file, to learn whether that is possible. The store then also notices whether
 // that file or the newest snapshot was deleted or replaced.
 func (c *Cluster) checkDisk() {
 	c.sleepAbout(diskCheckEvery * c.timing.Heartbeat)
 	if c.ctx.Err() == nil {
-		_ = watchedStable{c.store.Stable, &c.disk}.SetUint64(diskCheckKey, 0) // reportStall logs it
+		_ = watchedStable{c.store.Stable, &c.disk}.SetUint64([]byte(raftstore.OwnerKey), raftstore.Owner(c.cfg.Self.ID)) // reportStall logs it
 		_, _ = c.store.Snapshots.List()
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/cluster/raftstore"
 	"jeton/internal/testing/testkit"
 )
 
@@ -136,7 +137,7 @@ func TestAFullDiskIsNoticedAlthoughItTakesSmallWrites(t *testing.T) {
 		log, stable := watchedLog{disk, &c.disk, func(*raft.Log) {}}, watchedStable{disk, &c.disk}
 		fail := func() {
 			_ = log.StoreLog(&raft.Log{Index: 1})
-			if err := stable.SetUint64(diskCheckKey, 0); err != nil {
+			if err := stable.SetUint64([]byte(raftstore.OwnerKey), 0); err != nil {
 				t.Fatal(err)
 			}
 		}

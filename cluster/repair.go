@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/text/safetext"
 )
 
 // Repairs is what the replicated state knows of repairs. Its errors are those of Registry.AdmitSeeded.
@@ -43,7 +44,7 @@ func (a *admission) repair(ctx context.Context, req peer.RepairRequest) (joined 
 	if err := a.c.cfg.Repairs.Authenticate(req); err != nil {
 		return joined, err
 	}
-	req.Cause = fmt.Sprintf("%.*s", maxCause, req.Cause)
+	req.Cause = fmt.Sprintf("%.*s", maxCause, safetext.Line(req.Cause))
 	joined, err = a.replace(ctx, r, req)
 	if notYet, waits := errors.AsType[*peer.NotYet](err); waits {
 		a.damaged.Store(req.Replaces, damageReport{req.Cause + "; " + notYet.Reason, time.Now()})
@@ -76,8 +77,8 @@ func (a *admission) replace(ctx context.Context, r *leaderTerm, req peer.RepairR
 	})
 }
 
-// addSuccessor makes a server of the member that has replaced a damaged one. The leader that recorded the repair
-// may have failed to. An operator therefore always finds one of the two among the members.
+// addSuccessor adds a damaged member's replacement to Raft's configuration, in case the leader that recorded the
+// repair did not. An operator therefore always finds one of the two among the members.
 func (m *membership) addSuccessor(id string) error {
 	if m.c.cfg.Repairs == nil {
 		return nil

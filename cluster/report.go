@@ -77,6 +77,9 @@ func (r *leaderReport) why(id string, err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
 		return "no answer at " + strings.Join(r.c.addresses(id), ", ")
 	}
+	if unreachable.WithoutData(err) {
+		return "its data is damaged or empty"
+	}
 	text := strings.TrimPrefix(strings.TrimPrefix(err.Error(), peer.ErrUnreached.Error()+": "), peer.ErrLost.Error()+": ")
 	return r.c.book.WithNames(strings.ReplaceAll(text, "\n", ", "))
 }

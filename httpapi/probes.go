@@ -11,6 +11,7 @@ import (
 
 	"jeton/admin"
 	"jeton/internal/clustersettings"
+	"jeton/internal/integrity"
 	"jeton/security"
 )
 
@@ -62,6 +63,9 @@ func whyNoLeader(r admin.VoterStatus) string {
 	case r.Answering() >= r.Needed():
 		return fmt.Sprintf("no leader has confirmed in time that this node is up to date, although %d of %d voters answer and %d are needed: try again in a moment; if it persists, check the logs, and that other nodes can connect to this one at its transport.publish_host",
 			r.Answering(), r.Voters, r.Needed())
+	case len(r.WithoutData) > 0:
+		return fmt.Sprintf("no leader: the data of %s is damaged or empty; %d of %d voters are needed, but only %d can be reached: start every voter that is stopped, and see %s",
+			listed(r.WithoutData), r.Needed(), r.Voters, r.Answering(), integrity.Runbook)
 	}
 	verb := "does"
 	if len(r.Unreachable) > 1 {

@@ -17,6 +17,7 @@ import (
 	"jeton/fsm"
 	"jeton/internal/clustersettings"
 	"jeton/internal/freshness"
+	"jeton/internal/integrity"
 	"jeton/security"
 	"jeton/security/token"
 )
@@ -149,7 +150,7 @@ func (a *adapter) do(f func(*cluster.Cluster) error) error {
 
 // withdraw makes a damaged node answer nothing from its state.
 func (a *adapter) withdraw() {
-	a.waiting.Store(new("the data of this node is damaged, and it waits for its repair; nothing was changed; use another node"))
+	a.waiting.Store(new("the data of this node is damaged, and it waits for its repair; nothing was changed; use another node, and see " + integrity.Runbook))
 	a.cluster.Store(nil)
 }
 

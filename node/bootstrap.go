@@ -58,7 +58,7 @@ func (n *Node) bootstrap(ctx context.Context, peers net.Listener) error {
 	if err := n.id.setPhase(phaseMember); err != nil {
 		return err
 	}
-	if n.state.Current().Level() >= fsm.IntegrityLevel { // or keepIntegrity would, but `jeton init` stops at once
+	if n.state.Current().Level() >= fsm.IntegrityLevel { // `jeton init` stops before keepIntegrity can add them
 		if err := n.addChecksums(); err != nil {
 			return err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -17,7 +18,7 @@ import (
 	"jeton/security/audit"
 )
 
-// comparisonFile keeps with which nodes this one has agreed.
+// comparisonFile lists the nodes whose states have matched this node's.
 const comparisonFile = "comparison.json"
 
 // lostData is damage to the log or the state, after which the node must not continue under its id.
@@ -30,7 +31,7 @@ type lostData struct {
 type findings struct {
 	identity       atomic.Pointer[integrity.Damage] // to the files by which the node proves its id
 	intactIdentity atomic.Uint32                    // the checksum of those files when they were last verified
-	cure           atomic.Pointer[fsm.Repair]       // the latest damage that cost nothing; only At and Cause are set
+	cure           atomic.Pointer[fsm.Repair]       // the latest repair without a rejoin; only At and Cause are set
 }
 
 func (n *Node) newComparer() *comparison.Comparer {
@@ -85,14 +86,17 @@ func asLostData(err error) error {
 	return err
 }
 
-// abandonTimeout bounds how long a damaged node waits for its guards, and then for its clients.
-const abandonTimeout = time.Second
+const (
+	// abandonTimeout bounds how long a damaged node waits for its guards, and then for its clients.
+	abandonTimeout = time.Second
+	// saveTimeout bounds its last snapshot.
+	saveTimeout = time.Minute
+)
 
 // abandon ends a run that has lost data, and records that for every later start. It returns an error if no
 // further run can repair the node.
 func (n *Node) abandon(found *lostData) error {
 	n.replaced.Store(true)
-	err := n.recordDamage(found.Damage)
 	if found.diverged {
 		n.security.DisownGuards()
 		// The guards must still be able to log in, or they would not hear that.
@@ -100,9 +104,13 @@ func (n *Node) abandon(found *lostData) error {
 	}
 	n.adapter.withdraw()
 	if n.cluster != nil {
+		saving, cancel := context.WithTimeout(context.Background(), saveTimeout)
+		n.cluster.SaveState(saving)
+		cancel()
 		_ = n.cluster.Close() // the next run does not use these files
 	}
 	n.recallGuards()
+	err := n.recordDamage(found.Damage) // last, because the disk may hang
 	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
 	defer cancel()
 	_ = n.close(ctx) // requests that were cut off are retried at other nodes
@@ -127,6 +135,17 @@ func (n *Node) cured(damage *integrity.Damage) {
 	n.security.AuditChange(n.ctx, audit.Change{Name: "repair_node", Path: []string{"change", "node"}, Outcome: audit.Success, Fields: []audit.Field{
 		{Name: "id", Value: n.adapter.self.ID}, {Name: "name", Value: n.Name()}, {Name: "cause", Value: damage.Error()},
 	}})
+}
+
+// warnOfDamagedCaches logs the damaged files that a start rebuilds, because they show that the disk is failing.
+func (n *Node) warnOfDamagedCaches() {
+	for _, dir := range []string{n.id.dir, n.id.path(raftDir)} {
+		for _, name := range []string{caLabelFile, clockFile, comparisonFile, "members.json", "peers.json", "end.json"} {
+			if _, err := integrity.ReadJSON[struct{}](filepath.Join(dir, name)); integrity.IsDamage(err) {
+				n.log.Warn(err.Error() + "; this node does without that file; check its disk")
+			}
+		}
+	}
 }
 
 // lastRepair returns the latest time at which this node was repaired in either way, or nil.
@@ -182,9 +201,10 @@ func (n *Node) verifyFiles(ctx context.Context) (r admin.FileReport) {
 	if err == nil {
 		err = n.checkIdentity()
 	}
-	if r.FilesChecked = err == nil || integrity.IsDamage(err); err != nil && r.FilesChecked {
+	if integrity.IsDamage(err) {
 		r.Damage = err.Error()
 	}
+	r.FilesChecked = err == nil || r.Damage != ""
 	return r
 }
 

@@ -104,7 +104,7 @@ func (n *Node) loadIdentity() error {
 // identityError says what to do if the error is damage to the identityFiles.
 func identityError(err error) error {
 	if integrity.IsDamage(err) {
-		return errNeedsOperator(err, "it needs that file to prove who it is: restore the file, or start with an empty path.data and join again")
+		return errNeedsOperator(err, "it needs that file to prove who it is: replace this node, or run `jeton node recover` if it is the cluster's only node")
 	}
 	return err
 }

@@ -55,10 +55,8 @@ func readRepair(id *identity) (*repair, error) {
 // recordDamage saves the plan of a repair.
 func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
 	r := repair{Damage: damage, Found: n.clock.Now(), Replaces: n.id.ID, ID: peer.NewID()}
-	// A running node's state is newer than its files, which may be gone.
-	if n.cluster != nil && n.state.Current().Cluster() != nil {
-		r.Nodes = registry{n.adapter}.Nodes()
-	} else if r.Nodes, err = peer.KnownNodes(n.id.path(raftDir)); err != nil {
+	// The files may be gone, and the state may be that of an old snapshot.
+	if r.Nodes, err = peer.KnownNodes(n.id.path(raftDir), registry{n.adapter}.Nodes()); err != nil {
 		return errNeedsOperator(damage, "it cannot read the list of members ("+err.Error()+")")
 	}
 	// A start finds the same damage again, or finds that an operator has put the files back.
@@ -69,7 +67,8 @@ func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
 		return errNeedsOperator(damage, "its identity is lost too")
 	}
 	if r.Key, err = peer.NewKey(); err == nil {
-		err = integrity.WriteJSON(n.id.path(repairFile), r)
+		// Earlier releases would ignore the plan, and use the damaged log.
+		err = errors.Join(integrity.WriteJSON(n.id.path(repairFile), r), n.id.setFormat(checkedFormat))
 	}
 	if err != nil {
 		return errNeedsOperator(damage, "it cannot write to its disk ("+err.Error()+")")
@@ -90,7 +89,9 @@ func (n *Node) repairAddresses(r *repair) (addresses []string) {
 			addresses = append(addresses, m.TransportAddress)
 		}
 	}
-	return append(addresses, n.opts.Settings.SeedHosts...)
+	addresses = append(addresses, n.opts.Settings.SeedHosts...)
+	slices.Sort(addresses)
+	return slices.Compact(addresses)
 }
 
 // rejoinRepaired makes a damaged node a new member of its cluster.

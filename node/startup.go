@@ -119,9 +119,12 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	// it has acknowledged. A volume that is not mounted looks like this.
 	if there, err := exists(n.id.path(raftLog)); err != nil {
 		return err
+	} else if !there && looksUnmounted(n.id.path(raftDir)) {
+		return errNeedsOperator(errMissingLog(n.id), "the volume may come back: mount it, or delete "+n.id.path(raftDir)+" if it is lost")
 	} else if !there {
 		return &lostData{Damage: errMissingLog(n.id)}
 	}
+	n.warnOfDamagedCaches()
 	// The start that made this node a member may have been killed before it deleted these.
 	if err := errors.Join(n.id.drop(bootstrapFile), n.id.drop(joinFile), n.id.drop(ballotFile)); err != nil {
 		return err
@@ -210,4 +213,11 @@ func (n *Node) foreignToken() bool {
 	}
 	mine, err := readTrust(n.id)
 	return err == nil && !slices.Contains(mine.fingerprints(), t.CA)
+}
+
+// looksUnmounted reports whether a path is an empty directory, or a link to one or to nothing.
+func looksUnmounted(path string) bool {
+	_, err := os.Lstat(path)
+	entries, _ := os.ReadDir(path) // none behind a dangling link
+	return err == nil && len(entries) == 0
 }

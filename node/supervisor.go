@@ -22,7 +22,7 @@ type supervisor struct {
 
 	cancel  context.CancelFunc // ends watch
 	watched chan struct{}      // closed when watch has returned
-	running bool               // whether current has yet to be stopped; watch owns it until then
+	running bool               // whether current still runs; only watch uses this field before watched is closed
 
 	done chan struct{} // closed when the node stops by itself
 	err  error         // set before done is closed

@@ -13,6 +13,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -75,14 +76,19 @@ func RequestRepair(ctx context.Context, dial DialFunc, cluster JoinToken, r Repa
 	}
 	joined, errs, err := askMembers(ctx, dial, cluster, RPCRepair, body)
 	if errs != nil {
-		return joined, fmt.Errorf("no member that has a leader answers (%v)", errs)
+		all := errors.Join(errs...)
+		if errors.Is(all, ErrNoLeader) {
+			return joined, errors.New("the cluster has no leader")
+		}
+		return joined, fmt.Errorf("no healthy member answers (%s)", strings.ReplaceAll(fmt.Sprint(all), "\n", ", "))
 	}
 	return joined, err
 }
 
 // KnownNodes returns the nodes that the directory of a stopped member lists, with their keys and transport
-// addresses as far as they are known.
-func KnownNodes(dir string) (nodes []Node, err error) {
+// addresses as far as they are known. It adds those of others that the directory does not list as removed, so a
+// node can appear twice.
+func KnownNodes(dir string, others []Node) (nodes []Node, err error) {
 	book, err := OpenAddressBook(dir)
 	if err != nil {
 		return nil, err
@@ -96,6 +102,11 @@ func KnownNodes(dir string) (nodes []Node, err error) {
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
 		nodes = append(nodes, Node{ID: id, Key: keys[id], TransportAddress: book.Nodes[id].Address})
+	}
+	for _, other := range others {
+		if !slices.Contains(list.known().Removed, other.ID) {
+			nodes = append(nodes, other)
+		}
 	}
 	return nodes, nil
 }

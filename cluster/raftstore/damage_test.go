@@ -275,3 +275,22 @@ func TestOnlyTheLatestDamagedCopyIsKept(t *testing.T) {
 		t.Errorf("the directory has %q", left)
 	}
 }
+
+func TestAReadThatFailsIsNotDamage(t *testing.T) {
+	t.Parallel()
+	s := openWithChecksums(t, t.TempDir())
+	appendEach(t, s, 1, 3)
+	unreadable, err := os.OpenFile(s.file.path, os.O_WRONLY, 0)
+	must(t, err)
+	defer unreadable.Close()
+	readable := s.file.file
+	s.file.file = unreadable
+	_, verifyErr := s.Verify(t.Context(), 0)
+	for _, err := range []error{verifyErr, s.Log.StoreLog(entryOf(4, 1))} {
+		if err == nil || integrity.IsDamage(err) {
+			t.Errorf("the error is %v", err)
+		}
+	}
+	s.file.file = readable
+	appendEach(t, s, 4, 4)
+}

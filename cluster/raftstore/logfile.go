@@ -74,6 +74,9 @@ func (l *checkedLog) write(transaction func() error) error {
 	return l.use(func() error {
 		// bbolt would fall back to the older meta page, and then overwrite the evidence.
 		meta, err := boltfile.ReadMeta(l.file)
+		if failedRead(err) { // the disk may recover, as after a write that fails
+			return err
+		}
 		if err != nil {
 			return l.fail(err)
 		}
@@ -275,7 +278,6 @@ func (l *checkedLog) set(key, value []byte) error {
 func (l *checkedLog) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	// Neither of the first two has anything to write.
-	_, _ = l.end.close(), l.file.Close()
+	_, _ = l.end.close(), l.file.Close() // neither file has data that must be saved
 	return l.bolt.Close()
 }

@@ -50,6 +50,12 @@ func lossOf(err error) error {
 	return nil
 }
 
+// failedRead reports whether an error comes from the operating system, and not from the bytes that it has returned.
+func failedRead(err error) bool {
+	_, is := errors.AsType[*fs.PathError](err)
+	return is
+}
+
 // readSnapshots reads states until it finds an intact one. It copies them to pace.
 func (s *scan) readSnapshots(pace io.Writer) error {
 	found, err := listSnapshots(filepath.Join(s.dir, snapshotsDir))
@@ -91,6 +97,9 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 			return err == nil
 		},
 	})
+	if first := cmp.Or(metaErr, treeErr); failedRead(first) && lossOf(first) == nil {
+		return first
+	}
 	if s.broken = cmp.Or(metaErr, treeErr, s.broken); info.Size() == 0 {
 		s.broken = errors.New("it is empty")
 	}
@@ -113,7 +122,7 @@ func (s *scan) readEntry(key, value []byte) {
 	case err != nil:
 		s.noteBad(index, err)
 	case index == s.end.Index && entry.Term < s.end.Term && index > s.covered():
-		s.noteBad(index, errors.New("it is an older one"))
+		s.noteBad(index, errors.New("an entry of an earlier term has taken its place"))
 	case s.keep != nil:
 		s.keep(entry)
 	}

@@ -171,8 +171,8 @@ func (s *checkedSnapshots) examine() {
 
 // Create implements raft.SnapshotStore.
 func (s *checkedSnapshots) Create(version raft.SnapshotVersion, index, term uint64, conf raft.Configuration, confIndex uint64, trans raft.Transport) (raft.SnapshotSink, error) {
-	// Raft would create a missing directory again, with all its parents.
-	if err := s.log.use(s.log.checkName); err != nil {
+	// Raft would create a deleted data directory again.
+	if _, err := os.Stat(filepath.Dir(filepath.Dir(s.dir))); err != nil {
 		return nil, err
 	}
 	sink, err := s.syncedSnapshots.Create(version, index, term, conf, confIndex, trans)

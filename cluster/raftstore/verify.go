@@ -38,16 +38,20 @@ func (s *Store) Verify(ctx context.Context, rate int) (gone *integrity.Damage, e
 	return cmp.Or(s.file.noticed.Swap(nil), gone), nil
 }
 
+const unlockedScans = 2
+
 func (s *Store) verify(ctx context.Context, rate int) (pruned *integrity.Damage, err error) {
-	// Without the locks, a concurrent write can look like damage. So the first scan proves only that there is none.
-	found, err := s.rescan(integrity.NewPacer(ctx, rate), func() {})
-	if err != nil || found.loss() == nil && found.flaw() == nil {
-		return nil, err
+	// Without the locks, a concurrent write can look like damage, so such a scan proves only that there is none.
+	// A scan with the locks stops all writes, and is the last resort.
+	for range unlockedScans {
+		if found, err := s.rescan(integrity.NewPacer(ctx, rate), func() {}); err != nil || found.loss() == nil && found.flaw() == nil {
+			return nil, err
+		}
 	}
 	s.files.changing.Lock()
 	defer s.files.changing.Unlock()
 	unlock := func() {}
-	found, err = s.rescan(io.Discard, func() { s.file.mu.Lock(); unlock = s.file.mu.Unlock })
+	found, err := s.rescan(io.Discard, func() { s.file.mu.Lock(); unlock = s.file.mu.Unlock })
 	unlock()
 	switch {
 	case err != nil:
@@ -76,7 +80,7 @@ func (s *Store) rescan(pace io.Writer, beforeLog func()) (*scan, error) {
 	return found, found.readLog(l.file, pace)
 }
 
-// forgetCached makes the next reads come from the disk, as far as the system allows.
+// forgetCached makes the next reads come from the disk, except for the pages that bbolt has mapped.
 func (s *Store) forgetCached() {
 	states, _ := filepath.Glob(filepath.Join(s.dir, "*", stateFile)) // the pattern is valid, or matches nothing
 	for _, path := range append(states, s.file.path) {

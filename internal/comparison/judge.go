@@ -9,13 +9,15 @@ import (
 
 // judge draws this node's conclusions from one comparison.
 func (c *Comparer) judge(own result, members []member) {
-	if !slices.ContainsFunc(members, func(m member) bool { return m.result != nil && m.ID != c.cfg.Self }) &&
-		slices.ContainsFunc(members, func(m member) bool { return m.skipped }) {
-		return // a later comparison follows
+	alone := !slices.ContainsFunc(members, func(m member) bool { return m.result != nil && m.ID != c.cfg.Self })
+	overtaken := slices.ContainsFunc(members, func(m member) bool { return m.skipped })
+	if alone && (overtaken || len(members) > 1 && c.Differences() != nil) {
+		return // this comparison neither confirms nor clears a difference
 	}
 	others, kinds := outlier(members, &own)
 	c.mu.Lock()
-	if c.differences, c.kinds = c.differences+1, kinds; others == nil {
+	c.differences, c.kinds = c.differences+1, kinds
+	if others == nil {
 		c.differences = 0
 	}
 	differences := c.differences

@@ -46,7 +46,7 @@ func (c *Comparer) Compare(ctx context.Context) (verdicts []Verdict, err error) 
 		case differs && differed == nil:
 			differed = verdicts
 		case !differs && hasLeft(differed, members):
-			return differed, nil // likewise
+			return differed, nil // a node that has diverged stops
 		default:
 			return verdicts, nil
 		}

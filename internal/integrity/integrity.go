@@ -57,7 +57,7 @@ func Seal(object []byte) []byte {
 }
 
 // Unseal decodes a JSON object, and reports whether it has a checksum. Files of earlier releases have none.
-// Neither has a file in which the checksum's key is damaged, but then the rest is intact.
+// A file also counts as having none if the checksum's key is damaged, but its content is then intact.
 func Unseal[T any](data []byte, into *T) (sealed bool, err error) {
 	data = bytes.TrimSpace(data)
 	end := max(0, len(data)-sealLength)

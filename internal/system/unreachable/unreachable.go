@@ -10,6 +10,8 @@ import (
 	"os"
 	"strings"
 	"syscall"
+
+	"jeton/internal/integrity"
 )
 
 // SecondCluster is the section of the manual that says how to get back to one cluster.
@@ -31,6 +33,12 @@ func Explain(name, address string, err error) string {
 	return name + " is unreachable: " + cause + "; " + step
 }
 
+// WithoutData reports whether a request failed because the node waits for its repair, or has not joined a cluster.
+// Such a node offers none of the members' protocols, and crypto/tls has no type for that alert.
+func WithoutData(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "no application protocol")
+}
+
 func diagnose(name, address string, err error) (cause, step string) {
 	if other, found := errors.AsType[*OtherClusterError](err); found {
 		return other.Error() + " at " + address, "if that is " + name + " with an empty disk, stop it and follow " + SecondCluster
@@ -40,6 +48,8 @@ func diagnose(name, address string, err error) (cause, step string) {
 	}
 	is := func(target error) bool { return errors.Is(err, target) }
 	switch {
+	case WithoutData(err):
+		return "the node at " + address + " runs, but its data is damaged or empty", "read its log, and see " + integrity.Runbook
 	case is(syscall.ECONNREFUSED):
 		return "nothing listens at " + address, "start it"
 	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(syscall.EHOSTUNREACH), is(syscall.ENETUNREACH):

@@ -162,8 +162,9 @@ or a password that was changed, is valid again. List the tokens with
 'jeton token list ACCOUNT', and revoke or rotate those in doubt. For 24 hours,
 revocations warn that a guard of the previous cluster may still admit the caller.
 
-Start the node now. Delete path.data of every other node of the previous cluster before
-you start it: two of them together could still be the previous cluster.
+Start this node now. Before you start any other node of the previous cluster, move
+everything out of its path.data: two such nodes could still be the previous cluster.
+Keep their audit logs, which have the lost changes.
 `)
 	return nil
 }

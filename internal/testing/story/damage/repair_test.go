@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"jeton/fsm"
 	"jeton/internal/testing/story"
 	"jeton/internal/testing/testkit"
 	"jeton/node"
@@ -112,6 +113,7 @@ func TestAVoterWithAnEmptiedLogDoesNotPassForNew(t *testing.T) {
 		starting := s.begin(b)
 		time.Sleep(10 * time.Second) // several elections
 		story.WantStatus(t, http.StatusServiceUnavailable, c.Do(http.MethodGet, story.WhoAmI, "", s.revoked), "the revoked token at the node that missed it")
+		s.awaitText(c, "/readyz?verbose", "no leader: the data of", "is damaged or empty", runbook)
 		if status, why := starting.Readiness(); status != http.StatusServiceUnavailable || !strings.Contains(why, "damaged") || !starting.Alive() {
 			t.Errorf("the damaged node's readiness is %d %s", status, why)
 		}
@@ -396,23 +398,97 @@ func TestADamagedIdentityNeedsAnOperator(t *testing.T) {
 	}
 }
 
-// A node without a leader has checked its log, but cannot apply it yet.
 func TestDamageBetweenAStartAndTheReplayDoesNotReachRaft(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSite(t, 3, withoutSnapshots)
-		s.revoke()
+		s.damageBeforeTheReplay(s.Follower())
+	})
+}
+
+// damageBeforeTheReplay damages a node that has checked its log, but cannot apply it without a leader.
+func (s *site) damageBeforeTheReplay(n *nodetest.Node) {
+	s.revoke()
+	id := n.ID()
+	for _, each := range s.Nodes {
+		each.KeepAddress()
+		each.Drop()
+	}
+	s.must(n.TryStart(""))
+	s.flipRevocation(n)
+	for _, other := range s.others(n) {
+		s.must(other.TryStart(""))
+	}
+	s.awaitRepair(n, id)
+}
+
+func TestANodeWhoseSnapshotHasNoOtherMemberStillFindsItsCluster(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, func(o *node.Options) {
+			withSnapshots(o)
+			o.Timing.SnapshotThreshold = 100
+		})
+		n := s.Nodes[0]
+		s.fill("token", 100)
+		testkit.Eventually(t, "a snapshot", func() bool {
+			_, end := story.NewestSnapshot(n)
+			return end > 0
+		})
+		s.Add()
+		s.Add()
+		s.WaitReady()
+		s.damageBeforeTheReplay(n)
+	})
+}
+
+func TestBelowTheFeatureLevelADamagedNodeSaysThatItMustBeReplaced(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, func(o *node.Options) { o.Level = fsm.IntegrityLevel - 1 })
 		n := s.Follower()
-		id := n.ID()
-		for _, each := range s.Nodes {
-			each.KeepAddress()
-			each.Drop()
-		}
-		s.must(n.TryStart(""))
-		s.flipRevocation(n)
-		for _, other := range s.others(n) {
-			s.must(other.TryStart(""))
-		}
-		s.awaitRepair(n, id)
+		n.Stop()
+		s.emptyLog(n)
+		n.KeepAddress()
+		testkit.WantError(t, n.TryStartFor(10*time.Second, ""), "below feature level 13, so replace the node")
+	})
+}
+
+func TestALoneNodeThatLosesItsLogSavesItsStateForARecovery(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	for how, lose := range map[string]func(log string) error{
+		"emptied":            func(log string) error { return os.Truncate(log, 0) },
+		"deleted":            os.Remove,
+		"its directory gone": func(log string) error { return os.RemoveAll(filepath.Dir(log)) },
+	} {
+		t.Run(how, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				s := newSite(t, 1, withoutSnapshots)
+				s.revoke()
+				n := s.Nodes[0]
+				s.must(lose(story.LogFile(n)))
+				testkit.WantError(t, n.Err(), "raft.db is damaged", "it knows no other member")
+				n.Drop()
+				_, err := node.Recover(context.Background(), story.RecoverOptions(n))
+				s.must(err)
+				n.Restart()
+				s.wantRightAnswers()
+			})
+		})
+	}
+}
+
+func TestAStartWarnsOfADamagedCache(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, withoutSnapshots)
+		n := s.Nodes[0]
+		n.Stop()
+		s.flip(filepath.Join(story.DataDir(n), "raft", "members.json"), "keys")
+		n.Restart()
+		s.awaitLog("members.json is damaged: the checksum is wrong; this node does without that file")
 	})
 }
