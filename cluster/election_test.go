@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
+	"jeton/internal/testing/testkit"
 )
 
 // In a simulation, only waiting takes time.
@@ -141,6 +142,40 @@ func TestOnlyQuickFailuresAreRepeatedUntilThePoolIsEmpty(t *testing.T) {
 			if err == nil || calls != want {
 				t.Errorf("failures after %v: %d calls, %v; want %d", takes, calls, err, want)
 			}
+		}
+	})
+}
+
+// A node that was told to campaign at once stays a candidate when it hears from the winner of that election.
+func TestACandidateThatHasHeardOfALeaderVotesOnceThatLeaderIsLost(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		tm := newTeam(t, 3)
+		loser, winner, next := tm.members[0], tm.members[1], tm.members[2]
+		for _, m := range tm.members {
+			m.stop()
+		}
+		loser.restart()
+		c := loser.Cluster
+		before := c.raft.CurrentTerm()
+		<-c.giveRaft(&raft.TimeoutNowRequest{RPCHeader: headerOf(loser.self.ID)})
+		tm.eventually("the election", func() bool { return c.raft.CurrentTerm() > before })
+		term := c.raft.CurrentTerm()
+		<-c.giveRaft(&raft.AppendEntriesRequest{RPCHeader: headerOf(winner.self.ID), Term: term})
+
+		deliver := func(request raft.WithRPCHeader) raft.RPCResponse {
+			rpc := raft.RPC{Command: request}
+			c.correct(&rpc)
+			return <-c.giveRaft(rpc.Command.(raft.WithRPCHeader))
+		}
+		from := headerOf(next.self.ID)
+		tm.eventually("a pre-vote", func() bool {
+			request := &raft.RequestPreVoteRequest{RPCHeader: from, Term: term + 1, LastLogIndex: 1000, LastLogTerm: term}
+			return deliver(request).Response.(*raft.RequestPreVoteResponse).Granted
+		})
+		request := &raft.RequestVoteRequest{RPCHeader: from, Term: term + 1, LastLogIndex: 1000, LastLogTerm: term}
+		if !deliver(request).Response.(*raft.RequestVoteResponse).Granted {
+			t.Error("the vote was refused")
 		}
 	})
 }

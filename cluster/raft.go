@@ -159,6 +159,7 @@ func (c *Cluster) correct(rpc *raft.RPC) (answered bool) {
 		c.voteAsked.Store(new(time.Now()))
 		changed := *request
 		changed.ID = c.anyVoter(changed.ID)
+		changed.LeadershipTransfer = changed.LeadershipTransfer || c.staleLeader() != ""
 		rpc.Command = &changed
 	case *raft.RequestPreVoteRequest:
 		changed := *request
@@ -166,9 +167,23 @@ func (c *Cluster) correct(rpc *raft.RPC) (answered bool) {
 			changed.Term = 0 // refused, like any from an earlier term
 		}
 		changed.ID = c.anyVoter(changed.ID)
+		if stale := c.staleLeader(); stale != "" {
+			changed.Addr = []byte(stale) // a pre-vote is not stored, so its candidate does not matter
+		}
 		rpc.Command = &changed
 	}
 	return false
+}
+
+// staleLeader returns the leader for whose sake Raft would refuse votes forever, or "". In hashicorp/raft v1.7.3,
+// a node that campaigns after TimeoutNow stays a candidate when it hears from the winner, and only a follower
+// forgets a leader that has fallen silent.
+func (c *Cluster) staleLeader() raft.ServerAddress {
+	if c.raft.State() != raft.Candidate || time.Since(c.raft.LastContact()) < c.timing.Heartbeat {
+		return ""
+	}
+	address, _ := c.raft.LeaderWithID()
+	return address
 }
 
 // giveRaft gives this node's Raft a message, as if another node had sent it, but without the
