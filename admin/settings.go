@@ -44,6 +44,12 @@ func (s *Service) PutClusterSettings(ctx context.Context, who security.Identity,
 			change.Budget = nil
 		}
 	}
+	// The same holds for autopilot.repair.
+	if change.Repair != nil && *change.Repair == "" {
+		if err := s.security.CheckLevel(ctx, &fsm.PutAutopilotSettings{Repair: change.Repair}); errors.Is(err, security.ErrUpgradeFirst) {
+			change.Repair = nil
+		}
+	}
 	switch err := s.security.CheckLevel(ctx, &change.PutSettings); {
 	case errors.Is(err, security.ErrUpgradeFirst):
 		change = change.WithoutTokenResets()
