@@ -49,11 +49,17 @@ type endRecord struct {
 
 // openEnd creates the file, or overwrites it in place, which also works on a full disk.
 func openEnd(path string, end position) (*endRecord, error) {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o600)
+	text := end.encode()
+	// A power cut must not leave an empty file, which would look damaged.
+	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
+		if err := localfile.Write(path, text); err != nil {
+			return nil, err
+		}
+	}
+	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		return nil, err
 	}
-	text := end.encode()
 	if _, err = file.WriteAt(text, 0); err == nil {
 		err = errors.Join(file.Truncate(int64(len(text))), file.Sync(), localfile.SyncDir(filepath.Dir(path)))
 	}
