@@ -6,7 +6,8 @@ import "strings"
 // damages nothing must have no such line.
 func FirstAlarm(log string) string {
 	for line := range strings.Lines(log) {
-		if strings.Contains(line, "is damaged") || ReportsDifference(line) {
+		// Members say "is damaged or empty" of any node that has yet to join, which is true of a new one.
+		if strings.Count(line, "is damaged") > strings.Count(line, "is damaged or empty") || ReportsDifference(line) {
 			return strings.TrimSpace(line)
 		}
 	}
