@@ -20,6 +20,8 @@ import (
 type client struct {
 	host string
 	http *http.Client
+
+	failovers *failovers // if it is set, the client does retry
 }
 
 // newClient returns a client of the Service that trusts ca and keeps its connection.
@@ -28,7 +30,7 @@ func (r release) newClient(ca string) client {
 	roots.AppendCertsFromPEM([]byte(ca))
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots, ServerName: r.host()}}
 	r.t.Cleanup(transport.CloseIdleConnections)
-	return client{r.host(), &http.Client{Transport: transport, Timeout: time.Minute}}
+	return client{host: r.host(), http: &http.Client{Transport: transport, Timeout: time.Minute}}
 }
 
 func (c client) transport() *http.Transport { return c.http.Transport.(*http.Transport) }
@@ -41,7 +43,7 @@ func (c client) expect(status int, method, path, authorization, body string) (st
 	}
 	req.Header.Set("Authorization", authorization)
 	req.Header.Set("Content-Type", "application/json")
-	resp, err := c.http.Do(req)
+	resp, err := c.failovers.do(c.http, req)
 	if err != nil {
 		return "", err
 	}
@@ -77,9 +79,14 @@ type traffic struct {
 
 func (r release) startTraffic(ca string) *traffic {
 	r.t.Helper()
+	return r.startTrafficOf(ca, func() client { return r.newClient(ca) })
+}
+
+func (r release) startTrafficOf(ca string, newClient func() client) *traffic {
+	r.t.Helper()
 	// Its own user, because a story resets the password of elastic.
 	tr := &traffic{r: r, ca: ca, admin: basic("traffic", "traffic-password")}
-	writer := r.newClient(ca)
+	writer := newClient()
 	_, err := writer.expect(http.StatusOK, http.MethodPut, "/_security/user/traffic", basic("elastic", r.secret("elastic_password")), `{"password":"traffic-password","roles":["superuser"]}`)
 	must(r.t, err)
 	must(r.t, tr.write(writer))
@@ -88,8 +95,8 @@ func (r release) startTraffic(ca string) *traffic {
 	var ctx context.Context
 	ctx, tr.cancel = context.WithCancel(r.t.Context())
 	r.t.Cleanup(tr.loops.Wait)
-	tr.repeat(ctx, 200*time.Millisecond, &tr.writes, func() error { return tr.write(writer) })
-	kept, fresh, http2 := r.newClient(ca), r.newClient(ca), r.newClient(ca)
+	tr.repeat(ctx, 200*time.Millisecond, &tr.writes, func() error { return writer.failovers.excuse(tr.write(writer)) })
+	kept, fresh, http2 := newClient(), newClient(), newClient()
 	fresh.transport().DisableKeepAlives = true
 	http2.transport().ForceAttemptHTTP2 = true
 	for _, c := range []client{kept, fresh, http2} {
