@@ -59,7 +59,8 @@ func wantLevel3(t *testing.T, old, next string, nodes []*node) {
 	last.stop()
 	last.launch(old)
 	last.until("has stopped", last.hasEnded)
-	if !last.process.Logged("unreadable by this release") {
+	// Once the node has begun to add checksums, the old release already stops at the format of node.json.
+	if !last.process.Logged("unreadable by this release") && !last.process.Logged("node.json is of format 2") {
 		t.Error("the old release does not say why it cannot start")
 	}
 	last.start(next)
