@@ -223,7 +223,7 @@ func (s *Service) VoterStatus(ctx context.Context) VoterStatus {
 			found.Unreachable = append(found.Unreachable, a.Member.Name)
 		}
 		if unreachable.WithoutData(a.Err) {
-			found.WithoutData = append(found.WithoutData, a.Member.Name)
+			found.WithoutData = append(found.WithoutData, a.Name)
 		}
 	}
 	return found

@@ -61,7 +61,7 @@ func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
 	}
 	// A start finds the same damage again, or finds that an operator has put the files back.
 	if n.cluster == nil && len(n.repairAddresses(&r)) == 0 {
-		return errNeedsOperator(damage, noOtherMember)
+		return r.errAlone()
 	}
 	if _, err := os.Stat(n.id.path(identityFile)); errors.Is(err, fs.ErrNotExist) {
 		return errNeedsOperator(damage, "its identity is lost too")
@@ -76,7 +76,13 @@ func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
 	return nil
 }
 
-const noOtherMember = "it knows no other member"
+// errAlone says why the node has no member to ask for its repair.
+func (r *repair) errAlone() error {
+	if len(r.Nodes) == 0 {
+		return errNeedsOperator(r.Damage, "it has lost the list of members: if the cluster has other members, set discovery.seed_hosts and start it again")
+	}
+	return errNeedsOperator(r.Damage, "it knows no other member")
+}
 
 // repairAddresses returns where other members may be.
 func (n *Node) repairAddresses(r *repair) (addresses []string) {
@@ -166,7 +172,7 @@ func (n *Node) requestRepair(ctx context.Context, peers net.Listener) (joined pe
 func (n *Node) repairRequest() (cluster peer.JoinToken, request peer.RepairRequest, err error) {
 	r := n.repair
 	if cluster.Addresses = n.repairAddresses(r); len(cluster.Addresses) == 0 {
-		return cluster, request, errNeedsOperator(r.Damage, noOtherMember)
+		return cluster, request, r.errAlone()
 	}
 	if err := n.loadIdentity(); err != nil {
 		return cluster, request, err

@@ -10,8 +10,6 @@ import (
 	"os"
 	"strings"
 	"syscall"
-
-	"jeton/internal/integrity"
 )
 
 // SecondCluster is the section of the manual that says how to get back to one cluster.
@@ -49,7 +47,7 @@ func diagnose(name, address string, err error) (cause, step string) {
 	is := func(target error) bool { return errors.Is(err, target) }
 	switch {
 	case WithoutData(err):
-		return "the node at " + address + " runs, but its data is damaged or empty", "read its log, and see " + integrity.Runbook
+		return "the node at " + address + " is still joining, or its data is damaged or empty", "if this lasts, read its log"
 	case is(syscall.ECONNREFUSED):
 		return "nothing listens at " + address, "start it"
 	case err == nil, is(context.DeadlineExceeded), is(os.ErrDeadlineExceeded), is(syscall.EHOSTUNREACH), is(syscall.ENETUNREACH):

@@ -80,3 +80,20 @@ func TestAVolumeFromBeforeARepairIsNotUsedUnderTheNewID(t *testing.T) {
 		c.Drop()
 	})
 }
+
+func TestANodeThatHasLostTheListOfMembersAsksForSeedHosts(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var seeds []string
+		s := newSite(t, 3, func(o *node.Options) { o.Settings.SeedHosts = seeds })
+		s.revoke()
+		n := s.Follower()
+		id := n.ID()
+		n.Stop()
+		s.must(os.RemoveAll(filepath.Dir(story.LogFile(n))))
+		testkit.WantError(t, n.TryStart(""), "it has lost the list of members", "set discovery.seed_hosts")
+		seeds = []string{s.Leader().TransportAddress()}
+		n.Restart()
+		s.awaitRepair(n, id)
+	})
+}
