@@ -18,7 +18,7 @@ func BenchmarkChecksums(b *testing.B) {
 			bare, err := openLog(filepath.Join(b.TempDir(), logFile))
 			must(b, err)
 			defer bare.Close()
-			stores := [2]raft.LogStore{bare, openWithChecksums(b, b.TempDir()).Log}
+			stores := [2]raft.LogStore{bare, openWithChecksums(b, b.TempDir()).file}
 			var ratios []float64
 			for index := uint64(1); b.Loop(); index += uint64(batch) {
 				entries := make([]*raft.Log, batch)
