@@ -21,7 +21,7 @@ import (
 
 // parts are measured in this order, those from state to failover on one cluster.
 // peers is one table of guards.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "greedy", "outages", "herd", "stampede", "fleet", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "checksums", "greedy", "outages", "herd", "stampede", "fleet", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -106,7 +106,7 @@ func measure(dir string) error {
 		name    string
 		measure func(dir string) error
 	}{
-		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"release", measureHeadlines},
+		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"release", measureHeadlines}, {"checksums", measureChecksums},
 		{"greedy", measureGreed}, {"outages", measureOutages}, {"herd", measureHerds}, {"stampede", measureStampedes}, {"fleet", measureFleet},
 	} {
 		if !wanted(part.name) {
