@@ -2,7 +2,6 @@ package raftstore
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -10,28 +9,29 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// BenchmarkChecksums appends the same entries to the store and to raft-boltdb alone, in turn. "of-bare" is the
-// median ratio of their rates. It has the whole cost of a checked write, which a node's other work would dilute.
+// BenchmarkChecksums appends entries through the checks and through raft-boltdb alone, in turns. Both use one
+// file, because two files differ by more than the checks cost. "of-bare" is the median ratio of their rates.
 func BenchmarkChecksums(b *testing.B) {
 	for _, batch := range []int{1, 64} {
 		b.Run(fmt.Sprintf("entries=%d", batch), func(b *testing.B) {
-			bare, err := openLog(filepath.Join(b.TempDir(), logFile))
-			must(b, err)
-			defer bare.Close()
-			stores := [2]raft.LogStore{bare, openWithChecksums(b, b.TempDir()).file}
-			var ratios []float64
-			for index := uint64(1); b.Loop(); index += uint64(batch) {
-				entries := make([]*raft.Log, batch)
-				for i := range entries {
-					entries[i] = entryOf(index+uint64(i), 300)
-				}
-				var took [2]time.Duration
-				for _, i := range [2]int{len(ratios) % 2, 1 - len(ratios)%2} {
+			checked, index := openWithChecksums(b, b.TempDir()).file, uint64(0)
+			turn := func(log raft.LogStore) (took time.Duration) {
+				checked.transaction = 0 // or the other turn's writes would count as another program's
+				for range 10 {
+					entries := make([]*raft.Log, batch)
+					for i := range entries {
+						index++
+						entries[i] = entryOf(index, 300)
+					}
 					began := time.Now()
-					must(b, stores[i].StoreLogs(entries))
-					took[i] = time.Since(began)
+					must(b, log.StoreLogs(entries))
+					took += time.Since(began)
 				}
-				ratios = append(ratios, took[0].Seconds()/took[1].Seconds())
+				return took
+			}
+			var ratios []float64
+			for b.Loop() {
+				ratios = append(ratios, turn(checked.bolt).Seconds()/turn(checked).Seconds())
 			}
 			slices.Sort(ratios)
 			b.ReportMetric(ratios[len(ratios)/2], "of-bare")

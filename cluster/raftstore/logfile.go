@@ -94,6 +94,9 @@ func (l *checkedLog) write(transaction func() error) error {
 
 // checkName fails unless the next start would find the open file.
 func (l *checkedLog) checkName() error {
+	if surelyNames(l.path, l.opened) {
+		return nil
+	}
 	switch named, err := os.Stat(l.path); {
 	case errors.Is(err, fs.ErrNotExist):
 		return l.fail(errors.New("it was deleted"))

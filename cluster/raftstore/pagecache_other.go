@@ -1,7 +1,0 @@
-//go:build !linux
-
-package raftstore
-
-import "os"
-
-func dropFromCache(*os.File) {}
