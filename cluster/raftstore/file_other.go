@@ -2,13 +2,8 @@
 
 package raftstore
 
-import (
-	"io/fs"
-	"os"
-)
+import "os"
 
 func dropFromCache(*os.File) {}
 
-func openToRead(path string) (*os.File, error) { return os.Open(path) }
-
-func surelyNames(string, fs.FileInfo) bool { return false }
+func surelyLinked(*os.File) bool { return false }

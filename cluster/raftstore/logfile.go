@@ -88,15 +88,16 @@ func (l *checkedLog) write(transaction func() error) error {
 			return err
 		}
 		l.transaction = meta.Transaction + 1
-		return l.checkName() // afterwards, so that no write into a deleted file is confirmed
+		// This comes last, so that no write into a deleted file is confirmed.
+		if surelyLinked(l.file) {
+			return nil
+		}
+		return l.checkName()
 	})
 }
 
 // checkName fails unless the next start would find the open file.
 func (l *checkedLog) checkName() error {
-	if surelyNames(l.path, l.opened) {
-		return nil
-	}
 	switch named, err := os.Stat(l.path); {
 	case errors.Is(err, fs.ErrNotExist):
 		return l.fail(errors.New("it was deleted"))
@@ -271,6 +272,9 @@ func (l *checkedLog) set(key, value []byte) error {
 		stored = withChecksum(key, value)
 	}
 	err := l.write(func() error { return l.bolt.Set(key, stored) })
+	if err == nil {
+		err = l.checkName() // a file that was moved is still linked; a node sets a value every few seconds
+	}
 	if err == nil {
 		l.values.Store(string(key), bytes.Clone(value))
 	}

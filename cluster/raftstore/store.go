@@ -125,7 +125,7 @@ func openChecked(path string, found *scan) (l *checkedLog, err error) {
 	if l.bolt, err = openLog(path); err != nil {
 		return nil, openError(path, err)
 	}
-	if l.file, err = openToRead(path); err == nil {
+	if l.file, err = os.Open(path); err == nil {
 		l.opened, err = l.file.Stat()
 	}
 	if err != nil {
