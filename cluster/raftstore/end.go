@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
+	"time"
 
 	"jeton/internal/integrity"
 	"jeton/internal/system/localfile"
@@ -14,9 +16,12 @@ import (
 // endFile records how far the log and the snapshots reach. No checksum shows that the last entries are gone, and
 // one wrong page number in raft.db can lead to an older, intact copy of them.
 //
-// The file is overwritten after each append, without a sync. So after a power cut it may be behind, but it is
+// The file is overwritten soon after each append, without a sync. So after a crash it may be behind, but it is
 // never ahead. It exists from the moment at which everything in the store has a checksum.
 const endFile = "end.json"
+
+// endDelay lets appends share a write of the endFile. One write for each would cost a cluster 4 % of its rate.
+const endDelay = 20 * time.Millisecond
 
 // position is an entry of the log. A Term of 0 is unknown.
 type position struct {
@@ -44,7 +49,10 @@ func readEnd(path string) (end position, exists bool, err error) {
 // endRecord is the open endFile. The methods of a nil endRecord do nothing.
 type endRecord struct {
 	file *os.File
+
+	mu sync.Mutex
 	position
+	unsaved bool // whether a call of save is due
 }
 
 // openEnd creates the file, or overwrites it in place, which also works on a full disk.
@@ -66,14 +74,31 @@ func openEnd(path string, end position) (*endRecord, error) {
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return &endRecord{file, end}, nil
+	return &endRecord{file: file, position: end}, nil
 }
 
 // raise must follow the sync of what reaches that position.
 func (e *endRecord) raise(end position) {
-	if e != nil && end.Index > e.Index {
+	if e == nil {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if end.Index > e.Index {
 		e.position = end
-		_, _ = e.file.WriteAt(end.encode(), 0) // a record that is behind does no harm
+	}
+	if !e.unsaved {
+		e.unsaved = true
+		time.AfterFunc(endDelay, e.save)
+	}
+}
+
+func (e *endRecord) save() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.unsaved {
+		e.unsaved = false
+		_, _ = e.file.WriteAt(e.encode(), 0) // a record that is behind does no harm
 	}
 }
 
@@ -82,6 +107,8 @@ func (e *endRecord) lower(index uint64) error {
 	if e == nil {
 		return nil
 	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	e.position = position{Index: min(index, e.Index)}
 	if _, err := e.file.WriteAt(e.encode(), 0); err != nil {
 		return err
@@ -93,5 +120,6 @@ func (e *endRecord) close() error {
 	if e == nil {
 		return nil
 	}
+	e.save()
 	return e.file.Close()
 }

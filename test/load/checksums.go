@@ -4,20 +4,42 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 )
 
 // withoutChecksums is the last release whose nodes neither add checksums nor check their files.
 const withoutChecksums = "66b49c23"
 
-// measureChecksums compares the rate of new tokens with that of a release without checksums, turn by turn.
+// measureChecksums compares the rate of new tokens with that of a release without checksums. Two clusters of one
+// version differ by several percent, so each turn has a new pair of clusters.
 func measureChecksums(dir string) error {
 	if filepath.Base(*latest) != withoutChecksums {
 		fmt.Printf("\nthe cost of checksums needs RELEASE=%s, and is left out\n", withoutChecksums)
 		return nil
 	}
-	var writers [2]*subject
-	for i, b := range [2]build{released(*latest), current()} {
+	builds := [2]build{released(*latest), current()}
+	before, now := newSubject(builds[0].name, nil, nil, nil), newSubject(builds[1].name, nil, nil, nil)
+	writers := [2]*subject{before, now}
+	for range *turns {
+		if err := writeToNewClusters(builds, writers, dir); err != nil {
+			return err
+		}
+		// Each version starts first in half of the turns.
+		builds[0], builds[1], writers[0], writers[1] = builds[1], builds[0], writers[1], writers[0]
+	}
+	fmt.Printf("\n%-22s %7s %12s %12s %9s\n", "new tokens each second", "clients", before.name, now.name, "speed")
+	for _, n := range *clients {
+		fmt.Printf("%30d %12.0f %12.0f %9.3f\n", n, before.rows[n].rate(), now.rows[n].rate(), now.ratio(before, n))
+		atLeast(0.97, now.ratio(before, n), "new tokens with checksums / without, clients: %d", n)
+	}
+	return nil
+}
+
+// writeToNewClusters starts a cluster of each version, and lets its writer create tokens there.
+func writeToNewClusters(builds [2]build, writers [2]*subject, dir string) error {
+	defer os.RemoveAll(dir)
+	for i, b := range builds {
 		s, err := openShop(b, filepath.Join(dir, b.name))
 		defer s.close()
 		if err != nil {
@@ -27,16 +49,12 @@ func measureChecksums(dir string) error {
 		if err != nil {
 			return err
 		}
-		writers[i] = newSubject(b.name, nil, nil, creates(leader.url))
+		writers[i].dial = creates(leader.url)
 	}
-	before, now := writers[0], writers[1]
-	fmt.Printf("\n%-22s %7s %12s %12s %9s\n", "new tokens each second", "clients", before.name, now.name, "speed")
 	for _, n := range *clients {
-		if err := alternate(before, now, n, 2**turns); err != nil {
+		if err := alternate(writers[0], writers[1], n, 10); err != nil {
 			return err
 		}
-		fmt.Printf("%30d %12.0f %12.0f %9.3f\n", n, before.rows[n].rate(), now.rows[n].rate(), now.ratio(before, n))
-		atLeast(0.97, now.ratio(before, n), "new tokens with checksums / without, clients: %d", n)
 	}
 	return nil
 }
