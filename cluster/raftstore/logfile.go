@@ -285,6 +285,6 @@ func (l *checkedLog) set(key, value []byte) error {
 func (l *checkedLog) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	_, _ = l.end.close(), l.file.Close() // neither file has data that must be saved
+	_, _ = l.end.close(), l.file.Close() // the store opens with an endFile that is behind, and l.file is only read
 	return l.bolt.Close()
 }
