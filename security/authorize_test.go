@@ -713,6 +713,7 @@ var withoutIdentity = map[string]string{
 	"Ready":                 "/readyz is open, and the answer is only yes or no",
 	"CatchUp":               "the program that runs the node",
 	"Lender":                "the program that runs the node",
+	"DisownGuards":          "the program that runs the node",
 	"Topics":                "other nodes ask, over mutual TLS",
 	"NoteUses":              "the node records the tokens that it has accepted",
 	"NoteCalls":             "the node records the calls that it has counted",

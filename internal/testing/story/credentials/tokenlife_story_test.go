@@ -93,12 +93,28 @@ func TestAStopSavesTheLastUses(t *testing.T) {
 	})
 }
 
+// waitIdle waits until the log stops growing. That includes the comparison which each node proposes 2 s after its start.
+func waitIdle(c *nodetest.Cluster) {
+	quiet, _ := c.Nodes[0].Fingerprint()
+	since := time.Now()
+	c.Eventually("three seconds without an entry", func() error {
+		if index, _ := c.Nodes[0].Fingerprint(); index != quiet {
+			quiet, since = index, time.Now()
+		}
+		if time.Since(since) < 3*time.Second {
+			return fmt.Errorf("the latest entry is of %s", since)
+		}
+		return nil
+	})
+}
+
 // All uses within an hour add one entry to the log.
 func TestAThousandAuthenticationsMakeOneEntry(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	testkit.Virtual(t, func(t *testing.T) {
 		c := withUpkeep(t, 3, time.Hour)
+		waitIdle(c)
 		bearer := story.Create(t, c.Nodes[0], "t")
 		n := c.Follower()
 		for _, at := range c.Nodes {
@@ -139,17 +155,7 @@ func TestAnIdleClusterWritesNothing(t *testing.T) {
 			story.Must(t, n, http.MethodGet, story.WhoAmI, "", nodetest.Bearer(bearer))
 		}
 		waitUsed(t, c, c.Nodes[0], story.Credentials, "t", began)
-		quiet, _ := c.Nodes[0].Fingerprint()
-		since := time.Now()
-		c.Eventually("a second without an entry", func() error {
-			if index, _ := c.Nodes[0].Fingerprint(); index != quiet {
-				quiet, since = index, time.Now()
-			}
-			if time.Since(since) < time.Second {
-				return fmt.Errorf("the latest entry is of %s", since)
-			}
-			return nil
-		})
+		waitIdle(c)
 	})
 }
 

@@ -499,7 +499,7 @@ func TestAMemberWithoutItsLogDoesNotStart(t *testing.T) {
 		if err := os.RemoveAll(n.Dir + "/data/raft"); err != nil {
 			t.Fatal(err)
 		}
-		if err := n.TryStart(""); err == nil || !strings.Contains(err.Error(), "its log is missing") {
+		if err := n.TryStart(""); err == nil || !strings.Contains(err.Error(), "raft.db is damaged: it is missing") {
 			t.Errorf("it would vote again where it has voted: %v", err)
 		}
 	})
