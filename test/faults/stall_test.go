@@ -5,6 +5,7 @@ package faults
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -145,9 +146,13 @@ func (c *cluster) mustSayThatItsDiskHangs(p *process) {
 		return nil
 	})
 	c.mustReportAsUnhealthy(p)
-	if logged(p, "the disk takes no writes") == 0 {
-		c.t.Error("its log does not say that the disk hangs")
-	}
+	// A write that fails changes the answers above at once, but this line follows only after three heartbeats.
+	c.eventually("its log says that the disk hangs", func(context.Context) error {
+		if logged(p, "the disk takes no writes") == 0 {
+			return errors.New("it does not")
+		}
+		return nil
+	})
 }
 
 // mustReportAsUnhealthy checks what another node reports.
