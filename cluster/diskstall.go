@@ -215,7 +215,7 @@ func (t stallTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, 
 func (c *Cluster) checkDisk() {
 	c.sleepAbout(diskCheckEvery * c.timing.Heartbeat)
 	if c.ctx.Err() == nil {
-		_ = watchedStable{c.store.Stable, &c.disk}.SetUint64([]byte(raftstore.OwnerKey), raftstore.Owner(c.cfg.Self.ID)) // reportStall logs it
+		_ = c.disk.do(func() error { return c.store.SetOwner(c.cfg.Self.ID) }) // reportStall logs it
 		_, _ = c.store.Snapshots.List()
 	}
 }

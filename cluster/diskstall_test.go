@@ -10,7 +10,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"jeton/cluster/peer"
-	"jeton/cluster/raftstore"
 	"jeton/internal/testing/testkit"
 )
 
@@ -137,7 +136,7 @@ func TestAFullDiskIsNoticedAlthoughItTakesSmallWrites(t *testing.T) {
 		log, stable := watchedLog{disk, &c.disk, func(*raft.Log) {}}, watchedStable{disk, &c.disk}
 		fail := func() {
 			_ = log.StoreLog(&raft.Log{Index: 1})
-			if err := stable.SetUint64([]byte(raftstore.OwnerKey), 0); err != nil {
+			if err := stable.SetUint64([]byte("CurrentTerm"), 0); err != nil {
 				t.Fatal(err)
 			}
 		}

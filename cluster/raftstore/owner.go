@@ -7,24 +7,29 @@ import (
 	"jeton/internal/integrity"
 )
 
-// OwnerKey is the key of the stable store that says which node id the store belongs to. Releases up to 0.6.0 write
+// ownerKey is the key of the stable store that says which node id the store belongs to. Releases up to 0.6.0 write
 // 0 there, so their stores belong to any id.
-const OwnerKey = "DiskCheck"
+const ownerKey = "DiskCheck"
 
-// Owner returns the value of OwnerKey for a node id.
-func Owner(id string) uint64 {
+// ownerValue returns the value of ownerKey for a node id.
+func ownerValue(id string) uint64 {
 	sum := fnv.New64a()
 	_, _ = sum.Write([]byte(id)) // a hash never fails
 	return sum.Sum64()
 }
 
+// SetOwner records that the store belongs to a node id, whichever id it had.
+func (s *Store) SetOwner(id string) error {
+	return s.Stable.SetUint64([]byte(ownerKey), ownerValue(id))
+}
+
 // Claim marks the store as that of a node id. It returns an *integrity.Damage if the store belongs to another id:
 // a volume from before a repair can come back, and lacks what the new member has promised since.
 func (s *Store) Claim(id string) error {
-	switch owner, _ := s.Stable.GetUint64([]byte(OwnerKey)); owner { // 0 if it is missing
-	case Owner(id):
+	switch owner, _ := s.Stable.GetUint64([]byte(ownerKey)); owner { // 0 if it is missing
+	case ownerValue(id):
 	case 0:
-		_ = s.Stable.SetUint64([]byte(OwnerKey), Owner(id)) // a full disk must not prevent the start
+		_ = s.SetOwner(id) // a full disk must not prevent the start
 	default:
 		return integrity.Damaged(s.file.path, errors.New("it belongs to another node, or to this node before a repair"))
 	}

@@ -107,7 +107,7 @@ func (s *Store) recover(id string, f *recoveringFSM, logger *Logger) error {
 	_, transport := raft.NewInmemTransport(raft.ServerAddress(id))
 	alone := raft.Configuration{Servers: []raft.Server{{ID: raft.ServerID(id), Address: raft.ServerAddress(id)}}}
 	err := raft.RecoverCluster(conf, f, s.Log, s.Stable, s.Snapshots, transport, alone)
-	if err := errors.Join(err, f.err, s.Stable.SetUint64([]byte(OwnerKey), Owner(id))); err != nil {
+	if err := errors.Join(err, f.err, s.SetOwner(id)); err != nil {
 		return err
 	}
 	// An older snapshot belongs to the previous cluster: a start that could not read the
