@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -139,11 +138,9 @@ func (n *Node) cured(damage *integrity.Damage) {
 
 // warnOfDamagedCaches logs the damaged files that a start rebuilds, because they show that the disk is failing.
 func (n *Node) warnOfDamagedCaches() {
-	for _, dir := range []string{n.id.dir, n.id.path(raftDir)} {
-		for _, name := range []string{caLabelFile, clockFile, comparisonFile, "members.json", "peers.json", "end.json"} {
-			if _, err := integrity.ReadJSON[struct{}](filepath.Join(dir, name)); integrity.IsDamage(err) {
-				n.log.Warn(err.Error() + "; this node does without that file; check its disk")
-			}
+	for _, name := range []string{caLabelFile, clockFile, comparisonFile, raftDir + "/members.json", raftDir + "/peers.json", raftDir + "/end.json"} {
+		if _, err := integrity.ReadJSON[struct{}](n.id.path(name)); integrity.IsDamage(err) {
+			n.log.Warn(err.Error() + "; this node does without that file; check its disk")
 		}
 	}
 }
