@@ -82,9 +82,7 @@ func TestRecoverSaysWhatADamagedDiskHasLost(t *testing.T) {
 		story.Create(t, n, "flipped")
 		story.Must(t, n, http.MethodDelete, story.Tokens+"/leaked", "")
 		n.Stop()
-		if !story.FlipIn(t, story.LogFile(n), "flipped") {
-			t.Fatal("the log does not have the token")
-		}
+		story.FlipIn(t, story.LogFile(n), "flipped")
 		command := []string{"node", "recover", "--config", story.ConfigOf(n, ""), "-E", "path.data=" + story.DataDir(n)}
 
 		var held struct{ Survivor node.Survivor }

@@ -84,9 +84,7 @@ func TestVerifyFindsAndRepairsAFlippedBitInARunningLog(t *testing.T) {
 		admin, n := operatorAt(t, c.Leader()), c.Follower()
 		story.Create(t, n, "old-token")
 		story.Create(t, n, "later-token")
-		if !story.FlipIn(t, story.LogFile(n), "old-token") {
-			t.Fatal("the log does not have the token")
-		}
+		story.FlipIn(t, story.LogFile(n), "old-token")
 
 		admin.verifies(exitOK, n.Name+" repaired agrees", n.Name+" has repaired itself, and has lost nothing", "raft.db is damaged", "check its disk")
 		admin.verifies(exitOK, n.Name+" intact agrees")

@@ -43,9 +43,7 @@ func TestFaultsDamagedNodesRepairThemselves(t *testing.T) {
 	c.mustMakeLeader(leader)
 	c.mustRepairItself(stopped, "a stopped node with a flipped bit", func() {
 		must(t, stopped.terminate(t.Context()))
-		if !story.FlipIn(t, stopped.raftLog(), "CurrentTerm") {
-			t.Fatal("the log's file has no term")
-		}
+		story.FlipIn(t, stopped.raftLog(), "CurrentTerm")
 		must(t, stopped.start())
 	})
 	c.mustMakeLeader(leader)

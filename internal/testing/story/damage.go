@@ -22,19 +22,22 @@ import (
 func LogFile(n *nodetest.Node) string { return filepath.Join(DataDir(n), "raft", "raft.db") }
 
 // FlipIn flips the lowest bit of the last byte of a text, wherever a file has it. The file is changed in place, so
-// a running node sees that. It reports whether the file has the text.
-func FlipIn(t *testing.T, path, text string) (found bool) {
+// a running node sees that. The test fails if the file does not have the text.
+func FlipIn(t *testing.T, path, text string) {
 	t.Helper()
 	data := []byte(testkit.ReadFile(t, path))
+	if !bytes.Contains(data, []byte(text)) {
+		t.Fatalf("%s does not have %s", path, text)
+	}
 	file, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	for end := 0; ; found = true {
+	for end := 0; ; {
 		at := bytes.Index(data[end:], []byte(text))
 		if at < 0 {
-			return found
+			return
 		}
 		end += at + len(text)
 		if _, err := file.WriteAt([]byte{data[end-1] ^ 1}, int64(end-1)); err != nil {

@@ -43,8 +43,8 @@ func TestALeaderReplacesItsDamagedSnapshotSoThatANodeCanJoin(t *testing.T) {
 	t.Parallel()
 	testkit.Long(t)
 	for how, damage := range map[string]func(s *site, dir string){
-		"state":    func(s *site, dir string) { s.flip(filepath.Join(dir, "state.bin"), keptName) },
-		"metadata": func(s *site, dir string) { s.flip(filepath.Join(dir, "meta.json"), `"Suffrage":0`) },
+		"state":    func(s *site, dir string) { story.FlipIn(s.t, filepath.Join(dir, "state.bin"), keptName) },
+		"metadata": func(s *site, dir string) { story.FlipIn(s.t, filepath.Join(dir, "meta.json"), `"Suffrage":0`) },
 		"deleted":  func(s *site, dir string) { s.must(os.RemoveAll(filepath.Dir(dir))) },
 	} {
 		t.Run(how, func(t *testing.T) {

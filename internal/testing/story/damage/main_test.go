@@ -76,17 +76,10 @@ func (s *site) awaitSnapshots() {
 	}
 }
 
-func (s *site) flip(path, text string) {
-	s.t.Helper()
-	if !story.FlipIn(s.t, path, text) {
-		s.t.Fatalf("%s does not have %s", path, text)
-	}
-}
-
 // flipRevocation changes the token's name in the entry that deletes it.
 func (s *site) flipRevocation(n *nodetest.Node) {
 	s.t.Helper()
-	s.flip(story.LogFile(n), `"name":"`+revokedName)
+	story.FlipIn(s.t, story.LogFile(n), `"name":"`+revokedName)
 }
 
 func (s *site) must(err error) {

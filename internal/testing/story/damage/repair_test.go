@@ -487,7 +487,7 @@ func TestAStartWarnsOfADamagedCache(t *testing.T) {
 		s := newSite(t, 1, withoutSnapshots)
 		n := s.Nodes[0]
 		n.Stop()
-		s.flip(filepath.Join(story.DataDir(n), "raft", "members.json"), "keys")
+		story.FlipIn(s.t, filepath.Join(story.DataDir(n), "raft", "members.json"), "keys")
 		n.Restart()
 		s.awaitLog("members.json is damaged: the checksum is wrong; this node does without that file")
 	})
