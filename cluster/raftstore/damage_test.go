@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
@@ -293,4 +294,19 @@ func TestAReadThatFailsIsNotDamage(t *testing.T) {
 	}
 	s.file.file = readable
 	appendEach(t, s, 4, 4)
+}
+
+// A short log has no page of its own. Once the log grows, bbolt frees the page whose id stands in that log's header.
+func TestAWrongPageIDInAShortLogIsDamage(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := openWithChecksums(t, dir)
+	appendEach(t, s, 1, 1)
+	must(t, s.Close())
+	path, bucket := filepath.Join(dir, logFile), "logs"+strings.Repeat("\x00", 16) // its name, root page and sequence
+	testkit.WriteFile(t, path, strings.ReplaceAll(testkit.ReadFile(t, path), bucket+"\x00\x00", bucket+"\x00\x40"))
+
+	if _, _, loss := contentOf(t, dir); loss == nil {
+		t.Error("the log passes for intact")
+	}
 }

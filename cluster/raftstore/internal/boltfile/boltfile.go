@@ -110,10 +110,10 @@ func (w *walker) bucket(value []byte, visit Visit) {
 		w.tree(root, nil, nil, 0, visit)
 		return
 	}
-	// A small bucket has its only page inside of its value.
+	// A small bucket has its only page inside of its value. That page has no id, or bbolt would later free another page.
 	page := value[bucketHeader:]
 	elements, end, err := parse(page, 0)
-	if err != nil || end != len(page) || order.Uint16(page[8:]) != leafPage {
+	if err != nil || end != len(page) || order.Uint64(page) != 0 || order.Uint16(page[8:]) != leafPage {
 		w.fail(errors.New("the page of a small bucket is invalid"))
 		return
 	}
