@@ -428,10 +428,10 @@ func TestANodeWhoseSnapshotHasNoOtherMemberStillFindsItsCluster(t *testing.T) {
 	testkit.Virtual(t, func(t *testing.T) {
 		s := newSite(t, 1, func(o *node.Options) {
 			withSnapshots(o)
-			o.Timing.SnapshotThreshold = 100
+			o.Timing.SnapshotThreshold = 400 // a stop takes a snapshot from an eighth of that, which would cover the damage
 		})
 		n := s.Nodes[0]
-		s.fill("token", 100)
+		s.fill("token", 400)
 		testkit.Eventually(t, "a snapshot", func() bool {
 			_, end := story.NewestSnapshot(n)
 			return end > 0
