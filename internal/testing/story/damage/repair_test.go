@@ -72,7 +72,16 @@ func TestARunningNodeWhoseLogIsLostRepairsItselfAndStaysAlive(t *testing.T) {
 			s.must(os.Rename(story.LogFile(n)+".copy", story.LogFile(n)))
 		},
 		"set back in place": func(s *site, n *nodetest.Node) {
-			overwrite(func(log string) string { s.fill("later", 1); return log })(s, n)
+			overwrite(func(log string) string {
+				s.fill("later", 1)
+				// The other nodes can commit without this one, and its old log would then be no damage.
+				committed, _ := s.Leader().Fingerprint()
+				testkit.Eventually(s.t, "the entry at "+n.Name, func() bool {
+					applied, _ := n.Fingerprint()
+					return applied >= committed
+				})
+				return log
+			})(s, n)
 		},
 	} {
 		for role, choose := range map[string]func(*nodetest.Cluster) *nodetest.Node{"leader": (*nodetest.Cluster).Leader, "follower": (*nodetest.Cluster).Follower} {
