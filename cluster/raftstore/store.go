@@ -92,13 +92,12 @@ func (s *scan) readStopped() (err error) {
 	file, openErr := os.Open(path)
 	if openErr == nil {
 		defer file.Close()
-		// A read-only database takes the lock, and reads only the meta pages. The scan reports its other errors.
-		locked, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout})
-		if errors.Is(err, bbolterrors.ErrTimeout) {
+		unlock, err := lockForReading(path)
+		if errors.Is(err, bbolterrors.ErrTimeout) { // the scan reports the other errors
 			return openError(path, err)
 		}
 		if err == nil {
-			defer locked.Close()
+			defer unlock()
 		}
 	} else if s.broken = lossOf(openErr); s.broken == nil {
 		return openError(path, openErr)
@@ -110,6 +109,24 @@ func (s *scan) readStopped() (err error) {
 		return err
 	}
 	return s.readLog(file, io.Discard)
+}
+
+// lockForReading keeps every process from opening the log for writing. A read-only database takes that lock,
+// and reads only the meta pages.
+func lockForReading(path string) (unlock func(), err error) {
+	var file *os.File
+	open := func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		file, err = os.OpenFile(name, flag, mode)
+		return file, err
+	}
+	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout, OpenFile: open})
+	if err != nil {
+		return nil, err
+	}
+	return func() {
+		localfile.Unlock(file) // bbolt does that only for a database that it writes
+		_ = db.Close()
+	}, nil
 }
 
 func openError(path string, err error) error {

@@ -16,7 +16,10 @@ func tryLock(target string) (unlock func(), err error) {
 	}
 	err = syscall.Flock(int(dir.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 	if err == nil {
-		return func() { _ = dir.Close() }, nil // closing unlocks
+		return func() {
+			Unlock(dir)
+			_ = dir.Close()
+		}, nil
 	}
 	_ = dir.Close()
 	switch {
@@ -28,3 +31,7 @@ func tryLock(target string) (unlock func(), err error) {
 		return nil, err
 	}
 }
+
+// Unlock releases the lock of a file that is about to be closed. Closing is not enough: a child process that
+// starts at that moment shares the lock until it runs its program.
+func Unlock(file *os.File) { _ = syscall.Flock(int(file.Fd()), syscall.LOCK_UN) }

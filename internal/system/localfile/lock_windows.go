@@ -2,6 +2,7 @@ package localfile
 
 import (
 	"errors"
+	"os"
 	"syscall"
 )
 
@@ -27,3 +28,6 @@ func tryLock(target string) (unlock func(), err error) {
 		return nil, err
 	}
 }
+
+// Unlock does nothing: closing a file releases its lock, which no child process shares on Windows.
+func Unlock(*os.File) {}
