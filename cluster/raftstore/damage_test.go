@@ -310,3 +310,24 @@ func TestAWrongPageIDInAShortLogIsDamage(t *testing.T) {
 		t.Error("the log passes for intact")
 	}
 }
+
+// bbolt reuses free pages without looking whether the file still has them.
+func TestALogThatHasLostOnlyFreePagesGrowsAgain(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	s := openWithChecksums(t, dir)
+	must(t, s.Log.StoreLog(entryOf(1, 1<<20)))
+	takeSnapshot(t, s.Snapshots, 1, 1)
+	must(t, s.Log.DeleteRange(1, 1))
+	appendEach(t, s, 2, 3)
+	must(t, s.Close())
+	must(t, os.Truncate(filepath.Join(dir, logFile), 256<<10))
+
+	s = openDisk(t, dir)
+	must(t, s.Log.StoreLog(entryOf(4, 512<<10)))
+	appendEach(t, s, 5, 6)
+	must(t, s.Close())
+	if entries, _, loss := contentOf(t, dir); loss != nil || len(entries) != 5 {
+		t.Errorf("the log has %d entries: %v", len(entries), loss)
+	}
+}

@@ -33,6 +33,7 @@ type scan struct {
 
 	bounds
 	values   map[string][]byte
+	size     int    // of the log's pages, even if its file is shorter
 	badIndex uint64 // the highest entry that is damaged or missing; 0 if there is none
 	badEntry error  // what is wrong with that entry
 	broken   error  // what is wrong with the log's file as a whole, or with the term or the vote
@@ -84,7 +85,7 @@ func (s *scan) readLog(file *os.File, pace io.Writer) (err error) {
 	if err != nil {
 		return err
 	}
-	s.values = map[string][]byte{}
+	s.values, s.size = map[string][]byte{}, meta.Size()
 	treeErr := boltfile.Walk(file, info.Size(), meta, map[string]boltfile.Visit{
 		"conf": func(key, stored []byte) bool {
 			value, problem := checkValue(key, stored, s.required)

@@ -139,7 +139,7 @@ func openError(path string, err error) error {
 // openChecked opens a log in which the scan has found no loss.
 func openChecked(path string, found *scan) (l *checkedLog, err error) {
 	l = &checkedLog{path: path, snapshots: new(snapshotEnd), checksums: found.required}
-	if l.bolt, err = openLog(path); err != nil {
+	if l.bolt, err = openLog(path, found.size); err != nil {
 		return nil, openError(path, err)
 	}
 	if l.file, err = os.Open(path); err == nil {
@@ -229,7 +229,7 @@ func makeLog(path string) error {
 		return err
 	}
 	temporary := filepath.Join(filepath.Dir(path), ".raft.db.tmp")
-	bolt, err := openLog(temporary)
+	bolt, err := openLog(temporary, 0)
 	if err != nil {
 		return err
 	}
@@ -247,11 +247,13 @@ func makeLog(path string) error {
 // lockTimeout is short, because another process that holds the file is a second node on the same directory.
 const lockTimeout = 2 * time.Second
 
-func openLog(path string) (*raftboltdb.BoltStore, error) {
+func openLog(path string, size int) (*raftboltdb.BoltStore, error) {
 	return raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
 			Timeout: lockTimeout,
+			// bbolt would map only what the file has, and still reuse free pages that were cut off.
+			InitialMmapSize: size,
 			// A burst that is truncated later leaves a long freelist, and
 			// writing it with each commit is what made old logs slow.
 			NoFreelistSync: true,

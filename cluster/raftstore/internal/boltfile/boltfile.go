@@ -35,6 +35,9 @@ type Meta struct {
 	root, pages uint64
 }
 
+// Size returns the bytes of all pages, including the free ones. A file that was cut has fewer.
+func (m Meta) Size() int { return int(m.pages) * int(m.pageSize) }
+
 // ReadMeta returns the newer of the two meta pages. If either page is damaged it returns an error, because that
 // page may be the newer one. Meta then describes the other page, if that is intact.
 func ReadMeta(file io.ReaderAt) (Meta, error) {
