@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 	"unicode"
 )
@@ -147,7 +146,9 @@ func (e unknownError) Error() string        { return fmt.Sprintf("jeton: %v; %s"
 func (e unknownError) Is(target error) bool { return target == ErrOutcomeUnknown }
 func (e unknownError) Unwrap() error        { return e.cause }
 
-// unavailableError has the failures of the nodes that were asked.
+// unavailableError has the failures of the nodes that were asked, in the order in which they arrived. So the last
+// response is that of the node which the client now prefers. Return a pointer, because comparing errors that are
+// slices panics.
 type unavailableError []error
 
 func (e unavailableError) Is(target error) bool { return target == ErrUnavailable }
@@ -159,11 +160,4 @@ func (e unavailableError) Error() string {
 		failures[i] = strings.TrimPrefix(err.Error(), "jeton: ")
 	}
 	return "jeton: no node is available: " + strings.Join(failures, "; ")
-}
-
-// compact leaves out the nodes that were not asked. It returns a pointer, because comparing
-// errors that are slices panics.
-func (e unavailableError) compact() error {
-	e = slices.DeleteFunc(e, func(err error) bool { return err == nil })
-	return &e
 }

@@ -86,7 +86,7 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 		results  = make(chan attempt)
 		finished = make(chan struct{})
 		cancels  = make([]context.CancelFunc, len(c.nodes))
-		failures = make(unavailableError, len(c.nodes))
+		failures = unavailableError(nil)
 		started  = 0
 	)
 	defer func() {
@@ -120,7 +120,7 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 	}
 
 	hedge := start()
-	for failed := 0; failed < started; {
+	for len(failures) < started {
 		select {
 		case <-hedge:
 			hedge = start()
@@ -133,13 +133,12 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 			case !a.next:
 				return nil, a.err
 			}
-			failures[a.node] = a.err
-			if failed++; started < len(c.nodes) && req.Context().Err() == nil {
+			if failures = append(failures, a.err); started < len(c.nodes) && req.Context().Err() == nil {
 				hedge = start()
 			}
 		}
 	}
-	return nil, failures.compact()
+	return nil, &failures
 }
 
 // remember prefers a node that has responded to one that has not. A request that has needed only its first node

@@ -196,3 +196,20 @@ func TestTheErrorNamesTheFailureOfEachNode(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestReadyNamesTheFailedChecksOfEachNodeAndEndsWithThePreferredOne(t *testing.T) {
+	var urls []string
+	for _, name := range []string{"first", "second"} {
+		node := httptest.NewServer(respond(http.StatusServiceUnavailable, "[-]the "+name+" has no leader\n"))
+		t.Cleanup(node.Close)
+		urls = append(urls, node.URL)
+	}
+	c := connect(t, urls...)
+	for _, last := range []int{1, 0} {
+		text := c.Ready(t.Context()).Error()
+		first, second := strings.Index(text, "the first has no leader"), strings.Index(text, "the second has no leader")
+		if first < 0 || second < 0 || (first < second) != (last == 1) || c.URL() != urls[last] {
+			t.Errorf("%s; the client prefers %s", text, c.URL())
+		}
+	}
+}

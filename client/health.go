@@ -49,10 +49,19 @@ func (c *Client) Health(ctx context.Context, o HealthOptions) (Health, error) {
 // needs no credentials.
 func (c *Client) Ready(ctx context.Context) error {
 	_, err := c.probe(ctx, "/readyz?verbose")
-	var refused *Error
-	if !errors.As(err, &refused) {
-		return err
+	var each *unavailableError
+	if !errors.As(err, &each) {
+		each = &unavailableError{err}
 	}
+	for _, failure := range *each {
+		if refused := (*Error)(nil); errors.As(failure, &refused) {
+			nameFailedChecks(refused)
+		}
+	}
+	return err
+}
+
+func nameFailedChecks(refused *Error) {
 	var checks []string
 	for line := range strings.Lines(string(refused.Body)) {
 		if why, ok := strings.CutPrefix(strings.TrimSpace(line), "[-]"); ok {
@@ -62,7 +71,6 @@ func (c *Client) Ready(ctx context.Context) error {
 	if checks != nil {
 		refused.Reason = strings.Join(checks, "; ")
 	}
-	return err
 }
 
 // TLS describes the connection to a node, with its certificate. It is nil for plain HTTP.
