@@ -1,0 +1,71 @@
+package damage_test
+
+import (
+	"crypto/tls"
+	"log/slog"
+	"net"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"jeton/cluster/peer"
+	"jeton/fsm"
+	"jeton/internal/testing/story"
+	"jeton/internal/testing/testkit"
+	"jeton/node/nodetest"
+)
+
+// certificateOf returns what a node proves its id with.
+func (s *site) certificateOf(n *nodetest.Node) *tls.Certificate {
+	pair, err := tls.LoadX509KeyPair(filepath.Join(story.DataDir(n), "node.crt"), filepath.Join(story.DataDir(n), "node.key"))
+	s.must(err)
+	return &pair
+}
+
+// requestFor returns the request of a new node, which answers call backs, for the place of a member. It has no proof.
+func (s *site) requestFor(member *nodetest.Node) peer.RepairRequest {
+	key, err := peer.NewKey()
+	s.must(err)
+	csr, err := peer.NewCSR(key, nil)
+	s.must(err)
+	port, err := net.Listen("tcp", "127.0.0.1:0")
+	s.must(err)
+	stop, err := peer.AnswerCallBacks(port, key, slog.New(slog.DiscardHandler))
+	s.must(err)
+	s.t.Cleanup(func() { _, _ = stop(), port.Close() })
+	address := port.Addr().String()
+	return peer.RepairRequest{Node: peer.Node{ID: peer.NewID(), Name: member.Name, TransportAddress: address, HTTPAddress: address}, CSR: csr, Level: fsm.Level, Replaces: member.ID()}
+}
+
+// A request for a repair has no join secret, so only its proof protects a member's place and the CA's key.
+func TestOnlyAMemberThatHasStoppedCanAskForItsOwnRepair(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	s := newSite(t, 3, withoutSnapshots)
+	member, other := s.Nodes[1], s.Nodes[2]
+	cluster, err := peer.ParseJoinToken(s.JoinToken())
+	s.must(err)
+	wantRefusal := func(request peer.RepairRequest, text string) {
+		t.Helper()
+		s.Eventually("the refusal: "+text, func() error { // a busy machine can cause an election
+			_, err := peer.RequestRepair(t.Context(), new(net.Dialer).DialContext, cluster, request)
+			if err == nil {
+				t.Fatal("the member was replaced")
+			}
+			if strings.Contains(err.Error(), text) {
+				return nil
+			}
+			return err
+		})
+	}
+	own, unproven, others, reused := s.requestFor(member), s.requestFor(member), s.requestFor(member), s.requestFor(member)
+	s.must(own.Prove(s.certificateOf(member)))
+	s.must(others.Prove(s.certificateOf(other)))
+	reused.Node.ID, reused.Proof = own.Node.ID, own.Proof
+
+	wantRefusal(own, "a node with its id still answers")
+	member.Stop()
+	for _, request := range []peer.RepairRequest{unproven, others, reused} {
+		wantRefusal(request, "is not a member of the cluster")
+	}
+}
