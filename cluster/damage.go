@@ -47,12 +47,15 @@ func (c *Cluster) VerifyFiles(ctx context.Context) (cured *integrity.Damage, err
 // Uncured returns damage that this node has not been able to replace by a snapshot yet, or nil.
 func (c *Cluster) Uncured() *integrity.Damage { return c.upkeep.uncured.Load() }
 
-// SaveState writes a last snapshot for `jeton node recover`, if the log is broken and there are too few other
-// voters for a repair. The state in memory may then be the only sound copy. A larger cluster is better served by a
-// node that stops at once.
+// SaveState writes a last snapshot for `jeton node recover`, if the log is broken. The state in memory may be the
+// only sound copy, because one mistake can destroy the logs of all nodes. Call SaveState after Close, once no start
+// will use the store: the snapshot's members may not be committed.
 func (c *Cluster) SaveState(ctx context.Context) {
-	if c.store.Broken() != nil && c.halted.Load() == nil && len(c.otherVoters()) < 2 {
-		_ = c.snapshot(ctx) // the compaction after it fails
+	if c.store.Broken() == nil {
+		return
+	}
+	if err := await(ctx, futureFunc(func() error { return c.fsm.Save(c.cfg.Dir, c.raft, c.log) })); err != nil {
+		c.log.Warn("cannot save this node's state for a recovery", "error", err)
 	}
 }
 

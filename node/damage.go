@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -103,13 +105,15 @@ func (n *Node) abandon(found *lostData) error {
 	}
 	n.adapter.withdraw()
 	if n.cluster != nil {
-		saving, cancel := context.WithTimeout(context.Background(), saveTimeout)
-		n.cluster.SaveState(saving)
-		cancel()
 		_ = n.cluster.Close() // the next run does not use these files
 	}
 	n.recallGuards()
-	err := n.recordDamage(found.Damage) // last, because the disk may hang
+	err := n.recordDamage(found.Damage) // only now, because the disk may hang
+	if err == nil && n.cluster != nil {
+		saving, cancel := context.WithTimeout(context.Background(), saveTimeout)
+		n.cluster.SaveState(saving)
+		cancel()
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
 	defer cancel()
 	_ = n.close(ctx) // requests that were cut off are retried at other nodes
@@ -137,8 +141,10 @@ func (n *Node) cured(damage *integrity.Damage) {
 }
 
 // warnOfDamagedCaches logs the damaged files that a start rebuilds, because they show that the disk is failing.
+// It must run before anything else reads them.
 func (n *Node) warnOfDamagedCaches() {
-	for _, name := range []string{caLabelFile, clockFile, comparisonFile, raftDir + "/members.json", raftDir + "/peers.json", raftDir + "/end.json"} {
+	names, _ := fs.Glob(os.DirFS(n.id.dir), coverageDir+"/*.json") // the pattern is valid
+	for _, name := range append(names, caLabelFile, clockFile, comparisonFile, raftDir+"/members.json", raftDir+"/peers.json", raftDir+"/end.json") {
 		if _, err := integrity.ReadJSON[struct{}](n.id.path(name)); integrity.IsDamage(err) {
 			n.log.Warn(err.Error() + "; this node does without that file; check its disk")
 		}

@@ -71,12 +71,12 @@ func openIdentity(dir string) (*identity, error) {
 // may be the wrong one.
 func readIdentity(dir string) (*identity, error) {
 	id := &identity{dir: dir}
-	data, err := os.ReadFile(id.path(identityFile))
+	data, err := integrity.ReadFile(id.path(identityFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return id.make()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("path.data: %w", err)
+		return nil, identityError(fmt.Errorf("path.data: %w", err))
 	}
 	if err := id.decode(data); err != nil {
 		return nil, identityError(err)

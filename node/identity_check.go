@@ -6,7 +6,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"io/fs"
-	"os"
 	"slices"
 
 	"jeton/cluster/peer"
@@ -23,7 +22,7 @@ type identityContent map[string][]byte
 func (id *identity) readFiles() (identityContent, error) {
 	content := identityContent{}
 	for _, name := range slices.Backward(identityFiles) { // a renewal writes the CAs before the certificate
-		data, err := os.ReadFile(id.path(name))
+		data, err := integrity.ReadFile(id.path(name))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, integrity.Damaged(id.path(name), errors.New("it is missing"))
 		}
@@ -104,7 +103,7 @@ func (n *Node) loadIdentity() error {
 // identityError says what to do if the error is damage to the identityFiles.
 func identityError(err error) error {
 	if integrity.IsDamage(err) {
-		return errNeedsOperator(err, "it needs that file to prove who it is: replace this node, or run `jeton node recover` if it is the cluster's only node")
+		return errNeedsOperator(err, "it needs that file to prove who it is: replace this node only if the other voters are a majority, and otherwise keep its data for `jeton node recover`")
 	}
 	return err
 }

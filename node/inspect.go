@@ -117,7 +117,7 @@ func inspect(id *identity, held *survivorDisk) (Survivor, error) {
 	}
 	state := m.Current()
 	if state.Cluster() == nil && held.damage != nil {
-		return Survivor{}, fmt.Errorf("%w; nothing before the damage can be recovered: use another node's disk, or restore a backup; see %s", held.damage, integrity.Runbook)
+		return Survivor{}, errNothingLeft(held.damage)
 	}
 	if state.Cluster() == nil {
 		return Survivor{}, fmt.Errorf("%s has no data of a cluster yet, so there is nothing to recover: this node had not finished joining", id.path(raftDir))

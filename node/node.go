@@ -142,6 +142,7 @@ func (n *Node) start(ctx context.Context) error {
 	}
 	n.logStart(how.plan)
 	n.logIgnored()
+	n.warnOfDamagedCaches()
 	if n.secret, err = n.joinSecret(); err != nil {
 		return err
 	}

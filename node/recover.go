@@ -228,11 +228,11 @@ func (o RecoverOptions) keep(id *identity, r *recovery) error {
 		return err
 	}
 	for _, name := range []string{identityFile, certFile, keyFile} {
-		data, err := os.ReadFile(id.path(name))
+		data, err := integrity.ReadFile(id.path(name))
 		if err == nil {
 			err = localfile.Write(id.path(raftDir+"/"+name), data)
 		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // a damaged directory may lack it
+		if err != nil && !errors.Is(err, fs.ErrNotExist) && !integrity.IsDamage(err) { // a damaged directory may lack it
 			return err
 		}
 	}

@@ -63,7 +63,7 @@ func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
 	if n.cluster == nil && len(n.repairAddresses(&r)) == 0 {
 		return r.errAlone()
 	}
-	if _, err := os.Stat(n.id.path(identityFile)); errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(n.id.path(identityFile)); errors.Is(err, fs.ErrNotExist) && !n.remakeDataDir() {
 		return errNeedsOperator(damage, "its identity is lost too")
 	}
 	if r.Key, err = peer.NewKey(); err == nil {
@@ -74,6 +74,16 @@ func (n *Node) recordDamage(damage *integrity.Damage) (err error) {
 		return errNeedsOperator(damage, "it cannot write to its disk ("+err.Error()+")")
 	}
 	return nil
+}
+
+// remakeDataDir gives a recovery what it needs of a data directory that was deleted, and reports whether it has.
+// It does nothing if the other voters are a majority, because they admit a node whose directory is empty.
+func (n *Node) remakeDataDir() bool {
+	if n.cluster == nil {
+		return false
+	}
+	voters, _ := n.Voters()
+	return voters <= 2 && localfile.MkdirPrivate(n.id.dir) == nil && n.id.setPhase(phaseMember) == nil
 }
 
 // errAlone says why the node has no member to ask for its repair.

@@ -27,7 +27,7 @@ func (n *Node) startup() (startup, error) {
 		return startup{}, errors.Join(err, errRecoveryInterrupted(n.id))
 	}
 	if n.repair != nil && n.id.Phase != phaseRemoved {
-		return startup{"is damaged, and rejoins " + n.clusterOnDisk() + " as a new member", n.rejoinRepaired}, nil
+		return startup{"is damaged, and tries to rejoin " + n.clusterOnDisk() + " as a new member", n.rejoinRepaired}, nil
 	}
 	switch n.id.Phase {
 	case phaseMember:
@@ -124,7 +124,6 @@ func (n *Node) rejoin(_ context.Context, peers net.Listener) error {
 	} else if !there {
 		return &lostData{Damage: errMissingLog(n.id)}
 	}
-	n.warnOfDamagedCaches()
 	// The start that made this node a member may have been killed before it deleted these.
 	if err := errors.Join(n.id.drop(bootstrapFile), n.id.drop(joinFile), n.id.drop(ballotFile)); err != nil {
 		return err

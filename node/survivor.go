@@ -2,6 +2,7 @@ package node
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -23,6 +24,10 @@ type survivorDisk struct {
 }
 
 func openSurvivor(id *identity, log *slog.Logger) (d *survivorDisk, err error) {
+	// The lock would create the directory, which a start then takes for a volume that is not mounted.
+	if _, err := os.Stat(id.path(raftDir)); errors.Is(err, fs.ErrNotExist) {
+		return nil, errNothingLeft(errMissingLog(id))
+	}
 	unlock, err := lockDamaged(id)
 	if err != nil {
 		return nil, err
@@ -54,4 +59,8 @@ func (d *survivorDisk) close() error { return errors.Join(d.Close(), d.release()
 
 func errMissingLog(id *identity) *integrity.Damage {
 	return integrity.Damaged(id.path(raftLog), errors.New("it is missing, so check that its volume is mounted"))
+}
+
+func errNothingLeft(damage *integrity.Damage) error {
+	return fmt.Errorf("%w; nothing before the damage can be recovered: use another node's disk, or restore a backup; see %s", damage, integrity.Runbook)
 }

@@ -331,3 +331,21 @@ func TestALogThatHasLostOnlyFreePagesGrowsAgain(t *testing.T) {
 		t.Errorf("the log has %d entries: %v", len(entries), loss)
 	}
 }
+
+func TestADamagedEndFileMovesToAnotherPlaceOnTheDisk(t *testing.T) {
+	t.Parallel()
+	dir, _ := withSnapshot(t)
+	path := filepath.Join(dir, endFile)
+	flipText(t, path, "index")
+	damaged, err := os.Open(path) // or the new file could get the same inode
+	must(t, err)
+	defer damaged.Close()
+	openDisk(t, dir)
+	before, err := damaged.Stat()
+	must(t, err)
+	after, err := os.Stat(path)
+	must(t, err)
+	if os.SameFile(before, after) {
+		t.Error("the file was overwritten in place, which fails on a bad sector")
+	}
+}

@@ -55,12 +55,13 @@ type endRecord struct {
 	unsaved bool // whether a call of save is due
 }
 
-// openEnd creates the file, or overwrites it in place, which also works on a full disk.
+// openEnd creates the file, or overwrites it in place, which also works on a full disk. A damaged file is replaced
+// if there is room, because its sector may be bad.
 func openEnd(path string, end position) (*endRecord, error) {
 	text := end.encode()
 	// A power cut must not leave an empty file, which would look damaged.
-	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		if err := localfile.Write(path, text); err != nil {
+	if _, problem := integrity.ReadJSON[position](path); problem != nil {
+		if err := localfile.Write(path, text); err != nil && !integrity.IsDamage(problem) {
 			return nil, err
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"sync/atomic"
 
 	"github.com/hashicorp/raft"
@@ -37,6 +38,9 @@ type FSM struct {
 	batched, saved atomic.Uint64
 	hurried        atomic.Bool   // see Hurry
 	restores       atomic.Uint64 // calls of Restore
+
+	changing sync.Mutex // held while the machine changes, and guards applied
+	applied  position   // of the latest entry that Apply has had since Restore
 }
 
 // NewFSM returns an FSM that calls fatal once it can no longer follow the log.
@@ -51,6 +55,9 @@ func (f *FSM) Apply(l *raft.Log) any {
 	if err := f.failed.Load(); err != nil {
 		return *err
 	}
+	f.changing.Lock()
+	defer f.changing.Unlock()
+	f.applied = position{l.Index, l.Term}
 	entries, err := apply(f.machine, l)
 	if err != nil {
 		f.failed.Store(&err)
@@ -99,6 +106,9 @@ func (f *FSM) Snapshot() (raft.FSMSnapshot, error) {
 // entry that cannot be applied.
 func (f *FSM) Restore(r io.ReadCloser) error {
 	defer r.Close()
+	f.changing.Lock()
+	defer f.changing.Unlock()
+	f.applied = position{}
 	f.restores.Add(1)
 	f.saved.Store(f.batched.Load())
 	err := f.machine.Restore(r)

@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"log/slog"
 	"os"
@@ -12,6 +13,37 @@ import (
 
 	"jeton/internal/system/localfile"
 )
+
+// Save writes the machine's state as a snapshot of the store in dir, for Salvage. It needs neither the log nor the
+// goroutines of r, which may be waiting for a broken log.
+func (f *FSM) Save(dir string, r *raft.Raft, log *slog.Logger) error {
+	f.changing.Lock()
+	defer f.changing.Unlock()
+	if err := f.failed.Load(); err != nil {
+		return *err
+	}
+	end := f.applied
+	if end.Index == 0 { // the state is that of a snapshot, whose files may be gone too
+		stats := r.Stats()
+		if _, err := fmt.Sscan(stats["last_snapshot_index"]+" "+stats["last_snapshot_term"], &end.Index, &end.Term); err != nil || end.Index == 0 {
+			return err
+		}
+	}
+	if err := localfile.MkdirPrivate(dir); err != nil {
+		return err
+	}
+	files, err := raft.NewFileSnapshotStoreWithLogger(dir, keptSnapshots, NewQuietLogger(log))
+	if err != nil {
+		return err
+	}
+	_, transport := raft.NewInmemTransport("")
+	store := syncedSnapshots{files, filepath.Join(dir, snapshotsDir)}
+	sink, err := store.Create(raft.SnapshotVersionMax, end.Index, end.Term, r.GetConfiguration().Configuration(), end.Index, transport)
+	if err != nil {
+		return err
+	}
+	return snapshot{f.machine.Snapshot(), func() error { return sealMeta(filepath.Join(store.dir, sink.ID())) }}.Persist(sink)
+}
 
 // Salvage makes a new store in the directory to, with what can be trusted of a damaged one: its newest intact
 // snapshot, and the entries after it up to the first that is damaged or missing. It changes nothing in from, whose

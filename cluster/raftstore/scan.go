@@ -45,8 +45,8 @@ func lossOf(err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return errors.New("it is missing")
-	case errors.Is(err, syscall.EIO), errors.Is(err, syscall.EISDIR), errors.Is(err, syscall.EBADMSG):
-		return errors.New("it cannot be read")
+	case integrity.IsUnreadable(err), errors.Is(err, syscall.EISDIR):
+		return integrity.ErrUnreadable
 	}
 	return nil
 }

@@ -86,6 +86,9 @@ func Open(dir string, logger hclog.Logger) (*Store, error) {
 // logFile holds the log, and Raft's term and vote.
 const logFile = "raft.db"
 
+// keptSnapshots is how many snapshots a store has at most.
+const keptSnapshots = 2
+
 // readStopped reads a store that no process has opened.
 func (s *scan) readStopped() (err error) {
 	path := filepath.Join(s.dir, logFile)
@@ -174,7 +177,7 @@ func openWith(file *checkedLog, found *scan, logger hclog.Logger) (*Store, error
 			return nil, err
 		}
 	}
-	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, 2, logger)
+	snapshots, err := raft.NewFileSnapshotStoreWithLogger(dir, keptSnapshots, logger)
 	if err != nil {
 		return nil, fmt.Errorf("open the snapshots in %s: %w", dir, err)
 	}

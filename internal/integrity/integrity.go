@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
+	"syscall"
 
 	"jeton/internal/system/localfile"
 )
@@ -79,9 +80,27 @@ func WriteJSON[T any](path string, object T) error {
 	return localfile.Write(path, Seal(data))
 }
 
+// ErrUnreadable is the problem of data that the disk cannot return.
+var ErrUnreadable = errors.New("it cannot be read")
+
+// IsUnreadable reports whether a read has failed because the data is lost. Other errors, such as a missing
+// permission, say nothing about the data.
+func IsUnreadable(err error) bool {
+	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.EBADMSG)
+}
+
+// ReadFile is os.ReadFile, but returns a *Damage for a file that is unreadable.
+func ReadFile(path string) ([]byte, error) {
+	data, err := os.ReadFile(path)
+	if IsUnreadable(err) {
+		return nil, Damaged(path, ErrUnreadable)
+	}
+	return data, err
+}
+
 // ReadJSON reads what WriteJSON wrote. It returns a *Damage, or the error of os.ReadFile.
 func ReadJSON[T any](path string) (object T, err error) {
-	data, err := os.ReadFile(path)
+	data, err := ReadFile(path)
 	if err != nil {
 		return object, err
 	}

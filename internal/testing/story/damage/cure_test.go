@@ -83,3 +83,44 @@ func TestANodeRegularlyLooksForDamageThatNobodyReads(t *testing.T) {
 		s.wantRightAnswers()
 	})
 }
+
+func TestANodeThatCannotWriteASnapshotReportsItsDamageUntilItCan(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 1, func(o *node.Options) { o.Timing.Verify = 10 * time.Second })
+		s.revoke()
+		n := s.Nodes[0]
+		snapshots := filepath.Join(story.DataDir(n), "raft", "snapshots")
+		s.must(os.Remove(snapshots))
+		s.must(os.Symlink("nowhere", snapshots))
+		s.flipRevocation(n)
+		s.awaitText(n, story.ClusterHealth, "yellow", "the checksum is wrong", "may not start again")
+		if story.Numbers(t, n)["jeton_damaged"] != 1 {
+			t.Error("the gauge does not report the damage")
+		}
+		s.wantRightAnswers()
+
+		s.must(os.Remove(snapshots))
+		s.awaitText(n, story.Members, n.Name+" repaired itself")
+		story.Healthy(t, s.Cluster, "green", 0)
+	})
+}
+
+func TestAStartWarnsOfADamagedCache(t *testing.T) {
+	t.Parallel()
+	for file, text := range map[string]string{"raft/members.json": "keys", "comparison.json": "lineage", "audit-coverage/jeton_changes_audit.json": "since"} {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				s := newSite(t, 1, withoutSnapshots)
+				s.awaitAgreement()
+				n := s.Nodes[0]
+				n.Stop()
+				story.FlipIn(t, filepath.Join(story.DataDir(n), file), text)
+				n.Restart()
+				s.awaitLog(filepath.Base(file) + " is damaged: the checksum is wrong; this node does without that file")
+			})
+		})
+	}
+}

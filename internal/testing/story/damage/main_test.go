@@ -91,6 +91,16 @@ func (s *site) must(err error) {
 
 func (s *site) emptyLog(n *nodetest.Node) { s.must(os.Truncate(story.LogFile(n), 0)) }
 
+// obstruct puts a directory in place of a file, which can then be neither read nor written, even by root.
+func (s *site) obstruct(path string) (undo func()) {
+	s.must(os.Rename(path, path+".away"))
+	s.must(os.Mkdir(path, 0o700))
+	return func() {
+		s.must(os.Remove(path))
+		s.must(os.Rename(path+".away", path))
+	}
+}
+
 // wantRightAnswers checks the two tokens at every running node.
 func (s *site) wantRightAnswers() {
 	s.t.Helper()

@@ -1,7 +1,6 @@
 package damage_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"os"
@@ -300,6 +299,40 @@ func TestARepairResumesAfterACrash(t *testing.T) {
 	}
 }
 
+func TestARepairResumesAfterItHasMovedTheFilesAside(t *testing.T) {
+	t.Parallel()
+	// The node writes its key before its new id, and its certificate afterwards.
+	for _, file := range []string{"node.key", "node.crt"} {
+		t.Run(file, func(t *testing.T) {
+			t.Parallel()
+			testkit.Virtual(t, func(t *testing.T) {
+				s := newSite(t, 3, withoutSnapshots)
+				s.revoke()
+				n := s.Follower()
+				id := n.ID()
+				s.interruptRepair(n)()
+				resume := s.obstruct(filepath.Join(story.DataDir(n), file))
+				testkit.WantError(t, n.TryStart(""), file)
+				resume()
+				n.Restart()
+				s.awaitRepair(n, id)
+			})
+		})
+	}
+}
+
+func TestANodeThatCannotRecordItsDamageStops(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		n := s.Follower()
+		s.must(os.Mkdir(filepath.Join(story.DataDir(n), "repair.json"), 0o700))
+		s.emptyLog(n)
+		testkit.WantError(t, n.Err(), "raft.db is damaged", "it cannot write to its disk", runbook)
+		n.Stop()
+	})
+}
+
 func TestRemovingANodeCancelsItsRepair(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
@@ -331,80 +364,6 @@ func TestANodeIsRepairedDuringARotationOfTheCA(t *testing.T) {
 		s.awaitRepair(n, id)
 		testkit.Eventually(t, "the end of the rotation", func() bool { return !strings.Contains(string(s.CACert()), before) })
 	})
-}
-
-func TestOfTwoVotersTheDamagedOneKeepsItsFiles(t *testing.T) {
-	t.Parallel()
-	testkit.Long(t)
-	testkit.Virtual(t, func(t *testing.T) {
-		s := newSite(t, 2, withoutSnapshots)
-		s.revoke()
-		n := s.Follower()
-		n.Stop()
-		s.flipRevocation(n)
-		damaged := testkit.ReadFile(t, story.LogFile(n))
-
-		starting := s.begin(n)
-		s.awaitLog("has not been repaired, and keeps its files")
-		_, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
-		testkit.WantError(t, err, "is in use")
-		starting.End()
-		if testkit.ReadFile(t, story.LogFile(n)) != damaged {
-			t.Error("the log has changed")
-		}
-	})
-}
-
-func TestALoneNodeStopsAndRecoversWhatCanBeTrusted(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		s := newSite(t, 1, withoutSnapshots)
-		n := s.Nodes[0]
-		before, _ := n.Fingerprint()
-		s.revoke()
-		n.Stop()
-		s.flipRevocation(n)
-
-		err := n.TryStart("")
-		if testkit.WantError(t, err, story.LogFile(n)+" is damaged", "no other member", runbook); strings.Contains(err.Error(), "\n") {
-			t.Errorf("the message has several lines: %v", err)
-		}
-		survivor, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
-		if err != nil || survivor.Damage == "" || survivor.LastIndex < before || survivor.LastIndex >= survivor.HadIndex {
-			t.Fatalf("%+v, %v; the revocation follows index %d", survivor, err, before)
-		}
-
-		_, err = node.Recover(context.Background(), story.RecoverOptions(n))
-		s.must(err)
-		n.Restart()
-		s.revoke() // as the command says
-		s.wantRightAnswers()
-	})
-}
-
-func TestADamagedIdentityNeedsAnOperator(t *testing.T) {
-	t.Parallel()
-	for _, file := range []string{"node.json", "node.key", "node.crt", "ca.crt"} {
-		t.Run(file, func(t *testing.T) {
-			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
-				s := newSite(t, 1, withoutSnapshots)
-				s.revoke()
-				n := s.Nodes[0]
-				path := filepath.Join(story.DataDir(n), file)
-				s.must(os.Truncate(path, 30))
-				s.awaitText(n, story.ClusterHealth, "yellow", file+" is damaged", runbook)
-				s.wantRightAnswers()
-				n.Stop()
-				testkit.WantError(t, n.TryStart(""), path+" is damaged", runbook)
-
-				_, err := node.Recover(context.Background(), story.RecoverOptions(n))
-				s.must(err)
-				n.Restart()
-				s.wantRightAnswers()
-			})
-		})
-	}
 }
 
 func TestDamageBetweenAStartAndTheReplayDoesNotReachRaft(t *testing.T) {
@@ -461,43 +420,5 @@ func TestBelowTheFeatureLevelADamagedNodeSaysThatItMustBeReplaced(t *testing.T) 
 		s.emptyLog(n)
 		n.KeepAddress()
 		testkit.WantError(t, n.TryStartFor(10*time.Second, ""), "below feature level 13, so replace the node")
-	})
-}
-
-func TestALoneNodeThatLosesItsLogSavesItsStateForARecovery(t *testing.T) {
-	t.Parallel()
-	testkit.Long(t)
-	for how, lose := range map[string]func(log string) error{
-		"emptied":            func(log string) error { return os.Truncate(log, 0) },
-		"deleted":            os.Remove,
-		"its directory gone": func(log string) error { return os.RemoveAll(filepath.Dir(log)) },
-	} {
-		t.Run(how, func(t *testing.T) {
-			t.Parallel()
-			testkit.Virtual(t, func(t *testing.T) {
-				s := newSite(t, 1, withoutSnapshots)
-				s.revoke()
-				n := s.Nodes[0]
-				s.must(lose(story.LogFile(n)))
-				testkit.WantError(t, n.Err(), "raft.db is damaged", "it knows no other member")
-				n.Drop()
-				_, err := node.Recover(context.Background(), story.RecoverOptions(n))
-				s.must(err)
-				n.Restart()
-				s.wantRightAnswers()
-			})
-		})
-	}
-}
-
-func TestAStartWarnsOfADamagedCache(t *testing.T) {
-	t.Parallel()
-	testkit.Virtual(t, func(t *testing.T) {
-		s := newSite(t, 1, withoutSnapshots)
-		n := s.Nodes[0]
-		n.Stop()
-		story.FlipIn(s.t, filepath.Join(story.DataDir(n), "raft", "members.json"), "keys")
-		n.Restart()
-		s.awaitLog("members.json is damaged: the checksum is wrong; this node does without that file")
 	})
 }

@@ -92,6 +92,9 @@ func TestANodeThatHasLostTheListOfMembersAsksForSeedHosts(t *testing.T) {
 		n.Stop()
 		s.must(os.RemoveAll(filepath.Dir(story.LogFile(n))))
 		testkit.WantError(t, n.TryStart(""), "it has lost the list of members", "set discovery.seed_hosts")
+		// A look at the disk must not leave an empty directory, which would pass for a volume that is not mounted.
+		_, err := node.Inspect(story.DataDir(n), story.RecoverOptions(n).Logger)
+		testkit.WantError(t, err, "nothing before the damage can be recovered")
 		seeds = []string{s.Leader().TransportAddress()}
 		n.Restart()
 		s.awaitRepair(n, id)

@@ -1,0 +1,10 @@
+package integrity
+
+import "testing"
+
+func TestAFileThatTheDiskCannotReturnIsDamaged(t *testing.T) {
+	// Nothing is mapped at address 0, so this read fails with EIO, like that of a bad sector.
+	if _, err := ReadJSON[struct{}]("/proc/self/mem"); !IsDamage(err) {
+		t.Errorf("the error is %v", err)
+	}
+}
