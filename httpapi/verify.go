@@ -10,7 +10,7 @@ import (
 	"jeton/security"
 )
 
-// verifyTimeout is longer than request.timeout, because a million tokens need about 10 s for each comparison, and
+// verifyTimeout is longer than request.timeout, because a million tokens need about 15 s for each comparison, and
 // a second comparison must confirm a difference.
 const verifyTimeout = 2 * time.Minute
 
