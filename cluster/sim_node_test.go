@@ -125,7 +125,8 @@ func (n *simNode) start() {
 }
 
 // failingLog sometimes fails a write. If it is a leader's, its followers may have the entries
-// already. It reports the other writes to the world.
+// already. It reports the other writes to the world. No write fails once the faults have ended,
+// because each failure keeps its node from leading for appendRetry, and recoverAll waits for only one.
 type failingLog struct {
 	raft.LogStore
 	life *simLife
@@ -135,7 +136,7 @@ var errDiskFull = errors.New("the disk is full")
 
 func (f failingLog) StoreLogs(entries []*raft.Log) error {
 	w := f.life.node.world
-	if len(w.profile.faults) > 0 && !w.profile.healthy && w.net.chance(200) == 0 {
+	if len(w.profile.faults) > 0 && !w.profile.healthy && !w.isOver() && w.net.chance(200) == 0 {
 		return errDiskFull
 	}
 	var previous raft.Log
