@@ -214,6 +214,29 @@ func TestRepairCanBeTurnedOffAndOnAgain(t *testing.T) {
 	})
 }
 
+func TestADamagedVoterIsNoSuccessorAndDoesNotCountAsAnswering(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		s := newSite(t, 3, withoutSnapshots)
+		leader := s.Leader()
+		damaged, healthy := s.others(leader)[0], s.others(leader)[1]
+		story.Must(t, leader, http.MethodPut, story.ClusterSettings, `{"persistent":{"autopilot.repair":false}}`)
+		s.emptyLog(damaged)
+		s.awaitText(leader, story.ClusterHealth, "raft.db is damaged")
+
+		const transfer = "/_jeton/leadership/_transfer"
+		if a := leader.Do(http.MethodPost, transfer, `{"node":"`+damaged.Name+`"}`); !strings.Contains(a.Body, "does not answer, so it cannot lead") {
+			t.Errorf("a hand-over to the damaged voter got %d %s", a.Status, a.Body)
+		}
+		if a := leader.Do(http.MethodDelete, story.Members+"/"+healthy.Name, ""); !strings.Contains(a.Body, "majority") {
+			t.Errorf("the removal of the other healthy voter got %d %s", a.Status, a.Body)
+		}
+		story.Must(t, leader, http.MethodPost, transfer, "")
+		testkit.Eventually(t, "the healthy voter to lead", healthy.Leads)
+		damaged.Stop()
+	})
+}
+
 func TestARemovedNodeCannotReturnByARepair(t *testing.T) {
 	t.Parallel()
 	testkit.Virtual(t, func(t *testing.T) {
