@@ -48,7 +48,7 @@ func (c *Cluster) leaderEnded(ctx context.Context) bool {
 // two candidates could each get half of the votes.
 func (c *Cluster) replaceLeader() {
 	var since time.Time // when it got the majority
-	for c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.DiskStalled() == 0 &&
+	for c.ctx.Err() == nil && c.raft.State() == raft.Follower && c.suffrage(c.cfg.Self.ID) == raft.Voter && c.DiskStalled() == 0 &&
 		(c.sinceLastContact() > c.timing.suspectAfter() || c.leaderEnded(c.ctx)) {
 		term := c.raft.CurrentTerm()
 		ahead, ok := c.backing()

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -178,4 +179,29 @@ func TestACandidateThatHasHeardOfALeaderVotesOnceThatLeaderIsLost(t *testing.T) 
 			t.Error("the vote was refused")
 		}
 	})
+}
+
+// Raft can become a follower again after its shutdown, so Raft's state alone does not end the attempts.
+func TestAClosedVoterStopsTryingToReplaceItsLeader(t *testing.T) {
+	l, store := newLone(), raft.NewInmemStore()
+	l.store = inMemory(t, store)
+	_, transport := raft.NewInmemTransport("self")
+	conf := l.raftConfig(l.raftLog())
+	conf.HeartbeatTimeout, conf.ElectionTimeout = time.Hour, time.Hour // it stays a follower
+	voters := raft.Configuration{Servers: []raft.Server{{ID: "self", Address: "self"}, {ID: "lost", Address: "lost"}}}
+	if err := raft.BootstrapCluster(conf, store, store, l.store.Snapshots, transport, voters); err != nil {
+		t.Fatal(err)
+	}
+	if err := l.openRaft(transport, conf); err != nil {
+		t.Fatal(err)
+	}
+	defer l.raft.Shutdown()
+
+	l.cancel()
+	var returned atomic.Bool
+	go func() {
+		l.replaceLeader()
+		returned.Store(true)
+	}()
+	eventually(t, "replaceLeader to return", returned.Load)
 }
