@@ -14,6 +14,8 @@ const (
 	maxOutageServices = 100_000
 	// LostCluster is the id in the row that stands for the nodes and guards of a cluster that was lost.
 	LostCluster = "restored"
+	// everyRestoreLevel is the feature level from which every restore of a different cluster's backup writes that row.
+	everyRestoreLevel = 14
 )
 
 // OutageService describes a service that has an outage time, or has had one recently.
@@ -139,9 +141,20 @@ func (s *State) trackOutages(previous *State) {
 	}
 }
 
-// inheritOutages follows the restore of another cluster's backup. That cluster's guards may still admit callers,
-// and no node knows them. So they get the row of a node that never answers.
-func (s *State) inheritOutages(now int64) {
+// inheritOutages follows a restore. If a different cluster made the backup, that cluster's guards may still admit
+// callers, and no node knows them. So they get the row of a node that never answers. Neither the backup's records
+// nor an earlier restore show which services had an outage time when that cluster stopped, or when it stopped.
+func (s *State) inheritOutages(c *CommitRestore, related bool) {
+	switch {
+	case s.Level() >= everyRestoreLevel && c.Source.ClusterUUID != s.cluster.UUID:
+		s.distrustOutages(c.Now)
+	case !related:
+		s.inheritOutagesOfServices(c.Now)
+	}
+}
+
+// inheritOutagesOfServices is the rule below everyRestoreLevel, by which earlier entries must still replay.
+func (s *State) inheritOutagesOfServices(now int64) {
 	for r := range s.Records(ServiceKind) {
 		switch {
 		case s.Level() >= WithdrawalsLevel:

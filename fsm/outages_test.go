@@ -66,3 +66,27 @@ func TestADelayedStopDoesNotHideTheNodesNextProcess(t *testing.T) {
 	node, _ := s.Current().Outages().Node("a")
 	want(t, "the row", *node, OutageNode{ID: "a", Horizon: 2010})
 }
+
+func TestEveryRestoreOfADifferentClustersBackupStartsTheWarningsAgain(t *testing.T) {
+	own := bootstrap().Cluster.UUID
+	for level, warns := range map[int]bool{everyRestoreLevel - 1: false, everyRestoreLevel: true} { // earlier entries must replay unchanged
+		s := bootstrapped(t)
+		s.mustDo(&RaiseLevel{Level: level, Members: s.everybody().Members})
+		for i, c := range []struct {
+			about  string
+			source BackupSource
+			warns  bool
+		}{
+			{"its own backup", BackupSource{ClusterUUID: own}, false},
+			{"an unrelated cluster", BackupSource{ClusterUUID: "lost"}, warns},
+			{"that cluster again", BackupSource{ClusterUUID: "lost"}, warns},
+			{"a descendant", BackupSource{ClusterUUID: "copy", Lineage: []string{own}}, warns},
+			{"its own later backup", BackupSource{ClusterUUID: own, Lineage: []string{"lost", "copy"}}, false},
+		} {
+			want(t, c.about, s.restored(fmt.Sprint("r", i), c.source), OK)
+			row, exists := s.Current().Outages().Node(LostCluster)
+			want(t, fmt.Sprintf("warnings at level %d after %s", level, c.about), exists && row.Forgotten == nil, c.warns)
+			s.do(&ForgetInstance{Node: LostCluster})
+		}
+	}
+}

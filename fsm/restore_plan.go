@@ -45,9 +45,7 @@ func (c *CommitRestore) plan(s *State) (*State, Code) {
 	p.people(&after)
 	p.calls(&after)
 	p.tokenSettings(&after)
-	if !known {
-		after.inheritOutages(c.Now)
-	}
+	after.inheritOutages(c, known)
 	after.restored = &Restored{
 		ID: c.ID, At: c.Now, By: c.By, Source: c.Source, Foreign: !known, BringBack: c.BringBack,
 		ReservedPassword: p.reservedPassword(&after), Counts: after.Counts(), Listings: p.report.listings,
