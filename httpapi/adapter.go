@@ -83,6 +83,9 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 		case rt.guard && s.security.Lender().Knows(hr.Header.Get(guardHeader)): // may only end that session
 		case rt.guard:
 			r.who, err = s.security.AuthenticateGuard(ctx, guardedService(r), r.authorization)
+			if err != nil && s.releasesSession(hr, r) {
+				r.who, err = security.Identity{}, nil
+			}
 		case rt.path == logoutPath: // its handler authenticates, because it also takes a session that is refused
 		case !rt.open:
 			err = s.identify(ctx, r, hr.Header.Get(canonicalRunAs))

@@ -1,9 +1,11 @@
 package httpapi
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
+	"io"
 	"net/http"
 	"strconv"
 
@@ -56,6 +58,22 @@ func decodeGuardMessage[T lending.Request | lending.Recheck | fleet.ProxyReport]
 		err = illegalArgument("the body is not a message of a guard")
 	}
 	return message, err
+}
+
+// releasesSession reports whether a request without a valid credential is a guard's last message, and has the secret
+// of a session about which revocations still warn. A refused guard has no other way to end those warnings. Anybody can
+// send such a request, so only a small body is read, and it is not decompressed. The body can be read again.
+func (s *server) releasesSession(hr *http.Request, r *request) bool {
+	if r.route.path != GuardLeaseRoute || hr.Header[guardHeader] == nil {
+		return false
+	}
+	body, err := io.ReadAll(io.LimitReader(hr.Body, smallBody))
+	var message lending.Request
+	if err != nil || len(body) == smallBody || json.Unmarshal(body, &message) != nil || !s.security.ReleasesSession(guardedService(r), message) {
+		return false
+	}
+	hr.Body = io.NopCloser(bytes.NewReader(body))
+	return true
 }
 
 func (s *server) renewGuard(ctx context.Context, r *request) (answer, error) {

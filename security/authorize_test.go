@@ -691,6 +691,7 @@ var withoutIdentity = map[string]string{
 	"AuthenticateClient":    "creates the identity",
 	"AuthenticateFor":       "creates the identity",
 	"AuthenticateGuard":     "creates the identity",
+	"ReleasesSession":       "the session's id is the caller's credential",
 	"CheckService":          "the request has the caller's credential",
 	"SessionOfToken":        "the token is the caller's credential",
 	"Spelling":              "a step of authentication, whose result no client sees",

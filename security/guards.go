@@ -60,6 +60,12 @@ func (s *Service) authorizeGuard(ctx context.Context, who Identity, name string)
 	return err
 }
 
+// ReleasesSession reports whether a message is a guard's last, and names a session of the service that still has an
+// outage row. A session's id is a secret, so RenewGuard needs no credential for such a message.
+func (s *Service) ReleasesSession(name string, r lending.Request) bool {
+	return r.End && len(outage.RowsOf(s.state.Current(), name, r.Forget)) > 0
+}
+
 // maxGuardName bounds the name that a guard states, in characters.
 const maxGuardName = 100
 
