@@ -65,7 +65,7 @@ func lacking(what string, instances []Instance) []Finding {
 }
 
 // The troubles besides an Instance's Problem.
-const unguarded, warning = "unguarded", "warning"
+const unguarded, warning, unreleased = "unguarded", "warning", "unreleased"
 
 // troublesOf returns none for a lost process that only leaves a gap, such as a replaced pod or a finished job.
 func troublesOf(i Instance) []string {
@@ -76,6 +76,8 @@ func troublesOf(i Instance) []string {
 		return []string{unguarded}
 	case i.State == Forgotten:
 		return []string{Forgotten}
+	case i.EarlierSession:
+		return []string{unreleased}
 	case i.OutageUntil != 0:
 		return []string{warning}
 	case i.Problem != "":
@@ -99,7 +101,7 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 		return fmt.Sprintf("%s (last contact %s ago)", Name(i), rounded(now.Sub(time.UnixMilli(i.LastContact))))
 	}
 	switch {
-	case first.Kind == Guard && missingNodes != nil && (trouble == unguarded || trouble == warning):
+	case first.Kind == Guard && missingNodes != nil && (trouble == unguarded || trouble == warning || trouble == unreleased):
 		return Finding{Text: "no node that responds is in contact with " + some(group, seen) + "; first start or remove " + strings.Join(missingNodes, ", ")}
 	case trouble == unguarded:
 		text := "the service " + first.Service + " has no guard, because " + seen(first) + " vanished without shutting down"
@@ -116,6 +118,9 @@ func findingAbout(trouble string, group []Instance, missingNodes []string, now t
 	case trouble == warning:
 		return Finding{Remedy: forget, Text: "revocations warn for another " + left + " about " + some(group, seen) +
 			"; reconnect it if it is partitioned; if that process is dead, even if you have started a new one, declare that with"}
+	case trouble == unreleased:
+		return Finding{Remedy: forget, Text: "revocations warn for another " + left + " about " + some(group, seen) +
+			"; if this persists, restart that guard so that it cannot rely on the session, and then declare the session dead with"}
 	case trouble == NotAdmitted:
 		return Finding{Remedy: command("jeton service show", first.Service), Text: who + " cannot call " + first.Service +
 			", which does not exist, has no usable url, or has no rule for that account; its owner can check that with"}
@@ -133,7 +138,11 @@ func Name(i Instance) string {
 	case Node:
 		return "the removed node " + cmp.Or(i.Host, i.ID)
 	}
-	return "the " + i.Kind + " of " + i.Account + " on " + cmp.Or(i.Host, "an unknown host")
+	name := "the " + i.Kind + " of " + i.Account + " on " + cmp.Or(i.Host, "an unknown host")
+	if i.EarlierSession {
+		return "an earlier session of " + name
+	}
+	return name
 }
 
 // some lists the first instances. The ports of a proxy count as one.

@@ -103,6 +103,27 @@ func (b *builder) lostGuard(id, service, host string, lastContact int64) *Instan
 	return b.gone[id]
 }
 
+// releaseTime is more than a guard needs to move to a new session and release the previous session.
+const releaseTime = 10 * time.Second
+
+// hasReplaced reports whether a guard that is not lost has a different session from the one with this digest.
+// p may be nil.
+func (p *Process) hasReplaced(digest string) bool {
+	return p != nil && (p.connected() || p.Left) && p.Session != "" && p.Session != digest
+}
+
+// earlierSession returns a separate instance for a row whose guard has a later session. The guard cannot release
+// a session that it does not know: a recovery may have undone the release, or the node may have crashed before it
+// responded. No node can release the row either, because the session may still be the guard's fallback.
+func (b *builder) earlierSession(row *fsm.OutageGuard, lastContact int64) *Instance {
+	id := sessionID(row.Service, outage.DigestOf(row.Key))
+	b.gone[id] = &Instance{
+		ID: id, Kind: Guard, State: Lost, Account: row.Service, Service: row.Service, Host: row.Host,
+		LastContact: lastContact, EarlierSession: true,
+	}
+	return b.gone[id]
+}
+
 // addRows adds the instances that may admit revoked callers.
 func (b *builder) addRows(exposures []outage.Exposure) {
 	until, bySession := outage.Pending{}, map[string]string{}
@@ -117,11 +138,16 @@ func (b *builder) addRows(exposures []outage.Exposure) {
 		// A session from before the feature level has no instance in its row.
 		digest := outage.DigestOf(row.Key)
 		id := cmp.Or(row.Instance, bySession[digest], sessionID(row.Service, digest))
-		if p := b.processes[id]; until[row.Key] == 0 && (p == nil || p.Left || rows.IsOver(row, now)) {
+		p := b.processes[id]
+		if until[row.Key] == 0 && (p == nil || p.Left || rows.IsOver(row, now)) {
 			continue
 		}
 		// A node keeps the session of a silent guard for a few seconds, and would warn as soon as it recalls a loan.
 		horizon := min(rows.Horizon(row), now)
+		if until[row.Key] != 0 && p.hasReplaced(digest) && now-horizon > releaseTime.Milliseconds() {
+			b.addRow(b.earlierSession(row, horizon), row.Key, horizon+row.Outage, row.Forgotten)
+			continue
+		}
 		b.addRow(b.lostGuard(id, row.Service, row.Host, horizon), row.Key, horizon+row.Outage, row.Forgotten)
 	}
 	for row := range rows.Nodes() {

@@ -43,6 +43,8 @@ type Instance struct {
 	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing or failing
 	// LastGuard is set for a lost guard whose service has no other.
 	LastGuard bool `json:"last_guard,omitempty"`
+	// EarlierSession is set for a session that a guard has replaced but not released. The guard has a different ID.
+	EarlierSession bool `json:"earlier_session,omitempty"`
 	// OutageUntil is how long it may admit revoked callers. Revocations warn until then, unless it is forgotten.
 	OutageUntil int64  `json:"outage_until,omitempty"`
 	ForgottenBy string `json:"forgotten_by,omitempty"`

@@ -99,6 +99,7 @@ components:
         trusts: {type: string, enum: [previous, current, next, other, unknown], description: "The newest of the cluster's CAs that it trusts, or `other` if it needs none."}
         problem: {type: string, enum: [not_admitted, not_renewing, failing]}
         last_guard: {type: boolean, description: The guard's service has no other.}
+        earlier_session: {type: boolean, description: "This is a session that a guard has replaced but not released. The guard has a different `id`."}
         outage_until: {$ref: UnixMillis, description: "How long it may admit revoked callers. Revocations warn until then, unless it is forgotten."}
         forgotten_by: {type: string}
         forgotten_at: {$ref: UnixMillis}

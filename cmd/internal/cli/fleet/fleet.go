@@ -94,6 +94,9 @@ func writeInstances(w io.Writer, instances []client.Instance, rotating bool) err
 }
 
 func stateOf(i client.Instance) string {
+	if i.EarlierSession {
+		i.State = "earlier session, " + i.State
+	}
 	switch {
 	case i.ForgottenBy != "":
 		return i.State + " by " + i.ForgottenBy

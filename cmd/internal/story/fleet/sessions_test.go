@@ -1,0 +1,85 @@
+//go:build unix
+
+package fleet_test
+
+import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"jeton/node/nodetest"
+)
+
+func TestASessionThatAConnectedGuardCannotReleaseCanBeForgotten(t *testing.T) {
+	tell(t, 3, func(s *site) {
+		s.service("shop/orders", "--outage", "1h")
+		g := s.guard("shop/orders")
+		survivor := s.cluster.Follower()
+		survivor.Stop()
+		// The guard replaces its session and releases the first row, which only the survivor keeps.
+		g.link.cut.Store(true)
+		time.Sleep(lostAfter)
+		g.link.cut.Store(false)
+		time.Sleep(lostAfter)
+		s.wantFleet("guard shop/orders connected")
+
+		for _, n := range s.cluster.Running() {
+			n.Drop()
+		}
+		s.jeton("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
+		survivor.RestartAtSameAddress()
+		s.cluster.WaitReady()
+		time.Sleep(absentAfter)
+		s.jeton(s.remedy("the previous cluster")...)
+		for s.finding("the removed node") != "" {
+			s.jeton(s.remedy("the removed node")...)
+		}
+		s.wantWarning("shop/orders")
+		s.wantFleet("cluster forgotten", "node forgotten", "node forgotten", "guard shop/orders connected", "guard shop/orders lost")
+
+		forget := s.as("shop").remedy("an earlier session of the guard of shop/orders", "restart")
+		s.wantIn(s.jeton("fleet", "list"), "earlier session, lost, causes warnings")
+		s.as("billing").refuses("no instance that you manage", forget...)
+		s.wantIn(s.as("shop").jeton(forget...), "the guarantee now rests on this statement")
+		s.wantNoWarning()
+		s.wantQuiet()
+
+		// The declaration does not cover the guard's present session.
+		g.link.cut.Store(true)
+		time.Sleep(lostAfter)
+		s.wantWarning("shop/orders")
+	})
+}
+
+func TestASessionWhoseNodeCrashedBeforeItRespondedCanBeForgotten(t *testing.T) {
+	for name, restarted := range map[string]bool{"while the guard runs": false, "after the guard has shut down": true} {
+		t.Run(name, func(t *testing.T) {
+			tell(t, 1, func(s *site) {
+				s.service("shop/orders", "--outage", "1h")
+				n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
+				send := func(fields string) nodetest.Answer {
+					return n.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", `{"instance":"secret","level":5,"floor":0`+fields+`}`, token)
+				}
+				send("") // the guard never gets this response
+				n.Drop()
+				n.RestartAtSameAddress()
+				s.cluster.WaitReady()
+				session, _ := send("").JSON(s.T)["session"].(string)
+				for end := time.Now().Add(absentAfter); time.Now().Before(end); time.Sleep(time.Second) {
+					send(fmt.Sprintf(`,"session":%q`, session))
+				}
+				s.wantWarning("shop/orders")
+
+				forget := s.remedy("an earlier session")
+				if restarted {
+					send(fmt.Sprintf(`,"session":%q,"end":true,"leaving":true,"forget":[%[1]q]`, session))
+				}
+				s.jeton(forget...)
+				s.wantNoWarning()
+			})
+		})
+	}
+}
