@@ -5,6 +5,7 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -134,8 +135,9 @@ func (c AccessToken) callers(s *State, at Moment) (all []Caller) {
 // isOfPerson reports whether a credential is the token for which a person has exchanged a session.
 func isOfPerson(c Credential) bool {
 	token, _ := c.(AccessToken)
-	_, is := token.From.(Session)
-	return is
+	_, exchanged := token.From.(Session)
+	_, proxied := c.(AsMe)
+	return exchanged || proxied
 }
 
 // narrowed stands for the access tokens, with only some roles, that a transport gets for a credential.
@@ -187,11 +189,33 @@ func (c Session) callers(s *State, at Moment) []Caller {
 
 func (s *State) rolesOf(groups []string) (roles []string) {
 	for _, m := range s.Mappings {
-		if !m.Disabled && slices.Contains(groups, m.Group) {
+		if !m.Disabled && m.matches(groups) {
 			roles = append(roles, m.Roles...)
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(roles)))
+}
+
+// matches takes no risk with an exception: a person may hide all groups, and a provider may spell one differently.
+func (m Mapping) matches(groups []string) bool {
+	if !m.Except {
+		return slices.Contains(groups, m.Group)
+	}
+	return len(groups) > 0 && !slices.ContainsFunc(groups, func(group string) bool { return strings.EqualFold(group, m.Group) })
+}
+
+// AsMe stands for the access tokens that `jeton proxy --as-me` gets for a session.
+type AsMe struct {
+	Session Session
+	Service string
+}
+
+func (c AsMe) callers(s *State, at Moment) (all []Caller) {
+	for _, caller := range c.Session.callers(s, at) {
+		caller.Service = c.Service
+		all = append(all, caller)
+	}
+	return all
 }
 
 // FileSecret is a file token of a built-in account, or the password of a file user.

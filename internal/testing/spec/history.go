@@ -76,6 +76,11 @@ type Call struct {
 	Alone time.Time
 	// Known is when the same request last passed there before that.
 	Known time.Time
+	// Behind is since when the guard or the node may have been missing changes. It is zero if it has all of them.
+	// No warning excuses it for a change from before that time.
+	Behind time.Time
+	// Forgotten is when an operator has declared the guard dead, although it runs. Later changes need no warning.
+	Forgotten time.Time
 }
 
 // Verdict is what the manual promises about a call.
@@ -201,7 +206,8 @@ func (c Call) answersIn(s *State) []Answer {
 	return answers
 }
 
-// excuse returns nil if a call may pass by an earlier state, because each revocation of it since has warned.
+// excuse returns nil if a call may pass by an earlier state, because its guard or node has missed each revocation
+// of it since, and each of those has warned.
 // That includes a revocation which is repeated, and so changes nothing.
 func (h *History) excuse(c Call) error {
 	if c.namesPerson() {
@@ -225,7 +231,11 @@ func (h *History) excuse(c Call) error {
 		stale := past[last].after.Clone()
 		change.Effect(stale)
 		warned := change.Warned[c.Request.Service].After(c.Sent) || change.Warned["*"].After(c.Sent)
-		if !passesIn(stale) && !warned {
+		switch {
+		case passesIn(stale):
+		case c.Behind.IsZero() || change.Acknowledged.Before(c.Behind):
+			return fmt.Errorf("it passed as %+v, although its guard or node was in contact when this was acknowledged: %s", c.Got, change.Text)
+		case !warned && (c.Forgotten.IsZero() || change.Acknowledged.Before(c.Forgotten)):
 			return fmt.Errorf("it passed as %+v, although this was acknowledged without a warning for that time: %s", c.Got, change.Text)
 		}
 	}

@@ -127,9 +127,10 @@ type Person struct {
 	FirstSession      ID // since they were last disabled or deleted
 }
 
-// Mapping gives roles to the people in a group.
+// Mapping gives roles to the people in a group. With Except, it gives them to everybody outside of that group.
 type Mapping struct {
 	Group    string
+	Except   bool
 	Roles    []string
 	Disabled bool
 }

@@ -10,7 +10,10 @@ type Loss struct {
 	Service string // of a guard; empty for a node
 	Lost    time.Time
 	Noticed time.Time // later than Lost if the node that had to record it was down, or had no majority
-	Found   time.Time // zero until it has been reconnected
+	Found   time.Time // zero until it has been reconnected, or declared dead
+	// Cluster is set if a recovery or a restore has replaced the cluster. Its guards may run by rules and outage
+	// times that nobody knows, so any revocation may warn about "*" for a day, and about a service for its outage time.
+	Cluster bool
 }
 
 // Subject says whose access a change can take away. The zero Subject is anybody's.
@@ -27,6 +30,9 @@ func (h *History) Justifies(l Loss, warned string, about Subject, now time.Time)
 	if about.Nobody || !l.Found.IsZero() && now.After(l.Found) {
 		return false
 	}
+	if l.Cluster && warned == "*" {
+		return true
+	}
 	var roles []string
 	for _, c := range h.changes {
 		roles = append(roles, c.after.Accounts[about.Account].Roles...)
@@ -37,7 +43,7 @@ func (h *History) Justifies(l Loss, warned string, about Subject, now time.Time)
 			switch {
 			case l.Service != "" && l.Service != name, warned != "*" && warned != name, about.Service != "" && about.Service != name:
 			case outage == 0 || now.After(l.Noticed.Add(outage+3*lease)):
-			case about.Account == "" || about.Account == name || service.couldAdmit(about.Account, roles):
+			case l.Cluster || about.Account == "" || about.Account == name || service.couldAdmit(about.Account, roles):
 				return true
 			}
 		}

@@ -162,9 +162,9 @@ func (c *calendar) start(w *servicetest.World) {
 	})
 }
 
-func (c *calendar) now() time.Time    { return time.UnixMilli(c.clock.Load()) }
-func (c *calendar) environ() []string { return []string{"JETON_URL=" + c.url} }
-func (c *calendar) steady() bool      { return true }
+func (c *calendar) now() time.Time          { return time.UnixMilli(c.clock.Load()) }
+func (c *calendar) environ() []string       { return []string{"JETON_URL=" + c.url} }
+func (c *calendar) overcome(time.Time) bool { return false }
 
 // acknowledged judges nothing, because the calendar has no guards that could be lost.
 func (c *calendar) acknowledged(change, time.Time, reply) {}

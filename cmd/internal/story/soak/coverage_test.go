@@ -34,21 +34,24 @@ func TestFixedSeeds(t *testing.T) {
 		}
 		// The fixed seeds are too few to draw every step.
 		start("each procedure of the estate", func(t *testing.T) *run {
-			return play(t, playEstate, inTurn(append([]step{{do: inEstate((*estate).awaitRenewals)}}, procedureSteps...), 1)).report(t, "")
+			return estateWith(t, inTurn(append([]step{{do: inEstate((*estate).awaitRenewals)}}, procedureSteps...), 1), "")
 		})
 		start("each step of the calendar", func(t *testing.T) *run {
 			quick := slices.DeleteFunc(slices.Clone(calendarSteps), func(s step) bool { return s.name == "open many streams" })
 			return play(t, playCalendar, inTurn(quick, 6)).report(t, "")
 		})
+		for name, plan := range directedPlans {
+			start(name, func(t *testing.T) *run { return estateWith(t, inTurn([]step{{do: inEstate(plan)}}, 1), "") })
+		}
 		start("estate 1", func(t *testing.T) *run { return estateOf(t, 1) })
 		for seed := range uint64(8) {
 			start(fmt.Sprint("calendar ", seed+1), func(t *testing.T) *run { return calendarOf(t, seed+1) })
 		}
 	})
-	if t.Log(total); t.Failed() || total.runs != 11 { // -run may have left some out
+	if t.Log(total); t.Failed() || total.runs != 11+len(directedPlans) { // -run may have left some out
 		return
 	}
-	if total.share(spec.Either) > 5 || total.share(spec.MustPass) < 10 {
+	if total.undecided() > 25 || total.share(spec.MustPass) < 10 {
 		t.Errorf("the runs show too little: %s", total)
 	}
 	checkDrawn(t, total.seen)
@@ -80,7 +83,7 @@ var excused = map[string]string{
 	"it is the drawn create --replace, except that it refuses a missing record": `jeton account update, jeton trust update, jeton issuer update,
 		jeton service update, jeton user update, jeton role update, jeton role-mapping update`,
 	"the estate starts its nodes with nodetest, which can crash them and set their clocks":      "jeton start, jeton init, jeton dev",
-	"steps send its requests without the command, which needs a browser or a runner":            "jeton login, jeton logout",
+	"a step sends its request without the command":                                              "jeton logout",
 	"it edits a node's files like the drawn commands, and the tests of filetools have the rest": "jeton reset-password, jeton users passwd, jeton users roles",
 	"the model has no privileges, so only the conformance stories have it":                      "put_application_privilege, delete_application_privilege, runas",
 	"it concerns only how a node joins, which the stories of formation and membership show":     "admit_seeded_member, delete_join_token",

@@ -26,6 +26,23 @@ type entrance struct {
 	readyAt time.Time // until then it is recovering
 	loss    *spec.Loss
 	known   map[caller]time.Time // when each has last passed
+	gaps    []*gap
+	// resumed is closed when the latest pause of the process ends. It is nil before the first pause.
+	resumed chan struct{}
+}
+
+// A gap is a time in which an entrance may miss changes. Only then does a warning excuse it.
+type gap struct {
+	from, until time.Time // until is forever while the cause lasts
+	forgotten   time.Time // see spec.Call
+}
+
+// gapSince returns the first gap that had not ended at that time, or the zero gap.
+func (at *entrance) gapSince(t time.Time) gap {
+	if i := slices.IndexFunc(at.gaps, func(g *gap) bool { return !g.until.Before(t) }); i >= 0 {
+		return *at.gaps[i]
+	}
+	return gap{}
 }
 
 // A caller is a request of a credential's holder, or of a proxy or a transport.
@@ -75,6 +92,7 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 	if who.holder != nil && who.holder.placeholder {
 		req.Header.Set("Authorization", "Bearer placeholder")
 	}
+	e.awaitResumption(at)
 	e.mu.Lock()
 	process, isNode, c := at.process, at.host.isNode, spec.Call{Request: who.request, Sent: time.Now()}
 	if stream = stream && e.streaming < 8; stream {
@@ -122,18 +140,35 @@ func (e *estate) watch(at *entrance, process int, who caller, opening spec.Call,
 		close(closed)
 	})
 	c := spec.Call{Credential: pinned, Request: who.request, Opened: &opening.Got}
+	stillOpen := func() {
+		c.Sent, c.Got = time.Now().Add(-e.timeToClose(at)), opening.Got
+		e.judge(at, process, who, c, "the stream was still open")
+	}
 	for range 60 {
 		select {
 		case <-closed:
+			stillOpen()
 			c.Sent, c.Got = opening.Sent, spec.Answer{}
 			e.judge(at, process, who, c, "the stream was closed")
 			return
 		case <-time.After(4 * time.Second):
-			// Without a node, a guard closes it only after auth.lease.
-			c.Sent, c.Got = time.Now().Add(-8*time.Second), opening.Got
-			e.judge(at, process, who, c, "the stream is still open")
+			stillOpen()
 		}
 	}
+}
+
+// timeToClose returns how long a guard may keep a revoked caller's stream open at present.
+func (e *estate) timeToClose(at *entrance) time.Duration {
+	const withoutNode = 8 * time.Second // auth.lease after the guard's own lease has ended
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	switch now := time.Now(); {
+	case !at.alone.IsZero() || now.Before(at.readyAt) || now.Before(at.token.readyAt):
+		return withoutNode
+	case !at.gapSince(now.Add(-withoutNode)).from.IsZero():
+		return time.Second + 250*time.Millisecond // for a node that hangs
+	}
+	return time.Second
 }
 
 func (e *estate) locked(f func()) {
@@ -150,6 +185,8 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 		return
 	}
 	c.Answered, c.Skew, c.Alone, c.Known, c.Recovering = time.Now(), e.skew, at.alone, at.known[who], at.readyAt.After(c.Sent)
+	missed := at.gapSince(c.Sent)
+	c.Behind, c.Forgotten = missed.from, missed.forgotten
 	if at.token != nil && at.token.readyAt.After(c.Sent) { // a guard whose token is refused gives up its callers
 		c.Recovering, at.known = true, nil
 	}
@@ -160,7 +197,7 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 	}
 	var label string
 	if h := who.holder; h != nil {
-		c.Credential, c.Proxied, c.Recovering, label = h.token.secret, true, c.Recovering || h.token.readyAt.After(c.Sent), h.name
+		c.Credential, c.Proxied, c.Recovering, label = h.token.secret, true, c.Recovering || h.token.readyAt.After(c.Sent) || e.stranded(h, c.Known), h.name
 		c.Only = h.only
 	} else if label = who.held.label; c.Credential == nil {
 		c.Credential = who.held.Credential
@@ -199,7 +236,7 @@ func (e *estate) acknowledged(c change, began time.Time, got reply) {
 	var unfounded []string
 	e.locked(func() {
 		for service := range got.warned {
-			if !e.doubtful && !slices.ContainsFunc(slices.Concat(e.losses, e.moves), func(l *spec.Loss) bool { return e.history.Justifies(*l, service, c.about, time.Now()) }) {
+			if !slices.ContainsFunc(slices.Concat(e.losses, e.moves), func(l *spec.Loss) bool { return e.history.Justifies(*l, service, c.about, time.Now()) }) {
 				unfounded = append(unfounded, service)
 			}
 		}
@@ -209,7 +246,7 @@ func (e *estate) acknowledged(c change, began time.Time, got reply) {
 			e.suspended = time.Now().Add(e.suspension + 3*time.Second)
 		}
 		loggedOut := func(h *holder) bool { return h != nil && (c.endsLogins == "*" || c.endsLogins == h.token.name.Account) }
-		for _, h := range e.holders {
+		for _, h := range e.allHolders() {
 			if loggedOut(h) && h.token.readyAt.Before(time.Now().Add(settling)) {
 				h.token.readyAt = time.Now().Add(settling)
 			}
@@ -222,6 +259,7 @@ func (e *estate) acknowledged(c change, began time.Time, got reply) {
 		e.fail("%s: the last change warns about %v, although no guard or node is lost that it could concern",
 			map[bool]string{true: "isolated", false: "truthful"}[c.about.Account != "" && len(e.losses) > 0], unfounded)
 	}
+	time.Sleep(time.Microsecond) // or the model would say that the next probe overlaps the change
 }
 
 // checkStatus expects green from a healthy cluster, and otherwise the names of the nodes that are broken.

@@ -179,10 +179,7 @@ func (e *estate) harmLog(m *member, how harm) {
 
 // mayGiveUp does something after which a running node may give up its data. That excuses as much as a graceful shutdown.
 func (e *estate) mayGiveUp(m *member, text string, act func()) {
-	e.happen(text, func() { m.known = nil }, func() {
-		act()
-		e.guardsMove()
-	})
+	e.happen(text, func() { m.known = nil }, func() { e.movingGuards(act) })
 }
 
 func (e *estate) awaitNewID(m *member) {

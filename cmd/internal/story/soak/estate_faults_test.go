@@ -14,21 +14,28 @@ var faultSteps = []step{
 	{name: "break a node", weight: 6, do: inEstate((*estate).breakNode), atOnce: true},
 	{name: "break all nodes", weight: 3, do: inEstate((*estate).breakAllNodes), atOnce: true},
 	{name: "damage a stopped node", weight: 3, do: inEstate((*estate).damageStoppedNode), atOnce: true, often: []string{"repair the nodes", "break a node", "revoke a token"}},
-	{name: "partition a guard", weight: 8, do: inEstate((*estate).partitionGuard), atOnce: true},
-	{name: "stop a guard", weight: 3, do: inEstate((*estate).stopGuard), atOnce: true},
-	{name: "kill a guard", weight: 3, do: inEstate((*estate).killGuard), atOnce: true},
+	{name: "partition a guard", weight: 8, do: withGuard((*estate).partitionGuard), atOnce: true, often: []string{"revoke a guard's token", "revoke a token", "revoke a caller's token"}},
+	{name: "stop a guard", weight: 3, do: withGuard((*estate).stopGuard), atOnce: true},
+	{name: "kill a guard", weight: 3, do: withGuard((*estate).killGuard), atOnce: true},
+	{name: "partition a caller", weight: 3, do: inEstate((*estate).partitionCaller), atOnce: true, often: []string{"revoke a caller's token", "wait"}},
 	{name: "set a clock wrong", weight: 2, do: inEstate((*estate).setClockWrong)},
 	{name: "repair the nodes", weight: 8, do: inEstate((*estate).healNodes), atOnce: true},
 	{name: "repair everything", weight: 3, do: inEstate((*estate).heal), atOnce: true},
 }
 
-// happen tells the model about a fault or a repair, and then carries it out. plan changes what the estate
+// happen tells the model about a fault or a repair of nodes, and then carries it out. plan changes what the estate
 // knows, and may be quicker than the processes.
-func (e *estate) happen(text string, plan, act func()) {
+func (e *estate) happen(text string, plan, act func()) { e.happenTo(e.guards, text, plan, act) }
+
+// happenTo is happen for an event that can end the sessions of only these guards.
+func (e *estate) happenTo(guards []*guard, text string, plan, act func()) {
 	e.tell("%s", text)
 	e.locked(func() {
 		plan()
 		e.shaken = forever
+		for _, g := range guards {
+			g.openGap()
+		}
 		for _, g := range e.guards {
 			e.reassess(&g.entrance, g.server != nil && (g.host.cut.fromNodes || !e.hasMajority()), g.service)
 		}
@@ -50,11 +57,32 @@ func (e *estate) happen(text string, plan, act func()) {
 			if l := entrance.loss; l != nil && entrance.alone.IsZero() && entrance.process%2 == 0 {
 				l.Found, entrance.loss = e.shaken, nil
 			}
+			e.closeGap(entrance)
 		}
 		if len(e.healthy()) == len(e.nodes) && !slices.ContainsFunc(e.guards, func(g *guard) bool { return !g.alone.IsZero() }) {
 			e.calmAt = e.shaken
 		}
 	})
+}
+
+// openGap begins a gap, or prolongs the present one.
+func (at *entrance) openGap() {
+	if last := len(at.gaps) - 1; last >= 0 && !at.gaps[last].until.Before(time.Now()) {
+		at.gaps[last].until = forever
+		return
+	}
+	at.gaps = append(at.gaps, &gap{from: time.Now(), until: forever})
+}
+
+// closeGap lets a gap end, unless its cause lasts. A guard may ask any node that runs, also a partitioned one, and
+// it replaces its fallback only when it has a lease.
+func (e *estate) closeGap(at *entrance) {
+	last := len(at.gaps) - 1
+	misleads := func(m *member) bool { return !m.stopped && !m.alone.IsZero() }
+	if last < 0 || !at.gaps[last].until.Equal(forever) || !at.alone.IsZero() || !at.host.isNode && slices.ContainsFunc(e.nodes, misleads) {
+		return
+	}
+	at.gaps[last].until = latest(e.shaken, e.suspended)
 }
 
 // reassess notes that an entrance has lost the majority, or has found it again.
@@ -64,6 +92,7 @@ func (e *estate) reassess(at *entrance, alone bool, service string) {
 		if at.alone = time.Now(); at.alone.Before(at.readyAt) {
 			at.known = nil
 		}
+		at.openGap()
 		e.lose(at, service)
 	case !alone && !at.alone.IsZero():
 		at.alone, at.readyAt = time.Time{}, forever
@@ -95,6 +124,9 @@ func (e *estate) breakAllNodes() {
 	}
 }
 
+// hangsForAll is the way to break a node in which the connections of nodes and guards hang.
+const hangsForAll = 4
+
 func (e *estate) breakIn(m *member, way int) {
 	m.lagging = time.Now()
 	if way < 2 {
@@ -114,8 +146,7 @@ func (e *estate) stopNode(m *member, crash bool) {
 		}
 	}, func() {
 		if !crash {
-			m.Stop()
-			e.guardsMove()
+			e.movingGuards(m.Stop)
 			return
 		}
 		was := m.host.cut
@@ -126,11 +157,12 @@ func (e *estate) stopNode(m *member, crash bool) {
 	})
 }
 
-// guardsMove allows for the moment in which the guards of a node that has stopped have no session.
-func (e *estate) guardsMove() {
-	e.locked(func() {
-		e.moves = append(e.moves, &spec.Loss{Lost: time.Now(), Noticed: time.Now(), Found: time.Now().Add(3 * time.Second)})
-	})
+// movingGuards allows for the moment in which the guards of a node that stops have no session.
+func (e *estate) movingGuards(stop func()) {
+	move := &spec.Loss{Lost: time.Now(), Noticed: time.Now()}
+	e.locked(func() { e.moves = append(e.moves, move) })
+	stop()
+	e.locked(func() { move.Found = time.Now().Add(3 * time.Second) })
 }
 
 // healNodes reconnects the nodes, and starts those that are down.
@@ -174,38 +206,32 @@ func (e *estate) bringUp(text string, members []*member, start func()) {
 func (e *estate) heal() {
 	e.healNodes()
 	for _, g := range e.guards {
-		if g.server != nil && g.host.cut.fromNodes {
-			e.happen(g.name+" is reconnected", func() { g.host.setCut(cut{}) }, func() {})
-		}
+		e.reconnect(g)
+	}
+	e.reconnectCallers()
+}
+
+func (e *estate) reconnect(g *guard) {
+	if g.server != nil && g.host.cut.fromNodes {
+		e.happenTo([]*guard{g}, g.name+" is reconnected", func() { g.host.setCut(cut{}) }, func() {})
 	}
 }
 
-// runningGuard returns nil if the one that it picks is down.
-func (e *estate) runningGuard() *guard {
-	if g := pick(e.run, e.guards...); g.server != nil {
-		return g
-	}
-	return nil
+func (e *estate) partitionGuard(g *guard) { e.cutOff(g, cut{fromNodes: true, resets: e.oneIn(2)}) }
+
+func (e *estate) cutOff(g *guard, c cut) {
+	e.happenTo([]*guard{g}, g.name+" is partitioned"+hangs(c), func() { g.host.setCut(c) }, func() {})
 }
 
-func (e *estate) partitionGuard() {
-	if g, c := e.runningGuard(), (cut{fromNodes: true, resets: e.oneIn(2)}); g != nil {
-		e.happen(g.name+" is partitioned"+hangs(c), func() { g.host.setCut(c) }, func() {})
-	}
-}
+func (e *estate) stopGuard(g *guard) { e.end(g, false) }
+func (e *estate) killGuard(g *guard) { e.end(g, true) }
 
-func (e *estate) stopGuard() { e.end(e.runningGuard(), false) }
-func (e *estate) killGuard() { e.end(e.runningGuard(), true) }
-
-// end ends a guard, which may be nil. A new one starts before the next step that waits for a steady cluster.
+// end ends a guard. A new one starts before the next step that waits for a steady cluster.
 func (e *estate) end(g *guard, kill bool) {
-	if g == nil {
-		return
-	}
 	e.tell("%s %s", g.name, map[bool]string{true: "is killed", false: "shuts down gracefully"}[kill])
 	server := g.server
 	e.locked(func() {
-		if kill || time.Now().Before(g.readyAt) || time.Now().Before(g.token.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet
+		if kill || time.Now().Before(g.readyAt) || time.Now().Before(e.shaken) { // it may not have reached a node yet
 			e.lose(&g.entrance, g.service)
 		}
 		g.process, g.server, g.alone, g.loss = g.process+1, nil, time.Time{}, nil

@@ -30,36 +30,43 @@ func (e *estate) works(g *guard) bool {
 	return exists && g.server != nil && g.alone.IsZero() && time.Now().After(g.readyAt) && e.holds(g.token, 0)
 }
 
+// is reports whether an instance is that of the guard, or of a predecessor at its address.
+func (g *guard) is(i client.Instance) bool {
+	return i.Kind == "guard" && strings.HasSuffix(i.Host, g.url[strings.LastIndex(g.url, ":"):])
+}
+
 // checkFleet expects no report about a guard that works, a cause for each lost one, and every proxy in a
 // complete list.
 func (e *estate) checkFleet(attention string) {
 	list := e.fleet()
-	connected := func(kind, account, service string) bool {
-		return slices.ContainsFunc(list.Instances, func(i client.Instance) bool {
-			return i.Kind == kind && i.Account == account && i.Service == service && i.State == "connected"
-		})
+	connected := func(is func(client.Instance) bool) bool {
+		return slices.ContainsFunc(list.Instances, func(i client.Instance) bool { return is(i) && i.State == "connected" })
 	}
 	for _, g := range e.guards {
-		if e.works(g) && (!connected("guard", g.service, g.service) || strings.Contains(attention, g.service+" has no guard")) {
+		if e.works(g) && (!connected(g.is) || strings.Contains(attention, g.service+" has no guard")) {
 			e.fail("truthful: %s works, but the fleet is %+v, and the status:%s", g.name, list.Instances, attention)
 		}
-		if g.host.cut.fromNodes && connected("guard", g.service, g.service) {
+		if g.host.cut.fromNodes && connected(g.is) {
 			e.fail("truthful: %s is partitioned or gone, but listed as connected", g.name)
 		}
 	}
 	for _, i := range list.Instances {
-		if i.OutageUntil != 0 && !e.doubtful && !slices.ContainsFunc(e.losses, func(l *spec.Loss) bool { return l.Service == i.Service }) {
+		// A survivor's state may be too old to know that a guard has ended.
+		if i.OutageUntil != 0 && !slices.ContainsFunc(e.losses, func(l *spec.Loss) bool { return l.Service == i.Service || l.Cluster }) {
 			e.fail("truthful: nothing was lost that explains %+v", i)
 		}
 	}
 	for _, h := range e.holders {
-		if h.isProxy && list.Complete && e.holds(h.token, repeatTime) && !connected("proxy", h.token.name.Account, h.guard.service) {
+		is := func(i client.Instance) bool {
+			return i.Kind == "proxy" && i.Account == h.token.name.Account && i.Service == h.guard.service
+		}
+		if h.isProxy && list.Complete && h.cutAt.IsZero() && e.holds(h.token, repeatTime) && !connected(is) {
 			e.fail("truthful: the fleet calls itself complete, but lacks %s: %+v", h.name, list.Instances)
 		}
 	}
 }
 
-// loseGuard kills a guard, and replaces it only after the status has named its service.
+// loseGuard kills a guard, and replaces it only after the status has named its service, if that has no other.
 func (e *estate) loseGuard() {
 	g := pick(e.run, e.guards...)
 	if e.pass(settling / 2); !e.works(g) {
@@ -72,9 +79,35 @@ func (e *estate) loseGuard() {
 	}
 	e.end(g, true)
 	e.pass(absentAfter)
-	if got := e.operate("status"); !strings.Contains(got.out, g.service+" has no guard") {
+	got := e.operate("status")
+	last := !slices.ContainsFunc(e.guards, func(other *guard) bool { return other.service == g.service && other.server != nil })
+	if last && !strings.Contains(got.out, g.service+" has no guard") {
 		e.fail("truthful: %s has vanished, but the status is:\n%s", g.name, got.text)
 	}
+	e.checkFleet(got.out)
+}
+
+func (e *estate) forgetAnyGuard() { withGuard((*estate).forgetGuard)(e.run) }
+
+// forgetGuard declares a guard dead that is only partitioned. No change warns about that guard until it has returned.
+func (e *estate) forgetGuard(g *guard) {
+	e.partitionGuard(g)
+	e.pass(settling)
+	e.locked(func() {
+		if current := g.gaps[len(g.gaps)-1]; current.forgotten.IsZero() {
+			current.forgotten = time.Now()
+		}
+	})
+	for _, i := range e.fleet().Instances {
+		if g.is(i) && i.State == "lost" {
+			e.operate("fleet", "forget", i.ID)
+		}
+	}
+	e.locked(func() {
+		if g.loss != nil {
+			g.loss.Found, g.loss = time.Now(), nil
+		}
+	})
 }
 
 // forgetTheDead repairs everything, and declares dead what is still lost. Nothing may warn afterwards.
@@ -99,7 +132,6 @@ func (e *estate) forgetTheDead() {
 				l.Found = time.Now()
 			}
 		}
-		e.doubtful, e.logsLost = false, e.logsLost || e.doubtful
 	})
 	if got := e.request(administrator, "POST", "/_jeton/revocations/_confirm", `{"all":true}`); len(got.warned) > 0 {
 		e.fail("truthful: revocations warn about %v, and the fleet has nothing left to forget: %+v", got.warned, e.fleet().Instances)
@@ -114,10 +146,8 @@ func (e *estate) checkReadiness(distributed bool) {
 		}
 	}](e.operate("ca", "status", "-o", "json")).Fleet.Lacking
 	for _, g := range e.guards {
-		named := slices.ContainsFunc(lacking, func(i client.Instance) bool {
-			return i.Kind == "guard" && i.Service == g.service && i.State == "connected"
-		})
-		if e.works(g) && named == distributed {
+		named := slices.ContainsFunc(lacking, func(i client.Instance) bool { return g.is(i) && i.State == "connected" })
+		if e.works(g) && named == distributed && (distributed || !g.token.enrolled) { // an enrolled guard may be quick
 			e.fail("truthful: %s has the next CA: %t, but these are said to lack it: %+v", g.name, distributed, lacking)
 		}
 	}

@@ -22,6 +22,9 @@ var procedureSteps = []step{
 	{name: "destroy a running node's log", weight: 2, do: onHealthyNodes((*estate).destroyLog)},
 	{name: "damage a running node", weight: 3, do: onHealthyNodes((*estate).damageRunningNode)},
 	{name: "lose a guard for a while", weight: 2, do: onHealthyNodes((*estate).loseGuard), often: []string{"forget the dead"}},
+	{name: "forget a guard that runs", weight: 2, do: onHealthyNodes((*estate).forgetAnyGuard), often: []string{"revoke a token", "revoke a caller's token", "repair everything"}},
+	{name: "pause nodes", weight: 3, do: onHealthyNodes((*estate).pauseNodes)},
+	{name: "pause a guard", weight: 3, do: withGuard((*estate).pauseGuard)},
 	{name: "forget the dead", weight: 3, do: inEstate((*estate).forgetTheDead)},
 	{name: "recover from a lost majority", weight: 2, do: inEstate((*estate).recoverFromSurvivor), often: []string{"forget the dead"}},
 	{name: "restore into a new cluster", weight: 2, do: inEstate((*estate).rebuild)},
@@ -30,7 +33,7 @@ var procedureSteps = []step{
 func onHealthyNodes(do func(*estate)) func(*run) {
 	return func(r *run) {
 		r.estate.healNodes()
-		r.steady()
+		r.estate.steady()
 		do(r.estate)
 	}
 }
@@ -38,6 +41,7 @@ func onHealthyNodes(do func(*estate)) func(*run) {
 func (e *estate) rollingRestart() {
 	for _, m := range e.nodes {
 		e.stopNode(m, false)
+		e.interlude()
 		e.bringUp(m.name+" starts", []*member{m}, m.Restart)
 		e.awaitGreen()
 	}
@@ -50,17 +54,25 @@ func (e *estate) awaitGreen() {
 func (e *estate) rotateCA() {
 	e.jeton(change{about: nobody, effect: (*spec.State).BeginCARotation}, "ca", "rotate", "--prepare")
 	e.checkReadiness(false)
+	e.interlude()
 	e.distributeCA([]byte(e.operate("node", "ca").out))
-	e.pass(10 * time.Second)
+	e.pass(70 * time.Second) // enrolled machines look for a new CA every minute
 	e.checkReadiness(true)
 	e.operate("ca", "rotate")
 	e.distributeCA([]byte(e.operate("node", "ca").out))
+	for _, f := range e.tokenFiles() {
+		if f.enrolled && f.unattended() { // it has missed the new CA
+			e.locked(func() { f.readyAt = forever })
+			e.deliver(f)
+		}
+	}
 }
 
 func (e *estate) moveVotes() {
 	name := e.anyNode().name
 	e.happen("an operator moves the votes", func() {}, func() {
 		e.operate("node", "demote", name)
+		e.interlude()
 		e.operate("node", "promote", name)
 		e.awaitGreen()
 		e.operate("node", "transfer-leadership", name)
@@ -76,8 +88,7 @@ func (e *estate) leave() {
 	m := e.anyNode()
 	e.happen(m.name+" leaves", func() { m.stopped, m.process, m.known = true, m.process+1, nil }, func() {
 		e.operate("node", "leave", "--url", m.url)
-		m.Stop()
-		e.guardsMove()
+		e.movingGuards(m.Stop)
 	})
 	e.rejoin(m)
 }
@@ -86,6 +97,7 @@ func (e *estate) replaceNode() {
 	m := e.anyNode()
 	e.stopNode(m, true)
 	e.locked(func() { m.loss = nil }) // nobody can know that it will not return
+	e.interlude()
 	time.Sleep(settling)
 	e.operate("node", "remove", m.name)
 	e.rejoin(m)
@@ -94,6 +106,7 @@ func (e *estate) replaceNode() {
 // rejoin starts a node with an empty disk.
 func (e *estate) rejoin(m *member) {
 	e.logsLost = true
+	e.interlude()
 	e.loseDisk(m)
 	token := e.joinToken(e.anyNode())
 	e.bringUp(m.name+" joins with an empty disk", []*member{m}, func() { e.must(m.TryStart(token)) })
@@ -131,8 +144,18 @@ func (e *estate) loseAll() {
 			e.stopNode(m, true)
 		}
 	}
-	e.doubtful = true
 	e.pass(pick(e.run, 5*time.Second, time.Minute))
+}
+
+// replaceCluster records that a new cluster begins now.
+func (e *estate) replaceCluster() {
+	e.founded, e.logsLost = time.Now(), true
+	e.laptop.leaveCluster()
+}
+
+// mayWarnOfCluster allows for warnings about a previous cluster, whose changes since a time are lost.
+func (e *estate) mayWarnOfCluster(since time.Time) {
+	e.locked(func() { e.losses = append(e.losses, &spec.Loss{Cluster: true, Lost: since, Noticed: time.Now()}) })
 }
 
 // recoverFromSurvivor prefers a survivor that has missed changes.
@@ -146,22 +169,37 @@ func (e *estate) recoverFromSurvivor() {
 	e.operate("node", "recover", "--confirm", "--config", filepath.Join(survivor.Dir, "config"), "-E", "path.data="+filepath.Join(survivor.Dir, "data"))
 	e.rewind("only "+survivor.name+" has survived", state)
 	e.goBack(since)
+	e.replaceCluster()
+	e.mayWarnOfCluster(since)
 	e.bringUp(survivor.name+" starts, and the others join it", e.nodes, func() {
 		e.form(survivor)
 		e.refreshKeys()
 	})
 }
 
-// rebuild forms a new cluster. Its CA is new, so guards and proxies reach it only after the restore.
-func (e *estate) rebuild() {
+func (e *estate) rebuild() { e.rebuildFrom(e.lastBackup(), e.oneIn(3), e.interlude) }
+
+// rebuildFrom forms a new cluster, in which an operator may first restore the wrong backup. The CA is new, so
+// guards and proxies reach the cluster only after meanwhile has returned, or once they have enrolled again.
+func (e *estate) rebuildFrom(b backup, mistaken bool, meanwhile func()) {
 	e.loseAll()
 	e.loseDisk(e.nodes[0])
 	e.rewind("every disk is lost", spec.New())
+	e.replaceCluster()
 	e.bringUp("a new cluster forms", e.nodes, func() {
 		theirs := e.caFile
 		e.caFile = filepath.Join(e.dir, "operator.crt")
 		e.form(e.nodes[0])
-		e.restore(e.lastBackup(), false, true)
+		for _, f := range e.tokenFiles() {
+			if f.enrolled {
+				e.locked(func() { f.readyAt = forever })
+			}
+		}
+		if mistaken {
+			e.operate("backup", "restore", e.emptyBackup)
+		}
+		e.restore(b, mistaken, true)
+		meanwhile()
 		e.caFile = theirs
 		e.distributeCA(e.cluster.CACert())
 	})

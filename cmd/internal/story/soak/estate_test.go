@@ -34,7 +34,7 @@ import (
 // settling is how long the estate may take to overcome a fault, or to notice that it has ended.
 const settling = 20 * time.Second
 
-// An estate is three nodes with TLS, a guard for each service, and callers behind proxies and transports.
+// An estate is three nodes with TLS, one or two guards for each service, and callers behind proxies and transports.
 // The run's lock also guards what the callers read here.
 type estate struct {
 	*run
@@ -44,22 +44,26 @@ type estate struct {
 	caFile   string
 	client   atomic.Pointer[http.Client]
 	upstream string
+	// emptyBackup is from before the cluster had any record.
+	emptyBackup string
 
 	nodes   []*member
 	guards  []*guard
 	holders []*holder
+	laptop  *laptop
 	calls   sync.WaitGroup
+	fault   sync.WaitGroup  // that overlaps a command
 	ctx     context.Context // ends with the run
 
 	shaken   time.Time // until then, the last fault or repair may not have been overcome
 	troubled time.Time // since when something has been failing
 	calmAt   time.Time // when that has been overcome; zero while it lasts
+	founded  time.Time // when a recovery or a restore last began a new cluster
 	skew     time.Duration
 	// A guard that is lost during a revocation delays it, and its service then gets no lease for a while.
 	lostAt, suspended time.Time
 	suspension        time.Duration
 	losses, moves     []*spec.Loss
-	doubtful          bool // the cluster has lost changes, so it cannot know which guards are out there
 	logsLost          bool // a node was replaced, a backup restored, or a clock far off
 	admitted          []admission
 	streaming         int
@@ -82,6 +86,9 @@ var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
 	{name: "wait for renewals", weight: 5, do: inEstate((*estate).awaitRenewals), rare: true, often: []string{"restore into a new cluster", "restore a backup"}},
 	{name: "deliver a token", weight: 3, do: inEstate((*estate).deliverToCaller)},
 	{name: "revoke a caller's token", weight: 1, do: inEstate((*estate).revokeCallersToken), atOnce: true},
+	{name: "revoke a guard's token", weight: 2, do: withGuard((*estate).revokeGuardsToken), atOnce: true, often: []string{"repair everything", "stop a guard"}},
+	{name: "break something during a command", weight: 6, do: inEstate((*estate).breakDuringCommand)},
+	{name: "sign in at the laptop", weight: 3, do: onHealthyNodes((*estate).signInAtLaptop), often: []string{"offboard a person", "change a mapping", "partition a guard", "break all nodes"}},
 	{name: "restart a caller", weight: 1, do: inEstate((*estate).restartCaller)},
 	{name: "read the status", weight: 2, do: inEstate((*estate).checkStatus)},
 	{name: "verify the nodes", weight: 2, do: inEstate((*estate).verifyNodes)},
@@ -89,6 +96,15 @@ var estateSteps = slices.Concat(userSteps, faultSteps, procedureSteps, []step{
 })
 
 func inEstate(do func(*estate)) func(*run) { return func(r *run) { do(r.estate) } }
+
+// withGuard picks a guard for a step, which is left out if that guard is down.
+func withGuard(do func(*estate, *guard)) func(*run) {
+	return func(r *run) {
+		if g := pick(r, r.estate.guards...); g.server != nil {
+			do(r.estate, g)
+		}
+	}
+}
 
 func playEstate(t *testing.T, plan []move) *run {
 	e := newEstate(t)
@@ -104,9 +120,12 @@ func playEstate(t *testing.T, plan []move) *run {
 		}
 		e.calls.Wait()
 	}()
+	e.emptyBackup = filepath.Join(e.dir, "empty.backup")
+	e.operate("backup", "save", e.emptyBackup)
 	e.furnish()
 	e.startGuards()
 	e.startCallers()
+	e.openLaptop()
 	time.Sleep(settling)
 	saveBackup(e.run)
 	e.story = nil
@@ -179,7 +198,11 @@ func (e *estate) prepare(s step) {
 		e.deliverToGuards()
 		e.replaceGuards()
 	}
-	// The outcome of a step must not depend on which side of a deadline a clock is.
+	e.avoidDeadlines()
+}
+
+// avoidDeadlines waits until the outcome of a step does not depend on which side of a deadline a clock is.
+func (e *estate) avoidDeadlines() {
 	for slices.ContainsFunc(e.issued, func(c *credential) bool {
 		return slices.ContainsFunc(e.state().Deadlines(c.Credential), func(d time.Time) bool { return time.Until(d).Abs() < min(e.skew, settling)+2*time.Second })
 	}) {
@@ -189,13 +212,15 @@ func (e *estate) prepare(s step) {
 
 func (e *estate) now() time.Time { return time.Now() }
 
-func (e *estate) steady() bool {
+func (e *estate) steady() { e.overcome(time.Now()) }
+
+func (e *estate) overcome(after time.Time) bool {
+	e.fault.Wait()
 	if e.shaken.Equal(forever) { // the step is a part of a procedure
-		return true
+		return false
 	}
-	left := time.Until(e.shaken)
-	time.Sleep(left)
-	return left <= 0
+	time.Sleep(time.Until(e.shaken))
+	return e.shaken.After(after)
 }
 
 // healthy returns the nodes that run and are not partitioned.
@@ -233,12 +258,21 @@ func (e *estate) send(req *http.Request) (_ *http.Response, err error) {
 
 func (e *estate) signIn(name string, groups []string) string {
 	verifier := oauth2.GenerateVerifier()
+	code := e.browse("challenge="+oauth2.S256ChallengeFromVerifier(verifier), name, groups)
+	if code == "" {
+		return ""
+	}
+	return decode[pair](e.request(nil, http.MethodPost, "/_jeton/login/token", fmt.Sprintf(`{"code":%q,"code_verifier":%q}`, code, verifier))).Access
+}
+
+// browse is a person's part of a sign-in. It returns the code that the page shows, or "" after a refusal.
+func (e *estate) browse(query, name string, groups []string) string {
 	e.provider.Set(testissuer.Behavior{IDToken: testissuer.Claims{"sub": name, "email": name, "email_verified": true, "groups": groups}})
-	page := e.provider.NewBrowser(e.t, publicURL, e.anyNode().Node).Open(publicURL + "/_jeton/login/start?challenge=" + oauth2.S256ChallengeFromVerifier(verifier))
+	page := e.provider.NewBrowser(e.t, publicURL, e.anyNode().Node).Open(publicURL + "/_jeton/login/start?" + query)
 	if page.Status != http.StatusOK {
 		return ""
 	}
-	return decode[pair](e.request(nil, http.MethodPost, "/_jeton/login/token", fmt.Sprintf(`{"code":%q,"code_verifier":%q}`, page.Code(e.t), verifier))).Access
+	return page.Code(e.t)
 }
 
 func (e *estate) wait() {

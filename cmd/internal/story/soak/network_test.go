@@ -20,6 +20,9 @@ type network struct {
 	mu      sync.Mutex
 	nodes   map[string]*host // by the addresses on which they listen
 	changed chan struct{}    // is closed when a cut begins or ends
+	// countdown is the number of messages until reached is closed.
+	countdown int
+	reached   chan struct{}
 }
 
 // A cut is what is wrong with a host's connections. The zero cut is nothing.
@@ -43,6 +46,25 @@ func (n *network) newHost(isNode bool) *host {
 	h := &host{Network: n.Network, network: n, isNode: isNode}
 	n.hosts = append(n.hosts, h)
 	return h
+}
+
+// afterMessages returns a channel that is closed just before the nth message from now is delivered.
+func (n *network) afterMessages(count int) <-chan struct{} {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.countdown, n.reached = count, make(chan struct{})
+	return n.reached
+}
+
+func (n *network) countMessage() {
+	n.mu.Lock()
+	n.countdown--
+	last, reached := n.countdown == 0, n.reached
+	n.mu.Unlock()
+	if last {
+		close(reached)
+		time.Sleep(time.Microsecond) // so that a cut comes first
+	}
 }
 
 func (h *host) machine() machine.Machine {
@@ -136,7 +158,7 @@ func (h *host) relay(to *host, near, far net.Conn) {
 		defer end()
 		for buffer := make([]byte, 8<<10); ; {
 			n, err := from.Read(buffer)
-			if !h.await(ctx, to) || err != nil {
+			if h.network.countMessage(); !h.await(ctx, to) || err != nil {
 				return
 			}
 			if _, err := onto.Write(buffer[:n]); err != nil {

@@ -12,9 +12,13 @@ import (
 	"jeton/internal/testing/spec"
 )
 
+func usualRequest(s *spec.State, service string) spec.Request {
+	return spec.Request{Service: service, Method: http.MethodGet, Path: "/orders/7/invoice", Header: cmp.Or(s.Services[service].TokenHeader, "Authorization")}
+}
+
 // drawRequest returns the usual request half of the time, so that guards see it again.
 func drawRequest(random *rand.Rand, s *spec.State, service string) spec.Request {
-	r := spec.Request{Service: service, Method: http.MethodGet, Path: "/orders/7/invoice", Header: cmp.Or(s.Services[service].TokenHeader, "Authorization")}
+	r := usualRequest(s, service)
 	oneOf := func(values ...string) string { return values[random.IntN(len(values))] }
 	if random.IntN(2) == 0 {
 		return r

@@ -34,8 +34,8 @@ type place interface {
 	send(*http.Request) (*http.Response, error)
 	// signIn returns the session of a person with these groups, or "".
 	signIn(name string, groups []string) string
-	// steady waits until the last fault has been overcome, and reports whether that was so already.
-	steady() bool
+	// overcome waits until the last fault has been overcome, and reports whether that was after a time.
+	overcome(after time.Time) bool
 	// acknowledged lets the place judge the warnings of a change.
 	acknowledged(c change, began time.Time, got reply)
 }
@@ -216,7 +216,7 @@ func (r *run) perform(text string, c change, attempt func() reply) reply {
 	accepted := r.history.Add(entry)
 	r.mu.Unlock()
 	got := first()
-	if !got.ok && !r.steady() { // its outcome may be unknown
+	if !got.ok && r.overcome(entry.Began) { // its outcome may be unknown
 		got, c.anyStatus = attempt(), true
 	}
 	r.mu.Lock()

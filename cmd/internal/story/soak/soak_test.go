@@ -104,10 +104,12 @@ func calendarOf(t *testing.T, seed uint64) *run {
 }
 
 func estateOf(t *testing.T, seed uint64) *run {
-	// A failure within virtual time also shows the logs of the nodes, guards and proxies.
-	return play(t, func(t *testing.T, plan []move) *run {
-		return playEstate(t, plan).report(t, fmt.Sprintf(repeatWith, "estate", seed))
-	}, draw(seed, estateSteps, 70))
+	return estateWith(t, draw(seed, estateSteps, 70), fmt.Sprintf(repeatWith, "estate", seed))
+}
+
+// estateWith reports a failure within virtual time, which also shows the logs of the nodes, guards and proxies.
+func estateWith(t *testing.T, plan []move, advice string) *run {
+	return play(t, func(t *testing.T, plan []move) *run { return playEstate(t, plan).report(t, advice) }, plan)
 }
 
 const repeatWith = "Repeat it with: make soak DRIVER=%s SEED=%d RUNS=1"

@@ -61,14 +61,18 @@ func (r *run) enroll(text *credential, effect func(*spec.State, spec.ID) bool) {
 	id := r.newID()
 	dir := filepath.Join(r.dir, fmt.Sprint("machine-", id))
 	got := r.perform("jeton enroll, with "+text.label, change{about: spec.Subject{Nobody: true}, effect: func(s *spec.State) bool { return effect(s, id) }}, func() reply {
-		var output strings.Builder
-		code := commandtest.Run(r.t, []string{"jeton", "enroll", dir}, strings.NewReader(text.value), &output, &output, nil)
-		r.tally.saw("jeton enroll")
-		return reply{ok: code == 0, text: output.String()}
+		return r.enrollIn(dir, text.value)
 	})
 	if got.ok {
 		value, err := os.ReadFile(filepath.Join(dir, "token"))
 		r.must(err)
 		r.hand(spec.Secret{ID: id}, string(value), "token of the machine with "+text.label)
 	}
+}
+
+func (r *run) enrollIn(dir, text string) reply {
+	var output strings.Builder
+	code := commandtest.Run(r.t, []string{"jeton", "enroll", dir}, strings.NewReader(text), &output, &output, nil)
+	r.tally.saw("jeton enroll")
+	return reply{ok: code == 0, text: output.String()}
 }

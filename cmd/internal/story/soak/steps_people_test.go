@@ -67,15 +67,22 @@ func changeMapping(r *run) {
 		r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.DeleteMapping(name) }}, "role-mapping", "delete", name)
 		return
 	}
-	r.putMapping(name, spec.Mapping{Group: pick(r, groups...), Roles: []string{pick(r, roles...)}, Disabled: r.oneIn(4)})
+	r.putMapping(name, spec.Mapping{Group: pick(r, groups...), Except: r.oneIn(3), Roles: []string{pick(r, roles...)}, Disabled: r.oneIn(4)})
 }
 
 func (r *run) putMapping(name string, m spec.Mapping) {
+	rules := fmt.Sprintf(`{"field":{"groups":%q}}`, m.Group)
+	if m.Except {
+		rules = `{"all":[{"field":{"username":"*"}},{"except":` + rules + `}]}`
+	}
+	r.tell("%s", rules)
 	r.jeton(change{about: nobody, effect: func(s *spec.State) bool { return s.PutMapping(name, m) }},
-		"role-mapping", "create", name, "--replace", "--group", m.Group, "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))
+		"role-mapping", "create", name, "--replace", "--rules-file", r.file("rules.json", rules), "--role", strings.Join(m.Roles, ","), fmt.Sprint("--enabled=", !m.Disabled))
 }
 
-func signIn(r *run) { r.signInWith(pick(r, people...), pick(r, groups, r.some(groups...))) }
+func signIn(r *run) {
+	r.signInWith(pick(r, people...), pick(r, groups, r.some(groups...), r.some("staff", "OPS", "guests")))
+}
 
 func (r *run) signInWith(name string, in []string) {
 	id, now := r.newID(), r.now()

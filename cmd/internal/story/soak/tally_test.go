@@ -52,11 +52,17 @@ func (t *tally) share(v spec.Verdict) float64 {
 	return 100 * float64(t.verdicts[v]) / float64(t.all())
 }
 
+// undecided is the share of "either" among the verdicts that could have demanded a pass. Most credentials of a run
+// are revoked or have expired, so the share of all verdicts says little.
+func (t *tally) undecided() float64 {
+	return 100 * float64(t.verdicts[spec.Either]) / float64(t.all()-t.verdicts[spec.MustFail])
+}
+
 func (t *tally) all() int {
 	return t.verdicts[spec.MustPass] + t.verdicts[spec.MustFail] + t.verdicts[spec.Either]
 }
 
 func (t *tally) String() string {
-	return fmt.Sprintf("%d runs, %d verdicts: %.1f %% must pass, %.1f %% must fail, %.2f %% either",
-		t.runs, t.all(), t.share(spec.MustPass), t.share(spec.MustFail), t.share(spec.Either))
+	return fmt.Sprintf("%d runs, %d verdicts: %.1f %% must fail, and %.1f %% of the rest are either",
+		t.runs, t.all(), t.share(spec.MustFail), t.undecided())
 }

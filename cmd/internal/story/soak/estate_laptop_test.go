@@ -1,0 +1,96 @@
+//go:build linux && !race && !realtime
+
+package soak_test
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/cmd/internal/commandtest"
+	"jeton/internal/testing/spec"
+	"jeton/internal/testing/testkit"
+)
+
+// A laptop is where a person runs `jeton proxy --as-me`. Its token is the stored session, and its stop is nil
+// while the proxy does not run.
+type laptop struct {
+	holder
+	session spec.Session
+}
+
+var challenge = regexp.MustCompile(`challenge=\S+\n`)
+
+func (e *estate) openLaptop() {
+	e.laptop = &laptop{holder: holder{
+		name: "the proxy of " + people[0], guard: e.guards[0], isProxy: true, every: 6 * time.Second,
+		token: &tokenFile{name: spec.Name{Account: people[0]}, secret: spec.AsMe{}},
+	}}
+	e.signInAtLaptop()
+}
+
+// signInAtLaptop replaces the stored session. A running proxy must follow, and one that does not run is started
+// once its service admits the person.
+func (e *estate) signInAtLaptop() {
+	l, environ := e.laptop, append(e.allNodes(), "JETON_LOGIN_DIR="+filepath.Join(e.dir, "laptop"))
+	name, in, id, now, previous := people[0], groups[:1], e.newID(), time.Now(), l.session
+	session, accepted := e.state().Clone().SignIn(name, in, id, now)
+	if accepted {
+		e.locked(func() {
+			l.session, l.token.earlier = session, append(l.token.earlier, l.token.secret)
+			l.token.secret, l.token.readyAt = spec.AsMe{Session: session, Service: l.guard.service}, forever
+		})
+	}
+	e.perform(fmt.Sprint(name, " runs jeton login with the groups ", in), change{about: nobody, effect: func(s *spec.State) bool {
+		_, ok := s.SignIn(name, in, id, now)
+		if ok {
+			s.Invalidate(previous)
+		}
+		return ok
+	}}, func() reply { return e.logInWithBrowser(environ, name, in) })
+	if !accepted {
+		return
+	}
+	e.locked(func() { l.token.readyAt = time.Now().Add(settling / 2) })
+	if s := e.state(); l.stop == nil && s.Check(l.token.secret, usualRequest(s, l.guard.service), spec.At(time.Now())).As != "" {
+		e.tell("%s starts", l.name)
+		e.startProxy(&l.holder, environ, "--as-me")
+	}
+}
+
+func (e *estate) logInWithBrowser(environ []string, name string, groups []string) reply {
+	e.tally.saw("jeton login")
+	var output testkit.Log
+	stdin, typed := io.Pipe()
+	exited := make(chan int, 1)
+	go func() {
+		defer stdin.Close()
+		exited <- commandtest.Run(e.t, []string{"jeton", "login", "--no-browser"}, stdin, &output, &output, environ)
+	}()
+	testkit.Eventually(e.t, "the address of the sign-in", func() bool { return challenge.MatchString(output.String()) || len(exited) > 0 })
+	if query := challenge.FindString(output.String()); query != "" {
+		_, _ = fmt.Fprintln(typed, e.browse(strings.TrimSpace(query), name, groups)) // the exit code tells
+	}
+	e.must(typed.Close())
+	return reply{ok: <-exited == 0, text: output.String()}
+}
+
+// allHolders includes the laptop, once there is one.
+func (e *estate) allHolders() []*holder {
+	if e.laptop == nil {
+		return e.holders
+	}
+	return append(slices.Clone(e.holders), &e.laptop.holder)
+}
+
+// leaveCluster stops the proxy, which stays with the cluster that it began with.
+func (l *laptop) leaveCluster() {
+	if l.stop != nil {
+		l.stop()
+		l.stop = nil
+	}
+}
