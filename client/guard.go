@@ -92,7 +92,7 @@ type Guard struct {
 
 	fallback  *session      // admits callers in an outage; it may be the current session, or nil
 	handover  time.Duration // until then, the next session is expected, because the last one has ended in order
-	renounced []string      // sessions that the cluster may still take for fallbacks
+	abandoned []string      // sessions that the cluster may still take for fallbacks
 	served    bool          // when the Guard last tried all nodes, one answered without opening a session
 	failure   string        // as last logged
 	inOutage  bool          // when that was logged; only borrow uses it
@@ -202,8 +202,8 @@ func (g *Guard) Status() GuardStatus {
 func (g *Guard) BeginShutdown() {
 	g.mu.Lock()
 	g.leaving.Store(true)
-	g.renounce(g.fallback)
-	g.renounce(g.session)
+	g.abandon(g.fallback)
+	g.abandon(g.session)
 	node := int(g.checker.client.current.Load())
 	if g.session != nil {
 		node = g.session.node
@@ -242,25 +242,25 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.tokenHeader = *g.tokenHeader.Load()
 	key, single := credentialKeyOf(r.Header, o.tokenHeader)
 	o.key = key
-	y, session := g.admit(o, r.Header, single)
-	if y == nil {
+	d, session := g.admit(o, r.Header, single)
+	if d == nil {
 		var err error
-		if y, err = g.askOrFallBack(o, r, session, key, single); err != nil {
+		if d, err = g.askOrFallBack(o, r, session, key, single); err != nil {
 			g.refuse(w, r, err)
 			o.writer.decision.noteRefusal(err, w.Header().Get(requestIDHeader))
 			return
 		}
 	}
-	o.writer.decision.noteCaller(&y.identity)
-	o.writer.hasCaller = y.identity[0] != ""
-	r = r.WithContext(context.WithValue(ctx, callerKey{}, &y.identity))
-	r.Header = y.headers(o, r.Header)
+	o.writer.decision.noteCaller(&d.identity)
+	o.writer.hasCaller = d.identity[0] != ""
+	r = r.WithContext(context.WithValue(ctx, callerKey{}, &d.identity))
+	r.Header = d.headers(o, r.Header)
 	o.writer.serve(g.checker.next, r, func() { g.forget(o) })
 }
 
 // admit decides from the cache, and registers the request in the same step, so that no recall can miss it.
 // If it cannot decide, it returns the session in which the node's answer should be cached, if any.
-func (g *Guard) admit(o *openRequest, h http.Header, single bool) (*yes, *session) {
+func (g *Guard) admit(o *openRequest, h http.Header, single bool) (*cachedDecision, *session) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	s, now := g.session, g.now()
@@ -271,17 +271,17 @@ func (g *Guard) admit(o *openRequest, h http.Header, single bool) (*yes, *sessio
 		g.tokenHeader.Store(&s.terms.TokenHeader)
 		return nil, nil
 	}
-	y, rule, cacheable := s.decide(o, single, unexpired, now)
+	d, rule, cacheable := s.decide(o, single, unexpired, now)
 	switch {
-	case s.terms.ForwardKeys && s.hasUncheckedCredential(o, h, y): // only a node knows whether the service may get it
-	case y != nil:
-		if y != s.public {
-			s.countUse(y, rule)
-			o.writer.decision.noteRule(s.terms, y.Rules[rule])
+	case s.terms.ForwardKeys && s.hasUncheckedCredential(o, h, d): // only a node knows whether the service may get it
+	case d != nil:
+		if d != s.public {
+			s.countUse(d, rule)
+			o.writer.decision.noteRule(s.terms, d.Rules[rule])
 		}
-		o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, now, struct{}{}
+		o.decision, o.basis, o.confirmed, g.open[o] = d, d.Basis, now, struct{}{}
 		g.status.Local++
-		return y, nil
+		return d, nil
 	case cacheable:
 		return nil, s
 	}
@@ -289,7 +289,7 @@ func (g *Guard) admit(o *openRequest, h http.Header, single bool) (*yes, *sessio
 }
 
 // ask lets a node decide, and registers the request.
-func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialKey, timeout time.Duration) (*yes, error) {
+func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialKey, timeout time.Duration) (*cachedDecision, error) {
 	// The caller's disconnect must not lose a loan that the node has recorded.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), timeout)
 	defer cancel()
@@ -314,24 +314,24 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialK
 		return nil, g.checker.noCaller()
 	}
 	g.learnTokenHeader(o, response)
-	y := &yes{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
+	d := &cachedDecision{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
 	o.anyPath = response.Get(anyPathHeader) == "true"
-	y.identity.read(response)
+	d.identity.read(response)
 	o.writer.decision.readCheck(response)
 	// A node of an older release names no basis, so no node can confirm the request later.
-	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y.yesMessage) != nil
+	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &d.allowMessage) != nil
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if errors.Is(g.status.Err, errGuardClosed) {
 		return nil, errGuardClosed
 	}
-	if s != nil && s.keep(y, asked) {
-		y.valid = after(asked, y.Valid)
-		s.cache(y, key)
+	if s != nil && s.keep(d, asked) {
+		d.valid = after(asked, d.Valid)
+		s.cache(d, key)
 	}
-	o.yes, o.basis, o.confirmed, g.open[o] = y, y.Basis, g.now(), struct{}{}
+	o.decision, o.basis, o.confirmed, g.open[o] = d, d.Basis, g.now(), struct{}{}
 	g.status.Asked++
-	return y, nil
+	return d, nil
 }
 
 // check describes a request to a node, and returns the headers of the response if it may pass.
@@ -369,13 +369,13 @@ func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *s
 
 // returnLoan gives back the loan of a response that the Guard does not use. s may be nil.
 func (g *Guard) returnLoan(s *session, response http.Header) {
-	var y yesMessage
-	if s == nil || json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &y) != nil || y.Loan == 0 {
+	var d allowMessage
+	if s == nil || json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &d) != nil || d.Loan == 0 {
 		return
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s.released = append(s.released, y.Loan)
+	s.released = append(s.released, d.Loan)
 }
 
 // learnTokenHeader reports whether a node's response corrects the token_header that a check has stated.
@@ -406,21 +406,21 @@ func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
 
 // headers returns the headers for the service: those of the request, with Jeton's statements about the
 // caller in place of its credential and of what it claims about itself.
-func (y *yes) headers(o *openRequest, request http.Header) http.Header {
-	o.identity = y.identity // a copy, because the handler may change its headers
+func (d *cachedDecision) headers(o *openRequest, request http.Header) http.Header {
+	o.identity = d.identity // a copy, because the handler may change its headers
 	header, identity := withIdentity(request, nil), &o.identity
 	for i, name := range identityHeaders {
 		if identity[i] != "" {
 			header[name] = slices.Clip(identity[i : i+1])
 		}
 	}
-	if own := request["Authorization"]; own != nil && (y.forwardAuthorization || o.tokenHeader != "") {
+	if own := request["Authorization"]; own != nil && (d.forwardAuthorization || o.tokenHeader != "") {
 		header["Authorization"] = own
 	}
 	if o.tokenHeader != "" { // a service could take another spelling for the key that Jeton has checked
 		maps.DeleteFunc(header, func(name string, _ []string) bool { return name != o.tokenHeader && spells(name, o.tokenHeader) })
 	}
-	if !y.forwardKey {
+	if !d.forwardKey {
 		delete(header, cmp.Or(o.tokenHeader, keyHeader))
 	}
 	if o.rerouted && !o.anyPath {

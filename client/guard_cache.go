@@ -36,26 +36,26 @@ type session struct {
 	// Until these times, the session admits callers as the Guard's fallback.
 	outageUntil     time.Duration
 	wallOutageUntil time.Time
-	carrying        bool // the previous fallback is still in use, so the lease is not
-	renounced       bool // it will never be used as a fallback again
+	migrating       bool // the previous fallback is still in use, so the lease is not
+	abandoned       bool // it will never be used as a fallback again
 
-	public       *yes // for requests without a caller
-	byCredential map[credentialKey]*yes
-	byLoan       map[uint64]*yes
+	public       *cachedDecision // for requests without a caller
+	byCredential map[credentialKey]*cachedDecision
+	byLoan       map[uint64]*cachedDecision
 
 	// What the node has not been told yet.
 	released []uint64
-	used     []*yes        // those with uses
-	dueUses  [][3]uint64   // for the next request
-	reported time.Duration // when all uses were last due
-	poll     uint64        // the node's request for all uses, until they are due
-	reports  uint64        // the number of the latest request
-	canceled [][3]uint64   // its uses, if it was canceled and so may not have arrived
+	used     []*cachedDecision // those with uses
+	dueUses  [][3]uint64       // for the next request
+	reported time.Duration     // when all uses were last due
+	poll     uint64            // the node's request for all uses, until they are due
+	reports  uint64            // the number of the latest request
+	canceled [][3]uint64       // its uses, if it was canceled and so may not have arrived
 }
 
-// yes is a node's decision that a request may pass.
-type yes struct {
-	yesMessage
+// cachedDecision is a node's decision that a request may pass.
+type cachedDecision struct {
+	allowMessage
 	identity                         identityValues
 	forwardAuthorization, forwardKey bool
 
@@ -63,8 +63,8 @@ type yes struct {
 	session       *session
 	key           credentialKey
 	expires, ends time.Duration
-	valid         time.Duration // see outlasts
-	origin        *yes          // in the previous fallback, if it was carried from there
+	valid         time.Duration   // see outlasts
+	origin        *cachedDecision // in the previous fallback, if it was carried from there
 	used          time.Duration
 	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
 }
@@ -87,8 +87,8 @@ func credentialKeyOf(h http.Header, tokenHeader string) (key credentialKey, sing
 }
 
 func newSession(id string, node int, t *terms) *session {
-	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*yes{}, byLoan: map[uint64]*yes{}}
-	s.public = &yes{session: s, ends: math.MaxInt64}
+	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*cachedDecision{}, byLoan: map[uint64]*cachedDecision{}}
+	s.public = &cachedDecision{session: s, ends: math.MaxInt64}
 	return s
 }
 
@@ -104,21 +104,21 @@ func (s *session) idOrNone() string {
 }
 
 func (s *session) hasLease(now time.Duration) bool {
-	return now < s.until && !s.carrying && time.Now().Before(s.wallUntil)
+	return now < s.until && !s.migrating && time.Now().Before(s.wallUntil)
 }
 
 // A freshness reports whether a cached decision still holds. It is all that differs between the decisions
 // of a Guard with a lease and those in an outage.
-type freshness func(y *yes, now time.Duration) bool
+type freshness func(d *cachedDecision, now time.Duration) bool
 
 // unexpired is the freshness under a lease.
-func unexpired(y *yes, now time.Duration) bool { return now < y.expires }
+func unexpired(d *cachedDecision, now time.Duration) bool { return now < d.expires }
 
 // decide returns the cached decision that admits a request, and the index of the rule in its Rules. If it
 // returns nil, a node must decide, and cacheable reports whether that decision would apply to other requests.
-func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.Duration) (y *yes, rule int, cacheable bool) {
+func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.Duration) (d *cachedDecision, rule int, cacheable bool) {
 	path := requestPath{text: o.path}
-	public, y := s.terms.isPublic(o, &path), s.byCredential[o.key]
+	public, d := s.terms.isPublic(o, &path), s.byCredential[o.key]
 	switch {
 	case len(o.method)+len(o.path) > maxLocalTarget:
 		return nil, 0, false
@@ -127,47 +127,47 @@ func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.
 		return s.public, 0, false
 	case !single:
 		return nil, 0, false
-	case y == nil || !fresh(y, now):
+	case d == nil || !fresh(d, now):
 		return nil, 0, true
 	case public == undecided:
 		return nil, 0, false
 	}
-	rule, admitted := s.terms.admit(y.Rules, o, &path)
+	rule, admitted := s.terms.admit(d.Rules, o, &path)
 	if !admitted {
 		return nil, 0, false
 	}
 	if o.rerouted {
-		_, o.anyPath = s.terms.admit(y.Rules, o, nil)
+		_, o.anyPath = s.terms.admit(d.Rules, o, nil)
 	}
-	y.used = now
-	return y, rule, false
+	d.used = now
+	return d, rule, false
 }
 
-// hasUncheckedCredential reports whether a request has a credential that y, which may be nil, does not cover.
-func (s *session) hasUncheckedCredential(o *openRequest, h http.Header, y *yes) bool {
+// hasUncheckedCredential reports whether a request has a credential that d, which may be nil, does not cover.
+func (s *session) hasUncheckedCredential(o *openRequest, h http.Header, d *cachedDecision) bool {
 	hasAuthorization, hasKey := h["Authorization"] != nil, h[keyHeader] != nil
 	if o.tokenHeader != "" {
 		hasAuthorization, hasKey = false, h[o.tokenHeader] != nil
 	}
-	return hasAuthorization && hasKey || y == s.public && (hasAuthorization || hasKey)
+	return hasAuthorization && hasKey || d == s.public && (hasAuthorization || hasKey)
 }
 
 // countUse records for the next report that a rule has admitted a request.
-func (s *session) countUse(y *yes, rule int) {
-	if y.uses == nil {
-		y.uses, s.used = make([]uint64, len(y.Rules)), append(s.used, y)
+func (s *session) countUse(d *cachedDecision, rule int) {
+	if d.uses == nil {
+		d.uses, s.used = make([]uint64, len(d.Rules)), append(s.used, d)
 	}
-	y.uses[rule]++
+	d.uses[rule]++
 }
 
 // keep takes the loan of a yes that was asked for at that time, and reports whether the Guard may rely on it.
 // Only this session's node lends, so the yes of a node that lags behind is never kept.
-func (s *session) keep(y *yes, asked time.Duration) bool {
-	if y.Loan == 0 {
+func (s *session) keep(d *cachedDecision, asked time.Duration) bool {
+	if d.Loan == 0 {
 		return false
 	}
-	if y.Sequence < s.sequence { // its recall may have overtaken it
-		s.released = append(s.released, y.Loan)
+	if d.Sequence < s.sequence { // its recall may have overtaken it
+		s.released = append(s.released, d.Loan)
 		return false
 	}
 	for _, other := range s.byLoan {
@@ -176,8 +176,8 @@ func (s *session) keep(y *yes, asked time.Duration) bool {
 		}
 		s.release(other)
 	}
-	y.session, y.used, y.expires, y.ends = s, asked, after(asked, y.Expires), after(asked, y.Ends)
-	s.byLoan[y.Loan] = y
+	d.session, d.used, d.expires, d.ends = s, asked, after(asked, d.Expires), after(asked, d.Ends)
+	s.byLoan[d.Loan] = d
 	return true
 }
 
@@ -191,40 +191,40 @@ func after(start time.Duration, milliseconds int64) time.Duration {
 }
 
 // cache lets a yes that was kept admit later requests with the same credential.
-func (s *session) cache(y *yes, key credentialKey) {
+func (s *session) cache(d *cachedDecision, key credentialKey) {
 	if replaced := s.byCredential[key]; replaced != nil {
 		s.release(replaced)
 	}
-	y.key, s.byCredential[key] = key, y
+	d.key, s.byCredential[key] = key, d
 }
 
 // forgetLoans frees the memory of a session that has ended. Open requests still refer to the session, and checks
 // in progress may add to it.
 func (s *session) forgetLoans() {
-	s.byCredential, s.byLoan = map[credentialKey]*yes{}, map[uint64]*yes{}
+	s.byCredential, s.byLoan = map[credentialKey]*cachedDecision{}, map[uint64]*cachedDecision{}
 }
 
 // drop forgets a loan. The requests that it has admitted are checked again.
-func (s *session) drop(y *yes) {
-	y.session = nil
-	s.takeUses(y) // the node is about to forget the loan
-	delete(s.byLoan, y.Loan)
-	if s.byCredential[y.key] == y {
-		delete(s.byCredential, y.key)
+func (s *session) drop(d *cachedDecision) {
+	d.session = nil
+	s.takeUses(d) // the node is about to forget the loan
+	delete(s.byLoan, d.Loan)
+	if s.byCredential[d.key] == d {
+		delete(s.byCredential, d.key)
 	}
 }
 
-func (s *session) release(y *yes) {
-	s.drop(y)
-	s.released = append(s.released, y.Loan)
+func (s *session) release(d *cachedDecision) {
+	s.drop(d)
+	s.released = append(s.released, d.Loan)
 }
 
 // renew applies the response to a request that was sent at asked, by both clocks.
 func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Time, now time.Duration) {
 	for _, loan := range r.Recalled {
-		if y := s.byLoan[loan]; y != nil {
-			s.drop(y)
-			y.origin.forget()
+		if d := s.byLoan[loan]; d != nil {
+			s.drop(d)
+			d.origin.forget()
 		}
 	}
 	s.poll = max(s.poll, r.Poll)
@@ -234,22 +234,22 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 	if now < s.until {
 		s.renewed = now
 	}
-	if outage := time.Duration(r.Outage) * time.Millisecond; r.Lease > 0 && !s.renounced {
+	if outage := time.Duration(r.Outage) * time.Millisecond; r.Lease > 0 && !s.abandoned {
 		s.outageUntil, s.wallOutageUntil = asked+outage, wallAsked.Round(0).Add(outage)
 	}
 }
 
 // takeUses makes the uses of a loan due, unless the next request is full.
-func (s *session) takeUses(y *yes) (taken bool) {
+func (s *session) takeUses(d *cachedDecision) (taken bool) {
 	if len(s.dueUses) >= maxUses {
 		return false
 	}
-	for i, count := range y.uses {
+	for i, count := range d.uses {
 		if count > 0 {
-			s.dueUses = append(s.dueUses, [3]uint64{y.Loan, uint64(y.Rules[i]), count})
+			s.dueUses = append(s.dueUses, [3]uint64{d.Loan, uint64(d.Rules[i]), count})
 		}
 	}
-	y.uses = nil
+	d.uses = nil
 	return true
 }
 
@@ -257,9 +257,9 @@ func (s *session) takeUses(y *yes) (taken bool) {
 func (s *session) report(now time.Duration, last bool) leaseRequest {
 	if last || s.poll != 0 || now-s.reported >= reportEvery {
 		maxIdle := idleLoan + time.Duration(s.terms.Outage)*time.Millisecond*21/20 // the terms have a margin
-		for _, y := range s.byLoan {
-			if idle := now - y.used; idle > maxIdle || idle > reportEvery && now >= y.expires && !s.outlasts(y, now) {
-				s.release(y)
+		for _, d := range s.byLoan {
+			if idle := now - d.used; idle > maxIdle || idle > reportEvery && now >= d.expires && !s.outlasts(d, now) {
+				s.release(d)
 			}
 		}
 		for len(s.used) > 0 && s.takeUses(s.used[0]) {
@@ -286,8 +286,8 @@ func (s *session) leftOver() (count int64) {
 	for _, use := range s.canceled {
 		count += int64(use[2])
 	}
-	for _, y := range s.used {
-		for _, uses := range y.uses {
+	for _, d := range s.used {
+		for _, uses := range d.uses {
 			count += int64(uses)
 		}
 	}

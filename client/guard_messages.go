@@ -83,7 +83,7 @@ type terms struct {
 	Challenge     string
 }
 
-type yesMessage struct {
+type allowMessage struct {
 	Loan, Sequence       uint64
 	Basis                string
 	Rules                []int
@@ -91,8 +91,8 @@ type yesMessage struct {
 	Extends, Pinned      bool
 }
 
-// question asks whether an open request may continue.
-type question struct {
+// recheckItem asks whether an open request may continue.
+type recheckItem struct {
 	Basis     string `json:"basis,omitempty"`
 	Method    string `json:"method"`
 	Target    string `json:"target"`
@@ -104,13 +104,13 @@ type question struct {
 }
 
 type recheckRequest struct {
-	Session  string     `json:"session"`
-	Requests []question `json:"requests"`
-	Floor    uint64     `json:"floor"`
+	Session  string        `json:"session"`
+	Requests []recheckItem `json:"requests"`
+	Floor    uint64        `json:"floor"`
 }
 
 type recheckResponse struct {
-	Requests  []*yesMessage // nil closes the request, unless its position is in Undecided
+	Requests  []*allowMessage // nil closes the request, unless its position is in Undecided
 	Undecided []int
 }
 

@@ -39,7 +39,7 @@ var errMoved = errors.New("jeton: the guard moves to another node")
 
 // borrow keeps a session with some node until ctx ends.
 func (g *Guard) borrow(ctx context.Context) {
-	c, compass := g.checker.client, newCompass(g.lender)
+	c, picker := g.checker.client, newNodePicker(g.lender)
 	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
 	defer g.leave()
 	var (
@@ -47,15 +47,15 @@ func (g *Guard) borrow(ctx context.Context) {
 		failures []error // their errors
 	)
 	for ctx.Err() == nil {
-		node := compass.choose(ctx, failed)
-		s, err := g.openSession(ctx, node, compass.backoff)
+		node := picker.choose(ctx, failed)
+		s, err := g.openSession(ctx, node, picker.backoff)
 		if err == nil {
 			calm := g.now() + calmAfter
-			if err = g.useSession(ctx, s, compass, calm); g.now() > calm {
-				compass.backoff = 0
+			if err = g.useSession(ctx, s, picker, calm); g.now() > calm {
+				picker.backoff = 0
 			}
 			if s.answered {
-				failed, failures, compass.lost = nil, nil, false
+				failed, failures, picker.allFailed = nil, nil, false
 			}
 			// A move does not shorten the interval, because a node that is ready may still refuse the session.
 			if errors.Is(err, errMoved) {
@@ -63,17 +63,17 @@ func (g *Guard) borrow(ctx context.Context) {
 				continue
 			}
 			if s.answered {
-				compass.interval = firstSurvey
+				picker.interval = minProbeInterval
 			}
 		}
 		if err == nil && s.renewed == 0 { // a proxy may send each request to a different node
-			compass.backoff.pause(ctx)
+			picker.backoff.pause(ctx)
 		}
 		if err == nil || ctx.Err() != nil {
 			continue // the service has changed, or the node is about to stop
 		}
 		if errors.Is(err, context.DeadlineExceeded) {
-			compass.backoff = compass.backoff.afterTimeout()
+			picker.backoff = picker.backoff.afterTimeout()
 		}
 		if refusesGuard(err) {
 			g.giveUpFallback(node)
@@ -85,9 +85,9 @@ func (g *Guard) borrow(ctx context.Context) {
 		}
 		if failed, failures = append(failed, node), append(failures, err); len(failed) == len(c.nodes) {
 			g.noteNoSession(errors.Join(failures...))
-			failed, failures, compass.lost = nil, nil, true
-			compass.backoff.pause(ctx)
-			compass.backoff = compass.backoff.doubled()
+			failed, failures, picker.allFailed = nil, nil, true
+			picker.backoff.pause(ctx)
+			picker.backoff = picker.backoff.doubled()
 		}
 	}
 }
@@ -155,16 +155,16 @@ func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session,
 
 // useSession keeps the session for as long as it can, or until a better node is ready, and then ends it.
 // The backoff applies until the time calm.
-func (g *Guard) useSession(ctx context.Context, s *session, compass *compass, calm time.Duration) error {
+func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, calm time.Duration) error {
 	lasting, cancel := context.WithCancel(ctx)
 	var move atomic.Bool
 	looked := make(chan struct{})
 	go func() {
 		defer close(looked)
 		// Between two sessions, a guard must either give up its outage time or make revocations warn.
-		move.Store(s.terms.Outage == 0 && compass.awaitBetter(lasting, s.node))
+		move.Store(s.terms.Outage == 0 && picker.awaitBetter(lasting, s.node))
 	}()
-	withdrawn, err := g.keepLease(lasting, s, &move, compass.backoff, calm)
+	withdrawn, err := g.keepLease(lasting, s, &move, picker.backoff, calm)
 	cancel()
 	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
 	g.endSession(s, withdrawn || leaving || refusesGuard(err), err == nil || leaving)
@@ -175,7 +175,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, compass *compass, ca
 // keepLease renews the lease until the node ends the session, a request fails, or move is set. The node holds
 // each request until it has a recall, and the next request confirms that.
 func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b backoff, calm time.Duration) (withdrawn bool, err error) {
-	mustCarry, described := s.carrying, new(description[about])
+	mustMigrate, described := s.migrating, new(description[about])
 	for refusal := ""; ctx.Err() == nil; {
 		g.mu.Lock()
 		asked, wallAsked := g.now(), time.Now()
@@ -183,7 +183,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		if asked < calm {
 			timeout = b.extend(timeout)
 		}
-		message.Forget = slices.Clone(g.renounced)
+		message.Forget = slices.Clone(g.abandoned)
 		g.mu.Unlock()
 		message.NoClock = g.options.Clock == nil
 		if about := g.about(); described.due(about) {
@@ -204,11 +204,11 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		g.mu.Lock()
 		s.renew(r, asked, wallAsked, g.now())
 		if r.Forgotten {
-			g.renounced = slices.DeleteFunc(g.renounced, func(id string) bool { return slices.Contains(message.Forget, id) })
+			g.abandoned = slices.DeleteFunc(g.abandoned, func(id string) bool { return slices.Contains(message.Forget, id) })
 		}
-		carrying := s.carrying
+		migrating := s.migrating
 		g.mu.Unlock()
-		if move.Load() && !carrying {
+		if move.Load() && !migrating {
 			return false, errMoved
 		}
 		if len(r.Recalled) > 0 {
@@ -216,12 +216,12 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 		}
 		if r.Lease > 0 {
 			g.checker.client.current.Store(int32(s.node)) // only this node's answers can be cached
-			if mustCarry {
-				mustCarry = false
+			if mustMigrate {
+				mustMigrate = false
 				g.background.Add(1)
 				go func() {
 					defer g.background.Done()
-					g.carry(ctx, s)
+					g.migrate(ctx, s)
 				}()
 			}
 		}
@@ -239,7 +239,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b 
 
 // endSession gives up the lease, and the cache unless that is the fallback. It then tells the node, so that it
 // need not wait for the lease to expire. It waits for the node only if that is likely to answer.
-func (g *Guard) endSession(s *session, renounce, wait bool) {
+func (g *Guard) endSession(s *session, abandon, wait bool) {
 	g.mu.Lock()
 	g.session, s.until = nil, 0
 	message := s.report(g.now(), true)
@@ -251,12 +251,12 @@ func (g *Guard) endSession(s *session, renounce, wait bool) {
 	}
 	if s != g.fallback {
 		s.forgetLoans()
-		g.renounce(s)
+		g.abandon(s)
 	}
-	if renounce {
-		g.renounce(g.fallback)
+	if abandon {
+		g.abandon(g.fallback)
 	}
-	message.Forget = slices.Clone(g.renounced)
+	message.Forget = slices.Clone(g.abandoned)
 	g.mu.Unlock()
 	g.wakeWatch()
 	if wait {
@@ -273,15 +273,15 @@ func (g *Guard) tell(node int, message leaseRequest) {
 	_, _ = g.exchange(ctx, node, message)
 }
 
-// giveUpFallback renounces the fallback of a Guard that is between two sessions, or is shutting down. It tells a
+// giveUpFallback abandons the fallback of a Guard that is between two sessions, or is shutting down. It tells a
 // node at once, because there may be no next request, and revocations would warn about the Guard until its outage
 // time expires.
 func (g *Guard) giveUpFallback(node int) {
 	g.mu.Lock()
-	used := g.fallback != nil && !g.fallback.renounced
+	used := g.fallback != nil && !g.fallback.abandoned
 	unannounced := g.leaving.Load() && !g.announced.Load() && g.terms != nil
-	g.renounce(g.fallback)
-	message := leaseRequest{End: true, Forget: slices.Clone(g.renounced)}
+	g.abandon(g.fallback)
+	message := leaseRequest{End: true, Forget: slices.Clone(g.abandoned)}
 	g.mu.Unlock()
 	if used || unannounced {
 		g.wakeWatch()

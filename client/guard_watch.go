@@ -14,12 +14,12 @@ const (
 	watchEvery = 250 * time.Millisecond
 	// defaultGrace is the default of auth.lease, for a Guard that has not learned the setting.
 	defaultGrace = 5 * time.Second
-	// maxQuestions bounds the text of the questions in one message, in bytes. JSON may make it six times
+	// maxRecheckBytes bounds the text of the items in one message, in bytes. JSON may make it six times
 	// as long.
-	maxQuestions = 96 << 10
+	maxRecheckBytes = 96 << 10
 )
 
-// openRequest is a request that a Guard has passed on. Guard.mu guards yes, confirmed and kept.
+// openRequest is a request that a Guard has passed on. Guard.mu guards decision, confirmed and fallbackLoan.
 type openRequest struct {
 	method, path string
 	override     string // the method that the service may run instead
@@ -35,13 +35,13 @@ type openRequest struct {
 	identity     identityValues // for the handler
 	writer       abortableWriter
 
-	yes       *yes
-	confirmed time.Duration // when a node last vouched for it
-	kept      *yes          // its latest loan in the Guard's fallback, if any
+	decision     *cachedDecision
+	confirmed    time.Duration   // when a node last vouched for it
+	fallbackLoan *cachedDecision // its latest loan in the Guard's fallback, if any
 }
 
-func (o *openRequest) question() question {
-	return question{Basis: o.basis, Method: o.method, Target: o.path, Override: o.override, Preflight: o.preflight}
+func (o *openRequest) recheckItem() recheckItem {
+	return recheckItem{Basis: o.basis, Method: o.method, Target: o.path, Override: o.override, Preflight: o.preflight}
 }
 
 func (g *Guard) wakeWatch() {
@@ -84,11 +84,11 @@ func (g *Guard) watch(ctx context.Context) {
 		}
 		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, watchEvery), timeout)
 		var rechecks sync.WaitGroup
-		for _, questions := range inMessages(due) {
+		for _, items := range inMessages(due) {
 			rechecks.Add(1)
 			go func() {
 				defer rechecks.Done()
-				g.recheck(asking, s, questions, due)
+				g.recheck(asking, s, items, due)
 			}()
 		}
 		rechecks.Wait()
@@ -98,7 +98,7 @@ func (g *Guard) watch(ctx context.Context) {
 
 // review aborts the requests that no node has confirmed for too long. It returns those to ask about, and
 // how long that may take until the next one must be aborted.
-func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout time.Duration) {
+func (g *Guard) review() (due map[recheckItem][]*openRequest, s *session, timeout time.Duration) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.open) == 0 { // most of the time, and reading the clock is a system call
@@ -108,62 +108,62 @@ func (g *Guard) review() (due map[question][]*openRequest, s *session, timeout t
 	if g.terms != nil {
 		grace = time.Duration(g.terms.Grace) * time.Millisecond
 	}
-	due, s, timeout = map[question][]*openRequest{}, g.session, exchangeTimeout
+	due, s, timeout = map[recheckItem][]*openRequest{}, g.session, exchangeTimeout
 	lease := s != nil && s.hasLease(now)
 	for o := range g.open {
 		if lease && o.basis == "" && !o.unverifiable && s.terms.passesAnybody(o) {
-			o.yes = s.public // the terms alone admit it
+			o.decision = s.public // the terms alone admit it
 		}
-		y := o.yes
-		if y.session != nil && now < y.ends {
-			o.confirmed = max(o.confirmed, y.session.renewed)
+		d := o.decision
+		if d.session != nil && now < d.ends {
+			o.confirmed = max(o.confirmed, d.session.renewed)
 		}
-		if y.session == s {
-			y.used = now // so the loan is not returned as idle
+		if d.session == s {
+			d.used = now // so the loan is not returned as idle
 		}
 		// A recall, or the end of a session, is a reason to ask at once.
-		withdrawn := y.Loan != 0 && y.session == nil || y.session != nil && y.session != s
+		withdrawn := d.Loan != 0 && d.session == nil || d.session != nil && d.session != s
 		age := now - o.confirmed
-		switch left := max(grace-age, g.coverOf(o, now)); {
-		case lease && y.session == s && now < y.ends:
+		switch left := max(grace-age, g.fallbackCover(o, now)); {
+		case lease && d.session == s && now < d.ends:
 		case left <= 0:
 			g.abort(o, accessUnconfirmed)
 			g.status.Dropped++
 		case !o.unverifiable && (age >= watchEvery || withdrawn):
-			q := o.question()
-			due[q], timeout = append(due[q], o), min(timeout, left)
+			item := o.recheckItem()
+			due[item], timeout = append(due[item], o), min(timeout, left)
 		}
 	}
 	return due, s, timeout
 }
 
-// inMessages divides questions among as few messages as a node accepts.
-func inMessages[T []*openRequest | *yes](due map[question]T) (messages [][]question) {
+// inMessages divides items among as few messages as a node accepts.
+func inMessages[T []*openRequest | *cachedDecision](due map[recheckItem]T) (messages [][]recheckItem) {
 	room := 0
-	for q := range due {
-		size := len(`{"basis":"","method":"","target":"","override":"","preflight":true},`) + len(q.Basis) + len(q.Method) + len(q.Target) + len(q.Override)
+	for item := range due {
+		size := len(`{"basis":"","method":"","target":"","override":"","preflight":true},`) + len(item.Basis) + len(item.Method) + len(item.Target) + len(item.Override)
 		if size > room {
-			messages, room = append(messages, nil), maxQuestions
+			messages, room = append(messages, nil), maxRecheckBytes
 		}
 		room -= size
-		messages[len(messages)-1] = append(messages[len(messages)-1], q)
+		messages[len(messages)-1] = append(messages[len(messages)-1], item)
 	}
 	return messages
 }
 
 // askAbout returns a node's answers, and when it was asked.
-func (g *Guard) askAbout(ctx context.Context, s *session, questions []question) (r recheckResponse, asked time.Duration, err error) {
+func (g *Guard) askAbout(ctx context.Context, s *session, items []recheckItem) (r recheckResponse, asked time.Duration, err error) {
 	asked = g.now()
-	err = g.checker.client.call(ctx, http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), questions, g.floor.Load()}, &r, repeatable)
-	if err == nil && len(r.Requests) != len(questions) {
+	err = g.checker.client.call(ctx, http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), items, g.floor.Load()}, &r, repeatable)
+	if err == nil && len(r.Requests) != len(items) {
 		err = g.checker.noCaller()
 	}
 	return r, asked, err
 }
 
-// recheck reports whether a node has decided about all the questions.
-func (g *Guard) recheck(ctx context.Context, s *session, questions []question, due map[question][]*openRequest) bool {
-	r, asked, err := g.askAbout(ctx, s, questions)
+// recheck reports whether a node has decided about all the items.
+func (g *Guard) recheck(ctx context.Context, s *session, items []recheckItem, due map[recheckItem][]*openRequest) bool {
+	r, asked, err := g.askAbout(ctx, s, items)
 	if err != nil {
 		return false // borrow reports why
 	}
@@ -173,18 +173,18 @@ func (g *Guard) recheck(ctx context.Context, s *session, questions []question, d
 		if _, undecided := slices.BinarySearch(r.Undecided, i); undecided {
 			continue
 		}
-		var y *yes
+		var d *cachedDecision
 		if message != nil {
-			if y = (&yes{yesMessage: *message}); s != nil && s.keep(y, asked) {
-				y.expires = asked // it admits no new request, so it is released soon after the open ones
+			if d = (&cachedDecision{allowMessage: *message}); s != nil && s.keep(d, asked) {
+				d.expires = asked // it admits no new request, so it is released soon after the open ones
 			}
 		}
-		for _, o := range due[questions[i]] {
-			if y != nil {
-				o.yes, o.confirmed = y, asked
+		for _, o := range due[items[i]] {
+			if d != nil {
+				o.decision, o.confirmed = d, asked
 			} else if g.abort(o, accessRevoked) {
 				g.status.Revoked++
-				o.kept.forget()
+				o.fallbackLoan.forget()
 			}
 		}
 	}

@@ -154,14 +154,14 @@ var variants = []variant{
 		{"cluster/lease.go", "ls.cfg.Guards.Dismiss()", ""},
 	}},
 	{"a guard caches a yes that its recall has overtaken", "recalls", []change{
-		{"client/guard_cache.go", "y.Sequence < s.sequence", "false"},
+		{"client/guard_cache.go", "d.Sequence < s.sequence", "false"},
 	}},
 	{"a guard caches the yes of a second node", "recalls", []change{
-		{"client/guard.go", "if s != nil && s.keep(y, asked) {",
-			`if s != nil && int(g.checker.client.current.Load()) != s.node && y.Loan == 0 {
-				y.Loan, y.Sequence = 1<<63, s.sequence
+		{"client/guard.go", "if s != nil && s.keep(d, asked) {",
+			`if s != nil && int(g.checker.client.current.Load()) != s.node && d.Loan == 0 {
+				d.Loan, d.Sequence = 1<<63, s.sequence
 			}
-			if s != nil && s.keep(y, asked) {`},
+			if s != nil && s.keep(d, asked) {`},
 	}},
 	{"a yes is lent without a look at the swept state", "setbacks", []change{
 		{"internal/lending/lender.go", "s != nil && !holds(swept)", "s != nil && swept == *new(S)"},
@@ -170,7 +170,7 @@ var variants = []variant{
 		{"internal/lending/recall.go", "|| state.Index() < before.Index()", ""},
 	}},
 	{"an open request outlives the recall of its loan", "streams", []change{
-		{"client/guard_cache.go", "y.session = nil\n", ""},
+		{"client/guard_cache.go", "d.session = nil\n", ""},
 	}},
 	{"the end of a session closes its open requests", "streams", []change{
 		{"client/guard_watch.go", "case left <= 0:", "case left <= 0 || withdrawn:"},
@@ -180,15 +180,15 @@ var variants = []variant{
 	{"a guard keeps a caller that was revoked while it moved to another node", "moves", []change{
 		{"client/guard_outage.go", "if message == nil {",
 			`if message == nil {
-				message = &yesMessage{Loan: 1<<63 + old.Loan, Sequence: s.sequence, Rules: old.Rules}
+				message = &allowMessage{Loan: 1<<63 + old.Loan, Sequence: s.sequence, Rules: old.Rules}
 			}
 			if message == nil {`},
 	}},
 	{"a failed reconnect extends the outage time", "fallbacks", []change{
-		{"client/guard_session.go", "s, err := g.openSession(ctx, node, compass.backoff)",
-			`s, err := g.openSession(ctx, node, compass.backoff)
+		{"client/guard_session.go", "s, err := g.openSession(ctx, node, picker.backoff)",
+			`s, err := g.openSession(ctx, node, picker.backoff)
 			g.mu.Lock()
-			if f := g.fallback; err != nil && f != nil && !f.renounced {
+			if f := g.fallback; err != nil && f != nil && !f.abandoned {
 				outage := time.Duration(f.terms.Outage) * time.Millisecond
 				f.outageUntil, f.wallOutageUntil = g.now()+outage, time.Now().Add(outage)
 			}
@@ -225,7 +225,7 @@ var variants = []variant{
 		{"internal/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
 	}},
 	{"a guard does not carry its callers to the next node", "blackouts", []change{
-		{"client/guard_outage.go", "!y.Pinned {", "false {"},
+		{"client/guard_outage.go", "!d.Pinned {", "false {"},
 	}},
 	{"a guard keeps its fallback when its terms change, so a healthy cluster warns", "calm", []change{
 		{"client/guard_session.go", "return r.Withdrawn, err", "return false, err"},

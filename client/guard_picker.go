@@ -19,51 +19,51 @@ const (
 	unmeasured = -1
 	// unready is the distance of a node that was not ready when the guard tried to measure it.
 	unready = time.Hour
-	// A node gets at most firstSamples requests before a session, and maxSamples in a survey.
+	// A node gets at most firstSamples requests before a session, and maxSamples in a probe.
 	firstSamples, maxSamples = 3, 8
 	// remeasureAfter is the shortest interval of a guard whose node was too busy to be measured.
 	remeasureAfter = 20 * time.Second
-	// The time between two surveys doubles from firstSurvey to lastSurvey.
-	firstSurvey = 2 * time.Second
-	lastSurvey  = 5 * time.Minute
+	// The time between two probes doubles from minProbeInterval to maxProbeInterval.
+	minProbeInterval = 2 * time.Second
+	maxProbeInterval = 5 * time.Minute
 )
 
-// compass says at which node a Guard should have its session. Each Guard draws its own order of the nodes, and
+// nodePicker chooses the node at which a Guard has its session. Each Guard draws its own order of the nodes, and
 // follows it among those that are equally near. So guards spread without knowing of each other, and a node that
-// returns gets its own guards back. Only one goroutine uses a compass at a time.
+// returns gets its own guards back. Only one goroutine uses a nodePicker at a time.
 //
 // A handshake costs a node as much as seconds of renewals, and many guards may start together. So a guard
 // whose first node is nearby connects to no other.
-type compass struct {
-	lender   *Client // its connection to the chosen node will serve the session
-	surveyor *Client // its connections are closed after each survey
-	lots     []int   // the nodes in a random order
+type nodePicker struct {
+	lender *Client // its connection to the chosen node will serve the session
+	prober *Client // its connections are closed after each probe
+	order  []int   // the nodes in a random order
 	// distances has the shortest round trip to each node. A handshake or a busy machine can only make a round
-	// trip longer, so each survey brings these closer to the truth.
+	// trip longer, so each probe brings these closer to the truth.
 	distances []time.Duration
-	interval  time.Duration // until the next survey
-	lost      bool          // all nodes have failed since one last renewed a session
+	interval  time.Duration // until the next probe
+	allFailed bool          // all nodes have failed since one last renewed a session
 	backoff   backoff
 }
 
-func newCompass(lender *Client) *compass {
-	return &compass{
+func newNodePicker(lender *Client) *nodePicker {
+	return &nodePicker{
 		lender:    lender,
-		surveyor:  &Client{nodes: lender.nodes, transport: separate(lender.transport)},
-		lots:      rand.Perm(len(lender.nodes)),
+		prober:    &Client{nodes: lender.nodes, transport: separate(lender.transport)},
+		order:     rand.Perm(len(lender.nodes)),
 		distances: slices.Repeat([]time.Duration{unmeasured}, len(lender.nodes)),
-		interval:  firstSurvey,
+		interval:  minProbeInterval,
 	}
 }
 
 // ranking returns the nodes, the best first.
-func (c *compass) ranking() (nodes []int) {
-	for rest := slices.Clone(c.lots); len(rest) > 0; {
+func (p *nodePicker) ranking() (nodes []int) {
+	for rest := slices.Clone(p.order); len(rest) > 0; {
 		nearest := unready
 		for _, node := range rest {
-			nearest = min(nearest, max(0, c.distances[node]))
+			nearest = min(nearest, max(0, p.distances[node]))
 		}
-		i := slices.IndexFunc(rest, func(node int) bool { return alike(nearest, c.distances[node]) })
+		i := slices.IndexFunc(rest, func(node int) bool { return alike(nearest, p.distances[node]) })
 		nodes = append(nodes, rest[i])
 		rest = slices.Delete(rest, i, i+1)
 	}
@@ -74,19 +74,19 @@ func (c *compass) ranking() (nodes []int) {
 func alike(shortest, other time.Duration) bool { return other <= shortest+shortest/4+nearby }
 
 // choose returns the best node that has not failed yet. There must be one.
-func (c *compass) choose(ctx context.Context, failed []int) int {
-	passed, measured := slices.Clone(failed), make([]bool, len(c.lots))
+func (p *nodePicker) choose(ctx context.Context, failed []int) int {
+	passed, measured := slices.Clone(failed), make([]bool, len(p.order))
 	for {
-		nodes := slices.DeleteFunc(c.ranking(), func(node int) bool { return slices.Contains(passed, node) })
+		nodes := slices.DeleteFunc(p.ranking(), func(node int) bool { return slices.Contains(passed, node) })
 		switch best := nodes[0]; {
 		// Nodes that return from an outage are slow, and a guard that passed them over would add to their work.
-		case len(nodes) == 1 || measured[best] || c.lost:
+		case len(nodes) == 1 || measured[best] || p.allFailed:
 			return best
-		case !c.knows(best):
-			if measured[best] = true; !c.measure(ctx, c.lender, best, firstSamples, farthest) {
+		case !p.knows(best):
+			if measured[best] = true; !p.measure(ctx, p.lender, best, firstSamples, farthest) {
 				passed = append(passed, best)
 			}
-		case c.responds(ctx, best):
+		case p.responds(ctx, best):
 			return best
 		default:
 			passed = append(passed, best)
@@ -95,53 +95,53 @@ func (c *compass) choose(ctx context.Context, failed []int) int {
 }
 
 // knows reports whether a node's distance has been measured.
-func (c *compass) knows(node int) bool {
-	return c.distances[node] != unmeasured && c.distances[node] != unready
+func (p *nodePicker) knows(node int) bool {
+	return p.distances[node] != unmeasured && p.distances[node] != unready
 }
 
 // responds finds out that a node hangs much sooner than a request for a session, which may take a commit.
-func (c *compass) responds(ctx context.Context, node int) bool {
+func (p *nodePicker) responds(ctx context.Context, node int) bool {
 	const roundTrips = 3 // of a request on a new connection
-	ctx, cancel := context.WithTimeout(ctx, c.backoff.extend(hedgeDelay+min(roundTrips*c.distances[node], hedgeDelay)))
+	ctx, cancel := context.WithTimeout(ctx, p.backoff.extend(hedgeDelay+min(roundTrips*p.distances[node], hedgeDelay)))
 	defer cancel()
-	return c.lender.answers(ctx, node, "/livez")
+	return p.lender.answers(ctx, node, "/livez")
 }
 
 // awaitBetter returns true when a better node than the current one is ready. It returns false when ctx ends,
 // or no node can be better.
-func (c *compass) awaitBetter(ctx context.Context, current int) bool {
+func (p *nodePicker) awaitBetter(ctx context.Context, current int) bool {
 	for {
-		rivals, position := c.lots, slices.Index(c.lots, current)
+		rivals, position := p.order, slices.Index(p.order, current)
 		switch {
-		case !c.knows(current):
-			rivals = c.lots[:position+1]
-		case c.distances[current] <= nearby:
-			rivals = c.lots[:position]
+		case !p.knows(current):
+			rivals = p.order[:position+1]
+		case p.distances[current] <= nearby:
+			rivals = p.order[:position]
 		}
-		if c.distances[current] == unmeasured {
-			c.interval = max(c.interval, remeasureAfter)
+		if p.distances[current] == unmeasured {
+			p.interval = max(p.interval, remeasureAfter)
 		}
-		if len(c.lots) == 1 || len(rivals) == 0 || !sleep(ctx, c.backoff.extend(c.interval/2)+rand.N(c.backoff.extend(c.interval))) {
+		if len(p.order) == 1 || len(rivals) == 0 || !sleep(ctx, p.backoff.extend(p.interval/2)+rand.N(p.backoff.extend(p.interval))) {
 			return false
 		}
-		c.interval = min(2*c.interval, lastSurvey)
-		ready, ranking := c.survey(ctx, rivals), c.ranking()
-		if slices.ContainsFunc(ranking[:slices.Index(ranking, current)], func(node int) bool { return ready[node] && c.knows(node) }) {
+		p.interval = min(2*p.interval, maxProbeInterval)
+		ready, ranking := p.probe(ctx, rivals), p.ranking()
+		if slices.ContainsFunc(ranking[:slices.Index(ranking, current)], func(node int) bool { return ready[node] && p.knows(node) }) {
 			return true
 		}
 	}
 }
 
-// survey measures the distances of some nodes, and reports for each node whether it was found ready.
-func (c *compass) survey(ctx context.Context, nodes []int) (ready []bool) {
-	defer c.surveyor.hangUp()
-	ready = make([]bool, len(c.lots))
+// probe measures the distances of some nodes, and reports for each node whether it was found ready.
+func (p *nodePicker) probe(ctx context.Context, nodes []int) (ready []bool) {
+	defer p.prober.hangUp()
+	ready = make([]bool, len(p.order))
 	var measuring sync.WaitGroup
 	for _, node := range nodes {
 		measuring.Add(1)
 		go func() {
 			defer measuring.Done()
-			ready[node] = c.measure(ctx, c.surveyor, node, maxSamples, exchangeTimeout)
+			ready[node] = p.measure(ctx, p.prober, node, maxSamples, exchangeTimeout)
 		}()
 	}
 	measuring.Wait()
@@ -150,35 +150,35 @@ func (c *compass) survey(ctx context.Context, nodes []int) (ready []bool) {
 
 // measure reports whether a node is ready. A long round trip counts as its distance only if another one agrees
 // with it. Those of a busy node vary, and guards that left it would make the next node busy.
-func (c *compass) measure(ctx context.Context, via *Client, node, samples int, giveUpAt time.Duration) (ready bool) {
+func (p *nodePicker) measure(ctx context.Context, via *Client, node, samples int, giveUpAt time.Duration) (ready bool) {
 	var trips []time.Duration
 	for range samples {
-		trip, ok := c.roundTrip(ctx, via, node)
+		trip, ok := p.roundTrip(ctx, via, node)
 		if !ok {
 			break
 		}
 		trips = append(trips, trip)
 		slices.Sort(trips)
-		if c.knows(node) {
-			c.distances[node] = min(c.distances[node], trip)
+		if p.knows(node) {
+			p.distances[node] = min(p.distances[node], trip)
 		} else if trip <= nearby || len(trips) > 1 && alike(trips[0], trips[1]) {
-			c.distances[node] = trips[0]
+			p.distances[node] = trips[0]
 		} else {
-			c.distances[node] = unmeasured
+			p.distances[node] = unmeasured
 		}
-		if c.knows(node) && c.distances[node] <= nearby || trip > giveUpAt {
+		if p.knows(node) && p.distances[node] <= nearby || trip > giveUpAt {
 			break
 		}
 	}
-	if trips == nil && !c.knows(node) && ctx.Err() == nil {
-		c.distances[node] = unready
+	if trips == nil && !p.knows(node) && ctx.Err() == nil {
+		p.distances[node] = unready
 	}
 	return trips != nil
 }
 
 // roundTrip waits as long as for a session, because giving up would waste the handshake.
-func (c *compass) roundTrip(ctx context.Context, via *Client, node int) (took time.Duration, ready bool) {
-	ctx, cancel := context.WithTimeout(ctx, max(exchangeTimeout, c.backoff.extend(hedgeDelay)))
+func (p *nodePicker) roundTrip(ctx context.Context, via *Client, node int) (took time.Duration, ready bool) {
+	ctx, cancel := context.WithTimeout(ctx, max(exchangeTimeout, p.backoff.extend(hedgeDelay)))
 	defer cancel()
 	sent := time.Now()
 	ready = via.answers(ctx, node, "/readyz")
