@@ -4,16 +4,12 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/json"
-	"errors"
-	"fmt"
 	"log/slog"
 	"maps"
 	"net/http"
 	"net/url"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -58,14 +54,12 @@ type GuardOptions struct {
 // Where a path has decided, the Guard removes the headers that could change it, such as SCRIPT_NAME and
 // X-Forwarded-Prefix. A request with a method override passes only if the rules admit both methods.
 type Guard struct {
-	checker guard   // asks the nodes about requests, with a Client that prefers the lending node
-	lender  *Client // for sessions, with a connection that checks cannot take
-	path    string  // of the service in the API
-	options GuardOptions
-	now     func() time.Duration // options.Clock, if there is one
-
-	// tokenHeader is the service's token_header as a node last stated it, or "". Nodes refuse a wrong one.
-	tokenHeader atomic.Pointer[string]
+	checker  guard   // asks the nodes about requests, with a Client that prefers the lending node
+	lender   *Client // for sessions, with a connection that checks cannot take
+	path     string  // of the service in the API
+	options  GuardOptions
+	clock    func() time.Duration // options.Clock, if there is one
+	instance string               // identifies the Guard across sessions
 
 	// floor is the index of the last revocation that the Guard has learned of. Nodes without a lease do not
 	// answer from an older state.
@@ -73,29 +67,13 @@ type Guard struct {
 	// ticket makes nodes explain their decisions. It is nil without an AccessLog.
 	ticket atomic.Pointer[string]
 
-	instance string // identifies the Guard across sessions
-	// leaving is set once the Guard is shutting down, and announced once a node knows that.
-	leaving, announced atomic.Bool
-
 	asking     chan struct{} // limits the checks in progress
 	wake       chan struct{} // makes watch look at the open requests
 	stop       context.CancelFunc
 	background sync.WaitGroup
 
-	mu      sync.Mutex
-	session *session // nil between two sessions
-	terms   *terms   // of the latest session; nil before the first
-	open    map[*openRequest]struct{}
-	status  GuardStatus // without what Status computes
-
-	unreported unreported
-
-	fallback  *session      // admits callers in an outage; it may be the current session, or nil
-	handover  time.Duration // until then, the next session is expected, because the last one has ended in order
-	abandoned []string      // sessions that the cluster may still take for fallbacks
-	served    bool          // when the Guard last tried all nodes, one answered without opening a session
-	failure   string        // as last logged
-	inOutage  bool          // when that was logged; only borrow uses it
+	mu    sync.Mutex
+	state *guardState
 }
 
 // GuardStatus is the condition of a [Guard].
@@ -122,11 +100,6 @@ type GuardStatus struct {
 	Refused, Failed  uint64 // answered with a 4xx, and with a 503
 	Revoked, Dropped uint64 // aborted after a revocation, and because no node confirmed them
 }
-
-// maxAsking is as many as a Client keeps idle connections. Strangers cannot make a Guard open more.
-const maxAsking = 256
-
-var errGuardClosed = errors.New("jeton: the guard is closed")
 
 // Guard returns middleware for the service NAMESPACE/NAME. [Config].Token must be a token of the account
 // with the same name, or the JWT of a workload that this account trusts:
@@ -155,75 +128,61 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 		checker: guard{client: own, next: next, log: options.Logger, url: &url.URL{Path: "/_jeton/auth", RawQuery: url.Values{"service": {service}}.Encode()}},
 		path:    "/_jeton/service/" + segment(namespace) + "/" + segment(name),
 		options: options,
-		now:     options.Clock,
+		clock:   options.Clock,
 		asking:  make(chan struct{}, maxAsking),
 		wake:    make(chan struct{}, 1),
-		open:    map[*openRequest]struct{}{},
-		status:  GuardStatus{Err: errors.New("jeton: the guard has not reached a node yet")},
+		state:   newGuardState(),
 	}
 	g.instance, g.options.Version = rand.Text(), cmp.Or(options.Version, moduleVersion())
-	g.tokenHeader.Store(new(string))
-	if start := time.Now(); g.now == nil {
-		g.now = func() time.Duration { return time.Since(start) }
+	if start := time.Now(); g.clock == nil {
+		g.clock = func() time.Duration { return time.Since(start) }
 	}
 	ctx, stop := context.WithCancel(context.Background())
 	g.stop = stop
-	for _, task := range []func(context.Context){g.borrow, g.watch} {
-		g.background.Add(1)
-		go func() {
-			defer g.background.Done()
-			task(ctx)
-		}()
-	}
+	g.spawn(func() { g.connect(ctx) })
+	g.spawn(func() { g.watch(ctx) })
 	return g, nil
+}
+
+// spawn starts a goroutine that Close waits for.
+func (g *Guard) spawn(task func()) {
+	g.background.Add(1)
+	go func() {
+		defer g.background.Done()
+		task()
+	}()
+}
+
+func (g *Guard) now() instant { return instant{g.clock(), time.Now()} }
+
+// step applies an event to the state. It reads the clocks under the lock, so that the reading is not stale.
+func (g *Guard) step(event func(now instant)) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	event(g.now())
 }
 
 // Status returns the Guard's present condition.
 func (g *Guard) Status() GuardStatus {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	status := g.status
-	status.Open, status.TokenHeader = len(g.open), *g.tokenHeader.Load()
-	if t := g.terms; t != nil {
-		status.URL = t.URL
-	}
-	if s := g.session; s != nil {
-		status.Node, status.Lease, status.Cached = s.address, s.hasLease(g.now()), len(s.byCredential)
-	}
-	if f := g.fallback; !status.Lease && f.outageLeft(g.now()) > 0 {
-		status.Err, status.Outage, status.Cached = nil, f.outageLeft(g.now()), len(f.byCredential)
-	}
-	return status
+	return g.state.status(g.now())
 }
 
 // BeginShutdown gives up the service's outage time, and tells the cluster that the Guard is shutting down. Call it
 // before [http.Server.Shutdown], so that no warning is left if the process is killed while requests finish. The
 // Guard keeps deciding until Close.
 func (g *Guard) BeginShutdown() {
-	g.mu.Lock()
-	g.leaving.Store(true)
-	g.abandon(g.fallback)
-	g.abandon(g.session)
-	node := int(g.checker.client.current.Load())
-	if g.session != nil {
-		node = g.session.node
-	}
-	g.mu.Unlock()
-	g.giveUpFallback(node)
+	g.handle(func(instant) effects { return g.state.draining(g.preferredNode()) })
 }
 
 // Close returns the lease, so that no revocation waits for this Guard. It aborts the requests that are still
 // open and refuses new ones, so call it after [http.Server.Shutdown].
 func (g *Guard) Close() {
-	g.leaving.Store(true)
+	g.step(func(instant) { g.state.closing() })
 	g.stop()
 	g.background.Wait()
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.status.Err = errGuardClosed
-	for o := range g.open {
-		g.abort(o, accessUnconfirmed)
-	}
+	g.step(func(instant) { abortAll(g.state.closed(), accessUnconfirmed) })
 }
 
 // ServeHTTP implements [http.Handler].
@@ -239,13 +198,12 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		defer g.logDecision(o, r)
 	}
 	o.inspect(r)
-	o.tokenHeader = *g.tokenHeader.Load()
-	key, single := credentialKeyOf(r.Header, o.tokenHeader)
-	o.key = key
-	d, session := g.admit(o, r.Header, single)
+	o.tokenHeader = *g.state.tokenHeader.Load()
+	o.key, o.single = credentialKeyOf(r.Header, o.tokenHeader)
+	d, session := g.admit(o, r.Header)
 	if d == nil {
 		var err error
-		if d, err = g.askOrFallBack(o, r, session, key, single); err != nil {
+		if d, err = g.askOrFallBack(o, r, session); err != nil {
 			g.refuse(w, r, err)
 			o.writer.decision.noteRefusal(err, w.Header().Get(requestIDHeader))
 			return
@@ -255,148 +213,24 @@ func (g *Guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	o.writer.hasCaller = d.identity[0] != ""
 	r = r.WithContext(context.WithValue(ctx, callerKey{}, &d.identity))
 	r.Header = d.headers(o, r.Header)
-	o.writer.serve(g.checker.next, r, func() { g.forget(o) })
+	o.writer.serve(g.checker.next, r, func() { g.finish(o) })
 }
 
-// admit decides from the cache, and registers the request in the same step, so that no recall can miss it.
-// If it cannot decide, it returns the session in which the node's answer should be cached, if any.
-func (g *Guard) admit(o *openRequest, h http.Header, single bool) (*cachedDecision, *session) {
+func (g *Guard) admit(o *openRequest, h http.Header) (*cachedDecision, *session) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s, now := g.session, g.now()
-	if s == nil || !s.hasLease(now) {
-		return nil, nil
-	}
-	if o.tokenHeader != s.terms.TokenHeader { // the key is the hash of a different header
-		g.tokenHeader.Store(&s.terms.TokenHeader)
-		return nil, nil
-	}
-	d, rule, cacheable := s.decide(o, single, unexpired, now)
-	switch {
-	case s.terms.ForwardKeys && s.hasUncheckedCredential(o, h, d): // only a node knows whether the service may get it
-	case d != nil:
-		if d != s.public {
-			s.countUse(d, rule)
-			o.writer.decision.noteRule(s.terms, d.Rules[rule])
-		}
-		o.decision, o.basis, o.confirmed, g.open[o] = d, d.Basis, now, struct{}{}
-		g.status.Local++
-		return d, nil
-	case cacheable:
-		return nil, s
-	}
-	return nil, nil
+	return g.state.admitByLease(o, h, g.now())
 }
 
-// ask lets a node decide, and registers the request.
-func (g *Guard) ask(o *openRequest, r *http.Request, s *session, key credentialKey, timeout time.Duration) (*cachedDecision, error) {
-	// The caller's disconnect must not lose a loan that the node has recorded.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), timeout)
-	defer cancel()
-	select {
-	case g.asking <- struct{}{}:
-		defer func() { <-g.asking }()
-	case <-r.Context().Done():
-		return nil, r.Context().Err()
-	case <-ctx.Done():
-		return nil, fmt.Errorf("jeton: %d other requests are waiting for a node", maxAsking)
-	}
-	asked := g.now()
-	response, err := g.check(ctx, o, r, s)
-	if e := new(Error); errors.As(err, &e) && e.Response != nil && g.learnTokenHeader(o, e.Response.Header) {
-		s = nil // its terms are outdated
-		response, err = g.check(ctx, o, r, s)
-	}
-	if err != nil {
-		return nil, err
-	}
-	if response["Remote-User"] == nil { // a node always sends it, if only empty
-		return nil, g.checker.noCaller()
-	}
-	g.learnTokenHeader(o, response)
-	d := &cachedDecision{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
-	o.anyPath = response.Get(anyPathHeader) == "true"
-	d.identity.read(response)
-	o.writer.decision.readCheck(response)
-	// A node of an older release names no basis, so no node can confirm the request later.
-	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &d.allowMessage) != nil
+// finish does not use step, which would cost each request another reading of the clocks.
+func (g *Guard) finish(o *openRequest) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if errors.Is(g.status.Err, errGuardClosed) {
-		return nil, errGuardClosed
-	}
-	if s != nil && s.keep(d, asked) {
-		d.valid = after(asked, d.Valid)
-		s.cache(d, key)
-	}
-	o.decision, o.basis, o.confirmed, g.open[o] = d, d.Basis, g.now(), struct{}{}
-	g.status.Asked++
-	return d, nil
-}
-
-// check describes a request to a node, and returns the headers of the response if it may pass.
-func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *session) (http.Header, error) {
-	check, header := *g.checker.url, forwarded(r, nil, o.path)
-	header.Set(guardHeader, s.idOrNone())
-	header.Set(floorHeader, strconv.FormatUint(g.floor.Load(), 10))
-	if ticket := g.ticket.Load(); ticket != nil {
-		header.Set(ticketHeader, *ticket)
-	}
-	if o.tokenHeader == "" {
-		header["Authorization"], header[keyHeader] = r.Header["Authorization"], r.Header[keyHeader]
-	} else {
-		header[o.tokenHeader] = r.Header[o.tokenHeader]
-		check.RawQuery += "&token_header=" + url.QueryEscape(o.tokenHeader)
-	}
-	if o.preflight {
-		header["Origin"], header[preflightHeader] = r.Header["Origin"], r.Header[preflightHeader]
-	}
-	if o.override != "" {
-		header.Set(methodHeaders[0], o.override)
-	}
-	response, err := g.checker.ask(ctx, &check, header)
-	if err == nil && o.override != "" && response[anyPathHeader] == nil {
-		// A node of an older release has ignored the override.
-		header = header.Clone()
-		header.Set("X-Forwarded-Method", o.override)
-		header.Set(guardHeader, noSession)
-		if _, err = g.checker.ask(ctx, &check, header); err != nil {
-			g.returnLoan(s, response)
-		}
-	}
-	return response, err
-}
-
-// returnLoan gives back the loan of a response that the Guard does not use. s may be nil.
-func (g *Guard) returnLoan(s *session, response http.Header) {
-	var d allowMessage
-	if s == nil || json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &d) != nil || d.Loan == 0 {
-		return
-	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	s.released = append(s.released, d.Loan)
-}
-
-// learnTokenHeader reports whether a node's response corrects the token_header that a check has stated.
-func (g *Guard) learnTokenHeader(o *openRequest, response http.Header) bool {
-	if response[tokenHeaderHeader] == nil {
-		return false
-	}
-	name := http.CanonicalHeaderKey(response.Get(tokenHeaderHeader))
-	g.tokenHeader.Store(&name)
-	o.tokenHeader = name
-	return true
+	g.state.remove(o)
 }
 
 func (g *Guard) refuse(w http.ResponseWriter, r *http.Request, err error) {
-	g.mu.Lock()
-	if isRefusal(err) {
-		g.status.Refused++
-	} else if !errors.Is(err, context.Canceled) { // a caller that hangs up is no failure
-		g.status.Failed++
-	}
-	g.mu.Unlock()
+	g.step(func(instant) { g.state.rejected(err) })
 	if !isRefusal(err) { // unlike after a 503 of the service, the caller can safely repeat the request
 		w.Header().Set("X-Jeton-Undecided", "true")
 	}

@@ -24,20 +24,18 @@ type session struct {
 	address string // of the node
 	terms   *terms
 
-	// The lease lasts until both clocks have reached its end. A machine that was frozen together with its
-	// boot clock notices that by the wall clock.
-	until     time.Duration
-	wallUntil time.Time
-	renewed   time.Duration // when the latest lease arrived
-	sequence  uint64        // of the latest recall
-	answered  bool          // the node has answered a renewal, with or without a lease
-	refused   bool          // its latest answer had no lease
+	leaseEnds     instant
+	renewed       time.Duration // when the latest lease arrived
+	sequence      uint64        // of the latest recall
+	answered      bool          // the node has responded to a renewal, with or without a lease
+	withheld      bool          // its latest response had no lease
+	outranked     bool          // a better node is ready
+	loggedRefusal string
 
-	// Until these times, the session admits callers as the Guard's fallback.
-	outageUntil     time.Duration
-	wallOutageUntil time.Time
-	migrating       bool // the previous fallback is still in use, so the lease is not
-	abandoned       bool // it will never be used as a fallback again
+	outageEnds instant // until then, the session admits callers as the Guard's fallback
+	abandoned  bool    // it will never be used as a fallback again
+	// While a session is migrating, the previous fallback is still in use, so the lease is not.
+	migrating, migrationStarted bool
 
 	public       *cachedDecision // for requests without a caller
 	byCredential map[credentialKey]*cachedDecision
@@ -64,7 +62,7 @@ type cachedDecision struct {
 	key           credentialKey
 	expires, ends time.Duration
 	valid         time.Duration   // see outlasts
-	origin        *cachedDecision // in the previous fallback, if it was carried from there
+	origin        *cachedDecision // in the previous fallback, if it was migrated from there
 	used          time.Duration
 	uses          []uint64 // not reported yet, for each of Rules; nil: there are none
 }
@@ -86,8 +84,8 @@ func credentialKeyOf(h http.Header, tokenHeader string) (key credentialKey, sing
 	return sha256.Sum256(append(append(make([]byte, 0, 256), kind), values[0]...)), true
 }
 
-func newSession(id string, node int, t *terms) *session {
-	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*cachedDecision{}, byLoan: map[uint64]*cachedDecision{}}
+func newSession(id string, node int, address string, t *terms) *session {
+	s := &session{id: id, node: node, address: address, terms: t, byCredential: map[credentialKey]*cachedDecision{}, byLoan: map[uint64]*cachedDecision{}}
 	s.public = &cachedDecision{session: s, ends: math.MaxInt64}
 	return s
 }
@@ -103,8 +101,12 @@ func (s *session) idOrNone() string {
 	return s.id
 }
 
-func (s *session) hasLease(now time.Duration) bool {
-	return now < s.until && !s.migrating && time.Now().Before(s.wallUntil)
+// outageLeft returns how much longer the session may admit callers without a lease. s may be nil.
+func (s *session) outageLeft(now instant) time.Duration {
+	if s == nil || !now.before(s.outageEnds) {
+		return 0
+	}
+	return min(s.outageEnds.boot-now.boot, s.outageEnds.wall.Sub(now.wall))
 }
 
 // A freshness reports whether a cached decision still holds. It is all that differs between the decisions
@@ -114,9 +116,16 @@ type freshness func(d *cachedDecision, now time.Duration) bool
 // unexpired is the freshness under a lease.
 func unexpired(d *cachedDecision, now time.Duration) bool { return now < d.expires }
 
+// outlasts reports whether a cached credential is valid in an outage that began after the latest lease. An
+// access token that was valid then stays valid, because nobody can get a new one.
+func (s *session) outlasts(d *cachedDecision, now time.Duration) bool {
+	began := s.outageEnds.boot - time.Duration(s.terms.Outage)*time.Millisecond
+	return s.terms.Outage > 0 && now < d.ends && (now < d.valid || d.Extends && began < d.valid)
+}
+
 // decide returns the cached decision that admits a request, and the index of the rule in its Rules. If it
 // returns nil, a node must decide, and cacheable reports whether that decision would apply to other requests.
-func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.Duration) (d *cachedDecision, rule int, cacheable bool) {
+func (s *session) decide(o *openRequest, fresh freshness, now time.Duration) (d *cachedDecision, rule int, cacheable bool) {
 	path := requestPath{text: o.path}
 	public, d := s.terms.isPublic(o, &path), s.byCredential[o.key]
 	switch {
@@ -125,7 +134,7 @@ func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.
 	case public == matches:
 		o.anyPath = s.terms.Preflight && o.preflight
 		return s.public, 0, false
-	case !single:
+	case !o.single:
 		return nil, 0, false
 	case d == nil || !fresh(d, now):
 		return nil, 0, true
@@ -141,6 +150,12 @@ func (s *session) decide(o *openRequest, single bool, fresh freshness, now time.
 	}
 	d.used = now
 	return d, rule, false
+}
+
+// admits reports whether a rule that names the caller of a loan admits the request.
+func (s *session) admits(d *cachedDecision, o *openRequest) bool {
+	_, admitted := s.terms.admit(d.Rules, o, &requestPath{text: o.path})
+	return admitted
 }
 
 // hasUncheckedCredential reports whether a request has a credential that d, which may be nil, does not cover.
@@ -160,8 +175,8 @@ func (s *session) countUse(d *cachedDecision, rule int) {
 	d.uses[rule]++
 }
 
-// keep takes the loan of a yes that was asked for at that time, and reports whether the Guard may rely on it.
-// Only this session's node lends, so the yes of a node that lags behind is never kept.
+// keep records the loan of a decision that was requested at asked, and reports whether the Guard may rely on it.
+// Only this session's node lends, so the decision of a node that lags behind is never kept.
 func (s *session) keep(d *cachedDecision, asked time.Duration) bool {
 	if d.Loan == 0 {
 		return false
@@ -190,7 +205,7 @@ func after(start time.Duration, milliseconds int64) time.Duration {
 	return start + time.Duration(milliseconds)*time.Millisecond
 }
 
-// cache lets a yes that was kept admit later requests with the same credential.
+// cache stores a kept decision, so that later requests with this credential skip the node.
 func (s *session) cache(d *cachedDecision, key credentialKey) {
 	if replaced := s.byCredential[key]; replaced != nil {
 		s.release(replaced)
@@ -219,8 +234,15 @@ func (s *session) release(d *cachedDecision) {
 	s.released = append(s.released, d.Loan)
 }
 
-// renew applies the response to a request that was sent at asked, by both clocks.
-func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Time, now time.Duration) {
+// forget removes a loan that a node has refused from its session, if it has one. d may be nil.
+func (d *cachedDecision) forget() {
+	if d != nil && d.Loan != 0 && d.session != nil {
+		d.session.release(d)
+	}
+}
+
+// renew applies the response to a request that was sent at asked.
+func (s *session) renew(r leaseResponse, asked, now instant) {
 	for _, loan := range r.Recalled {
 		if d := s.byLoan[loan]; d != nil {
 			s.drop(d)
@@ -228,14 +250,13 @@ func (s *session) renew(r leaseResponse, asked time.Duration, wallAsked time.Tim
 		}
 	}
 	s.poll = max(s.poll, r.Poll)
-	s.answered, s.refused = true, r.Lease == 0
-	length := time.Duration(r.Lease) * time.Millisecond
-	s.sequence, s.until, s.wallUntil = r.Sequence, asked+length, wallAsked.Round(0).Add(length)
-	if now < s.until {
-		s.renewed = now
+	s.answered, s.withheld = true, r.Lease == 0
+	s.sequence, s.leaseEnds = r.Sequence, asked.add(time.Duration(r.Lease)*time.Millisecond)
+	if now.boot < s.leaseEnds.boot {
+		s.renewed = now.boot
 	}
-	if outage := time.Duration(r.Outage) * time.Millisecond; r.Lease > 0 && !s.abandoned {
-		s.outageUntil, s.wallOutageUntil = asked+outage, wallAsked.Round(0).Add(outage)
+	if r.Lease > 0 && !s.abandoned {
+		s.outageEnds = asked.add(time.Duration(r.Outage) * time.Millisecond)
 	}
 }
 

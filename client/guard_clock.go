@@ -6,6 +6,20 @@ import (
 	"time"
 )
 
+// An instant is a reading of both clocks. A deadline has passed as soon as either clock says so, because a machine
+// that was frozen together with its boot clock notices that only by the wall clock.
+type instant struct {
+	boot time.Duration
+	wall time.Time
+}
+
+// add returns a deadline. It strips the monotonic reading, so that comparisons use the wall clock.
+func (t instant) add(d time.Duration) instant { return instant{t.boot + d, t.wall.Round(0).Add(d)} }
+
+func (t instant) before(deadline instant) bool {
+	return t.boot < deadline.boot && t.wall.Before(deadline.wall)
+}
+
 // bootClock returns a clock that keeps running while the machine sleeps, or nil if read does not work.
 // The nodes read such a clock through golang.org/x/sys, on which this module must not depend.
 func bootClock(read func() (time.Duration, bool), log *slog.Logger) func() time.Duration {

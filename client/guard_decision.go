@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"net/http"
-	"time"
 )
 
 // A Decision says what a [Guard] has decided about a request, and why. It is for a log: apart from the
@@ -101,40 +100,4 @@ func (g *Guard) logDecision(o *openRequest, r *http.Request) {
 		d.Reason = reasonUnavailable
 	}
 	g.options.AccessLog(r, d)
-}
-
-// unreported counts the admitted requests that no node may have heard of. Guard.mu guards it.
-type unreported struct {
-	count int64
-	since time.Duration
-}
-
-func (u *unreported) add(count int64, since time.Duration) {
-	if u.count == 0 || since < u.since {
-		u.since = since
-	}
-	u.count += count
-}
-
-// addUnreported completes a message with what the audit log must know to be missing.
-func (g *Guard) addUnreported(message *leaseRequest) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if u := g.unreported; u.count > 0 && message.Session != "" {
-		message.Unreported, message.UnreportedAge = u.count, (g.now() - u.since).Milliseconds()
-	}
-}
-
-// settleReport records whether the node of a session has received a message that was sent at that time.
-func (g *Guard) settleReport(message leaseRequest, sent time.Duration, received bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	switch {
-	case !received:
-		for _, use := range message.Uses {
-			g.unreported.add(int64(use[2]), sent)
-		}
-	case !message.End: // a node that has lost the session does not believe its last message
-		g.unreported.count = max(0, g.unreported.count-message.Unreported)
-	}
 }

@@ -1,13 +1,5 @@
 package client
 
-import (
-	"bytes"
-	"context"
-	"encoding/json"
-	"errors"
-	"net/http"
-)
-
 // The messages between a guard and a node. docs/internals/guard-protocol.md explains them. Durations are in
 // milliseconds, and count from when the guard sent its request.
 
@@ -99,7 +91,7 @@ type recheckItem struct {
 	Override  string `json:"override,omitempty"`
 	Preflight bool   `json:"preflight,omitempty"`
 	Carry     bool   `json:"carry,omitempty"`
-	// loan tells apart the callers to be carried, because all JWTs of one trust have the same basis.
+	// loan tells apart the callers to be migrated, because all JWTs of one trust have the same basis.
 	loan uint64
 }
 
@@ -115,47 +107,3 @@ type recheckResponse struct {
 }
 
 func (r *recheckResponse) complete() bool { return r.Requests != nil }
-
-// exchange sends a message to one node only, because a session exists only there.
-func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
-	c := g.lender
-	message.Floor, message.WantsTicket = g.floor.Load(), g.options.AccessLog != nil
-	message.Instance, message.Leaving = g.instance, g.leaving.Load()
-	g.addUnreported(&message)
-	sent := g.now()
-	defer func() {
-		if !errors.Is(err, context.Canceled) { // a Guard that stops repeats the report in its last message
-			g.settleReport(message, sent, err == nil)
-		}
-	}()
-	body, _ := json.Marshal(message) // numbers and strings cannot fail
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
-	if err != nil {
-		return r, err
-	}
-	req.Header.Set("Content-Type", "application/json")
-	repeatable(req)
-	if message.End {
-		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked or gone
-	}
-	if authenticated, err := c.authenticated(req); err == nil {
-		req = authenticated
-	} else if !message.End {
-		return r, err
-	}
-	a := c.try(ctx, node, req)
-	if a.err != nil {
-		return r, a.err
-	}
-	err = c.newResponse(req, a.resp).whole(&r)
-	if err == nil && message.Leaving {
-		g.announced.Store(true)
-	}
-	if ticket := r.Ticket; ticket != "" {
-		g.ticket.Store(&ticket)
-	}
-	if r.Session != "" || r.Lease > 0 { // only then is the node's state up to date
-		g.floor.Store(r.Revocation)
-	}
-	return r, err
-}

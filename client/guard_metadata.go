@@ -17,7 +17,7 @@ const metadataPath = "/.well-known/oauth-protected-resource"
 // issuer that it finds.
 func (g *Guard) resource() (origin, path, issuer string) {
 	g.mu.Lock()
-	t := g.terms
+	t := g.state.terms
 	g.mu.Unlock()
 	if t == nil || t.URL == "" {
 		return "", "", ""

@@ -1,13 +1,13 @@
 package client
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 )
 
@@ -31,17 +31,14 @@ func separate(transport http.RoundTripper) http.RoundTripper {
 	return transport
 }
 
-// errNoMajority is the result of asking a node that answers checks, but opens no session.
-var errNoMajority = errors.New("jeton: a node decides without a majority, and opens no session")
-
 // errMoved ends a session because a better node is ready.
 var errMoved = errors.New("jeton: the guard moves to another node")
 
-// borrow keeps a session with some node until ctx ends.
-func (g *Guard) borrow(ctx context.Context) {
+// connect keeps a session with some node until ctx ends.
+func (g *Guard) connect(ctx context.Context) {
 	c, picker := g.checker.client, newNodePicker(g.lender)
 	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
-	defer g.leave()
+	defer g.handle(func(instant) effects { return g.state.stopped(g.preferredNode()) })
 	var (
 		failed   []int   // the nodes that have failed since the last renewal
 		failures []error // their errors
@@ -50,8 +47,8 @@ func (g *Guard) borrow(ctx context.Context) {
 		node := picker.choose(ctx, failed)
 		s, err := g.openSession(ctx, node, picker.backoff)
 		if err == nil {
-			calm := g.now() + calmAfter
-			if err = g.useSession(ctx, s, picker, calm); g.now() > calm {
+			calm := g.clock() + calmAfter
+			if err = g.useSession(ctx, s, picker, calm); g.clock() > calm {
 				picker.backoff = 0
 			}
 			if s.answered {
@@ -76,15 +73,15 @@ func (g *Guard) borrow(ctx context.Context) {
 			picker.backoff = picker.backoff.afterTimeout()
 		}
 		if refusesGuard(err) {
-			g.giveUpFallback(node)
+			g.handle(func(instant) effects { return g.state.refused(node) })
 		}
 		if errors.Is(err, errNoMajority) {
-			c.current.Store(int32(node))
+			g.prefer(node)
 		} else {
 			c.current.CompareAndSwap(int32(node), int32((node+1)%len(c.nodes)))
 		}
 		if failed, failures = append(failed, node), append(failures, err); len(failed) == len(c.nodes) {
-			g.noteNoSession(errors.Join(failures...))
+			g.handle(func(now instant) effects { return g.state.unreachable(errors.Join(failures...), now) })
 			failed, failures, picker.allFailed = nil, nil, true
 			picker.backoff.pause(ctx)
 			picker.backoff = picker.backoff.doubled()
@@ -102,25 +99,17 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// noteNoSession records why every node has failed. The Guard stays ready if one of them answers its checks.
-func (g *Guard) noteNoSession(err error) {
-	g.mu.Lock()
-	left, repeated := g.fallback.outageLeft(g.now()), g.failure == err.Error()
-	g.failure, g.status.Err, g.handover = err.Error(), err, 0
-	if g.served = errors.Is(err, errNoMajority); g.served {
-		g.status.Err = nil
-	}
-	outageEnded := g.inOutage && left == 0
-	g.inOutage = left > 0
-	g.mu.Unlock()
-	switch {
-	case repeated && !outageEnded:
-	case left > 0:
-		g.options.Logger.Error("this guard has no session at any node, so it admits the callers that it knows until the service's outage time ends", "left", left.Round(time.Second).String(), "error", err)
-	default:
-		g.options.Logger.Error("this guard has no session at any node, so it needs a node for every request, and closes those that stay open", "error", err)
-	}
+// refusesGuard reports whether a node has refused the Guard's own credential, or does not have its service.
+// A proxy may use the same statuses when no node is left.
+func refusesGuard(err error) bool {
+	var e *Error
+	return errors.As(err, &e) && (isRefusal(e) || errors.Is(e, ErrNotFound)) && e.Response.Header.Get("X-Elastic-Product") != ""
 }
+
+// prefer sends checks to a node first.
+func (g *Guard) prefer(node int) { g.checker.client.current.Store(int32(node)) }
+
+func (g *Guard) preferredNode() int { return int(g.checker.client.current.Load()) }
 
 func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.extend(exchangeTimeout))
@@ -138,161 +127,150 @@ func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session,
 	r.Terms.TokenHeader = http.CanonicalHeaderKey(r.Terms.TokenHeader)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	// Terms without a session may be older than those that the Guard has.
-	if r.Session != "" || g.terms == nil {
-		g.terms, g.status.Upstream = r.Terms, r.Terms.Upstream
-		g.tokenHeader.Store(&r.Terms.TokenHeader)
+	s, err := g.state.opened(node, g.lender.nodes[node].String(), r)
+	if err == nil {
+		g.prefer(node)
 	}
-	if g.status.Err, g.served = nil, r.Session == ""; g.served {
-		return nil, errNoMajority
-	}
-	g.session, g.failure = newSession(r.Session, node, r.Terms), ""
-	g.session.address = g.lender.nodes[node].String()
-	g.adopt(g.session)
-	g.checker.client.current.Store(int32(node))
-	return g.session, nil
+	return s, err
 }
 
 // useSession keeps the session for as long as it can, or until a better node is ready, and then ends it.
 // The backoff applies until the time calm.
 func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, calm time.Duration) error {
 	lasting, cancel := context.WithCancel(ctx)
-	var move atomic.Bool
-	looked := make(chan struct{})
+	probed := make(chan struct{})
 	go func() {
-		defer close(looked)
+		defer close(probed)
 		// Between two sessions, a guard must either give up its outage time or make revocations warn.
-		move.Store(s.terms.Outage == 0 && picker.awaitBetter(lasting, s.node))
+		if s.terms.Outage == 0 && picker.awaitBetter(lasting, s.node) {
+			g.step(func(instant) { g.state.outranked(s) })
+		}
 	}()
-	withdrawn, err := g.keepLease(lasting, s, &move, picker.backoff, calm)
+	end, err := g.keepLease(lasting, s, picker.backoff, calm)
 	cancel()
 	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
-	g.endSession(s, withdrawn || leaving || refusesGuard(err), err == nil || leaving)
-	<-looked
+	end.graceful = err == nil || leaving
+	end.abandon = end.abandon || leaving || refusesGuard(err)
+	g.handle(func(now instant) effects { return g.state.ended(end, now) })
+	<-probed
 	return err
 }
 
-// keepLease renews the lease until the node ends the session, a request fails, or move is set. The node holds
-// each request until it has a recall, and the next request confirms that.
-func (g *Guard) keepLease(ctx context.Context, s *session, move *atomic.Bool, b backoff, calm time.Duration) (withdrawn bool, err error) {
-	mustMigrate, described := s.migrating, new(description[about])
-	for refusal := ""; ctx.Err() == nil; {
-		g.mu.Lock()
-		asked, wallAsked := g.now(), time.Now()
-		message, timeout := s.report(asked, false), exchangeTimeout
-		if asked < calm {
-			timeout = b.extend(timeout)
-		}
-		message.Forget = slices.Clone(g.abandoned)
-		g.mu.Unlock()
+// keepLease renews the lease until the node ends the session, a request fails, or a better node is ready. The node
+// holds each request until it has a recall, and the next request confirms that.
+func (g *Guard) keepLease(ctx context.Context, s *session, b backoff, calm time.Duration) (end sessionEnd, err error) {
+	var described description[about]
+	for ctx.Err() == nil {
+		var (
+			message leaseRequest
+			asked   instant
+			e       effects
+		)
+		g.step(func(now instant) { message, asked = g.state.renewing(now), now })
 		message.NoClock = g.options.Clock == nil
 		if about := g.about(); described.due(about) {
 			message.Name, message.About = g.options.Name, about
+		}
+		timeout := exchangeTimeout
+		if asked.boot < calm {
+			timeout = b.extend(timeout)
 		}
 
 		waiting, cancel := context.WithTimeout(ctx, timeout)
 		r, err := g.exchange(waiting, s.node, message)
 		cancel()
 		if errors.Is(err, context.Canceled) {
-			g.mu.Lock()
-			s.canceled = message.Uses
-			g.mu.Unlock()
+			end.canceled = message.Uses
 		}
 		if err != nil || r.Ended {
-			return r.Withdrawn, err
+			end.abandon = r.Withdrawn
+			return end, err
 		}
-		g.mu.Lock()
-		s.renew(r, asked, wallAsked, g.now())
-		if r.Forgotten {
-			g.abandoned = slices.DeleteFunc(g.abandoned, func(id string) bool { return slices.Contains(message.Forget, id) })
-		}
-		migrating := s.migrating
-		g.mu.Unlock()
-		if move.Load() && !migrating {
-			return false, errMoved
-		}
-		if len(r.Recalled) > 0 {
-			g.wakeWatch()
+
+		g.step(func(now instant) { e = g.state.renewed(message, r, asked, now) })
+		if e.move {
+			return end, errMoved
 		}
 		if r.Lease > 0 {
-			g.checker.client.current.Store(int32(s.node)) // only this node's answers can be cached
-			if mustMigrate {
-				mustMigrate = false
-				g.background.Add(1)
-				go func() {
-					defer g.background.Done()
-					g.migrate(ctx, s)
-				}()
-			}
+			g.prefer(s.node) // only this node's decisions can be cached
 		}
-		if r.Lease > 0 && g.inOutage {
-			g.inOutage = false
-			g.options.Logger.Info("this guard has a lease again, so it no longer runs on the service's outage time")
+		if e.migrate {
+			g.spawn(func() { g.migrate(ctx, s) })
 		}
-		if r.Refusal != refusal && r.Refusal != "" {
-			g.options.Logger.Warn("this guard has no lease, so it asks a node about every request", "reason", r.Refusal)
-		}
-		refusal = r.Refusal
+		g.perform(e)
 	}
-	return false, ctx.Err()
+	return end, ctx.Err()
 }
 
-// endSession gives up the lease, and the cache unless that is the fallback. It then tells the node, so that it
-// need not wait for the lease to expire. It waits for the node only if that is likely to answer.
-func (g *Guard) endSession(s *session, abandon, wait bool) {
-	g.mu.Lock()
-	g.session, s.until = nil, 0
-	message := s.report(g.now(), true)
-	if count := s.leftOver(); count > 0 {
-		g.unreported.add(count, s.reported)
+// handle applies an event to the state, and then performs its effects.
+func (g *Guard) handle(event func(now instant) effects) {
+	var e effects
+	g.step(func(now instant) { e = event(now) })
+	g.perform(e)
+}
+
+// perform leaves e.move and e.migrate to keepLease, because only a renewal has those effects.
+func (g *Guard) perform(e effects) {
+	if e.wake {
+		select {
+		case g.wake <- struct{}{}:
+		default:
+		}
 	}
-	if wait {
-		g.handover = g.now() + handoverTime
+	for _, line := range e.logs {
+		g.options.Logger.Log(context.Background(), line.level, line.message, line.args...)
 	}
-	if s != g.fallback {
-		s.forgetLoans()
-		g.abandon(s)
-	}
-	if abandon {
-		g.abandon(g.fallback)
-	}
-	message.Forget = slices.Clone(g.abandoned)
-	g.mu.Unlock()
-	g.wakeWatch()
-	if wait {
-		g.tell(s.node, message)
-	} else {
-		go g.tell(s.node, message)
+	if f := e.send; f != nil && f.wait {
+		g.sendFarewell(f)
+	} else if f != nil {
+		go g.sendFarewell(f)
 	}
 }
 
-// tell sends the last message of a session.
-func (g *Guard) tell(node int, message leaseRequest) {
+func (g *Guard) sendFarewell(f *farewell) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = g.exchange(ctx, node, message)
+	_, _ = g.exchange(ctx, f.node, f.message)
 }
 
-// giveUpFallback abandons the fallback of a Guard that is between two sessions, or is shutting down. It tells a
-// node at once, because there may be no next request, and revocations would warn about the Guard until its outage
-// time expires.
-func (g *Guard) giveUpFallback(node int) {
-	g.mu.Lock()
-	used := g.fallback != nil && !g.fallback.abandoned
-	unannounced := g.leaving.Load() && !g.announced.Load() && g.terms != nil
-	g.abandon(g.fallback)
-	message := leaseRequest{End: true, Forget: slices.Clone(g.abandoned)}
-	g.mu.Unlock()
-	if used || unannounced {
-		g.wakeWatch()
-		g.tell(node, message)
+// exchange sends a message to one node only, because a session exists only there.
+func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
+	c := g.lender
+	message.Instance, message.Floor, message.WantsTicket = g.instance, g.floor.Load(), g.options.AccessLog != nil
+	g.step(func(now instant) { g.state.sending(&message, now) })
+	sent := g.now()
+	defer g.step(func(instant) {
+		if err == nil {
+			g.state.delivered(message)
+		} else if !errors.Is(err, context.Canceled) { // a Guard that stops repeats the report in its last message
+			g.state.lost(message, sent)
+		}
+	})
+	body, _ := json.Marshal(message) // numbers and strings cannot fail
+	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
+	if err != nil {
+		return r, err
 	}
-}
-
-// leave ends the fallback of a Guard that is closed.
-func (g *Guard) leave() {
-	g.giveUpFallback(int(g.checker.client.current.Load()))
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.replaceFallback(nil)
+	req.Header.Set("Content-Type", "application/json")
+	repeatable(req)
+	if message.End {
+		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked or gone
+	}
+	if authenticated, err := c.authenticated(req); err == nil {
+		req = authenticated
+	} else if !message.End {
+		return r, err
+	}
+	a := c.try(ctx, node, req)
+	if a.err != nil {
+		return r, a.err
+	}
+	err = c.newResponse(req, a.resp).whole(&r)
+	if ticket := r.Ticket; ticket != "" {
+		g.ticket.Store(&ticket)
+	}
+	if r.Session != "" || r.Lease > 0 { // only then is the node's state up to date
+		g.floor.Store(r.Revocation)
+	}
+	return r, err
 }

@@ -9,13 +9,12 @@ import (
 )
 
 const (
-	// watchEvery is how often the open requests are looked at, and how long a node's answer about one lasts
+	// watchEvery is how often the open requests are looked at, and how long a node's confirmation lasts
 	// without a loan.
 	watchEvery = 250 * time.Millisecond
 	// defaultGrace is the default of auth.lease, for a Guard that has not learned the setting.
 	defaultGrace = 5 * time.Second
-	// maxRecheckBytes bounds the text of the items in one message, in bytes. JSON may make it six times
-	// as long.
+	// maxRecheckBytes bounds the strings in one recheck message. JSON may make them six times as long.
 	maxRecheckBytes = 96 << 10
 )
 
@@ -24,6 +23,7 @@ type openRequest struct {
 	method, path string
 	override     string // the method that the service may run instead
 	preflight    bool
+	single       bool // it has exactly one credential, whose hash is key
 	// rerouted is set if the request has one of pathHeaders. They reach the service only with anyPath,
 	// which says that the path has not decided.
 	rerouted, anyPath bool
@@ -44,27 +44,11 @@ func (o *openRequest) recheckItem() recheckItem {
 	return recheckItem{Basis: o.basis, Method: o.method, Target: o.path, Override: o.override, Preflight: o.preflight}
 }
 
-func (g *Guard) wakeWatch() {
-	select {
-	case g.wake <- struct{}{}:
-	default:
-	}
-}
-
-func (g *Guard) forget(o *openRequest) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	delete(g.open, o)
-}
-
-// abort ends a request, and reports whether it was still open. The caller holds g.mu.
-func (g *Guard) abort(o *openRequest, why *ruling) bool {
-	_, open := g.open[o]
-	if open {
-		delete(g.open, o)
+// abortAll ends requests that are no longer registered.
+func abortAll(requests []*openRequest, why *ruling) {
+	for _, o := range requests {
 		go o.writer.abort(why)
 	}
-	return open
 }
 
 // watch asks any node about the open requests that no loan covers, and aborts those that may not continue.
@@ -78,63 +62,28 @@ func (g *Guard) watch(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		due, s, timeout := g.review()
-		if len(due) == 0 {
+		var r reviewResult
+		g.mu.Lock()
+		if len(g.state.open) > 0 { // an idle Guard saves the system call that reads the clock
+			r = g.state.review(g.now())
+		}
+		g.mu.Unlock()
+		abortAll(r.expired, accessUnconfirmed)
+		if len(r.due) == 0 {
 			continue
 		}
-		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, watchEvery), timeout)
+		asking, cancel := context.WithTimeout(context.WithValue(ctx, readKey{}, watchEvery), r.timeout)
 		var rechecks sync.WaitGroup
-		for _, items := range inMessages(due) {
+		for _, items := range inMessages(r.due) {
 			rechecks.Add(1)
 			go func() {
 				defer rechecks.Done()
-				g.recheck(asking, s, items, due)
+				g.recheck(asking, r.session, items, r.due)
 			}()
 		}
 		rechecks.Wait()
 		cancel()
 	}
-}
-
-// review aborts the requests that no node has confirmed for too long. It returns those to ask about, and
-// how long that may take until the next one must be aborted.
-func (g *Guard) review() (due map[recheckItem][]*openRequest, s *session, timeout time.Duration) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if len(g.open) == 0 { // most of the time, and reading the clock is a system call
-		return nil, nil, 0
-	}
-	now, grace := g.now(), defaultGrace
-	if g.terms != nil {
-		grace = time.Duration(g.terms.Grace) * time.Millisecond
-	}
-	due, s, timeout = map[recheckItem][]*openRequest{}, g.session, exchangeTimeout
-	lease := s != nil && s.hasLease(now)
-	for o := range g.open {
-		if lease && o.basis == "" && !o.unverifiable && s.terms.passesAnybody(o) {
-			o.decision = s.public // the terms alone admit it
-		}
-		d := o.decision
-		if d.session != nil && now < d.ends {
-			o.confirmed = max(o.confirmed, d.session.renewed)
-		}
-		if d.session == s {
-			d.used = now // so the loan is not returned as idle
-		}
-		// A recall, or the end of a session, is a reason to ask at once.
-		withdrawn := d.Loan != 0 && d.session == nil || d.session != nil && d.session != s
-		age := now - o.confirmed
-		switch left := max(grace-age, g.fallbackCover(o, now)); {
-		case lease && d.session == s && now < d.ends:
-		case left <= 0:
-			g.abort(o, accessUnconfirmed)
-			g.status.Dropped++
-		case !o.unverifiable && (age >= watchEvery || withdrawn):
-			item := o.recheckItem()
-			due[item], timeout = append(due[item], o), min(timeout, left)
-		}
-	}
-	return due, s, timeout
 }
 
 // inMessages divides items among as few messages as a node accepts.
@@ -151,9 +100,9 @@ func inMessages[T []*openRequest | *cachedDecision](due map[recheckItem]T) (mess
 	return messages
 }
 
-// askAbout returns a node's answers, and when it was asked.
+// askAbout returns a node's response, and when the node was asked.
 func (g *Guard) askAbout(ctx context.Context, s *session, items []recheckItem) (r recheckResponse, asked time.Duration, err error) {
-	asked = g.now()
+	asked = g.clock()
 	err = g.checker.client.call(ctx, http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), items, g.floor.Load()}, &r, repeatable)
 	if err == nil && len(r.Requests) != len(items) {
 		err = g.checker.noCaller()
@@ -165,10 +114,76 @@ func (g *Guard) askAbout(ctx context.Context, s *session, items []recheckItem) (
 func (g *Guard) recheck(ctx context.Context, s *session, items []recheckItem, due map[recheckItem][]*openRequest) bool {
 	r, asked, err := g.askAbout(ctx, s, items)
 	if err != nil {
-		return false // borrow reports why
+		return false // connect reports why
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
+	g.step(func(instant) { abortAll(g.state.rechecked(s, items, due, r, asked), accessRevoked) })
+	return len(r.Undecided) == 0
+}
+
+// A reviewResult is what a Guard must do about its open requests.
+type reviewResult struct {
+	expired []*openRequest                 // to abort, because no node has confirmed them for too long
+	due     map[recheckItem][]*openRequest // to recheck
+	session *session                       // that gets the loans of the recheck, or nil
+	timeout time.Duration                  // until the next request expires
+}
+
+// review sorts out the open requests that no lease covers.
+func (st *guardState) review(now instant) reviewResult {
+	s, lease, grace := st.session, st.phase(now) == phaseLeased, defaultGrace
+	if st.terms != nil {
+		grace = time.Duration(st.terms.Grace) * time.Millisecond
+	}
+	r := reviewResult{due: map[recheckItem][]*openRequest{}, session: s, timeout: exchangeTimeout}
+	for o := range st.open {
+		if lease && o.basis == "" && !o.unverifiable && s.terms.passesAnybody(o) {
+			o.decision = s.public // the terms alone admit it
+		}
+		d := o.decision
+		if d.session != nil && now.boot < d.ends {
+			o.confirmed = max(o.confirmed, d.session.renewed)
+		}
+		if d.session == s {
+			d.used = now.boot // so the loan is not returned as idle
+		}
+		// A recall, or the end of a session, is a reason to ask at once.
+		withdrawn := d.Loan != 0 && d.session == nil || d.session != nil && d.session != s
+		age := now.boot - o.confirmed
+		switch left := max(grace-age, st.fallbackCover(o, now)); {
+		case lease && d.session == s && now.boot < d.ends:
+		case left <= 0:
+			st.remove(o)
+			st.counts.Dropped++
+			r.expired = append(r.expired, o)
+		case !o.unverifiable && (age >= watchEvery || withdrawn):
+			item := o.recheckItem()
+			r.due[item], r.timeout = append(r.due[item], o), min(r.timeout, left)
+		}
+	}
+	return r
+}
+
+// fallbackCover returns how much longer the fallback keeps a request open.
+func (st *guardState) fallbackCover(o *openRequest, now instant) time.Duration {
+	f := st.fallback
+	if f == nil {
+		return 0
+	}
+	if o.decision.session == f {
+		o.fallbackLoan = o.decision
+	} else if o.basis == "" && !o.unverifiable && f.terms.passesAnybody(o) {
+		o.fallbackLoan = f.public
+	} else if d := f.byCredential[o.key]; d != nil && d.Basis == o.basis && f.admits(d, o) {
+		o.fallbackLoan = d // a node has admitted the request without a loan, or its loan was replaced
+	}
+	if o.fallbackLoan == nil || o.fallbackLoan.session != f {
+		return 0
+	}
+	return min(f.outageLeft(now), o.fallbackLoan.ends-now.boot)
+}
+
+// rechecked applies a node's response about open requests, and returns the requests to abort. s may be nil.
+func (st *guardState) rechecked(s *session, items []recheckItem, due map[recheckItem][]*openRequest, r recheckResponse, asked time.Duration) (revoked []*openRequest) {
 	for i, message := range r.Requests {
 		if _, undecided := slices.BinarySearch(r.Undecided, i); undecided {
 			continue
@@ -182,11 +197,19 @@ func (g *Guard) recheck(ctx context.Context, s *session, items []recheckItem, du
 		for _, o := range due[items[i]] {
 			if d != nil {
 				o.decision, o.confirmed = d, asked
-			} else if g.abort(o, accessRevoked) {
-				g.status.Revoked++
+			} else if st.remove(o) {
+				st.counts.Revoked++
+				revoked = append(revoked, o)
 				o.fallbackLoan.forget()
 			}
 		}
 	}
-	return len(r.Undecided) == 0
+	return revoked
+}
+
+// remove unregisters a request, and reports whether it was still open.
+func (st *guardState) remove(o *openRequest) bool {
+	_, open := st.open[o]
+	delete(st.open, o)
+	return open
 }

@@ -142,7 +142,7 @@ var variants = []variant{
 		{"internal/lending/session.go", "min(l.cfg.Length, left)", "l.cfg.Length"},
 	}},
 	{"a guard's lease begins when the response arrives", "recalls", []change{
-		{"client/guard_session.go", "s.renew(r, asked, wallAsked, g.now())", "asked, wallAsked = g.now(), time.Now()\n s.renew(r, asked, wallAsked, g.now())"},
+		{"client/guard_state.go", "s.renew(r, asked, now)", "s.renew(r, now, now)"},
 	}},
 	{"a restarted node forgets that it has lent", "lenders", []change{
 		{"internal/lending/lender.go", "if cfg.HasLent {", "if false {"},
@@ -157,11 +157,11 @@ var variants = []variant{
 		{"client/guard_cache.go", "d.Sequence < s.sequence", "false"},
 	}},
 	{"a guard caches the yes of a second node", "recalls", []change{
-		{"client/guard.go", "if s != nil && s.keep(d, asked) {",
-			`if s != nil && int(g.checker.client.current.Load()) != s.node && d.Loan == 0 {
+		{"client/guard_check.go", "return g.state.admitByCheck(",
+			`if s != nil && g.preferredNode() != s.node && d.Loan == 0 {
 				d.Loan, d.Sequence = 1<<63, s.sequence
 			}
-			if s != nil && s.keep(d, asked) {`},
+			return g.state.admitByCheck(`},
 	}},
 	{"a yes is lent without a look at the swept state", "setbacks", []change{
 		{"internal/lending/lender.go", "s != nil && !holds(swept)", "s != nil && swept == *new(S)"},
@@ -178,7 +178,7 @@ var variants = []variant{
 
 	// Outages.
 	{"a guard keeps a caller that was revoked while it moved to another node", "moves", []change{
-		{"client/guard_outage.go", "if message == nil {",
+		{"client/guard_migrate.go", "if message == nil {",
 			`if message == nil {
 				message = &allowMessage{Loan: 1<<63 + old.Loan, Sequence: s.sequence, Rules: old.Rules}
 			}
@@ -188,9 +188,8 @@ var variants = []variant{
 		{"client/guard_session.go", "s, err := g.openSession(ctx, node, picker.backoff)",
 			`s, err := g.openSession(ctx, node, picker.backoff)
 			g.mu.Lock()
-			if f := g.fallback; err != nil && f != nil && !f.abandoned {
-				outage := time.Duration(f.terms.Outage) * time.Millisecond
-				f.outageUntil, f.wallOutageUntil = g.now()+outage, time.Now().Add(outage)
+			if f := g.state.fallback; err != nil && f != nil && !f.abandoned {
+				f.outageEnds = g.now().add(time.Duration(f.terms.Outage) * time.Millisecond)
 			}
 			g.mu.Unlock()`},
 	}},
@@ -212,11 +211,11 @@ var variants = []variant{
 			}`},
 	}},
 	{"the guard of a strict service keeps a fallback", "fallbacks", []change{
-		{"client/guard_outage.go", "case s.terms.Outage == 0:\n\t\tg.replaceFallback(nil)", "case s.terms.Outage == 0:\n s.terms.Outage = 1234\n g.replaceFallback(s)"},
-		{"client/guard_cache.go", "s.answered, s.refused =", "if s.terms.Outage == 1234 {\n r.Outage = 1234\n }\n s.answered, s.refused ="},
+		{"client/guard_state.go", "case s.terms.Outage == 0:\n\t\tst.replaceFallback(nil)", "case s.terms.Outage == 0:\n s.terms.Outage = 1234\n st.replaceFallback(s)"},
+		{"client/guard_cache.go", "s.answered, s.withheld =", "if s.terms.Outage == 1234 {\n r.Outage = 1234\n }\n s.answered, s.withheld ="},
 	}},
 	{"a guard accepts the answer of a node that is older than its lease", "minorities", []change{
-		{"client/guard_messages.go", "g.floor.Store(r.Revocation)", ""},
+		{"client/guard_session.go", "g.floor.Store(r.Revocation)", ""},
 	}},
 	{"a node that does not answer causes no warning", "minorities", []change{
 		{"internal/outage/pending.go", "answered || node.Stopped", "answered || true"},
@@ -225,10 +224,10 @@ var variants = []variant{
 		{"internal/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
 	}},
 	{"a guard does not carry its callers to the next node", "blackouts", []change{
-		{"client/guard_outage.go", "!d.Pinned {", "false {"},
+		{"client/guard_migrate.go", "!d.Pinned {", "false {"},
 	}},
 	{"a guard keeps its fallback when its terms change, so a healthy cluster warns", "calm", []change{
-		{"client/guard_session.go", "return r.Withdrawn, err", "return false, err"},
+		{"client/guard_session.go", "end.abandon = r.Withdrawn", ""},
 	}},
 
 	// What hashicorp/raft does without our wrappers.

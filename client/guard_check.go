@@ -1,0 +1,128 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+	"time"
+)
+
+// maxAsking is as many as a Client keeps idle connections. Unauthenticated clients cannot make a Guard open more.
+const maxAsking = 256
+
+// askOrFallBack decides about a request that no lease admits. A node's decision may be cached in s.
+func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session) (d *cachedDecision, err error) {
+	var timeout time.Duration
+	g.step(func(now instant) { d, timeout = g.state.admitByFallback(o, false, now) })
+	if d != nil {
+		return d, nil
+	}
+	if d, err = g.ask(o, r, s, timeout); err == nil || r.Context().Err() != nil {
+		return d, err
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	now := g.now()
+	if isRefusal(err) {
+		g.state.denied(o, errors.Is(err, ErrUnauthenticated), now)
+		return nil, err
+	}
+	if d, _ = g.state.admitByFallback(o, true, now); d != nil {
+		return d, nil
+	}
+	return nil, g.state.challengeInOutage(o, r.Header, err, now)
+}
+
+// ask lets a node decide, and registers the request.
+func (g *Guard) ask(o *openRequest, r *http.Request, s *session, timeout time.Duration) (*cachedDecision, error) {
+	// The caller's disconnect must not lose a loan that the node has recorded.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), timeout)
+	defer cancel()
+	select {
+	case g.asking <- struct{}{}:
+		defer func() { <-g.asking }()
+	case <-r.Context().Done():
+		return nil, r.Context().Err()
+	case <-ctx.Done():
+		return nil, fmt.Errorf("jeton: %d other requests are waiting for a node", maxAsking)
+	}
+	asked := g.clock()
+	response, err := g.check(ctx, o, r, s)
+	if e := new(Error); errors.As(err, &e) && e.Response != nil && g.learnTokenHeader(o, e.Response.Header) {
+		s = nil // its terms are outdated
+		response, err = g.check(ctx, o, r, s)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if response["Remote-User"] == nil { // a node always sends it, if only empty
+		return nil, g.checker.noCaller()
+	}
+	g.learnTokenHeader(o, response)
+	d := &cachedDecision{forwardAuthorization: response.Get("Authorization") != "", forwardKey: response.Get(cmp.Or(o.tokenHeader, keyHeader)) != ""}
+	o.anyPath = response.Get(anyPathHeader) == "true"
+	d.identity.read(response)
+	o.writer.decision.readCheck(response)
+	// A node of an older release names no basis, so no node can confirm the request later.
+	o.unverifiable = json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &d.allowMessage) != nil
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.state.admitByCheck(o, d, s, asked, g.now())
+}
+
+// check describes a request to a node, and returns the headers of the response if it may pass.
+func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *session) (http.Header, error) {
+	check, header := *g.checker.url, forwarded(r, nil, o.path)
+	header.Set(guardHeader, s.idOrNone())
+	header.Set(floorHeader, strconv.FormatUint(g.floor.Load(), 10))
+	if ticket := g.ticket.Load(); ticket != nil {
+		header.Set(ticketHeader, *ticket)
+	}
+	if o.tokenHeader == "" {
+		header["Authorization"], header[keyHeader] = r.Header["Authorization"], r.Header[keyHeader]
+	} else {
+		header[o.tokenHeader] = r.Header[o.tokenHeader]
+		check.RawQuery += "&token_header=" + url.QueryEscape(o.tokenHeader)
+	}
+	if o.preflight {
+		header["Origin"], header[preflightHeader] = r.Header["Origin"], r.Header[preflightHeader]
+	}
+	if o.override != "" {
+		header.Set(methodHeaders[0], o.override)
+	}
+	response, err := g.checker.ask(ctx, &check, header)
+	if err == nil && o.override != "" && response[anyPathHeader] == nil {
+		// A node of an older release has ignored the override.
+		header = header.Clone()
+		header.Set("X-Forwarded-Method", o.override)
+		header.Set(guardHeader, noSession)
+		if _, err = g.checker.ask(ctx, &check, header); err != nil {
+			g.returnLoan(s, response)
+		}
+	}
+	return response, err
+}
+
+// returnLoan gives back the loan of a response that the Guard does not use. s may be nil.
+func (g *Guard) returnLoan(s *session, response http.Header) {
+	var m allowMessage
+	if s != nil && json.Unmarshal([]byte(response.Get("X-Jeton-Yes")), &m) == nil && m.Loan != 0 {
+		g.step(func(instant) { s.released = append(s.released, m.Loan) })
+	}
+}
+
+// learnTokenHeader reports whether a node's response corrects the token_header that a check has stated.
+func (g *Guard) learnTokenHeader(o *openRequest, response http.Header) bool {
+	if response[tokenHeaderHeader] == nil {
+		return false
+	}
+	name := http.CanonicalHeaderKey(response.Get(tokenHeaderHeader))
+	g.state.tokenHeader.Store(&name)
+	o.tokenHeader = name
+	return true
+}
