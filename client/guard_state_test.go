@@ -17,23 +17,19 @@ func TestEveryShortSequenceOfEvents(t *testing.T) {
 		migrating = cached + ", fail, open, renew"
 	)
 	seen := map[phase]int{}
-	for start, depth := range map[string]int{
-		"":                                  5,
-		"open strict, renew, lend, receive": 4,
-		cached:                              4,
-		cached + ", fail":                   4,
-		migrating:                           4,
-		migrating + ", migrate, inherit":    4,
+	explore(t, nil, 5, seen)
+	for _, start := range []string{
+		"open strict, renew, lend, receive",
+		cached,
+		cached + ", fail",
+		migrating,
+		migrating + ", migrate, inherit",
 	} {
 		var path []walkEvent
 		for name := range strings.SplitSeq(start, ", ") {
-			if i := slices.IndexFunc(walkEvents, func(e walkEvent) bool { return e.name == name }); i >= 0 {
-				path = append(path, walkEvents[i])
-			} else if start != "" {
-				t.Fatalf("there is no event %q", name)
-			}
+			path = append(path, walkEvents[slices.IndexFunc(walkEvents, func(e walkEvent) bool { return e.name == name })])
 		}
-		explore(t, path, depth, seen)
+		explore(t, path, 4, seen)
 	}
 	for p := phaseConnecting; p <= phaseClosed; p++ {
 		if seen[p] == 0 {
@@ -90,6 +86,7 @@ type walkSession struct {
 	sequence              uint64
 	leaseFrom, outageFrom instant // when the guard asked for the latest grants; zero: there is none
 	abandoned             bool    // the guard must not use it in an outage, and must report that
+	urgent                bool    // the report must not wait for a renewal, because the process may be killed
 	reported              bool    // a farewell, or a renewal that a node has responded to, has named it
 }
 
@@ -249,6 +246,9 @@ func (w *walk) drain() {
 	w.leaving = true
 	w.current.abandon()
 	w.fallback.abandon()
+	for _, s := range w.sessions {
+		s.urgent = true
+	}
 	w.perform(w.st.draining(0))
 }
 
@@ -378,7 +378,7 @@ func (w *walk) checkReports() error {
 		next = w.st.renewing(w.now)
 	}
 	for _, s := range w.sessions {
-		if reported := s.reported || slices.Contains(next.Forget, s.id); reported != s.abandoned {
+		if reported := s.reported || !s.urgent && slices.Contains(next.Forget, s.id); reported != s.abandoned {
 			return fmt.Errorf("session %s is abandoned: %v, and reported: %v", s.id, s.abandoned, reported)
 		}
 	}

@@ -153,10 +153,10 @@ var variants = []variant{
 	{"a removed node keeps its guards", "dismissals", []change{
 		{"cluster/lease.go", "ls.cfg.Guards.Dismiss()", ""},
 	}},
-	{"a guard caches a yes that its recall has overtaken", "recalls", []change{
+	{"a guard caches a decision that its recall has overtaken", "recalls", []change{
 		{"client/guard_cache.go", "d.Sequence < s.sequence", "false"},
 	}},
-	{"a guard caches the yes of a second node", "recalls", []change{
+	{"a guard caches the decision of a second node", "recalls", []change{
 		{"client/guard_check.go", "return g.state.admitByCheck(",
 			`if s != nil && g.preferredNode() != s.node && d.Loan == 0 {
 				d.Loan, d.Sequence = 1<<63, s.sequence
@@ -223,7 +223,7 @@ var variants = []variant{
 	{"a lower outage time counts before every node has it", "lowerings", []change{
 		{"internal/outage/pending.go", "max(service.Outage, service.Earlier)", "service.Outage"},
 	}},
-	{"a guard does not carry its callers to the next node", "blackouts", []change{
+	{"a guard does not migrate its callers to the next node", "blackouts", []change{
 		{"client/guard_migrate.go", "!d.Pinned {", "false {"},
 	}},
 	{"a guard keeps its fallback when its terms change, so a healthy cluster warns", "calm", []change{
