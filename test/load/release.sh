@@ -7,7 +7,7 @@ for commit; do
 	rm -rf "$out/source"
 	mkdir -p "$out/source/herd"
 	git archive "$commit" | tar -x -C "$out/source"
-	cp test/load/herd/main.go "$out/source/herd"
+	cp test/load/herd/*.go "$out/source/herd"
 	"${GO:-go}" -C "$out/source" build -trimpath -buildvcs=false -o "$out/" ./cmd/jeton ./herd
 	rm -r "$out/source"
 done
