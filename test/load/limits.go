@@ -125,7 +125,10 @@ func (p *processes) run(url, log string, program string, args ...string) error {
 	defer file.Close()
 	cmd := exec.Command(program, args...)
 	cmd.Stdout, cmd.Stderr = file, file
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM} // lets nginx stop its workers
+	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // also kills a stopped process
+	if program == "nginx" {
+		cmd.SysProcAttr.Pdeathsig = syscall.SIGTERM // lets nginx stop its workers
+	}
 	if err := cmd.Start(); err != nil {
 		return err
 	}
