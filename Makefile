@@ -228,6 +228,7 @@ floods: ## what strangers can do to a node, TIME=5s each: memory, and how long i
 # ETCD=v3.7.3 measures that release of etcd too. LOAD='-only state -tokens 1000000' and other
 # arguments: bin/load -help.
 # LOAD='-only guards -guard-profile guard.pprof' also writes a CPU profile of a Guard.
+# LOAD='-only overload -overload-rows pause -overload-guards 20' measures one row of overload with fewer guards.
 # nginx, HAProxy, Caddy and wrk come from the system's packages.
 load: build ## three nodes behind real gateways, beside their limits and peers: rates, memory, restarts, failover
 	GOBIN="$(CURDIR)/bin" $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@$(OAUTH2PROXY)

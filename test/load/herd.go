@@ -81,10 +81,10 @@ func costOfGuards(b build, dir, name, outage string) (cost idleCost, err error) 
 }
 
 // add starts one more process with guards of a service.
-func (h *herd) add(service, tokenFile string, guards int, pause time.Duration) error {
+func (h *herd) add(service, tokenFile string, guards int, pause time.Duration, flags ...string) error {
 	address := freeAddress()
-	pid, err := h.start(address, h.build.herd, "-listen", address, "-nodes", strings.Join(h.authorizer().urls, ","), "-cacert", h.caFile,
-		"-service", service, "-token-file", tokenFile, "-guards", strconv.Itoa(guards), "-pause", pause.String())
+	pid, err := h.start(address, h.build.herd, append([]string{"-listen", address, "-nodes", strings.Join(h.authorizer().urls, ","), "-cacert", h.caFile,
+		"-service", service, "-token-file", tokenFile, "-guards", strconv.Itoa(guards), "-pause", pause.String()}, flags...)...)
 	h.urls, h.processes, h.size = append(h.urls, "http://"+address), append(h.processes, pid), h.size+guards
 	return err
 }

@@ -21,7 +21,7 @@ import (
 
 // parts are measured in this order, those from state to failover on one cluster.
 // peers is one table of guards.
-var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "checksums", "greedy", "outages", "herd", "stampede", "fleet", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
+var parts = []string{"gateway", "workload", "services", "rawconn", "guards", "peers", "checks", "proxy", "path", "release", "checksums", "greedy", "outages", "herd", "stampede", "fleet", "overload", "state", "idle", "compare", "flood", "authenticate", "create", "snapshot", "failover", "distance"}
 
 // busyTokens is how many tokens the clients use in turn, unless a measurement says otherwise.
 const busyTokens = 1000
@@ -45,12 +45,15 @@ var (
 	oauth2Proxy = flag.String("oauth2-proxy", "", "measure this `program` too, behind nginx and as a proxy")
 
 	crowd        = flag.Int("guards", 100, "time revocations with this many guards, and with ten times as many")
-	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard to this `file`")
+	guardProfile = flag.String("guard-profile", "", "write a CPU profile of the handler behind a Guard, or of the guards of the part overload, to this `file`")
 
 	herdSize    = flag.Int("herd", 3000, "how many idle guards the part herd has, and the part fleet when it loses a node")
 	herdProgram = flag.String("herd-program", "bin/herd", "run idle guards with this `program`")
 	fleetSize   = flag.Int("fleet", 30_000, "the most guards that the part fleet tries")
 	proxies     = flag.Int("proxies", 500, "how many idle proxies the part fleet has")
+
+	overloadOnly   = flag.String("overload-rows", "", "measure only these `rows` of the part overload, such as pause,gateway")
+	overloadGuards = flag.Int("overload-guards", 200, "how many guards the part overload has; its calls and idle guards scale with this number")
 
 	baseline = flag.String("baseline", "", "the `directory` with the programs of the release to which aims are relative")
 	latest   = flag.String("latest", "", "the `directory` with the programs of the latest release")
@@ -108,6 +111,7 @@ func measure(dir string) error {
 	}{
 		{"checks", measureChecks}, {"proxy", measureCallersProxy}, {"path", measurePath}, {"release", measureHeadlines}, {"checksums", measureChecksums},
 		{"greedy", measureGreed}, {"outages", measureOutages}, {"herd", measureHerds}, {"stampede", measureStampedes}, {"fleet", measureFleet},
+		{"overload", measureOverload},
 	} {
 		if !wanted(part.name) {
 			continue
@@ -183,7 +187,10 @@ func checkFlags() error {
 			return fmt.Errorf("-only: there is no part %q; choose from %s", part, strings.Join(parts, ","))
 		}
 	}
-	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd, *herdSize, *fleetSize, *proxies) < 1 || min(*idle, *lasts) <= 0 {
+	if _, err := wantedOverloadRows(); err != nil {
+		return err
+	}
+	if min(*nodes, *fill, *guesses, *kills, *turns, *crowd, *herdSize, *fleetSize, *proxies, *overloadGuards) < 1 || min(*idle, *lasts) <= 0 {
 		return errors.New("numbers and times must be positive; use -only to leave parts out")
 	}
 	return nil
