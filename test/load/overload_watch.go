@@ -42,7 +42,7 @@ type overload struct {
 
 	finished atomic.Bool
 	watching sync.WaitGroup
-	revoked  chan struct{} // makes the next poll happen at once
+	pollNow  chan struct{}
 
 	mu   sync.Mutex
 	seen observations
@@ -62,9 +62,9 @@ type observations struct {
 
 // callCounts is the type counts of the command herd.
 type callCounts struct {
-	Leases, Waiting            int
-	Calls, Failed, WithRevoked int
-	LastPassed                 []int64
+	Leases, Waiting     int
+	Failed, WithRevoked int
+	LastPassed          []int64
 }
 
 type revocation struct {
@@ -114,8 +114,9 @@ func (o *overload) startWarm(flags ...string) error {
 }
 
 func (o *overload) observe() {
-	o.revoked = make(chan struct{}, 1)
-	o.every(200*time.Millisecond, o.revoked, o.poll)
+	o.pollNow = make(chan struct{}, 1)
+	o.pollNow <- struct{}{} // the first poll starts the calls
+	o.every(200*time.Millisecond, o.pollNow, o.poll)
 	o.every(time.Second, nil, o.countFiles)
 }
 
@@ -185,7 +186,7 @@ func (o *overload) revoke() {
 				s.revocations[victim].acknowledged, s.revocations[victim].elections = now, elections
 			})
 			select {
-			case o.revoked <- struct{}{}:
+			case o.pollNow <- struct{}{}:
 			default:
 			}
 			return
@@ -211,7 +212,7 @@ func (o *overload) listSuspensions() {
 	})
 }
 
-// suspendedServices returns NaN if it has seen no suspension, but the nodes have not all responded since then.
+// suspendedServices returns NaN if it has seen no suspension, but the nodes have not all listed their guards after since.
 func (o *overload) suspendedServices(since time.Time) float64 {
 	seen := o.observed()
 	if len(seen.suspended) == 0 && seen.listed.Before(since) {

@@ -25,7 +25,7 @@ const (
 type counts struct {
 	Leases, Waiting int
 	// These are totals. Denying a victim is no failure.
-	Calls, Failed, WithRevoked int
+	Failed, WithRevoked int
 	// LastPassed has, for each victim, the Unix nanoseconds at which its latest admitted call began.
 	LastPassed []int64
 }
@@ -87,7 +87,7 @@ func (t *traffic) run() {
 
 // startCall uses a victim's token, or a random caller's token if victim is -1. t.mu must be held.
 func (t *traffic) startCall(h http.Handler, victim int) {
-	if t.counts.Calls++; t.counts.Waiting >= maxBacklog*t.rate {
+	if t.counts.Waiting >= maxBacklog*t.rate {
 		t.counts.Failed++
 		return
 	}
