@@ -16,6 +16,7 @@ import (
 
 	"jeton/cluster/raftstore/internal/boltfile"
 	"jeton/internal/integrity"
+	"jeton/internal/system/localfile"
 )
 
 // checkedLog is the log and the stable store in raft.db. It adds and verifies checksums, and never lets bbolt
@@ -23,6 +24,7 @@ import (
 type checkedLog struct {
 	path      string
 	bolt      *raftboltdb.BoltStore
+	locked    *os.File // bbolt's descriptor, which holds the file's lock
 	file      *os.File // the same file, for reading it without bbolt
 	opened    fs.FileInfo
 	snapshots *snapshotEnd
@@ -31,6 +33,8 @@ type checkedLog struct {
 
 	// broken is set once the file as a whole cannot be trusted. Nothing uses bbolt afterwards.
 	broken atomic.Pointer[integrity.Damage]
+	// panicked is set if that is because bbolt has panicked, which can leave its locks held.
+	panicked atomic.Bool
 	// bounds and values are what the file must have. They are replaced, never changed in place.
 	bounds atomic.Pointer[bounds]
 	values sync.Map // key of the stable store → []byte
@@ -63,6 +67,7 @@ func (l *checkedLog) use(call func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if recover() != nil {
+			l.panicked.Store(true)
 			err = l.fail(errors.New("a page is invalid or cannot be read"))
 		}
 	}()
@@ -281,10 +286,16 @@ func (l *checkedLog) set(key, value []byte) error {
 	return err
 }
 
-// close may never return for a broken file, because a panic can leave bbolt's locks held.
+// close releases the file and its lock. After a panic it bypasses bbolt, and the mapping stays until the process
+// exits. It never returns if a write was waiting for bbolt's locks during that panic.
 func (l *checkedLog) close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, _ = l.end.close(), l.file.Close() // the store opens with an endFile that is behind, and l.file is only read
-	return l.bolt.Close()
+	if !l.panicked.Load() {
+		return l.bolt.Close()
+	}
+	localfile.Unlock(l.locked) // or the mapping would keep the lock
+	_ = l.locked.Close()       // every confirmed write was synced
+	return nil
 }

@@ -118,11 +118,7 @@ func (s *scan) readStopped() (err error) {
 // and reads only the meta pages.
 func lockForReading(path string) (unlock func(), err error) {
 	var file *os.File
-	open := func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
-		file, err = os.OpenFile(name, flag, mode)
-		return file, err
-	}
-	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout, OpenFile: open})
+	db, err := bbolt.Open(path, 0, &bbolt.Options{ReadOnly: true, Timeout: lockTimeout, OpenFile: openInto(&file)})
 	if err != nil {
 		return nil, err
 	}
@@ -130,6 +126,14 @@ func lockForReading(path string) (unlock func(), err error) {
 		localfile.Unlock(file) // bbolt does that only for a database that it writes
 		_ = db.Close()
 	}, nil
+}
+
+// openInto returns an OpenFile function for bbolt that also stores the open file in *file.
+func openInto(file **os.File) func(string, int, os.FileMode) (*os.File, error) {
+	return func(name string, flag int, mode os.FileMode) (_ *os.File, err error) {
+		*file, err = os.OpenFile(name, flag, mode)
+		return *file, err
+	}
 }
 
 func openError(path string, err error) error {
@@ -142,7 +146,7 @@ func openError(path string, err error) error {
 // openChecked opens a log in which the scan has found no loss.
 func openChecked(path string, found *scan) (l *checkedLog, err error) {
 	l = &checkedLog{path: path, snapshots: new(snapshotEnd), checksums: found.required}
-	if l.bolt, err = openLog(path, found.size); err != nil {
+	if l.bolt, l.locked, err = openLog(path, found.size); err != nil {
 		return nil, openError(path, err)
 	}
 	if l.file, err = os.Open(path); err == nil {
@@ -232,7 +236,7 @@ func makeLog(path string) error {
 		return err
 	}
 	temporary := filepath.Join(filepath.Dir(path), ".raft.db.tmp")
-	bolt, err := openLog(temporary, 0)
+	bolt, _, err := openLog(temporary, 0)
 	if err != nil {
 		return err
 	}
@@ -250,11 +254,12 @@ func makeLog(path string) error {
 // lockTimeout is short, because another process that holds the file is a second node on the same directory.
 const lockTimeout = 2 * time.Second
 
-func openLog(path string, size int) (*raftboltdb.BoltStore, error) {
-	return raftboltdb.New(raftboltdb.Options{
+func openLog(path string, size int) (bolt *raftboltdb.BoltStore, locked *os.File, err error) {
+	bolt, err = raftboltdb.New(raftboltdb.Options{
 		Path: path,
 		BoltOptions: &bbolt.Options{
-			Timeout: lockTimeout,
+			Timeout:  lockTimeout,
+			OpenFile: openInto(&locked),
 			// bbolt would map only what the file has, and still reuse free pages that were cut off.
 			InitialMmapSize: size,
 			// A burst that is truncated later leaves a long freelist, and
@@ -263,6 +268,7 @@ func openLog(path string, size int) (*raftboltdb.BoltStore, error) {
 			FreelistType:   bbolt.FreelistMapType,
 		},
 	})
+	return bolt, locked, err
 }
 
 // Stats are figures about the file of Raft's log. Times and counts are since it
@@ -284,7 +290,7 @@ type Stats struct {
 
 // Stats returns the present figures.
 func (s *Store) Stats() Stats {
-	now := s.file.bolt.Stats()
+	now := s.file.bolt.Stats() // safe after a panic: bbolt only copies counters, which have their own lock
 	tx := &now.TxStats
 	return Stats{
 		FreePages: now.FreePageN, PendingPages: now.PendingPageN, FreeBytes: now.FreeAlloc, FreelistBytes: now.FreelistInuse,
