@@ -76,6 +76,9 @@ type Client struct {
 	current atomic.Int32                     // index of the node to ask first
 	heard   atomic.Pointer[time.Time]        // when a node last decided a request
 	root    atomic.Pointer[x509.Certificate] // that last verified a node
+
+	checks checkQueues
+	copies copyBudget
 }
 
 // New returns a Client. It does not contact the cluster.

@@ -57,8 +57,7 @@ func (c *Client) findReadyNode(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	probe := &http.Request{Method: http.MethodHead, URL: &url.URL{Path: "/readyz"}, Header: http.Header{}}
-	resp, err := c.failover(probe.WithContext(ctx))
+	resp, err := c.failover(readinessProbe(frequent(ctx)))
 	if err == nil {
 		_ = resp.Body.Close()
 	}
@@ -66,6 +65,10 @@ func (c *Client) findReadyNode(ctx context.Context) error {
 		return nil
 	}
 	return err
+}
+
+func readinessProbe(ctx context.Context) *http.Request {
+	return (&http.Request{Method: http.MethodHead, URL: &url.URL{Path: "/readyz"}, Header: http.Header{}}).WithContext(ctx)
 }
 
 // attempt is the result of sending a request to one node.
@@ -81,64 +84,117 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 	if err := req.Context().Err(); err != nil {
 		return nil, &url.Error{Op: req.Method, URL: c.URL(), Err: err}
 	}
-	var (
-		first    = int(c.current.Load())
-		results  = make(chan attempt)
-		finished = make(chan struct{})
-		cancels  = make([]context.CancelFunc, len(c.nodes))
-		failures = unavailableError(nil)
-		started  = 0
-	)
-	defer func() {
-		close(finished)
-		for _, cancel := range cancels {
-			if cancel != nil {
-				cancel()
-			}
-		}
-	}()
-	// start asks the next node, and returns a channel that says when to ask one more.
-	start := func() <-chan time.Time {
-		node := (first + started) % len(c.nodes)
-		ctx, cancel := context.WithCancel(req.Context())
-		cancels[node] = cancel
-		go func() {
-			a := c.try(ctx, node, req)
-			select {
-			case results <- a:
-			case <-finished:
-				if a.resp != nil {
-					_ = a.resp.Body.Close()
-				}
-			}
-		}()
-		if started++; started == len(c.nodes) || !isRead(req) {
-			return nil
-		}
-		delay, _ := req.Context().Value(readKey{}).(time.Duration)
-		return time.After(cmp.Or(delay, hedgeDelay))
+	r := race{
+		client: c, req: req, first: int(c.current.Load()),
+		results: make(chan attempt), finished: make(chan struct{}), cancels: make([]context.CancelFunc, len(c.nodes)),
 	}
-
-	hedge := start()
-	for len(failures) < started {
+	defer r.finish()
+	var (
+		failures unavailableError
+		givenUp  <-chan struct{} // other attempts fail by themselves, and say whether they were sent
+	)
+	if isFrequent(req) {
+		givenUp = req.Context().Done()
+	}
+	for hedge := r.start(false); len(failures) < r.started; {
 		select {
 		case <-hedge:
-			hedge = start()
-		case a := <-results:
-			c.remember(a, started > 1)
+			hedge = r.start(true)
+		case <-givenUp:
+			c.heard.Store(nil)
+			failures = append(failures, &url.Error{Op: req.Method, URL: c.URL(), Err: req.Context().Err()})
+			return nil, &failures
+		case a := <-r.results:
+			c.remember(a, r.started > 1)
 			switch {
 			case a.err == nil:
-				a.resp.Body, cancels[a.node] = &cancelingBody{a.resp.Body, cancels[a.node]}, nil
+				a.resp.Body, r.cancels[a.node] = &cancelingBody{a.resp.Body, r.cancels[a.node]}, nil
 				return a.resp, nil
 			case !a.next:
 				return nil, a.err
 			}
-			if failures = append(failures, a.err); started < len(c.nodes) && req.Context().Err() == nil {
-				hedge = start()
+			if failures = append(failures, a.err); req.Context().Err() == nil {
+				hedge = r.start(isShed(a.err))
 			}
 		}
 	}
 	return nil, &failures
+}
+
+// A race is the attempts of one request.
+type race struct {
+	client   *Client
+	req      *http.Request
+	first    int
+	results  chan attempt
+	finished chan struct{}        // is closed when nobody receives results any longer
+	cancels  []context.CancelFunc // of the nodes that were asked
+	started  int
+}
+
+// start asks the next node, and returns a channel that says when to ask one more. A copy is for a node that is only
+// slow, and has not failed.
+func (r *race) start(isCopy bool) <-chan time.Time {
+	c, budgeted := r.client, isCopy && isFrequent(r.req)
+	delay, _ := r.req.Context().Value(readKey{}).(time.Duration)
+	delay = cmp.Or(delay, hedgeDelay)
+	for i := range c.nodes {
+		node := (r.first + i) % len(c.nodes)
+		if r.cancels[node] != nil || budgeted && !c.copies.take(node, time.Now()) {
+			continue
+		}
+		r.ask(node, budgeted)
+		if r.started == len(c.nodes) || !isRead(r.req) {
+			return nil
+		}
+		return time.After(delay)
+	}
+	if r.started == len(c.nodes) {
+		return nil
+	}
+	return time.After(delay / 10) // a response to a different copy may renew the budget
+}
+
+func (r *race) ask(node int, budgeted bool) {
+	var (
+		ctx    context.Context
+		cancel context.CancelFunc
+	)
+	if isFrequent(r.req) {
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(r.req.Context()), maxLinger)
+	} else {
+		ctx, cancel = context.WithCancel(r.req.Context())
+	}
+	r.cancels[node] = cancel
+	r.started++
+	go func() {
+		a := r.client.try(ctx, node, r.req)
+		if budgeted && !a.next && isPrompt(a.resp, a.err) {
+			r.client.copies.answer(node, time.Now())
+		}
+		select {
+		case r.results <- a:
+			if a.resp == nil {
+				cancel()
+			}
+		case <-r.finished:
+			if a.resp != nil {
+				_, _ = io.CopyN(io.Discard, a.resp.Body, maxErrorBody) // an unread body would close the connection
+				_ = a.resp.Body.Close()
+			}
+			cancel()
+		}
+	}()
+}
+
+// finish cancels the attempts that are still in progress, unless they linger.
+func (r *race) finish() {
+	close(r.finished)
+	for _, cancel := range r.cancels {
+		if cancel != nil && !isFrequent(r.req) {
+			cancel()
+		}
+	}
 }
 
 // remember prefers a node that has responded to one that has not. A request that has needed only its first node

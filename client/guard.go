@@ -67,13 +67,13 @@ type Guard struct {
 	// ticket makes nodes explain their decisions. It is nil without an AccessLog.
 	ticket atomic.Pointer[string]
 
-	asking     chan struct{} // limits the checks in progress
 	wake       chan struct{} // makes watch look at the open requests
 	stop       context.CancelFunc
 	background sync.WaitGroup
 
-	mu    sync.Mutex
-	state *guardState
+	mu     sync.Mutex
+	state  *guardState
+	leased chan struct{} // is closed and replaced when a lease arrives
 }
 
 // GuardStatus is the condition of a [Guard].
@@ -129,7 +129,7 @@ func (c *Client) Guard(service string, next http.Handler, options GuardOptions) 
 		path:    "/_jeton/service/" + segment(namespace) + "/" + segment(name),
 		options: options,
 		clock:   options.Clock,
-		asking:  make(chan struct{}, maxAsking),
+		leased:  make(chan struct{}),
 		wake:    make(chan struct{}, 1),
 		state:   newGuardState(),
 	}

@@ -70,14 +70,20 @@ type cachedDecision struct {
 // credentialKey is the hash of a credential, so that no secret stays in memory.
 type credentialKey [sha256.Size]byte
 
+// credentialIn returns the values of the header that counts, and whether that is Authorization (A) or has a key (K).
+func credentialIn(h http.Header, tokenHeader string) (kind byte, values []string) {
+	switch {
+	case tokenHeader != "":
+		return 'K', h[tokenHeader]
+	case h["Authorization"] == nil:
+		return 'K', h[keyHeader]
+	}
+	return 'A', h["Authorization"]
+}
+
 // credentialKeyOf reports false unless the request has exactly one credential that counts.
 func credentialKeyOf(h http.Header, tokenHeader string) (key credentialKey, single bool) {
-	kind, values := byte('A'), h["Authorization"]
-	if tokenHeader != "" {
-		kind, values = 'K', h[tokenHeader]
-	} else if values == nil {
-		kind, values = 'K', h[keyHeader]
-	}
+	kind, values := credentialIn(h, tokenHeader)
 	if len(values) != 1 || values[0] == "" {
 		return key, false
 	}

@@ -5,15 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
 	"time"
 )
-
-// maxAsking is as many as a Client keeps idle connections. Unauthenticated clients cannot make a Guard open more.
-const maxAsking = 256
 
 // askOrFallBack decides about a request that no lease admits. A node's decision may be cached in s.
 func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session) (d *cachedDecision, err error) {
@@ -22,7 +18,7 @@ func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session) (d *c
 	if d != nil {
 		return d, nil
 	}
-	if d, err = g.ask(o, r, s, timeout); err == nil || r.Context().Err() != nil {
+	if d, err = g.awaitDecision(o, r, s, timeout); err == nil || r.Context().Err() != nil {
 		return d, err
 	}
 	g.mu.Lock()
@@ -38,24 +34,59 @@ func (g *Guard) askOrFallBack(o *openRequest, r *http.Request, s *session) (d *c
 	return nil, g.state.challengeInOutage(o, r.Header, err, now)
 }
 
-// ask lets a node decide, and registers the request.
-func (g *Guard) ask(o *openRequest, r *http.Request, s *session, timeout time.Duration) (*cachedDecision, error) {
+// awaitDecision waits for the request's turn to ask a node. It looks at the cache again whenever a lease arrives, and
+// when the turn comes, which is after another request's loan has arrived. So one renewal answers all known callers.
+// A request never shares another request's check, which may have begun before a revocation.
+func (g *Guard) awaitDecision(o *openRequest, r *http.Request, s *session, timeout time.Duration) (d *cachedDecision, err error) {
+	_, credential := credentialIn(r.Header, o.tokenHeader)
+	t, err := g.checker.client.checks.join(r, credential)
+	if err != nil {
+		return nil, err
+	}
+	defer t.release()
 	// The caller's disconnect must not lose a loan that the node has recorded.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), timeout)
 	defer cancel()
-	select {
-	case g.asking <- struct{}{}:
-		defer func() { <-g.asking }()
-	case <-r.Context().Done():
-		return nil, r.Context().Err()
-	case <-ctx.Done():
-		return nil, fmt.Errorf("jeton: %d other requests are waiting for a node", maxAsking)
+	for come := false; t.come != nil; {
+		var leased <-chan struct{}
+		g.step(func(now instant) {
+			d, s = g.state.admitByLease(o, r.Header, now)
+			leased = g.leased
+		})
+		if d != nil {
+			return d, nil
+		}
+		if come {
+			break
+		}
+		select {
+		case <-t.come:
+			come = true
+		case <-leased:
+		case <-r.Context().Done():
+			return nil, r.Context().Err()
+		case <-ctx.Done():
+			return nil, waitError(ctx)
+		}
 	}
+	return g.ask(ctx, t, o, r, s)
+}
+
+// announceLease makes the waiting requests look at the cache again.
+func (g *Guard) announceLease() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	close(g.leased)
+	g.leased = make(chan struct{})
+}
+
+// ask lets a node decide, and registers the request.
+func (g *Guard) ask(ctx context.Context, t *turn, o *openRequest, r *http.Request, s *session) (*cachedDecision, error) {
 	asked := g.clock()
-	response, err := g.check(ctx, o, r, s)
+	response, err := g.check(ctx, t, o, r, s)
 	if e := new(Error); errors.As(err, &e) && e.Response != nil && g.learnTokenHeader(o, e.Response.Header) {
 		s = nil // its terms are outdated
-		response, err = g.check(ctx, o, r, s)
+		response, err = g.check(ctx, t, o, r, s)
 	}
 	if err != nil {
 		return nil, err
@@ -76,7 +107,7 @@ func (g *Guard) ask(o *openRequest, r *http.Request, s *session, timeout time.Du
 }
 
 // check describes a request to a node, and returns the headers of the response if it may pass.
-func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *session) (http.Header, error) {
+func (g *Guard) check(ctx context.Context, t *turn, o *openRequest, r *http.Request, s *session) (http.Header, error) {
 	check, header := *g.checker.url, forwarded(r, nil, o.path)
 	header.Set(guardHeader, s.idOrNone())
 	header.Set(floorHeader, strconv.FormatUint(g.floor.Load(), 10))
@@ -95,13 +126,13 @@ func (g *Guard) check(ctx context.Context, o *openRequest, r *http.Request, s *s
 	if o.override != "" {
 		header.Set(methodHeaders[0], o.override)
 	}
-	response, err := g.checker.ask(ctx, &check, header)
+	response, err := g.checker.ask(ctx, t, &check, header)
 	if err == nil && o.override != "" && response[anyPathHeader] == nil {
 		// A node of an older release has ignored the override.
 		header = header.Clone()
 		header.Set("X-Forwarded-Method", o.override)
 		header.Set(guardHeader, noSession)
-		if _, err = g.checker.ask(ctx, &check, header); err != nil {
+		if _, err = g.checker.ask(ctx, t, &check, header); err != nil {
 			g.returnLoan(s, response)
 		}
 	}

@@ -5,6 +5,7 @@ package client
 
 const (
 	guardHeader       = "X-Jeton-Guard"
+	sessionHeader     = "X-Jeton-Session"
 	floorHeader       = "X-Jeton-Guard-Floor"
 	anyPathHeader     = "X-Jeton-Any-Path"
 	tokenHeaderHeader = "X-Jeton-Token-Header"

@@ -27,6 +27,7 @@ func (g *Guard) migrate(ctx context.Context, s *session) {
 			g.step(func(now instant) { done = g.state.migrated(s, now) })
 		}
 		if done {
+			g.announceLease()
 			return
 		}
 	}

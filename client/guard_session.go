@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// exchangeTimeout bounds a request for a session or a lease. It outlasts a lease: if guards left a node as
+	// exchangeTimeout is how long a Guard waits for a node before it considers another node. It outlasts a lease: if guards left a node as
 	// soon as a renewal was late, the handshakes of one node's guards would make those of all others move too.
 	exchangeTimeout = 3 * time.Second
 	// retryPause follows when every node has failed.
@@ -163,22 +163,19 @@ func (g *Guard) keepLease(ctx context.Context, s *session, b backoff, calm time.
 	for ctx.Err() == nil {
 		var (
 			message leaseRequest
-			asked   instant
 			e       effects
 		)
-		g.step(func(now instant) { message, asked = g.state.renewing(now), now })
+		g.step(func(now instant) { message = g.state.renewing(now) })
 		message.NoClock = g.options.Clock == nil
 		if about := g.about(); described.due(about) {
 			message.Name, message.About = g.options.Name, about
 		}
-		timeout := exchangeTimeout
-		if asked.boot < calm {
-			timeout = b.extend(timeout)
+		patience := exchangeTimeout
+		if g.clock() < calm {
+			patience = b.extend(patience)
 		}
 
-		waiting, cancel := context.WithTimeout(ctx, timeout)
-		r, err := g.exchange(waiting, s.node, message)
-		cancel()
+		r, asked, err := g.persist(ctx, s.node, message, patience)
 		if errors.Is(err, context.Canceled) {
 			end.canceled = message.Uses
 		}
@@ -193,6 +190,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session, b backoff, calm time.
 		}
 		if r.Lease > 0 {
 			g.prefer(s.node) // only this node's decisions can be cached
+			g.announceLease()
 		}
 		if e.migrate {
 			g.spawn(func() { g.migrate(ctx, s) })
@@ -230,7 +228,10 @@ func (g *Guard) perform(e effects) {
 func (g *Guard) sendFarewell(f *farewell) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	_, _ = g.exchange(ctx, f.node, f.message)
+	sent := g.now()
+	if _, err := g.exchange(ctx, f.node, f.message); err != nil {
+		g.step(func(instant) { g.state.lost(f.message, sent) })
+	}
 }
 
 // exchange sends a message to one node only, because a session exists only there.
@@ -238,14 +239,6 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	c := g.lender
 	message.Instance, message.Floor, message.WantsTicket = g.instance, g.floor.Load(), g.options.AccessLog != nil
 	g.step(func(now instant) { g.state.sending(&message, now) })
-	sent := g.now()
-	defer g.step(func(instant) {
-		if err == nil {
-			g.state.delivered(message)
-		} else if !errors.Is(err, context.Canceled) { // a Guard that stops repeats the report in its last message
-			g.state.lost(message, sent)
-		}
-	})
 	body, _ := json.Marshal(message) // numbers and strings cannot fail
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, g.path+"/_lease", bytes.NewReader(body))
 	if err != nil {
@@ -253,6 +246,9 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	}
 	req.Header.Set("Content-Type", "application/json")
 	repeatable(req)
+	if message.Session != "" {
+		req.Header.Set(sessionHeader, message.Session) // a node under load serves renewals first
+	}
 	if message.End {
 		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked or gone
 	}
@@ -265,7 +261,9 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	if a.err != nil {
 		return r, a.err
 	}
-	err = c.newResponse(req, a.resp).whole(&r)
+	if err = c.newResponse(req, a.resp).whole(&r); err == nil {
+		g.step(func(instant) { g.state.delivered(message) })
+	}
 	if ticket := r.Ticket; ticket != "" {
 		g.ticket.Store(&ticket)
 	}

@@ -177,6 +177,7 @@ func (st *guardState) renewing(now instant) leaseRequest {
 func (st *guardState) renewed(message leaseRequest, r leaseResponse, asked, now instant) (e effects) {
 	s := st.session
 	s.renew(r, asked, now)
+	st.err, st.loggedFailure = nil, "" // the node may have been silent
 	if r.Forgotten {
 		st.abandoned = slices.DeleteFunc(st.abandoned, func(id string) bool { return slices.Contains(message.Forget, id) })
 	}

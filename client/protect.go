@@ -159,7 +159,19 @@ func credentialOf(h http.Header) (name string, authorization []string) {
 func (g *guard) check(r *http.Request, authorization []string) (http.Header, error) {
 	ctx, cancel := context.WithTimeout(r.Context(), checkTimeout)
 	defer cancel()
-	identity, err := g.ask(ctx, g.url, forwarded(r, authorization, r.URL.EscapedPath()))
+	t, err := g.client.checks.join(r, authorization)
+	if err != nil {
+		return nil, err
+	}
+	defer t.release()
+	if t.come != nil {
+		select {
+		case <-t.come:
+		case <-ctx.Done():
+			return nil, waitError(ctx)
+		}
+	}
+	identity, err := g.ask(ctx, t, g.url, forwarded(r, authorization, r.URL.EscapedPath()))
 	if err == nil && identity.Get("Remote-User") == "" { // a wrong address must not let everybody pass
 		return nil, g.noCaller()
 	}
@@ -179,11 +191,44 @@ func forwarded(r *http.Request, authorization []string, path string) http.Header
 	}
 }
 
-// ask returns the headers of a response with the status 2xx.
-func (g *guard) ask(ctx context.Context, check *url.URL, header http.Header) (http.Header, error) {
-	authorization := header["Authorization"]
+// waitError explains why a request has given up when its context ended.
+func waitError(ctx context.Context) error {
+	return fmt.Errorf("%w: no node has decided in time: %w", ErrUnavailable, ctx.Err())
+}
+
+// ask returns the headers of a response with the status 2xx. The check continues if ctx ends, and keeps its turn.
+// Otherwise impatient callers could make the nodes start any number of checks.
+func (g *guard) ask(ctx context.Context, t *turn, check *url.URL, header http.Header) (http.Header, error) {
+	type result struct {
+		header http.Header
+		err    error
+	}
+	done := make(chan result, 1)
+	t.hold()
+	go func() {
+		defer t.release()
+		response, err := g.send(context.WithoutCancel(ctx), t, check, header)
+		done <- result{response, err}
+	}()
+	select {
+	case r := <-done:
+		return r.header, r.err
+	case <-ctx.Done():
+		return nil, waitError(ctx)
+	}
+}
+
+// send is the check itself. Its result also tells the queues about the credential and about the nodes' load.
+func (g *guard) send(ctx context.Context, t *turn, check *url.URL, header http.Header) (http.Header, error) {
+	ctx, cancel := context.WithTimeout(frequent(ctx), checkTimeout)
+	defer cancel()
+	authorization, sent := header["Authorization"], time.Now()
 	req := &http.Request{Method: http.MethodGet, URL: check, Header: header}
 	resp, err := g.client.send(req.WithContext(ctx))
+	t.queue.adjust(!isPrompt(resp, err), sent)
+	if errors.Is(err, ErrUnauthenticated) || err == nil {
+		g.client.checks.note(t, err == nil && resp.Header.Get("Remote-User") != "")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,82 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/url"
+	"slices"
+	"time"
+)
+
+// A silent node may be dead, or only late. A Guard that left a late node would lose its cache, and ask about every
+// caller again just when the nodes have no time for that. So it leaves only for a node that is better off.
+
+// maxSilence is when a Guard gives up its connection anyway. The node has dropped the session by then.
+const maxSilence = 15 * time.Second
+
+var errSilent = fmt.Errorf("the node does not respond: %w", context.DeadlineExceeded)
+
+// persist is exchange for a node that may be overloaded. It repeats a message that the node has shed. After
+// patience, it gives up if another node is ready and not late. asked is when the message was last sent.
+func (g *Guard) persist(ctx context.Context, node int, message leaseRequest, patience time.Duration) (r leaseResponse, asked instant, err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	defer time.AfterFunc(patience, func() {
+		g.awaitReplacement(ctx, node, maxSilence-patience)
+		cancel(errSilent)
+	}).Stop()
+	for {
+		asked = g.now()
+		r, err = g.exchange(ctx, node, message)
+		if !isShed(err) || !sleep(ctx, retryPause+rand.N(2*retryPause)) {
+			break
+		}
+	}
+	if err != nil && ctx.Err() != nil {
+		err = &url.Error{Op: http.MethodPost, URL: g.lender.nodes[node].String(), Err: context.Cause(ctx)}
+	}
+	if err != nil && !errors.Is(err, context.Canceled) { // a Guard that stops repeats the report in its last message
+		g.step(func(instant) { g.state.lost(message, asked) })
+	}
+	return r, asked, err
+}
+
+// awaitReplacement returns when a node other than the silent node is ready and not late, or after the timeout.
+func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	nodes := g.lender.nodes
+	others := &Client{nodes: slices.Concat(nodes[silent+1:], nodes[:silent]), transport: g.checker.client.transport}
+	if len(nodes) == 1 { // a different connection may lead past a broken one, or through a load balancer
+		others.nodes = nodes
+	}
+	for {
+		ready, prompt := others.probeLoad(ctx)
+		if ready && prompt {
+			return
+		}
+		g.handle(func(now instant) effects {
+			if ready || ctx.Err() != nil { // checks work, or the silent node has responded after all
+				return effects{}
+			}
+			return g.state.unreachable(fmt.Errorf("jeton: the node %s does not respond, and no other node is ready", nodes[silent]), now)
+		})
+		if !sleep(ctx, retryPause+rand.N(retryPause)) {
+			return
+		}
+	}
+}
+
+// probeLoad asks one node, and a further node only if that one is not ready, or is silent too.
+func (c *Client) probeLoad(ctx context.Context) (ready, prompt bool) {
+	ctx, cancel := context.WithTimeout(context.WithValue(frequent(ctx), readKey{}, exchangeTimeout/2), exchangeTimeout)
+	defer cancel()
+	resp, err := c.failover(readinessProbe(ctx))
+	if err == nil {
+		_ = resp.Body.Close()
+	}
+	return !errors.Is(err, ErrUnavailable), isPrompt(resp, err) // a proxy may hide the path
+}
