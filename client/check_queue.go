@@ -13,7 +13,7 @@ import (
 const (
 	// A queue lets minChecks run at a time, and up to maxChecks while the nodes keep up. Each needs a connection.
 	// Both queues together have as many as a Client keeps idle connections.
-	minChecks, maxChecks = 4, 128
+	minChecks, maxChecks = 2, 128
 	// maxWaiting bounds the requests in a queue. One source gets at most half of the places that are free.
 	maxWaiting = 20_000
 	// staleAfter is how long the first request of a source may wait before its newest request goes first. In order

@@ -140,7 +140,7 @@ func (r *race) start(isCopy bool) <-chan time.Time {
 	delay = cmp.Or(delay, hedgeDelay)
 	for i := range c.nodes {
 		node := (r.first + i) % len(c.nodes)
-		if r.cancels[node] != nil || budgeted && !c.copies.take(node, time.Now()) {
+		if r.cancels[node] != nil || budgeted && !c.copies.take(node) {
 			continue
 		}
 		r.ask(node, budgeted)
@@ -168,9 +168,10 @@ func (r *race) ask(node int, budgeted bool) {
 	r.cancels[node] = cancel
 	r.started++
 	go func() {
+		sent := time.Now()
 		a := r.client.try(ctx, node, r.req)
-		if budgeted && !a.next && isPrompt(a.resp, a.err) {
-			r.client.copies.answer(node, time.Now())
+		if budgeted {
+			r.client.copies.done(node, !a.next && isPrompt(a.resp, a.err, sent))
 		}
 		select {
 		case r.results <- a:

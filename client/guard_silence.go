@@ -74,9 +74,10 @@ func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.D
 func (c *Client) probeLoad(ctx context.Context) (ready, prompt bool) {
 	ctx, cancel := context.WithTimeout(context.WithValue(frequent(ctx), readKey{}, exchangeTimeout/2), exchangeTimeout)
 	defer cancel()
+	sent := time.Now()
 	resp, err := c.failover(readinessProbe(ctx))
 	if err == nil {
 		_ = resp.Body.Close()
 	}
-	return !errors.Is(err, ErrUnavailable), isPrompt(resp, err) // a proxy may hide the path
+	return !errors.Is(err, ErrUnavailable), isPrompt(resp, err, sent) // a proxy may hide the path
 }

@@ -18,9 +18,7 @@ const (
 	overloadedHeader = "X-Jeton-Overloaded"
 
 	// maxLinger bounds a frequent read that nobody waits for. Canceling the read would close its connection.
-	maxLinger = 15 * time.Second
-	// copyEvery separates the copies for a node that has not responded promptly to the previous copy.
-	copyEvery = time.Second
+	maxLinger = 10 * time.Second
 )
 
 // frequentKey marks a read that many clients send all the time, such as a check.
@@ -46,37 +44,40 @@ func headerOf(resp *http.Response, err error) http.Header {
 
 func isShed(err error) bool { return headerOf(nil, err)[overloadedHeader] != nil }
 
-// isPrompt reports whether a node has responded, and is keeping up with its work.
-func isPrompt(resp *http.Response, err error) bool {
+// isPrompt reports whether a node has just responded to a request, and is keeping up with its work. A response is
+// also slow if the client's own machine is overloaded, or the node is too old to say that it is late.
+func isPrompt(resp *http.Response, err error, sent time.Time) bool {
 	h := headerOf(resp, err)
-	return h != nil && h[lateHeader] == nil && h[overloadedHeader] == nil
+	return h != nil && h[lateHeader] == nil && h[overloadedHeader] == nil && time.Since(sent) < farthest
 }
 
-// copyBudget limits the copies of frequent reads, which go to further nodes while the first node is slow. A node
-// gets one copy a second until it responds promptly. So reads leave a node that hangs, but do not multiply when
-// all nodes are slow. The zero value is ready for use.
+// copyBudget limits the copies of frequent reads, which go to further nodes while the first node is slow. A node has
+// one copy at a time, unless it has just responded promptly. So reads leave a node that hangs, but do not multiply
+// when all nodes are slow. The zero value is ready for use.
 type copyBudget struct {
-	mu               sync.Mutex
-	copied, answered map[int]time.Time // by node
+	mu       sync.Mutex
+	inFlight map[int]int       // by node
+	prompt   map[int]time.Time // when a node last responded promptly
 }
 
-// take reports whether a node may get a copy now.
-func (b *copyBudget) take(node int, now time.Time) bool {
+// take reports whether a node may get a copy now. If so, the caller must call done.
+func (b *copyBudget) take(node int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if now.Sub(b.copied[node]) < copyEvery && now.Sub(b.answered[node]) > hedgeDelay {
+	if b.inFlight[node] > 0 && time.Since(b.prompt[node]) > hedgeDelay {
 		return false
 	}
-	if b.copied == nil {
-		b.copied, b.answered = map[int]time.Time{}, map[int]time.Time{}
+	if b.inFlight == nil {
+		b.inFlight, b.prompt = map[int]int{}, map[int]time.Time{}
 	}
-	b.copied[node] = now
+	b.inFlight[node]++
 	return true
 }
 
-// answer records a node's prompt response to a copy.
-func (b *copyBudget) answer(node int, now time.Time) {
+func (b *copyBudget) done(node int, prompt bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.answered[node] = now
+	if b.inFlight[node]--; prompt {
+		b.prompt[node] = time.Now()
+	}
 }
