@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,7 +34,7 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 		c.Set(requestKey, r)
 		response.Header()["Cache-Control"] = []string{"no-store"}
 		response.Header()[requestIDHeader] = []string{r.id}
-		response.Before(func() { sendElsewhere(response) })
+		response.Before(func() { s.setLoadHeaders(response, r) })
 		s.limitBodyTime(c)
 
 		// An entrance sends the response, or returns the error that its fail function sends.
@@ -47,8 +48,12 @@ func (s *server) accept(next echo.HandlerFunc) echo.HandlerFunc {
 			answer, fail = func(c echo.Context) error { return s.answerPage(c, s.login) }, s.failConsole
 		}
 		if err := contain(answer, c); err != nil {
+			if r.route == nil { // a flood of requests without a route must wait too
+				err = cmp.Or(s.awaitTurn(hr, r), err)
+			}
 			fail(err, c)
 		}
+		s.noteCredential(r, response.Status)
 
 		took := time.Since(start)
 		s.logRequest(c, r, took)

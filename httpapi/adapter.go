@@ -59,6 +59,9 @@ func (s *server) handle(rt *route) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		r := requestOf(c)
 		r.route = rt
+		if err := s.awaitTurn(c.Request(), r); err != nil {
+			return err
+		}
 		if err := r.bindSegments(c); err != nil {
 			return err
 		}

@@ -28,6 +28,9 @@ func (s *server) asksForConsole(hr *http.Request) bool {
 func (s *server) answerPage(c echo.Context, pages http.Handler) error {
 	r := requestOf(c)
 	r.route = &route{path: consolePath, open: true}
+	if err := s.awaitTurn(c.Request(), r); err != nil {
+		return c.String(http.StatusServiceUnavailable, err.Error())
+	}
 	about := &security.Request{HasBody: c.Request().ContentLength != 0}
 	ctx, cancel := r.begin(c.Request(), s.requestTimeout, about)
 	defer cancel()

@@ -46,7 +46,7 @@ func (s *server) logFailure(ctx context.Context, r *request, err error, known bo
 func (s *server) logRequest(c echo.Context, r *request, took time.Duration) {
 	status := c.Response().Status
 	level := slog.LevelDebug
-	if status >= http.StatusInternalServerError {
+	if status >= http.StatusInternalServerError && !r.shed { // a line for each shed request would add to the overload
 		level = slog.LevelInfo
 	}
 	if !s.log.Enabled(c.Request().Context(), level) {

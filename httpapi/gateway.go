@@ -52,6 +52,9 @@ func (s *server) answerGateway(c echo.Context) error {
 		// The server would wait for the body, which some gateways announce but do not send.
 		h.Set("Connection", "close")
 	}
+	if s.awaitTurn(hr, r) != nil {
+		return c.NoContent(http.StatusServiceUnavailable)
+	}
 	want, err := requirementOf(hr)
 	claims := gatewayClaims{hr, want}
 	ctx, cancel := r.begin(hr, s.requestTimeout, &security.Request{URL: r, Gateway: claims})

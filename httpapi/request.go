@@ -29,6 +29,9 @@ type request struct {
 
 	challenges []string // the authentication schemes that a 401 offers
 
+	late bool // the node was late when the request arrived
+	shed bool // see awaitTurn
+
 	// Known once the request is routed.
 	route    *route
 	segments map[string]string // path parameters, decoded once

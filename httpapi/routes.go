@@ -29,6 +29,10 @@ type route struct {
 
 	reads bool // changes nothing, whatever its method
 
+	// A late node prefers these routes; see classOf.
+	probe   bool
+	revokes bool // also true of every DELETE
+
 	// findOut completes the error for an unknown outcome: it tells the client how to find out.
 	findOut string
 	// bareNameError: as in Elasticsearch, an invalid token name is an illegal
@@ -98,7 +102,7 @@ func allRoutes() []route { return slices.Concat(routes, recordRoutes()) }
 var routes = []route{
 	{methods: "POST PUT", path: tokenPath, handler: (*server).createToken, params: writeParams, body: optionalBody, action: account.ActionCreateServiceToken, findOut: findCreated},
 	{methods: "POST", path: tokensPath, handler: (*server).createToken, params: writeParams, body: optionalBody, action: account.ActionCreateServiceToken, findOut: findCreated},
-	{methods: "POST", path: tokenPath + "/_rotate", handler: (*server).rotateToken, params: writeParams, body: optionalBody, action: account.ActionRotateServiceToken, findOut: findRotated},
+	{methods: "POST", path: tokenPath + "/_rotate", handler: (*server).rotateToken, revokes: true, params: writeParams, body: optionalBody, action: account.ActionRotateServiceToken, findOut: findRotated},
 	{methods: "GET", path: renewalPath, handler: (*server).renewal},
 	{methods: "POST", path: renewalPath, handler: (*server).renewToken, body: requiredBody, findOut: findRenewed},
 	{methods: "POST", path: "/_jeton/enrollment", handler: (*server).enroll, body: requiredBody, open: true, findOut: findRenewed},
@@ -109,7 +113,7 @@ var routes = []route{
 	{methods: "GET", path: "/_jeton/left_behind", handler: (*server).leftBehind, params: params{"name": anything}},
 	{methods: "POST", path: importPath, handler: (*server).importKeys, body: requiredBody, action: account.ActionImportTokens, findOut: findImport},
 	{methods: "POST", path: inspectValuePath, handler: (*server).inspectValue, body: requiredBody, action: account.ActionAllCredentials, reads: true},
-	{methods: "POST", path: revokeValuePath, handler: (*server).revokeValue, body: requiredBody, action: account.ActionAllCredentials, findOut: findInvalidated},
+	{methods: "POST", path: revokeValuePath, handler: (*server).revokeValue, revokes: true, body: requiredBody, action: account.ActionAllCredentials, findOut: findInvalidated},
 	{methods: "GET", path: servicePath, handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: servicePath + "/:namespace", handler: (*server).serviceAccounts, params: accountParams},
 	{methods: "GET", path: accountPath, handler: (*server).serviceAccounts, params: accountParams},
@@ -133,13 +137,13 @@ var routes = []route{
 	{methods: "DELETE", path: oldTokenPath, handler: (*server).invalidateOAuthTokens, body: requiredBody, action: account.ActionInvalidateToken, findOut: findInvalidated},
 
 	{methods: "POST", path: standardTokenPath, handler: (*server).createAccessToken, body: formBody, findOut: findGranted},
-	{methods: "POST", path: revokePath, handler: (*server).revokeToken, body: formBody, findOut: findInvalidated},
+	{methods: "POST", path: revokePath, handler: (*server).revokeToken, revokes: true, body: formBody, findOut: findInvalidated},
 	{methods: "POST", path: introspectPath, handler: (*server).introspectToken, body: formBody, reads: true},
 	{methods: "GET", path: serverMetadataPath, handler: (*server).serverMetadata, open: true},
 
 	{methods: "GET", path: loginInfoPath, handler: (*server).loginInfo, open: true},
 	{methods: "POST", path: loginTokenPath, handler: (*server).redeemLoginCode, body: requiredBody, open: true, findOut: findSession},
-	{methods: "POST", path: logoutPath, handler: (*server).logout, findOut: findInvalidated},
+	{methods: "POST", path: logoutPath, handler: (*server).logout, revokes: true, findOut: findInvalidated},
 
 	{methods: "GET", path: "/_security/_authenticate", handler: (*server).authenticate},
 
@@ -150,7 +154,7 @@ var routes = []route{
 	{methods: "PUT POST", path: usersPath + "/_password", handler: (*server).changePassword, params: writeParams, body: requiredBody, action: account.ActionChangePassword, findOut: findPassword},
 	{methods: "PUT POST", path: userPath + "/_password", handler: (*server).changePassword, params: writeParams, body: requiredBody, action: account.ActionChangePassword, findOut: findPassword},
 	{methods: "PUT POST", path: userPath + "/_enable", handler: (*server).enableUser, params: writeParams, findOut: findUser},
-	{methods: "PUT POST", path: userPath + "/_disable", handler: (*server).disableUser, params: writeParams, findOut: findUser},
+	{methods: "PUT POST", path: userPath + "/_disable", handler: (*server).disableUser, revokes: true, params: writeParams, findOut: findUser},
 	{methods: "GET POST", path: usersPath + "/_has_privileges", handler: (*server).hasPrivileges, params: sourceParams, body: requiredBody, action: account.ActionHasPrivileges, reads: true},
 	{methods: "GET POST", path: userPath + "/_has_privileges", handler: (*server).hasPrivileges, params: sourceParams, body: requiredBody, action: account.ActionHasPrivileges, reads: true},
 	{methods: "GET", path: usersPath + "/_privileges", handler: (*server).userPrivileges},
@@ -160,7 +164,7 @@ var routes = []route{
 	{methods: "GET", path: peoplePath, handler: (*server).people, params: params{"name": anything, "earlier_provider": boolean}},
 	{methods: "DELETE", path: personPath, handler: (*server).deletePerson, findOut: findPerson},
 	{methods: "PUT POST", path: personPath + "/_enable", handler: (*server).enablePerson, findOut: findPerson},
-	{methods: "PUT POST", path: personPath + "/_disable", handler: (*server).disablePerson, findOut: findPerson},
+	{methods: "PUT POST", path: personPath + "/_disable", handler: (*server).disablePerson, revokes: true, findOut: findPerson},
 
 	{methods: "GET", path: rolesPath, handler: (*server).roles},
 	{methods: "POST", path: rolesPath, handler: (*server).putRoles, params: writeParams, body: requiredBody, action: account.ActionBulkPutRole, findOut: findRole},
@@ -189,13 +193,13 @@ var routes = []route{
 	{methods: "GET", path: "/_nodes/:select", handler: (*server).nodesInfo, params: nodesParams},
 	{methods: "GET", path: "/_nodes/:select/:metrics", handler: (*server).nodesInfo, params: nodesParams},
 
-	{methods: "GET", path: "/metrics", handler: (*server).metrics},
-	{methods: "GET HEAD", path: "/livez", handler: (*server).live, params: probeParams, open: true},
-	{methods: "GET HEAD", path: "/readyz", handler: (*server).ready, params: probeParams, open: true, timeout: probeTimeout},
+	{methods: "GET", path: "/metrics", handler: (*server).metrics, probe: true},
+	{methods: "GET HEAD", path: "/livez", handler: (*server).live, probe: true, params: probeParams, open: true},
+	{methods: "GET HEAD", path: "/readyz", handler: (*server).ready, probe: true, params: probeParams, open: true, timeout: probeTimeout},
 
 	{methods: "GET", path: configPath, handler: (*server).config, params: params{"name": anything}},
 	{methods: "POST", path: configPath + "/_check", handler: (*server).checkChanges, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
-	{methods: "POST", path: "/_jeton/revocations/_confirm", handler: (*server).confirmRevocations, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
+	{methods: "POST", path: "/_jeton/revocations/_confirm", handler: (*server).confirmRevocations, revokes: true, body: requiredBody, action: account.ActionGetServiceAccounts, reads: true},
 
 	{methods: "GET", path: "/_jeton/openapi.json", handler: (*server).openAPI},
 	{methods: "GET", path: "/_jeton/audit", handler: (*server).searchAudit, params: auditParams},

@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"cmp"
+	"hash/maphash"
 	"log/slog"
 	"net/http"
 	"runtime"
@@ -11,6 +13,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"jeton/admin"
+	"jeton/internal/overload"
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/logthrottle"
 	"jeton/security"
@@ -38,6 +41,8 @@ type Config struct {
 	// Stopping reports whether the node is about to stop. It then still answers requests, but it
 	// is not ready. Default: never.
 	Stopping func() bool
+	// Gate parks and sheds requests while the node is late. Default: the node is never late.
+	Gate *overload.Gate
 }
 
 type server struct {
@@ -59,6 +64,8 @@ type server struct {
 	observe          func(Observation)
 	stopping         func() bool
 	refusals         logthrottle.Each // of gateways' requests, by reason
+	gate             *overload.Gate
+	proven           provenCredentials
 }
 
 // Handler serves the API.
@@ -97,6 +104,8 @@ func newServer(cfg Config) *server {
 		expose:           cfg.Metrics,
 		observe:          cfg.Observe,
 		stopping:         cfg.Stopping,
+		gate:             cmp.Or(cfg.Gate, overload.New()),
+		proven:           provenCredentials{seed: maphash.MakeSeed()},
 	}
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)

@@ -50,7 +50,8 @@ func (n *Node) lending() lending.Node {
 			}
 			return 0, 0
 		},
-		HasLent: n.lent.Load(),
+		Lateness: n.gate.Lateness,
+		HasLent:  n.lent.Load(),
 		Record: func(lent bool) error {
 			if lent {
 				n.lent.Store(true)

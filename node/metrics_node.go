@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"jeton/cluster/peer"
 	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
+	"jeton/internal/overload"
 	"jeton/node/internal/clientport"
 )
 
@@ -31,6 +33,8 @@ type reading struct {
 	unprotected unprotectedServices
 	guards      lending.Status
 	integrity   integrityReading
+	lateness    overload.Lateness
+	shed        [overload.NumClasses]uint64
 	// Requests that were refused because too many secrets were waiting to be hashed.
 	shedSource, shedNode uint64
 	// open: this node is part of a cluster. Otherwise the fields below are not set.
@@ -96,6 +100,7 @@ func (n *Node) reading() reading {
 	r.integrity = n.integrityReading()
 	r.sawOther = n.seesOtherCluster()
 	r.disk = n.diskSpace()
+	r.lateness, r.shed = n.gate.Lateness(), n.gate.Shed()
 	return r
 }
 
@@ -154,7 +159,7 @@ func nodeNumbers() []nodeNumber {
 	const oldValues, oldValuesHelp = "jeton_service_token_old_values_expiring", "Old values of rotated tokens that are still in use and expire within this time. They are counted once a minute."
 	const unprotected, unprotectedHelp = "jeton_services_unprotected", "Services that need no credential, because they are only observed or all paths are public. They are counted once a minute."
 	const mode, modeHelp = "jeton_consistency_mode", "1 for the value of the setting auth.consistency, 0 for the others."
-	return append([]nodeNumber{
+	return slices.Concat([]nodeNumber{
 		{name: "jeton_state_index", help: "Log index of the last command that this node has applied.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.index) }},
 		{name: "jeton_feature_level", help: "The cluster's feature level, which every member's release supports.", kind: gauge, always: true, of: func(r reading) float64 { return float64(r.level) }},
 		{name: mode, help: modeHelp, label: "mode", value: clustersettings.Lease, kind: gauge, always: true, of: inMode(clustersettings.Lease)},
@@ -214,7 +219,7 @@ func nodeNumbers() []nodeNumber {
 		{name: "jeton_guards", help: "Guards that have a session at this node.", kind: gauge, of: func(r reading) float64 { return float64(len(r.guards.Sessions)) }},
 		{name: "jeton_guard_leases", help: "Guards that hold a lease from this node. The others ask about every request.", kind: gauge, of: reading.guardLeases},
 		{name: "jeton_guard_delays_total", help: "Recalls that a guard of this node confirmed after 500 ms or more, or never. Revocations wait for recalls.", kind: counter, of: func(r reading) float64 { return float64(r.guards.Delays) }},
-	}, integrityNumbers()...)
+	}, integrityNumbers(), overloadNumbers())
 }
 
 func inMode(mode string) func(reading) float64 {

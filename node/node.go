@@ -29,6 +29,7 @@ import (
 	"jeton/internal/clocks"
 	"jeton/internal/comparison"
 	"jeton/internal/oidc"
+	"jeton/internal/overload"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"
@@ -95,6 +96,7 @@ type Node struct {
 	cluster  *cluster.Cluster
 	client   *clientport.Port // nil until it listens
 	url      string           // for clients
+	gate     *overload.Gate
 	metrics  *metrics
 	rates    console.Rates
 	provider *oidc.Provider // nil: the settings name none
@@ -128,6 +130,9 @@ func (n *Node) start(ctx context.Context) error {
 	s := n.opts.Settings
 	var err error
 	if n.id, err = openIdentity(s.PathData); err != nil {
+		return err
+	}
+	if err := n.runGate(); err != nil {
 		return err
 	}
 	if n.repair, err = readRepair(n.id); err != nil {
@@ -225,8 +230,9 @@ func (n *Node) start(ctx context.Context) error {
 		Console:          n.console(),
 		Login:            n.loginPages(),
 		Stopping:         n.client.Stopping,
+		Gate:             n.gate,
 	})
-	if err := n.client.Serve(handler, n.certs.forClients, n.log); err != nil {
+	if err := n.client.Serve(handler, n.gate, n.certs.forClients, n.log); err != nil {
 		return errors.Join(err, peers.Close())
 	}
 	if err := how.run(ctx, peers); err != nil {

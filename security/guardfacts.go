@@ -272,3 +272,15 @@ func (y *guardYes) Used(position int, count int64) {
 func (s *Service) budgetOf(state *fsm.State, name string) string {
 	return s.directory.budgets(state).Of(name).Name
 }
+
+// TeamOf names those with whom a caller shares an overloaded node's time: the budget of a service account, or else
+// the user alone.
+func (s *Service) TeamOf(who Identity) string {
+	if !who.ServiceAccount {
+		return "user " + who.Username
+	}
+	return s.budgetOf(s.state.Current(), who.Username)
+}
+
+// TeamOfGuard is TeamOf for the guard of a session. It returns "" if the session is not at this node.
+func (s *Service) TeamOfGuard(session string) string { return s.lender.BudgetOf(session) }

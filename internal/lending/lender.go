@@ -10,6 +10,8 @@ import (
 	"log/slog"
 	"sync"
 	"time"
+
+	"jeton/internal/overload"
 )
 
 // DefaultLength is how long a guard's lease lasts if Config does not say.
@@ -50,6 +52,8 @@ type Node struct {
 	Clock func() time.Duration
 	// Lease returns how much longer the node may answer from states of an epoch.
 	Lease func() (left time.Duration, epoch uint64)
+	// Lateness returns the node's own delays, for which no guard is blamed. It may be nil.
+	Lateness func() overload.Lateness
 	// HasLent is what Record last wrote before this process started.
 	HasLent bool
 	// Record writes to the disk whether guards may hold leases.
@@ -86,14 +90,16 @@ type Lender[S State] struct {
 	swept       S
 	restingOn   map[string]table[*sharedFact[S], struct{}]
 	unconfirmed map[*recall[S]]struct{}
-	budgets     map[string]*usage[S]
-	bytes       int // of all budgets
-	lastLoan    uint64
-	dismissed   bool
-	disowned    bool // see Disown
-	penalties   penalties
-	delays      uint64 // see Status
-	polls       uint64 // the number of the latest Poll
+	// refused has the sessions whose renewals are held without a lease. It is nil unless wakeRefused is scheduled.
+	refused   map[*session[S]]struct{}
+	budgets   map[string]*usage[S]
+	bytes     int // of all budgets
+	lastLoan  uint64
+	dismissed bool
+	disowned  bool // see Disown
+	penalties penalties
+	delays    uint64 // see Status
+	polls     uint64 // the number of the latest Poll
 }
 
 // New returns a Lender without sessions.
@@ -102,6 +108,9 @@ func New[S State](cfg Config[S]) *Lender[S] {
 	cfg.Log = cmp.Or(cfg.Log, slog.New(slog.DiscardHandler))
 	if cfg.Unreported == nil {
 		cfg.Unreported = func(Guard, int64, time.Duration) {}
+	}
+	if cfg.Lateness == nil {
+		cfg.Lateness = func() overload.Lateness { return overload.Lateness{} }
 	}
 	if cfg.Lease == nil {
 		start := time.Now()
@@ -163,6 +172,16 @@ func (l *Lender[S]) Knows(sessionID string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.sessions[sessionID] != nil
+}
+
+// BudgetOf returns the Guard.Budget of a session, or "" if the session is not at this node.
+func (l *Lender[S]) BudgetOf(sessionID string) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s := l.sessions[sessionID]; s != nil {
+		return s.Budget
+	}
+	return ""
 }
 
 // ServicesOn returns the services whose guards have a loan that rests on a name. It may repeat one.

@@ -33,10 +33,13 @@ type penalty struct {
 	until         time.Duration
 }
 
-// judge holds a settled recall against its guard if a revocation had to wait for it.
+// judge holds a settled recall against its guard if a revocation had to wait for it, and not for the node.
 func (l *Lender[S]) judge(r *recall[S]) {
 	now, g := l.cfg.Clock(), r.session.Guard
-	delay := min(now, r.deadline) - r.began
+	// A delay just before the recall counts too, because the node may then have granted a lease to a guard that
+	// had given up waiting for it.
+	ownDelay := r.lateness.Recent + l.cfg.Lateness().Total - r.lateness.Total
+	delay := min(now, r.deadline) - r.began - ownDelay
 	if delay < l.cfg.Length/40 {
 		return
 	}
@@ -49,7 +52,8 @@ func (l *Lender[S]) judge(r *recall[S]) {
 	if l.penalties.noteBudget(g, delay, now); sameIncident {
 		return
 	}
-	l.penalties.noteService(g, delay, now, now > r.deadline)
+	missed := now > r.deadline && ownDelay < l.cfg.Length/8 // or else the guard has not had its full time
+	l.penalties.noteService(g, delay, now, missed)
 	l.cfg.Log.Warn("a guard has delayed revocations: check whether it crashed, hangs or is cut off. While the leases of a service are suspended, its guards ask about every request",
 		"service", g.Service, "guard", g.Name, "address", g.Address, "delay", delay.Round(time.Millisecond).String(), "suspended_for", l.penalties.left(g, now).String())
 }

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"jeton/internal/overload"
 )
 
 // recall is a set of loans that a guard must drop before this node confirms a revocation.
@@ -16,6 +18,7 @@ type recall[S State] struct {
 	before uint64
 	// deadline is when the guard's lease expires. Any later lease comes with this recall.
 	began, deadline time.Duration
+	lateness        overload.Lateness // of the node, when the recall began
 	done            chan struct{}
 }
 
@@ -67,7 +70,7 @@ func (l *Lender[S]) suspects(names []string, all bool) map[*sharedFact[S]]struct
 func (l *Lender[S]) recall(s *session[S], loans []uint64, before uint64) {
 	s.sequence++
 	s.ended = slices.Contains(loans, termsLoan)
-	r := &recall[S]{s, s.sequence, loans, before, l.cfg.Clock(), s.until, make(chan struct{})}
+	r := &recall[S]{s, s.sequence, loans, before, l.cfg.Clock(), s.until, l.cfg.Lateness(), make(chan struct{})}
 	s.recalls, l.unconfirmed[r] = append(s.recalls, r), struct{}{}
 	s.wakeUp()
 }

@@ -34,14 +34,15 @@ type session[S State] struct {
 	// unreported is the time under a lease for which the guard has not reported requests yet.
 	unreported time.Duration
 	// until is when the guard's lease has certainly expired. It never decreases.
-	until    time.Duration
-	sequence uint64       // of the latest recall
-	recalls  []*recall[S] // unconfirmed, the oldest first
-	ended    bool         // the terms are recalled, so it gets no further lease or loan
-	wake     chan struct{}
-	idle     *time.Timer
-	heard    time.Duration // when its latest request arrived
-	report   uint64        // the highest Request.Report
+	until     time.Duration
+	sequence  uint64       // of the latest recall
+	recalls   []*recall[S] // unconfirmed, the oldest first
+	ended     bool         // the terms are recalled, so it gets no further lease or loan
+	wake      chan struct{}
+	idle      *time.Timer
+	reprieved bool          // the idle limit has been extended since its latest request
+	heard     time.Duration // when its latest request arrived
+	report    uint64        // the highest Request.Report
 	// pollDue is the Poll that its next response carries, if any, and polled the latest that it has answered.
 	pollDue, polled uint64
 }
@@ -81,19 +82,28 @@ func (l *Lender[S]) Open(g Guard, terms Fact[S]) (id string, err error) {
 		return "", ErrRefused
 	}
 	s := &session[S]{Guard: g, id: rand.Text(), since: time.Now(), usage: used, terms: terms, wake: make(chan struct{}, 1)}
-	s.idle = time.AfterFunc(l.idleLimit(), func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if l.cfg.Clock() > s.until { // or else a request has just arrived
-			l.noteSilence(s)
-			l.drop(s)
-		}
-	})
+	s.idle = time.AfterFunc(l.idleLimit(), func() { l.dropIfIdle(s) })
 	l.swept, l.sessions[s.id], l.budgets[g.Budget] = state, s, used
 	used.sessions++
 	l.charge(used, g.Budget, sessionBytes)
 	l.add(s, termsLoan, terms, outline)
 	return s.id, nil
+}
+
+// dropIfIdle runs when a session reaches the idle limit. A late node waits once more, because the guard's
+// renewal may be waiting in a socket.
+func (l *Lender[S]) dropIfIdle(s *session[S]) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case l.cfg.Clock() <= s.until: // a request has just arrived
+	case !s.reprieved && l.cfg.Lateness().Recent > 0:
+		s.reprieved = true
+		s.idle.Reset(l.idleLimit())
+	default:
+		l.noteSilence(s)
+		l.drop(s)
+	}
 }
 
 // drop forgets a session whose guard has no lease.
@@ -181,7 +191,7 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 	if silence := now - s.heard; lost > 0 || len(used) > 0 && silence > l.cfg.Length {
 		l.cfg.Unreported(s.Guard, lost, silence)
 	}
-	s.heard = now
+	s.heard, s.reprieved = now, false
 	l.noteUnreported(s.Guard, r)
 	if r.End {
 		l.drop(s)
@@ -197,26 +207,66 @@ func (l *Lender[S]) receive(service string, r Request, now time.Duration) (s *se
 			l.remove(s, id)
 		}
 	}
+	return s, used, l.hold(s, r, now)
+}
+
+// hold returns for how long a request waits unless its session is woken.
+func (l *Lender[S]) hold(s *session[S], r Request, now time.Duration) (hold time.Duration) {
+	_, refusal := l.offer(s, r)
 	select {
 	case <-s.wake: // its recall may be confirmed already
 	default:
 	}
-	switch hold = l.cfg.Length / 4; {
+	switch reserve := l.cfg.Length * 2 / 5; {
 	case s.ended || len(s.recalls) > 0 || s.pollDue != 0:
-		hold = 0
+		return 0
+	case refusal != "": // as long as with a lease, so that trouble does not multiply the renewals
+		hold = l.cfg.Length - reserve
+		if !s.Outdated && !r.NoClock {
+			l.watchRefused(s)
+		}
 	case now < s.until:
 		// The response must reach the guard well before its lease ends. A distant guard asks later, and so is
 		// held for less.
-		left, reserve := s.until-now, l.cfg.Length*2/5
-		hold = max(left-reserve, left/3, hold/10)
-		// Holds end together, because waking a thread for each would cost more than the renewal.
-		hold -= (now + hold) % (l.cfg.Length / 50)
+		left := s.until - now
+		hold = max(left-reserve, left/3, l.cfg.Length/40)
 	default:
-		if _, refusal := l.offer(s, r); refusal == "" {
-			hold = 0
+		return 0
+	}
+	// Holds end together, because waking a thread for each would cost more than the renewal.
+	return hold - (now+hold)%(l.cfg.Length/50)
+}
+
+// watchRefused ends the hold of a session soon after the session can have a lease again. All sessions share one timer.
+func (l *Lender[S]) watchRefused(s *session[S]) {
+	if l.refused == nil {
+		l.refused = map[*session[S]]struct{}{}
+		time.AfterFunc(l.cfg.Length/40, l.wakeRefused)
+	}
+	l.refused[s] = struct{}{}
+}
+
+func (l *Lender[S]) wakeRefused() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if left, epoch := l.cfg.Lease(); l.canLend(left, epoch, l.cfg.State()) {
+		now := l.cfg.Clock()
+		for s := range l.refused {
+			if l.penalties.left(s.Guard, now) == 0 {
+				s.wakeUp()
+			}
 		}
 	}
-	return s, used, hold
+	if len(l.refused) == 0 {
+		l.refused = nil
+		return
+	}
+	time.AfterFunc(l.cfg.Length/40, l.wakeRefused)
+}
+
+// canLend reports whether the node's own lease is worth lending with a state.
+func (l *Lender[S]) canLend(left time.Duration, epoch uint64, state S) bool {
+	return left >= l.cfg.Length/8 && state.Epoch() == epoch
 }
 
 // offer returns until when the guard can have a lease, or else why it cannot. It sweeps the state that
@@ -233,7 +283,7 @@ func (l *Lender[S]) offer(s *session[S], r Request) (until time.Duration, refusa
 		return 0, "the guard has no clock that runs while its machine sleeps"
 	case l.penalties.left(s.Guard, now) > 0:
 		return 0, "a guard of this service or namespace has delayed a revocation, so its leases are suspended for a while"
-	case left < l.cfg.Length/8 || state.Epoch() != epoch:
+	case !l.canLend(left, epoch, state):
 		return 0, "the node has no lease: auth.consistency is quorum, or the node cannot reach a leader"
 	}
 	return now + min(l.cfg.Length, left), ""
@@ -242,6 +292,7 @@ func (l *Lender[S]) offer(s *session[S], r Request) (until time.Duration, refusa
 func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Response {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	delete(l.refused, s)
 	until, refusal := l.offer(s, r)
 	if s.ended {
 		return l.ended(s.id)

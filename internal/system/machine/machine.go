@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Machine holds what testing/synctest cannot simulate: the network, the boot clock and the watching of files.
+// Machine holds what testing/synctest cannot simulate: the network, the boot clock, the scheduler and the watching of files.
 type Machine struct {
 	// Network is nil for that of the operating system.
 	Network Network
@@ -20,6 +20,8 @@ type Machine struct {
 	PollFiles bool
 	// MeasureDisk replaces the operating system's measurement in Disk, unless it is nil.
 	MeasureDisk func(dir string) Disk
+	// Yield replaces the wait for the scheduler in Yielder, unless it is nil. The time that it takes makes a node late.
+	Yield func()
 }
 
 // Network opens TCP connections without delay. Its listeners have SetDeadline and a *net.TCPAddr,

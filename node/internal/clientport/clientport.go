@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"jeton/httpapi"
+	"jeton/internal/overload"
 	"jeton/internal/system/machine"
 	"jeton/node/settings"
 )
@@ -42,7 +43,7 @@ func New(on machine.Machine, s settings.Settings, l net.Listener) *Port {
 }
 
 // Serve starts to serve clients.
-func (p *Port) Serve(handler *httpapi.Handler, own OwnCertificate, log *slog.Logger) error {
+func (p *Port) Serve(handler *httpapi.Handler, gate *overload.Gate, own OwnCertificate, log *slog.Logger) error {
 	p.server = &http.Server{
 		Handler:           p.limits.limit(p.drain.last(handler)),
 		ReadHeaderTimeout: p.settings.HTTPReadHeaderTimeout,
@@ -68,6 +69,7 @@ func (p *Port) Serve(handler *httpapi.Handler, own OwnCertificate, log *slog.Log
 	if err != nil {
 		return err
 	}
+	limitHandshakes(config, gate)
 	p.server.TLSConfig = config
 	go func() { _ = p.server.ServeTLS(listener, "", "") }()
 	return nil

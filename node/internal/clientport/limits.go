@@ -2,6 +2,8 @@ package clientport
 
 import (
 	"context"
+	"crypto/tls"
+	"errors"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -11,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"jeton/internal/overload"
 	"jeton/internal/system/connlimit"
 	"jeton/internal/system/rawconn"
 )
@@ -70,6 +73,23 @@ func (l limitedListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	return l.connections.Accept(rawconn.Wrap(conn)), nil
+}
+
+var errHandshakeShed = errors.New("this node is overloaded")
+
+// limitHandshakes makes each handshake of a late node wait for its turn, before it costs any cryptography.
+func limitHandshakes(config *tls.Config, gate *overload.Gate) {
+	next := config.GetConfigForClient
+	config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+		ctx := hello.Context()
+		if gate.IsLate() && !gate.Wait(ctx, overload.Handshake, overload.Party{Source: clientConn(ctx).Source()}) {
+			return nil, errHandshakeShed
+		}
+		if next == nil {
+			return nil, nil
+		}
+		return next(hello)
+	}
 }
 
 type clientConnKey struct{}

@@ -1,0 +1,51 @@
+package node
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"jeton/internal/overload"
+)
+
+// lastingLateness is for how long a node must have been late before `jeton status` warns. Any node is late for a
+// moment now and then.
+const lastingLateness = 5 * time.Second
+
+// runGate starts to measure the node's lateness.
+func (n *Node) runGate() error {
+	yield, release, err := n.opts.Machine.Yielder()
+	if err != nil {
+		return fmt.Errorf("cannot open a pipe: %w", err)
+	}
+	n.gate = overload.New()
+	n.background.Go(func() {
+		defer release()
+		n.gate.Run(n.ctx, yield)
+	})
+	return nil
+}
+
+func (n *Node) latenessWarning() string {
+	late := n.gate.Lateness()
+	if late.Lasted < lastingLateness {
+		return ""
+	}
+	return fmt.Sprintf("%s has been late for %v, now by %v: it is overloaded, lacks CPU time or was paused; see docs/operate/overload.md",
+		n.Name(), late.Lasted.Round(time.Second), late.Recent.Round(time.Millisecond))
+}
+
+func overloadNumbers() []nodeNumber {
+	numbers := []nodeNumber{
+		{name: "jeton_lateness_seconds", help: "The longest time that work has waited for this node in about the last two seconds; 0 if that is below 50 ms.", kind: prometheus.GaugeValue, always: true, of: func(r reading) float64 { return r.lateness.Recent.Seconds() }},
+		{name: "jeton_late_seconds_total", help: "Time in which this node kept even renewals waiting for 50 ms or more, because it was paused or lacked CPU time.", kind: prometheus.CounterValue, always: true, of: func(r reading) float64 { return r.lateness.Total.Seconds() }},
+	}
+	for class := range overload.NumClasses {
+		numbers = append(numbers, nodeNumber{
+			name: "jeton_overload_sheds_total", help: "Requests and TLS handshakes that this node refused while it was late, because they had waited for too long or their clients had gone.",
+			label: "class", value: class.String(), kind: prometheus.CounterValue, always: true, of: func(r reading) float64 { return float64(r.shed[class]) },
+		})
+	}
+	return numbers
+}
