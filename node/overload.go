@@ -39,7 +39,7 @@ func (n *Node) latenessWarning() string {
 func overloadNumbers() []nodeNumber {
 	numbers := []nodeNumber{
 		{name: "jeton_lateness_seconds", help: "The longest time that work has waited for this node in about the last two seconds; 0 if that is below 50 ms.", kind: prometheus.GaugeValue, always: true, of: func(r reading) float64 { return r.lateness.Recent.Seconds() }},
-		{name: "jeton_late_seconds_total", help: "Time in which this node kept even renewals waiting for 50 ms or more, because it was paused or lacked CPU time.", kind: prometheus.CounterValue, always: true, of: func(r reading) float64 { return r.lateness.Total.Seconds() }},
+		{name: "jeton_stalled_seconds_total", help: "Time in which this node kept even renewals waiting for 50 ms or more, because it was paused or lacked CPU time.", kind: prometheus.CounterValue, always: true, of: func(r reading) float64 { return r.lateness.Stalled.Seconds() }},
 	}
 	for class := range overload.NumClasses {
 		numbers = append(numbers, nodeNumber{

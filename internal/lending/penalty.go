@@ -36,9 +36,9 @@ type penalty struct {
 // judge holds a settled recall against its guard if a revocation had to wait for it, and not for the node.
 func (l *Lender[S]) judge(r *recall[S]) {
 	now, g := l.cfg.Clock(), r.session.Guard
-	// A delay just before the recall counts too, because the node may then have granted a lease to a guard that
+	// A stall just before the recall counts too, because the node may then have granted a lease to a guard that
 	// had given up waiting for it.
-	ownDelay := r.lateness.Recent + l.cfg.Lateness().Total - r.lateness.Total
+	ownDelay := r.lateness.RecentStall + l.cfg.Lateness().Stalled - r.lateness.Stalled
 	delay := min(now, r.deadline) - r.began - ownDelay
 	if delay < l.cfg.Length/40 {
 		return

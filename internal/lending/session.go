@@ -97,7 +97,7 @@ func (l *Lender[S]) dropIfIdle(s *session[S]) {
 	defer l.mu.Unlock()
 	switch {
 	case l.cfg.Clock() <= s.until: // a request has just arrived
-	case !s.reprieved && l.cfg.Lateness().Recent > 0:
+	case !s.reprieved && l.cfg.Lateness().RecentStall > 0:
 		s.reprieved = true
 		s.idle.Reset(l.idleLimit())
 	default:

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"jeton/internal/overload"
 )
 
 // The simulation of package cluster checks that no guard admits a revoked credential. These tests check
@@ -36,12 +38,15 @@ func (v valid) Outline() Outline {
 func (v valid) Holds(s *state) bool { return !slices.Contains(s.revoked, string(v)) }
 func (valid) Used(int, int64)       {}
 
-// story is a lender whose node always has a lease.
+// story is a lender whose node has a lease, and is not late, unless a test says so.
 type story struct {
 	*Lender[*state]
 	t     *testing.T
 	state atomic.Pointer[state]
 	marks []bool // what the node has written to its disk
+
+	leaderless atomic.Bool
+	lateness   atomic.Pointer[overload.Lateness]
 }
 
 func tell(t *testing.T, test func(*story)) {
@@ -49,6 +54,7 @@ func tell(t *testing.T, test func(*story)) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &story{t: t}
 		s.state.Store(new(state))
+		s.lateness.Store(new(overload.Lateness))
 		s.start()
 		test(s)
 	})
@@ -59,10 +65,16 @@ func (s *story) start() {
 	boot := time.Now().Add(-time.Hour)
 	s.Lender = New(Config[*state]{
 		Node: Node{
-			Clock:   func() time.Duration { return time.Since(boot) },
-			Lease:   func() (time.Duration, uint64) { return 5 * time.Second, 0 },
-			HasLent: len(s.marks) > 0 && s.marks[len(s.marks)-1],
-			Record:  func(lent bool) error { s.marks = append(s.marks, lent); return nil },
+			Clock: func() time.Duration { return time.Since(boot) },
+			Lease: func() (time.Duration, uint64) {
+				if s.leaderless.Load() {
+					return 0, 0
+				}
+				return 5 * time.Second, 0
+			},
+			Lateness: func() overload.Lateness { return *s.lateness.Load() },
+			HasLent:  len(s.marks) > 0 && s.marks[len(s.marks)-1],
+			Record:   func(lent bool) error { s.marks = append(s.marks, lent); return nil },
 		},
 		State:   s.state.Load,
 		Changes: func(before, after *state) ([]string, bool) { return after.revoked[len(before.revoked):], false },

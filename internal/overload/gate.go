@@ -33,7 +33,7 @@ const (
 
 var classes = [NumClasses]struct {
 	name     string
-	share    int           // how many a round admits for each core
+	perCore  int           // how many a round admits
 	patience time.Duration // work that has waited for longer is shed
 }{
 	Urgent:     {"urgent", 256, 2 * time.Second}, // a guard waits for 3 s
@@ -45,6 +45,8 @@ var classes = [NumClasses]struct {
 }
 
 func (c Class) String() string { return classes[c].name }
+
+func (c Class) share() int { return classes[c].perCore * runtime.GOMAXPROCS(0) }
 
 // Party is who shares a class equally with the other parties. It has a proven Team, or else a Source address.
 type Party struct{ Team, Source string }
@@ -156,13 +158,16 @@ func (g *Gate) Run(ctx context.Context, yield func()) {
 // round admits the share of each class, and sheds what then has waited for too long. So a pause alone sheds nothing
 // at a node with little work. It reports whether work is still parked.
 func (g *Gate) round(stopping bool) (parked bool) {
-	now, cores := g.now(), runtime.GOMAXPROCS(0)
+	now := g.now()
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.running = !stopping
 	for class := range NumClasses {
 		queue, oldest := &g.queues[class], now
-		for share := classes[class].share * cores; share > 0 && !queue.empty(); {
+		if queue.empty() {
+			continue
+		}
+		for share := class.share(); share > 0 && !queue.empty(); {
 			// The oldest handshakes of a flood are those whose clients are about to give up.
 			w := queue.pop(class == Handshake)
 			select {

@@ -21,20 +21,38 @@ type Lateness struct {
 	// Recent is the longest delay of about the last two seconds, and Lasted is for how long the node has been
 	// late. Both are zero unless the node is late.
 	Recent, Lasted time.Duration
-	// Total is for how long the node has kept renewals waiting since its start.
-	Total time.Duration
+	// RecentStall is Recent for the delays that have affected renewals too, and Stalled is the sum of such delays
+	// since the start. A flood of checks causes none.
+	RecentStall, Stalled time.Duration
 }
 
 // meter records delays. All its times count from the Gate's start.
 type meter struct {
 	due       atomic.Int64 // when the next round should end
-	lateUntil atomic.Int64
+	lateUntil atomic.Int64 // a copy of delays.until
 
-	mu           sync.Mutex
-	lateSince    time.Duration
-	peak, peakAt time.Duration
-	total        time.Duration
-	countedUntil time.Duration // overlapping delays count once in total
+	mu             sync.Mutex
+	lateSince      time.Duration
+	delays, stalls peak
+	stalled        time.Duration
+	countedUntil   time.Duration // overlapping stalls count once
+}
+
+// peak is the longest recent delay.
+type peak struct{ delay, at, until time.Duration }
+
+func (p *peak) note(delay, now time.Duration) {
+	if delay >= p.delay || now-p.at >= memory {
+		p.delay, p.at = delay, now
+	}
+	p.until = max(p.until, now+memory)
+}
+
+func (p *peak) read(now time.Duration) time.Duration {
+	if now >= p.until {
+		return 0
+	}
+	return p.delay
 }
 
 // isLate takes no lock unless a round is overdue. It notes that delay itself, because a request can run before
@@ -52,18 +70,16 @@ func (m *meter) note(began, now time.Duration, delaysRenewals bool) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	lateUntil := time.Duration(m.lateUntil.Load())
-	if began >= lateUntil {
+	if began >= m.delays.until {
 		m.lateSince = began
 	}
-	if delay >= m.peak || now-m.peakAt >= memory {
-		m.peak, m.peakAt = delay, now
-	}
+	m.delays.note(delay, now)
+	m.lateUntil.Store(int64(m.delays.until))
 	if delaysRenewals && now > m.countedUntil {
-		m.total += now - max(began, m.countedUntil)
+		m.stalls.note(delay, now)
+		m.stalled += now - max(began, m.countedUntil)
 		m.countedUntil = now
 	}
-	m.lateUntil.Store(int64(max(lateUntil, now+memory)))
 }
 
 func (m *meter) read(now time.Duration) Lateness {
@@ -71,7 +87,7 @@ func (m *meter) read(now time.Duration) Lateness {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if !late {
-		return Lateness{Total: m.total}
+		return Lateness{Stalled: m.stalled}
 	}
-	return Lateness{Recent: m.peak, Lasted: now - m.lateSince, Total: m.total}
+	return Lateness{Recent: m.delays.read(now), Lasted: now - m.lateSince, RecentStall: m.stalls.read(now), Stalled: m.stalled}
 }

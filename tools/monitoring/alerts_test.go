@@ -82,6 +82,10 @@ func stories() []story {
 		{"a flood from one address", "JetonSheds", []string{`jeton_sheds_total{instance="node0", job="jeton", limit="source"} 0+60x20`, `jeton_sheds_total{instance="node0", job="jeton", limit="node"} 0x20`}, 9 * m, []string{`{instance="node0", job="jeton", limit="source"}`}},
 		{"a burst", "JetonSheds", []string{`jeton_sheds_total{instance="node0", job="jeton", limit="source"} 0x3 9x20`}, 12 * m, nil},
 
+		{"a CPU limit throttles a node", "JetonNodeLate", []string{`jeton_stalled_seconds_total` + node0 + ` 0+30x20`, `jeton_stalled_seconds_total` + node1 + ` 0+1x20`}, 9 * m, []string{node0}},
+		{"a node sheds checks", "JetonNodeLate", []string{`jeton_overload_sheds_total{instance="node0", job="jeton", class="check"} 0+60x20`}, 9 * m, []string{node0}},
+		{"a node was paused once", "JetonNodeLate", []string{`jeton_stalled_seconds_total` + node0 + ` 0x3 4x20`, `jeton_overload_sheds_total{instance="node0", job="jeton", class="check"} 0x3 9x20`}, 9 * m, nil},
+
 		{"callers get a 503", "JetonUndecided", []string{`jeton_authentications_total{instance="node0", job="jeton", outcome="undecided", read="none"} 1+9x20`}, 9 * m, []string{node0}},
 		{"callers are refused", "JetonUndecided", []string{`jeton_authentications_total{instance="node0", job="jeton", outcome="refused", read="round"} 1+9x20`}, 9 * m, nil},
 

@@ -1,0 +1,36 @@
+package differences_test
+
+import (
+	"math"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"jeton/internal/testing/testkit"
+	"jeton/node"
+)
+
+func TestEveryNodeWarnsOfALateNodeUntilItHasCaughtUp(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		var round atomic.Int64
+		w := start(t, 3, func(name string, o *node.Options) {
+			if name == "node0" {
+				o.Machine.Yield = func() { time.Sleep(time.Duration(round.Load())) }
+			}
+		})
+		w.measures(w.Nodes[0], "jeton_stalled_seconds_total", 0, 0)
+
+		round.Store(int64(200 * time.Millisecond))
+		for _, n := range w.Nodes {
+			w.prints(n, "status", "is green", "needs attention: node0 has been late for", "now by 200ms")
+		}
+		w.measures(w.Nodes[0], "jeton_lateness_seconds", 0.2, 0.2)
+		w.measures(w.Nodes[0], "jeton_stalled_seconds_total", 4, math.MaxFloat64)
+		w.measures(w.Nodes[1], "jeton_lateness_seconds", 0, 0)
+
+		round.Store(0)
+		w.prints(w.Nodes[1], "status -o json", `"attention": []`)
+		w.measures(w.Nodes[0], "jeton_lateness_seconds", 0, 0)
+	})
+}
