@@ -92,7 +92,7 @@ func (g *Gate) IsLate() bool { return g.meter.isLate(g.now()) }
 // Lateness includes a delay that has not ended yet.
 func (g *Gate) Lateness() Lateness { return g.meter.read(g.now()) }
 
-// Shed returns how often Wait has refused work of each class.
+// Shed returns how much work of each class the Gate has refused.
 func (g *Gate) Shed() (counts [NumClasses]uint64) {
 	for class := range counts {
 		counts[class] = g.shed[class].Load()
@@ -119,6 +119,23 @@ func (g *Gate) Wait(ctx context.Context, class Class, party Party) (admitted boo
 		g.shed[class].Add(1)
 	}
 	return admitted
+}
+
+// floodHandshakes is how many handshakes stay parked for a source that floods the node. They are few enough to get
+// their turns before their clients give up.
+const floodHandshakes = 16
+
+// ShedsConnection reports whether a new connection must be closed unread, because its source opens more connections
+// than the node can serve. Parking a handshake only to shed it costs several times as much.
+func (g *Gate) ShedsConnection(source string) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	l := g.queues[Handshake].lines[Party{Source: source}]
+	if l == nil || !l.overflowed || len(l.waiters) < floodHandshakes {
+		return false
+	}
+	g.shed[Handshake].Add(1)
+	return true
 }
 
 // Run runs rounds until ctx ends and nothing is parked. yield must wait for the work that is ready to run. The time
@@ -168,8 +185,7 @@ func (g *Gate) round(stopping bool) (parked bool) {
 			continue
 		}
 		for share := class.share(); share > 0 && !queue.empty(); {
-			// The oldest handshakes of a flood are those whose clients are about to give up.
-			w := queue.pop(class == Handshake)
+			w := queue.pop()
 			select {
 			case <-w.gone:
 				w.admitted <- false
@@ -179,7 +195,7 @@ func (g *Gate) round(stopping bool) (parked bool) {
 			}
 			oldest = min(oldest, w.since)
 		}
-		for _, w := range queue.popBefore(now - classes[class].patience) {
+		for _, w := range queue.popOverdue(now, classes[class].patience) {
 			w.admitted <- false
 			oldest = min(oldest, w.since)
 		}

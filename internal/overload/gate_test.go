@@ -87,10 +87,21 @@ func TestAPauseShedsNothingThatFitsIntoARound(t *testing.T) {
 	})
 }
 
+func TestABurstOfChecksIsNotShed(t *testing.T) {
+	withNode(t, func(n *node) {
+		n.slowDown(40 * time.Millisecond)
+		n.offer(context.Background(), Check, Party{}, 10)
+		time.Sleep(time.Second)
+		if shed := n.Shed()[Check]; shed != 0 {
+			t.Errorf("the node has shed %d checks", shed)
+		}
+	})
+}
+
 func TestAFloodShedsOnlyItsOwnTeamAndClass(t *testing.T) {
 	withNode(t, func(n *node) {
 		n.slowDown(20 * time.Millisecond)
-		const shares = 10
+		const shares = 40
 		flood := n.offer(context.Background(), Check, Party{Team: "greedy"}, shares)
 		neighbour := n.offer(context.Background(), Check, Party{Team: "shop"}, 1)
 		stranger := n.offer(context.Background(), Check, Party{Source: "192.0.2.1"}, 1)
@@ -110,14 +121,23 @@ func TestAFloodShedsOnlyItsOwnTeamAndClass(t *testing.T) {
 	})
 }
 
-func TestANewHandshakeOvertakesAFloodFromItsOwnAddress(t *testing.T) {
+func TestOnlyALastingFloodLosesItsConnectionsUnread(t *testing.T) {
 	withNode(t, func(n *node) {
-		n.slowDown(10 * time.Millisecond)
-		n.offer(context.Background(), Handshake, Party{}, 100)
-		newest := n.offer(context.Background(), Handshake, Party{}, 1)
-		time.Sleep(15 * time.Millisecond)
-		if newest.Load() != int64(Handshake.share()) {
-			t.Errorf("the first round has admitted %d new handshakes", newest.Load())
+		flood := Party{Source: "192.0.2.1"}
+		n.slowDown(100 * time.Millisecond)
+		n.offer(context.Background(), Handshake, flood, 100)
+		time.Sleep(time.Second)
+		n.offer(context.Background(), Handshake, flood, 100)
+		if n.ShedsConnection(flood.Source) {
+			t.Error("a burst counts as a flood")
+		}
+		time.Sleep(1500 * time.Millisecond)
+		if !n.ShedsConnection(flood.Source) || n.ShedsConnection("192.0.2.2") {
+			t.Error("the node must shed the connections of the flood, and no others")
+		}
+		time.Sleep(time.Second)
+		if n.ShedsConnection(flood.Source) {
+			t.Error("the address stays locked out after its flood")
 		}
 	})
 }

@@ -12,8 +12,10 @@ type fairQueue struct {
 }
 
 type line struct {
-	party   Party
-	waiters []waiter // the oldest first
+	party      Party
+	since      time.Duration // when the line was last empty
+	waiters    []waiter      // the oldest first
+	overflowed bool          // a waiter has been overdue
 }
 
 func (q *fairQueue) empty() bool { return len(q.rotation) == 0 }
@@ -24,32 +26,33 @@ func (q *fairQueue) push(party Party, w waiter) {
 		if q.lines == nil {
 			q.lines = map[Party]*line{}
 		}
-		l = &line{party: party}
+		l = &line{party: party, since: w.since}
 		q.lines[party], q.rotation = l, append(q.rotation, l)
 	}
 	l.waiters = append(l.waiters, w)
 }
 
-// pop removes the oldest or the newest waiter of the next party. The queue must not be empty.
-func (q *fairQueue) pop(newest bool) (w waiter) {
+// pop removes the oldest waiter of the next party. The queue must not be empty.
+func (q *fairQueue) pop() waiter {
 	l := q.rotation[0]
-	q.rotation = q.rotation[1:]
-	if last := len(l.waiters) - 1; newest {
-		w, l.waiters = l.waiters[last], l.waiters[:last]
-	} else {
-		w, l.waiters = l.waiters[0], l.waiters[1:]
-	}
+	w := l.waiters[0]
+	q.rotation, l.waiters = q.rotation[1:], l.waiters[1:]
 	if !q.forgetIfEmpty(l) {
 		q.rotation = append(q.rotation, l)
 	}
 	return w
 }
 
-// popBefore removes and returns the waiters that arrived before a time.
-func (q *fairQueue) popBefore(limit time.Duration) (overdue []waiter) {
+// longestBurst is for how long a line may exist before anything in it is overdue. As in CoDel, a line that empties
+// now and then only absorbs bursts.
+const longestBurst = 500 * time.Millisecond
+
+// popOverdue removes and returns the waiters that have run out of patience.
+func (q *fairQueue) popOverdue(now, patience time.Duration) (overdue []waiter) {
 	q.rotation = slices.DeleteFunc(q.rotation, func(l *line) bool {
-		for len(l.waiters) > 0 && l.waiters[0].since < limit {
+		for now-l.since > longestBurst && len(l.waiters) > 0 && now-l.waiters[0].since > patience {
 			overdue, l.waiters = append(overdue, l.waiters[0]), l.waiters[1:]
+			l.overflowed = true
 		}
 		return q.forgetIfEmpty(l)
 	})

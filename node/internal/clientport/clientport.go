@@ -60,7 +60,7 @@ func (p *Port) Serve(handler *httpapi.Handler, gate *overload.Gate, own OwnCerti
 		ConnState:   p.drain.track,
 		ErrorLog:    slog.NewLogLogger(log.Handler(), slog.LevelDebug),
 	}
-	listener := limitedListener{p.listener, p.limits.connections}
+	listener := limitedListener{p.listener, p.limits.connections, gate}
 	if !p.settings.HTTPTLS() {
 		go func() { _ = p.server.Serve(listener) }()
 		return nil

@@ -14,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"jeton/internal/overload"
 	"jeton/internal/system/connlimit"
 )
 
@@ -110,7 +111,7 @@ func TestALongAnswerIsNotAbortedWhileItsClientReads(t *testing.T) {
 		listener := make(pipes, 1)
 		listener <- near
 		s.Config.WriteTimeout = time.Minute
-		go func() { _ = s.Config.Serve(limitedListener{listener, connlimit.New(1)}) }()
+		go func() { _ = s.Config.Serve(limitedListener{listener, connlimit.New(1), overload.New()}) }()
 		defer func() {
 			close(listener)
 			_ = s.Config.Close()

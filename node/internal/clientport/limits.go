@@ -60,19 +60,25 @@ func (p *Port) Stats() (s Stats) {
 	return s
 }
 
-// limitedListener applies the connection limit.
+// limitedListener applies the connection limit, and sheds floods of connections.
 type limitedListener struct {
 	net.Listener
 	connections *connlimit.Limiter
+	gate        *overload.Gate
 }
 
 // Accept implements net.Listener.
 func (l limitedListener) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
+	for {
+		conn, err := l.Listener.Accept()
+		if err != nil {
+			return nil, err
+		}
+		if !l.gate.IsLate() || !l.gate.ShedsConnection(connlimit.Source(conn.RemoteAddr().String())) {
+			return l.connections.Accept(rawconn.Wrap(conn)), nil
+		}
+		_ = conn.Close()
 	}
-	return l.connections.Accept(rawconn.Wrap(conn)), nil
 }
 
 var errHandshakeShed = errors.New("this node is overloaded")
