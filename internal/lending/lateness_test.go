@@ -1,6 +1,7 @@
 package lending
 
 import (
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -95,4 +96,30 @@ func TestAHeldGuardGetsItsLeaseWhenItsSuspensionEnds(t *testing.T) {
 			t.Errorf("the guard has waited for %v", waited)
 		}
 	})
+}
+
+func TestAGuardThatCouldNotConfirmInTimeKeepsItsSession(t *testing.T) {
+	for name, hinder := range map[string]func(*story){
+		"it had no lease":     func(*story) { time.Sleep(length) },
+		"the node was paused": func(s *story) { s.stalled(length) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			tell(t, func(s *story) {
+				g := s.guard("shop/orders")
+				loan := g.mustBorrow("leaked")
+				hinder(s)
+				<-s.revoke("leaked")
+				if r := g.renew(); r.Ended || r.Lease == 0 || !slices.Equal(r.Recalled, []uint64{loan}) {
+					t.Fatalf("its next renewal gets %+v, and not a lease with the recall", r)
+				}
+				if s.Informed(g.session, s.state.Load().Index()) {
+					t.Error("it counts as informed before it has confirmed the recall")
+				}
+				<-s.revoke("unrelated")
+				if r := g.renew(); r.Ended || r.Recalled != nil {
+					t.Errorf("its confirmation gets %+v", r)
+				}
+			})
+		})
+	}
 }

@@ -33,12 +33,16 @@ type penalty struct {
 	until         time.Duration
 }
 
+// ownDelay returns for how long the node itself has stalled during a recall. A stall just before the recall counts
+// too, because the node may then have granted a lease to a guard that had given up waiting for it.
+func (l *Lender[S]) ownDelay(r *recall[S]) time.Duration {
+	return r.lateness.RecentStall + l.cfg.Lateness().Stalled - r.lateness.Stalled
+}
+
 // judge holds a settled recall against its guard if a revocation had to wait for it, and not for the node.
 func (l *Lender[S]) judge(r *recall[S]) {
 	now, g := l.cfg.Clock(), r.session.Guard
-	// A stall just before the recall counts too, because the node may then have granted a lease to a guard that
-	// had given up waiting for it.
-	ownDelay := r.lateness.RecentStall + l.cfg.Lateness().Stalled - r.lateness.Stalled
+	ownDelay := l.ownDelay(r)
 	delay := min(now, r.deadline) - r.began - ownDelay
 	if delay < l.cfg.Length/40 {
 		return

@@ -143,16 +143,22 @@ func (l *Lender[S]) await(ctx context.Context, done <-chan struct{}, deadline ti
 
 // dropIfOverdue forgets a session whose guard has let a recall's deadline pass. If the guard has a newer
 // lease, it has dropped those loans but relies on the others, so the session is recalled as a whole.
+//
+// A guard that has had no time to confirm keeps its session, and gets the recall with its next lease. Otherwise
+// one revocation after a pause would empty the caches of all guards.
 func (l *Lender[S]) dropIfOverdue(s *session[S]) {
 	now := l.cfg.Clock()
+	missed := slices.IndexFunc(s.recalls, func(r *recall[S]) bool {
+		return now > r.deadline && r.deadline-r.began-l.ownDelay(r) >= l.cfg.Length/8
+	})
 	switch {
-	case len(s.recalls) == 0 || now <= s.recalls[0].deadline:
+	case missed < 0:
 	case now > s.until:
 		l.noteSilence(s)
 		l.drop(s)
 	default:
 		l.noteSilence(s)
-		l.settle(s, s.recalls[0].sequence)
+		l.settle(s, s.recalls[missed].sequence)
 		l.end(s)
 	}
 }
