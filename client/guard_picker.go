@@ -104,7 +104,8 @@ func (p *nodePicker) responds(ctx context.Context, node int) bool {
 	const roundTrips = 3 // of a request on a new connection
 	ctx, cancel := context.WithTimeout(ctx, p.backoff.extend(hedgeDelay+min(roundTrips*p.distances[node], hedgeDelay)))
 	defer cancel()
-	return p.lender.answers(ctx, node, "/livez")
+	alive, _ := p.lender.answers(ctx, node, "/livez")
+	return alive
 }
 
 // awaitBetter returns true when a better node than the current one is ready. It returns false when ctx ends,
@@ -181,17 +182,18 @@ func (p *nodePicker) roundTrip(ctx context.Context, via *Client, node int) (took
 	ctx, cancel := context.WithTimeout(ctx, max(exchangeTimeout, p.backoff.extend(hedgeDelay)))
 	defer cancel()
 	sent := time.Now()
-	ready = via.answers(ctx, node, "/readyz")
-	return time.Since(sent), ready
+	ready, late := via.answers(ctx, node, "/readyz")
+	// A move empties the guard's cache, which a late node has no time to fill again.
+	return time.Since(sent), ready && !(late && via == p.prober)
 }
 
 // answers reports whether a node responds with anything but that it is unavailable. A proxy may hide the path.
-func (c *Client) answers(ctx context.Context, node int, path string) bool {
+func (c *Client) answers(ctx context.Context, node int, path string) (available, late bool) {
 	a := c.try(ctx, node, &http.Request{Method: http.MethodHead, URL: &url.URL{Path: path}, Header: http.Header{}, Body: http.NoBody})
 	if a.resp != nil {
 		_ = a.resp.Body.Close()
 	}
-	return !a.next
+	return !a.next, headerOf(a.resp, a.err)[lateHeader] != nil
 }
 
 // hangUp closes the idle connections of a transport that separate has made. Each costs its node memory.
