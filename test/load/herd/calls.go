@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"strconv"
 	"strings"
 	"sync"
@@ -40,6 +41,7 @@ type traffic struct {
 
 	mu     sync.Mutex
 	counts counts
+	behind int // calls that are due, and have not been started
 	next   int // the victim that is revoked next, or -1 before the first report
 }
 
@@ -70,24 +72,30 @@ func (t *traffic) fillCaches(guards []*client.Guard) {
 	}
 }
 
-// run follows the clock, so a late herd catches up and does not lower the rate.
+// run follows the clock, so a late herd catches up and does not lower the rate. It lets each call begin before it
+// starts the next one, as a server that reads them from its sockets does. Otherwise a hiccup of the herd would
+// become thousands of new stacks, whose page faults cost more than the calls.
 func (t *traffic) run() {
-	for began, sent := time.Now(), 0; ; time.Sleep(time.Millisecond) {
+	for began, sent := time.Now(), 0; ; runtime.Gosched() {
+		behind := int(time.Since(began).Seconds()*float64(t.rate)) - sent
 		t.mu.Lock()
-		for due := int(time.Since(began).Seconds() * float64(t.rate)); sent < due; sent++ {
+		if t.behind = behind; behind > 0 {
 			victim := -1
-			if rand.N(victimShare) == 0 {
+			if sent++; rand.N(victimShare) == 0 {
 				victim = rand.N(t.next + 1)
 			}
 			t.startCall(t.handlers[rand.N(len(t.handlers))], victim)
 		}
 		t.mu.Unlock()
+		if behind <= 0 {
+			time.Sleep(time.Millisecond)
+		}
 	}
 }
 
 // startCall uses a victim's token, or a random caller's token if victim is -1. t.mu must be held.
 func (t *traffic) startCall(h http.Handler, victim int) {
-	if t.counts.Waiting >= maxBacklog*t.rate {
+	if t.counts.Waiting+t.behind >= maxBacklog*t.rate {
 		t.counts.Failed++
 		return
 	}
@@ -134,8 +142,9 @@ func (t *traffic) report(w http.ResponseWriter, r *http.Request, guards []*clien
 		// The calls wait for the first report, because they can use up the files that its connection needs.
 		t.started.Do(func() { go t.run() })
 	}
-	t.counts.Leases = leases
-	body, _ := json.Marshal(t.counts)
+	reported := t.counts
+	reported.Leases, reported.Waiting = leases, reported.Waiting+t.behind
+	body, _ := json.Marshal(reported)
 	t.mu.Unlock()
 	_, _ = w.Write(body)
 }
