@@ -130,10 +130,11 @@ const floodHandshakes = 16
 func (g *Gate) ShedsConnection(source string) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	l := g.queues[Handshake].lines[Party{Source: source}]
-	if l == nil || !l.overflowed || len(l.waiters) < floodHandshakes {
+	now, queue := g.now(), &g.queues[Handshake]
+	if l := queue.lines[Party{Source: source}]; now >= queue.overflowsUntil || l == nil || len(l.waiters) < floodHandshakes {
 		return false
 	}
+	queue.overflowsUntil = now + longestBurst
 	g.shed[Handshake].Add(1)
 	return true
 }

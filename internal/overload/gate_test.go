@@ -131,7 +131,7 @@ func TestOnlyALastingFloodLosesItsConnectionsUnread(t *testing.T) {
 		if n.ShedsConnection(flood.Source) {
 			t.Error("a burst counts as a flood")
 		}
-		time.Sleep(1500 * time.Millisecond)
+		time.Sleep(1200 * time.Millisecond)
 		if !n.ShedsConnection(flood.Source) || n.ShedsConnection("192.0.2.2") {
 			t.Error("the node must shed the connections of the flood, and no others")
 		}

@@ -9,13 +9,14 @@ import (
 type fairQueue struct {
 	lines    map[Party]*line
 	rotation []*line // the next line first; no line is empty
+	// overflowsUntil is shortly after the queue has last shed anything.
+	overflowsUntil time.Duration
 }
 
 type line struct {
-	party      Party
-	since      time.Duration // when the line was last empty
-	waiters    []waiter      // the oldest first
-	overflowed bool          // a waiter has been overdue
+	party   Party
+	since   time.Duration // when the line was last empty
+	waiters []waiter      // the oldest first
 }
 
 func (q *fairQueue) empty() bool { return len(q.rotation) == 0 }
@@ -52,10 +53,12 @@ func (q *fairQueue) popOverdue(now, patience time.Duration) (overdue []waiter) {
 	q.rotation = slices.DeleteFunc(q.rotation, func(l *line) bool {
 		for now-l.since > longestBurst && len(l.waiters) > 0 && now-l.waiters[0].since > patience {
 			overdue, l.waiters = append(overdue, l.waiters[0]), l.waiters[1:]
-			l.overflowed = true
 		}
 		return q.forgetIfEmpty(l)
 	})
+	if len(overdue) > 0 {
+		q.overflowsUntil = now + longestBurst
+	}
 	return overdue
 }
 
