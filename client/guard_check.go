@@ -85,7 +85,8 @@ func (g *Guard) ask(ctx context.Context, t *turn, o *openRequest, r *http.Reques
 	asked := g.clock()
 	response, err := g.check(ctx, t, o, r, s)
 	if e := new(Error); errors.As(err, &e) && e.Response != nil && g.learnTokenHeader(o, e.Response.Header) {
-		s = nil // its terms are outdated
+		s = nil                                                    // its terms are outdated
+		o.key, o.single = credentialKeyOf(r.Header, o.tokenHeader) // the fallback must not admit by the previous header
 		response, err = g.check(ctx, t, o, r, s)
 	}
 	if err != nil {
