@@ -29,7 +29,6 @@ type session struct {
 	sequence      uint64        // of the latest recall
 	answered      bool          // the node has responded to a renewal, with or without a lease
 	withheld      bool          // its latest response had no lease
-	outranked     bool          // a better node is ready
 	loggedRefusal string
 
 	outageEnds instant // until then, the session admits callers as the Guard's fallback

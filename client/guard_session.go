@@ -143,11 +143,14 @@ func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, 
 		defer close(probed)
 		// Between two sessions, a guard must either give up its outage time or make revocations warn.
 		if s.terms.Outage == 0 && picker.awaitBetter(lasting, s.node) {
-			g.step(func(instant) { g.state.outranked(s) })
+			cancel() // not after the next renewal, which a revocation would end at the same moment for all guards
 		}
 	}()
 	end, err := g.keepLease(lasting, s, picker.backoff, calm)
 	cancel()
+	if errors.Is(err, context.Canceled) && ctx.Err() == nil {
+		err = errMoved
+	}
 	leaving := ctx.Err() != nil || errors.Is(err, errMoved)
 	end.graceful = err == nil || leaving
 	end.abandon = end.abandon || leaving || refusesGuard(err)
@@ -156,7 +159,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, 
 	return err
 }
 
-// keepLease renews the lease until the node ends the session, a request fails, or a better node is ready. The node
+// keepLease renews the lease until the node ends the session, a request fails, or ctx ends. The node
 // holds each request until it has a recall, and the next request confirms that.
 func (g *Guard) keepLease(ctx context.Context, s *session, b backoff, calm time.Duration) (end sessionEnd, err error) {
 	var described description[about]
@@ -185,9 +188,6 @@ func (g *Guard) keepLease(ctx context.Context, s *session, b backoff, calm time.
 		}
 
 		g.step(func(now instant) { e = g.state.renewed(message, r, asked, now) })
-		if e.move {
-			return end, errMoved
-		}
 		if r.Lease > 0 {
 			g.prefer(s.node) // only this node's decisions can be cached
 			g.announceLease()
@@ -207,7 +207,7 @@ func (g *Guard) handle(event func(now instant) effects) {
 	g.perform(e)
 }
 
-// perform leaves e.move and e.migrate to keepLease, because only a renewal has those effects.
+// perform leaves e.migrate to keepLease, because only a renewal has that effect.
 func (g *Guard) perform(e effects) {
 	if e.wake {
 		select {

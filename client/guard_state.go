@@ -116,7 +116,6 @@ func (st *guardState) status(now instant) GuardStatus {
 
 // effects are what a Guard must do after an event, once it has released the lock.
 type effects struct {
-	move    bool // end the session, because a better node is ready
 	migrate bool // start to migrate the fallback's callers to the session
 	wake    bool // review the open requests now
 	send    *farewell
@@ -181,9 +180,6 @@ func (st *guardState) renewed(message leaseRequest, r leaseResponse, asked, now 
 	if r.Forgotten {
 		st.abandoned = slices.DeleteFunc(st.abandoned, func(id string) bool { return slices.Contains(message.Forget, id) })
 	}
-	if s.outranked && !s.migrating {
-		return effects{move: true}
-	}
 	e.wake = len(r.Recalled) > 0
 	if r.Lease > 0 && s.migrating && !s.migrationStarted {
 		e.migrate, s.migrationStarted = true, true
@@ -198,9 +194,6 @@ func (st *guardState) renewed(message leaseRequest, r leaseResponse, asked, now 
 	s.loggedRefusal = r.Refusal
 	return e
 }
-
-// outranked records that a better node than that of s is ready. The Guard moves after the next renewal.
-func (st *guardState) outranked(s *session) { s.outranked = true }
 
 // sessionEnd says how a session has ended. The zero value is a failure, which the fallback survives.
 type sessionEnd struct {
