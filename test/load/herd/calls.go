@@ -20,6 +20,8 @@ const (
 	victimShare = 100
 	// maxBacklog bounds the memory of a herd that cannot keep up, in seconds of calls. Further calls fail at once.
 	maxBacklog = 10
+	// batchSize is how many sockets Go's scheduler finds ready in one poll, at most.
+	batchSize = 128
 )
 
 // counts is the response at /calls. The command load has the same type.
@@ -72,14 +74,15 @@ func (t *traffic) fillCaches(guards []*client.Guard) {
 	}
 }
 
-// run follows the clock, so a late herd catches up and does not lower the rate. It lets each call begin before it
-// starts the next one, as a server that reads them from its sockets does. Otherwise a hiccup of the herd would
-// become thousands of new stacks, whose page faults cost more than the calls.
+// run follows the clock, so a late herd catches up and does not lower the rate. It lets each batch of calls begin
+// before it starts the next one, as a server that reads them from its sockets does. Otherwise a hiccup of the herd
+// would become thousands of new stacks, whose page faults cost more than the calls.
 func (t *traffic) run() {
 	for began, sent := time.Now(), 0; ; runtime.Gosched() {
 		behind := int(time.Since(began).Seconds()*float64(t.rate)) - sent
 		t.mu.Lock()
-		if t.behind = behind; behind > 0 {
+		t.behind = behind
+		for range min(behind, batchSize) {
 			victim := -1
 			if sent++; rand.N(victimShare) == 0 {
 				victim = rand.N(t.next + 1)
@@ -87,7 +90,7 @@ func (t *traffic) run() {
 			t.startCall(t.handlers[rand.N(len(t.handlers))], victim)
 		}
 		t.mu.Unlock()
-		if behind <= 0 {
+		if behind <= batchSize {
 			time.Sleep(time.Millisecond)
 		}
 	}
