@@ -29,6 +29,7 @@ import (
 	"jeton/httpapi"
 	"jeton/internal/clustersettings"
 	"jeton/internal/lending"
+	"jeton/internal/overload"
 	"jeton/internal/system/machine"
 	"jeton/node/internal/clientport"
 	"jeton/node/settings"
@@ -49,6 +50,8 @@ func measured() *metrics {
 			settings:  clustersettings.Auth{Consistency: clustersettings.Quorum, Lease: 5 * time.Second},
 			guards:    lending.Status{Sessions: []lending.Session{{HasLease: true}, {}}, Delays: 151},
 			disk:      diskSpace{Disk: machine.Disk{Bytes: 172, FreeBytes: 171}},
+			lateness:  overload.Lateness{Recent: 181 * time.Millisecond, Stalled: 182 * time.Second},
+			shed:      [overload.NumClasses]uint64{183, 184, 185, 186, 187, 188},
 			open:      true,
 			integrity: integrityReading{damaged: true, repairedAt: 161500},
 			stats: cluster.Stats{

@@ -29,7 +29,7 @@ func limitedServer(t *testing.T, places int) *httptest.Server {
 			}
 		}
 	})))
-	s.Listener = limitedListener{s.Listener, limits.connections}
+	s.Listener = limitedListener{s.Listener, limits.connections, overload.New()}
 	s.Config.ConnContext = connContext
 	t.Cleanup(s.Close)
 	return s

@@ -205,6 +205,20 @@ groups:
             {{ $labels.limit }}. Find the sender with "jeton audit".
           runbook_url: docs/operate/runbooks.md#jetonsheds
 
+      - alert: JetonNodeLate
+        expr: >-
+          rate(jeton_stalled_seconds_total[5m]) > 0.1
+          or sum without (class) (rate(jeton_overload_sheds_total[2m])) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot keep up with its work"
+          description: >-
+            It is overloaded, or gets too little CPU time. Find the source of the
+            load, or add CPU or nodes.
+          runbook_url: docs/operate/runbooks.md#jetonnodelate
+
       - alert: JetonUndecided
         expr: sum by (job, instance) (rate(jeton_authentications_total{outcome="undecided"}[5m])) > 0
         for: 5m
