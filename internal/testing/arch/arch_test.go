@@ -73,7 +73,7 @@ var rules = []rule{
 	commands("tokens", "cmd/internal/cli/identity", "cmd/internal/cli/signin", "internal/remedy", "cmd/internal/cli/renewal", "security/keyfile", "security/token"),
 	{
 		pkg:     "node",
-		ours:    []string{"internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
+		ours:    []string{"internal/overload", "internal/comparison", "internal/integrity", "internal/budget", "internal/clocks", "internal/system/logthrottle", "internal/system/unreachable", "internal/servicelint", "node/settings", "httpapi", "console", "cluster/...", "fsm", "admin/...", "security/...", "internal/clustersettings", "internal/system/localfile", "internal/freshness", "node/internal/kubernetes", "node/internal/clientport", "internal/text/shell", "internal/oidc", "node/internal/keyfetch", "internal/lending", "internal/text/bytesize"},
 		foreign: []string{"github.com/prometheus/client_golang", "github.com/prometheus/common/expfmt", "github.com/hashicorp/go-metrics/compat"},
 	},
 	{
@@ -87,7 +87,7 @@ var rules = []rule{
 	},
 	{
 		pkg:     "httpapi",
-		ours:    []string{"httpapi/response", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
+		ours:    []string{"httpapi/response", "internal/overload", "internal/fleet", "internal/integrity", "internal/headers", "internal/openapi", "security/service", "internal/resource", "internal/rolemapping", "admin", "security", "security/account", "security/audit", "security/query", "security/keyfile", "security/token", "security/workload", "internal/text/levenshtein", "internal/system/connlimit", "internal/system/logthrottle", "internal/requirement", "internal/text/strictjson", "internal/text/wildcard", "internal/clustersettings", "internal/text/timevalue", "cluster/peer", "internal/text/shell", "security/trust", "internal/lending"},
 		foreign: []string{"github.com/labstack/echo"},
 	},
 	{
@@ -108,7 +108,11 @@ var rules = []rule{
 		foreign: []string{"golang.org/x/sync/singleflight"},
 	},
 	{
-		pkg: "internal/lending",
+		pkg: "internal/overload",
+	},
+	{
+		pkg:  "internal/lending",
+		ours: []string{"internal/overload"},
 	},
 	{
 		pkg:     "internal/oidc",
@@ -373,7 +377,7 @@ var rules = []rule{
 	},
 	{
 		pkg:  "node/internal/clientport",
-		ours: []string{"httpapi", "internal/system/connlimit", "internal/system/localfile", "internal/system/rawconn", "node/settings"},
+		ours: []string{"httpapi", "internal/overload", "internal/system/connlimit", "internal/system/localfile", "internal/system/rawconn", "node/settings"},
 	},
 	{
 		pkg: "internal/system/rawconn",
