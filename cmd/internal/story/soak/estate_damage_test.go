@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -135,6 +136,7 @@ func (e *estate) harmFile(m *member, patterns []string, how harm, costsData bool
 		path := pick(e.run, paths...)
 		e.tell("%s of %s %s", strings.TrimPrefix(path, story.DataDir(m.Node)+"/"), m.name, how.name)
 		m.damage.Store(&damage{e.storedID(m), costsData})
+		m.harmed.Store(path, true)
 		how.do(e, path)
 	}
 }
@@ -275,10 +277,23 @@ func (e *estate) checkAlarms(from *member, text string) {
 		if i := slices.IndexFunc(e.nodes, func(m *member) bool { return strings.Contains(line, m.Dir) }); i >= 0 {
 			about = e.nodes[i]
 		}
-		if about.damage.Load() == nil || testkit.ReportsDifference(line) {
+		if about.damage.Load() == nil && !about.findsHarmedCache(line) || testkit.ReportsDifference(line) {
 			e.fail("truthful: a false alarm about %s: %s", about.name, line)
 		}
 	}
+}
+
+var damagedCache = regexp.MustCompile(`"(/\S+) is damaged: .*does without that file`)
+
+// findsHarmedCache reports whether a line is about a cache that a step has damaged. A node notices that only when it
+// starts, which may be long afterwards.
+func (m *member) findsHarmedCache(line string) bool {
+	match := damagedCache.FindStringSubmatch(line)
+	if match == nil {
+		return false
+	}
+	_, harmed := m.harmed.Load(match[1])
+	return harmed
 }
 
 // watchedLog passes the log of a node to checkAlarms.

@@ -78,6 +78,7 @@ type member struct {
 	lagging time.Time    // since when it has been missing changes; zero if it is not
 
 	damage     atomic.Pointer[damage] // nil while its disk is intact
+	harmed     sync.Map               // the paths of all files that a step has damaged
 	repairedAs string                 // the id that its latest repair has given it
 }
 
