@@ -11,14 +11,15 @@ import (
 )
 
 const (
-	// A queue lets minChecks run at a time, and up to maxChecks while the nodes keep up. Each needs a connection.
-	// Both queues together have as many as a Client keeps idle connections.
-	minChecks, maxChecks = 2, 128
+	// A queue lets minChecks run at a time, and up to maxChecks while the nodes keep up. Each check needs a
+	// connection, and a Client keeps enough idle connections for both queues.
+	minChecks, maxChecks = 4, 128
 	// maxWaiting bounds the requests in a queue. One source gets at most half of the places that are free.
 	maxWaiting = 20_000
 	// staleAfter is how long the first request of a source may wait before its newest request goes first. In order
-	// of arrival, an overloaded queue would start each check just before its caller gives up.
-	staleAfter = time.Second
+	// of arrival, an overloaded queue would start each check just before its caller gives up, which
+	// can be after fallbackDelay.
+	staleAfter = 400 * time.Millisecond
 	// maxKnown bounds the credentials that have their own queue.
 	maxKnown = 10_000
 )
@@ -89,7 +90,7 @@ type checkQueue struct {
 	mu       sync.Mutex
 	running  int
 	extra    int       // how far the limit is above minChecks
-	raised   time.Time // when it last rose
+	adjusted time.Time // when the limit last changed
 	waiting  int
 	lines    map[netip.Addr]*line
 	rotation linked.List // of *line; the first is served next
@@ -113,6 +114,7 @@ type turn struct {
 	joined  time.Time
 	place   *linked.Element // in its line; nil once the turn has come
 	holders int             // the request, and its checks in progress
+	vacated bool
 }
 
 func (q *checkQueue) join(t *turn) error {
@@ -154,21 +156,37 @@ func (t *turn) release() {
 	case t.place != nil:
 		q.remove(t)
 	default:
+		q.vacate(t)
+	}
+}
+
+// vacate lets the next request ask, although this turn's check has not ended.
+func (t *turn) vacate() {
+	t.queue.mu.Lock()
+	defer t.queue.mu.Unlock()
+	t.queue.vacate(t)
+}
+
+func (q *checkQueue) vacate(t *turn) {
+	if !t.vacated {
+		t.vacated = true
 		q.running--
 		q.dispatch()
 	}
 }
 
-// adjust applies the result of a check to the limit. A further check needs a handshake, which costs a node as much
-// as ten checks. So the limit rises by at most one in each round trip, and only while requests wait.
-func (q *checkQueue) adjust(congested bool, sent time.Time) {
+// adjust applies the result of the turn's check to the limit, at most once in each round trip. A further check needs
+// a handshake, which costs a node as much as ten checks. So the limit rises slowly, and only while requests wait.
+func (t *turn) adjust(congested bool, sent time.Time) {
+	q := t.queue
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	switch {
+	switch limit := minChecks + q.extra; {
+	case t.vacated || sent.Before(q.adjusted):
 	case congested:
-		q.extra /= 2
-	case q.waiting > 0 && !sent.Before(q.raised) && minChecks+q.extra < maxChecks:
-		q.extra, q.raised = q.extra+1, time.Now()
+		q.extra, q.adjusted = max(0, limit/2-minChecks), time.Now()
+	case q.waiting > 0:
+		q.extra, q.adjusted = min(limit+limit/4, maxChecks)-minChecks, time.Now()
 		q.dispatch()
 	}
 }

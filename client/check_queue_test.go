@@ -78,29 +78,27 @@ func TestOneSourceCannotFillAQueue(t *testing.T) {
 	}
 }
 
-func TestTheLimitRisesByOneInEachRoundTripAndFallsWhenNodesAreLate(t *testing.T) {
-	q, _ := fullQueue(t)
-	u, before := &q.unknown, time.Now().Add(-time.Second)
-	if u.adjust(false, before); u.extra != 0 {
+func TestTheLimitChangesOnceInEachRoundTrip(t *testing.T) {
+	q, running := fullQueue(t)
+	u, check, before := &q.unknown, running[0], time.Now().Add(-time.Second)
+	if check.adjust(false, before); u.extra != 0 {
 		t.Error("the limit rises although nobody waits")
 	}
 	for range 2 * maxChecks {
 		mustJoin(t, q, "192.0.2.1:1")
 	}
-	u.adjust(false, before)
-	if u.adjust(false, before); u.running != minChecks+1 {
+	check.adjust(false, before)
+	if check.adjust(false, before); u.running != minChecks+1 {
 		t.Errorf("after two responses in one round trip, %d checks run", u.running)
 	}
-	for range 2 * maxChecks {
-		u.adjust(false, time.Now())
+	for range 20 {
+		check.adjust(false, time.Now())
 	}
 	if u.running != maxChecks {
-		t.Errorf("with prompt nodes, %d checks run", u.running)
+		t.Errorf("after 20 prompt round trips, %d checks run", u.running)
 	}
-	for range 7 {
-		u.adjust(true, time.Now())
-	}
-	if u.extra != 0 {
-		t.Errorf("with late nodes, the limit stays %d above its minimum", u.extra)
+	check.adjust(true, time.Now())
+	if check.adjust(true, before); minChecks+u.extra != maxChecks/2 {
+		t.Errorf("after one late round trip, the limit is %d", minChecks+u.extra)
 	}
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -57,7 +56,7 @@ func (c *Client) findReadyNode(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	resp, err := c.failover(readinessProbe(frequent(ctx)))
+	resp, err := c.failover(readinessProbe(frequent(ctx, nil)))
 	if err == nil {
 		_ = resp.Body.Close()
 	}
@@ -73,10 +72,11 @@ func readinessProbe(ctx context.Context) *http.Request {
 
 // attempt is the result of sending a request to one node.
 type attempt struct {
-	node int
-	resp *http.Response
-	err  error
-	next bool // the node did not decide, and another one may be asked
+	node   int
+	number int // among the attempts of its request
+	resp   *http.Response
+	err    error
+	next   bool // the node did not decide, and another one may be asked
 }
 
 // failover asks the nodes in turn until one decides.
@@ -84,118 +84,40 @@ func (c *Client) failover(req *http.Request) (*http.Response, error) {
 	if err := req.Context().Err(); err != nil {
 		return nil, &url.Error{Op: req.Method, URL: c.URL(), Err: err}
 	}
-	r := race{
-		client: c, req: req, first: int(c.current.Load()),
-		results: make(chan attempt), finished: make(chan struct{}), cancels: make([]context.CancelFunc, len(c.nodes)),
-	}
+	r := c.newRace(req)
 	defer r.finish()
 	var (
 		failures unavailableError
 		givenUp  <-chan struct{} // other attempts fail by themselves, and say whether they were sent
 	)
-	if isFrequent(req) {
+	if r.frequent {
 		givenUp = req.Context().Done()
 	}
-	for hedge := r.start(false); len(failures) < r.started; {
+	for hedge := r.start(false); len(failures) < len(r.attempts) || r.undecided && len(r.untried) > 0 && hedge != nil; {
 		select {
 		case <-hedge:
-			hedge = r.start(true)
+			hedge = r.hedge()
 		case <-givenUp:
 			c.heard.Store(nil)
 			failures = append(failures, &url.Error{Op: req.Method, URL: c.URL(), Err: req.Context().Err()})
 			return nil, &failures
 		case a := <-r.results:
-			c.remember(a, r.started > 1)
+			c.remember(a, len(r.attempts) > 1)
 			switch {
 			case a.err == nil:
-				a.resp.Body, r.cancels[a.node] = &cancelingBody{a.resp.Body, r.cancels[a.node]}, nil
+				a.resp.Body, r.attempts[a.number] = &cancelingBody{a.resp.Body, r.attempts[a.number]}, nil
 				return a.resp, nil
 			case !a.next:
 				return nil, a.err
 			}
 			if failures = append(failures, a.err); req.Context().Err() == nil {
-				hedge = r.start(isShed(a.err))
+				responded := headerOf(nil, a.err) != nil
+				r.undecided = r.undecided || responded && !isShed(a.err)
+				hedge = r.start(responded)
 			}
 		}
 	}
 	return nil, &failures
-}
-
-// A race is the attempts of one request.
-type race struct {
-	client   *Client
-	req      *http.Request
-	first    int
-	results  chan attempt
-	finished chan struct{}        // is closed when nobody receives results any longer
-	cancels  []context.CancelFunc // of the nodes that were asked
-	started  int
-}
-
-// start asks the next node, and returns a channel that says when to ask one more. A copy is for a node that is only
-// slow, and has not failed.
-func (r *race) start(isCopy bool) <-chan time.Time {
-	c, budgeted := r.client, isCopy && isFrequent(r.req)
-	delay, _ := r.req.Context().Value(readKey{}).(time.Duration)
-	delay = cmp.Or(delay, hedgeDelay)
-	for i := range c.nodes {
-		node := (r.first + i) % len(c.nodes)
-		if r.cancels[node] != nil || budgeted && !c.copies.take(node) {
-			continue
-		}
-		r.ask(node, budgeted)
-		if r.started == len(c.nodes) || !isRead(r.req) {
-			return nil
-		}
-		return time.After(delay)
-	}
-	if r.started == len(c.nodes) {
-		return nil
-	}
-	return time.After(delay / 10) // a response to a different copy may renew the budget
-}
-
-func (r *race) ask(node int, budgeted bool) {
-	var (
-		ctx    context.Context
-		cancel context.CancelFunc
-	)
-	if isFrequent(r.req) {
-		ctx, cancel = context.WithTimeout(context.WithoutCancel(r.req.Context()), maxLinger)
-	} else {
-		ctx, cancel = context.WithCancel(r.req.Context())
-	}
-	r.cancels[node] = cancel
-	r.started++
-	go func() {
-		sent := time.Now()
-		a := r.client.try(ctx, node, r.req)
-		if budgeted {
-			r.client.copies.done(node, !a.next && isPrompt(a.resp, a.err, sent))
-		}
-		select {
-		case r.results <- a:
-			if a.resp == nil {
-				cancel()
-			}
-		case <-r.finished:
-			if a.resp != nil {
-				_, _ = io.CopyN(io.Discard, a.resp.Body, maxErrorBody) // an unread body would close the connection
-				_ = a.resp.Body.Close()
-			}
-			cancel()
-		}
-	}()
-}
-
-// finish cancels the attempts that are still in progress, unless they linger.
-func (r *race) finish() {
-	close(r.finished)
-	for _, cancel := range r.cancels {
-		if cancel != nil && !isFrequent(r.req) {
-			cancel()
-		}
-	}
 }
 
 // remember prefers a node that has responded to one that has not. A request that has needed only its first node

@@ -114,7 +114,7 @@ func (g *Guard) preferredNode() int { return int(g.checker.client.current.Load()
 func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.extend(exchangeTimeout))
 	defer cancel()
-	r, err := g.exchange(ctx, node, leaseRequest{Name: g.options.Name, About: g.about(), Level: guardLevel, NoClock: g.options.Clock == nil})
+	r, _, err := g.retryShed(ctx, node, leaseRequest{Name: g.options.Name, About: g.about(), Level: guardLevel, NoClock: g.options.Clock == nil})
 	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
 		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", g.lender.nodes[node])
 	}
@@ -143,7 +143,8 @@ func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, 
 		defer close(probed)
 		// Between two sessions, a guard must either give up its outage time or make revocations warn.
 		if s.terms.Outage == 0 && picker.awaitBetter(lasting, s.node) {
-			cancel() // not after the next renewal, which a revocation would end at the same moment for all guards
+			// If the Guard waited for its renewal, a revocation would make many guards move at the same moment.
+			cancel()
 		}
 	}()
 	end, err := g.keepLease(lasting, s, picker.backoff, calm)
@@ -178,7 +179,7 @@ func (g *Guard) keepLease(ctx context.Context, s *session, b backoff, calm time.
 			patience = b.extend(patience)
 		}
 
-		r, asked, err := g.persist(ctx, s.node, message, patience)
+		r, asked, err := g.renew(ctx, s.node, message, patience)
 		if errors.Is(err, context.Canceled) {
 			end.canceled = message.Uses
 		}

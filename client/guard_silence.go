@@ -14,27 +14,31 @@ import (
 // A silent node may be dead, or only late. A Guard that left a late node would lose its cache, and ask about every
 // caller again just when the nodes have no time for that. So it leaves only for a node that is better off.
 
-// maxSilence is when a Guard gives up its connection anyway. The node has dropped the session by then.
+// maxSilence is when a Guard gives up its session anyway, because its connection may be broken.
 const maxSilence = 15 * time.Second
 
 var errSilent = fmt.Errorf("the node does not respond: %w", context.DeadlineExceeded)
 
-// persist is exchange for a node that may be overloaded. It repeats a message that the node has shed. After
-// patience, it gives up if another node is ready and not late. asked is when the message was last sent.
-func (g *Guard) persist(ctx context.Context, node int, message leaseRequest, patience time.Duration) (r leaseResponse, asked instant, err error) {
+// retryShed sends a message to a node until the node does not shed it. asked is when the message was last sent.
+func (g *Guard) retryShed(ctx context.Context, node int, message leaseRequest) (r leaseResponse, asked instant, err error) {
+	for {
+		asked = g.now()
+		r, err = g.exchange(ctx, node, message)
+		if !isShed(err) || !sleep(ctx, retryPause+rand.N(2*retryPause)) {
+			return r, asked, err
+		}
+	}
+}
+
+// renew sends a renewal, and waits for the response. After patience, it gives up if another node is ready and not late.
+func (g *Guard) renew(ctx context.Context, node int, message leaseRequest, patience time.Duration) (r leaseResponse, asked instant, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer time.AfterFunc(patience, func() {
 		g.awaitReplacement(ctx, node, maxSilence-patience)
 		cancel(errSilent)
 	}).Stop()
-	for {
-		asked = g.now()
-		r, err = g.exchange(ctx, node, message)
-		if !isShed(err) || !sleep(ctx, retryPause+rand.N(2*retryPause)) {
-			break
-		}
-	}
+	r, asked, err = g.retryShed(ctx, node, message)
 	if err != nil && ctx.Err() != nil {
 		err = &url.Error{Op: http.MethodPost, URL: g.lender.nodes[node].String(), Err: context.Cause(ctx)}
 	}
@@ -50,14 +54,16 @@ func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.D
 	defer cancel()
 	nodes := g.lender.nodes
 	others := &Client{nodes: slices.Concat(nodes[silent+1:], nodes[:silent]), transport: g.checker.client.transport}
-	if len(nodes) == 1 { // a different connection may lead past a broken one, or through a load balancer
-		others.nodes = nodes
+	if len(nodes) == 1 { // a new connection may lead past a broken connection, or through a load balancer
+		others.nodes, others.transport = nodes, separate(others.transport)
+		defer others.hangUp()
 	}
 	for {
 		ready, prompt := others.probeLoad(ctx)
 		if ready && prompt {
 			return
 		}
+		others.current.Store((others.current.Load() + 1) % int32(len(others.nodes)))
 		g.handle(func(now instant) effects {
 			if ready || ctx.Err() != nil { // checks work, or the silent node has responded after all
 				return effects{}
@@ -72,7 +78,7 @@ func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.D
 
 // probeLoad asks one node, and a further node only if that one is not ready, or is silent too.
 func (c *Client) probeLoad(ctx context.Context) (ready, prompt bool) {
-	ctx, cancel := context.WithTimeout(context.WithValue(frequent(ctx), readKey{}, exchangeTimeout/2), exchangeTimeout)
+	ctx, cancel := context.WithTimeout(context.WithValue(frequent(ctx, nil), readKey{}, exchangeTimeout/2), exchangeTimeout)
 	defer cancel()
 	sent := time.Now()
 	resp, err := c.failover(readinessProbe(ctx))

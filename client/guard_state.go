@@ -225,19 +225,22 @@ func (st *guardState) ended(end sessionEnd, now instant) effects {
 	return effects{wake: true, send: &farewell{s.node, message, end.graceful}}
 }
 
-// unreachable records why no node has opened a session. The Guard stays ready if a node responds to its checks.
+// unreachable records why no node has opened or renewed a session. The Guard stays ready if a node responds to its checks.
 func (st *guardState) unreachable(err error, now instant) (e effects) {
 	st.err, st.handoverEnds = err, 0
 	if st.noMajority = errors.Is(err, errNoMajority); st.noMajority {
 		st.err = nil
 	}
-	left := st.fallback.outageLeft(now)
+	left, trouble := st.fallback.outageLeft(now), "this guard has no session at any node"
+	if s := st.session; s != nil {
+		s.withheld, trouble = false, "no node responds to this guard"
+	}
 	switch outageEnded := st.loggedOutage && left == 0; {
 	case st.loggedFailure == err.Error() && !outageEnded:
 	case left > 0:
-		e.log(slog.LevelError, "this guard has no session at any node, so it admits the callers that it knows until the service's outage time ends", "left", left.Round(time.Second).String(), "error", err)
+		e.log(slog.LevelError, trouble+", so it admits the callers that it knows until the service's outage time ends", "left", left.Round(time.Second).String(), "error", err)
 	default:
-		e.log(slog.LevelError, "this guard has no session at any node, so it needs a node for every request, and closes those that stay open", "error", err)
+		e.log(slog.LevelError, trouble+", so it needs a node for every request, and closes those that stay open", "error", err)
 	}
 	st.loggedFailure, st.loggedOutage = err.Error(), left > 0
 	return e

@@ -103,7 +103,7 @@ func inMessages[T []*openRequest | *cachedDecision](due map[recheckItem]T) (mess
 // askAbout returns a node's response, and when the node was asked.
 func (g *Guard) askAbout(ctx context.Context, s *session, items []recheckItem) (r recheckResponse, asked time.Duration, err error) {
 	asked = g.clock()
-	err = g.checker.client.call(frequent(ctx), http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), items, g.floor.Load()}, &r, repeatable)
+	err = g.checker.client.call(frequent(ctx, nil), http.MethodPost, g.path+"/_recheck", recheckRequest{s.idOrNone(), items, g.floor.Load()}, &r, repeatable)
 	if err == nil && len(r.Requests) != len(items) {
 		err = g.checker.noCaller()
 	}

@@ -24,12 +24,16 @@ const (
 // frequentKey marks a read that many clients send all the time, such as a check.
 type frequentKey struct{}
 
-// frequent returns the context for such a read. Its copies have a budget, and its attempts linger.
-func frequent(ctx context.Context) context.Context {
-	return context.WithValue(ctx, frequentKey{}, true)
+// frequent returns the context for such a read. Its copies have a budget, and its attempts linger. The read is a
+// check if t is not nil.
+func frequent(ctx context.Context, t *turn) context.Context {
+	return context.WithValue(ctx, frequentKey{}, t)
 }
 
-func isFrequent(req *http.Request) bool { return req.Context().Value(frequentKey{}) != nil }
+func frequencyOf(req *http.Request) (t *turn, isFrequent bool) {
+	t, isFrequent = req.Context().Value(frequentKey{}).(*turn)
+	return t, isFrequent
+}
 
 // headerOf returns the headers of a node's response, whatever its status. It returns nil if no node has responded.
 func headerOf(resp *http.Response, err error) http.Header {

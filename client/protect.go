@@ -204,6 +204,7 @@ func (g *guard) ask(ctx context.Context, t *turn, check *url.URL, header http.He
 		err    error
 	}
 	done := make(chan result, 1)
+	header = header.Clone() // the values are the request's, which its handler may change
 	t.hold()
 	go func() {
 		defer t.release()
@@ -220,12 +221,12 @@ func (g *guard) ask(ctx context.Context, t *turn, check *url.URL, header http.He
 
 // send is the check itself. Its result also tells the queues about the credential and about the nodes' load.
 func (g *guard) send(ctx context.Context, t *turn, check *url.URL, header http.Header) (http.Header, error) {
-	ctx, cancel := context.WithTimeout(frequent(ctx), maxLinger)
+	ctx, cancel := context.WithTimeout(frequent(ctx, t), maxLinger)
 	defer cancel()
 	authorization, sent := header["Authorization"], time.Now()
 	req := &http.Request{Method: http.MethodGet, URL: check, Header: header}
 	resp, err := g.client.send(req.WithContext(ctx))
-	t.queue.adjust(!isPrompt(resp, err, sent), sent)
+	t.adjust(!isPrompt(resp, err, sent), sent)
 	if errors.Is(err, ErrUnauthenticated) || err == nil {
 		g.client.checks.note(t, err == nil && resp.Header.Get("Remote-User") != "")
 	}

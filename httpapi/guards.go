@@ -91,6 +91,7 @@ func (s *server) renewGuard(ctx context.Context, r *request) (answer, error) {
 			return answer{}, err
 		}
 	}
+	message.Waited = r.waited
 	response, err := s.security.RenewGuard(ctx, r.who, guardedService(r), message)
 	if response.Terms != nil {
 		response.Terms.Issuer = cmp.Or(response.Terms.Issuer, s.url)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"strconv"
 	"sync/atomic"
+	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -38,7 +39,10 @@ func (s *server) awaitTurn(hr *http.Request, r *request) error {
 	if party.Team == "" {
 		party.Source = connlimit.Source(hr.RemoteAddr)
 	}
-	return r.shedUnless(s.gate.Wait(hr.Context(), classOf(r, party.Team != ""), party))
+	parked := time.Now()
+	admitted := s.gate.Wait(hr.Context(), classOf(r, party.Team != ""), party)
+	r.waited = time.Since(parked)
+	return r.shedUnless(admitted)
 }
 
 func (r *request) shedUnless(admitted bool) error {
@@ -58,10 +62,14 @@ func classOf(r *request, proven bool) overload.Class {
 		return overload.Check
 	case rt.probe:
 		return overload.Probe
-	case proven && (rt.path == GuardLeaseRoute || rt.revokes || r.method == http.MethodDelete):
+	case proven && (rt.path == GuardLeaseRoute || r.mayRevoke()):
 		return overload.Urgent
 	}
 	return overload.Other
+}
+
+func (r *request) mayRevoke() bool {
+	return r.route.revokes || r.method == http.MethodDelete && !r.route.isCheck()
 }
 
 func (rt *route) isCheck() bool { return rt == &gatewayRoute || rt == &checkRoute }
@@ -76,17 +84,22 @@ func (s *server) setLoadHeaders(response *echo.Response, r *request) {
 		sendElsewhere(response)
 	}
 	if rt := r.route; rt != nil && (rt.isCheck() || rt.guard || rt.probe) && s.gate.IsLate() {
-		if late := s.gate.Lateness().Recent; late > 0 {
+		lateness := s.gate.Lateness()
+		late := lateness.Recent
+		if rt.isCheck() { // one team's flood must not make the guards of the others limit their checks
+			late = max(r.waited, lateness.RecentStall)
+		}
+		if late >= overload.Threshold {
 			h[lateHeader] = []string{strconv.FormatInt(late.Milliseconds(), 10)}
 		}
 	}
 }
 
 // noteCredential records whether a request's credential was valid. A node that is not late records only the
-// credentials of guards, so that their first renewals in an overload are already urgent.
+// credentials of guards and of revocations, so that their first requests in an overload are already urgent.
 func (s *server) noteCredential(r *request, status int) {
 	switch {
-	case r.authorization == "" || r.route == nil || !r.late && !r.route.guard:
+	case r.authorization == "" || r.route == nil || !r.late && !r.route.guard && !r.mayRevoke():
 	case status == http.StatusUnauthorized:
 		s.proven.forget(r.authorization)
 	case r.who.Username != "" && s.proven.teamOf(r.authorization) == "":

@@ -46,7 +46,7 @@ func recordRoutes() (all []route) {
 			get, list = special.read, special.read
 		}
 		all = append(all,
-			route{methods: putMethods, path: kind.Path, handler: conditional(h.put), params: withConditions(writeParams), body: requiredBody, action: kind.Actions().Put, findOut: findOut},
+			route{methods: putMethods, path: kind.Path, handler: conditional(h.put), revokes: true, params: withConditions(writeParams), body: requiredBody, action: kind.Actions().Put, findOut: findOut},
 			route{methods: "DELETE", path: kind.Path, handler: conditional(h.delete), params: withConditions(deleteParams), findOut: findOut})
 		if !special.ownReads {
 			all = append(all, route{methods: "GET", path: kind.Path, handler: get}, route{methods: "GET", path: kind.ListPath(), handler: list})

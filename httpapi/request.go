@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/labstack/echo/v4"
 
@@ -29,8 +30,9 @@ type request struct {
 
 	challenges []string // the authentication schemes that a 401 offers
 
-	late bool // the node was late when the request arrived
-	shed bool // see awaitTurn
+	late   bool          // the node was late when the request arrived
+	waited time.Duration // at the gate
+	shed   bool          // see awaitTurn
 
 	// Known once the request is routed.
 	route    *route

@@ -123,3 +123,25 @@ func TestAGuardThatCouldNotConfirmInTimeKeepsItsSession(t *testing.T) {
 		})
 	}
 }
+
+func TestALeaseIncludesTheTimeAtTheGate(t *testing.T) {
+	tell(t, func(s *story) {
+		g := s.guard("shop/orders")
+		time.Sleep(length)
+		if r := g.send(Request{Waited: time.Second}); r.Lease != Shortened(length+time.Second)-100 {
+			t.Errorf("the lease has %d ms", r.Lease)
+		}
+	})
+}
+
+func TestANodeThatStopsRecordsTheGapOfADeadGuard(t *testing.T) {
+	tell(t, func(s *story) {
+		gaps := 0
+		s.cfg.Unreported = func(Guard, int64, time.Duration) { gaps++ }
+		s.guard("shop/orders").mustBorrow("web")
+		time.Sleep(2 * length)
+		if err := s.Close(s.t.Context()); err != nil || gaps != 1 {
+			t.Errorf("Close returns %v, and has recorded %d gaps", err, gaps)
+		}
+	})
+}

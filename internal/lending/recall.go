@@ -194,6 +194,11 @@ func (l *Lender[S]) Close(ctx context.Context) error {
 	if l.Recall(ctx); ctx.Err() != nil {
 		return nil
 	}
+	l.mu.Lock()
+	for _, s := range l.sessions { // their guards had no lease, and may be dead
+		l.noteSilence(s)
+	}
+	l.mu.Unlock()
 	return l.record(false)
 }
 

@@ -305,8 +305,10 @@ func (l *Lender[S]) respond(s *session[S], r Request, arrived time.Duration) Res
 		response.Recalled = append(response.Recalled, recalled.loans...)
 	}
 	// The guard counts from when it asked, so the length includes the hold. Its clock may be slower.
-	length := until - arrived
-	response.Lease = max(0, Shortened(length)-l.cfg.Grain.Milliseconds())
+	if refusal == "" {
+		length := until - arrived + r.Waited
+		response.Lease = max(0, Shortened(length)-l.cfg.Grain.Milliseconds())
+	}
 	return response
 }
 

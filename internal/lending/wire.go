@@ -1,5 +1,7 @@
 package lending
 
+import "time"
+
 // These are the messages between a guard and a node. Package client has the guard's side of them, because
 // it imports nothing. Durations are in milliseconds, and count from when the guard sent its request.
 
@@ -41,6 +43,9 @@ type Request struct {
 	About *About `json:"about"`
 	// Leaving says that the guard is shutting down, and uses no outage time from now on.
 	Leaving bool `json:"leaving"`
+
+	// Waited is for how long the node has held the request before it gave it to the Lender. No guard can state it.
+	Waited time.Duration `json:"-"`
 }
 
 // About is what a guard or a proxy says about itself. Nothing in it is verified.

@@ -200,7 +200,7 @@ func (g *Gate) round(stopping bool) (parked bool) {
 			w.admitted <- false
 			oldest = min(oldest, w.since)
 		}
-		g.meter.note(oldest, now, class == Urgent)
+		g.meter.note(oldest, now, false) // no stall, or a team could excuse its guards by a backlog of its own
 		parked = parked || !queue.empty()
 	}
 	return parked

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// threshold is the shortest delay that makes a node late.
-	threshold = 50 * time.Millisecond
+	// Threshold is the shortest delay that makes a node late.
+	Threshold = 50 * time.Millisecond
 	// memory is for how long a node counts as late after such a delay.
 	memory = 2 * time.Second
 
@@ -21,8 +21,8 @@ type Lateness struct {
 	// Recent is the longest delay of about the last two seconds, and Lasted is for how long the node has been
 	// late. Both are zero unless the node is late.
 	Recent, Lasted time.Duration
-	// RecentStall is Recent for the delays that have affected renewals too, and Stalled is the sum of such delays
-	// since the start. A flood of checks causes none.
+	// A stall is a delay of a whole round, which affects all work. RecentStall is the longest of about the last two
+	// seconds, and Stalled is the sum of all since the start. Work that waits for its share causes no stall.
 	RecentStall, Stalled time.Duration
 }
 
@@ -63,9 +63,9 @@ func (m *meter) isLate(now time.Duration) bool {
 }
 
 // note records that work has waited from began until now.
-func (m *meter) note(began, now time.Duration, delaysRenewals bool) {
+func (m *meter) note(began, now time.Duration, isStall bool) {
 	delay := now - began
-	if delay < threshold {
+	if delay < Threshold {
 		return
 	}
 	m.mu.Lock()
@@ -75,7 +75,7 @@ func (m *meter) note(began, now time.Duration, delaysRenewals bool) {
 	}
 	m.delays.note(delay, now)
 	m.lateUntil.Store(int64(m.delays.until))
-	if delaysRenewals && now > m.countedUntil {
+	if isStall && now > m.countedUntil {
 		m.stalls.note(delay, now)
 		m.stalled += now - max(began, m.countedUntil)
 		m.countedUntil = now

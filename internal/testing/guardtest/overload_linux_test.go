@@ -17,6 +17,9 @@ import (
 	"jeton/node/nodetest"
 )
 
+// minChecks is how many checks a client always allows in each of its two queues.
+const minChecks = 4
+
 // busyNodes is a transport to nodes that are slow, late or overloaded. It counts what the client asks of them.
 type busyNodes struct {
 	*http.Transport
@@ -140,8 +143,8 @@ func TestAPauseOfAllNodesCostsAGuardNeitherItsSessionNorManyChecks(t *testing.T)
 		g.await("the lease to expire", withoutLease)
 		waiting := crowd(t.Context(), g, 300, "192.0.2.1", always(web))
 		time.Sleep(2500 * time.Millisecond) // the renewal has now waited for over 3 s
-		if checks := nodes.checks.Load(); checks > 4 {
-			t.Errorf("the paused nodes have got %d checks, and not just two with one copy for each other node", checks)
+		if checks := nodes.checks.Load(); checks > minChecks+2 {
+			t.Errorf("the paused nodes have got %d checks, and not just the minimum with one copy for each other node", checks)
 		}
 		resume()
 		if got := waiting(); got[http.StatusOK] != 300 {
@@ -165,17 +168,17 @@ func TestOneRenewalAnswersTheWaitingCallersButNotARevokedOne(t *testing.T) {
 		time.Sleep(2 * time.Second) // the lease in the held response has ended too
 		revokeWeb(t, c.Nodes[0])
 		// These checks reach no node until the end, and leave no turn for the other calls.
-		early := crowd(t.Context(), g, 2, "192.0.2.1", always(kept))
-		testkit.Eventually(t, "two checks", func() bool { return nodes.checks.Load() == 2 })
+		early := crowd(t.Context(), g, minChecks, "192.0.2.1", always(kept))
+		testkit.Eventually(t, "the checks", func() bool { return nodes.checks.Load() >= minChecks })
 		ofRevoked, ofKept := crowd(t.Context(), g, 50, "192.0.2.1", always(web)), crowd(t.Context(), g, 50, "192.0.2.1", always(kept))
 
 		resumeChecks := nodes.hold(func(r *http.Request) bool { return r.URL.Path == "/_jeton/auth" })
 		resume()
-		if got := ofKept(); got[http.StatusOK] != 50 || nodes.checks.Load() != 2 {
+		if got := ofKept(); got[http.StatusOK] != 50 || nodes.checks.Load() > minChecks+1 { // with one copy
 			t.Errorf("the valid caller gets %v, after %d checks", got, nodes.checks.Load())
 		}
 		resumeChecks()
-		if got := ofRevoked(); got[http.StatusUnauthorized] != 50 || nodes.checks.Load() != 52 {
+		if got := ofRevoked(); got[http.StatusUnauthorized] != 50 || nodes.checks.Load() < minChecks+50 {
 			t.Errorf("the revoked caller gets %v, after %d checks", got, nodes.checks.Load())
 		}
 		early()
@@ -258,7 +261,7 @@ func TestGuessesAndImpatientCallersDoNotMultiplyTheChecksOfProtect(t *testing.T)
 		if got := crowd(t.Context(), protected, 1, "192.0.2.1", always(web))(); got[http.StatusOK] != 1 {
 			t.Errorf("a known caller gets %v", got)
 		}
-		if checks, canceled := nodes.checks.Load(), nodes.canceled.Load(); checks > 4 || canceled > 0 {
+		if checks, canceled := nodes.checks.Load(), nodes.canceled.Load(); checks > 2+minChecks+1 || canceled > 0 {
 			t.Errorf("the node has got %d checks, of which %d have lost their connections", checks, canceled)
 		}
 	})
@@ -273,6 +276,42 @@ func TestProtectLeavesANodeThatHangsWithoutLosingACall(t *testing.T) {
 		last := c.Nodes[2].URL()
 		defer nodes.hold(func(r *http.Request) bool { return !strings.HasPrefix(r.URL.String(), last+"/") })()
 		if got := crowd(t.Context(), protected, 300, "192.0.2.1", always(web))(); got[http.StatusOK] != 300 {
+			t.Errorf("the calls get %v", got)
+		}
+	})
+}
+
+func TestRequestsThatNoNodeCanDecideDoNotBlockThoseThatOneCan(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 3, `{"outage":"1h","allow":{"all":{"accounts":["*/*"]}}}`)
+		g, nodes := startBusyGuard(t, c)
+		nodes.late.Store(false)
+		g.awaitLease()
+		time.Sleep(6 * time.Second) // every node has recorded its horizon
+		survivor := c.Nodes[0].URL()
+		defer nodes.hold(func(r *http.Request) bool { return !strings.HasPrefix(r.URL.String(), survivor+"/") })()
+		c.Nodes[1].Drop()
+		c.Nodes[2].Drop()
+		time.Sleep(10 * time.Second)
+
+		guesses := crowd(t.Context(), g, 2*minChecks, "192.0.2.1", func(i int) nodetest.Option { return nodetest.Bearer(fmt.Sprint("a-wrong-key-with-the-number-", i)) })
+		time.Sleep(100 * time.Millisecond)
+		if got := crowd(t.Context(), g, 1, "192.0.2.2", always(web))(); got[http.StatusOK] != 1 {
+			t.Errorf("a caller that the survivor knows gets %v", got)
+		}
+		guesses()
+	})
+}
+
+func TestProtectGetsPastAFrozenNodeBehindItsOnlyAddress(t *testing.T) {
+	t.Parallel()
+	testkit.Virtual(t, func(t *testing.T) {
+		c, web := withService(t, 1, admitsEveryAccount)
+		protected, nodes := protectBusy(t, c)
+		defer nodes.hold(func(*http.Request) bool { return nodes.checks.Load() <= minChecks })()
+		if got := crowd(t.Context(), protected, 20, "192.0.2.1", always(web))(); got[http.StatusOK] < 20-minChecks {
 			t.Errorf("the calls get %v", got)
 		}
 	})
