@@ -184,7 +184,7 @@ func (p *nodePicker) roundTrip(ctx context.Context, via *Client, node int) (took
 	sent := time.Now()
 	ready, late := via.answers(ctx, node, "/readyz")
 	// A move empties the guard's cache, which a late node has no time to fill again.
-	return time.Since(sent), ready && !(late && via == p.prober)
+	return time.Since(sent), ready && (!late || via != p.prober)
 }
 
 // answers reports whether a node responds with anything but that it is unavailable. A proxy may hide the path.

@@ -710,6 +710,8 @@ var withoutIdentity = map[string]string{
 	"Recall":                "deprecated; does nothing",
 	"KeyAsBearer":           "only rewrites a header, before anybody is authenticated",
 	"Throttle":              "only pauses, before anybody is authenticated",
+	"TeamOf":                "only chooses a request's place in a queue, which no client sees",
+	"TeamOfGuard":           "the same, before anybody is authenticated",
 	"Sheds":                 "two counts",
 	"Ready":                 "/readyz is open, and the answer is only yes or no",
 	"CatchUp":               "the program that runs the node",

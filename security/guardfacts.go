@@ -282,5 +282,5 @@ func (s *Service) TeamOf(who Identity) string {
 	return s.budgetOf(s.state.Current(), who.Username)
 }
 
-// TeamOfGuard is TeamOf for the guard of a session. It returns "" if the session is not at this node.
+// TeamOfGuard returns the team of the guard that has a session. It returns "" if the session is not at this node.
 func (s *Service) TeamOfGuard(session string) string { return s.lender.BudgetOf(session) }
