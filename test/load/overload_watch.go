@@ -146,8 +146,9 @@ func (o *overload) poll() {
 		}
 		now.Leases += leases
 	}
-	// Calls that pile up will fail later. Each revocation adds two calls for each guard.
-	keepsUp := now.Waiting <= (o.rate/2+2)*o.size
+	// Calls that pile up will fail later. This allows those of half a second, and over two more for each guard,
+	// because a revocation adds two.
+	keepsUp := now.Waiting <= (o.rate+5)*o.size/2
 	o.update(func(s *observations) {
 		if keepsUp && now.Failed == s.counts.Failed && (o.withoutLeases || o.leasedPercent(now.Leases) >= 99) {
 			s.healthySince = cmp.Or(s.healthySince, time.Now())
