@@ -18,9 +18,11 @@ func TestASessionThatAConnectedGuardCannotReleaseCanBeForgotten(t *testing.T) {
 		s.service("shop/orders", "--outage", "1h")
 		g := s.guard("shop/orders")
 		survivor := s.cluster.Follower()
+		// The partition comes first. Otherwise a guard at the survivor would move while that node shuts down, and the
+		// survivor might keep the row of the guard's second session too.
+		g.link.cut.Store(true)
 		survivor.Stop()
 		// The guard replaces its session and releases the first row, which only the survivor keeps.
-		g.link.cut.Store(true)
 		time.Sleep(lostAfter)
 		g.link.cut.Store(false)
 		time.Sleep(lostAfter)
