@@ -3,8 +3,8 @@ package machine
 import (
 	"net"
 	"runtime"
-	"sync/atomic"
 	"testing"
+	"time"
 )
 
 func TestYieldWaitsForGoroutinesWhoseSocketsHaveData(t *testing.T) {
@@ -22,25 +22,31 @@ func TestYieldWaitsForGoroutinesWhoseSocketsHaveData(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer socket.Close()
-	var received atomic.Int64
+	received := make(chan struct{}, 1)
 	go func() {
 		for {
 			if _, _, err := socket.ReadFrom(make([]byte, 1)); err != nil {
 				return
 			}
-			received.Add(1)
+			received <- struct{}{}
 		}
 	}()
 	// The scheduler sometimes takes a goroutine out of order, and the kernel may deliver a packet late. With
 	// runtime.Gosched in place of yield, almost no packet is received in time.
 	const packets = 1000
 	inTime := 0
-	for sent := range int64(packets) {
+	for range packets {
 		if _, err := socket.WriteTo([]byte{0}, socket.LocalAddr()); err != nil {
 			t.Fatal(err)
 		}
-		if yield(); received.Load() > sent {
+		if yield(); len(received) > 0 {
 			inTime++
+		}
+		// A busy machine can hold up the reader for hundreds of rounds, and a full socket would drop packets.
+		select {
+		case <-received:
+		case <-time.After(time.Minute):
+			t.Fatal("a packet has not arrived")
 		}
 	}
 	if inTime < packets/2 {
