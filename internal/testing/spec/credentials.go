@@ -196,12 +196,12 @@ func (s *State) rolesOf(groups []string) (roles []string) {
 	return slices.Compact(slices.Sorted(slices.Values(roles)))
 }
 
-// matches takes no risk with an exception: a person may hide all groups, and a provider may spell one differently.
+// matches takes no risk with an exception, because a provider may spell a group differently.
 func (m Mapping) matches(groups []string) bool {
 	if !m.Except {
 		return slices.Contains(groups, m.Group)
 	}
-	return len(groups) > 0 && !slices.ContainsFunc(groups, func(group string) bool { return strings.EqualFold(group, m.Group) })
+	return !slices.ContainsFunc(groups, func(group string) bool { return strings.EqualFold(group, m.Group) })
 }
 
 // AsMe stands for the access tokens that `jeton proxy --as-me` gets for a session.

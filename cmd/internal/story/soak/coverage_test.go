@@ -24,12 +24,15 @@ import (
 
 // TestFixedSeeds also fails if a feature has skipped the model: see checkDrawn.
 func TestFixedSeeds(t *testing.T) {
-	total := new(tally)
+	total, ofEstate := new(tally), new(tally)
 	t.Run("runs", func(t *testing.T) {
 		start := func(name string, runOf func(*testing.T) *run) {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				total.add(runOf(t))
+				r := runOf(t)
+				if total.add(r); r.estate != nil {
+					ofEstate.add(r)
+				}
 			})
 		}
 		// The fixed seeds are too few to draw every step.
@@ -53,6 +56,9 @@ func TestFixedSeeds(t *testing.T) {
 	}
 	if total.undecided() > 25 || total.share(spec.MustPass) < 10 {
 		t.Errorf("the runs show too little: %s", total)
+	}
+	if t.Log(ofEstate); ofEstate.undecided() > 45 {
+		t.Errorf("the runs of the estate show too little: %s", ofEstate)
 	}
 	checkDrawn(t, total.seen)
 }

@@ -187,7 +187,7 @@ func (e *estate) bringUp(text string, members []*member, start func()) {
 				}
 			}
 			m.host.setCut(cut{})
-			m.stopped, m.lagging = false, time.Time{}
+			m.stopped, m.lagging, m.interrupted = false, time.Time{}, false
 		}
 	}, func() {
 		start()

@@ -25,6 +25,7 @@ func (e *estate) breakDuringCommand() {
 	case len(e.healthy()) == len(e.nodes) && !e.oneIn(3):
 		e.setClocksRight()
 		e.avoidDeadlines()
+		m.interrupted = true
 		fault = func() { e.breakIn(m, way) }
 	case g.server == nil:
 		return

@@ -161,7 +161,7 @@ func (e *estate) mayWarnOfCluster(since time.Time) {
 // recoverFromSurvivor prefers a survivor that has missed changes.
 func (e *estate) recoverFromSurvivor() {
 	survivor, state, since := e.anyNode(), e.state(), time.Now()
-	if i := slices.IndexFunc(e.nodes, func(m *member) bool { return !m.lagging.IsZero() && m != e.damaged() }); i >= 0 {
+	if i := slices.IndexFunc(e.nodes, func(m *member) bool { return !m.lagging.IsZero() && !m.interrupted && m != e.damaged() }); i >= 0 {
 		survivor, since = e.nodes[i], e.nodes[i].lagging
 		e.locked(func() { state = e.history.StateAt(since) })
 	}

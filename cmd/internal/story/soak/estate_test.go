@@ -76,6 +76,8 @@ type member struct {
 	stopped bool
 	ahead   atomic.Int64 // its clock
 	lagging time.Time    // since when it has been missing changes; zero if it is not
+	// interrupted is set if the node broke during a command, so that the model cannot know what its log has.
+	interrupted bool
 
 	damage     atomic.Pointer[damage] // nil while its disk is intact
 	harmed     sync.Map               // the paths of all files that a step has damaged
