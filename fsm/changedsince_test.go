@@ -33,6 +33,11 @@ func TestChangedSinceNamesWhatCanTakeAccessAway(t *testing.T) {
 		"a new trust":       {func(s *State) { s.setTrusts(put(s.trusts, &Trust{Account: "shop/web"})) }, []string{"shop/web"}, false},
 		"the same keys":     {withIssuer(func(i *Issuer) { i.Confirmed = 1 }), nil, false},
 		"other keys":        {withIssuer(func(i *Issuer) { i.Keys = []IssuerKey{{}} }), []string{AnyIssuer}, false},
+		"a CA rotation":     {func(s *State) { s.ca, s.rotation = new(CA), new(CARotation) }, nil, false},
+		"a removed node":    {func(s *State) { s.removed = put(s.removed, new(memberID)) }, nil, false},
+		"a demoted node":    {func(s *State) { s.replicas = put(s.replicas, new(memberID)) }, nil, false},
+		"a repaired node":   {func(s *State) { s.repairs = put(s.repairs, new(Repair)) }, nil, false},
+		"the first login":   {func(s *State) { s.oauthSince = 1 }, nil, false},
 		"a cluster setting": {func(s *State) { s.tokenSettings = new(TokenSettings) }, nil, true},
 	} {
 		after := *before

@@ -72,8 +72,19 @@ var directedPlans = map[string]func(*estate){
 		e.heal()
 		e.rollingRestart() // so that no connection is left from before
 	},
+	"an outage follows the start of a CA rotation": func(e *estate) {
+		e.signJWT("job:web", publicURL, time.Hour)
+		e.pass(settling)
+		e.callEverywhere()
+		e.jeton(change{about: nobody, effect: (*spec.State).BeginCARotation}, "ca", "rotate", "--prepare")
+		time.Sleep(5 * time.Second) // without a call, from which a guard would learn its callers again
+		e.cutOff(e.guards[1], cut{fromNodes: true, resets: true})
+		time.Sleep(5 * time.Second)
+		e.callEverywhere()
+	},
 	"a person is offboarded while a node is partitioned": func(e *estate) {
 		e.putMapping("b", spec.Mapping{Group: "ops", Except: true, Roles: roles[1:]})
+		e.signInWith(people[1], []string{})
 		e.signInWith(people[1], []string{"guests"})
 		callAsPerson(e.run)
 		e.callEverywhere()

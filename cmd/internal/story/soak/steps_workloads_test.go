@@ -97,15 +97,16 @@ func deleteTrust(r *run) {
 }
 
 func startWorkload(r *run) {
-	jwt := spec.JWT{
-		ID: r.newID(), Key: r.keys[len(r.keys)-1], Subject: pick(r, "job:web", "job:web2", "job:cron"),
-		Audience: pick(r, publicURL, publicURL, publicURL, otherAudience), Expires: r.now().Add(pick(r, r.scale.jwtExpiry...)).Truncate(time.Second),
-	}
-	r.tell("the platform signs a JWT with the key %d: sub=%s aud=%s exp=%s", jwt.Key, jwt.Subject, jwt.Audience, jwt.Expires.Sub(r.began))
-	held := r.hand(jwt, r.platform.Sign(testissuer.Claims{
-		"iss": r.platform.URL, "sub": jwt.Subject, "aud": jwt.Audience, "iat": r.now().Unix(), "exp": jwt.Expires.Unix(), "jti": fmt.Sprint(jwt.ID),
-	}), "JWT")
+	held := r.signJWT(pick(r, "job:web", "job:web2", "job:cron"), pick(r, publicURL, publicURL, publicURL, otherAudience), pick(r, r.scale.jwtExpiry...))
 	if r.oneIn(2) {
 		r.logInWith(held)
 	}
+}
+
+func (r *run) signJWT(subject, audience string, lifetime time.Duration) *credential {
+	jwt := spec.JWT{ID: r.newID(), Key: r.keys[len(r.keys)-1], Subject: subject, Audience: audience, Expires: r.now().Add(lifetime).Truncate(time.Second)}
+	r.tell("the platform signs a JWT with the key %d: sub=%s aud=%s exp=%s", jwt.Key, jwt.Subject, jwt.Audience, jwt.Expires.Sub(r.began))
+	return r.hand(jwt, r.platform.Sign(testissuer.Claims{
+		"iss": r.platform.URL, "sub": jwt.Subject, "aud": jwt.Audience, "iat": r.now().Unix(), "exp": jwt.Expires.Unix(), "jti": fmt.Sprint(jwt.ID),
+	}), "JWT")
 }
