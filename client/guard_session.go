@@ -230,9 +230,12 @@ func (g *Guard) sendFarewell(f *farewell) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	sent := g.now()
-	if _, err := g.exchange(ctx, f.node, f.message); err != nil {
-		g.step(func(instant) { g.state.lost(f.message, sent) })
-	}
+	_, err := g.exchange(ctx, f.node, f.message)
+	g.step(func(instant) {
+		if g.state.farewellSent(err); err != nil {
+			g.state.lost(f.message, sent)
+		}
+	})
 }
 
 // exchange sends a message to one node only, because a session exists only there.

@@ -34,6 +34,8 @@ type guardState struct {
 	// fallback is the session whose cache admits callers in an outage. It may be the current session, or nil.
 	fallback  *session
 	abandoned []string // ids of sessions that the cluster may still take for fallbacks
+	// unheard is set if the latest farewell may not have reached a node, so the cluster may lack abandoned.
+	unheard bool
 
 	handoverEnds time.Duration
 	err          error // why no node accepts the Guard
@@ -247,8 +249,13 @@ func (st *guardState) unreachable(err error, now instant) (e effects) {
 }
 
 // refused records that a node has refused the Guard's own credential, or does not have its service. That is no
-// outage, so the fallback ends.
-func (st *guardState) refused(node int) effects { return st.giveUpFallback(node) }
+// outage, so the fallback ends. A refused Guard sends no renewal, so it repeats a farewell that was lost.
+func (st *guardState) refused(node int) effects {
+	if st.unheard && len(st.abandoned) > 0 {
+		return st.reportAbandoned(node)
+	}
+	return st.giveUpFallback(node)
+}
 
 // draining gives up all outage time, but keeps the lease. The farewell goes to node if there is no session.
 func (st *guardState) draining(node int) effects {
@@ -298,6 +305,9 @@ func (st *guardState) lost(message leaseRequest, sent instant) {
 	}
 }
 
+// farewellSent records whether a node has seen a farewell. A node refuses a farewell that leaves it nothing to release.
+func (st *guardState) farewellSent(err error) { st.unheard = err != nil && !refusesGuard(err) }
+
 // giveUpFallback abandons the fallback, and tells a node at once. There may be no next renewal, and revocations
 // would warn about the Guard until its outage time expires.
 func (st *guardState) giveUpFallback(node int) effects {
@@ -306,6 +316,11 @@ func (st *guardState) giveUpFallback(node int) effects {
 	if !inUse && !unannounced {
 		return effects{}
 	}
+	return st.reportAbandoned(node)
+}
+
+// reportAbandoned abandons the fallback, and sends a node all abandoned sessions.
+func (st *guardState) reportAbandoned(node int) effects {
 	st.abandon(st.fallback)
 	return effects{wake: true, send: &farewell{node, leaseRequest{End: true, Forget: slices.Clone(st.abandoned)}, true}}
 }

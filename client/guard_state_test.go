@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -46,7 +47,7 @@ func explore(t *testing.T, path []walkEvent, depth int, seen map[phase]int) {
 		e.apply(w)
 	}
 	seen[w.st.phase(w.now)]++
-	if err := errors.Join(w.checkOpenRequest(), w.checkLease(), w.checkFallback(), w.checkReports()); err != nil {
+	if err := errors.Join(w.mistake, w.checkOpenRequest(), w.checkLease(), w.checkFallback(), w.checkReports()); err != nil {
 		t.Fatalf("after %v:\n%v", path, err)
 	}
 	for _, e := range walkEvents {
@@ -60,6 +61,8 @@ const (
 	walkLease  = 2 * time.Second
 	walkOutage = time.Minute
 )
+
+var fullGrant = leaseResponse{Lease: walkLease.Milliseconds(), Outage: walkOutage.Milliseconds(), Forgotten: true}
 
 // A walk drives a guardState in place of the Guard's goroutines, and plays the nodes. There is one caller.
 type walk struct {
@@ -77,6 +80,9 @@ type walk struct {
 	current, fallback *walkSession
 	loans             []*walkLoan // loan n is at n-1
 	leaving, closed   bool
+	withheld          bool    // the current session's node has withheld the lease, and has not been silent since
+	handedOver        instant // when a session has last ended gracefully, unless all nodes have failed since
+	mistake           error   // that an event has shown
 }
 
 type walkSession struct {
@@ -116,12 +122,14 @@ var walkEvents = []walkEvent{
 	{"open", betweenSessions, func(w *walk) { w.open(false) }},
 	{"open strict", betweenSessions, func(w *walk) { w.open(true) }},
 	{"no majority", betweenSessions, func(w *walk) { _, _ = w.st.opened(0, "", leaseResponse{Terms: walkTerms(false)}) }},
-	{"unreachable", betweenSessions, func(w *walk) { w.perform(w.st.unreachable(errors.New("down"), w.now)) }},
-	{"refuse", betweenSessions, func(w *walk) { w.fallback.abandon(); w.perform(w.st.refused(0)) }},
+	{"unreachable", running, (*walk).unreachable},
+	{"refuse", betweenSessions, (*walk).refuse},
+	{"refuse after a lost farewell", betweenSessions, func(w *walk) { w.lose(w.st.refused(0)); w.refuse() }},
 
-	{"renew", inSession, func(w *walk) { w.renew(walkLease, nil) }},
-	{"withhold", inSession, func(w *walk) { w.renew(0, nil) }},
-	{"recall", func(w *walk) bool { return len(w.outstanding()) > 0 }, func(w *walk) { w.renew(walkLease, w.outstanding()) }},
+	{"renew", inSession, func(w *walk) { w.renew(fullGrant, nil) }},
+	{"grant only a lease", inSession, func(w *walk) { w.renew(leaseResponse{Lease: fullGrant.Lease}, nil) }},
+	{"withhold", inSession, func(w *walk) { w.renew(leaseResponse{Forgotten: true}, nil) }},
+	{"recall", func(w *walk) bool { return len(w.outstanding()) > 0 }, func(w *walk) { w.renew(fullGrant, w.outstanding()) }},
 	{"fail", inSession, func(w *walk) { w.end(sessionEnd{}) }},
 	{"hand over", inSession, func(w *walk) { w.end(sessionEnd{graceful: true}) }},
 	{"withdraw", inSession, func(w *walk) { w.end(sessionEnd{graceful: true, abandon: true}) }},
@@ -168,15 +176,29 @@ func (w *walk) open(strict bool) {
 	w.renewal, w.asked = w.st.renewing(w.now), w.now
 }
 
+func (w *walk) unreachable() {
+	w.withheld, w.handedOver = false, instant{}
+	w.perform(w.st.unreachable(errors.New("down"), w.now))
+}
+
+func (w *walk) refuse() {
+	w.fallback.abandon()
+	w.perform(w.st.refused(0))
+}
+
 // renew responds to the renewal in flight. The guard sends the next one at once.
-func (w *walk) renew(lease time.Duration, recall []*walkLoan) {
+func (w *walk) renew(r leaseResponse, recall []*walkLoan) {
 	s := w.current
-	r := leaseResponse{Lease: lease.Milliseconds(), Forgotten: true}
-	if s.leaseFrom = (instant{}); lease > 0 {
-		s.leaseFrom = w.asked
-		if !s.strict {
-			s.outageFrom, r.Outage = w.asked, walkOutage.Milliseconds()
-		}
+	if s.strict {
+		r.Outage = 0
+	}
+	switch w.withheld = r.Lease == 0; {
+	case r.Lease == 0:
+		s.leaseFrom = instant{}
+	case r.Outage == 0:
+		s.leaseFrom, s.outageFrom = w.asked, instant{}
+	default:
+		s.leaseFrom, s.outageFrom = w.asked, w.asked
 	}
 	for _, l := range recall {
 		r.Recalled, l.recalled = append(r.Recalled, l.message.Loan), true
@@ -186,8 +208,13 @@ func (w *walk) renew(lease time.Duration, recall []*walkLoan) {
 		s.sequence++
 	}
 	r.Sequence = s.sequence
-	w.deliver(w.renewal)
-	w.perform(w.st.renewed(w.renewal, r, w.asked, w.now))
+	if r.Forgotten {
+		w.deliver(w.renewal)
+	}
+	e := w.st.renewed(w.renewal, r, w.asked, w.now)
+	if w.perform(e); recall != nil && !e.wake {
+		w.mistake = errors.New("a recall starts no review of the open requests")
+	}
 	w.renewal, w.asked = w.st.renewing(w.now), w.now
 }
 
@@ -198,7 +225,10 @@ func (w *walk) end(how sessionEnd) {
 	if how.abandon {
 		w.fallback.abandon()
 	}
-	w.current, w.migrate = nil, false
+	if how.graceful {
+		w.handedOver = w.now
+	}
+	w.current, w.migrate, w.withheld = nil, false, false
 	w.perform(w.st.ended(how, w.now))
 }
 
@@ -235,8 +265,13 @@ func (w *walk) inherit() {
 	l.at.guard.inherit(l.old, &l.message, l.asked)
 }
 
+// migrated expects that the guard replaces its fallback only under a lease, and never loses outage time by that.
 func (w *walk) migrated() {
-	if w.st.migrated(w.current.guard, w.now) {
+	want := w.now.boot-w.current.leaseFrom.boot < walkLease && (w.hasOutageTime(w.current) || !w.hasOutageTime(w.fallback))
+	if got := w.st.migrated(w.current.guard, w.now); got != want {
+		w.mistake = fmt.Errorf("the migration has ended: %v", got)
+	}
+	if want {
 		w.fallback.abandon()
 		w.fallback, w.migrate = w.current, false
 	}
@@ -268,6 +303,14 @@ func (w *walk) perform(e effects) {
 	w.migrate = w.migrate || e.migrate
 	if e.send != nil {
 		w.deliver(e.send.message)
+		w.st.farewellSent(nil)
+	}
+}
+
+// lose lets the farewell of an event time out.
+func (w *walk) lose(e effects) {
+	if e.send != nil {
+		w.st.farewellSent(context.DeadlineExceeded)
 	}
 }
 
@@ -311,6 +354,19 @@ func (w *walk) leased() bool {
 	return s != nil && w.within(walkLease, s.leaseFrom) && (w.fallback == nil || w.fallback == s)
 }
 
+// hasOutageTime may be called with nil.
+func (w *walk) hasOutageTime(s *walkSession) bool {
+	return s != nil && !s.abandoned && w.within(walkOutage, s.outageFrom)
+}
+
+// mustAskFirst reports whether a node is likely to respond, so that the fallback may only follow a failed check.
+func (w *walk) mustAskFirst() bool {
+	if w.current == nil {
+		return w.now.boot-w.handedOver.boot < handoverTime
+	}
+	return w.leased() || w.withheld || w.current != w.fallback
+}
+
 func (w *walk) checkLease() error {
 	if lease := w.st.status(w.now).Lease; lease != w.leased() {
 		return fmt.Errorf("the status has Lease = %v", lease)
@@ -326,7 +382,7 @@ func (w *walk) checkLease() error {
 
 func (w *walk) checkFallback() error {
 	f := w.fallback
-	usable := f != nil && !f.abandoned && w.within(walkOutage, f.outageFrom)
+	usable := w.hasOutageTime(f)
 	if left := w.st.status(w.now).Outage; (left > 0) != (usable && !w.leased()) {
 		return fmt.Errorf("the status has Outage = %v", left)
 	}
@@ -336,7 +392,15 @@ func (w *walk) checkFallback() error {
 	}
 	o := walkRequest()
 	d, _ := w.st.admitByFallback(o, true, w.now)
-	return w.checkAdmission("fallback", o, d, want)
+	if err := w.checkAdmission("fallback", o, d, want); err != nil {
+		return err
+	}
+	if w.mustAskFirst() {
+		want = nil
+	}
+	o = walkRequest()
+	d, _ = w.st.admitByFallback(o, false, w.now)
+	return w.checkAdmission("fallback without a check", o, d, want)
 }
 
 func (w *walk) checkAdmission(by string, o *openRequest, d *cachedDecision, want *walkLoan) error {

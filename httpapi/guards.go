@@ -65,7 +65,7 @@ func decodeGuardMessage[T lending.Request | lending.Recheck | fleet.ProxyReport]
 // of a session about which revocations still warn. A refused guard has no other way to end those warnings. Anybody can
 // send such a request, so only a small body is read, and it is not decompressed. The body can be read again.
 func (s *server) releasesSession(hr *http.Request, r *request) bool {
-	if r.route.path != GuardLeaseRoute || hr.Header[guardHeader] == nil {
+	if r.route.path != GuardLeaseRoute {
 		return false
 	}
 	body, err := io.ReadAll(io.LimitReader(hr.Body, smallBody))

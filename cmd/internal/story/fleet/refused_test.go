@@ -71,7 +71,7 @@ func TestOnlyTheSecretOfASessionReleasesItWithoutACredential(t *testing.T) {
 		time.Sleep(absentAfter)
 
 		send := func(path, body string) nodetest.Answer {
-			return n.Do(http.MethodPost, path, body, nodetest.Bearer("revoked"), nodetest.Header("X-Jeton-Guard", "none"))
+			return n.Do(http.MethodPost, path, body, nodetest.Bearer("revoked"))
 		}
 		release := fmt.Sprintf(`{"end":true,"forget":[%q]}`, session)
 		for name, response := range map[string]nodetest.Answer{
