@@ -13,14 +13,16 @@ type Refusal struct{ Reason string }
 func (e *Refusal) Error() string { return e.Reason }
 
 // WhyNotForget returns why nobody can declare an instance of the list dead, or "".
-func (l List) WhyNotForget(i Instance, now time.Time) string {
+func (s Listing) WhyNotForget(i Instance, now time.Time) string {
 	switch {
 	case i.State == Connected:
 		return Name(i) + " was in contact " + rounded(now.Sub(time.UnixMilli(i.LastContact))) + " ago, so it is not lost: stop it, or wait until 'jeton fleet list' shows it as lost"
+	case s.mayBeFallback[i.ID]:
+		return Name(i) + " may still admit callers in an outage: restart that guard first"
 	case i.Kind == Proxy:
 		return "a lost proxy causes no warning, and leaves the list within an hour, so there is nothing to declare"
-	case i.Kind == Guard && l.MissingNodes != nil:
-		return "the guard may be in contact with a node that does not respond, or that runs an earlier release: first start, upgrade or remove " + strings.Join(l.MissingNodes, ", ")
+	case i.Kind == Guard && s.MissingNodes != nil:
+		return "the guard may be in contact with a node that does not respond, or that runs an earlier release: first start, upgrade or remove " + strings.Join(s.MissingNodes, ", ")
 	}
 	return ""
 }

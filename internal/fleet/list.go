@@ -27,6 +27,8 @@ type Scope struct {
 type Listing struct {
 	List
 	rows map[string][]string // the keys of a guard's rows, or the id in a node's row, by the id of its instance
+	// mayBeFallback has the ids of the earlier sessions whose guards are still running.
+	mayBeFallback map[string]bool
 }
 
 // List asks the members for their processes. exposures asks them which rows would make a revocation warn;
@@ -35,6 +37,7 @@ func (k *Keeper) List(ctx context.Context, scope Scope, exposures func(state *fs
 	responses, missing := k.cfg.Ask(ctx, Request{Namespaces: scope.Namespaces})
 	b := builder{state: k.cfg.State(), now: k.cfg.Now(), processes: merge(responses), gone: map[string]*Instance{}}
 	b.rows, b.MissingNodes, b.OwnOnly = map[string][]string{}, missing, scope.Namespaces != nil
+	b.mayBeFallback = map[string]bool{}
 	b.current, b.NextCA = clusterCAs(b.state)
 	b.addCoverage(responses)
 	if b.state.Outages().InUse() {
@@ -115,8 +118,9 @@ func (p *Process) hasReplaced(digest string) bool {
 // earlierSession returns a separate instance for a row whose guard has a later session. The guard cannot release
 // a session that it does not know: a recovery may have undone the release, or the node may have crashed before it
 // responded. No node can release the row either, because the session may still be the guard's fallback.
-func (b *builder) earlierSession(row *fsm.OutageGuard, lastContact int64) *Instance {
+func (b *builder) earlierSession(p *Process, row *fsm.OutageGuard, lastContact int64) *Instance {
 	id := sessionID(row.Service, outage.DigestOf(row.Key))
+	b.mayBeFallback[id] = !p.Left
 	b.gone[id] = &Instance{
 		ID: id, Kind: Guard, State: Lost, Account: row.Service, Service: row.Service, Host: row.Host,
 		LastContact: lastContact, EarlierSession: true,
@@ -145,7 +149,7 @@ func (b *builder) addRows(exposures []outage.Exposure) {
 		// A node keeps the session of a silent guard for a few seconds, and would warn as soon as it recalls a loan.
 		horizon := min(rows.Horizon(row), now)
 		if until[row.Key] != 0 && p.hasReplaced(digest) && now-horizon > releaseTime.Milliseconds() {
-			b.addRow(b.earlierSession(row, horizon), row.Key, horizon+row.Outage, row.Forgotten)
+			b.addRow(b.earlierSession(p, row, horizon), row.Key, horizon+row.Outage, row.Forgotten)
 			continue
 		}
 		b.addRow(b.lostGuard(id, row.Service, row.Host, horizon), row.Key, horizon+row.Outage, row.Forgotten)

@@ -13,7 +13,7 @@ import (
 	"jeton/node/nodetest"
 )
 
-func TestASessionThatAConnectedGuardCannotReleaseCanBeForgotten(t *testing.T) {
+func TestASessionThatAGuardCannotReleaseCanBeForgottenAfterARestart(t *testing.T) {
 	tell(t, 3, func(s *site) {
 		s.service("shop/orders", "--outage", "1h")
 		g := s.guard("shop/orders")
@@ -45,6 +45,9 @@ func TestASessionThatAConnectedGuardCannotReleaseCanBeForgotten(t *testing.T) {
 		forget := s.as("shop").remedy("an earlier session of the guard of shop/orders", "restart")
 		s.wantIn(s.jeton("fleet", "list"), "earlier session, lost, causes warnings")
 		s.as("billing").refuses("no instance that you manage", forget...)
+		s.as("shop").refuses("restart that guard first", forget...)
+		g.Stop()
+		g = s.guard("shop/orders")
 		s.wantIn(s.as("shop").jeton(forget...), "the guarantee now rests on this statement")
 		s.wantNoWarning()
 		s.wantQuiet()
@@ -57,31 +60,29 @@ func TestASessionThatAConnectedGuardCannotReleaseCanBeForgotten(t *testing.T) {
 }
 
 func TestASessionWhoseNodeCrashedBeforeItRespondedCanBeForgotten(t *testing.T) {
-	for name, restarted := range map[string]bool{"while the guard runs": false, "after the guard has shut down": true} {
-		t.Run(name, func(t *testing.T) {
-			tell(t, 1, func(s *site) {
-				s.service("shop/orders", "--outage", "1h")
-				n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
-				send := func(fields string) nodetest.Answer {
-					return n.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", `{"instance":"secret","level":5,"floor":0`+fields+`}`, token)
-				}
-				send("") // the guard never gets this response
-				n.Drop()
-				n.RestartAtSameAddress()
-				s.cluster.WaitReady()
-				session, _ := send("").JSON(s.T)["session"].(string)
-				for end := time.Now().Add(absentAfter); time.Now().Before(end); time.Sleep(time.Second) {
-					send(fmt.Sprintf(`,"session":%q`, session))
-				}
-				s.wantWarning("shop/orders")
+	tell(t, 1, func(s *site) {
+		s.service("shop/orders", "--outage", "1h")
+		n, token := s.cluster.Nodes[0], nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
+		send := func(fields string) nodetest.Answer {
+			return n.Do(http.MethodPost, "/_jeton/service/shop/orders/_lease", `{"instance":"secret","level":5,"floor":0`+fields+`}`, token)
+		}
+		send("") // the guard never gets this response
+		n.Drop()
+		n.RestartAtSameAddress()
+		s.cluster.WaitReady()
+		session, _ := send("").JSON(s.T)["session"].(string)
+		for end := time.Now().Add(absentAfter); time.Now().Before(end); time.Sleep(time.Second) {
+			send(fmt.Sprintf(`,"session":%q`, session))
+		}
+		s.wantWarning("shop/orders")
 
-				forget := s.remedy("an earlier session")
-				if restarted {
-					send(fmt.Sprintf(`,"session":%q,"end":true,"leaving":true,"forget":[%[1]q]`, session))
-				}
-				s.jeton(forget...)
-				s.wantNoWarning()
-			})
-		})
-	}
+		// To a node, this guard looks like a guard that still uses the first session as its fallback.
+		forget := s.remedy("an earlier session")
+		s.refuses("restart that guard first", forget...)
+		s.wantWarning("shop/orders")
+
+		send(fmt.Sprintf(`,"session":%q,"end":true,"leaving":true,"forget":[%[1]q]`, session))
+		s.jeton(forget...)
+		s.wantNoWarning()
+	})
 }

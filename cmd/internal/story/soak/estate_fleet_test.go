@@ -121,6 +121,7 @@ func (e *estate) forgetTheDead() {
 			return
 		}
 	}
+	e.restartGuardsWithEarlierSessions()
 	for _, i := range e.fleet().Instances {
 		if i.State == "lost" && i.Kind != "proxy" {
 			e.operate("fleet", "forget", i.ID)
@@ -135,6 +136,17 @@ func (e *estate) forgetTheDead() {
 	})
 	if got := e.request(administrator, "POST", "/_jeton/revocations/_confirm", `{"all":true}`); len(got.warned) > 0 {
 		e.fail("truthful: revocations warn about %v, and the fleet has nothing left to forget: %+v", got.warned, e.fleet().Instances)
+	}
+}
+
+// restartGuardsWithEarlierSessions follows the advice of `jeton status`.
+func (e *estate) restartGuardsWithEarlierSessions() {
+	instances := e.fleet().Instances
+	for _, g := range e.guards {
+		if g.server != nil && slices.ContainsFunc(instances, func(i client.Instance) bool { return g.is(i) && i.EarlierSession && i.State == "lost" }) {
+			e.stopGuard(g)
+			e.startGuard(g)
+		}
 	}
 }
 
