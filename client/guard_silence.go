@@ -58,12 +58,12 @@ func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.D
 		others.nodes, others.transport = nodes, separate(others.transport)
 		defer others.hangUp()
 	}
-	for {
+	for round := 0; ; round++ {
+		others.current.Store(int32(round % len(others.nodes))) // only the node that is asked first can be prompt
 		ready, prompt := others.probeLoad(ctx)
 		if ready && prompt {
 			return
 		}
-		others.current.Store((others.current.Load() + 1) % int32(len(others.nodes)))
 		g.handle(func(now instant) effects {
 			if ready || ctx.Err() != nil { // checks work, or the silent node has responded after all
 				return effects{}

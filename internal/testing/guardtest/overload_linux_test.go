@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -204,6 +205,25 @@ func TestAGuardLeavesASilentNodeOnlyForOneThatIsNotLate(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		if s := g.Status(); s.Node == silent {
 			t.Errorf("once the other nodes have caught up, the guard has %+v", s)
+		}
+		g.awaitLease()
+	})
+}
+
+func TestAGuardFindsTheOnlyNodeThatIsNotSilent(t *testing.T) {
+	t.Parallel()
+	testkit.Long(t)
+	testkit.Virtual(t, func(t *testing.T) {
+		c, _ := withService(t, 3, admitsEveryAccount)
+		g, nodes := startBusyGuard(t, c)
+		own := slices.IndexFunc(c.Nodes, func(n *nodetest.Node) bool { return n.URL() == g.Status().Node })
+		probedLast := c.Nodes[(own+2)%3].URL()
+		defer nodes.hold(func(r *http.Request) bool { return !strings.HasPrefix(r.URL.String(), probedLast+"/") })()
+		nodes.late.Store(false)
+
+		time.Sleep(10 * time.Second) // after 15 s, the guard would leave its node anyway
+		if s := g.Status(); s.Node == c.Nodes[own].URL() {
+			t.Errorf("the guard has stayed with its silent node: %+v", s)
 		}
 		g.awaitLease()
 	})
