@@ -176,7 +176,7 @@ func (q *checkQueue) vacate(t *turn) {
 }
 
 // adjust applies the result of the turn's check to the limit, at most once in each round trip. A further check needs
-// a handshake, which costs a node as much as ten checks. So the limit rises slowly, and only while requests wait.
+// a handshake, which costs a node as much as many checks. So the limit rises slowly, and only while requests wait.
 func (t *turn) adjust(congested bool, sent time.Time) {
 	q := t.queue
 	q.mu.Lock()

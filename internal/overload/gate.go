@@ -5,8 +5,9 @@
 // of a few milliseconds. A round ends when the scheduler has run that work and has polled the sockets. Whatever does
 // not pass the Gate, such as Raft, therefore waits for about one round.
 //
-// A refusal costs more than half as much as a check, so refusing at once would leave no time to serve anybody. A
-// parked request costs no CPU time, and keeps its client from sending the next request on that connection.
+// Most of a check's cost is HTTP and TLS, which a refusal needs too. Refusing at once would leave no time to serve
+// anybody. A parked request costs no CPU time, and keeps its client from sending the next request on that
+// connection.
 package overload
 
 import (
@@ -41,7 +42,7 @@ var classes = [NumClasses]struct {
 	NewSession: {"session", 8, time.Second},
 	Check:      {"check", 128, 100 * time.Millisecond},
 	Other:      {"other", 32, time.Second},
-	Handshake:  {"handshake", 1, 2 * time.Second}, // costs as much as dozens of checks
+	Handshake:  {"handshake", 1, 2 * time.Second}, // costs as much as many checks
 }
 
 func (c Class) String() string { return classes[c].name }
@@ -200,7 +201,7 @@ func (g *Gate) round(stopping bool) (parked bool) {
 			w.admitted <- false
 			oldest = min(oldest, w.since)
 		}
-		g.meter.note(oldest, now, false) // no stall, or a team could excuse its guards by a backlog of its own
+		g.meter.note(oldest, now, false) // no stall, or a team could excuse its guards by causing a backlog
 		parked = parked || !queue.empty()
 	}
 	return parked
