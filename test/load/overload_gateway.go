@@ -6,11 +6,14 @@ import (
 	"bufio"
 	"bytes"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"math"
 	"net"
 	"net/http"
+	"os"
 	"runtime"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -28,6 +31,8 @@ const (
 	gatewayLag = 50 * time.Millisecond
 	// peakConnections keep a node busy without overloading it. mostConnections stay below a node's limit.
 	peakConnections, mostConnections = 8, 8192
+	// manyConnections show how much of the peak a node loses to more connections alone, without any flood.
+	manyConnections = 128
 )
 
 // cheapTLS omits the post-quantum key exchange, because the gateway's core must keep up with its handshakes.
@@ -41,8 +46,9 @@ type openGateway struct {
 
 	offered, dialed int
 	open, served    atomic.Int64
+	hungUp          atomic.Int64 // checks whose connection the node has closed
 	mu              sync.Mutex
-	refusals        []time.Duration
+	refusals        []time.Duration // with a 503, or by closing the connection
 }
 
 // measureGatewayFlood offers the leader three times the checks that it can serve. The guards know no other node,
@@ -61,7 +67,10 @@ func (o *overload) measureGatewayFlood() error {
 	}
 	const unreachableRate = 1e6 // every connection gets its next batch at once
 	duration := time.Duration(*turns) * *lasts
-	peak := float64(offer(leader, batch, unreachableRate, peakConnections, duration).served.Load()) / duration.Seconds()
+	rateWith := func(connections int64) float64 {
+		return float64(offer(leader, batch, unreachableRate, connections, duration).served.Load()) / duration.Seconds()
+	}
+	peak, withMany := rateWith(peakConnections), rateWith(manyConnections)
 	o.update(func(s *observations) { s.fewestLeases = s.counts.Leases })
 	g, seconds := offer(leader, batch, 3*peak, mostConnections, 2*duration), 2*duration.Seconds()
 	offered, served, refused := float64(g.offered)/seconds, float64(g.served.Load())/seconds, float64(len(g.refusals))/seconds
@@ -70,7 +79,8 @@ func (o *overload) measureGatewayFlood() error {
 		p99 = percentile(g.refusals, 99)
 	}
 	o.recovery = o.awaitHealth(time.Now())
-	o.note = fmt.Sprintf("checks a second: peak %.0f, offered %.0f, served %.0f, refused %.0f; %d connections opened", peak, offered, served, refused, g.dialed)
+	o.note = fmt.Sprintf("checks a second: peak %.0f, with %d connections %.0f; offered %.0f, served %.0f, refused %.0f, of those by closing %.0f; %d connections opened",
+		peak, manyConnections, withMany, offered, served, refused, float64(g.hungUp.Load())/seconds, g.dialed)
 	atLeast(2.9, offered/peak, "overload, gateway: checks actually offered / the node's peak")
 	atLeast(80, 100*served/peak, "  checks served, in %% of the peak")
 	atMost(1, 100*(offered-served-refused)/offered, "  %% of the checks that were neither served nor refused in time")
@@ -120,6 +130,10 @@ func (g *openGateway) connect(arrived time.Time) {
 	for more := true; more; arrived, more = <-g.arrivals {
 		_ = conn.SetDeadline(arrived.Add(gatewayPatience))
 		if _, err := conn.Write(g.batch); err != nil {
+			if !errors.Is(err, os.ErrDeadlineExceeded) { // the node has shed the handshake
+				g.hungUp.Add(gatewayBatch)
+				g.noteRefusals(gatewayBatch, arrived)
+			}
 			return
 		}
 		for range gatewayBatch {
@@ -128,15 +142,19 @@ func (g *openGateway) connect(arrived time.Time) {
 			case http.StatusOK:
 				g.served.Add(1)
 			case http.StatusServiceUnavailable:
-				g.mu.Lock()
-				g.refusals = append(g.refusals, time.Since(arrived))
-				g.mu.Unlock()
+				g.noteRefusals(1, arrived)
 			}
 			if err != nil || closes {
 				return
 			}
 		}
 	}
+}
+
+func (g *openGateway) noteRefusals(checks int, arrived time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.refusals = append(g.refusals, slices.Repeat([]time.Duration{time.Since(arrived)}, checks)...)
 }
 
 // skimResponse reads a response that has a Content-Length. Unlike http.ReadResponse, it builds no map of headers.
