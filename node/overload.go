@@ -1,12 +1,14 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"jeton/internal/overload"
+	"jeton/internal/system/logthrottle"
 )
 
 // lastingLateness is for how long a node must have been late before `jeton status` warns. Any node is late for a
@@ -20,6 +22,13 @@ func (n *Node) runGate() error {
 		return fmt.Errorf("cannot open a pipe: %w", err)
 	}
 	n.gate = overload.New()
+	var logged logthrottle.Throttle
+	n.gate.OnShed = func(class overload.Class, party overload.Party) {
+		if logged.Due(logthrottle.Others) { // a sample is enough, because the queues shed the busiest party first
+			n.log.Warn("this node is overloaded, and sheds the work of a team or an address; see docs/operate/overload.md",
+				"class", class.String(), "from", cmp.Or(party.Team, party.Source))
+		}
+	}
 	n.background.Go(func() {
 		defer release()
 		n.gate.Run(n.ctx, yield)
@@ -32,7 +41,7 @@ func (n *Node) latenessWarning() string {
 	if late.Lasted < lastingLateness {
 		return ""
 	}
-	return fmt.Sprintf("%s has been late for %v, now by %v: it is overloaded, lacks CPU time or was paused; see docs/operate/overload.md",
+	return fmt.Sprintf("%s has been late for %v, recently by up to %v: it is overloaded, lacks CPU time or was paused; see docs/operate/overload.md",
 		n.Name(), late.Lasted.Round(time.Second), late.Recent.Round(time.Millisecond))
 }
 

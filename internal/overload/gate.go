@@ -61,6 +61,9 @@ const (
 
 // Gate admits all work at once until the node is late.
 type Gate struct {
+	// OnShed is called for the work that is shed while its client still waits. It may be set before Run.
+	OnShed func(Class, Party)
+
 	start   time.Time
 	meter   meter
 	arrived chan struct{} // starts a round early
@@ -80,7 +83,7 @@ type waiter struct {
 
 // New returns a Gate, which measures and parks nothing until Run is called.
 func New() *Gate {
-	g := &Gate{start: time.Now(), arrived: make(chan struct{}, 1)}
+	g := &Gate{OnShed: func(Class, Party) {}, start: time.Now(), arrived: make(chan struct{}, 1)}
 	g.meter.due.Store(never)
 	return g
 }
@@ -116,10 +119,13 @@ func (g *Gate) Wait(ctx context.Context, class Class, party Party) (admitted boo
 	case g.arrived <- struct{}{}:
 	default:
 	}
-	if admitted = <-w.admitted; !admitted {
-		g.shed[class].Add(1)
+	if <-w.admitted {
+		return true
 	}
-	return admitted
+	if g.shed[class].Add(1); ctx.Err() == nil {
+		g.OnShed(class, party)
+	}
+	return false
 }
 
 // floodHandshakes is how many handshakes stay parked for a source that floods the node. They are few enough to get
@@ -129,14 +135,24 @@ const floodHandshakes = 16
 // ShedsConnection reports whether a new connection must be closed unread, because its source opens more connections
 // than the node can serve. Parking a handshake only to shed it costs several times as much.
 func (g *Gate) ShedsConnection(source string) bool {
+	party := Party{Source: source}
+	if !g.noteFlood(party) {
+		return false
+	}
+	g.shed[Handshake].Add(1)
+	g.OnShed(Handshake, party)
+	return true
+}
+
+// noteFlood reports whether a party's handshakes overflow their queue, and if so prolongs the overflow.
+func (g *Gate) noteFlood(party Party) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	now, queue := g.now(), &g.queues[Handshake]
-	if l := queue.lines[Party{Source: source}]; now >= queue.overflowsUntil || l == nil || len(l.waiters) < floodHandshakes {
+	if l := queue.lines[party]; now >= queue.overflowsUntil || l == nil || len(l.waiters) < floodHandshakes {
 		return false
 	}
 	queue.overflowsUntil = now + longestBurst
-	g.shed[Handshake].Add(1)
 	return true
 }
 

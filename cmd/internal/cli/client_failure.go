@@ -171,6 +171,8 @@ func (at Place) explain(err *url.Error) error {
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return fmt.Errorf("cannot reach %s: connection refused; start a node with 'jeton start' or 'jeton dev', or give another address with --url or JETON_URL, as in 'jeton login --url URL'", at)
+	case errors.Is(err, syscall.ECONNRESET) && !at.unattended:
+		return fmt.Errorf("cannot reach %s: connection reset; the node may be overloaded, so repeat the command, or give all nodes with --url", at)
 	case errors.As(err, &unknownAuthority):
 		return &UntrustedError{at}
 	case errors.As(err, &wrongName):
