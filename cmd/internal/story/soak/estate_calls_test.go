@@ -165,10 +165,18 @@ func (e *estate) timeToClose(at *entrance) time.Duration {
 	switch now := time.Now(); {
 	case !at.alone.IsZero() || now.Before(at.readyAt) || now.Before(at.token.readyAt):
 		return withoutNode
+	case e.lackedLeaderSince(now.Add(-time.Second)): // a node refuses nobody without a leader
+		return withoutNode
 	case !at.gapSince(now.Add(-withoutNode)).from.IsZero():
 		return time.Second + 250*time.Millisecond // for a node that hangs
 	}
 	return time.Second
+}
+
+// lackedLeaderSince needs the run's lock.
+func (e *estate) lackedLeaderSince(t time.Time) bool {
+	last := e.elected.Load()
+	return last.at.After(t) || last.winner.stopped || !last.winner.alone.IsZero()
 }
 
 func (e *estate) locked(f func()) {

@@ -296,7 +296,7 @@ func (m *member) findsHarmedCache(line string) bool {
 	return harmed
 }
 
-// watchedLog passes the log of a node to checkAlarms.
+// watchedLog passes the log of a node to checkAlarms, and notes its elections.
 type watchedLog struct {
 	estate *estate
 	node   *member
@@ -304,6 +304,9 @@ type watchedLog struct {
 
 // Write implements io.Writer.
 func (w watchedLog) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), "this node leads the cluster") {
+		w.estate.elected.Store(&election{w.node, time.Now()})
+	}
 	w.estate.checkAlarms(w.node, string(line))
 	return len(line), nil
 }

@@ -47,6 +47,8 @@ type estate struct {
 	// emptyBackup is from before the cluster had any record.
 	emptyBackup string
 
+	elected atomic.Pointer[election] // the latest
+
 	nodes   []*member
 	guards  []*guard
 	holders []*holder
@@ -67,6 +69,11 @@ type estate struct {
 	logsLost          bool // a node was replaced, a backup restored, or a clock far off
 	admitted          []admission
 	streaming         int
+}
+
+type election struct {
+	winner *member
+	at     time.Time
 }
 
 // A member is a node, as an entrance for gateways too.
