@@ -153,9 +153,10 @@ func (e *estate) replaceCluster() {
 	e.laptop.leaveCluster()
 }
 
-// mayWarnOfCluster allows for warnings about a previous cluster, whose changes since a time are lost.
-func (e *estate) mayWarnOfCluster(since time.Time) {
-	e.locked(func() { e.losses = append(e.losses, &spec.Loss{Cluster: true, Lost: since, Noticed: time.Now()}) })
+// mayWarnOfCluster allows for warnings about a previous cluster. Its guards may have any outage time that a
+// service has ever had.
+func (e *estate) mayWarnOfCluster() {
+	e.locked(func() { e.losses = append(e.losses, &spec.Loss{Cluster: true, Lost: e.began, Noticed: time.Now()}) })
 }
 
 // recoverFromSurvivor prefers a survivor that has missed changes.
@@ -170,7 +171,7 @@ func (e *estate) recoverFromSurvivor() {
 	e.rewind("only "+survivor.name+" has survived", state)
 	e.goBack(since)
 	e.replaceCluster()
-	e.mayWarnOfCluster(since)
+	e.mayWarnOfCluster()
 	e.bringUp(survivor.name+" starts, and the others join it", e.nodes, func() {
 		e.form(survivor)
 		e.refreshKeys()

@@ -177,7 +177,7 @@ func (e *estate) restoring(b backup, bringsBack bool) (restored func()) {
 		lockedOut = e.goBack(b.saved)
 	}
 	if b.saved.Before(e.founded) { // no node knows when the backup's cluster has stopped
-		e.mayWarnOfCluster(time.Now())
+		e.mayWarnOfCluster()
 	}
 	// Fetched keys are in no backup, and a guard may have lost its token.
 	e.setReady(forever)
