@@ -213,7 +213,7 @@ func matchesAccount(patterns []string, account string) bool {
 // covers reports whether the target is at or below one of the paths. One that a service could read
 // differently is below none.
 func covers(paths []string, target string) bool {
-	if strings.Contains(target, "/..") || strings.Contains(target, "//") || strings.ContainsAny(target, ";%") {
+	if isAmbiguous(target) {
 		return false
 	}
 	segments := strings.Split(strings.Trim(target, "/"), "/")
@@ -222,4 +222,17 @@ func covers(paths []string, target string) bool {
 		return len(want) <= len(segments) &&
 			slices.EqualFunc(want, segments[:len(want)], func(want, got string) bool { return want == "*" || want == got })
 	})
+}
+
+func isAmbiguous(target string) bool {
+	return strings.Contains(target, "/..") || strings.Contains(target, "//") || strings.ContainsAny(target, ";%")
+}
+
+// mayNeedNode reports whether a guard may have to compare an ambiguous path, which it leaves to a node.
+func (service Service) mayNeedNode(r Request) bool {
+	hasPaths := len(service.Public) > 0
+	for _, rule := range service.Rules {
+		hasPaths = hasPaths || len(rule.Paths) > 0
+	}
+	return hasPaths && isAmbiguous(r.Path)
 }

@@ -260,7 +260,7 @@ func (h *History) outlasts(c Call) bool {
 		}
 	}
 	usable := service.Outage*98/100 - lease
-	return c.Alone.Sub(c.Known) < usable && c.Answered.Sub(c.Alone) < usable
+	return c.Alone.Sub(c.Known) < usable && c.Answered.Sub(c.Alone) < usable && !service.mayNeedNode(c.Request)
 }
 
 // concerning returns the part of the state whose change can make a guard forget a caller of that account.
