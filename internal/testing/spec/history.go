@@ -38,6 +38,14 @@ func (h *History) Add(c *Change) (accepted bool) {
 // StateAt returns the state after the changes that had begun by then.
 func (h *History) StateAt(t time.Time) *State { return h.since(t, t)[len(h.since(t, t))-1].after }
 
+// HasServiceThroughout reports whether a service has existed during the whole interval.
+func (h *History) HasServiceThroughout(name string, from, to time.Time) bool {
+	return !slices.ContainsFunc(h.since(from, to), func(c *Change) bool {
+		_, exists := c.after.Services[name]
+		return !exists
+	})
+}
+
 // since returns the changes whose states may have been the present one at some time in the interval.
 func (h *History) since(from, to time.Time) []*Change {
 	first, last := 0, 0

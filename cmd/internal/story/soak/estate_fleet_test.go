@@ -24,9 +24,10 @@ func (e *estate) holds(f *tokenFile, since time.Duration) (holds bool) {
 	return holds
 }
 
-// works reports whether a guard must have a session.
+// works reports whether a guard must have a session. A guard whose service was missing pauses between its attempts.
 func (e *estate) works(g *guard) bool {
-	_, exists := e.state().Services[g.service]
+	var exists bool
+	e.locked(func() { exists = e.history.HasServiceThroughout(g.service, time.Now().Add(-settling), time.Now()) })
 	return exists && g.server != nil && g.alone.IsZero() && time.Now().After(g.readyAt) && e.holds(g.token, 0)
 }
 
