@@ -261,7 +261,7 @@ func (h *History) outlasts(c Call) bool {
 	}
 	changes := h.since(since, c.Answered)
 	first := changes[0].after
-	service, account := first.Services[c.Request.Service], first.Check(c.Credential, c.Request, At(c.Known)).As
+	service, account := first.Services[c.Request.Service], h.StateAt(c.Known).Check(c.Credential, c.Request, At(c.Known)).As
 	for _, change := range changes {
 		if !reflect.DeepEqual(change.after.concerning(c, account), first.concerning(c, account)) {
 			return false
