@@ -67,7 +67,7 @@ type Call struct {
 	Sent, Answered time.Time
 	Got            Answer // the zero Answer if it was refused, or not decided
 	Refused        bool   // the response blames the caller, and does not say that nothing could decide
-	Challenged     bool   // it is the 401 of a node
+	Challenged     bool   // it is a 401
 	// Opened is set if the call only observes a request that was admitted earlier, with that Answer.
 	Opened *Answer
 	// Proxied is set if a proxy or a transport has exchanged the credential for an access token, with Only these roles.
@@ -137,11 +137,13 @@ func (h *History) Judge(c Call) (Verdict, error) {
 }
 
 // mayChallenge reports whether a node in an outage has asked for a credential that the service needed when the
-// outage began.
+// outage began. An expired JWT is as good as none. A guard passes such a response on.
 func (h *History) mayChallenge(c Call) bool {
-	return c.Challenged && !c.Alone.IsZero() && slices.ContainsFunc(h.since(c.Alone.Add(-lease), c.Alone), func(known *Change) bool {
+	jwt, isJWT := c.Credential.(JWT)
+	expired := isJWT && !c.Answered.Add(c.Skew).Before(jwt.Expires)
+	return c.Challenged && !c.Behind.IsZero() && slices.ContainsFunc(h.since(c.Behind.Add(-lease), c.Sent), func(known *Change) bool {
 		service := known.after.Services[c.Request.Service]
-		return service.Outage > 0 && !service.reads(c.Request.Header) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
+		return service.Outage > 0 && (expired || !service.reads(c.Request.Header)) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
 	})
 }
 

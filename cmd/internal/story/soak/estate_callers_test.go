@@ -30,6 +30,7 @@ type holder struct {
 	placeholder bool
 	host        *host
 	cutAt       time.Time // zero unless it is partitioned from the nodes
+	metOutage   time.Time // when it has last called a guard that may have reached no node
 }
 
 // startCallers starts busy callers, and idle ones whose access tokens expire between their calls. The last one
@@ -143,6 +144,12 @@ func (e *estate) stranded(h *holder, lastPassed time.Time) bool {
 	}
 	justPassed := h.cutAt.Sub(lastPassed) < e.scale.access/6 && e.history.StateAt(lastPassed) == e.history.Present()
 	return !h.isProxy || !justPassed || time.Since(h.cutAt) > e.scale.access/3
+}
+
+// mayUseOldToken reports whether a holder may still send the token to which it has returned in an outage, and calls
+// too rarely to show the guard its next token before the old token expires. h may be nil.
+func (e *estate) mayUseOldToken(h *holder) bool {
+	return h != nil && h.every > 5*time.Second && time.Since(h.metOutage) < slices.Max(e.scale.outage)
 }
 
 func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }

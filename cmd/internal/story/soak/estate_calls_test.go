@@ -94,7 +94,7 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 	}
 	e.awaitResumption(at)
 	e.mu.Lock()
-	process, isNode, c := at.process, at.host.isNode, spec.Call{Request: who.request, Sent: time.Now()}
+	process, c := at.process, spec.Call{Request: who.request, Sent: time.Now()}
 	if stream = stream && e.streaming < 8; stream {
 		req.Header.Set("Accept", "text/event-stream")
 		with = &http.Client{Transport: with.Transport}
@@ -111,7 +111,7 @@ func (e *estate) call(at *entrance, who caller, with *http.Client, base string, 
 			body, _ := io.ReadAll(resp.Body) // only for the message
 			outcome += " " + string(body)
 		}
-		c.Challenged = isNode && resp.StatusCode == http.StatusUnauthorized
+		c.Challenged = resp.StatusCode == http.StatusUnauthorized
 		// In an outage, a node may refuse a holder's access token that has expired.
 		if c.Refused = resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden; who.holder != nil {
 			c.Refused = resp.Header.Get("X-Jeton-Proxy-Error") == "login_failed"
@@ -206,7 +206,9 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 	var label string
 	if h := who.holder; h != nil {
 		c.Credential, c.Proxied, c.Recovering, label = h.token.secret, true, c.Recovering || h.token.readyAt.After(c.Sent) || e.stranded(h, c.Known), h.name
-		c.Only = h.only
+		if c.Only = h.only; !at.alone.IsZero() || at.readyAt.After(c.Sent) {
+			h.metOutage = c.Answered
+		}
 	} else if label = who.held.label; c.Credential == nil {
 		c.Credential = who.held.Credential
 	}
@@ -221,7 +223,7 @@ func (e *estate) judge(at *entrance, process int, who caller, c spec.Call, outco
 	}
 	if c.Got.As != "" && c.Opened == nil {
 		e.admitted = append(e.admitted, admission{c.Request.Service, c.Sent})
-		if at.alone.IsZero() && !c.Recovering && c.Sent.After(e.shaken) && c.Sent.After(e.suspended) {
+		if at.alone.IsZero() && !c.Recovering && c.Sent.After(e.shaken) && c.Sent.After(e.suspended) && !e.mayUseOldToken(who.holder) {
 			if at.known == nil {
 				at.known = map[caller]time.Time{}
 			}
