@@ -74,7 +74,7 @@ func (s *Service) RenewGuard(ctx context.Context, who Identity, name string, r l
 	if r.End { // the session's secret is enough, because the guard's own credential may be revoked
 		s.noteLeaving(name, r)
 		s.fleet.NoteGuard(name, source(ctx), r, who.Username == name)
-		return s.outages.Renew(ctx, name, r), nil
+		return s.outages.Renew(WithRequest(ctx, nil), name, r), nil // deleting a row is this node's change
 	}
 	if err := s.authorizeGuard(ctx, who, name); err != nil {
 		return lending.Response{}, err

@@ -92,6 +92,9 @@ func (k *Keeper) Renew(ctx context.Context, service string, r lending.Request) l
 	permit, before := k.cfg.Permit(), k.cfg.State.Current()
 	forgotten := k.release(before, service, r.Forget) // before End drops the session, or it would count as vanished
 	response := k.cfg.Lender.Renew(ctx, service, r)
+	if r.End && len(r.Forget) > 0 && !forgotten && k.stopped.Load() { // Run has ended, and the guard may not ask again
+		_ = k.note(ctx, false) // without a majority, the rows stay until they expire
+	}
 	if response.Ended || r.Floor == nil {
 		return response
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -92,5 +93,28 @@ func TestOnlyTheSecretOfASessionReleasesItWithoutACredential(t *testing.T) {
 		time.Sleep(time.Second)
 		s.wantNoWarning()
 		story.WantStatus(s.T, http.StatusUnauthorized, send(lease, release), "the secret of a released session")
+	})
+}
+
+func TestANodeThatIsShuttingDownRecordsTheReleaseOfASession(t *testing.T) {
+	tell(t, 3, func(s *site) {
+		s.service("shop/orders", "--outage", "1h")
+		n, token := s.cluster.Follower(), nodetest.Bearer(strings.TrimSpace(s.run("token", "create", "shop/orders", "guard").Stdout))
+		const lease = "/_jeton/service/shop/orders/_lease"
+		session, _ := n.Do(http.MethodPost, lease, `{"level":5,"floor":0}`, token).JSON(s.T)["session"].(string)
+		n.Do(http.MethodPost, lease, fmt.Sprintf(`{"session":%q,"floor":0}`, session), token)
+		n.Do(http.MethodPost, lease, fmt.Sprintf(`{"session":%q,"end":true}`, session), token)
+		s.wantWarning("shop/orders")
+
+		var stopping sync.WaitGroup
+		stopping.Go(func() { _ = n.Node.Stop(s.Context()) }) // n.Stop would forget the address
+		time.Sleep(300 * time.Millisecond) // the node now only waits for its idle connections
+		response, err := n.Try(http.MethodPost, lease, fmt.Sprintf(`{"end":true,"forget":[%q]}`, session), token)
+		if stopping.Wait(); err != nil {
+			s.Fatal(err)
+		}
+		n.Stop()
+		story.WantStatus(s.T, http.StatusOK, response, "the release")
+		s.wantNoWarning()
 	})
 }
