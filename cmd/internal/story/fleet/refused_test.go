@@ -108,7 +108,7 @@ func TestANodeThatIsShuttingDownRecordsTheReleaseOfASession(t *testing.T) {
 
 		var stopping sync.WaitGroup
 		stopping.Go(func() { _ = n.Node.Stop(s.Context()) }) // n.Stop would forget the address
-		time.Sleep(300 * time.Millisecond) // the node now only waits for its idle connections
+		time.Sleep(300 * time.Millisecond)                   // the node now only waits for its idle connections
 		response, err := n.Try(http.MethodPost, lease, fmt.Sprintf(`{"end":true,"forget":[%q]}`, session), token)
 		if stopping.Wait(); err != nil {
 			s.Fatal(err)
