@@ -21,10 +21,10 @@ const caCheckEvery = time.Second
 // caFile has the last usable contents of a file with CA certificates. Requests read it, because a Client has no
 // Close that could stop a goroutine.
 type caFile struct {
-	path string
-	log  *slog.Logger
+	log *slog.Logger
 
 	mu       sync.Mutex
+	path     string // "" for the system's CAs
 	text     string
 	roots    *x509.CertPool // replaced only if the certificates differ
 	digests  []string       // the fingerprints of roots
@@ -32,8 +32,11 @@ type caFile struct {
 	unusable bool // the log has said so
 }
 
-// followCA returns a transport like base that trusts the certificates in a file.
+// followCA returns a transport like base that trusts the certificates in a file, or those of the system if path is "".
 func followCA(path string, base *http.Transport, log *slog.Logger) (http.RoundTripper, error) {
+	if path == "" {
+		return &caTransport{file: &caFile{log: log}, current: base}, nil
+	}
 	text, err := readText(path)
 	if err != nil {
 		return nil, fmt.Errorf("jeton: cannot read the CA: %w", err)
@@ -85,7 +88,15 @@ func (f *caFile) rootsWithin(maxAge time.Duration) *x509.CertPool {
 	return f.roots
 }
 
-// fingerprints returns those of the certificates that requests trust.
+// switchTo reads the file at path now, and follows that file from then on.
+func (f *caFile) switchTo(path string) {
+	f.mu.Lock()
+	f.path = path
+	f.mu.Unlock()
+	f.rootsWithin(0)
+}
+
+// fingerprints returns those of the certificates that requests trust, or nil for the system's CAs.
 func (f *caFile) fingerprints() []string {
 	f.rootsWithin(caCheckEvery)
 	f.mu.Lock()
@@ -95,6 +106,10 @@ func (f *caFile) fingerprints() []string {
 
 // reload compares the contents, because a file's size and time can stay the same.
 func (f *caFile) reload() error {
+	if f.path == "" {
+		f.text, f.roots, f.digests = "", nil, nil
+		return nil
+	}
 	text, err := readText(f.path)
 	if err != nil || text == f.text {
 		return err

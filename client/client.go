@@ -28,6 +28,11 @@ type Config struct {
 	// certificates stay in use.
 	CAFile string
 
+	// Locate, if set, takes the place of URL, and of an empty CAFile, for a cluster whose addresses change. The
+	// Client calls it whenever it reads a credential, but never concurrently. While Locate fails, the Client sends
+	// no credential of its own, and checks go to the previous addresses.
+	Locate func() (Location, error)
+
 	// Logger reports changes of CAFile. It defaults to that of log/slog.
 	Logger *slog.Logger
 
@@ -67,13 +72,13 @@ func FromEnv() Config {
 // A Client sends requests to the nodes of one cluster. It follows no redirects, which could take
 // credentials to another server.
 type Client struct {
-	nodes     []*url.URL
+	nodes     *nodeList
 	transport http.RoundTripper
 	token     Source
 	user      string
 	password  func() Secret // a function, because fmt prints unexported fields as they are
 
-	current atomic.Int32                     // index of the node to ask first
+	current atomic.Pointer[url.URL]          // see preferred
 	heard   atomic.Pointer[time.Time]        // when a node last decided a request
 	root    atomic.Pointer[x509.Certificate] // that last verified a node
 
@@ -83,6 +88,14 @@ type Client struct {
 
 // New returns a Client. It does not contact the cluster.
 func New(config Config) (*Client, error) {
+	locatesCA := config.Locate != nil && config.CAFile == ""
+	if config.Locate != nil {
+		at, err := config.Locate()
+		if err != nil {
+			return nil, err
+		}
+		config.URL, config.CAFile = at.URL, cmp.Or(config.CAFile, at.CAFile)
+	}
 	switch {
 	case strings.TrimSpace(config.URL) == "":
 		return nil, errors.New("jeton: no node is configured: set Config.URL or JETON_URL")
@@ -93,13 +106,10 @@ func New(config Config) (*Client, error) {
 	case config.Transport != nil && config.CAFile != "":
 		return nil, errors.New("jeton: a CA file and a transport exclude each other: configure the CA in the transport")
 	}
-	c := &Client{transport: config.Transport, token: config.Token, user: config.User, password: func() Secret { return config.Password }}
-	for address := range strings.SplitSeq(config.URL, ",") {
-		node, err := parseNode(strings.TrimSpace(address))
-		if err != nil {
-			return nil, err
-		}
-		c.nodes = append(c.nodes, node)
+	c := &Client{nodes: listOf(), transport: config.Transport, token: config.Token, user: config.User, password: func() Secret { return config.Password }}
+	c.nodes.locate = config.Locate
+	if err := c.nodes.set(config.URL); err != nil {
+		return nil, err
 	}
 	if c.transport == nil {
 		var err error
@@ -107,11 +117,14 @@ func New(config Config) (*Client, error) {
 			return nil, err
 		}
 	}
+	if t, follows := c.transport.(*caTransport); follows && locatesCA {
+		c.nodes.ca = t.file
+	}
 	return c, nil
 }
 
 // URL returns the address of the node that the next request goes to first.
-func (c *Client) URL() string { return c.nodes[c.current.Load()].String() }
+func (c *Client) URL() string { return c.preferred().String() }
 
 // parseNode does not repeat the address in its errors, because it may contain a password.
 func parseNode(address string) (*url.URL, error) {
@@ -142,7 +155,7 @@ func newTransport(config Config) (http.RoundTripper, error) {
 	if config.Dialer != nil {
 		transport.DialContext = config.Dialer.DialContext
 	}
-	if config.CAFile == "" {
+	if config.CAFile == "" && config.Locate == nil {
 		return transport, nil
 	}
 	return followCA(config.CAFile, transport, cmp.Or(config.Logger, slog.Default()))
@@ -182,10 +195,11 @@ func (c *Client) authenticated(req *http.Request) (*http.Request, error) {
 	case c.user != "":
 		req.SetBasicAuth(c.user, c.password().Reveal())
 	case c.token != nil:
-		token, err := c.token.read(req.Context())
+		ctx, token, err := c.credential(req.Context(), c.token)
 		if err != nil {
 			return nil, err
 		}
+		req = req.WithContext(ctx)
 		req.Header.Set("Authorization", "Bearer "+token.Reveal())
 	}
 	return req, nil

@@ -47,7 +47,7 @@ func (c *Client) RemoveNode(ctx context.Context, name string) error {
 // Leave makes the Client's node leave the cluster permanently, and stop. The Client must have
 // only that node.
 func (c *Client) Leave(ctx context.Context) error {
-	if len(c.nodes) > 1 {
+	if len(c.nodes.all()) > 1 {
 		return invalidf("only a Client for one node can make it leave")
 	}
 	return c.change(ctx, http.MethodPost, nodesPath+"/_local/_leave", nil)

@@ -51,7 +51,7 @@ func (c *Client) send(req *http.Request) (*http.Response, error) {
 // findReadyNode keeps a change away from a frozen node, from which it could not be taken back.
 // It fails only if no node responds: one that is not ready may be waiting for an election.
 func (c *Client) findReadyNode(ctx context.Context) error {
-	if heard := c.heard.Load(); len(c.nodes) == 1 || heard != nil && time.Since(*heard) < recently {
+	if heard := c.heard.Load(); len(c.nodes.all()) == 1 || heard != nil && time.Since(*heard) < recently {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
@@ -72,7 +72,7 @@ func readinessProbe(ctx context.Context) *http.Request {
 
 // attempt is the result of sending a request to one node.
 type attempt struct {
-	node   int
+	node   *url.URL
 	number int // among the attempts of its request
 	resp   *http.Response
 	err    error
@@ -128,7 +128,7 @@ func (c *Client) remember(a attempt, failedOver bool) {
 		return
 	}
 	if failedOver {
-		c.current.Store(int32(a.node))
+		c.current.Store(a.node)
 	}
 	if now := time.Now(); a.next {
 		c.heard.Store(nil)
@@ -138,7 +138,7 @@ func (c *Client) remember(a attempt, failedOver bool) {
 }
 
 // try sends the request to one node.
-func (c *Client) try(ctx context.Context, node int, req *http.Request) attempt {
+func (c *Client) try(ctx context.Context, node *url.URL, req *http.Request) attempt {
 	// A request counts as sent unless the transport reports that it found no connection.
 	var dialed, connected atomic.Bool
 	if !isRead(req) {
@@ -147,7 +147,7 @@ func (c *Client) try(ctx context.Context, node int, req *http.Request) attempt {
 			GotConn: func(httptrace.GotConnInfo) { connected.Store(true) },
 		})
 	}
-	out, err := addressed(ctx, req, c.nodes[node])
+	out, err := addressed(ctx, req, node)
 	if err != nil {
 		return attempt{node: node, err: err}
 	}
@@ -156,7 +156,7 @@ func (c *Client) try(ctx context.Context, node int, req *http.Request) attempt {
 		if redundant := (*url.Error)(nil); errors.As(err, &redundant) {
 			err = redundant.Err
 		}
-		err = &url.Error{Op: req.Method, URL: c.nodes[node].String(), Err: err}
+		err = &url.Error{Op: req.Method, URL: node.String(), Err: err}
 		sent := connected.Load() || !dialed.Load()
 		if sent && isChange(req) {
 			return attempt{node: node, err: unknownError{err}}

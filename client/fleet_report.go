@@ -39,13 +39,15 @@ type about struct {
 	CAs      []string `json:"cas,omitempty"`
 	NoCAFile bool     `json:"no_ca_file,omitempty"`
 	Problem  Problem  `json:"problem,omitempty"`
+	Nodes    []string `json:"nodes"`
 }
 
 func (c *Client) about(version string, problem Problem) *about {
-	a := &about{Version: version, Problem: problem}
+	a := &about{Version: version, Problem: problem, Nodes: c.nodes.hostPorts()}
 	if t, follows := c.transport.(*caTransport); follows {
-		a.CAs = t.file.fingerprints()
-		return a
+		if a.CAs = t.file.fingerprints(); a.CAs != nil {
+			return a
+		}
 	}
 	a.NoCAFile = true
 	if root := c.root.Load(); root != nil {
@@ -161,7 +163,7 @@ func (c *Client) sendReport(ctx context.Context, l Login, report *proxyReport, t
 	if source == nil {
 		source = l.JWT
 	}
-	secret, err := source.read(ctx)
+	ctx, secret, err := c.credential(ctx, source)
 	if err != nil {
 		return err
 	}

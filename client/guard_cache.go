@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"math"
 	"net/http"
+	"net/url"
 	"time"
 )
 
@@ -19,10 +20,9 @@ const (
 
 // session is what a Guard has borrowed from one node. Guard.mu guards it.
 type session struct {
-	id      string
-	node    int
-	address string // of the node
-	terms   *terms
+	id    string
+	node  *url.URL
+	terms *terms
 
 	leaseEnds     instant
 	renewed       time.Duration // when the latest lease arrived
@@ -89,8 +89,8 @@ func credentialKeyOf(h http.Header, tokenHeader string) (key credentialKey, sing
 	return sha256.Sum256(append(append(make([]byte, 0, 256), kind), values[0]...)), true
 }
 
-func newSession(id string, node int, address string, t *terms) *session {
-	s := &session{id: id, node: node, address: address, terms: t, byCredential: map[credentialKey]*cachedDecision{}, byLoan: map[uint64]*cachedDecision{}}
+func newSession(id string, node *url.URL, t *terms) *session {
+	s := &session{id: id, node: node, terms: t, byCredential: map[credentialKey]*cachedDecision{}, byLoan: map[uint64]*cachedDecision{}}
 	s.public = &cachedDecision{session: s, ends: math.MaxInt64}
 	return s
 }

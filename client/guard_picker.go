@@ -35,9 +35,10 @@ const (
 // A handshake costs a node as much as seconds of renewals, and many guards may start together. So a guard
 // whose first node is nearby connects to no other.
 type nodePicker struct {
-	lender *Client // its connection to the chosen node will serve the session
-	prober *Client // its connections are closed after each probe
-	order  []int   // the nodes in a random order
+	lender *Client    // its connection to the chosen node will serve the session
+	prober *Client    // its connections are closed after each probe
+	nodes  []*url.URL // the other fields and the methods refer to them by index
+	order  []int      // the nodes in a random order
 	// distances has the shortest round trip to each node. A handshake or a busy machine can only make a round
 	// trip longer, so each probe brings these closer to the truth.
 	distances []time.Duration
@@ -47,13 +48,18 @@ type nodePicker struct {
 }
 
 func newNodePicker(lender *Client) *nodePicker {
-	return &nodePicker{
-		lender:    lender,
-		prober:    &Client{nodes: lender.nodes, transport: separate(lender.transport)},
-		order:     rand.Perm(len(lender.nodes)),
-		distances: slices.Repeat([]time.Duration{unmeasured}, len(lender.nodes)),
-		interval:  minProbeInterval,
+	return &nodePicker{lender: lender, prober: &Client{nodes: lender.nodes, transport: separate(lender.transport)}}
+}
+
+// followList starts over if the list of nodes has changed, and reports whether it did.
+func (p *nodePicker) followList() bool {
+	nodes := p.lender.nodes.all()
+	if slices.Equal(nodes, p.nodes) {
+		return false
 	}
+	p.nodes, p.order, p.distances = nodes, rand.Perm(len(nodes)), slices.Repeat([]time.Duration{unmeasured}, len(nodes))
+	p.interval, p.allFailed = minProbeInterval, false
+	return true
 }
 
 // ranking returns the nodes, the best first.
@@ -104,7 +110,7 @@ func (p *nodePicker) responds(ctx context.Context, node int) bool {
 	const roundTrips = 3 // of a request on a new connection
 	ctx, cancel := context.WithTimeout(ctx, p.backoff.extend(hedgeDelay+min(roundTrips*p.distances[node], hedgeDelay)))
 	defer cancel()
-	alive, _ := p.lender.answers(ctx, node, "/livez")
+	alive, _ := p.lender.answers(ctx, p.nodes[node], "/livez")
 	return alive
 }
 
@@ -182,13 +188,13 @@ func (p *nodePicker) roundTrip(ctx context.Context, via *Client, node int) (took
 	ctx, cancel := context.WithTimeout(ctx, max(exchangeTimeout, p.backoff.extend(hedgeDelay)))
 	defer cancel()
 	sent := time.Now()
-	ready, late := via.answers(ctx, node, "/readyz")
+	ready, late := via.answers(ctx, p.nodes[node], "/readyz")
 	// A move empties the guard's cache, which a late node has no time to fill again.
 	return time.Since(sent), ready && (!late || via != p.prober)
 }
 
 // answers reports whether a node responds with anything but that it is unavailable. A proxy may hide the path.
-func (c *Client) answers(ctx context.Context, node int, path string) (available, late bool) {
+func (c *Client) answers(ctx context.Context, node *url.URL, path string) (available, late bool) {
 	a := c.try(ctx, node, &http.Request{Method: http.MethodHead, URL: &url.URL{Path: path}, Header: http.Header{}, Body: http.NoBody})
 	if a.resp != nil {
 		_ = a.resp.Body.Close()

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
+	"slices"
 	"strings"
 	"time"
 )
@@ -34,9 +36,12 @@ func separate(transport http.RoundTripper) http.RoundTripper {
 // errMoved ends a session because a better node is ready.
 var errMoved = errors.New("jeton: the guard moves to another node")
 
+// errUnlisted keeps the Guard's token from a node that its Location no longer names.
+var errUnlisted = errors.New("jeton: the node's address is no longer listed")
+
 // connect keeps a session with some node until ctx ends.
 func (g *Guard) connect(ctx context.Context) {
-	c, picker := g.checker.client, newNodePicker(g.lender)
+	picker := newNodePicker(g.lender)
 	defer (&http.Client{Transport: g.lender.transport}).CloseIdleConnections()
 	defer g.handle(func(instant) effects { return g.state.stopped(g.preferredNode()) })
 	var (
@@ -44,7 +49,11 @@ func (g *Guard) connect(ctx context.Context) {
 		failures []error // their errors
 	)
 	for ctx.Err() == nil {
-		node := picker.choose(ctx, failed)
+		if picker.followList() {
+			failed, failures = nil, nil
+		}
+		chosen := picker.choose(ctx, failed)
+		node := picker.nodes[chosen]
 		s, err := g.openSession(ctx, node, picker.backoff)
 		if err == nil {
 			calm := g.clock() + calmAfter
@@ -69,6 +78,9 @@ func (g *Guard) connect(ctx context.Context) {
 		if err == nil || ctx.Err() != nil {
 			continue // the service has changed, or the node is about to stop
 		}
+		if errors.Is(err, errUnlisted) {
+			continue
+		}
 		if errors.Is(err, context.DeadlineExceeded) {
 			picker.backoff = picker.backoff.afterTimeout()
 		}
@@ -77,10 +89,10 @@ func (g *Guard) connect(ctx context.Context) {
 		}
 		if errors.Is(err, errNoMajority) {
 			g.prefer(node)
-		} else {
-			c.current.CompareAndSwap(int32(node), int32((node+1)%len(c.nodes)))
+		} else if g.preferredNode() == node {
+			g.prefer(picker.nodes[(chosen+1)%len(picker.nodes)])
 		}
-		if failed, failures = append(failed, node), append(failures, err); len(failed) == len(c.nodes) {
+		if failed, failures = append(failed, chosen), append(failures, err); len(failed) == len(picker.nodes) {
 			g.handle(func(now instant) effects { return g.state.unreachable(errors.Join(failures...), now) })
 			failed, failures, picker.allFailed = nil, nil, true
 			picker.backoff.pause(ctx)
@@ -107,16 +119,16 @@ func refusesGuard(err error) bool {
 }
 
 // prefer sends checks to a node first.
-func (g *Guard) prefer(node int) { g.checker.client.current.Store(int32(node)) }
+func (g *Guard) prefer(node *url.URL) { g.checker.client.current.Store(node) }
 
-func (g *Guard) preferredNode() int { return int(g.checker.client.current.Load()) }
+func (g *Guard) preferredNode() *url.URL { return g.checker.client.preferred() }
 
-func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session, error) {
+func (g *Guard) openSession(ctx context.Context, node *url.URL, b backoff) (*session, error) {
 	ctx, cancel := context.WithTimeout(ctx, b.extend(exchangeTimeout))
 	defer cancel()
 	r, _, err := g.retryShed(ctx, node, leaseRequest{Name: g.options.Name, About: g.about(), Level: guardLevel, NoClock: g.options.Clock == nil})
 	if e := new(Error); errors.As(err, &e) && strings.HasPrefix(e.Reason, "no handler found") {
-		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", g.lender.nodes[node])
+		return nil, fmt.Errorf("jeton: the node %s runs a release without guards: upgrade all nodes first", node)
 	}
 	if err != nil {
 		return nil, err
@@ -127,7 +139,7 @@ func (g *Guard) openSession(ctx context.Context, node int, b backoff) (*session,
 	r.Terms.TokenHeader = http.CanonicalHeaderKey(r.Terms.TokenHeader)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	s, err := g.state.opened(node, g.lender.nodes[node].String(), r)
+	s, err := g.state.opened(node, r)
 	if err == nil {
 		g.prefer(node)
 	}
@@ -142,7 +154,7 @@ func (g *Guard) useSession(ctx context.Context, s *session, picker *nodePicker, 
 	go func() {
 		defer close(probed)
 		// Between two sessions, a guard must either give up its outage time or make revocations warn.
-		if s.terms.Outage == 0 && picker.awaitBetter(lasting, s.node) {
+		if s.terms.Outage == 0 && picker.awaitBetter(lasting, slices.Index(picker.nodes, s.node)) {
 			// If the Guard waited for its renewal, a revocation would make many guards move at the same moment.
 			cancel()
 		}
@@ -239,7 +251,7 @@ func (g *Guard) sendFarewell(f *farewell) {
 }
 
 // exchange sends a message to one node only, because a session exists only there.
-func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r leaseResponse, err error) {
+func (g *Guard) exchange(ctx context.Context, node *url.URL, message leaseRequest) (r leaseResponse, err error) {
 	c := g.lender
 	message.Instance, message.Floor, message.WantsTicket = g.instance, g.floor.Load(), g.options.AccessLog != nil
 	g.step(func(now instant) { g.state.sending(&message, now) })
@@ -256,7 +268,11 @@ func (g *Guard) exchange(ctx context.Context, node int, message leaseRequest) (r
 	if message.End {
 		req.Header.Set(guardHeader, message.Session) // is enough if the credential is revoked or gone
 	}
-	if authenticated, err := c.authenticated(req); err == nil {
+	authenticated, err := c.authenticated(req)
+	if err == nil && !slices.Contains(c.nodes.allowed(authenticated.Context()), node) {
+		err = errUnlisted
+	}
+	if err == nil {
 		req = authenticated
 	} else if !message.End {
 		return r, err

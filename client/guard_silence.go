@@ -20,7 +20,7 @@ const maxSilence = 15 * time.Second
 var errSilent = fmt.Errorf("the node does not respond: %w", context.DeadlineExceeded)
 
 // retryShed sends a message to a node until the node does not shed it. asked is when the message was last sent.
-func (g *Guard) retryShed(ctx context.Context, node int, message leaseRequest) (r leaseResponse, asked instant, err error) {
+func (g *Guard) retryShed(ctx context.Context, node *url.URL, message leaseRequest) (r leaseResponse, asked instant, err error) {
 	for {
 		asked = g.now()
 		r, err = g.exchange(ctx, node, message)
@@ -31,7 +31,7 @@ func (g *Guard) retryShed(ctx context.Context, node int, message leaseRequest) (
 }
 
 // renew sends a renewal, and waits for the response. After patience, it gives up if another node is ready and not late.
-func (g *Guard) renew(ctx context.Context, node int, message leaseRequest, patience time.Duration) (r leaseResponse, asked instant, err error) {
+func (g *Guard) renew(ctx context.Context, node *url.URL, message leaseRequest, patience time.Duration) (r leaseResponse, asked instant, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	defer time.AfterFunc(patience, func() {
@@ -40,7 +40,7 @@ func (g *Guard) renew(ctx context.Context, node int, message leaseRequest, patie
 	}).Stop()
 	r, asked, err = g.retryShed(ctx, node, message)
 	if err != nil && ctx.Err() != nil {
-		err = &url.Error{Op: http.MethodPost, URL: g.lender.nodes[node].String(), Err: context.Cause(ctx)}
+		err = &url.Error{Op: http.MethodPost, URL: node.String(), Err: context.Cause(ctx)}
 	}
 	if err != nil && !errors.Is(err, context.Canceled) { // a Guard that stops repeats the report in its last message
 		g.step(func(instant) { g.state.lost(message, asked) })
@@ -49,17 +49,18 @@ func (g *Guard) renew(ctx context.Context, node int, message leaseRequest, patie
 }
 
 // awaitReplacement returns when a node other than the silent node is ready and not late, or after the timeout.
-func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.Duration) {
+func (g *Guard) awaitReplacement(ctx context.Context, silent *url.URL, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	nodes := g.lender.nodes
-	others := &Client{nodes: slices.Concat(nodes[silent+1:], nodes[:silent]), transport: g.checker.client.transport}
-	if len(nodes) == 1 { // a new connection may lead past a broken connection, or through a load balancer
-		others.nodes, others.transport = nodes, separate(others.transport)
+	nodes := slices.DeleteFunc(startingAt(g.lender.nodes.all(), silent), func(node *url.URL) bool { return node == silent })
+	others := &Client{transport: g.checker.client.transport}
+	if len(nodes) == 0 { // a new connection may lead past a broken connection, or through a load balancer
+		nodes, others.transport = []*url.URL{silent}, separate(others.transport)
 		defer others.hangUp()
 	}
+	others.nodes = listOf(nodes...)
 	for round := 0; ; round++ {
-		others.current.Store(int32(round % len(others.nodes))) // only the node that is asked first can be prompt
+		others.current.Store(nodes[round%len(nodes)]) // only the node that is asked first can be prompt
 		ready, prompt := others.probeLoad(ctx)
 		if ready && prompt {
 			return
@@ -68,7 +69,7 @@ func (g *Guard) awaitReplacement(ctx context.Context, silent int, timeout time.D
 			if ready || ctx.Err() != nil { // checks work, or the silent node has responded after all
 				return effects{}
 			}
-			return g.state.unreachable(fmt.Errorf("jeton: the node %s does not respond, and no other node is ready", nodes[silent]), now)
+			return g.state.unreachable(fmt.Errorf("jeton: the node %s does not respond, and no other node is ready", silent), now)
 		})
 		if !sleep(ctx, retryPause+rand.N(retryPause)) {
 			return

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
+	"net/url"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -100,7 +101,7 @@ func (st *guardState) status(now instant) GuardStatus {
 		status.URL, status.Upstream = t.URL, t.Upstream
 	}
 	if s := st.session; s != nil {
-		status.Node, status.Cached = s.address, len(s.byCredential)
+		status.Node, status.Cached = s.node.String(), len(s.byCredential)
 	}
 	switch st.phase(now) {
 	case phaseLeased:
@@ -126,7 +127,7 @@ type effects struct {
 
 // A farewell is a message that ends a session, or gives up a fallback. Its response does not matter.
 type farewell struct {
-	node    int
+	node    *url.URL
 	message leaseRequest
 	wait    bool // the node is likely to respond, so the Guard waits for it
 }
@@ -142,7 +143,7 @@ func (e *effects) log(level slog.Level, message string, args ...any) {
 }
 
 // opened applies a node's response to the request for a session. A node without a majority sends only the terms.
-func (st *guardState) opened(node int, address string, r leaseResponse) (*session, error) {
+func (st *guardState) opened(node *url.URL, r leaseResponse) (*session, error) {
 	st.err, st.noMajority = nil, r.Session == ""
 	if !st.noMajority || st.terms == nil { // terms without a session may be older than those that the Guard has
 		st.terms = r.Terms
@@ -151,7 +152,7 @@ func (st *guardState) opened(node int, address string, r leaseResponse) (*sessio
 	if st.noMajority {
 		return nil, errNoMajority
 	}
-	s := newSession(r.Session, node, address, r.Terms)
+	s := newSession(r.Session, node, r.Terms)
 	st.session, st.loggedFailure = s, ""
 	switch {
 	case s.terms.Outage == 0:
@@ -250,7 +251,7 @@ func (st *guardState) unreachable(err error, now instant) (e effects) {
 
 // refused records that a node has refused the Guard's own credential, or does not have its service. That is no
 // outage, so the fallback ends. A refused Guard sends no renewal, so it repeats a farewell that was lost.
-func (st *guardState) refused(node int) effects {
+func (st *guardState) refused(node *url.URL) effects {
 	if st.unheard && len(st.abandoned) > 0 {
 		return st.reportAbandoned(node)
 	}
@@ -258,7 +259,7 @@ func (st *guardState) refused(node int) effects {
 }
 
 // draining gives up all outage time, but keeps the lease. The farewell goes to node if there is no session.
-func (st *guardState) draining(node int) effects {
+func (st *guardState) draining(node *url.URL) effects {
 	st.leaving = true
 	st.abandon(st.fallback)
 	if s := st.session; s != nil {
@@ -272,7 +273,7 @@ func (st *guardState) draining(node int) effects {
 func (st *guardState) closing() { st.leaving = true }
 
 // stopped records that the Guard has no session, and will open no other.
-func (st *guardState) stopped(node int) effects { return st.giveUpFallback(node) }
+func (st *guardState) stopped(node *url.URL) effects { return st.giveUpFallback(node) }
 
 // closed is the last event. It returns the requests to abort.
 func (st *guardState) closed() []*openRequest {
@@ -310,7 +311,7 @@ func (st *guardState) farewellSent(err error) { st.unheard = err != nil && !refu
 
 // giveUpFallback abandons the fallback, and tells a node at once. There may be no next renewal, and revocations
 // would warn about the Guard until its outage time expires.
-func (st *guardState) giveUpFallback(node int) effects {
+func (st *guardState) giveUpFallback(node *url.URL) effects {
 	inUse := st.fallback != nil && !st.fallback.abandoned
 	unannounced := st.leaving && !st.announced && st.terms != nil
 	if !inUse && !unannounced {
@@ -320,7 +321,7 @@ func (st *guardState) giveUpFallback(node int) effects {
 }
 
 // reportAbandoned abandons the fallback, and sends a node all abandoned sessions.
-func (st *guardState) reportAbandoned(node int) effects {
+func (st *guardState) reportAbandoned(node *url.URL) effects {
 	st.abandon(st.fallback)
 	return effects{wake: true, send: &farewell{node, leaseRequest{End: true, Forget: slices.Clone(st.abandoned)}, true}}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -114,17 +115,20 @@ type walkEvent struct {
 
 func (e walkEvent) String() string { return e.name + ";" }
 
-func running(w *walk) bool         { return !w.closed }
+func running(w *walk) bool { return !w.closed }
+
+var walkNode = &url.URL{Scheme: "https", Host: "node0:9200"}
+
 func inSession(w *walk) bool       { return w.current != nil }
 func betweenSessions(w *walk) bool { return w.current == nil && !w.closed }
 
 var walkEvents = []walkEvent{
 	{"open", betweenSessions, func(w *walk) { w.open(false) }},
 	{"open strict", betweenSessions, func(w *walk) { w.open(true) }},
-	{"no majority", betweenSessions, func(w *walk) { _, _ = w.st.opened(0, "", leaseResponse{Terms: walkTerms(false)}) }},
+	{"no majority", betweenSessions, func(w *walk) { _, _ = w.st.opened(walkNode, leaseResponse{Terms: walkTerms(false)}) }},
 	{"unreachable", running, (*walk).unreachable},
 	{"refuse", betweenSessions, (*walk).refuse},
-	{"refuse after a lost farewell", betweenSessions, func(w *walk) { w.lose(w.st.refused(0)); w.refuse() }},
+	{"refuse after a lost farewell", betweenSessions, func(w *walk) { w.lose(w.st.refused(walkNode)); w.refuse() }},
 
 	{"renew", inSession, func(w *walk) { w.renew(fullGrant, nil) }},
 	{"grant only a lease", inSession, func(w *walk) { w.renew(leaseResponse{Lease: fullGrant.Lease}, nil) }},
@@ -172,7 +176,7 @@ func (w *walk) open(strict bool) {
 	} else if w.fallback == nil {
 		w.fallback = s
 	}
-	s.guard, _ = w.st.opened(0, "", leaseResponse{Session: s.id, Terms: walkTerms(strict)})
+	s.guard, _ = w.st.opened(walkNode, leaseResponse{Session: s.id, Terms: walkTerms(strict)})
 	w.renewal, w.asked = w.st.renewing(w.now), w.now
 }
 
@@ -183,7 +187,7 @@ func (w *walk) unreachable() {
 
 func (w *walk) refuse() {
 	w.fallback.abandon()
-	w.perform(w.st.refused(0))
+	w.perform(w.st.refused(walkNode))
 }
 
 // renew responds to the renewal in flight. The guard sends the next one at once.
@@ -284,7 +288,7 @@ func (w *walk) drain() {
 	for _, s := range w.sessions {
 		s.urgent = true
 	}
-	w.perform(w.st.draining(0))
+	w.perform(w.st.draining(walkNode))
 }
 
 func (w *walk) close() {
@@ -294,7 +298,7 @@ func (w *walk) close() {
 		w.end(sessionEnd{graceful: true, abandon: true})
 	}
 	w.fallback.abandon()
-	w.perform(w.st.stopped(0))
+	w.perform(w.st.stopped(walkNode))
 	w.fallback = nil
 	w.st.closed()
 }

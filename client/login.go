@@ -76,12 +76,19 @@ func (r *accessTokenResponse) complete() bool { return r.Value != "" }
 // If the cluster asks for a moment, as it does while it fetches the new key of a JWT's issuer,
 // Login tries again for up to five seconds.
 func (c *Client) Login(ctx context.Context, l Login) (AccessToken, error) {
-	form, header, err := l.request(ctx)
+	var (
+		form   url.Values
+		header http.Header
+	)
+	pinned, err := c.Pin(ctx, func() (err error) {
+		form, header, err = l.request(ctx)
+		return err
+	})
 	if err != nil {
 		return AccessToken{}, err
 	}
 	for giveUp := time.Now().Add(5 * time.Second); ; {
-		token, err := c.login(ctx, form, header, l)
+		token, err := c.login(pinned, form, header, l)
 		var busy *Error
 		if !errors.As(err, &busy) || !errors.Is(busy, ErrUnavailable) || busy.Response.Header.Get("Retry-After") == "" || time.Now().After(giveUp) {
 			return token, err

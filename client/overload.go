@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
 	"sync"
 	"time"
 )
@@ -60,25 +61,25 @@ func isPrompt(resp *http.Response, err error, sent time.Time) bool {
 // when all nodes are slow. The zero value is ready for use.
 type copyBudget struct {
 	mu       sync.Mutex
-	inFlight map[int]int       // by node
-	prompt   map[int]time.Time // when a node last responded promptly
+	inFlight map[*url.URL]int       // by node
+	prompt   map[*url.URL]time.Time // when a node last responded promptly
 }
 
 // take reports whether a node may get a copy now. If so, the caller must call done.
-func (b *copyBudget) take(node int) bool {
+func (b *copyBudget) take(node *url.URL) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.inFlight[node] > 0 && time.Since(b.prompt[node]) > hedgeDelay {
 		return false
 	}
 	if b.inFlight == nil {
-		b.inFlight, b.prompt = map[int]int{}, map[int]time.Time{}
+		b.inFlight, b.prompt = map[*url.URL]int{}, map[*url.URL]time.Time{}
 	}
 	b.inFlight[node]++
 	return true
 }
 
-func (b *copyBudget) done(node int, prompt bool) {
+func (b *copyBudget) done(node *url.URL, prompt bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.inFlight[node]--; prompt {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 )
@@ -18,7 +19,7 @@ type race struct {
 	began    time.Time
 	delay    time.Duration // before a read is copied
 
-	untried   []int                // nodes, the preferred node first
+	untried   []*url.URL           // the preferred node first
 	attempts  []context.CancelFunc // nil for the attempt whose response is in use
 	undecided bool                 // a node has responded that it cannot decide
 	results   chan attempt
@@ -29,13 +30,9 @@ func (c *Client) newRace(req *http.Request) *race {
 	delay, _ := req.Context().Value(readKey{}).(time.Duration)
 	r := &race{
 		client: c, req: req, began: time.Now(), delay: cmp.Or(delay, hedgeDelay),
-		untried: make([]int, len(c.nodes)), results: make(chan attempt), finished: make(chan struct{}),
+		untried: startingAt(c.nodes.allowed(req.Context()), c.current.Load()), results: make(chan attempt), finished: make(chan struct{}),
 	}
 	r.turn, r.frequent = frequencyOf(req)
-	first := int(c.current.Load())
-	for i := range r.untried {
-		r.untried[i] = (first + i) % len(c.nodes)
-	}
 	return r
 }
 
@@ -43,7 +40,7 @@ func (c *Client) newRace(req *http.Request) *race {
 // unless the earlier nodes were unreachable.
 func (r *race) start(isCopy bool) <-chan time.Time {
 	budgeted := isCopy && r.frequent
-	i := slices.IndexFunc(r.untried, func(node int) bool { return !budgeted || r.client.copies.take(node) })
+	i := slices.IndexFunc(r.untried, func(node *url.URL) bool { return !budgeted || r.client.copies.take(node) })
 	if i >= 0 {
 		r.ask(r.untried[i], budgeted)
 		r.untried = slices.Delete(r.untried, i, i+1)
@@ -59,23 +56,23 @@ func (r *race) start(isCopy bool) <-chan time.Time {
 
 // hedge copies a read that is taking too long.
 func (r *race) hedge() <-chan time.Time {
-	c := r.client
+	c, nodes := r.client, r.client.nodes.allowed(r.req.Context())
 	if r.undecided && r.turn != nil {
 		// Only silent nodes are left. The check must not keep those waiting that the responding node can decide.
 		r.turn.vacate()
 	}
-	if heard := c.heard.Load(); r.frequent && len(c.nodes) == 1 && len(r.attempts) == 1 && (heard == nil || heard.Before(r.began)) {
+	if heard := c.heard.Load(); r.frequent && len(nodes) == 1 && len(r.attempts) == 1 && (heard == nil || heard.Before(r.began)) {
 		// The only address may be a load balancer, and the idle connections may all lead to a frozen node.
-		if c.copies.take(0) {
+		if c.copies.take(nodes[0]) {
 			c.hangUp()
-			r.ask(0, true)
+			r.ask(nodes[0], true)
 		}
 		return time.After(r.delay)
 	}
 	return r.start(true)
 }
 
-func (r *race) ask(node int, budgeted bool) {
+func (r *race) ask(node *url.URL, budgeted bool) {
 	var (
 		ctx    context.Context
 		cancel context.CancelFunc
