@@ -256,6 +256,9 @@ type Instance struct {
 	// trusts only a CA that was replaced, other if it needs none of them, and unknown if it does not say.
 	Trusts  string `json:"trusts,omitempty"`
 	Problem string `json:"problem,omitempty"` // not_admitted, not_renewing or failing
+	// NodeAddresses has the members' published addresses that it knows, separated by commas. It is empty if the
+	// process uses only other addresses, such as a load balancer's, or does not say.
+	NodeAddresses string `json:"node_addresses,omitempty"`
 	// LastGuard is set for a lost guard whose service has no other.
 	LastGuard bool `json:"last_guard,omitempty"`
 	// EarlierSession is set for a session that a guard has replaced but not released. The guard has a different ID.

@@ -31,3 +31,8 @@ func (s *server) enroll(ctx context.Context, r *request) (answer, error) {
 	status, err := s.security.Enroll(ctx, token.SecretFrom(text), hash)
 	return ok(response.Renewal(status)), err
 }
+
+func (s *server) addresses(ctx context.Context, r *request) (answer, error) {
+	uuid, addresses, err := s.security.Addresses(ctx, r.who)
+	return ok(response.Addresses{ClusterUUID: uuid, Addresses: addresses}), err
+}

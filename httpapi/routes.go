@@ -105,6 +105,7 @@ var routes = []route{
 	{methods: "POST", path: tokenPath + "/_rotate", handler: (*server).rotateToken, revokes: true, params: writeParams, body: optionalBody, action: account.ActionRotateServiceToken, findOut: findRotated},
 	{methods: "GET", path: renewalPath, handler: (*server).renewal},
 	{methods: "POST", path: renewalPath, handler: (*server).renewToken, body: requiredBody, findOut: findRenewed},
+	{methods: "GET", path: "/_jeton/addresses", handler: (*server).addresses},
 	{methods: "POST", path: "/_jeton/enrollment", handler: (*server).enroll, body: requiredBody, open: true, findOut: findRenewed},
 	{methods: "DELETE", path: tokenPath, handler: (*server).deleteToken, params: writeParams, findOut: findToken},
 	{methods: "POST", path: tokenPath + "/_clear_cache", handler: (*server).clearTokenCache, reads: true, bareNameError: true},

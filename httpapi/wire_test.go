@@ -232,7 +232,7 @@ func TestNoBodyIsReadForACallerWithoutThePrivilege(t *testing.T) {
 			continue
 		case rt.path == tokenServicePath && method == http.MethodPost, rt.path == oldTokenPath && method == http.MethodPost:
 			want = http.StatusBadRequest // the body decides which action it is
-		case account.GrantedToSelf(rt.action) && !strings.Contains(rt.path, ":username"), rt.path == renewalPath:
+		case account.GrantedToSelf(rt.action) && !strings.Contains(rt.path, ":username"), rt.path == renewalPath, rt.path == "/_jeton/addresses":
 			want = http.StatusBadRequest // everybody has the privilege
 		case rt.open:
 			want = http.StatusBadRequest // it needs no credentials

@@ -34,15 +34,20 @@ func (e *EarlyRenewalError) Error() string {
 // Renewal returns the status of the value that the caller has presented.
 func (s *Service) Renewal(ctx context.Context, who Identity) (RenewalStatus, error) {
 	status := s.renewalOf(who)
-	// Guards and proxies ask every minute, which would push other events out of the audit log. So a value
-	// that is not due has no event once the token's use in this hour is recorded.
-	if status.DueInMillis > 0 && who.serviceToken.LastUsed >= s.now().Truncate(time.Hour).UnixMilli() && who.May(account.ActionAuthenticate) {
+	if status.DueInMillis > 0 && s.isQuietPoll(who) {
 		return status, nil
 	}
 	if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
 		return RenewalStatus{}, err
 	}
 	return status, nil
+}
+
+// isQuietPoll reports whether a request that guards and proxies send every minute may go without an audit event.
+// Such events would push others out of the log, so none is needed once the token's use in this hour is recorded.
+func (s *Service) isQuietPoll(who Identity) bool {
+	t := who.serviceToken
+	return t != nil && t.LastUsed >= s.now().Truncate(time.Hour).UnixMilli() && who.May(account.ActionAuthenticate)
 }
 
 // DueTokens yields the renewable tokens that were due at a time in Unix milliseconds, whether or not they

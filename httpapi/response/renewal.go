@@ -9,3 +9,9 @@ type Renewal struct {
 	// DueInMillis is the time until it may renew, so that the holder's clock does not matter.
 	DueInMillis int64 `json:"due_in_millis"`
 }
+
+// Addresses says where the members of a cluster are.
+type Addresses struct {
+	ClusterUUID string   `json:"cluster_uuid"`
+	Addresses   []string `json:"addresses"` // HOST:PORT, sorted
+}

@@ -68,6 +68,8 @@ type Process struct {
 	// Ports has a problem or "" for each of its services, and Problem concerns all of them.
 	Ports   map[string]string
 	Problem string
+	// NodeAddresses is as in an Instance.
+	NodeAddresses string
 	// CAs are those of the cluster that it trusts. They are all that it trusts only if it has a CA file.
 	CAs                 []string
 	Described, NoCAFile bool

@@ -86,7 +86,7 @@ func (b *builder) addCoverage(responses []Response) {
 func (b *builder) instanceOf(p *Process) Instance {
 	i := Instance{
 		ID: p.ID, Kind: p.Kind, State: Lost, Account: p.Account, Host: p.Host, Address: p.Address, Version: p.Version,
-		LastContact: b.now.Add(-p.Silence).UnixMilli(), Trusts: p.trusts(b.current, b.NextCA),
+		LastContact: b.now.Add(-p.Silence).UnixMilli(), Trusts: p.trusts(b.current, b.NextCA), NodeAddresses: p.NodeAddresses,
 	}
 	if p.connected() {
 		i.State = Connected

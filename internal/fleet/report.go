@@ -105,14 +105,27 @@ func (k *Keeper) describe(name string, about *lending.About) func(*Process) {
 	trusted := func(cas ...string) []string {
 		return slices.DeleteFunc(slices.Clone(cas), func(ca string) bool { return ca == "" || !slices.Contains(stated, ca) })
 	}
-	version := clean(about.Version, maxVersion)
+	version, nodes := clean(about.Version, maxVersion), published(k.cfg.State(), about.Nodes)
 	return func(p *Process) {
 		p.Host, p.Version, p.Problem, p.Described, p.NoCAFile = host, version, problemOf(about.Problem), true, about.NoCAFile
+		p.NodeAddresses = nodes
 		earlier := p.CAs
 		if p.CAs = trusted(current, next); len(p.CAs) == 0 {
 			p.CAs = trusted(earlier...) // the state has forgotten that CA, but a connection that it has verified can last
 		}
 	}
+}
+
+// published returns Instance.NodeAddresses. It has only text from the state, whatever a process has stated.
+func published(state *fsm.State, stated []string) string {
+	var addresses []string
+	for m := range state.Members() {
+		if slices.ContainsFunc(stated, func(address string) bool { return strings.EqualFold(address, m.HTTPAddress) }) {
+			addresses = append(addresses, m.HTTPAddress)
+		}
+	}
+	slices.Sort(addresses)
+	return strings.Join(addresses, ",")
 }
 
 // NoteGuard records a guard's request, whose Session is also set if it has just opened that.

@@ -56,6 +56,8 @@ type About struct {
 	CAs      []string `json:"cas"`
 	NoCAFile bool     `json:"no_ca_file"`
 	Problem  string   `json:"problem"`
+	// Nodes has its addresses for the cluster, as HOST:PORT.
+	Nodes []string `json:"nodes"`
 }
 
 // Response answers a Request.

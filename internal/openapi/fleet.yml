@@ -59,6 +59,7 @@ components:
       properties:
         version: {type: string}
         cas: {$ref: Strings, description: The SHA-256 fingerprints of the certificates in its CA file.}
+        nodes: {$ref: Strings, description: "Its addresses for the cluster, as `HOST:PORT`."}
         no_ca_file: {type: boolean, description: "It follows no CA file, and `cas` has only the CA that last verified a node."}
         problem: {type: string}
     Fleet:
@@ -98,6 +99,7 @@ components:
         last_contact: {$ref: UnixMillis, description: Missing if no node remembers it.}
         trusts: {type: string, enum: [previous, current, next, other, unknown], description: "The newest of the cluster's CAs that it trusts, or `other` if it needs none."}
         problem: {type: string, enum: [not_admitted, not_renewing, failing]}
+        node_addresses: {type: string, description: "The members' published addresses that it knows, separated by commas."}
         last_guard: {type: boolean, description: The guard's service has no other.}
         earlier_session: {type: boolean, description: "This is a session that a guard has replaced but not released. The guard has a different `id`."}
         outage_until: {$ref: UnixMillis, description: "How long it may admit revoked callers. Revocations warn until then, unless it is forgotten."}

@@ -44,6 +44,12 @@ paths:
         the first half of a value's life, and 403 after a rotation or another holder's renewal.
       requestBody: {required: true, schema: {$ref: NextValue}}
       responses: {"200": {description: The status of the new value., schema: {$ref: Renewal}}}
+  /_jeton/addresses:
+    get:
+      operationId: getAddresses
+      summary: List the addresses that the members publish
+      description: Before you send a credential to a new address, check that `GET /_jeton/login/info` states the same UUID there.
+      responses: {"200": {description: The cluster and its members' addresses., schema: {$ref: Addresses}}}
   /_jeton/enrollment:
     post:
       operationId: enroll
@@ -150,6 +156,12 @@ components:
       type: object
       required: [enrollment_string, hash]
       properties: {enrollment_string: {type: string}, hash: *nextHash}
+    Addresses:
+      type: object
+      required: [cluster_uuid, addresses]
+      properties:
+        cluster_uuid: {type: string}
+        addresses: {$ref: Strings, description: "Each has the form `HOST:PORT`."}
     Renewal:
       type: object
       required: [renewable, due_in_millis]

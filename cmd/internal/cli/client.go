@@ -31,7 +31,8 @@ type Client struct {
 	flags         string        // by which the user chose the cluster and the credentials
 	warnings      *nodeWarnings // nil: they are not printed
 
-	enrolled bool // see ClientFlags.Enrolled
+	enrolled bool   // see ClientFlags.Enrolled
+	urlFile  string // has the nodes' addresses; "" if a flag or a variable has them
 
 	emptyCredential string // a credential's flag or variable that was given without a value
 	cas             []byte // the content of the CA file, which may be a pipe; nil for the system's CAs

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -25,24 +26,31 @@ type Place struct {
 	node  *url.URL
 	proxy string // without its credentials; "" for none
 
-	unattended bool // see Client.Unattended
-	remembered bool // see Client.remembered
-	enrolled   bool // see ClientFlags.Enrolled
+	unattended bool   // see Client.Unattended
+	remembered bool   // see Client.remembered
+	enrolled   bool   // see ClientFlags.Enrolled
+	urlFile    string // see Client.urlFile
 }
 
 func (at Place) String() string {
-	if at.proxy != "" {
-		return fmt.Sprintf("%s through the proxy %s (%s_proxy)", at.node.Redacted(), at.proxy, at.node.Scheme)
+	node := at.node.Redacted()
+	if at.urlFile != "" {
+		node += " (from " + at.urlFile + ")"
 	}
-	return at.node.Redacted()
+	if at.proxy != "" {
+		return fmt.Sprintf("%s through the proxy %s (%s_proxy)", node, at.proxy, at.node.Scheme)
+	}
+	return node
 }
 
 // Where returns the node that an error of c.API is about. For nil, it is the one that responded last.
 func (c *Client) Where(err error) Place {
-	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled}
+	at := Place{node: c.Base(), unattended: c.Unattended, remembered: c.remembered, enrolled: c.enrolled, urlFile: c.urlFile}
 	if failed, ok := errors.AsType[*url.Error](err); ok {
 		if i := slices.IndexFunc(c.Nodes, func(u *url.URL) bool { return u.String() == failed.URL }); i >= 0 {
 			at.node = c.Nodes[i]
+		} else if node, err := parseURL(failed.URL); err == nil && c.enrolled { // a directory's addresses change
+			at.node = node
 		}
 	}
 	if transport, ok := c.HTTP.Transport.(*http.Transport); ok && transport.Proxy != nil {
@@ -122,7 +130,7 @@ func (at Place) refusal(e *jetonclient.Error) error {
 	case e.Status/100 == 3 && location != "":
 		reason = fmt.Sprintf("the server redirects to %q, which this command does not follow: give the right address with --url", location)
 	case e.Status == http.StatusBadRequest && strings.Contains(string(e.Body), "HTTP request to an HTTPS server"):
-		reason = "the server speaks TLS: use https:// in --url"
+		reason = "the server speaks TLS: use https:// in " + cmp.Or(at.urlFile, "--url")
 	}
 	if e.Response.Header.Get("X-Elastic-Product") == "" {
 		if at.proxy != "" {
@@ -167,6 +175,8 @@ func (at Place) explain(err *url.Error) error {
 		return fmt.Errorf("cannot reach %s: the connection to the proxy failed: %w; correct the variable, or add %s to no_proxy", at, network.Err, at.node.Hostname())
 	case errors.Is(err, syscall.ECONNREFUSED) && at.remembered:
 		return fmt.Errorf("cannot reach %s: connection refused; if the cluster has moved, sign in at its new address with --url", at)
+	case errors.Is(err, syscall.ECONNREFUSED) && at.urlFile != "":
+		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or has been replaced: if all nodes were, add a present node's address to that file", at)
 	case errors.Is(err, syscall.ECONNREFUSED) && at.unattended:
 		return fmt.Errorf("cannot reach %s: connection refused; the node is down, or its address in --url or JETON_URL is wrong", at)
 	case errors.Is(err, syscall.ECONNREFUSED):
@@ -178,7 +188,7 @@ func (at Place) explain(err *url.Error) error {
 	case errors.As(err, &wrongName):
 		return fmt.Errorf("the certificate of %s is for another address: %w", at, wrongName)
 	case errors.Is(err, http.ErrSchemeMismatch):
-		return fmt.Errorf("%s speaks plain HTTP: use http:// in --url", at)
+		return fmt.Errorf("%s speaks plain HTTP: use http:// in %s", at, cmp.Or(at.urlFile, "--url"))
 	case errors.Is(err, context.DeadlineExceeded) || err.Timeout():
 		return fmt.Errorf("%s did not answer in time", at)
 	}

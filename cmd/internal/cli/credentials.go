@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/url"
@@ -20,7 +19,6 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	jetonclient "jeton/client"
 	"jeton/internal/system/localfile"
 	"jeton/internal/system/machine"
 	"jeton/internal/text/shell"
@@ -44,7 +42,8 @@ type ClientFlags struct {
 	addresses    []*pflag.Flag // likewise
 
 	// Enrolled is set by --identity, which takes the place of JETON_CACERT even if the directory has no CA.
-	Enrolled bool
+	// Only ServerClient uses the directory.
+	Enrolled Directory
 
 	// SignedInFlags sets these. They are apart from url and caCert, because a command for copying needs neither.
 	rememberedURL, rememberedCA string
@@ -151,30 +150,11 @@ func (p *Program) AnonymousClient(f ClientFlags) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", enrolled: f.Enrolled, flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
-}
-
-// ServerClient is AnonymousClient for a command that keeps running. Its API follows the CA file, and sends
-// token, which may be nil. Use only API and the methods that explain its errors.
-func (p *Program) ServerClient(f ClientFlags, token jetonclient.Source, log *slog.Logger) (*Client, error) {
-	nodes, err := p.nodes(f)
-	if err != nil {
-		return nil, err
-	}
-	c := &Client{Nodes: nodes, Unattended: true, remembered: f.rememberedURL != "", enrolled: f.Enrolled, flags: f.Words()}
-	c.HTTP = p.httpClientFor(nil) // tells Where about proxies
-	c.API, err = jetonclient.New(jetonclient.Config{
-		URL: strings.Join(p.Addresses(f), ","), CAFile: p.caFile(f), Token: token, Dialer: p.Machine.Dialer(ConnectTimeout), Logger: log,
-	})
-	if err != nil {
-		_, withFlags := p.trustedCAs(f)
-		return nil, cmp.Or(withFlags, err)
-	}
-	return c, nil
+	return Client{HTTP: p.httpClientFor(cas), cas: cas, remembered: f.rememberedURL != "", flags: f.Words(), warnings: &nodeWarnings{p: p}}.to(nodes...)
 }
 
 func (p *Program) caFile(f ClientFlags) string {
-	if f.Enrolled {
+	if f.Enrolled != nil {
 		return f.caCert
 	}
 	return cmp.Or(f.caCert, p.Getenv("JETON_CACERT"), f.rememberedCA)

@@ -146,61 +146,6 @@ to stdout:
 	return cmd
 }
 
-const afterRemoval = `The removed node deletes its keys and its copy of the cluster's state as soon as it
-reaches another node. If it never does, or if you no longer control its machine, its
-disk still has the join secret and the key of the cluster's CA. Then first replace
-cluster.join_secret on every node, and after that the CA, with 'jeton ca rotate'. In
-the other order, the machine could join again and get the new key.
-`
-
-func nodeRemoveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "remove NAME",
-		Short: "Remove a member from the cluster permanently",
-		Long: `Remove a member from the cluster permanently, running or not. It can join again
-only with an empty data directory and a new token.
-
-` + afterRemoval,
-		Args: cobra.ExactArgs(1),
-	}
-	output := cli.OutputFlag(cmd.Flags())
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, args []string) error {
-		if err := c.API.RemoveNode(ctx, args[0]); err != nil {
-			return c.Explained(err)
-		}
-		if err := p.ChangedTo(output, args[0], "removed", args[0]+" was removed from the cluster"); err != nil {
-			return err
-		}
-		_, _ = fmt.Fprint(p.Stderr, afterRemoval) // the node is removed even if this advice is lost
-		return nil
-	})
-	return cmd
-}
-
-func nodeLeaveCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
-	cmd := &cobra.Command{
-		Use:   "leave",
-		Short: "Remove the node at --url from the cluster permanently, and stop it",
-		Long: `Remove the node at --url from the cluster permanently, and stop it. The node deletes
-its keys and its copy of the cluster's state, but not its config directory. If you no
-longer control the machine afterwards, replace cluster.join_secret on the other nodes.`,
-		Args: cobra.NoArgs,
-	}
-	output := cli.OutputFlag(cmd.Flags())
-	cmd.PreRun = func(*cobra.Command, []string) { f.IgnoreRemembered() }
-	cmd.RunE = p.WithClient(f, func(ctx context.Context, c *cli.Client, _ []string) error {
-		if len(c.Nodes) > 1 {
-			return cli.UsageErrorf("give the address of one node, the one to remove, with --url")
-		}
-		if err := c.API.Leave(ctx); err != nil {
-			return c.Explained(err)
-		}
-		at := c.API.URL()
-		return p.ChangedTo(output, at, "leaving", "the node at "+at+" is leaving the cluster and will stop")
-	})
-	return cmd
-}
-
 func nodePromoteCommand(p *cli.Program, f *cli.ClientFlags) *cobra.Command {
 	return nodeVoteCommand(p, f, "promote", "voter", " will be a voter as soon as it has caught up", (*jetonclient.Client).PromoteNode, &cobra.Command{
 		Use:   "promote NAME",

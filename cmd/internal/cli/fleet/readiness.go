@@ -37,11 +37,16 @@ func ReadinessOf(ctx context.Context, c *cli.Client) Readiness {
 		return Readiness{[]client.Instance{}, []string{"the guards and proxies were not checked: " + c.Explained(err).Error()}}
 	}
 	ready := func(i client.Instance) bool { return !isAwaited(i) || i.Trusts == "next" || i.Trusts == "other" }
-	r := Readiness{slices.DeleteFunc(list.Instances, ready), append([]string{}, gaps(list)...)}
+	return Readiness{slices.DeleteFunc(list.Instances, ready), unseen(list)}
+}
+
+// unseen returns the reasons why the cluster may have further instances. The result is never nil.
+func unseen(list client.Fleet) []string {
+	reasons := append([]string{}, gaps(list)...)
 	if list.OwnOnly {
-		r.Incomplete = append(r.Incomplete, "you may see only the guards and proxies of your own accounts")
+		reasons = append(reasons, "you may see only the guards and proxies of your own accounts")
 	}
-	return r
+	return reasons
 }
 
 // Ready reports whether every guard and proxy is known to be ready.

@@ -44,7 +44,7 @@ The guard needs an account with the same name as the service. It logs in with th
 account's token, and ignores JETON_USER and JETON_PASSWORD. It exits if the cluster
 refuses its first login. If no node can be reached, it answers 503 and keeps trying.
 It renews a renewable token in --token-file by itself. With --identity, it also follows
-a rotation of the cluster's CA.
+a rotation of the cluster's CA, and the replacement of its nodes.
 
 After SIGINT or SIGTERM, open requests have ten seconds to finish. SIGHUP reopens
 the access log.`,

@@ -103,12 +103,12 @@ func (g *process) connect(ctx context.Context, p *cli.Program) error {
 	if err != nil {
 		return err
 	}
-	nodes, err := p.ServerClient(g.nodes, credential, g.log)
+	nodes, err := p.ServerClient(g.nodes, credential, nil, g.log)
 	if err != nil {
 		return err
 	}
 	keeper := renewal.Start(ctx, nodes.API, g.tokenFile, credential, g.log) // the Guard reads the file for each request to a node
-	g.identity.FollowCA(ctx, nodes.API, g.log)
+	g.identity.Follow(ctx, p, nodes.API, g.log)
 	host, _ := os.Hostname()
 	_, port, _ := net.SplitHostPort(string(g.listen))
 	options := client.GuardOptions{Name: host + ":" + port, Version: p.Version, Problem: keeper.FleetProblem, Logger: slog.New(advisingHandler{g.log.Handler(), g, nodes}), Clock: p.Machine.Clock}

@@ -19,6 +19,9 @@ import (
 // cluster would take that for a second machine.
 const attemptPrefix = ".enrollment-"
 
+// nextURLFile is the name of the urlFile while the other files are replaced. So that file keeps its access rights.
+const nextURLFile = ".url.next"
+
 // A directory is one that is being enrolled.
 type directory struct {
 	path     string
@@ -29,7 +32,7 @@ type directory struct {
 
 // openDirectory saves the token's value, or finds the one that an earlier run has saved. It changes nothing that a
 // guard or a proxy uses, so a string that is refused does no harm.
-func openDirectory(p *cli.Program, path string, e token.Enrollment) (*directory, error) {
+func openDirectory(p *cli.Program, path string, e token.Enrollment, replace bool) (*directory, error) {
 	if err := create(path); err != nil {
 		return nil, err
 	}
@@ -48,7 +51,7 @@ func openDirectory(p *cli.Program, path string, e token.Enrollment) (*directory,
 	if err != nil {
 		return nil, err
 	}
-	if err := d.checkFree(); err != nil {
+	if err := d.checkFree(replace); err != nil {
 		return nil, err
 	}
 	if saved == nil {
@@ -90,18 +93,18 @@ func create(path string) error {
 
 func (d *directory) file(name string) string { return filepath.Join(d.path, name) }
 
-// checkFree refuses to replace the files of a different token, or of another program.
-func (d *directory) checkFree() error {
+// checkFree refuses to replace the files of another program, or without --replace those of a different token.
+func (d *directory) checkFree(replace bool) error {
 	switch present, err := readToken(d.path); {
-	case err == nil && present.QualifiedName() != d.value.QualifiedName():
-		return fmt.Errorf("it has the token %s; choose a different directory, or delete its file %s if nothing needs that token", cli.Visible(present.QualifiedName()), tokenFile)
+	case err == nil && !replace && present.QualifiedName() != d.value.QualifiedName():
+		return fmt.Errorf("it has the token %s; choose a different directory, or add --replace if nothing needs that token", cli.Visible(present.QualifiedName()))
 	case err == nil:
 		return nil
 	case !errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%w; choose a different directory, or delete that file", err)
 	}
-	if len(d.attempts()) == 0 && (exists(d.file(caFile)) || exists(d.file(urlFile))) {
-		return fmt.Errorf("its file %s or %s would be replaced; choose a different directory", caFile, urlFile)
+	if len(d.attempts()) == 0 && (exists(d.file(caFile)) || exists(d.file(urlFile)) || exists(d.file(recordFile))) {
+		return fmt.Errorf("its file %s, %s or %s would be replaced; choose a different directory", caFile, urlFile, recordFile)
 	}
 	return nil
 }
@@ -118,17 +121,26 @@ func (d *directory) attempts() (names []string) {
 }
 
 // finish writes the files, once the cluster has accepted the value. Existing ones keep their access rights.
-func (d *directory) finish(urls []string, cas trust) error {
+func (d *directory) finish(urls []string, cas trust, cluster record) error {
 	unlock, _, err := localfile.LockForEdit(d.file(tokenFile)) // a running guard may be renewing the previous value
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	// The urlFile comes last, because it marks the directory as enrolled.
-	for _, f := range [][2]string{{caFile, string(cas.encode())}, {tokenFile, d.value.Encode() + "\n"}, {urlFile, strings.Join(urls, ",") + "\n"}} {
+	// Without the urlFile, no process sends a token. So neither token reaches the addresses of the other.
+	if err := d.rename(urlFile, nextURLFile); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	for _, f := range [][2]string{{caFile, string(cas.encode())}, {tokenFile, d.value.Encode() + "\n"}, {nextURLFile, strings.Join(urls, ",") + "\n"}} {
 		if err := d.replace(f[0], f[1]); err != nil {
 			return err
 		}
+	}
+	if err := localfile.WriteLike(d.file(recordFile), d.file(nextURLFile), []byte(cluster.encode())); err != nil {
+		return err
+	}
+	if err := d.rename(nextURLFile, urlFile); err != nil {
+		return err
 	}
 	for _, name := range d.attempts() {
 		if name != d.attempt {
@@ -136,6 +148,13 @@ func (d *directory) finish(urls []string, cas trust) error {
 		}
 	}
 	return localfile.Write(d.file(d.attempt), nil)
+}
+
+func (d *directory) rename(from, to string) error {
+	if err := os.Rename(d.file(from), d.file(to)); err != nil {
+		return err
+	}
+	return localfile.SyncDir(d.path)
 }
 
 // replace removes the file if the text is empty.

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -19,7 +18,10 @@ import (
 	"jeton/security/token"
 )
 
-type options struct{ dir, urls, caFile string }
+type options struct {
+	dir, urls, caFile string
+	replace           bool
+}
 
 // result is the output of -o json.
 type result struct {
@@ -42,6 +44,10 @@ addresses, their CA and a token. This machine makes the token's secret, so nobod
 The string comes from 'jeton token create --enroll' or 'jeton token rotate --enroll'. It works for
 one directory. Repeating the command with the same string and directory is safe, also after a crash.
 
+The command refuses a different cluster's string for a directory that works, unless it gets
+--replace. Running guards and proxies then follow. First stop those of release 0.6.0 and those with
+their own --url, which would send the new token to the previous cluster.
+
 Run the command as the user who will use the directory, or as root if that user owns it already.
 It ignores JETON_URL and JETON_CACERT.`,
 		Example: `  jeton token create shop/web/host1 --enroll | ssh host1 jeton enroll shop-web`,
@@ -54,6 +60,7 @@ It ignores JETON_URL and JETON_CACERT.`,
 	}
 	cmd.Flags().StringVar(&o.urls, "url", "", "`URL` of any node, or of several, separated by commas, instead of those in the string")
 	cmd.Flags().StringVar(&o.caFile, "cacert", "", "`file` with the CA certificates to trust, instead of those in the string")
+	cmd.Flags().BoolVar(&o.replace, "replace", false, "replace a working identity of a different cluster, or a different token")
 	output := cli.OutputFlag(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		o.dir = args[0]
@@ -81,25 +88,35 @@ func enroll(ctx context.Context, p *cli.Program, o options) (result, error) {
 		return result{}, err
 	}
 	if o.urls != "" {
-		e.URLs = strings.Fields(strings.ReplaceAll(o.urls, ",", " "))
+		e.URLs = splitURLs(o.urls)
 	}
 	c, err := p.ClientAt(e.URLs, cas.encode())
 	if err != nil {
 		return result{}, err
 	}
 	r := result{Token: e.QualifiedName(), Directory: o.dir}
-	dir, err := openDirectory(p, o.dir, e)
+	dir, err := openDirectory(p, o.dir, e, o.replace)
 	if err != nil {
 		return r, fmt.Errorf("cannot use %s, and nothing was changed: %w", o.dir, err)
 	}
 	if dir.finished {
 		return r, nil
 	}
+	cluster, err := c.API.LoginInfo(ctx)
+	if err != nil {
+		return r, explained(c, err)
+	}
+	if !o.replace {
+		if err := dir.checkCluster(ctx, p, cluster.ClusterUUID, cas); err != nil {
+			return r, fmt.Errorf("cannot use %s, and nothing was changed: %w", o.dir, err)
+		}
+	}
 	status, err := send(ctx, c, e, dir.value.Secret)
 	if err != nil {
 		return r, explained(c, err)
 	}
-	if err := dir.finish(usableURLs(ctx, p, c), cas); err != nil {
+	stated, _, _ := fetchMembers(ctx, c.API, dir.value) // otherwise the first update records the members
+	if err := dir.finish(usableURLs(ctx, p, c), cas, record{cluster.ClusterUUID, stated.Members}); err != nil {
 		return r, fmt.Errorf("cannot write %s: %w; correct that, and run the command again with the same string", o.dir, err)
 	}
 	r.Enrolled, r.Expiration = true, status.Expiration

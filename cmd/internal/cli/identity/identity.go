@@ -1,17 +1,15 @@
 // Package identity has the command enroll, and the flag --identity that uses the directory which it writes.
 //
 // The directory has three plain files, so that any other program can use them too: the nodes' addresses, the CA and
-// the token. Package renewal keeps the token current, and this package the CA.
+// the token. Package renewal keeps the token current, and this package the addresses and the CA.
 package identity
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/spf13/pflag"
 
@@ -22,16 +20,18 @@ import (
 
 // The files of a directory. The packaged units recognize one by its urlFile.
 const (
-	urlFile   = "url"    // as JETON_URL
-	caFile    = "ca.crt" // absent if the system's CAs verify the nodes, or if they have no TLS
-	tokenFile = "token"
+	urlFile    = "url"    // as JETON_URL
+	caFile     = "ca.crt" // absent if the system's CAs verify the nodes, or if they have no TLS
+	tokenFile  = "token"
+	recordFile = "cluster.json" // absent if an earlier release has enrolled the directory
 )
 
 // Flag is --identity. Without it, the methods do nothing.
 type Flag struct {
-	dir    string // as it was given
-	path   string // by which this process reaches it
-	caPath string // "" if there is no CA file to keep current
+	dir      string // as it was given
+	path     string // by which this process reaches it
+	fixedURL string // the value of --url
+	fixedCA  bool   // --cacert was given
 }
 
 // Register adds the flag to a command.
@@ -48,7 +48,7 @@ func (f *Flag) ActAsOwner(p *cli.Program) (err error) {
 	return err
 }
 
-// Apply sets the flags that the directory stands for, except for a --url or --cacert that was given.
+// Apply makes the directory stand for the addresses, the CA and the token, except for a --url or --cacert that was given.
 func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 	if !flags.Changed("identity") {
 		return nil
@@ -62,21 +62,20 @@ func (f *Flag) Apply(flags *pflag.FlagSet, nodes *cli.ClientFlags) error {
 		}
 	}
 	f.path = cmp.Or(f.path, f.dir)
-	urls, err := f.readURLs()
-	if err != nil {
+	if _, err := f.readURLs(); err != nil {
 		return err
 	}
-	values := map[string]string{"url": urls, "token-file": filepath.Join(f.path, tokenFile)}
-	nodes.Enrolled = true
-	if path := filepath.Join(f.path, caFile); exists(path) && !flags.Changed("cacert") {
-		values["cacert"], f.caPath = path, path
+	f.fixedURL, f.fixedCA = flags.Lookup("url").Value.String(), flags.Changed("cacert")
+	nodes.Enrolled = f
+	return flags.Set("token-file", filepath.Join(f.path, tokenFile))
+}
+
+// caPath returns the directory's CA file, or "" if there is none or --cacert takes its place.
+func (f *Flag) caPath() string {
+	if path := filepath.Join(f.path, caFile); f.dir != "" && !f.fixedCA && exists(path) {
+		return path
 	}
-	for name, value := range values {
-		if !flags.Changed(name) {
-			err = errors.Join(err, flags.Set(name, value))
-		}
-	}
-	return err
+	return ""
 }
 
 // Repair says how to replace a token that the cluster refuses, or is "" without the flag.
@@ -90,30 +89,6 @@ func (f *Flag) Repair() string {
 	}
 	return fmt.Sprintf("unless its account is disabled, get a string from 'jeton token rotate %s --enroll', or from 'jeton token create --enroll' if the token is gone, and give it to 'jeton enroll %s'",
 		cli.Visible(name), f.dir)
-}
-
-// readURLs also accepts a line for each address, and comments, because people edit the file when nodes move.
-func (f *Flag) readURLs() (string, error) {
-	path := filepath.Join(f.dir, urlFile) // for messages
-	data, err := localfile.Read(filepath.Join(f.path, urlFile))
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%s is not enrolled: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'", f.dir)
-	} else if err != nil {
-		return "", fmt.Errorf("--identity: %w; name the directory that 'jeton enroll' has written, and run as the user who owns it", err)
-	}
-	text, err := localfile.Decode(data)
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", path, err)
-	}
-	var urls []string
-	for line := range strings.Lines(text) {
-		line, _, _ = strings.Cut(line, "#")
-		urls = append(urls, strings.Fields(strings.ReplaceAll(line, ",", " "))...)
-	}
-	if len(urls) == 0 || cli.CheckAddresses(urls) != nil {
-		return "", fmt.Errorf("%s must list the nodes' addresses, such as https://node0.example:9200, separated by commas", path)
-	}
-	return strings.Join(urls, ","), nil
 }
 
 func readToken(dir string) (token.Bearer, error) {

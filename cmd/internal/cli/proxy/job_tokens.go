@@ -61,10 +61,11 @@ func (x *process) revokeJobTokens() {
 // revoke authenticates like a login, because Jeton's API refuses a confined token.
 func (x *process) revoke(ctx context.Context, token client.Secret) error {
 	form, header := url.Values{"token": {token.Reveal()}}, http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Idempotency-Key": nil}
-	if err := x.addCredential(ctx, form, header); err != nil {
+	pinned, err := x.jeton.API.Pin(ctx, func() error { return x.addCredential(ctx, form, header) })
+	if err != nil {
 		return err
 	}
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, "/oauth2/revoke", strings.NewReader(form.Encode()))
+	req, err := http.NewRequestWithContext(pinned, http.MethodPost, "/oauth2/revoke", strings.NewReader(form.Encode()))
 	if err != nil {
 		return err
 	}

@@ -148,9 +148,9 @@ func (r *route) RoundTrip(req *http.Request) (*http.Response, error) {
 		}
 	}
 	if err == nil && refusesToken(response) && response.Header[passedHeader] == nil {
-		if ended := r.signInError(); ended != nil { // the guard's 401 would not say what to do
+		if failed := r.session.whyRefused(); failed != nil { // the guard's 401 would not say what to do
 			_ = response.Body.Close()
-			return nil, ended
+			return nil, failed
 		}
 	}
 	failure := err

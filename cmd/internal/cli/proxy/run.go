@@ -75,7 +75,7 @@ func run(ctx context.Context, p *cli.Program, o options) (err error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(command))
 	keeper := renewal.Start(ctx, x.jeton.API, o.tokenFile, x.login.Token, x.log)
 	defer keeper.Wait()
-	defer o.identity.FollowCA(ctx, x.jeton.API, x.log)()
+	defer o.identity.Follow(ctx, p, x.jeton.API, x.log)()
 	signaled, restoreSignals := x.untilSignal(command)
 	defer restoreSignals()
 	if job != nil {
@@ -156,17 +156,12 @@ func (x *process) ignoreHangups() (stop func()) {
 
 // connect prepares the logins, but sends nothing.
 func (x *process) connect(p *cli.Program) (err error) {
-	if x.jeton, err = p.ServerClient(x.nodes, nil, x.log); err != nil {
+	if x.jeton, err = p.ServerClient(x.nodes, nil, x.checkEncrypted, x.log); err != nil {
 		return err
 	}
 	if x.asMe {
 		x.me = &me{program: p, jeton: x.jeton}
 		x.login = client.Login{Session: x.me.session}
-	}
-	for _, node := range x.jeton.Nodes {
-		if err := x.checkEncrypted(node); err != nil {
-			return err
-		}
 	}
 	return nil
 }

@@ -124,6 +124,16 @@ func (s *tokenSource) current() loginState {
 	return s.loginState
 }
 
+// whyRefused returns the error of the last login if that explains a 401, and otherwise nil. An outage explains it only
+// once the token has expired, because a service without a guard does not mark its own 401.
+func (s *tokenSource) whyRefused() error {
+	st := s.current()
+	if isOutage(st.err) && s.now().Before(st.latest.Expires) {
+		return nil
+	}
+	return st.err
+}
+
 // recheck logs in ahead of time, which replaces the token if the service's url has changed. Unlike an urgent poll,
 // it does not delay the login that a 401 needs.
 func (s *tokenSource) recheck(ctx context.Context) loginState {

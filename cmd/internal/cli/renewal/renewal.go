@@ -44,13 +44,22 @@ func (r Result) due() bool { return r.Renewable && r.DueInMillis == 0 }
 func Renew(ctx context.Context, c *client.Client, path string) (Result, error) {
 	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
-	f, err := readFile(path)
+	ctx, f, err := readPinned(ctx, c, path)
 	if err != nil {
 		return Result{}, err
 	}
 	result, err := renew(ctx, c, f)
 	f.discardPrevious(err == nil && !result.Renewable)
 	return result, err
+}
+
+// readPinned reads the file, and returns the context in which its values may be sent.
+func readPinned(ctx context.Context, c *client.Client, path string) (pinned context.Context, f *file, err error) {
+	pinned, err = c.Pin(ctx, func() (err error) {
+		f, err = readFile(path)
+		return err
+	})
+	return pinned, f, err
 }
 
 func renew(ctx context.Context, c *client.Client, f *file) (Result, error) {
@@ -64,7 +73,7 @@ func renew(ctx context.Context, c *client.Client, f *file) (Result, error) {
 		return Result{}, f.cannotReplace(err)
 	}
 	defer unlock()
-	if f, err = readFile(f.path); err != nil { // another process may have renewed it
+	if ctx, f, err = readPinned(ctx, c, f.path); err != nil { // another process may have renewed it
 		return Result{}, err
 	}
 	return renewLocked(ctx, c, f)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,7 +30,7 @@ locks, such as NFS, only one process may renew a file.
 The previous secret stays beside the file, in .NAME.previous, until it expires. If a restore has made
 the cluster forget the last renewal, the command repeats it, and the file's secret works again.
 
-With --identity, the command also replaces the directory's CA file when the cluster's CA changes.`,
+With --identity, the command also updates the directory when the cluster's CA or members change.`,
 		Args: cobra.NoArgs,
 	}
 	path := cmd.Flags().String("token-file", "", "`file` with the token")
@@ -47,7 +48,7 @@ With --identity, the command also replaces the directory's CA file when the clus
 		if *path == "" || *path == "-" {
 			return cli.UsageErrorf("--token-file must name the file with the token, unless you give --identity")
 		}
-		c, err := p.AnonymousClient(*f)
+		c, err := renewalClient(p, *f)
 		if err != nil {
 			return err
 		}
@@ -56,6 +57,13 @@ With --identity, the command also replaces the directory's CA file when the clus
 			p.Notef("stored the cluster's changed CA")
 		}
 		result, err := renewal.Renew(cmd.Context(), c.API, *path)
+		var addressErr error
+		if err == nil {
+			var moved bool
+			if moved, addressErr = dir.UpdateAddresses(cmd.Context(), p, c.API); moved {
+				p.Notef("stored the nodes' changed addresses")
+			}
+		}
 		switch {
 		case errors.Is(err, jetonclient.ErrUnauthenticated) && dir.Repair() != "":
 			return fmt.Errorf("the cluster refuses this machine's token; %s", dir.Repair())
@@ -76,9 +84,17 @@ With --identity, the command also replaces the directory's CA file when the clus
 		if result.Repeated {
 			text = fmt.Sprintf("repeated the renewal of %s, which the cluster had forgotten; it expires %s\n", result.Token, cli.Minute(result.Expiration))
 		}
-		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(caErr))
+		return cmp.Or(p.Print(output, result, cli.Text(text)), c.Explained(caErr), c.Explained(addressErr))
 	}
 	return cmd
+}
+
+// renewalClient follows an enrolled directory, which a different process may enroll again at any moment.
+func renewalClient(p *cli.Program, f cli.ClientFlags) (*cli.Client, error) {
+	if f.Enrolled == nil {
+		return p.AnonymousClient(f)
+	}
+	return p.ServerClient(f, nil, nil, slog.New(slog.DiscardHandler))
 }
 
 // secondHolder is what the API lists about a refused renewal.

@@ -53,16 +53,23 @@ type site struct {
 	cluster    *nodetest.Cluster
 	caFile     string
 	admin, ann terminal
+	proxyURL   string // serve sets it
 }
 
 func tell(t *testing.T, nodes int, play func(*site)) {
+	inVirtualTime(t, func(t *testing.T) { play(tlsSite(t, nodes)) })
+}
+
+func inVirtualTime(t *testing.T, play func(*testing.T)) {
 	t.Parallel()
 	if testkit.RealTime {
 		t.Skip("the race detector is on, so its waits would really take minutes or hours")
 	}
-	testkit.Virtual(t, func(t *testing.T) {
-		play(newSite(t, nodetest.StartWith(t, nodes, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, "xpack.security.http.ssl.enabled=true"}})))
-	})
+	testkit.Virtual(t, play)
+}
+
+func tlsSite(t *testing.T, nodes int) *site {
+	return newSite(t, nodetest.StartWith(t, nodes, nodetest.Options{Settings: []string{story.TokenServiceOn, story.AuditOn, "xpack.security.http.ssl.enabled=true"}}))
 }
 
 func newSite(t *testing.T, c *nodetest.Cluster) *site {
@@ -117,18 +124,24 @@ func (s *site) serve(guardDir, proxyDir string) (call func(), stop func()) {
 	service := testkit.Serve(s.T, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.WriteString(w, r.Header.Get("Remote-User")) }))
 	guard := commandtest.Start(s.T, nil, "guard", "shop/orders", "--identity", guardDir, "--listen", testkit.FreeAddress(s.T), "--upstream", service.URL)
 	proxy := commandtest.Start(s.T, nil, "proxy", "shop/orders=0", "--identity", proxyDir, "--to", "shop/orders="+guard.Ready())
-	url := proxy.Ready()
+	s.proxyURL = proxy.Ready()
 	return func() {
 		s.Helper()
-		resp, err := testkit.Client(s.T).Get(url)
-		if err != nil {
-			s.Fatal(err)
-		}
-		defer resp.Body.Close()
-		if body, _ := io.ReadAll(resp.Body); string(body) != "shop/web" {
-			s.Fatalf("the service answers %d %s", resp.StatusCode, body)
+		if status, body := s.get(s.proxyURL); body != "shop/web" {
+			s.Fatalf("the service answers %d %s", status, body)
 		}
 	}, func() { proxy.Stop(); guard.Stop() }
+}
+
+func (s *site) get(url string) (status int, body string) {
+	s.Helper()
+	resp, err := testkit.Client(s.T).Get(url)
+	if err != nil {
+		s.Fatal(err)
+	}
+	defer resp.Body.Close()
+	data, _ := io.ReadAll(resp.Body)
+	return resp.StatusCode, string(data)
 }
 
 const createService = "jeton service create shop/orders --rule web:accounts=shop/web"

@@ -39,8 +39,9 @@ var rows = map[string]row{
 	"PUT,POST /_security/user/_password":            changesItsPassword,
 	"PUT,POST /_security/user/{username}/_password": changesItsPassword,
 
-	"GET /_jeton/renewal":  reads,
-	"POST /_jeton/renewal": {play: renewsAndCopies},
+	"GET /_jeton/addresses": reads,
+	"GET /_jeton/renewal":   reads,
+	"POST /_jeton/renewal":  {play: renewsAndCopies},
 
 	"POST /_jeton/enrollment":    {play: enrollsAndCopies, fresh: true},
 	"GET /_jeton/ca/certificate": reads,

@@ -1,0 +1,86 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+)
+
+const followAdvice = "wait five minutes for enrolled machines to learn the other members' addresses, and give the rest a new --url"
+
+// ConfirmRemoval names the guards and proxies that would have no member's address left without the member that
+// has this name or id. It returns an error only if a terminal is asked and declines, so no team can block a removal.
+func ConfirmRemoval(ctx context.Context, p *cli.Program, c *cli.Client, name string, yes bool) error {
+	members, err := c.API.Members(ctx)
+	at := slices.IndexFunc(members.Nodes, func(m client.Member) bool { return m.Name == name || m.ID == name })
+	if err == nil && at < 0 {
+		return nil // the removal fails with a better message
+	}
+	var list client.Fleet
+	if err == nil {
+		list, err = c.API.Fleet(ctx)
+	}
+	if err != nil {
+		WarnUnchecked(p, c, err)
+		return nil
+	}
+	leaving := members.Nodes[at]
+	stranded, unknown := strandedWithout(list.Instances, slices.Delete(members.Nodes, at, at+1))
+	if len(stranded) > 0 {
+		p.Notef("warning: without %s, these guards and proxies have no member's address left; %s\n", cli.Visible(leaving.Name), followAdvice)
+		if err := writeInstances(p.Stderr, stranded, false); err != nil {
+			return err
+		}
+		fmt.Fprintln(p.Stderr)
+	}
+	if unknown > 0 {
+		p.Notef("Guards and proxies that use a load balancer, other names for the nodes or an earlier release were not checked. There are %d.", unknown)
+	}
+	reasons := gapsWithout(list, leaving.Name)
+	for _, reason := range reasons {
+		p.Notef("Not every guard and proxy was checked for a different member's address: %s.", cli.Visible(reason))
+	}
+	if len(stranded)+len(reasons) == 0 || yes || !cli.IsTerminalIn(p.Stdin) || !cli.IsTerminal(p.Stderr) {
+		return nil
+	}
+	return p.Confirm("Remove "+cli.Visible(leaving.Name)+" anyway?", followAdvice+", or skip the question with --yes")
+}
+
+// WarnUnchecked says why a removal goes ahead without a look at the fleet. It is silent if the removal will fail for
+// the same reason.
+func WarnUnchecked(p *cli.Program, c *cli.Client, err error) {
+	if _, responded := errors.AsType[*client.Error](err); responded && !errors.Is(err, client.ErrUnauthenticated) {
+		p.Notef("warning: the guards and proxies were not checked: %v", c.Explained(err))
+	}
+}
+
+// strandedWithout returns the instances that have a member's address, but that of no remaining member. It also
+// counts the processes that have no member's address.
+func strandedWithout(instances []client.Instance, remaining []client.Member) (stranded []client.Instance, unknown int) {
+	unchecked := map[string]bool{}
+	for _, i := range instances {
+		addresses := strings.Split(i.NodeAddresses, ",")
+		switch {
+		case !isAwaited(i):
+		case i.NodeAddresses == "":
+			unchecked[i.ID] = true
+		case !slices.ContainsFunc(remaining, func(m client.Member) bool { return slices.Contains(addresses, m.HTTPAddress) }):
+			stranded = append(stranded, i)
+		}
+	}
+	return stranded, len(unchecked)
+}
+
+// gapsWithout ignores that the leaving member is down, because no process then loses anything by its removal.
+func gapsWithout(list client.Fleet, leaving string) []string {
+	if slices.Equal(list.MissingNodes, []string{leaving}) {
+		list.MissingNodes, list.Complete = nil, time.Now().UnixMilli() >= list.CompleteSince
+	}
+	return unseen(list)
+}

@@ -1,0 +1,88 @@
+package identity
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"jeton/client"
+	"jeton/cmd/internal/cli"
+	"jeton/internal/system/localfile"
+)
+
+var errNotEnrolled = errors.New("is not enrolled")
+
+// URLFile returns the path of the directory's addresses, for messages.
+func (f *Flag) URLFile() string { return filepath.Join(f.dir, urlFile) }
+
+// Locator implements cli.Directory. An unusable urlFile leaves the previous addresses in use. An absent urlFile does
+// not, because `jeton enroll` removes that file while it replaces the token.
+func (f *Flag) Locator(log *slog.Logger) func() (client.Location, error) {
+	last, unusable := "", false
+	return func() (client.Location, error) {
+		urls, err := f.readURLs()
+		switch {
+		case errors.Is(err, errNotEnrolled), err != nil && last == "":
+			return client.Location{}, err
+		case err != nil && !unusable:
+			log.Warn("cannot use the file with the nodes' addresses, so the previous addresses stay in use", "error", err)
+		case err == nil && last != "" && urls != last && f.fixedURL == "":
+			log.Info("loaded the nodes' changed addresses", "file", f.URLFile(), "url", urls)
+		}
+		last, unusable = cmp.Or(urls, last), err != nil
+		return client.Location{URL: cmp.Or(f.fixedURL, last), CAFile: f.caPath()}, nil
+	}
+}
+
+// readURLs returns the directory's addresses, separated by commas.
+func (f *Flag) readURLs() (string, error) {
+	data, err := localfile.Read(filepath.Join(f.path, urlFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("%s %w, because it has no file %s: get a string from 'jeton token create --enroll', and give it to 'jeton enroll %[1]s'; "+
+			"if that command was interrupted, repeat it", f.dir, errNotEnrolled, urlFile)
+	} else if err != nil {
+		return "", fmt.Errorf("--identity: %w; name the directory that 'jeton enroll' has written, and run as the user who owns it", err)
+	}
+	urls, err := parseURLFile(f.URLFile(), string(data))
+	return strings.Join(urls, ","), err
+}
+
+// parseURLFile also accepts a line for each address, and comments, because people edit the file.
+func parseURLFile(path, content string) (urls []string, err error) {
+	text, err := localfile.Decode([]byte(content))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	for line := range strings.Lines(text) {
+		line, _, _ = strings.Cut(line, "#")
+		urls = append(urls, splitURLs(line)...)
+	}
+	if len(urls) == 0 || cli.CheckAddresses(urls) != nil {
+		return nil, fmt.Errorf("%s must list the nodes' addresses, such as https://node0.example:9200, separated by commas", path)
+	}
+	return urls, nil
+}
+
+func splitURLs(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+
+// editURLFile changes the content of a valid urlFile, and keeps its comments. A single line without a comment stays
+// a single line, which scripts can use as JETON_URL.
+func editURLFile(content string, added, removed []string) string {
+	text, _ := localfile.Decode([]byte(content))
+	var lines []string
+	for line := range strings.Lines(text) {
+		listed, _, _ := strings.Cut(line, "#")
+		kept := without(splitURLs(listed), removed)
+		lines = append(lines, strings.TrimSpace(strings.Join(kept, ",")+" "+line[len(listed):]))
+	}
+	lines = slices.DeleteFunc(append(lines, added...), func(line string) bool { return line == "" })
+	if strings.ContainsAny(strings.TrimSpace(text), "#\n") {
+		return strings.Join(lines, "\n") + "\n"
+	}
+	return strings.Join(lines, ",") + "\n"
+}

@@ -1,0 +1,80 @@
+//go:build unix
+
+package enrollment_test
+
+import (
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestOnlyReplaceMovesRunningProcessesToADifferentCluster(t *testing.T) {
+	for name, start := range map[string][2]func(*testing.T) *site{
+		"without TLS": {plainSite, plainSite}, "to TLS": {plainSite, loneSite}, "from TLS": {loneSite, plainSite}, "with TLS": {loneSite, loneSite},
+	} {
+		t.Run(name, func(t *testing.T) {
+			inVirtualTime(t, func(t *testing.T) {
+				staging, production := start[0](t), start[1](t)
+				staging.ann.run(createService)
+				production.ann.run(createService)
+				dirs := map[string]string{"shop/orders/a": staging.enroll("shop/orders/a"), "shop/web/a": staging.enroll("shop/web/a")}
+				call, _ := staging.serve(dirs["shop/orders/a"], dirs["shop/web/a"])
+				for token, dir := range dirs {
+					m := production.machine(production.ann.run("jeton token create --enroll " + token).stdout)
+					m.exits(1, "jeton enroll "+dir, "a working identity of a different cluster", "--replace")
+					staging.wantStatus(http.StatusOK, staging.file(dir, "token"))
+					m.run("jeton enroll --replace " + dir)
+				}
+				time.Sleep(11 * time.Minute)
+				call()
+				production.admin.run("jeton fleet list", "guard", "proxy")
+				for _, s := range []*site{staging, production} {
+					if audit := s.admin.run("jeton audit -o json").stdout; strings.Contains(audit, "authentication_failed") {
+						t.Errorf("a cluster has received a token of the other:\n%s", audit)
+					}
+				}
+			})
+		})
+	}
+}
+
+func loneSite(t *testing.T) *site { return tlsSite(t, 1) }
+
+func TestAnIdentityThatMayStillWorkNeedsReplace(t *testing.T) {
+	inVirtualTime(t, func(t *testing.T) {
+		staging, production := loneSite(t), loneSite(t)
+		earlier, revoked, unreachable := staging.enroll("shop/web/earlier"), staging.enroll("shop/web/revoked"), staging.enroll("shop/web/unreachable")
+		paste := func(name string) terminal {
+			return production.machine(production.ann.run("jeton token create --enroll shop/web/" + name).stdout)
+		}
+		if err := os.Remove(earlier + "/cluster.json"); err != nil {
+			t.Fatal(err)
+		}
+		paste("earlier").exits(1, "jeton enroll "+earlier, "a working identity")
+		staging.ann.run("jeton token revoke shop/web/revoked")
+		paste("revoked").run("jeton enroll "+revoked, "warning: replacing an identity")
+		staging.cluster.Nodes[0].Stop()
+		paste("unreachable").exits(1, "jeton enroll "+unreachable, "does not answer", "--replace")
+	})
+}
+
+func TestARecoveryLocksNoMachineOut(t *testing.T) {
+	tell(t, 1, func(s *site) {
+		s.ann.run(createService)
+		survivor, asleep := s.cluster.Nodes[0], s.enroll("shop/web/asleep")
+		call, _ := s.serve(s.enroll("shop/orders/a"), s.enroll("shop/web/a"))
+		survivor.Stop()
+		s.machine("").run("jeton node recover --confirm --config " + filepath.Join(survivor.Dir, "config") + " -E path.data=" + filepath.Join(survivor.Dir, "data"))
+		survivor.RestartAtSameAddress()
+		s.cluster.WaitReady()
+		s.addNode()
+		time.Sleep(3 * time.Minute)
+		s.leave(survivor)
+		time.Sleep(25 * time.Minute)
+		call()
+		s.machine(s.ann.run("jeton token rotate shop/web/asleep --enroll").stdout).run("jeton enroll " + asleep)
+	})
+}

@@ -1,0 +1,30 @@
+package security
+
+import (
+	"context"
+	"slices"
+
+	"jeton/security/account"
+)
+
+// Addresses returns the cluster's UUID, and the HTTP addresses that its members publish. Enrolled machines follow
+// the nodes with it, so it needs no privilege.
+func (s *Service) Addresses(ctx context.Context, who Identity) (clusterUUID string, addresses []string, err error) {
+	if !s.isQuietPoll(who) {
+		if err := s.Authorize(ctx, who, account.ActionAuthenticate); err != nil {
+			return "", nil, err
+		}
+	}
+	state, err := s.Fresh(ctx) // a partitioned node must not make a machine drop the new members
+	if err != nil {
+		return "", nil, err
+	}
+	if state.Cluster() == nil {
+		return "", nil, ErrNoLeader
+	}
+	for m := range state.Members() {
+		addresses = append(addresses, m.HTTPAddress)
+	}
+	slices.Sort(addresses)
+	return state.Cluster().UUID, slices.Compact(addresses), nil
+}
