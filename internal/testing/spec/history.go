@@ -137,13 +137,16 @@ func (h *History) Judge(c Call) (Verdict, error) {
 }
 
 // mayChallenge reports whether a node in an outage has asked for a credential that the service needed when the
-// outage began. An expired JWT is as good as none. A guard passes such a response on.
+// outage began. An expired JWT is as good as none, and so is an access token that the node knows to be invalid.
+// A guard passes such a response on.
 func (h *History) mayChallenge(c Call) bool {
 	jwt, isJWT := c.Credential.(JWT)
 	expired := isJWT && !c.Answered.Add(c.Skew).Before(jwt.Expires)
 	return c.Challenged && !c.Behind.IsZero() && slices.ContainsFunc(h.since(c.Behind.Add(-lease), c.Sent), func(known *Change) bool {
 		service := known.after.Services[c.Request.Service]
-		return service.Outage > 0 && (expired || !service.reads(c.Request.Header)) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
+		_, isAccessToken := c.Credential.(AccessToken)
+		invalid := isAccessToken && !known.after.Identifies(c.Credential, c.Answered.Add(c.Skew))
+		return service.Outage > 0 && (expired || invalid || !service.reads(c.Request.Header)) && !known.after.Check(nil, c.Request, At(c.Sent)).Passes
 	})
 }
 
