@@ -58,6 +58,13 @@ func (c *Cluster) MoveAll() {
 	c.declared = []string{c.seedHosts()}
 }
 
+// Move gives a stopped node of a declared cluster new addresses, which are also in discovery.seed_hosts.
+func (n *Node) Move() {
+	n.c.t.Helper()
+	n.reserve()
+	n.c.declare()
+}
+
 // Declared are the settings by which the nodes form, name=value.
 func (c *Cluster) Declared() []string { return c.declared }
 

@@ -61,7 +61,7 @@ func (e *estate) startCaller(h *holder) {
 			testkit.ShowLog(e.t, h.name, log.String())
 		}
 	})
-	h.host = e.network.newHost(false)
+	h.host = e.network.hostOf(h.token)
 	jeton, err := client.New(client.Config{URL: e.urls(), CAFile: e.caFile, Dialer: h.host.machine(), Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	e.must(err)
 	login := client.Login{Account: h.token.name.Account, Token: client.File(h.token.path), Service: h.guard.service, Roles: h.only}
@@ -78,7 +78,7 @@ func (e *estate) startCaller(h *holder) {
 
 func (e *estate) startProxy(h *holder, environ []string, flags ...string) {
 	e.tally.saw("jeton proxy")
-	h.host = e.network.newHost(false)
+	h.host = e.network.hostOf(h.token)
 	proxy := commandtest.StartOn(e.t, h.host.machine(), environ, append([]string{"proxy", h.guard.service + "=0", "--to", h.guard.service + "=" + h.guard.url}, flags...)...)
 	e.keepCalling(h, testkit.Transport(e.t), proxy.Ready(), func() { proxy.Stop() })
 }

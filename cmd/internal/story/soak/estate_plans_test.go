@@ -72,6 +72,12 @@ var directedPlans = map[string]func(*estate){
 		e.heal()
 		e.rollingRestart() // so that no connection is left from before
 	},
+	"every node is replaced at a new address": func(e *estate) {
+		e.callEverywhere()
+		e.replaceAllNodes()
+		e.revoke("shop/web")
+		e.callEverywhere()
+	},
 	"an outage follows the start of a CA rotation": func(e *estate) {
 		e.signJWT("job:web", publicURL, time.Hour)
 		e.pass(settling)

@@ -19,6 +19,7 @@ var procedureSteps = []step{
 	{name: "change the lease", weight: 1, do: onHealthyNodes((*estate).changeLease)},
 	{name: "let a node leave", weight: 2, do: onHealthyNodes((*estate).leave)},
 	{name: "replace a lost node", weight: 1, do: onHealthyNodes((*estate).replaceNode)},
+	{name: "replace all nodes at new addresses", weight: 1, do: onHealthyNodes((*estate).replaceAllNodes)},
 	{name: "destroy a running node's log", weight: 2, do: onHealthyNodes((*estate).destroyLog)},
 	{name: "damage a running node", weight: 3, do: onHealthyNodes((*estate).damageRunningNode)},
 	{name: "lose a guard for a while", weight: 2, do: onHealthyNodes((*estate).loseGuard), often: []string{"forget the dead"}},
@@ -86,21 +87,29 @@ func (e *estate) changeLease() {
 
 func (e *estate) leave() {
 	m := e.anyNode()
+	e.letLeave(m)
+	e.rejoin(m)
+}
+
+func (e *estate) letLeave(m *member) {
 	e.happen(m.name+" leaves", func() { m.stopped, m.process, m.known = true, m.process+1, nil }, func() {
 		e.operate("node", "leave", "--url", m.url)
 		e.movingGuards(m.Stop)
 	})
-	e.rejoin(m)
 }
 
 func (e *estate) replaceNode() {
 	m := e.anyNode()
+	e.removeLost(m)
+	e.rejoin(m)
+}
+
+func (e *estate) removeLost(m *member) {
 	e.stopNode(m, true)
 	e.locked(func() { m.loss = nil }) // nobody can know that it will not return
 	e.interlude()
 	time.Sleep(settling)
 	e.operate("node", "remove", m.name)
-	e.rejoin(m)
 }
 
 // rejoin starts a node with an empty disk.

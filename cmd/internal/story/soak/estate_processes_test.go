@@ -60,7 +60,7 @@ func (e *estate) addGuard(service, tokenName string) {
 
 func (e *estate) startGuard(g *guard) {
 	e.tell("%s starts", g.name)
-	host := e.network.newHost(false)
+	host := e.network.hostOf(g.token)
 	e.tally.saw("jeton guard")
 	g.server = commandtest.StartOn(e.t, host.machine(), e.allNodes(),
 		append([]string{"guard", g.service, "--listen", strings.TrimPrefix(g.url, "http://"), "--upstream", e.upstream}, g.token.flags()...)...)

@@ -159,7 +159,7 @@ func playEstate(t *testing.T, plan []move) *run {
 
 func newEstate(t *testing.T) *estate {
 	e := &estate{skew: time.Second, provider: signintest.NewProvider(t)}
-	e.network = &network{Machine: testkit.Machine(t), nodes: map[string]*host{}, changed: make(chan struct{})}
+	e.network = &network{Machine: testkit.Machine(t), nodes: map[string]*host{}, moved: map[string]string{}, changed: make(chan struct{})}
 	e.run = newRun(t, e, scale{
 		access:  30 * time.Second,
 		expires: []time.Duration{0, time.Minute, 2 * time.Minute, 6 * time.Minute}, grace: []time.Duration{0, time.Minute},
@@ -257,7 +257,10 @@ func (e *estate) allNodes() []string {
 	return []string{"JETON_URL=" + e.urls(), "JETON_CACERT=" + filepath.Join(e.dir, "ca.crt")}
 }
 
-func (e *estate) urls() string { return e.nodes[0].url + "," + e.nodes[1].url + "," + e.nodes[2].url }
+func (e *estate) urls() (all string) {
+	e.locked(func() { all = e.nodes[0].url + "," + e.nodes[1].url + "," + e.nodes[2].url })
+	return all
+}
 
 func (e *estate) send(req *http.Request) (_ *http.Response, err error) {
 	if req.URL, err = url.Parse(e.anyNode().url + req.URL.RequestURI()); err != nil {

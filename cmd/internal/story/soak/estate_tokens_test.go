@@ -31,6 +31,8 @@ type tokenFile struct {
 	repeats bool        // its holder repeats a forgotten renewal, which gives the same value a later expiry
 	// enrolled is set if the file is in the directory of an enrolled machine.
 	enrolled bool
+	// missedNodes is set if that directory may lack the addresses of all present nodes.
+	missedNodes bool
 	// unattended reports whether its holder is down, or reaches no node.
 	unattended func() bool
 	// readyAt is when its holder can be expected to work. It is forever if a person must deliver a new value.
@@ -97,7 +99,8 @@ func (e *estate) deliver(f *tokenFile) {
 		e.perform("jeton "+strings.Join(args, " ")+" --enroll | jeton enroll", c, func() reply {
 			got := e.command("", append(args, "--enroll")...)
 			if got.ok {
-				enrolled := e.enrollIn(filepath.Dir(f.path), got.out)
+				enrolled := e.enrollIn(filepath.Dir(f.path), got.out, fmt.Sprint("--replace=", f.missedNodes))
+				f.missedNodes = f.missedNodes && !enrolled.ok
 				got.ok, got.text = enrolled.ok, enrolled.text
 			}
 			return got

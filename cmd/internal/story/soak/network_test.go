@@ -18,8 +18,9 @@ type network struct {
 	hosts []*host
 
 	mu      sync.Mutex
-	nodes   map[string]*host // by the addresses on which they listen
-	changed chan struct{}    // is closed when a cut begins or ends
+	nodes   map[string]*host  // by the addresses on which they listen
+	moved   map[string]string // the next address of each node that was replaced
+	changed chan struct{}     // is closed when a cut begins or ends
 	// countdown is the number of messages until reached is closed.
 	countdown int
 	reached   chan struct{}
@@ -37,7 +38,9 @@ type host struct {
 	machine.Network
 	network *network
 	isNode  bool
-	cut     cut
+	// fixedURL is set for a guard or a caller that is not enrolled.
+	fixedURL bool
+	cut      cut
 }
 
 var errCut = errors.New("the network is cut")
@@ -45,6 +48,13 @@ var errCut = errors.New("the network is cut")
 func (n *network) newHost(isNode bool) *host {
 	h := &host{Network: n.Network, network: n, isNode: isNode}
 	n.hosts = append(n.hosts, h)
+	return h
+}
+
+// hostOf returns a new host for the holder of a token.
+func (n *network) hostOf(f *tokenFile) *host {
+	h := n.newHost(false)
+	h.fixedURL = !f.enrolled
 	return h
 }
 
@@ -119,6 +129,9 @@ func (h *host) Listen(address string) (net.Listener, error) {
 // DialContext implements machine.Network. A connection to a node leads through a relay, which obeys the cuts.
 func (h *host) DialContext(ctx context.Context, protocol, address string) (net.Conn, error) {
 	h.network.mu.Lock()
+	for h.fixedURL && h.network.moved[address] != "" {
+		address = h.network.moved[address]
+	}
 	to := h.network.nodes[address]
 	h.network.mu.Unlock()
 	if to == nil {

@@ -70,9 +70,9 @@ func (r *run) enroll(text *credential, effect func(*spec.State, spec.ID) bool) {
 	}
 }
 
-func (r *run) enrollIn(dir, text string) reply {
+func (r *run) enrollIn(dir, text string, flags ...string) reply {
 	var output strings.Builder
-	code := commandtest.Run(r.t, []string{"jeton", "enroll", dir}, strings.NewReader(text), &output, &output, nil)
+	code := commandtest.Run(r.t, append([]string{"jeton", "enroll", dir}, flags...), strings.NewReader(text), &output, &output, nil)
 	r.tally.saw("jeton enroll")
 	return reply{ok: code == 0, text: output.String()}
 }
